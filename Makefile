@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check format test e2e soak race fuzz browser screenshots pictures demo bench proto release clean
+.PHONY: help check format test e2e soak race fuzz browser screenshots images demo bench proto release clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -25,14 +25,14 @@ race: ## the concurrent packages under the race detector
 fuzz: ## every fuzz target, with 100,000 inputs
 	.ci/fuzz 100000
 
-browser: ## a real browser walks through the pages; pictures in dist/shots
+browser: ## a real browser walks through the pages; images in dist/shots
 	.ci/browser -shots $(CURDIR)/dist/shots
 
-screenshots: ## every step of a purchase, on every screen; pictures in dist/screenshots
+screenshots: ## every step of a purchase, on every screen; images in dist/screenshots
 	.ci/screenshots
 
-pictures: ## all pictures in docs/images again
-	.ci/pictures
+images: ## all images in docs/images again
+	.ci/images
 
 demo: ## an on-sale on a three-node cluster, with an audit
 	go run ./cmd/holdfast demo

@@ -17,7 +17,7 @@ type StaffHoldRequest struct {
 	// IdempotencyKey is optional, for retries: see HoldRequest.IdempotencyKey. All staff of an event share their keys.
 	IdempotencyKey string
 	Event          holdfast.EventRef
-	// Hold is zero for a new hold. Otherwise the selected tickets replace those of this hold, and its extras stay unless
+	// Hold is zero for a new hold. Otherwise the selected tickets replace those of this hold, and its add-ons stay unless
 	// they are selected.
 	Hold       holdfast.HoldID
 	Selections []Selection // 1 to 8, with at least one ticket

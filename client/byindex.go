@@ -46,9 +46,9 @@ func (s *IndexSelections) AddGeneral(count uint8, section holdfast.SectionIndex)
 	s.list = append(s.list, command.SeatSelection{Kind: command.SelectGeneral, Count: count, Section: section})
 }
 
-// AddExtra is like Extra. eventspec.Spec.FindExtra returns an extra's section.
-func (s *IndexSelections) AddExtra(count uint8, section holdfast.SectionIndex) {
-	s.list = append(s.list, command.SeatSelection{Kind: command.SelectExtra, Count: count, Section: section})
+// AddAddOn is like AddOn. eventspec.Spec.FindAddOn returns an add-on's section.
+func (s *IndexSelections) AddAddOn(count uint8, section holdfast.SectionIndex) {
+	s.list = append(s.list, command.SeatSelection{Kind: command.SelectAddOn, Count: count, Section: section})
 }
 
 // IndexWish is a Wish with the indexes of its sections, in which holdfast.AnySection stands for all.

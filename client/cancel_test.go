@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -227,7 +227,7 @@ func (q *cancellingCaller) sellSeats() {
 
 // settle tests cancellation of the calls that payment workers make for an order.
 func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
-	lease, err := settlement.Lease(q.t.Context(), q.Client, query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+	lease, err := paymentworker.Lease(q.t.Context(), q.Client, query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
 		q.t.Fatalf("leased %+v, %v", lease, err)
@@ -326,7 +326,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 	})
 }
 
-// A settlement worker leases an effect (a background job, such as a capture), but the response is lost. In its next
+// A payment worker leases an effect (a background job, such as a capture), but the response is lost. In its next
 // request, the worker says that it has no effects. The shard must then give it the same effect again, without waiting
 // for the lease to expire.
 func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
@@ -353,7 +353,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
 	go func() {
-		_, err := settlement.Lease(ctx, cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases))), ask)
+		_, err := paymentworker.Lease(ctx, cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases))), ask)
 		leased <- err
 	}()
 	h := hold(t, c, event, anna, 1)
@@ -386,11 +386,11 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	other := ask
 	other.Worker = "other"
 	other.Wait = 0
-	if lease, err := settlement.Lease(t.Context(), c, other); err != nil || len(lease.Effects) != 0 {
+	if lease, err := paymentworker.Lease(t.Context(), c, other); err != nil || len(lease.Effects) != 0 {
 		t.Errorf("another worker got %+v, %v", lease.Effects, err)
 	}
 	ask.Sequence++
-	if lease, err := settlement.Lease(t.Context(), c, ask); err != nil || len(lease.Effects) != 1 {
+	if lease, err := paymentworker.Lease(t.Context(), c, ask); err != nil || len(lease.Effects) != 1 {
 		t.Errorf("the worker got %+v, %v", lease.Effects, err)
 	}
 }
@@ -413,7 +413,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 		t.Errorf("a cancelled read returned %v", err)
 	}
 	if _, err := admin.Of(c).Status(ctx, cluster.Leader()); !errors.Is(err, context.Canceled) {
-		t.Errorf("a cancelled request to one member returned %v", err)
+		t.Errorf("a cancelled request to one node returned %v", err)
 	}
 
 	// Now cancel while the client is still looking for a leader.

@@ -36,8 +36,8 @@ type PaymentRequest struct {
 	// The remaining fields apply only if the event has payment settings (eventspec.PaymentRules).
 	CaptureMethod holdfast.CaptureMethod // defaults to CaptureManual
 	Promo         holdfast.PromoCode
-	MailHash      holdfast.MailHash // identifies the email address that gets the receipt
-	Traits        holdfast.Traits   // optional: the buyer's, for the limit per person and the review
+	EmailHash     holdfast.EmailHash // identifies the email address that gets the receipt
+	Traits        holdfast.Traits    // optional: the buyer's, for the limit per person and the review
 	// Person is optional: the buyer's encrypted personal data, which are stored first, in the same log entry. They need a
 	// zero CommandID. A repeated request stores nothing.
 	Person []byte
@@ -47,15 +47,15 @@ type PaymentRequest struct {
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
 	result, err := c.conn().SubmitWithPerson(ctx, req.Event, req.Hold, req.Person, &command.BeginPayment{
-		Header:   conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold),
-		Buyer:    req.Buyer,
-		Hold:     req.Hold,
-		Attempt:  req.Attempt,
-		Amount:   req.Amount,
-		Capture:  req.CaptureMethod,
-		Promo:    req.Promo,
-		MailHash: req.MailHash,
-		Traits:   req.Traits,
+		Header:    conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold),
+		Buyer:     req.Buyer,
+		Hold:      req.Hold,
+		Attempt:   req.Attempt,
+		Amount:    req.Amount,
+		Capture:   req.CaptureMethod,
+		Promo:     req.Promo,
+		EmailHash: req.EmailHash,
+		Traits:    req.Traits,
 	})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
@@ -91,10 +91,10 @@ type SellRequest struct {
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and MailHash are used only without the provider. For a sale
+	// Promo and EmailHash are used only without the provider. For a sale
 	// that is paid online, set them in the PaymentRequest instead.
-	Promo    holdfast.PromoCode
-	MailHash holdfast.MailHash // identifies the email address that gets the receipt
+	Promo     holdfast.PromoCode
+	EmailHash holdfast.EmailHash // identifies the email address that gets the receipt
 
 	// Traits is optional. A sale that is paid online needs only the card here. If the buyer is banned or over the limit per
 	// person, the sale is refused and the shard voids the payment.
@@ -124,7 +124,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 		Account:         req.Account,
 		CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),
 		Promo:           req.Promo,
-		MailHash:        req.MailHash,
+		EmailHash:       req.EmailHash,
 		Traits:          req.Traits,
 	})
 	if err != nil {

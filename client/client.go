@@ -12,8 +12,8 @@ type connection conn.Conn
 
 func (c *Client) conn() *conn.Conn { return (*conn.Conn)(c) }
 
-// New returns a client for one cluster. The endpoints are the addresses (host:port) on which members serve clients. At
-// least one is required; the client discovers the other members by itself. It does not connect until the first call.
+// New returns a client for one cluster. The endpoints are the addresses (host:port) on which nodes serve clients. At
+// least one is required; the client discovers the other nodes by itself. It does not connect until the first call.
 func New(endpoints []string, opts ...Option) (*Client, error) {
 	options := make([]conn.Option, len(opts))
 	for i, opt := range opts {

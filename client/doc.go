@@ -41,7 +41,7 @@
 //
 // # Reads
 //
-// Reads are linearizable: they see every command that was answered before they started. With AllowStale any member
+// Reads are linearizable: they see every command that was answered before they started. With AllowStale any node
 // answers, from a state that may be slightly old. Answers contain the LogPosition at which they were true.
 //
 // # Times

@@ -20,7 +20,7 @@ func (c *Client) Effects(
 	ctx context.Context, event holdfast.EventRef, opts ...ReadOption,
 ) iter.Seq2[holdfast.Effect, error] {
 	return func(yield func(holdfast.Effect, error) bool) {
-		current, err := c.conn().FindListed(ctx, event) // not from the cache, because the event may have moved
+		current, err := c.conn().FindListed(ctx, event) // not from the cache, because the event may have migrated
 		if err != nil {
 			yield(holdfast.Effect{}, conn.WithOp("list effects", err))
 			return
@@ -33,7 +33,7 @@ func (c *Client) Effects(
 	}
 }
 
-// EffectReport is a settlement worker's report on an Effect, such as a capture or refund, that it has tried.
+// EffectReport is a payment worker's report on an Effect, such as a capture or refund, that it has tried.
 type EffectReport struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Effect    holdfast.EffectID
@@ -45,7 +45,7 @@ type EffectReport struct {
 	Card      holdfast.Trait // for a void that has found the payment captured: see SellRequest.Traits
 }
 
-// ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
+// ReportEffect tells the shard the result of a capture, refund or other Effect that a payment worker has tried.
 func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
 		Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code), Card: req.Card})

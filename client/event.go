@@ -87,7 +87,7 @@ func (c *Client) EventChanges(
 	return changes, err
 }
 
-// Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.
-func (c *Client) Picture(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) ([]byte, error) {
-	return conn.Ask(ctx, c, event, query.Picture, query.None{}, conn.ReadOptions(opts)...)
+// Image downloads an event's image. It returns an error of kind holdfast.NotFound if no image has been uploaded.
+func (c *Client) Image(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) ([]byte, error) {
+	return conn.Ask(ctx, c, event, query.Image, query.None{}, conn.ReadOptions(opts)...)
 }

@@ -43,7 +43,7 @@ func (bank) capture(key, payment string, amount holdfast.Money) {
 
 // sellWithOwnProvider goes from the event to a captured order. The shard computes the fees and decides who gets the
 // seats. The shop only moves money: it authorizes the total before the sale, and captures it when the shard says so.
-// That way a buyer who loses the seats is never charged. To confirm payments, shop needs the settlement role.
+// That way a buyer who loses the seats is never charged. To confirm payments, shop needs the payment role.
 func sellWithOwnProvider(ctx context.Context, shop *client.Client, api organizer.Caller) error {
 	provider := bank{}
 
@@ -114,7 +114,7 @@ func sellWithOwnProvider(ctx context.Context, shop *client.Client, api organizer
 // A shop with its own payment provider, beside "holdfast serve --listen-client 127.0.0.1:7400" in the same folder. An
 // operator has allowed the account our-bank for the organization of the API key.
 func Example_paymentProvider() {
-	me, err := identity.Load("holdfast-data/identity/settlement", nil)
+	me, err := identity.Load("holdfast-data/identity/payment", nil)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func Example_paymentProvider() {
 func Example_paymentProviderInMemory() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	if err := sellWithOwnProvider(context.Background(), cluster.Client(identity.Settlement), cluster.Organizer()); err != nil {
+	if err := sellWithOwnProvider(context.Background(), cluster.Client(identity.Payment), cluster.Organizer()); err != nil {
 		log.Fatal(err)
 	}
 	// Output:

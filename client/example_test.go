@@ -26,7 +26,7 @@ var concert = eventspec.Spec{
 }
 
 // This example sells two tickets: hold, pay, sell. It uses a cluster in memory. For a real cluster, pass the addresses
-// of one or more members to client.New; everything else stays the same.
+// of one or more nodes to client.New; everything else stays the same.
 func Example() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
@@ -44,7 +44,7 @@ func Example() {
 	concert := cluster.LoadEvent(file.Spec)
 
 	// A buyer asks for the best two adjacent seats. The price is now fixed, and the seats are reserved for a while.
-	shop := cluster.Client(identity.Settlement)
+	shop := cluster.Client(identity.Payment)
 	buyer := holdfast.BuyerOf("customer 17")
 	hold, err := shop.Hold(ctx, client.HoldRequest{Event: concert, Buyer: buyer,
 		Selections: []client.Selection{client.Best{Count: 2}}})
@@ -73,7 +73,7 @@ func Example() {
 		name, _ := event.Layout.SeatName(seat)
 		fmt.Println("sold", name)
 	}
-	fmt.Println(event.Total.Free, "seats left")
+	fmt.Println(event.Total.Available, "seats left")
 	// Output:
 	// held for 5m0s at 50.00 eur
 	// sold 104/A/4
@@ -81,7 +81,7 @@ func Example() {
 	// 6 seats left
 }
 
-// This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are free.
+// This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are available.
 func ExampleClient_Hold_refused() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
@@ -125,13 +125,13 @@ func ExampleClient_Hold_lostAnswer() {
 		Event: event, Buyer: holdfast.BuyerOf("ada"),
 		Selections: []client.Selection{client.General{Count: 4}},
 	})
-	fmt.Println(len(hold.Seats), "places, repeated:", hold.Repeated, err)
+	fmt.Println(len(hold.Seats), "tickets, repeated:", hold.Repeated, err)
 
 	cluster.Advance(5 * time.Minute)
 	_, err = c.GetHold(ctx, event, hold.ID)
 	fmt.Println(errors.Is(err, holdfast.HoldExpired))
 	// Output:
-	// 4 places, repeated: true <nil>
+	// 4 tickets, repeated: true <nil>
 	// true
 }
 
@@ -164,17 +164,17 @@ func ExampleClient_Hold_idempotencyKey() {
 	// get hold: the hold expired and its seats were released; nothing was charged
 }
 
-// This example holds a parking space together with the tickets. Extras such as parking have their own stock.
-func ExampleExtra() {
+// This example holds a parking space together with the tickets. Add-ons such as parking have their own stock.
+func ExampleAddOn() {
 	cluster := clienttest.New(clienttest.Config{})
 	spec := concert
 	defer cluster.Close()
-	spec.AddExtra("parking", 8_00, 40, 1)
+	spec.AddAddOn("parking", 8_00, 40, 1)
 	event := cluster.LoadEvent(spec)
 	c := cluster.Client(identity.Edge)
 	for _, name := range []string{"praking", "parking"} {
 		hold, err := c.Hold(context.Background(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"),
-			Selections: []client.Selection{client.General{Count: 2}, client.Extra{Name: name, Count: 1}}})
+			Selections: []client.Selection{client.General{Count: 2}, client.AddOn{Name: name, Count: 1}}})
 		if err != nil {
 			fmt.Println(err)
 			continue
@@ -182,7 +182,7 @@ func ExampleExtra() {
 		fmt.Println("two tickets and parking for", hold.Amount.Decimal())
 	}
 	// Output:
-	// hold: invalid: extras: the event has no extra "praking" (it has "parking"); did you mean "parking"?
+	// hold: invalid: add_ons: the event has no add-on "praking" (it has "parking"); did you mean "parking"?
 	// two tickets and parking for 28.00
 }
 
@@ -201,7 +201,7 @@ func ExampleClient_CancelPaymentBefore() {
 		log.Fatal(err)
 	}
 
-	const key = "two places instead"
+	const key = "two tickets instead"
 	for attempt := holdfast.Attempt(1); attempt <= 2; attempt++ {
 		pay := client.PaymentRequest{Event: event, Buyer: buyer, Hold: hold.ID, Attempt: attempt, Amount: hold.Amount}
 		if _, err := c.BeginPayment(ctx, pay); err != nil {
@@ -222,11 +222,11 @@ func ExampleClient_CancelPaymentBefore() {
 		if hold, err = c.Swap(ctx, swap); err != nil {
 			log.Fatal(err)
 		}
-		fmt.Println(len(hold.Seats), "places; paying:", hold.State == holdfast.HoldPaying)
+		fmt.Println(len(hold.Seats), "tickets; paying:", hold.State == holdfast.HoldPaying)
 	}
 	// Output:
-	// 2 places; paying: false
-	// 2 places; paying: true
+	// 2 tickets; paying: false
+	// 2 tickets; paying: true
 }
 
 // This example shows a buyer what two seats at 25.00 cost with a fee of 2.00 each, and how long they stay reserved.

@@ -49,7 +49,7 @@ func awaitTurn(ctx context.Context, room *storefront.WaitingRoom, customer strin
 	}
 	for { // a real shop stores the entry, and polls when the visitor's browser asks
 		status, err := room.Poll(ctx, entry)
-		if err != nil || status.State == holdfast.EntryAdmitted {
+		if err != nil || status.State == holdfast.QueueEntryAdmitted {
 			return entry.Buyer(), err
 		}
 		time.Sleep(time.Second)
@@ -87,7 +87,7 @@ func sellBehindWaitingRoom(ctx context.Context, c *client.Client, front *storefr
 		return err
 	}
 	order, err := c.Sell(ctx, client.SellRequest{Event: event.EventRef, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: hold.Amount, Person: stored.Person, MailHash: stored.MailHash, Traits: stored.Traits})
+		Amount: hold.Amount, Person: stored.Person, EmailHash: stored.EmailHash, Traits: stored.Traits})
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func sellBehindWaitingRoom(ctx context.Context, c *client.Client, front *storefr
 	if err != nil {
 		return err
 	}
-	fmt.Printf("sold to %s <%s>\n", seen.Name, seen.Mail)
+	fmt.Printf("sold to %s <%s>\n", seen.Name, seen.Email)
 	return nil
 }
 

@@ -42,7 +42,7 @@ type SwapRequest struct {
 	Event          holdfast.EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
-	Selections     []Selection         // extras that are not selected stay; if only extras are selected, the seats stay
+	Selections     []Selection         // add-ons that are not selected stay; if only add-ons are selected, the seats stay
 	Allocation     string              // see HoldRequest.Allocation
 	Code           holdfast.AccessCode // new access code for the hold; zero keeps the current one
 	ByIndex        IndexSelections     // see HoldRequest.ByIndex

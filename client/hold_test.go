@@ -20,7 +20,7 @@ import (
 )
 
 // hall is an event with one row of seats at 25 eur and a floor for general admission at 10 eur.
-func hall(name string, seats, places int) eventspec.Spec {
+func hall(name string, seats, capacity int) eventspec.Spec {
 	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}, {Name: "floor", PriceMinor: 1000}},
 		Sections: []eventspec.Section{
@@ -29,18 +29,18 @@ func hall(name string, seats, places int) eventspec.Spec {
 				Tier: eventspec.TierOf(0),
 				Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats)}},
 			},
-			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: uint32(places)},
+			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: uint32(capacity)},
 		},
 		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
 	}
 }
 
-// evening starts a cluster in which the event "evening" is on sale, with ten seats and ten places on the floor.
+// evening starts a cluster in which the event "evening" is on sale, with ten seats and ten tickets on the floor.
 func evening(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.Client) {
 	return eveningOn(t, 1)
 }
 
-// eveningOn is evening on a cluster with the given number of members.
+// eveningOn is evening on a cluster with the given number of nodes.
 func eveningOn(t *testing.T, members int) (*testcluster.Cluster, holdfast.EventRef, *client.Client) {
 	cluster := testcluster.New(t, testcluster.Config{Members: members})
 	return cluster, cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
@@ -264,8 +264,8 @@ func TestClientFollowsLeader(t *testing.T) {
 	}
 }
 
-// A leader that is cut off from the network never answers. The client must stop waiting for it, and find the new leader
-// by asking the other members.
+// A leader behind a network partition never answers. The client must stop waiting for it, and find the new leader
+// by asking the other nodes.
 func TestClientLeavesSilentLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster, event, c := eveningOn(t, 3)

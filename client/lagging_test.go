@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// script is a fake member that answers each Watch call with the next prepared list of changes.
+// script is a fake node that answers each Watch call with the next prepared list of changes.
 type script struct {
 	api.UnimplementedClusterServer
 	api.UnimplementedReadsServer
@@ -50,7 +50,7 @@ func (s *script) Stream(req *api.ReadRequest, stream grpc.ServerStreamingServer[
 	return nil
 }
 
-// The watcher reconnects several times, each time to a simulated member that lags behind, repeats changes, or has lost
+// The watcher reconnects several times, each time to a simulated node that lags behind, repeats changes, or has lost
 // its leader. The watcher must still deliver each change once and in order.
 func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	changes := func(revision holdfast.Revision, stale uint32, seats ...holdfast.SeatIndex) *api.ReadAnswer {
@@ -63,16 +63,16 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	}
 	s := &script{plays: [][]*api.ReadAnswer{
 		{cut(5), changes(6, 0, 1)},
-		// A member that lags behind sends an outdated full state.
+		// A node that lags behind sends an outdated full state.
 		{cut(4)},
-		// A member repeats the changes of revision 6, which the watcher has already delivered.
+		// A node repeats the changes of revision 6, which the watcher has already delivered.
 		{changes(6, 0, 1), changes(8, 0, 2, 3)},
-		// A member that has lost its leader sends changes that are 60 seconds stale.
+		// A node that has lost its leader sends changes that are 60 seconds stale.
 		{changes(9, 60_000, 1)},
 		// Only the second message has a new change. The others are an outdated heartbeat, a current heartbeat, and a
 		// full state that the watcher already has.
 		{changes(7, 0), changes(9, 0, 1), changes(9, 0), cut(9)},
-		// A member that no longer has the changes after revision 9 sends the full state.
+		// A node that no longer has the changes after revision 9 sends the full state.
 		{cut(12)},
 	}}
 	pipe := bufconn.Listen(1 << 16)

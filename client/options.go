@@ -56,6 +56,6 @@ type ReadOption readOption
 
 type readOption conn.ReadOption
 
-// AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
-// LogPosition.Stale says how old the data may be. A member catches up before it answers holdfast.NotFound.
+// AllowStale lets any node answer a read from its local state, which may lag behind the leader's. The result's
+// LogPosition.Stale says how old the data may be. A node catches up before it answers holdfast.NotFound.
 func AllowStale() ReadOption { return ReadOption(conn.AllowStale()) }

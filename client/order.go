@@ -25,22 +25,22 @@ func (c *Client) Orders(
 	return conn.Items(ctx, c, event, query.Orders, query.OrdersRequest{}, conn.ReadOptions(opts)...)
 }
 
-// OrdersOf is like Orders, but returns only the orders placed with the email address that mailHash identifies.
+// OrdersOf is like Orders, but returns only the orders placed with the email address that emailHash identifies.
 func (c *Client) OrdersOf(
-	ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash, opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, emailHash holdfast.EmailHash, opts ...ReadOption,
 ) iter.Seq2[holdfast.Order, error] {
-	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash}, conn.ReadOptions(opts)...)
+	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{EmailHash: emailHash}, conn.ReadOptions(opts)...)
 }
 
-// MailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
-// holdfast.OrderWithoutMail if the order has no email address.
+// EmailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
+// holdfast.OrderWithoutEmail if the order has no email address.
 //
-// Pass a zero mailHash to use the order's current address. Another value is for holdfast's own programs, which store the
+// Pass a zero emailHash to use the order's current address. Another value is for holdfast's own programs, which store the
 // new address first. It invalidates the links in earlier emails: see holdfast.Order.TicketVersion.
-func (c *Client) MailOrder(
-	ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, mailHash holdfast.MailHash,
+func (c *Client) EmailOrder(
+	ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, emailHash holdfast.EmailHash,
 ) error {
-	_, err := c.conn().Submit(ctx, event, &command.MailOrder{Order: id, MailHash: mailHash})
+	_, err := c.conn().Submit(ctx, event, &command.EmailOrder{Order: id, EmailHash: emailHash})
 	return err
 }
 
@@ -52,7 +52,7 @@ func (c *Client) OrderReceipts(ctx context.Context, event holdfast.EventRef, ord
 }
 
 // ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts
-// the seats back on sale, except for tickets that were passed on or used at a door. It is refused with
+// the seats back on sale, except for tickets that were transferred or used at a door. It is refused with
 // holdfast.ReturnNotAllowed unless the organizer has offered such refunds: see holdfast.Order.ReturnUntil.
 func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
 	_, err := c.conn().Submit(ctx, event, &command.ReturnOrder{Order: id})

@@ -58,7 +58,7 @@ type UnmatchedPayment struct {
 }
 
 // ReportUnmatchedPayment tells the shard about a payment that has no order, for example because it arrived after its
-// hold had expired. The shard sells the hold's seats to the buyer if they are still free, and otherwise cancels or
+// hold had expired. The shard sells the hold's seats to the buyer if they are still available, and otherwise cancels or
 // refunds the payment.
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,

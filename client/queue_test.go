@@ -77,7 +77,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	}
 	cluster.SetWall(start.Add(time.Hour))
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	if p, err := queue.ReadEntry(ctx, c, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn ||
+	if p, err := queue.ReadEntry(ctx, c, entries[1]); err != nil || p.State != holdfast.QueueEntryWaiting || p.Drawn ||
 		p.Number != entries[1].Number {
 		t.Errorf("the queue entry before the draw: %+v, %v", p, err)
 	}
@@ -91,13 +91,13 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	}
 	l, err := c.Queue(ctx, event, client.AllowStale())
 	if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 4 || l.DrawnEntries != 3 || l.Seed != record.Seed ||
-		l.Counts[holdfast.EntryWaiting] != 4 {
+		l.Counts[holdfast.QueueEntryWaiting] != 4 {
 		t.Errorf("the queue after the draw: %+v, %v", l, err)
 	}
 
 	cluster.SetWall(start.Add(3 * time.Hour))
 	if e, err := c.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil ||
-		e.Queue.Units.Free != 20 {
+		e.Queue.Units.Available != 20 {
 		t.Errorf("the event when its sale opens: %+v, %v", e, err)
 	}
 	if _, err := queue.StartSession(ctx, c, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 ||
@@ -121,7 +121,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Fatalf("starting a session after the call returned %+v, %v", turn, err)
 	}
 	buyer := first.Key.Buyer()
-	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number ||
+	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || v.State != holdfast.QueueEntryAdmitted || v.Number != first.Number ||
 		v.SessionRemaining <= 0 {
 		t.Errorf("the visitor: %+v, %v", v, err)
 	}
@@ -144,7 +144,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := queue.ReadEntry(ctx, c, first); err != nil || p.State != holdfast.EntryFinished {
+	if p, err := queue.ReadEntry(ctx, c, first); err != nil || p.State != holdfast.QueueEntryFinished {
 		t.Errorf("the queue entry of a buyer with an order: %+v, %v", p, err)
 	}
 	forged := late
@@ -193,7 +193,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		Tier:    holdfast.AnyTier,
 	}
 	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
-		t.Errorf("joining the waitlist while seats are free returned %v", err)
+		t.Errorf("joining the waitlist while seats are available returned %v", err)
 	}
 	request.Count = 0
 	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.Invalid) {

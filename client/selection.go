@@ -11,7 +11,7 @@ import (
 )
 
 // Selection is one item of a request for tickets: a Best, Seats, SeatIndexes, General, Wheelchair, Wish, Choice or
-// Extra.
+// AddOn.
 //
 // Names are those of the event's description, in any letter case. An unknown name is an error of kind holdfast.Invalid,
 // which lists the valid ones. So is a name that fits several things. The client caches each event's names and notices
@@ -21,7 +21,7 @@ type Selection interface {
 	indexes(e *view.Event) (command.SeatSelection, error)
 }
 
-// Best selects the best free seats, side by side in one row.
+// Best selects the best available seats, side by side in one row.
 type Best struct {
 	Count      int
 	Section    string // empty means any section
@@ -79,7 +79,7 @@ func (g General) indexes(e *view.Event) (s command.SeatSelection, err error) {
 	return s, err
 }
 
-// Wheelchair selects the best free wheelchair space, and seats for companions beside it. Unless the request names an
+// Wheelchair selects the best available wheelchair space, and seats for companions beside it. Unless the request names an
 // allocation, all its seats come from that of the wheelchair spaces.
 type Wheelchair struct {
 	Companions int
@@ -96,16 +96,16 @@ func (w Wheelchair) indexes(e *view.Event) (command.SeatSelection, error) {
 	return s, err
 }
 
-// Extra sets how many of an add-on, such as parking, the hold has. In a Swap, a Count of 0 removes the extra. A new
+// AddOn sets how many of an add-on, such as parking, the hold has. In a Swap, a Count of 0 removes the add-on. A new
 // hold needs tickets too.
-type Extra struct {
+type AddOn struct {
 	Name  string
 	Count int
 }
 
-func (x Extra) indexes(e *view.Event) (command.SeatSelection, error) {
-	section, err := e.Spec.FindExtra(x.Name, x.Count)
-	return command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(x.Count)}, err
+func (x AddOn) indexes(e *view.Event) (command.SeatSelection, error) {
+	section, err := e.Spec.FindAddOn(x.Name, x.Count)
+	return command.SeatSelection{Kind: command.SelectAddOn, Section: section, Count: uint8(x.Count)}, err
 }
 
 func count(n int) (uint8, error) {

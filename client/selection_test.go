@@ -97,7 +97,7 @@ func TestUnknownNamesListTheValidOnes(t *testing.T) {
 	wantInvalid(t, hold(client.Best{Count: 1, Section: "pit"}), "section", `"stalls", "floor"`)
 	wantInvalid(t, hold(client.General{Count: 1, Section: "stalls"}), "section", `"floor"`)
 	wantInvalid(t, hold(client.Seats{"stalls/A/11"}), "seats", "stalls/A/11")
-	wantInvalid(t, hold(client.Extra{Name: "parking", Count: 1}), "extras", "none")
+	wantInvalid(t, hold(client.AddOn{Name: "parking", Count: 1}), "add_ons", "none")
 	wantInvalid(t, hold(client.Wheelchair{}), "wheelchair", "")
 }
 

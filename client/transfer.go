@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file passes tickets on, and returns them for resale. docs/concepts/money.md has the rules. The caller checks that
+// This file transfers tickets, and returns them for resale. docs/concepts/money.md has the rules. The caller checks that
 // the person who asks holds the ticket: see holdfast.Ticket.Holder.
 
 // TicketRequest names a ticket as its holder has seen it.
@@ -30,45 +30,45 @@ func (r *TicketRequest) header(kind command.Kind) command.Header {
 	return conn.BuyerHeader(holdfast.CommandID{}, r.IdempotencyKey, kind, holdfast.BuyerID{byte(r.Ticket.Number)}, r.Ticket.Order.Hold())
 }
 
-// OfferRequest offers a ticket to a friend.
-type OfferRequest struct {
+// TransferRequest starts the transfer of a ticket to a friend.
+type TransferRequest struct {
 	TicketRequest
 	Transfer holdfast.TransferID // optional; see NewTransferID
-	// MailHash and Person are optional: the hash of the friend's address, and the address encrypted for Transfer. With
-	// them, holdfast mails the offer. Without them, the caller tells the friend.
-	MailHash holdfast.MailHash
-	Person   []byte
+	// EmailHash and Person are optional: the hash of the friend's address, and the address encrypted for Transfer. With
+	// them, holdfast emails the transfer. Without them, the caller tells the friend.
+	EmailHash holdfast.EmailHash
+	Person    []byte
 }
 
-// NewTransferID returns an unused id for an offer of a ticket of this event.
+// NewTransferID returns an unused id for a transfer of a ticket of this event.
 func NewTransferID(event holdfast.EventID) holdfast.TransferID {
 	var random [6]byte
 	rand.Read(random[:])
 	return holdfast.NewTransferID(event, time.Now(), random)
 }
 
-// OfferTicket offers a ticket to a friend, and returns the id that AcceptTicket needs. The ticket stays valid for its
+// StartTransfer starts the transfer of a ticket to a friend, and returns the id that AcceptTransfer needs. The ticket stays valid for its
 // holder until then. It is refused with holdfast.TransferNotAllowed unless the event allows transfers now, and with
-// holdfast.TransferPending while the ticket has another offer.
-func (c *Client) OfferTicket(ctx context.Context, req OfferRequest) (holdfast.TransferID, error) {
+// holdfast.TransferAlreadyPending while the ticket has another transfer.
+func (c *Client) StartTransfer(ctx context.Context, req TransferRequest) (holdfast.TransferID, error) {
 	if req.Transfer.IsZero() {
 		req.Transfer = NewTransferID(req.Ticket.Order.Event())
 	}
-	_, err := c.conn().Submit(ctx, req.Event, &command.OfferTicket{Header: req.header(command.KindFor[command.OfferTicket]()),
+	_, err := c.conn().Submit(ctx, req.Event, &command.StartTransfer{Header: req.header(command.KindFor[command.StartTransfer]()),
 		Order:  req.Ticket.Order,
-		Ticket: req.Ticket.Number, Version: req.Version, Transfer: req.Transfer, MailHash: req.MailHash,
+		Ticket: req.Ticket.Number, Version: req.Version, Transfer: req.Transfer, EmailHash: req.EmailHash,
 		Person: req.Person})
 	return req.Transfer, err
 }
 
-// WithdrawOffer ends an offer. It is refused with holdfast.TransferEnded if the friend has accepted it.
-func (c *Client) WithdrawOffer(ctx context.Context, req TicketRequest, transfer holdfast.TransferID) error {
-	_, err := c.conn().Submit(ctx, req.Event, &command.WithdrawOffer{Header: req.header(command.KindFor[command.WithdrawOffer]()),
+// CancelTransfer ends a transfer. It is refused with holdfast.TransferEnded if the friend has accepted it.
+func (c *Client) CancelTransfer(ctx context.Context, req TicketRequest, transfer holdfast.TransferID) error {
+	_, err := c.conn().Submit(ctx, req.Event, &command.CancelTransfer{Header: req.header(command.KindFor[command.CancelTransfer]()),
 		Order: req.Ticket.Order, Transfer: transfer})
 	return err
 }
 
-// AcceptRequest accepts an offered ticket.
+// AcceptRequest accepts the ticket of a pending transfer.
 type AcceptRequest struct {
 	Event    holdfast.EventRef
 	Order    holdfast.OrderID
@@ -76,18 +76,18 @@ type AcceptRequest struct {
 	Person   []byte // optional: the friend's name and address, encrypted for Transfer
 }
 
-// AcceptTicket makes the friend the ticket's holder, and raises its version, so that only a new code is valid. Repeating
-// it changes nothing. It is refused with holdfast.TransferEnded if the offer was withdrawn or has expired.
-func (c *Client) AcceptTicket(ctx context.Context, req AcceptRequest) error {
-	_, err := c.conn().Submit(ctx, req.Event, &command.AcceptTicket{Order: req.Order, Transfer: req.Transfer, Person: req.Person})
+// AcceptTransfer makes the friend the ticket's holder, and raises its version, so that only a new code is valid. Repeating
+// it changes nothing. It is refused with holdfast.TransferEnded if the transfer was cancelled or has expired.
+func (c *Client) AcceptTransfer(ctx context.Context, req AcceptRequest) error {
+	_, err := c.conn().Submit(ctx, req.Event, &command.AcceptTransfer{Order: req.Order, Transfer: req.Transfer, Person: req.Person})
 	return err
 }
 
-// OrdersHeldBy returns the orders with a ticket that was passed on to the address that mailHash identifies. Their
+// OrdersHeldBy returns the orders with a ticket that was transferred to the address that emailHash identifies. Their
 // Transfers are only those by which this address holds a ticket. The holder may see nothing else of the order.
-func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash,
+func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, emailHash holdfast.EmailHash,
 	opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
-	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash, AsHolder: true}, conn.ReadOptions(opts)...)
+	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{EmailHash: emailHash, AsHolder: true}, conn.ReadOptions(opts)...)
 }
 
 // ReturnTicket offers a ticket's seat to the waitlist, or else to all buyers. The ticket is no longer valid, and is

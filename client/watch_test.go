@@ -122,7 +122,7 @@ func TestWatchesDoNotStarveOtherCalls(t *testing.T) {
 	for _, w := range watchers {
 		w.until(seats.Revision)
 	}
-	for _, err := range c.OrdersOf(t.Context(), event, holdfast.MailHash{1}) {
+	for _, err := range c.OrdersOf(t.Context(), event, holdfast.EmailHash{1}) {
 		must(t, err)
 	}
 }

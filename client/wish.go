@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-// Wish selects the best tickets, seats or standing places, that meet all its conditions. The shard decides in one
-// command, with the prices of that moment and of the request's code. Beside a Wish, a request can select only extras.
+// Wish selects the best tickets, seats or standing tickets, that meet all its conditions. The shard decides in one
+// command, with the prices of that moment and of the request's code. Beside a Wish, a request can select only add-ons.
 //
 // If nothing fits, the request is refused with holdfast.WishUnmet. That refusal of a Hold, and one for a limit on
 // tickets, has the nearest things that are available in Refusal.Choices: see Choice.

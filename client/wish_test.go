@@ -22,7 +22,7 @@ func TestAWishIsHeldOrAnsweredWithChoices(t *testing.T) {
 	})
 	c := cluster.Client()
 
-	// The highest price includes the fee.
+	// The maximum price includes the fee.
 	wish := client.Wish{Count: 2, Sections: []string{"Stalls", ""}, PriceMaxMinor: 5000}
 	h, err := c.Hold(t.Context(), holdOf(event, 1, wish))
 	if err != nil || !slices.Equal(h.Seats, []holdfast.SeatIndex{2, 3}) {
@@ -42,5 +42,5 @@ func TestAWishIsHeldOrAnsweredWithChoices(t *testing.T) {
 	_, err = c.Hold(t.Context(), holdOf(event, 3, client.Wish{Count: 1, Wheelchairs: 1}))
 	wantInvalid(t, err, "wheelchairs", "no wheelchair spaces")
 	_, err = c.Hold(t.Context(), holdOf(event, 3, client.Wish{Count: 1}, client.Best{Count: 1}))
-	wantInvalid(t, err, "selections", "only extras")
+	wantInvalid(t, err, "selections", "only add-ons")
 }

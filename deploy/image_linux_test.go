@@ -120,7 +120,7 @@ func TestPodsRunInTheImage(t *testing.T) {
 	volumes := t.TempDir()
 	run(t, "sh", "-ec", `cd "$1"; holdfast ca init --cluster test; mkdir settings holdfast-frontend
 		for n in 0 1 2; do holdfast ca issue member holdfast-node-$n --out holdfast-node-$n-identity; done
-		holdfast ca issue settlement frontend --out holdfast-frontend-identity
+		holdfast ca issue payment frontend --out holdfast-frontend-identity
 		holdfast ca issue operator backup --out holdfast-backup-identity; mkdir holdfast-backup
 		holdfast backup key backup.key | tee holdfast-backup/RECIPIENT >holdfast-backup/PERSONAL_RECIPIENT
 		echo /tmp/backups >holdfast-backup/LOCATION

@@ -111,7 +111,7 @@ imagePullSecrets: [{name: pull}]
 node: {replicas: 5, ordersPerSecond: 1000000, storageClass: fast, extraArgs: [--log-level=warn]}
 backup: {claim: backups, keep: 1000000, extraArgs: [--personal-days=14]}
 frontend:
-  {ingress: {className: nginx}, payments: stripe, publishableKey: pk_test_1, connections: 1048576, settings: {limits: {streams: 2097152}}, extraArgs: [--mail=log]}
+  {ingress: {className: nginx}, payments: stripe, publishableKey: pk_test_1, connections: 1048576, settings: {limits: {streams: 2097152}}, extraArgs: [--email=log]}
 `), 0o644))
 	text := run(t, "helm", "template", "shop", "helm/holdfast", "-f", values)
 	_, settings := check(t, text)

@@ -35,11 +35,11 @@ type ballot struct {
 
 	// From the close on.
 	sealedDates []holdfast.EventID
-	// halls has a copy of each of the sealedDates, as far as they are sealed, until the ballot is decided. The first allocation
-	// searches these, so that a seat that becomes free meanwhile cannot change it.
-	halls     []*event
-	head      [][]byte // the record's lines before the entries
-	hashState []byte   // while it is BallotClosed: SHA-256 after the lines so far
+	// seatingPlans has a copy of each of the sealedDates, as far as they are sealed, until the ballot is decided. The first allocation
+	// searches these, so that a seat that becomes available meanwhile cannot change it.
+	seatingPlans []*event
+	head         [][]byte // the record's lines before the entries
+	hashState    []byte   // while it is BallotClosed: SHA-256 after the lines so far
 	// order has the slots of the entries: as in the record, and then by position, as far as the draw has come.
 	order       container.Array[uint32]
 	sealedMs    int64 // wall clock; 0 while there is no record
@@ -56,8 +56,8 @@ type ballot struct {
 	winners            uint32                       // entries with awards
 	offers             uint32                       // entries that were offered seats
 	withdrawn          uint32                       // entries that were withdrawn after the close, without an offer
-	mailGap            holdfast.Clock               // between the mails of two offers
-	nextMailAt         holdfast.Clock
+	emailGap           holdfast.Clock               // between the emails of two offers
+	nextEmailAt        holdfast.Clock
 	remindedMs         int64 // wall clock of the latest RemindWinners; 0: none
 
 	next      ballotCursors
@@ -71,7 +71,7 @@ type ballot struct {
 // ballotCursors say where each pass through a ballot's entries goes on. They count from 0.
 type ballotCursors struct {
 	seal, erase       uint32 // slots that are done
-	draw, offer, mail uint32 // indexes in ballot.order; but see ballot.mailsEnd
+	draw, offer, mail uint32 // indexes in ballot.order; but see ballot.emailsEnd
 	remind            uint32 // an index in ballot.order, once ballot.remindedMs is set
 	// deferred counts the entries that the shuffle has moved to the end of ballot.order.
 	deferred uint32
@@ -97,9 +97,9 @@ func freezeBallots(ballots []*ballot, pin *container.Pin) (frozen []*ballot) {
 		c.order = b.order.Freeze(pin)
 		c.awards = b.awards.Freeze(pin)
 		c.crowds.entries = slices.Clone(b.crowds.entries)
-		c.halls = nil
-		for _, hall := range b.halls {
-			c.halls = append(c.halls, &event{spec: hall.spec, termsVersion: hall.termsVersion, units: hall.units.Freeze(pin)})
+		c.seatingPlans = nil
+		for _, seatingPlan := range b.seatingPlans {
+			c.seatingPlans = append(c.seatingPlans, &event{spec: seatingPlan.spec, termsVersion: seatingPlan.termsVersion, units: seatingPlan.units.Freeze(pin)})
 		}
 		frozen = append(frozen, &c)
 	}
@@ -149,7 +149,7 @@ func (b *ballot) isSealing() bool {
 	return b.state >= holdfast.BallotClosed && b.state <= holdfast.BallotDrawing
 }
 
-// isSealed reports whether a ballot needs the event's free seats and its codes to stay as they are.
+// isSealed reports whether a ballot needs the event's available seats and its codes to stay as they are.
 func (s *state) isSealed(e *event) bool {
 	return e.hasBallotPhase && slices.ContainsFunc(s.ballotsOfShow(e), func(b *ballot) bool {
 		return b.isSealing() && slices.Contains(b.sealedDates, e.id)
@@ -194,7 +194,7 @@ func (m *Machine) enterBallot(c *command.EnterBallot) holdfast.Outcome {
 		b.entries.setWish(slot, &wish)
 		return holdfast.OK
 	}
-	b.entries.add(ballotEntry{Buyer: c.Buyer, ID: c.Entry, Mail: mailPrefix(c.MailHash[:]), Traits: entryTraitsOf(&c.Traits)},
+	b.entries.add(ballotEntry{Buyer: c.Buyer, ID: c.Entry, Email: emailPrefix(c.EmailHash[:]), Traits: entryTraitsOf(&c.Traits)},
 		&wish, c.Person)
 	return holdfast.OK
 }
@@ -203,7 +203,7 @@ func newBallot(host holdfast.EventID, key eventspec.BallotKey, hashSeed uint64) 
 	return &ballot{host: host, key: key, state: holdfast.BallotOpen, entries: ballotEntries{hashSeed: hashSeed}}
 }
 
-// checkEntry returns OK if the buyer could hold such a wish in this phase, were the seats free. slot is their entry, or 0.
+// checkEntry returns OK if the buyer could hold such a wish in this phase, were the seats available. slot is their entry, or 0.
 func (m *Machine) checkEntry(e *event, b *ballot, slot uint32, c *command.EnterBallot) holdfast.Outcome {
 	if outcome := m.checkEntryCode(e, b, slot, c.Code); outcome != holdfast.OK {
 		return outcome
@@ -290,7 +290,7 @@ func (m *Machine) isPossibleWish(e *event, b *ballot, w *holdfast.BallotWish) bo
 // findSection returns the section with tickets that has this name, or else AnySection.
 func findSection(spec *eventspec.Spec, name string) holdfast.SectionIndex {
 	for i := range spec.Sections {
-		if s := holdfast.SectionIndex(i); spec.Sections[i].Name == name && !spec.IsExtra(s) {
+		if s := holdfast.SectionIndex(i); spec.Sections[i].Name == name && !spec.IsAddOn(s) {
 			return s
 		}
 	}
@@ -337,7 +337,7 @@ func (b *ballot) erasePerson(slot uint32) {
 		wish.code = holdfast.AccessCode{}
 	}
 	b.entries.setData(slot, wish, nil)
-	b.entries.Edit(slot).Mail = mailPrefix{}
+	b.entries.Edit(slot).Email = emailPrefix{}
 	b.entries.eraseTraits(slot)
 }
 
@@ -361,7 +361,7 @@ func (m *Machine) isOfferToAnotherEntrant(e *event, hold holdfast.HoldID, entran
 
 // entryOfOffer returns the entry to which a ballot has offered a hold of the event, or nil.
 func (m *Machine) entryOfOffer(e *event, hold holdfast.HoldID) *ballotEntry {
-	if !hold.IsMailedOffer() {
+	if !hold.IsEmailedOffer() {
 		return nil
 	}
 	for _, b := range m.state.ballotsOfShow(e) {
@@ -375,7 +375,7 @@ func (m *Machine) entryOfOffer(e *event, hold holdfast.HoldID) *ballotEntry {
 	return nil
 }
 
-// remindWinners begins a pass that mails the entrants whose seats are held and not paid.
+// remindWinners begins a pass that emails the entrants whose seats are held and not paid.
 func (m *Machine) remindWinners(c *command.RemindWinners) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -392,8 +392,8 @@ func (m *Machine) remindWinners(c *command.RemindWinners) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// mailsPerMinuteDefault is half of what an ordinary Stripe account takes.
-const mailsPerMinuteDefault = 600
+// emailsPerMinuteDefault is half of what an ordinary Stripe account takes.
+const emailsPerMinuteDefault = 600
 
 // drawBallot fixes the seed of a sealed ballot. The following steps shuffle its entries, and give them seats. A paused
 // sale does not hold it up: the organizer could read the beacon meanwhile, and abandon a draw that they dislike.
@@ -420,11 +420,11 @@ func (m *Machine) drawBallot(c *command.DrawBallot) holdfast.Outcome {
 	b.round = c.Beacon
 	b.secret = c.Secret
 	b.drawnMs = m.state.wallMs
-	mailsPerMinute := uint32(mailsPerMinuteDefault)
+	emailsPerMinute := uint32(emailsPerMinuteDefault)
 	if c.OrdersPerMinute > 0 {
-		mailsPerMinute = max(c.OrdersPerMinute/2, 1) // the other half is for other sales, and for retries
+		emailsPerMinute = max(c.OrdersPerMinute/2, 1) // the other half is for other sales, and for retries
 	}
-	b.mailGap = clockFromMs(60_000) / holdfast.Clock(mailsPerMinute)
+	b.emailGap = clockFromMs(60_000) / holdfast.Clock(emailsPerMinute)
 	m.setBallotState(b, holdfast.BallotDrawing)
 	return holdfast.OK
 }
@@ -467,7 +467,7 @@ func (m *Machine) advanceBallots(e *event) {
 		switch {
 		case b.state < holdfast.BallotDrawing && !slices.ContainsFunc(dates, isInPhase):
 			b.ended = true
-			b.halls = nil
+			b.seatingPlans = nil
 			b.hashState = nil
 			if b.sealedMs != 0 {
 				b.abandonedMs = m.state.wallMs
@@ -491,7 +491,7 @@ func (m *Machine) setBallotState(b *ballot, to holdfast.BallotState) {
 	}
 }
 
-// checkBallots refuses an update that would change what entrants were told, or a sealed hall.
+// checkBallots refuses an update that would change what entrants were told, or a sealed seating plan.
 func (m *Machine) checkBallots(e *event, u *update) *explanation {
 	old := e.spec
 	next := &u.next
@@ -500,7 +500,7 @@ func (m *Machine) checkBallots(e *event, u *update) *explanation {
 			continue
 		}
 		if next.PhaseOfBallot(&b.key) < 0 {
-			return conflict("phases", "people have entered the ballot of %q: keep its opening, its close, its draw and its audience",
+			return conflict("phases", "people have entered the ballot of %q: its opening, closing and draw times and its audience cannot change",
 				old.Phases[old.PhaseOfBallot(&b.key)].Name)
 		}
 		for i := range old.Sections {
@@ -512,12 +512,12 @@ func (m *Machine) checkBallots(e *event, u *update) *explanation {
 		}
 	}
 	if m.state.isSealed(e) && !eventspec.Equal(sealedParts(old), sealedParts(next)) {
-		return hallSealed("sections")
+		return seatingPlanSealed("sections")
 	}
 	return nil
 }
 
-// sealedParts returns a spec with only the parts to which a sealed hall's seats and codes refer. The times of its days are not
+// sealedParts returns a spec with only the parts to which a sealed seating plan's seats and codes refer. The times of its days are not
 // among them, because a postponement moves those.
 func sealedParts(s *eventspec.Spec) eventspec.Spec {
 	parts := eventspec.Spec{Sections: s.Sections, Removed: s.Removed, Allocations: s.Allocations, Accessible: s.Accessible,
@@ -531,7 +531,7 @@ func sealedParts(s *eventspec.Spec) eventspec.Spec {
 	return parts
 }
 
-func hallSealed(field string) *explanation {
+func seatingPlanSealed(field string) *explanation {
 	return conflict(field, "the ballot has closed, and is not drawn yet: change seats, prices and phases after its result")
 }
 
@@ -542,5 +542,5 @@ func (m *Machine) usesBallot(e *event) bool {
 
 // hasBusyBallot reports whether the event stores a ballot that still has work to do, or is too large for an export.
 func (e *event) hasBusyBallot() bool {
-	return slices.ContainsFunc(e.ballots, func(b *ballot) bool { return !b.isFinished() || b.entries.Len() > moveRecordsMax })
+	return slices.ContainsFunc(e.ballots, func(b *ballot) bool { return !b.isFinished() || b.entries.Len() > migrationRecordsMax })
 }

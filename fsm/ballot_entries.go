@@ -30,7 +30,7 @@ type ballotEntries struct {
 type ballotEntry struct {
 	Buyer     holdfast.BuyerID
 	ID        holdfast.HoldID
-	Mail      mailPrefix
+	Email     emailPrefix
 	Traits    entryTraits
 	Crowd     uint32           // see ballotCrowds; 0 if its network is not crowded
 	Data      uint32           // slot of its first chunk. The data is an entryWish, followed by the encrypted address.
@@ -46,8 +46,8 @@ func (entry *ballotEntry) hasOffer() bool {
 	return entry.State == entryWon || entry.State == entryOffered
 }
 
-// mailPrefix is the start of a holdfast.MailHash: enough to find the few entries whose address must be decrypted.
-type mailPrefix [4]byte
+// emailPrefix is the start of a holdfast.EmailHash: enough to find the few entries whose address must be decrypted.
+type emailPrefix [4]byte
 
 type entryState uint8
 

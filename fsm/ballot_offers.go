@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
-// This file finds seats for a ballot's entries, as for any wish, and holds them like a mailed offer of the waitlist. The first
-// allocation searches the sealed halls. Afterwards, seats that become free start a pass through the entries that still wait.
+// This file finds seats for a ballot's entries, as for any wish, and holds them like an emailed offer of the waitlist. The first
+// allocation searches the sealed seating plans. Afterwards, seats that become available start a pass through the entries that still wait.
 
 // An entrySearch looks for the seats of entries, within one step.
 type entrySearch struct {
@@ -26,9 +26,9 @@ type entrySearch struct {
 }
 
 type searchedDate struct {
-	event    *event
-	hall     *event // the sealed copy, or else event itself
-	sections []holdfast.SectionIndex
+	event       *event
+	seatingPlan *event // the sealed copy, or else event itself
+	sections    []holdfast.SectionIndex
 	// wasPublic is set in a later phase. It says for each allocation whether the ballot sold its seats.
 	wasPublic []bool
 }
@@ -39,20 +39,20 @@ type sectionNumbers struct {
 	numbers []holdfast.SectionIndex
 }
 
-func (s *entrySearch) addDate(e, hall *event) *searchedDate {
+func (s *entrySearch) addDate(e, seatingPlan *event) *searchedDate {
 	b := s.ballot
 	known := b.sectionsOf[e.id]
-	if known == nil || known.spec != hall.spec {
-		known = &sectionNumbers{spec: hall.spec}
+	if known == nil || known.spec != seatingPlan.spec {
+		known = &sectionNumbers{spec: seatingPlan.spec}
 		if b.sectionsOf == nil {
 			b.sectionsOf = map[holdfast.EventID]*sectionNumbers{}
 		}
 		b.sectionsOf[e.id] = known
 	}
 	for _, name := range b.sections[len(known.numbers):] {
-		known.numbers = append(known.numbers, findSection(hall.spec, name))
+		known.numbers = append(known.numbers, findSection(seatingPlan.spec, name))
 	}
-	s.dates = append(s.dates, searchedDate{event: e, hall: hall, sections: known.numbers})
+	s.dates = append(s.dates, searchedDate{event: e, seatingPlan: seatingPlan, sections: known.numbers})
 	return &s.dates[len(s.dates)-1]
 }
 
@@ -79,14 +79,14 @@ func (s *entrySearch) firstDate(w *entryWish, fits func(i int) bool) (found *sea
 func (s *entrySearch) plan(d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code uint32) bool {
 	requested := holdfast.Public
 	if w.wheelchairs > 0 {
-		requested = d.hall.spec.Accessible.Allocation
+		requested = d.seatingPlan.spec.Accessible.Allocation
 	}
-	if !s.selectOn(d, w) || !d.hall.validSelections(requested, s.selections) {
+	if !s.selectOn(d, w) || !d.seatingPlan.validSelections(requested, s.selections) {
 		return false
 	}
-	p := s.machine.beginPlan(d.hall, buyer, 0, code, requested)
+	p := s.machine.beginPlan(d.seatingPlan, buyer, 0, code, requested)
 	p.steps = s.entrySteps
-	outcome := s.machine.planSelections(d.hall, s.selections)
+	outcome := s.machine.planSelections(d.seatingPlan, s.selections)
 	s.entrySteps = p.steps
 	return outcome == holdfast.OK
 }
@@ -137,17 +137,17 @@ func (s *entrySearch) award(index uint32) {
 	}
 	b.winners++
 	for _, unit := range m.plan.units {
-		d.hall.units.Award(unit)
+		d.seatingPlan.units.Award(unit)
 		b.awards.Grow(b.awards.Len() + 1)
 		*b.awards.Edit(uint32(b.awards.Len() - 1)) = awardedSeat{index, d.event.id, unit}
 	}
 	if entry.State == entryWaiting && m.mayOffer(d.event, &entry, m.plan.tickets) && m.planStillHolds(d.event) {
 		hold := m.state.holds.Edit(s.offer(d.event, slot, entryWon))
-		hold.TermsVersion = min(hold.TermsVersion, d.hall.termsVersion)
+		hold.TermsVersion = min(hold.TermsVersion, d.seatingPlan.termsVersion)
 	}
 }
 
-// planStillHolds reports whether m.plan, which was made in an event's sealed hall, can be carried out in the event.
+// planStillHolds reports whether m.plan, which was made in an event's sealed seating plan, can be carried out in the event.
 func (m *Machine) planStillHolds(e *event) bool {
 	p := &m.plan
 	if p.code != 0 {
@@ -155,7 +155,7 @@ func (m *Machine) planStillHolds(e *event) bool {
 			return false
 		}
 	}
-	isTaken := func(u holdfast.SeatIndex) bool { return e.units.State(u) != holdfast.Free }
+	isTaken := func(u holdfast.SeatIndex) bool { return e.units.State(u) != holdfast.Available }
 	return e.saleState != holdfast.SaleClosed && !slices.ContainsFunc(p.units, isTaken) &&
 		e.units.CheckDays(p.units, nil) == holdfast.OK
 }
@@ -181,14 +181,14 @@ func (m *Machine) unpaidOfferOf(entry *ballotEntry) uint32 {
 	return hold
 }
 
-// takeMailTime returns when the ballot's next paced mail may leave.
-func (b *ballot) takeMailTime(now holdfast.Clock) holdfast.Clock {
-	at := max(b.nextMailAt, now)
-	b.nextMailAt = at + b.mailGap
+// takeEmailTime returns when the ballot's next paced email may leave.
+func (b *ballot) takeEmailTime(now holdfast.Clock) holdfast.Clock {
+	at := max(b.nextEmailAt, now)
+	b.nextEmailAt = at + b.emailGap
 	return at
 }
 
-// offer holds the seats of Machine.plan for an entry, and returns the hold's slot. The mail waits for its turn, so that the
+// offer holds the seats of Machine.plan for an entry, and returns the hold's slot. The email waits for its turn, so that the
 // checkouts do not all reach the payment provider at once, and the time to pay begins with it.
 func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 	m := s.machine
@@ -197,9 +197,9 @@ func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 	entry.State = state
 	entry.Date = e.id
 	b.offers++
-	mailAt := b.takeMailTime(m.state.clock)
+	emailAt := b.takeEmailTime(m.state.clock)
 	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotOffer, Offer: entry.ID,
-		Event: m.event(b.host).index, NotBefore: mailAt, BlocksSeats: true, State: holdfast.EffectPending})
+		Event: m.event(b.host).index, NotBefore: emailAt, BlocksSeats: true, State: holdfast.EffectPending})
 
 	buyerSlot := m.findBuyer(e, entry.Buyer)
 	if buyerSlot == 0 {
@@ -207,7 +207,7 @@ func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 	}
 	rules := &e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot
 	s.steps += 2 * holdSteps
-	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, m.offerDeadline(e, mailAt, rules.PayWithin()))
+	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, m.offerDeadline(e, emailAt, rules.PayWithin()))
 }
 
 // takeBackBallotOffers lets the entries with an unpaid offer for a date wait again at their positions, because the date is being
@@ -238,8 +238,8 @@ func (m *Machine) waitAgain(b *ballot, index uint32) {
 	switch {
 	case len(b.entries.data(slot).person) == 0:
 		m.withdrawEntry(b, slot)
-	case index < b.next.mail: // otherwise mailLosers has yet to come to it
-		m.mailLoser(b, slot)
+	case index < b.next.mail: // otherwise emailLosers has yet to come to it
+		m.emailLoser(b, slot)
 	}
 }
 
@@ -257,7 +257,7 @@ func (b *ballot) isOffering() bool {
 	return b.state == holdfast.BallotDecided && !b.ended && int(b.next.offer) < b.order.Len()
 }
 
-// getsSeatsOf reports whether a decided ballot's entries are offered an event's free seats now: in the ballot's own phase, and in
+// getsSeatsOf reports whether a decided ballot's entries are offered an event's available seats now: in the ballot's own phase, and in
 // later ones for everyone that are no ballots.
 func (b *ballot) getsSeatsOf(e *event) bool {
 	phase := e.spec.PhaseOfBallot(&b.key)
@@ -275,7 +275,7 @@ func (m *Machine) restartBallotOffers(e *event, unit holdfast.SeatIndex) {
 			continue
 		}
 		date := searchedDate{event: e, wasPublic: b.publicIfOver(e)}
-		if unit == NoSeat || !e.units.IsExtra(unit) && !date.isKeptForLaterPhase(unit) {
+		if unit == NoSeat || !e.units.IsAddOn(unit) && !date.isKeptForLaterPhase(unit) {
 			b.next.offer = b.next.firstWaiting
 		}
 	}
@@ -289,7 +289,7 @@ func (b *ballot) publicIfOver(e *event) []bool {
 	return publicAllocationsAt(e.spec, b.lastEntryMs())
 }
 
-// offerToBallots lets the first waiting entries have an event's free seats before anyone else can take them. It reports whether
+// offerToBallots lets the first waiting entries have an event's available seats before anyone else can take them. It reports whether
 // a pass goes on, for which the ordinary waitlist must wait.
 func (m *Machine) offerToBallots(e *event) (goesOn bool) {
 	for _, b := range m.state.ballotsOfShow(e) {
@@ -303,7 +303,7 @@ func (m *Machine) offerToBallots(e *event) (goesOn bool) {
 	return goesOn
 }
 
-// continueOffers offers free seats to the next waiting entries, until it has used a budget. It returns the steps that it took.
+// continueOffers offers available seats to the next waiting entries, until it has used a budget. It returns the steps that it took.
 func (m *Machine) continueOffers(b *ballot, budget int) int {
 	if !b.isOffering() {
 		return 0
@@ -311,7 +311,7 @@ func (m *Machine) continueOffers(b *ballot, budget int) int {
 	search := entrySearch{machine: m, ballot: b}
 	dates := m.state.datesInBallot(m.event(b.host), &b.key)
 	for _, date := range dates {
-		if b.getsSeatsOf(date) && date.units.Total()[holdfast.Free] > 0 {
+		if b.getsSeatsOf(date) && date.units.Total()[holdfast.Available] > 0 {
 			search.addDate(date, date).wasPublic = b.publicIfOver(date)
 		}
 	}
@@ -322,7 +322,7 @@ func (m *Machine) continueOffers(b *ballot, budget int) int {
 		slot := *b.order.At(b.next.offer)
 		search.steps += entrySteps
 		if b.entries.At(slot).State == entryWaiting {
-			search.offerFreeSeats(slot)
+			search.offerAvailableSeats(slot)
 		}
 		if b.next.offer == b.next.firstWaiting && b.entries.At(slot).State != entryWaiting {
 			b.next.firstWaiting++
@@ -346,8 +346,8 @@ func publicAllocationsAt(spec *eventspec.Spec, ms int64) []bool {
 	return isPublic
 }
 
-// offerFreeSeats offers a waiting entry the best seats that fit its wish now, if there are any.
-func (s *entrySearch) offerFreeSeats(slot uint32) {
+// offerAvailableSeats offers a waiting entry the best seats that fit its wish now, if there are any.
+func (s *entrySearch) offerAvailableSeats(slot uint32) {
 	m := s.machine
 	entry := *s.ballot.entries.At(slot)
 	w := s.ballot.entries.wish(slot)

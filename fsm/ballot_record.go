@@ -95,24 +95,24 @@ type (
 		Tier       uint8 `json:"tier,omitempty"`
 		Pool       uint8 `json:"pool,omitempty"`
 		Allocation uint8 `json:"allocation,omitempty"`
-		Free       bool  `json:"free,omitempty"`
+		Free       bool  `json:"free,omitempty"` // the record is hashed, so its names are fixed
 		Wheelchair bool  `json:"wheelchair,omitempty"`
 		Aisle      bool  `json:"aisle,omitempty"`
 	}
 )
 
-// dateLine describes a sealed hall before its first award.
-func dateLine(hall *event) []byte {
-	spec := hall.spec
-	date := recordDate{Event: uint32(hall.id), Name: spec.Name, Currency: string(spec.Currency), PerOrder: hall.rules.SeatsPerHold,
-		NoOrphans: hall.rules.NoOrphans, AccessiblePool: int(spec.Accessible.Allocation),
-		WheelchairsPerOrder: hall.spacesPerOrder(), Sections: recordSections(hall)}
+// dateLine describes a sealed seating plan before its first award.
+func dateLine(seatingPlan *event) []byte {
+	spec := seatingPlan.spec
+	date := recordDate{Event: uint32(seatingPlan.id), Name: spec.Name, Currency: string(spec.Currency), PerOrder: seatingPlan.rules.SeatsPerHold,
+		NoOrphans: seatingPlan.rules.NoOrphans, AccessiblePool: int(spec.Accessible.Allocation),
+		WheelchairsPerOrder: seatingPlan.spacesPerOrder(), Sections: recordSections(seatingPlan)}
 	date.PriceTypes = make([]recordPriceType, spec.PriceTypes())
 	for i, t := range spec.Prices.Types {
 		date.PriceTypes[i] = recordPriceType{t.Name, t.PerOrderMax}
 	}
 	limits := spec.DayLimits()
-	stock := hall.units.Stock()
+	stock := seatingPlan.units.Stock()
 	used := limits.Used(stock)
 	room := limits.Room(stock)
 	for day, capacity := range limits.Capacity {
@@ -122,7 +122,7 @@ func dateLine(hall *event) []byte {
 	}
 	for i := range spec.Tiers {
 		index := holdfast.TierIndex(i)
-		tier := recordTier{Name: spec.Tiers[i].Name, Taken: hall.units.TakenInTier(index), Prices: recordPrices(hall, index)}
+		tier := recordTier{Name: spec.Tiers[i].Name, Taken: seatingPlan.units.TakenInTier(index), Prices: recordPrices(seatingPlan, index)}
 		if limits.Any() {
 			tier.Days = slices.Collect(limits.Days[i].All())
 		}
@@ -132,8 +132,8 @@ func dateLine(hall *event) []byte {
 }
 
 // recordPrices lists the price steps of a tier that have not ended by the clock, and then its normal prices.
-func recordPrices(hall *event, tier holdfast.TierIndex) (prices []recordPrice) {
-	spec := hall.spec
+func recordPrices(seatingPlan *event, tier holdfast.TierIndex) (prices []recordPrice) {
+	spec := seatingPlan.spec
 	add := func(untilTaken uint32, typeMinor []int64) {
 		price := recordPrice{UntilTaken: untilTaken}
 		for _, minor := range typeMinor {
@@ -142,7 +142,7 @@ func recordPrices(hall *event, tier holdfast.TierIndex) (prices []recordPrice) {
 		prices = append(prices, price)
 	}
 	for _, step := range spec.Prices.Steps {
-		if step.Tier.Index() == tier && !isDue(step.Until.UnixMs, hall.sealedAtMs) {
+		if step.Tier.Index() == tier && !isDue(step.Until.UnixMs, seatingPlan.sealedAtMs) {
 			add(step.Seats, step.TypeMinor)
 		}
 	}
@@ -150,21 +150,21 @@ func recordPrices(hall *event, tier holdfast.TierIndex) (prices []recordPrice) {
 	return prices
 }
 
-// recordSections lists a hall's sections, without extras such as parking.
-func recordSections(hall *event) []recordSection {
-	sections := make([]recordSection, len(hall.spec.Sections))
-	for row := range hall.units.Rows() {
-		if hall.spec.IsExtra(row.Section) {
+// recordSections lists a seating plan's sections, without add-ons such as parking.
+func recordSections(seatingPlan *event) []recordSection {
+	sections := make([]recordSection, len(seatingPlan.spec.Sections))
+	for row := range seatingPlan.units.Rows() {
+		if seatingPlan.spec.IsAddOn(row.Section) {
 			continue
 		}
-		described := &hall.spec.Sections[row.Section]
+		described := &seatingPlan.spec.Sections[row.Section]
 		listed := recordRow{First: uint32(row.First)}
 		if !described.General() {
 			listed.Label = described.Rows[row.Ordinal].Label
 		}
 		for _, r := range row.Runs {
 			listed.Runs = append(listed.Runs,
-				recordRun{r.Seats, uint8(r.Tier), uint8(r.Pool), uint8(r.Allocation), r.Free, r.Wheelchair, r.Aisle})
+				recordRun{r.Seats, uint8(r.Tier), uint8(r.Pool), uint8(r.Allocation), r.Available, r.Wheelchair, r.Aisle})
 		}
 		sections[row.Section] = recordSection{described.Name, described.General(), append(sections[row.Section].Rows, listed)}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
-// This file does the work that follows a ballot's close: the seal, the draw, and later the offers of returned seats, the mails to
+// This file does the work that follows a ballot's close: the seal, the draw, and later the offers of returned seats, the emails to
 // those without seats, and the erasure. After the commands of a log entry, one ballot of the shard gets one step of a few
 // milliseconds. All progress is in the state, so a new leader continues where the old one stopped.
 //
@@ -21,18 +21,18 @@ import (
 
 // The budget of a step, and what its parts cost, in the unit of seating.StepsMax.
 const (
-	ballotStepsMax = 2 * seating.StepsMax
-	entrySteps     = 64  // to read or hash an entry
-	lookupSteps    = 8   // to find a buyer or a code on one date
-	hallUnitSteps  = 16  // to copy and describe a seat
-	holdSteps      = 512 // to make a hold, or an effect
+	ballotStepsMax       = 2 * seating.StepsMax
+	entrySteps           = 64  // to read or hash an entry
+	lookupSteps          = 8   // to find a buyer or a code on one date
+	seatingPlanUnitSteps = 16  // to copy and describe a seat
+	holdSteps            = 512 // to make a hold, or an effect
 )
 
 const (
 	// backgroundGapMs is the least time between two steps of a ballot that are not urgent.
 	backgroundGapMs = 50
-	// lostMailsMax is how many mails to entrants without seats an event has in the outbox, so that they delay no receipts.
-	lostMailsMax = 256
+	// lostEmailsMax is how many emails to entrants without seats an event has in the outbox, so that they delay no receipts.
+	lostEmailsMax = 256
 )
 
 // listBallots computes Machine.ballots.
@@ -61,12 +61,12 @@ func (m *Machine) hasUrgentBallot() bool {
 
 // hasWork reports whether a step would get a ballot of m.ballots further.
 func (m *Machine) hasWork(b *ballot) bool {
-	return !m.state.pausedAfterRestore && (b.isUrgent() || m.mayErase(b) || b.isOffering() || m.mayMailLosers(b) || b.isReminding())
+	return !m.state.pausedAfterRestore && (b.isUrgent() || m.mayErase(b) || b.isOffering() || m.mayEmailLosers(b) || b.isReminding())
 }
 
-// mayErase reports whether the ballot has ended, and no mail needs its addresses any more.
+// mayErase reports whether the ballot has ended, and no email needs its addresses any more.
 func (m *Machine) mayErase(b *ballot) bool {
-	return b.ended && int(b.next.mail) == b.mailsEnd() && m.event(b.host).lostMailCount == 0
+	return b.ended && int(b.next.mail) == b.emailsEnd() && m.event(b.host).lostEmailCount == 0
 }
 
 // continueBallots gives a step to the ballot with work that has waited longest for one.
@@ -91,7 +91,7 @@ func (m *Machine) continueBallots() {
 		m.continueDraw(b)
 	default:
 		m.continueOffers(b, ballotStepsMax)
-		m.mailLosers(b)
+		m.emailLosers(b)
 		m.continueReminders(b)
 	}
 }
@@ -129,7 +129,7 @@ func (b *ballot) resumeHash() (hash.Hash, error) {
 	return digest, digest.(encoding.BinaryUnmarshaler).UnmarshalBinary(b.hashState)
 }
 
-// continueSeal writes the next halls and entries into the record. After the last, it publishes the digest.
+// continueSeal writes the next seating plans and entries into the record. After the last, it publishes the digest.
 func (m *Machine) continueSeal(b *ballot) {
 	digest, err := b.resumeHash()
 	invariant.Require(err == nil, "the hash of a ballot's record cannot be resumed: %v", err)
@@ -138,20 +138,20 @@ func (m *Machine) continueSeal(b *ballot) {
 		dates[i] = date.inPhaseAt(b.lastEntryMs()) // if the seal is late, a date can be in its next phase
 	}
 	steps := 0
-	for len(b.halls) < len(dates) && steps < ballotStepsMax {
-		date := dates[len(b.halls)]
-		hall := &event{spec: date.spec, termsVersion: date.termsVersion}
-		hall.units = date.units.Sealed(date.spec.EndedTiers(b.lastEntryMs()))
-		hall.prepareHall(date.id, b.lastEntryMs())
-		line := dateLine(hall)
+	for len(b.seatingPlans) < len(dates) && steps < ballotStepsMax {
+		date := dates[len(b.seatingPlans)]
+		seatingPlan := &event{spec: date.spec, termsVersion: date.termsVersion}
+		seatingPlan.units = date.units.Sealed(date.spec.EndedTiers(b.lastEntryMs()))
+		seatingPlan.prepareSeatingPlan(date.id, b.lastEntryMs())
+		line := dateLine(seatingPlan)
 		digest.Write(line)
-		b.halls = append(b.halls, hall)
+		b.seatingPlans = append(b.seatingPlans, seatingPlan)
 		b.head = append(b.head, line)
-		steps += hallUnitSteps * hall.units.Len()
+		steps += seatingPlanUnitSteps * seatingPlan.units.Len()
 	}
 	lines := newEntryLines(b)
 	banSteps := m.banSteps(dates[0])
-	for len(b.halls) == len(dates) && int(b.next.seal) < b.entries.Slots() && steps < ballotStepsMax {
+	for len(b.seatingPlans) == len(dates) && int(b.next.seal) < b.entries.Slots() && steps < ballotStepsMax {
 		b.next.seal++
 		steps += entrySteps
 		if slot := b.next.seal; b.entries.Has(slot) {
@@ -160,7 +160,7 @@ func (m *Machine) continueSeal(b *ballot) {
 			steps += entrySteps + 3*lookupSteps*len(dates) + banSteps
 		}
 	}
-	if len(b.halls) < len(dates) || int(b.next.seal) < b.entries.Slots() {
+	if len(b.seatingPlans) < len(dates) || int(b.next.seal) < b.entries.Slots() {
 		b.saveHash(digest)
 		return
 	}
@@ -203,8 +203,8 @@ func (e *event) inPhaseAt(ms int64) *event {
 	return &then
 }
 
-// prepareHall derives the fields that a search for seats needs, for a sealed copy of an event.
-func (e *event) prepareHall(id holdfast.EventID, atMs int64) {
+// prepareSeatingPlan derives the fields that a search for seats needs, for a sealed copy of an event.
+func (e *event) prepareSeatingPlan(id holdfast.EventID, atMs int64) {
 	e.id = id
 	e.sealedAtMs = atMs
 	e.phaseIndex = e.spec.PhaseAt(atMs)
@@ -242,7 +242,7 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot uint32) {
 		code, mayBuy := m.entryAccess(date, wish.code)
 		terms := entryTerms{mayBuy: mayBuy, usesCode: code != 0}
 		if code != 0 {
-			terms.pool = m.allocationFor(b.halls[i], holdfast.Public, code)
+			terms.pool = m.allocationFor(b.seatingPlans[i], holdfast.Public, code)
 			terms.allocation = m.state.accessCodes.At(code).Allocation
 			terms.priceType = m.state.accessCodes.At(code).PriceType
 		}
@@ -251,12 +251,12 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot uint32) {
 	b.entries.setData(slot, wish, data.person)
 }
 
-// continueDraw gives the next positions to entries, and to each the best seats of the sealed halls that fit its wish.
+// continueDraw gives the next positions to entries, and to each the best seats of the sealed seating plans that fit its wish.
 func (m *Machine) continueDraw(b *ballot) {
 	search := entrySearch{machine: m, ballot: b}
 	dates := m.sealedEvents(b)
 	for i, date := range dates {
-		search.addDate(date, b.halls[i])
+		search.addDate(date, b.seatingPlans[i])
 	}
 	seed := b.seed()
 	count := uint32(b.order.Len())
@@ -280,20 +280,20 @@ func (m *Machine) continueDraw(b *ballot) {
 	if b.next.draw < count {
 		return
 	}
-	b.halls = nil
+	b.seatingPlans = nil
 	b.decidedMs = m.state.wallMs
 	m.setBallotState(b, holdfast.BallotDecided)
 	m.advanceBallots(m.event(b.host))
 }
 
-// mayMailLosers reports whether entries without seats are still to be told so, and the outbox has room for their mails.
-func (m *Machine) mayMailLosers(b *ballot) bool {
-	return int(b.next.mail) < b.mailsEnd() && m.event(b.host).lostMailCount < lostMailsMax
+// mayEmailLosers reports whether entries without seats are still to be told so, and the outbox has room for their emails.
+func (m *Machine) mayEmailLosers(b *ballot) bool {
+	return int(b.next.mail) < b.emailsEnd() && m.event(b.host).lostEmailCount < lostEmailsMax
 }
 
-// mailsEnd returns where ballotCursors.mail ends, or 0 while the ballot has no result. An abandoned ballot has no order, so its
-// mails go by slot.
-func (b *ballot) mailsEnd() int {
+// emailsEnd returns where ballotCursors.email ends, or 0 while the ballot has no result. An abandoned ballot has no order, so its
+// emails go by slot.
+func (b *ballot) emailsEnd() int {
 	switch b.state {
 	case holdfast.BallotDecided:
 		return b.order.Len()
@@ -303,28 +303,28 @@ func (b *ballot) mailsEnd() int {
 	return 0
 }
 
-// countLostMail keeps event.lostMailCount up to date.
-func (m *Machine) countLostMail(effect *effectRecord, change int) {
+// countLostEmail keeps event.lostEmailCount up to date.
+func (m *Machine) countLostEmail(effect *effectRecord, change int) {
 	if effect.Reason == holdfast.NotificationBallotLost && effect.State == holdfast.EffectPending {
-		m.state.events[effect.Event].lostMailCount += change
+		m.state.events[effect.Event].lostEmailCount += change
 	}
 }
 
-// mailLosers tells the next entries that are still waiting that they have won no seats.
-func (m *Machine) mailLosers(b *ballot) {
-	for steps := 0; m.mayMailLosers(b) && steps < ballotStepsMax; steps += entrySteps {
+// emailLosers tells the next entries that are still waiting that they have won no seats.
+func (m *Machine) emailLosers(b *ballot) {
+	for steps := 0; m.mayEmailLosers(b) && steps < ballotStepsMax; steps += entrySteps {
 		slot := b.next.mail + 1
 		if b.state == holdfast.BallotDecided {
 			slot = *b.order.At(b.next.mail)
 		}
 		b.next.mail++
 		if b.entries.Has(slot) && b.entries.At(slot).State == entryWaiting {
-			m.mailLoser(b, slot)
+			m.emailLoser(b, slot)
 		}
 	}
 }
 
-func (m *Machine) mailLoser(b *ballot, slot uint32) {
+func (m *Machine) emailLoser(b *ballot, slot uint32) {
 	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: b.entries.At(slot).ID,
 		Event: m.event(b.host).index, State: holdfast.EffectPending})
 }
@@ -334,13 +334,13 @@ func (b *ballot) isReminding() bool {
 	return b.remindedMs != 0 && !b.ended && int(b.next.remind) < b.order.Len()
 }
 
-// continueReminders mails the next entrants whose seats are held and not paid, at the pace of the offers' mails.
+// continueReminders emails the next entrants whose seats are held and not paid, at the pace of the offers' emails.
 func (m *Machine) continueReminders(b *ballot) {
 	for steps := 0; b.isReminding() && steps < ballotStepsMax; b.next.remind++ {
 		steps += entrySteps
 		if entry := b.entries.At(*b.order.At(b.next.remind)); m.unpaidOfferOf(entry) != 0 {
 			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotReminder, Offer: entry.ID,
-				Event: m.event(b.host).index, NotBefore: b.takeMailTime(m.state.clock), State: holdfast.EffectPending})
+				Event: m.event(b.host).index, NotBefore: b.takeEmailTime(m.state.clock), State: holdfast.EffectPending})
 			steps += holdSteps
 		}
 	}

@@ -54,7 +54,7 @@ func entryID(n int) holdfast.HoldID {
 
 func enter(n int, wish holdfast.BallotWish) *command.EnterBallot {
 	return &command.EnterBallot{Buyer: entrant(n), Wish: wish, Entry: entryID(n), Person: make([]byte, 101),
-		MailHash: holdfast.MailHash(entrant(n))}
+		EmailHash: holdfast.EmailHash(entrant(n))}
 }
 
 // enterMany makes count entries with the same wish, for the entrants from 1.
@@ -128,21 +128,21 @@ func (s *shard) ballotRecord() (record []byte) {
 	return record
 }
 
-func (s *shard) mailsFor(reason holdfast.NotificationReason) (mails []holdfast.Effect) {
+func (s *shard) emailsFor(reason holdfast.NotificationReason) (emails []holdfast.Effect) {
 	for _, x := range s.m.Effects(0, 1<<20) {
 		if x.Reason == reason {
-			mails = append(mails, x)
+			emails = append(emails, x)
 		}
 	}
-	return mails
+	return emails
 }
 
-// mailOffer reports the oldest email with this reason as sent.
-func (s *shard) mailOffer(reason holdfast.NotificationReason) {
-	s.must(holdfast.OK, &command.AckEffect{Effect: s.mailsFor(reason)[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
+// emailOffer reports the oldest email with this reason as sent.
+func (s *shard) emailOffer(reason holdfast.NotificationReason) {
+	s.must(holdfast.OK, &command.AckEffect{Effect: s.emailsFor(reason)[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
 }
 
-var rowOfLeft = holdfast.BallotWish{Count: 8, Sections: []string{"left"}} // the hall has two of them
+var rowOfLeft = holdfast.BallotWish{Count: 8, Sections: []string{"left"}} // the seating plan has two of them
 
 func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
 	s := newBallotShard(t)
@@ -152,17 +152,17 @@ func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
 	s.wait(500)
 	order := s.byPosition(5)
 	equal(t, "the states", s.entryStates(order...), "offered offered waiting waiting waiting")
-	equal(t, "the mails to losers", len(s.mailsFor(holdfast.NotificationBallotLost)), 3)
-	mails := s.mailsFor(holdfast.NotificationBallotOffer)
-	equal(t, "the gap between the winners' mails", mails[1].NotBefore-mails[0].NotBefore, clockFromMs(100))
+	equal(t, "the emails to losers", len(s.emailsFor(holdfast.NotificationBallotLost)), 3)
+	emails := s.emailsFor(holdfast.NotificationBallotOffer)
+	equal(t, "the gap between the winners' emails", emails[1].NotBefore-emails[0].NotBefore, clockFromMs(100))
 	second, _ := s.m.Hold(s.ballotStatus(order[1]).Entry.Offer)
-	equal(t, "the second winner's deadline", second.Deadline, mails[1].NotBefore+clockFromMs(payWithinMs))
+	equal(t, "the second winner's deadline", second.Deadline, emails[1].NotBefore+clockFromMs(payWithinMs))
 	record := s.ballotRecord()
 
 	s.must(holdfast.OK, &command.LeaveBallot{Buyer: entrant(order[2])})
 	s.must(holdfast.OK, &command.Release{Hold: second.ID, Buyer: entrant(order[1])})
 	equal(t, "the states", s.entryStates(order...), "offered missed withdrawn offered waiting")
-	s.mailOffer(holdfast.NotificationBallotOffer)
+	s.emailOffer(holdfast.NotificationBallotOffer)
 	s.wait(payWithinMs)
 	equal(t, "the states", s.entryStates(order...), "missed missed withdrawn offered offered")
 	if !bytes.Equal(record, s.ballotRecord()) {
@@ -188,18 +188,18 @@ func TestEntryCanChangeUntilTheClose(t *testing.T) {
 	}
 }
 
-func TestSealedHallStaysAsItIs(t *testing.T) {
+func TestSealedSeatingPlanStaysAsItIs(t *testing.T) {
 	s := newBallotShard(t)
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{4}})
 	s.enterMany(2, rowOfLeft)
 	s.seal()
-	s.must(holdfast.HallSealed, &command.Block{Seats: []holdfast.SeatIndex{15}})
-	s.must(holdfast.HallSealed, &command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}})
-	dearer := s.m.Spec(theEvent).Clone()
-	dearer.Tiers[0].PriceMinor++
-	s.must(holdfast.EventConflict, &command.PutEvent{Spec: dearer, ExpectedVersion: s.m.event(theEvent).version})
+	s.must(holdfast.SeatingPlanSealed, &command.Block{Seats: []holdfast.SeatIndex{15}})
+	s.must(holdfast.SeatingPlanSealed, &command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}})
+	pricier := s.m.Spec(theEvent).Clone()
+	pricier.Tiers[0].PriceMinor++
+	s.must(holdfast.EventConflict, &command.PutEvent{Spec: pricier, ExpectedVersion: s.m.event(theEvent).version})
 
-	// A seat that becomes free after the seal is not in the first allocation, but is offered right after it.
+	// A seat that becomes available after the seal is not in the first allocation, but is offered right after it.
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{4}, Unblock: true})
 	s.decide()
 	s.wait(100)
@@ -230,7 +230,7 @@ func TestLargeBallotTakesManyLogEntries(t *testing.T) {
 	if !bytes.Equal(snapshot(t, s.m), snapshot(t, other.m)) {
 		t.Error("a replica that was restored after each step has another state")
 	}
-	equal(t, "the mails to losers in the outbox", len(s.mailsFor(holdfast.NotificationBallotLost)), lostMailsMax)
+	equal(t, "the emails to losers in the outbox", len(s.emailsFor(holdfast.NotificationBallotLost)), lostEmailsMax)
 }
 
 func TestLaterPhaseKeepsItsOwnSeatsFromTheEntries(t *testing.T) {
@@ -262,10 +262,10 @@ func TestBallotIsAbandonedWithItsPhase(t *testing.T) {
 	s.hold(1, 0)
 	s.wait(100)
 	equal(t, "the state", s.ballotStatus(1).Ballot.State, holdfast.BallotAbandoned)
-	equal(t, "the number of mails", len(s.mailsFor(holdfast.NotificationBallotLost)), 2)
+	equal(t, "the number of emails", len(s.emailsFor(holdfast.NotificationBallotLost)), 2)
 	s.wait(100)
 	_, hasAddress := s.m.Person(entryID(1))
-	equal(t, "whether the address is stored for the mail", hasAddress, true)
+	equal(t, "whether the address is stored for the email", hasAddress, true)
 	s.finishEffects()
 	s.wait(100)
 	_, hasAddress = s.m.Person(entryID(1))
@@ -316,8 +316,8 @@ func TestEntryShowsWhyItCannotWin(t *testing.T) {
 	for i, want := range []holdfast.Outcome{holdfast.EventClosed, holdfast.BuyerOverLimit, 0} {
 		equal(t, "the obstacle", s.ballotStatus(1+i).Entry.Obstacle, want)
 	}
-	equal(t, "the dates with free seats", len(slices.DeleteFunc(s.ballotDemand().Dates, func(row holdfast.DemandRow) bool {
-		return row.Free == 0
+	equal(t, "the dates with available seats", len(slices.DeleteFunc(s.ballotDemand().Dates, func(row holdfast.DemandRow) bool {
+		return row.Available == 0
 	})), 1)
 }
 
@@ -333,24 +333,24 @@ func TestWinnersOfACancelledDateWaitAgain(t *testing.T) {
 	equal(t, "the states", s.entryStates(1, 2), "offered waiting")
 	equal(t, "the date of the new offer", s.ballotStatus(1).Entry.Date.ID, theEvent)
 	equal(t, "whether the other entry says why", s.ballotStatus(2).Entry.OfferCancelled, true)
-	equal(t, "the number of mails", len(s.mailsFor(holdfast.NotificationBallotLost)), 2)
+	equal(t, "the number of emails", len(s.emailsFor(holdfast.NotificationBallotLost)), 2)
 }
 
-func TestStandingPlacesAreWantedAtTheirOwnPrice(t *testing.T) {
+func TestStandingTicketsAreWantedAtTheirOwnPrice(t *testing.T) {
 	s := newBallotShard(t)
 	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Tickets: []holdfast.BallotTickets{{Section: "floor", Count: 2}}}))
 	wanted := holdfast.Demand{Entries: 1, Tickets: 2}
 	equalAll(t, "the prices", s.ballotDemand().Prices,
-		holdfast.DemandRow{First: wanted, Accepted: wanted, Free: 20},
-		holdfast.DemandRow{PriceMinor: 3000, Free: 15},
-		holdfast.DemandRow{PriceMinor: 5000, Free: 20})
+		holdfast.DemandRow{First: wanted, Accepted: wanted, Available: 20},
+		holdfast.DemandRow{PriceMinor: 3000, Available: 15},
+		holdfast.DemandRow{PriceMinor: 5000, Available: 20})
 }
 
 func TestEntrantsAreErased(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(3, rowOfLeft)
 	s.seal()
-	equalAll(t, "the matches of an address", s.m.state.personsOf(s.m.event(theEvent), holdfast.MailHash(entrant(2))),
+	equalAll(t, "the matches of an address", s.m.state.personsOf(s.m.event(theEvent), holdfast.EmailHash(entrant(2))),
 		query.PersonMatch{Hold: entryID(2)})
 	stored := func() (all []bool) {
 		for n := 1; n <= 3; n++ {
@@ -397,15 +397,15 @@ func TestDemandOfABallot(t *testing.T) {
 	first := holdfast.Demand{Entries: 1, Tickets: 2}
 	second := holdfast.Demand{Entries: 1, Tickets: 3}
 	both := holdfast.Demand{Entries: 2, Tickets: 5}
-	equalAll(t, "the dates", demand.Dates, holdfast.DemandRow{Name: "hall", First: both, Accepted: both, Free: 55})
+	equalAll(t, "the dates", demand.Dates, holdfast.DemandRow{Name: "hall", First: both, Accepted: both, Available: 55})
 	equalAll(t, "the sections", demand.Sections,
-		holdfast.DemandRow{Name: "left", First: second, Accepted: both, Free: 20},
-		holdfast.DemandRow{Name: "right", First: first, Accepted: both, Free: 15},
-		holdfast.DemandRow{Name: "floor", Accepted: second, Free: 20})
+		holdfast.DemandRow{Name: "left", First: second, Accepted: both, Available: 20},
+		holdfast.DemandRow{Name: "right", First: first, Accepted: both, Available: 15},
+		holdfast.DemandRow{Name: "floor", Accepted: second, Available: 20})
 	equalAll(t, "the prices", demand.Prices,
-		holdfast.DemandRow{Accepted: both, Free: 20},
-		holdfast.DemandRow{PriceMinor: 3000, First: first, Accepted: both, Free: 15},
-		holdfast.DemandRow{PriceMinor: 5000, First: second, Accepted: second, Free: 20})
+		holdfast.DemandRow{Accepted: both, Available: 20},
+		holdfast.DemandRow{PriceMinor: 3000, First: first, Accepted: both, Available: 15},
+		holdfast.DemandRow{PriceMinor: 5000, First: second, Accepted: second, Available: 20})
 }
 
 func TestCheckFindsAChangedBallot(t *testing.T) {
@@ -448,7 +448,7 @@ func BenchmarkBallotDraw(b *testing.B) {
 	}
 	finish := func(m *Machine) (entries int) {
 		for ; entries == 0 || m.hasUrgentBallot(); entries++ {
-			m.Apply(m.Index()+1, command.FinishEntry(command.BeginEntry(nil), 1000, ballotClosesMs, 0), &command.Output{})
+			m.Apply(m.Index()+1, command.FinishLogEntry(command.BeginLogEntry(nil), 1000, ballotClosesMs, 0), &command.Output{})
 		}
 		return entries
 	}
@@ -480,22 +480,22 @@ func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
 	}
 }
 
-func TestARefusedMoveNamesTheBallot(t *testing.T) {
+func TestARefusedMigrationNamesTheBallot(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(1, rowOfLeft)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
-	s.must(holdfast.EventNotMovable, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
-	if text := holdfast.EventNotMovable.Error(); !strings.Contains(text, "ballot") {
+	s.must(holdfast.EventNotMigratable, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: 4})
+	if text := holdfast.EventNotMigratable.Error(); !strings.Contains(text, "ballot") {
 		t.Errorf("the refusal says: %s", text)
 	}
 }
 
-func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
+func TestAnOfferLastsUntilItsEmailHasLeft(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(1, rowOfLeft)
 	s.decide()
 	report := func(result holdfast.EffectResult) {
-		mail := s.mailsFor(holdfast.NotificationBallotOffer)[0]
+		mail := s.emailsFor(holdfast.NotificationBallotOffer)[0]
 		s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: result, Amount: eur(0), ErrorCode: "450"})
 	}
 	report(holdfast.EffectPostponed)
@@ -508,7 +508,7 @@ func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
 	equal(t, "the entry while its email fails", s.entryStates(1), "offered")
 	s.wait(32_000)
 	var offerMs uint32
-	s.m.DueMails(holdfast.MailOffer, 1, func(e holdfast.Effect) bool {
+	s.m.DueEmails(holdfast.EmailOffer, 1, func(e holdfast.Effect) bool {
 		offerMs = e.OfferMs
 		return true
 	})
@@ -528,11 +528,11 @@ func TestAnOfferExpiresOnTimeOnASiteThatSendsNoEmail(t *testing.T) {
 	equal(t, "the entry after the time to pay", s.entryStates(1), "missed")
 }
 
-func TestAnOfferWaitsForItsMailForADay(t *testing.T) {
+func TestAnOfferWaitsForItsEmailForADay(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(1, rowOfLeft)
 	s.decide()
-	mail := s.mailsFor(holdfast.NotificationBallotOffer)[0]
+	mail := s.emailsFor(holdfast.NotificationBallotOffer)[0]
 	s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: holdfast.EffectPostponed, Amount: eur(0), ErrorCode: "450"})
 	s.m.FastForward(86_000e6, s.m.WallMs())
 	equal(t, "the entry within a day", s.entryStates(1), "offered")
@@ -540,7 +540,7 @@ func TestAnOfferWaitsForItsMailForADay(t *testing.T) {
 	equal(t, "the entry after a day", s.entryStates(1), "missed")
 }
 
-// The hall has 10 passes and 10 tickets for its only day, which has 6 places.
+// The seating plan has 10 passes and 10 tickets for its only day, which has 6 places.
 func withOneFullDay(spec *eventspec.Spec) {
 	spec.Details.Starts = eventspec.LocalTime{UnixMs: 400_000_000}
 	spec.Details.Ends = eventspec.LocalTime{UnixMs: 410_000_000}
@@ -551,11 +551,11 @@ func withOneFullDay(spec *eventspec.Spec) {
 	spec.Allocations = nil
 }
 
-func TestDemandHasOnlyThePlacesOfTheDays(t *testing.T) {
+func TestDemandHasOnlyTheCapacityOfTheDays(t *testing.T) {
 	demand := newBallotShard(t, withOneFullDay).ballotDemand()
-	equal(t, "the date", demand.Dates[0].Free, 6)
-	equal(t, "the passes", demand.Sections[0].Free, 6)
-	equal(t, "the higher price", demand.Prices[1].Free, 6)
+	equal(t, "the date", demand.Dates[0].Available, 6)
+	equal(t, "the passes", demand.Sections[0].Available, 6)
+	equal(t, "the higher price", demand.Prices[1].Available, 6)
 }
 
 func withLaterGeneralSale(spec *eventspec.Spec) { spec.Phases[1].Opens.UnixMs = 2 * generalSaleMs }
@@ -602,7 +602,7 @@ func TestLateSealKeepsTheRulesOfTheBallot(t *testing.T) {
 	}
 }
 
-func TestSealedHallIsTheFirstRefusalWithACodeToo(t *testing.T) {
+func TestSealedSeatingPlanIsTheFirstRefusalWithACodeToo(t *testing.T) {
 	s := newBallotShard(t)
 	s.addSecondDate(withLaterGeneralSale)
 	hold := wantSeats(1, 0)
@@ -614,5 +614,5 @@ func TestSealedHallIsTheFirstRefusalWithACodeToo(t *testing.T) {
 	s.enterMany(1, rowOfLeft)
 	s.pass(0, generalSaleMs)
 	s.finishSteps()
-	s.must(holdfast.HallSealed, hold)
+	s.must(holdfast.SeatingPlanSealed, hold)
 }

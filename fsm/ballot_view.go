@@ -218,10 +218,10 @@ func (m *Machine) entrantOf(id holdfast.HoldID) []byte {
 }
 
 // entrantsOf returns the entries that were made on a date, and may have this address.
-func (s *state) entrantsOf(e *event, mail holdfast.MailHash) (matches []query.PersonMatch) {
+func (s *state) entrantsOf(e *event, mail holdfast.EmailHash) (matches []query.PersonMatch) {
 	for _, b := range s.ballotsOfShow(e) {
 		for _, entry := range b.entries.All() {
-			if entry.Mail == mailPrefix(mail[:]) && entry.ID.Event() == e.id {
+			if entry.Email == emailPrefix(mail[:]) && entry.ID.Event() == e.id {
 				matches = append(matches, query.PersonMatch{Hold: entry.ID})
 			}
 		}
@@ -303,7 +303,7 @@ type demandTally struct {
 	holdfast.BallotDemand
 	dateRows    map[holdfast.EventID]int
 	sectionRows map[string]int
-	// sectionPrices has a price of each section, in minor units. One with standing places has only one on each date.
+	// sectionPrices has a price of each section, in minor units. One with standing tickets has only one on each date.
 	sectionPrices map[string]int64
 	// The First of these rows counts the entries that name none. Their Accepted counts those that accept any.
 	anyDate, anySection holdfast.DemandRow
@@ -325,12 +325,12 @@ func (t *demandTally) addOffers(s *state, dates []*event, offers map[holdfast.Ho
 	}
 }
 
-// addSeats makes the rows, with the free seats that the ballot sells.
+// addSeats makes the rows, with the available seats that the ballot sells.
 func (t *demandTally) addSeats(b *ballot, dates []*event) {
 	t.dateRows = map[holdfast.EventID]int{}
 	t.sectionRows = map[string]int{}
 	t.sectionPrices = map[string]int64{}
-	freeAtPrice := map[int64]int{}
+	availableAtPrice := map[int64]int{}
 	for _, date := range dates {
 		spec := date.spec
 		isPublic := publicAllocationsAt(spec, b.lastEntryMs())
@@ -345,13 +345,13 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 			switch units := &date.units; {
 			case units.IsTaken(u):
 				taken[units.Tier(u)]++
-			case units.State(u) != holdfast.Free || units.IsExtra(u):
+			case units.State(u) != holdfast.Available || units.IsAddOn(u):
 			case units.Access(u) == eventspec.WheelchairSpace:
-				t.FreeWheelchairs++
+				t.AvailableWheelchairs++
 			case isPublic[units.SpecAllocation(u)]:
 				bySection[units.Section(u)]++
 				byTier[units.Tier(u)]++
-				row.Free++
+				row.Available++
 			case units.SpecAllocation(u) != holdfast.Public:
 				reserved[units.Tier(u)]++
 			}
@@ -359,12 +359,12 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 		if limits := spec.DayLimits(); limits.Any() {
 			stock := make([]eventspec.TierStock, len(spec.Tiers))
 			for i := range stock {
-				stock[i] = eventspec.TierStock{Free: byTier[i], Taken: int(taken[i]), Reserved: reserved[i]}
+				stock[i] = eventspec.TierStock{Unsold: byTier[i], Taken: int(taken[i]), Reserved: reserved[i]}
 			}
-			available := limits.Availability(stock, 0)
-			row.Free = available.Total.Tickets
+			availability := limits.Availability(stock, 0)
+			row.Available = availability.Total.Tickets
 			for i := range byTier {
-				byTier[i] = available.Tiers[i].Tickets
+				byTier[i] = availability.Tiers[i].Tickets
 			}
 			for i := range bySection {
 				bySection[i] = min(bySection[i], byTier[sectionTiers[i]])
@@ -375,20 +375,20 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 		priceOf := func(tier holdfast.TierIndex) int64 {
 			return spec.FullPrice(tier, spec.Price(tier, 0, b.lastEntryMs(), taken[tier]))
 		}
-		for i, free := range bySection {
-			if !spec.IsExtra(holdfast.SectionIndex(i)) {
-				t.sectionRow(spec.Sections[i].Name).Free += free
+		for i, available := range bySection {
+			if !spec.IsAddOn(holdfast.SectionIndex(i)) {
+				t.sectionRow(spec.Sections[i].Name).Available += available
 				t.sectionPrices[spec.Sections[i].Name] = priceOf(sectionTiers[i])
 			}
 		}
-		for i, free := range byTier {
-			if !spec.Tiers[i].Extra && !spec.Tiers[i].Removed {
-				freeAtPrice[priceOf(holdfast.TierIndex(i))] += free
+		for i, available := range byTier {
+			if !spec.Tiers[i].AddOn && !spec.Tiers[i].Removed {
+				availableAtPrice[priceOf(holdfast.TierIndex(i))] += available
 			}
 		}
 	}
-	for _, price := range slices.Sorted(maps.Keys(freeAtPrice)) {
-		t.Prices = append(t.Prices, holdfast.DemandRow{PriceMinor: price, Free: freeAtPrice[price]})
+	for _, price := range slices.Sorted(maps.Keys(availableAtPrice)) {
+		t.Prices = append(t.Prices, holdfast.DemandRow{PriceMinor: price, Available: availableAtPrice[price]})
 	}
 }
 
@@ -433,11 +433,11 @@ func (t *demandTally) addWish(b *ballot, w *entryWish) {
 			count(&t.Prices[i], ofKind, isItsPrice, isItsPrice)
 		}
 	}
-	isDearest := true
+	isHighest := true
 	for i := len(t.Prices) - 1; i >= 0 && len(w.tickets) == 0; i-- {
 		if row := &t.Prices[i]; row.PriceMinor <= cmp.Or(w.priceMaxMinor, row.PriceMinor) {
-			count(row, one, isDearest, true)
-			isDearest = false
+			count(row, one, isHighest, true)
+			isHighest = false
 		}
 	}
 }

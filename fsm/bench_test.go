@@ -63,7 +63,7 @@ func (c *crowd) add(cmd command.Command) {
 		head.ID = c.newID()
 	}
 	if c.packed == 0 {
-		c.packing = command.BeginEntry(nil)
+		c.packing = command.BeginLogEntry(nil)
 	}
 	c.packing = command.Append(c.packing, cmd)
 	c.packed++
@@ -75,7 +75,7 @@ func (c *crowd) add(cmd command.Command) {
 func (c *crowd) finish() {
 	if c.packed > 0 {
 		c.clock += holdfast.Clock(c.step)
-		c.entries = append(c.entries, command.FinishEntry(c.packing, c.step, 0, c.packed))
+		c.entries = append(c.entries, command.FinishLogEntry(c.packing, c.step, 0, c.packed))
 		c.packed = 0
 	}
 }
@@ -108,9 +108,9 @@ func open(b *testing.B) *Machine {
 	sale.Event = theEvent
 	sale.ID = holdfast.CommandID{15: 1}
 	out := command.Output{WantResults: true}
-	m.Apply(1, command.FinishEntry(command.Append(command.Append(command.BeginEntry(nil), put), sale), 0, 0, 2), &out)
+	m.Apply(1, command.FinishLogEntry(command.Append(command.Append(command.BeginLogEntry(nil), put), sale), 0, 0, 2), &out)
 	for m.Clock() < newCrowd().clock {
-		m.Apply(m.Index()+1, command.FinishEntry(command.BeginEntry(nil), 500_000, 0, 0), &out)
+		m.Apply(m.Index()+1, command.FinishLogEntry(command.BeginLogEntry(nil), 500_000, 0, 0), &out)
 	}
 	return m
 }
@@ -195,7 +195,7 @@ func BenchmarkApplyLose(b *testing.B) {
 	both(b, func(b *testing.B, answer bool) { c.run(b, 50, answer) })
 }
 
-// BenchmarkApplyBest measures holds that each ask for the best two adjacent seats, until no seat is free.
+// BenchmarkApplyBest measures holds that each ask for the best two adjacent seats, until no seat is available.
 func BenchmarkApplyBest(b *testing.B) {
 	c := newCrowd()
 	for range benchSeats / 2 {
@@ -360,7 +360,7 @@ func BenchmarkPutEvent(b *testing.B) {
 		c := &command.PutEvent{Header: command.Header{Event: theEvent}, ExpectedVersion: expect, Spec: arena()}
 		c.Spec.Title = title
 		c.ID = holdfast.NewCommandID(m.Clock()+1_000_000, [10]byte{1})
-		entry := command.FinishEntry(command.Append(command.BeginEntry(nil), c), 0, 0, 1)
+		entry := command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), c), 0, 0, 1)
 		b.StartTimer()
 		m.Apply(m.Index()+1, entry, &command.Output{WantResults: true})
 		b.StopTimer()

@@ -47,8 +47,8 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 			m.personChanged(id.Hold(), changeDetails)
 		}
 	}
-	if c.Mail { // an order without an address gets none
-		m.mailOrder(&command.MailOrder{Header: c.Header, Order: c.Order, MailHash: c.MailHash})
+	if c.Email { // an order without an address gets none
+		m.emailOrder(&command.EmailOrder{Header: c.Header, Order: c.Order, EmailHash: c.EmailHash})
 	}
 	return holdfast.OK
 }
@@ -73,7 +73,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	slot, _ := m.findEventHold(e, c.Hold)
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
 	// reserved for a buyer who can no longer be notified.
-	if c.Hold.IsMailedOffer() {
+	if c.Hold.IsEmailedOffer() {
 		i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold })
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
@@ -109,12 +109,12 @@ func (m *Machine) isOrderWithAddress(slot uint32) bool {
 // it would lead to the buyer's other orders, and to their name.
 func (m *Machine) eraseBuyersHash(order uint32) {
 	if m.hasAddress(m.state.orders.At(order)) {
-		m.setMailHash(order, holdfast.MailHash{})
+		m.setEmailHash(order, holdfast.EmailHash{})
 	}
 	h := *m.state.holds.At(m.state.orders.At(order).Hold)
 	for attempt := holdfast.Attempt(1); attempt <= h.Attempt; attempt++ {
 		if slot := m.findAttempt(h.ID, attempt); slot != 0 {
-			m.state.payments.Edit(slot).MailHash = holdfast.MailHash{}
+			m.state.payments.Edit(slot).EmailHash = holdfast.EmailHash{}
 		}
 	}
 }
@@ -123,10 +123,10 @@ func (m *Machine) eraseBuyersHash(order uint32) {
 func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 	s := &m.state
 	transfer, order := m.findTransferByID(id)
-	if transfer == 0 || s.transfers.At(transfer).MailHash == (holdfast.MailHash{}) {
+	if transfer == 0 || s.transfers.At(transfer).EmailHash == (holdfast.EmailHash{}) {
 		return
 	}
-	s.changeAddresses(order, func() { s.transfers.Edit(transfer).MailHash = holdfast.MailHash{} })
+	s.changeAddresses(order, func() { s.transfers.Edit(transfer).EmailHash = holdfast.EmailHash{} })
 	if x := s.transfers.At(transfer); x.Version != 0 {
 		m.record(order, changeHolderErased.of(1<<x.Index, 0))
 	}
@@ -186,20 +186,20 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 
 // personsOf returns whose personal data in an event has this hash of an address, and whose has no hash. An id may occur
 // twice.
-func (s *state) personsOf(e *event, mail holdfast.MailHash) (matches []query.PersonMatch) {
-	hashed := func(id holdfast.HoldID, hash holdfast.MailHash, person uint32) {
-		if hash != (holdfast.MailHash{}) && hash == mail {
+func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.PersonMatch) {
+	hashed := func(id holdfast.HoldID, hash holdfast.EmailHash, person uint32) {
+		if hash != (holdfast.EmailHash{}) && hash == mail {
 			matches = append(matches, query.PersonMatch{Hold: id, Certain: true})
-		} else if hash == (holdfast.MailHash{}) && s.personAt(person, id) != nil {
+		} else if hash == (holdfast.EmailHash{}) && s.personAt(person, id) != nil {
 			matches = append(matches, query.PersonMatch{Hold: id})
 		}
 	}
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
-		hashed(s.holds.At(o.Hold).ID, details.MailHash, o.Person)
+		hashed(s.holds.At(o.Hold).ID, details.EmailHash, o.Person)
 		for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
 			x := s.transfers.At(slot)
-			hashed(x.ID.Hold(), x.MailHash, x.Person)
+			hashed(x.ID.Hold(), x.EmailHash, x.Person)
 		}
 	}
 	for h := range s.unsoldHoldsOf(e) {
@@ -211,7 +211,7 @@ func (s *state) personsOf(e *event, mail holdfast.MailHash) (matches []query.Per
 		}
 	}
 	for _, slot := range e.waitlist {
-		if offer := s.waitlist.At(slot).Offer; offer.IsMailedOffer() {
+		if offer := s.waitlist.At(slot).Offer; offer.IsEmailedOffer() {
 			matches = append(matches, query.PersonMatch{Hold: offer})
 		}
 	}

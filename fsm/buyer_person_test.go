@@ -20,7 +20,7 @@ func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfas
 	r = s.hold(1, 1)
 	first := begin(r, 1)
 	first.Capture = holdfast.CaptureAutomatic
-	first.MailHash = holdfast.MailHash{1}
+	first.EmailHash = holdfast.EmailHash{1}
 	s.must(holdfast.OK, first)
 	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte("ann")})
 	void = s.must(holdfast.OK, begin(r, 2)).Effect

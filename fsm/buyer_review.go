@@ -177,7 +177,7 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 			if tickets := s.ticketsToCancel(o); tickets != 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
 				g.CancelOrders++
 				for index, t := range s.ticketsOf(o) {
-					if tickets.has(index) && !t.Extra {
+					if tickets.has(index) && !t.AddOn {
 						g.CancelTickets++
 					}
 				}

@@ -77,7 +77,7 @@ const (
 	RuleEvent        = "event record"               // each event's rules, prices and counters match its spec and holds
 	RuleIndex        = "index equals records"       // every record is found by its key; the indexes have nothing else
 	RuleWheel        = "wheel equals records"       // exactly the holds and orders with a deadline have a timer
-	RuleInventory    = "inventory equals its units" // the index of free seats matches the seats' states
+	RuleInventory    = "inventory equals its units" // the index of available seats matches the seats' states
 )
 
 // violationsMax limits how many violations Check returns, because one bug can cause many.

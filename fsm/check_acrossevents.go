@@ -36,8 +36,8 @@ func (c *checker) checkAcrossEvents() {
 		if e := c.event(change.Event); e != nil {
 			isPast = change.Number < e.Residence.ArrivalChange && int(change.Position) < len(e.orders)
 		}
-		c.require(isPast && s.moves.Of(change.Event).Number != 0, RuleIndex,
-			"the feed has kept a change of %s that no move explains", change.Event)
+		c.require(isPast && s.migrations.Of(change.Event).Number != 0, RuleIndex,
+			"the feed has kept a change of %s that no migration explains", change.Event)
 	}
 	c.require(len(digests) == 0, RuleIndex, "the index across events has %d events of other shards", len(digests))
 }

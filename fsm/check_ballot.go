@@ -13,13 +13,13 @@ import (
 
 func (c *checker) checkBallots() {
 	for _, e := range c.state.events {
-		lostMails := 0
+		lostEmails := 0
 		for _, x := range c.state.effectsOf(e) {
 			if x.Reason == holdfast.NotificationBallotLost && x.State == holdfast.EffectPending {
-				lostMails++
+				lostEmails++
 			}
 		}
-		c.require(lostMails == e.lostMailCount, RuleBallot, "%s counts %d mails to losers, and has %d", e.id, e.lostMailCount, lostMails)
+		c.require(lostEmails == e.lostEmailCount, RuleBallot, "%s counts %d emails to losers, and has %d", e.id, e.lostEmailCount, lostEmails)
 		for _, b := range e.ballots {
 			c.require(b.host == e.id && slices.Contains(c.ballots, b) != b.isFinished(), RuleIndex,
 				"a ballot of %s is not listed as it should be", e.id)

@@ -13,7 +13,7 @@ import (
 //
 // The shard keeps no history of an event's rules, and a hold keeps what it has when they change. So the check covers
 // the holds and orders that were made under the present terms: see event.termsVersion. It also leaves out those whose
-// seats staff chose, by naming an allocation or by moving an order, and those that took accessible seats on general
+// seats staff chose, by naming an allocation or by reseating an order, and those that took accessible seats on general
 // sale, which a later refund can end.
 
 // earlySeats identifies the tickets of a tier at a price that only its first few seats can have.
@@ -86,8 +86,8 @@ func (c *checker) checkLimits(e *event, h *holdRecord, units []holdfast.SeatInde
 		types[e.units.PriceType(unit)]++
 		access[e.units.Access(unit)]++
 		tier := e.units.Tier(unit)
-		if e.units.IsExtra(unit) {
-			within("of an extra", int(e.countTier(units, tier)), int(e.spec.Tiers[tier].PerOrderMax))
+		if e.units.IsAddOn(unit) {
+			within("of an add-on", int(e.countTier(units, tier)), int(e.spec.Tiers[tier].PerOrderMax))
 		}
 	}
 	for t, priceType := range e.spec.Prices.Types {
@@ -112,7 +112,7 @@ func (c *checker) checkCodeAndTurn(e *event, slot uint32, units []holdfast.SeatI
 		// With many open holds, the end of one can end the session.
 		// So can an offer of another date's waitlist.
 		state, queued := c.queueStateOf(c.findBuyer(c.state.roomOf(e), c.state.buyers.At(h.Buyer).ID))
-		if !queued || state != holdfast.EntryAdmitted && !e.rules.ManyOpenHolds && len(e.otherDates) == 0 {
+		if !queued || state != holdfast.QueueEntryAdmitted && !e.rules.ManyOpenHolds && len(e.otherDates) == 0 {
 			wrong("belongs to a buyer who has no turn")
 		}
 	}
@@ -131,7 +131,7 @@ func (c *checker) checkCodeAndTurn(e *event, slot uint32, units []holdfast.SeatI
 		wrong("has no code in a phase that needs one")
 	}
 	for _, unit := range units {
-		if e.units.IsExtra(unit) {
+		if e.units.IsAddOn(unit) {
 			continue
 		}
 		if len(terms.Seats) > 0 && !slices.Contains(terms.Seats, unit) {

@@ -81,7 +81,7 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 		c.require(b.SessionEnds == 0 && b.IdleEnds == 0, RuleQueue, "%s has no queue entry, but a session", b.ID)
 		return
 	}
-	if e.queue == nil || state >= holdfast.EntryPurged {
+	if e.queue == nil || state >= holdfast.QueueEntryPurged {
 		c.require(false, RuleQueue, "%s is %s, but the event has no queue", b.ID, state)
 		return
 	}
@@ -92,7 +92,7 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 	c.require(b.QueuePosition < max(e.queue.tail, 1), RuleQueue, "%s has position %d, but the queue ends at %d",
 		b.ID, b.QueuePosition, e.queue.tail)
 	c.require(!b.isAway() || c.holdOnOtherDate(e, b.ID) != 0, RuleSession, "%s is away without a hold", b.ID)
-	idle := state == holdfast.EntryAdmitted && b.NewestHold == 0 && !b.isAway()
+	idle := state == holdfast.QueueEntryAdmitted && b.NewestHold == 0 && !b.isAway()
 	if idle {
 		tally.idleSessions++
 		c.require(b.sessionDeadline() > c.state.clock, RuleOverdue,
@@ -102,9 +102,9 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 	c.require(c.sessionTimers.Has(slot) == idle && (!idle || c.sessionTimers.Deadline(slot) <= b.sessionDeadline()),
 		RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none",
 		b.ID, state, b.sessionDeadline())
-	c.require(state == holdfast.EntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0, RuleSession,
+	c.require(state == holdfast.QueueEntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0, RuleSession,
 		"%s is %s, but has a session", b.ID, state)
-	c.require(state != holdfast.EntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
+	c.require(state != holdfast.QueueEntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
 }
 
 // checkDraw recomputes the waiting room's lottery for event e, and compares the result with the stored one.

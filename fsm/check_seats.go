@@ -76,7 +76,7 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 	c.require(amount == h.Amount, RuleHold, "%s has the amount %d, but its units cost %d", h.ID, h.Amount, amount)
 }
 
-// checkUnits recounts all seats and standing places, and compares the results with the stored counters and the holds.
+// checkUnits recounts all seats and standing tickets, and compares the results with the stored counters and the holds.
 func (c *checker) checkUnits() {
 	unitsInHolds := make([]uint32, len(c.state.events)) // for each event, the total number of seats in its holds
 	for _, h := range c.state.holds.All() {
@@ -112,9 +112,9 @@ func (c *checker) checkUnits() {
 		}
 		limits := e.spec.DayLimits()
 		used := limits.Used(e.units.Stock())
-		twice := c.placesCountedTwice(e, &limits)
+		twice := c.ticketsCountedTwice(e, &limits)
 		for day, capacity := range limits.Capacity {
-			c.require(used[day]-twice[day] <= int(capacity), RuleInventory, "%s: day %d is oversold: %d places of %d are in use",
+			c.require(used[day]-twice[day] <= int(capacity), RuleInventory, "%s: day %d is oversold: %d tickets for a capacity of %d",
 				e.id, day, used[day], capacity)
 		}
 		for _, wrong := range e.units.Check() {
@@ -140,7 +140,7 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 	t.total[s]++
 	t.sections[v.Section(unit)][s]++
 	t.tiers[v.Tier(unit)][s]++
-	if !v.IsExtra(unit) {
+	if !v.IsAddOn(unit) {
 		t.allocations[v.Allocation(unit)][s]++
 	}
 }

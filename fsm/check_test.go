@@ -22,11 +22,11 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		plant func(m *Machine, e *event, slots []uint32)
 	}{
 		"a seat has no owner": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Transition(1, holdfast.Held, holdfast.Free, slots[open])
+			e.units.Transition(1, holdfast.Held, holdfast.Available, slots[open])
 		}},
 		"a seat has another owner": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Transition(1, holdfast.Held, holdfast.Free, slots[open])
-			e.units.Transition(1, holdfast.Free, holdfast.Held, slots[paying])
+			e.units.Transition(1, holdfast.Held, holdfast.Available, slots[open])
+			e.units.Transition(1, holdfast.Available, holdfast.Held, slots[paying])
 		}},
 		"a held seat is marked as sold": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
 			e.units.Transition(1, holdfast.Held, holdfast.Sold, slots[open])
@@ -39,20 +39,20 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			m.state.holds.Edit(slots[open]).UnitCount = 3
 		}},
 		"a held seat is in no hold": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Transition(9, holdfast.Free, holdfast.Held, slots[open])
+			e.units.Transition(9, holdfast.Available, holdfast.Held, slots[open])
 		}},
 		"the counters miss a change": {RuleConservation, func(m *Machine, e *event, slots []uint32) {
 			// The shallow copy `stale` shares the seat states with e.units, but keeps the old counters. Changing a seat
 			// and then restoring the copy leaves the counters out of date.
 			stale := e.units
 			e.units.Recompute()
-			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)
+			e.units.Transition(9, holdfast.Available, holdfast.Blocked, 0)
 			e.units = stale
 		}},
-		"the index of free seats misses a change": {RuleInventory, func(m *Machine, e *event, slots []uint32) {
+		"the index of available seats misses a change": {RuleInventory, func(m *Machine, e *event, slots []uint32) {
 			stale := e.units
 			e.units.Recompute()
-			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)
+			e.units.Transition(9, holdfast.Available, holdfast.Blocked, 0)
 			e.units = stale
 		}},
 		"a hold is overdue": {RuleOverdue, func(m *Machine, e *event, slots []uint32) {

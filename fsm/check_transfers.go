@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file checks tickets that were passed on or returned for resale.
+// This file checks tickets that were transferred or returned for resale.
 
 // checkTransfers needs intact orders and seats, so it does nothing after another violation.
 func (c *checker) checkTransfers() {
@@ -47,7 +47,7 @@ func (c *checker) checkTransfers() {
 func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index int, t *ticketRecord,
 	all []*transferRecord) {
 	var count [holdfast.TransferPast + 1]int
-	offers := 0
+	started := 0
 	version := uint32(0)
 	ok := true
 	for _, x := range all {
@@ -55,14 +55,14 @@ func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index 
 			continue
 		}
 		accepted := x.State == holdfast.TransferAccepted || x.State == holdfast.TransferPast
-		ok = ok && count[holdfast.TransferOffered] == 0 && accepted == (x.Version != 0) &&
+		ok = ok && count[holdfast.TransferPending] == 0 && accepted == (x.Version != 0) &&
 			(!accepted || x.Version > version && count[holdfast.TransferAccepted] == 0)
-		offers = offers + 1
+		started = started + 1
 		version = max(version, x.Version)
 		count[x.State]++
 	}
-	withOthers := count[holdfast.TransferOffered]+count[holdfast.TransferAccepted] > 0
-	if !ok || version > t.Version || offers > holdfast.TransfersPerTicketMax ||
+	withOthers := count[holdfast.TransferPending]+count[holdfast.TransferAccepted] > 0
+	if !ok || version > t.Version || started > holdfast.TransfersPerTicketMax ||
 		withOthers && details.ForResale.has(index) {
 		c.require(false, RuleHolder,
 			"ticket %d of %s has the version %d, and transfers up to version %d in the states %v",

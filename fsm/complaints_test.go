@@ -68,7 +68,7 @@ func (q *queue) queueView() holdfast.Queue {
 // admitUntil advances the queue once a second until it is person i's turn, and returns how many seconds that took.
 func (q *queue) admitUntil(i int) (seconds int) {
 	q.Helper()
-	for ; q.entryView(i).State == holdfast.EntryWaiting || q.entryView(i).State == holdfast.EntryRequeued; seconds++ {
+	for ; q.entryView(i).State == holdfast.QueueEntryWaiting || q.entryView(i).State == holdfast.QueueEntryRequeued; seconds++ {
 		if seconds > 1000 {
 			q.Fatalf("person %d is never called: %+v", i, q.queueView())
 		}
@@ -95,8 +95,8 @@ func TestLeavingDoesNotBlockTheQueue(t *testing.T) {
 		t.Errorf("the 36th person waited %d s behind people who had left", s)
 	}
 	q.redeem(holdfast.OK, 35)
-	equal(t, "people who left", q.queueView().Counts[holdfast.EntryLeft], 15)
-	equal(t, "state of a person who disappeared", q.entryView(1).State, holdfast.EntryNoShow)
+	equal(t, "people who left", q.queueView().Counts[holdfast.QueueEntryLeft], 15)
+	equal(t, "state of a person who disappeared", q.entryView(1).State, holdfast.QueueEntryNoShow)
 	q.redeem(holdfast.TurnMissed, 1)
 	q.admitUntil(1)
 	q.redeem(holdfast.OK, 1)
@@ -120,9 +120,9 @@ func TestEveryEntryIsCountedOnce(t *testing.T) {
 		t,
 		"expired sessions, people who left, and people who came too late",
 		[]uint32{
-			v.Counts[holdfast.EntrySessionExpired],
-			v.Counts[holdfast.EntryLeft],
-			v.Counts[holdfast.EntryRequeued],
+			v.Counts[holdfast.QueueEntrySessionExpired],
+			v.Counts[holdfast.QueueEntryLeft],
+			v.Counts[holdfast.QueueEntryRequeued],
 		},
 		2,
 		1,
@@ -267,19 +267,19 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	equal(t, "waitlist rank of person 4", q.entryView(4).WaitlistRank, 1)
 
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
-	equal(t, "person 2 after the release", q.entryView(2).State, holdfast.EntryOffered)
+	equal(t, "person 2 after the release", q.entryView(2).State, holdfast.QueueEntryOffered)
 	// The released seats were offered to person 2 on the waitlist, so even an admitted buyer cannot take them.
 	q.must(holdfast.SeatHeld, holdBy(queueKey(0), 1))
 	q.wait(11_000)
-	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.EntrySessionExpired)
-	equal(t, "person 4 after the offer to person 2 expired", q.entryView(4).State, holdfast.EntryOffered)
+	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.QueueEntrySessionExpired)
+	equal(t, "person 4 after the offer to person 2 expired", q.entryView(4).State, holdfast.QueueEntryOffered)
 	v, _ := q.m.Visitor(theEvent, queueKey(4).Buyer())
 	q.must(holdfast.OK, &command.Sell{
 		Hold:     v.Holds[0],
 		SaleKind: holdfast.SoldByInvoice,
 		Amount:   q.amountOf(v.Holds[0]),
 	})
-	equal(t, "person 4 after the purchase", q.entryView(4).State, holdfast.EntryFinished)
+	equal(t, "person 4 after the purchase", q.entryView(4).State, holdfast.QueueEntryFinished)
 	equal(t, "people on the waitlist", q.queueView().Waitlisted, 1)
 }
 
@@ -297,9 +297,9 @@ func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	})
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
-	equal(t, "while the sale is paused", q.entryView(1).State, holdfast.EntryWaiting)
+	equal(t, "while the sale is paused", q.entryView(1).State, holdfast.QueueEntryWaiting)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
-	equal(t, "when it goes on", q.entryView(1).State, holdfast.EntryOffered)
+	equal(t, "when it goes on", q.entryView(1).State, holdfast.QueueEntryOffered)
 }
 
 func TestFreezingStockCostsTheTurn(t *testing.T) {
@@ -349,7 +349,7 @@ func TestPollingForReturnsGetsNothing(t *testing.T) {
 	// it first.
 	r := q.entry(0, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold}, holdBy(queueKey(1), 1))
 	equal(t, "the polling buyer's hold", r[1].Outcome, holdfast.SeatHeld)
-	equal(t, "the first person on the waitlist", q.entryView(2).State, holdfast.EntryOffered)
+	equal(t, "the first person on the waitlist", q.entryView(2).State, holdfast.QueueEntryOffered)
 }
 
 func holdBy(k holdfast.QueueKey, units ...holdfast.SeatIndex) *command.Hold {
@@ -360,12 +360,12 @@ func seatsWanted(units ...holdfast.SeatIndex) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: units}}
 }
 
-// blockAllBut blocks all free units except the given ones.
+// blockAllBut blocks all available units except the given ones.
 func (q *queue) blockAllBut(units ...holdfast.SeatIndex) {
 	var rest []holdfast.SeatIndex
 	e := q.m.event(theEvent)
 	for u := range holdfast.SeatIndex(e.units.Len()) {
-		if !slices.Contains(units, u) && e.units.State(u) == holdfast.Free {
+		if !slices.Contains(units, u) && e.units.State(u) == holdfast.Available {
 			rest = append(rest, u)
 		}
 	}

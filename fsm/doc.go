@@ -5,12 +5,12 @@
 //
 // # The life of a seat
 //
-//	free ──Hold──▶ held ──BeginPayment──▶ paying ──Sell──▶ sold
+//	available ──Hold──▶ held ──BeginPayment──▶ paying ──Sell──▶ sold
 //
 // A hold reserves seats for one buyer until a deadline. If the buyer pays in time, the hold becomes an order. Otherwise
-// it expires, and its seats are free again. hold_table.go lists all states and transitions.
+// it expires, and its seats are available again. hold_table.go lists all states and transitions.
 //
-// Besides numbered seats, an event can sell general-admission places and extras such as parking. The code calls all
+// Besides numbered seats, an event can sell general-admission tickets and add-ons such as parking. The code calls all
 // three "units", and numbers them with one type, holdfast.SeatIndex.
 //
 // # Time

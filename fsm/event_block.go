@@ -5,10 +5,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// block takes free units off sale, or puts blocked ones back on sale. It changes all of them or none. Units that are
+// block takes available units off sale, or puts blocked ones back on sale. It changes all of them or none. Units that are
 // already in the target state are skipped without an error.
 func (m *Machine) block(c *command.Block) holdfast.Outcome {
-	from := holdfast.Free
+	from := holdfast.Available
 	to := holdfast.Blocked
 	if c.Unblock {
 		from, to = to, from
@@ -27,7 +27,7 @@ func (m *Machine) block(c *command.Block) holdfast.Outcome {
 		return holdfast.SelectionInvalid
 	}
 	if !c.Unblock && m.state.isSealed(e) {
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	}
 	for _, unit := range c.Seats {
 		if belongsToHold(e.units.State(unit)) {

@@ -21,7 +21,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	case len(e.orders) > 0 && !c.Confirm:
 		text := "all their orders are refunded"
 		if e.scans.Len() > 0 {
-			text += ", also tickets that have entered"
+			text += ", including checked-in tickets"
 		}
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: text}}))
 	}
@@ -54,7 +54,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	case reason == holdfast.NotificationBanned:
 		return m.cancelIfBanned(e, order)
 	case reason == holdfast.NotificationMessage:
-		m.mailMessage(e, order)
+		m.emailMessage(e, order)
 		return true
 	case reason != holdfast.NotificationEventCancelled:
 		m.record(order, changeOfEvent(reason).of(0, 0))
@@ -71,7 +71,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 	s := &sv.state
 	e := sv.event(id)
-	holders := map[holdfast.MailHash]bool{}
+	holders := map[holdfast.EmailHash]bool{}
 	for slot, o := range s.ordersOf(e) {
 		if s.openTickets(o) == 0 {
 			continue
@@ -79,11 +79,11 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		a.Orders++
 		used, _ := s.usedTickets(o)
 		a.Entered += int64(bits.OnesCount64(uint64(used & s.openTickets(o))))
-		if a.Mails == 0 {
+		if a.Emails == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
-		if s.detailsOf(o).MailHash != (holdfast.MailHash{}) {
-			a.Mails++
+		if s.detailsOf(o).EmailHash != (holdfast.EmailHash{}) {
+			a.Emails++
 		}
 		for address := range s.holdersOf(o) {
 			holders[address] = true
@@ -92,7 +92,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		plan.payOut(s, payoutChoice{})
 		for _, r := range plan.refunds {
 			if r.waitsForStaff() {
-				a.ByHandMinor += r.AmountMinor
+				a.ManualMinor += r.AmountMinor
 			} else {
 				a.RefundMinor += r.AmountMinor
 			}

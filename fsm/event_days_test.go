@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file tries every way to get a ticket for a day whose last place someone else has. The festival's Saturday has one
+// This file tries every way to get a ticket for a day whose last ticket someone else has. The festival's Saturday has one
 // place, and two ticket types with plenty of capacity compete for it. So only the day's limit can refuse the second ticket.
 
 // A wayToAPlace is one way in which a command gives a buyer a ticket of the type festival.wanted.
@@ -160,12 +160,12 @@ var waysToAPlace = []wayToAPlace{
 // takeNoPlace lists the other commands of a shard. They give places back, or concern tickets that have theirs already.
 // A show has no days.
 const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_types record_payment correct_payment cancel_invoice set_account
-	put_show set_sale put_picture put_codes publish_event postpone_event change_venue cancel_event mail_holders delete_event
+	put_show set_sale put_image put_codes publish_event postpone_event change_venue cancel_event email_holders delete_event
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
 	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_bounce report_refunds subscribe retry_effect set_restore_epoch mark_refunded
-	refund reseat_order mail_order return_order undo_scan give_out_tickets offer_ticket withdraw_offer accept_ticket recall_ticket
-	return_ticket put_person correct_person erase_person move_event hash_state offload_event finish_offload reload_event`
+	refund reseat_order email_order return_order undo_scan give_out_tickets start_transfer cancel_transfer accept_transfer recall_ticket
+	return_ticket put_person correct_person erase_person migrate_event hash_state offload_event finish_offload reload_event`
 
 func TestEveryCommandTakesAPlaceOrDoesNot(t *testing.T) {
 	for _, kind := range command.Kinds() {
@@ -288,7 +288,7 @@ func (f *festival) send(c command.Command) (id holdfast.HoldID, _ holdfast.Outco
 	c.Head().ID = holdfast.NewCommandID(f.machine.Clock().Add(time.Second), random)
 	c.Head().Event = max(c.Head().Event, festivalID)
 	out := command.Output{WantResults: true}
-	f.machine.Apply(f.index, command.FinishEntry(command.Append(command.BeginEntry(nil), c), 1, f.wallMs, 1), &out)
+	f.machine.Apply(f.index, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), c), 1, f.wallMs, 1), &out)
 	var result command.Result
 	if _, err := command.DecodeResult(out.Results, &result); err != nil {
 		f.Fatal(err)
@@ -333,7 +333,7 @@ func (f *festival) saturdayTickets() (count int) {
 	states, _, _ := view.Seats(festivalID)
 	tiers := f.machine.Spec(festivalID).Tiers
 	for unit, state := range states {
-		if tiers[unit/sectionCapacity].DaysOf(2).Has(1) && state != holdfast.Free && state != holdfast.Blocked {
+		if tiers[unit/sectionCapacity].DaysOf(2).Has(1) && state != holdfast.Available && state != holdfast.Blocked {
 			count++
 		}
 	}
@@ -414,7 +414,7 @@ func (f *festival) allocate(to string) {
 }
 
 func (f *festival) joinWaitlist() {
-	f.must(&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}}, WithoutEntry: true, Section: f.wanted,
+	f.must(&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}}, WithoutQueueEntry: true, Section: f.wanted,
 		Tier: holdfast.AnyTier, Count: 1, Person: []byte("address"),
 		Offer: holdfast.NewOfferID(festivalID, time.UnixMilli(f.wallMs), [6]byte{1})})
 }

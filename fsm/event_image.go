@@ -8,45 +8,45 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// putPicture stores an event's picture. The picture's hash must match the hash in the event's spec.
-func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
+// putImage stores an event's image. The image's hash must match the hash in the event's spec.
+func (m *Machine) putImage(c *command.PutImage) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.spec.Details.Picture.Hash != sha256.Sum256(c.Data):
+	case e.spec.Details.Image.Hash != sha256.Sum256(c.Data):
 		return holdfast.EventChanged
-	case m.Picture(e.id) == nil && !m.hasRoomForPicture():
-		return holdfast.PicturesFull
+	case m.Image(e.id) == nil && !m.hasRoomForImage():
+		return holdfast.ImagesFull
 	}
-	m.state.pictures.Put(c.Data)
+	m.state.images.Put(c.Data)
 	return holdfast.OK
 }
 
-// picturesInMemoryFactor limits all pictures in memory to this multiple of the limit for unfinished events. That is
+// imagesInMemoryFactor limits all images in memory to this multiple of the limit for unfinished events. That is
 // reached only if finished events cannot be offloaded.
-const picturesInMemoryFactor = 8
+const imagesInMemoryFactor = 8
 
-// hasRoomForPicture reports whether the shard takes a new picture. That of a reloaded event needs no room.
-func (m *Machine) hasRoomForPicture() bool {
-	return m.picturesInUse() < m.picturesMax() && m.state.pictures.Len() < picturesInMemoryFactor*m.picturesMax()
+// hasRoomForImage reports whether the shard takes a new image. That of a reloaded event needs no room.
+func (m *Machine) hasRoomForImage() bool {
+	return m.imagesInUse() < m.imagesMax() && m.state.images.Len() < imagesInMemoryFactor*m.imagesMax()
 }
 
-// picturesInUse counts the different pictures of the events that are not finished.
-func (m *Machine) picturesInUse() int {
+// imagesInUse counts the different images of the events that are not finished.
+func (m *Machine) imagesInUse() int {
 	inUse := map[[32]byte]bool{}
 	for _, e := range m.state.events {
-		if hash := e.spec.Details.Picture.Hash; !e.isFinished() && m.state.pictures.Get(hash) != nil {
+		if hash := e.spec.Details.Image.Hash; !e.isFinished() && m.state.images.Get(hash) != nil {
 			inUse[hash] = true
 		}
 	}
 	return len(inUse)
 }
 
-// removeUnusedPicture deletes a picture unless an event still uses it.
-func (m *Machine) removeUnusedPicture(hash [32]byte) {
-	if m.state.pictures.Get(hash) != nil &&
-		!slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Picture.Hash == hash }) {
-		m.state.pictures.Remove(hash)
+// removeUnusedImage deletes an image unless an event still uses it.
+func (m *Machine) removeUnusedImage(hash [32]byte) {
+	if m.state.images.Get(hash) != nil &&
+		!slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Image.Hash == hash }) {
+		m.state.images.Remove(hash)
 	}
 }

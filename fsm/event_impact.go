@@ -33,9 +33,9 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	text("venue.address", was.Venue.Address, now.Venue.Address, holdfast.NotificationVenueChanged)
 	text("venue.city", was.Venue.City, now.Venue.City, holdfast.NotificationVenueChanged)
 	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationEventChanged)
-	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors open at another time")
-	add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the event starts at another time")
-	add(timeChanges(was.Ends, now.Ends), "ends", holdfast.NotificationEventChanged, "the event ends at another time")
+	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors time changes")
+	add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the start time changes")
+	add(timeChanges(was.Ends, now.Ends), "ends", holdfast.NotificationEventChanged, "the event end time changes")
 	for _, name := range was.Performers {
 		add(!slices.Contains(now.Performers, name), "performers", holdfast.NotificationEventChanged,
 			"%q no longer performs", name)
@@ -65,13 +65,13 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	add(lostView > 0, "sections", 0, "sold seats get a restricted view: %d", lostView)
 	for i, t := range old.Tiers {
 		field := "tiers"
-		if t.Extra {
-			field = "extras"
+		if t.AddOn {
+			field = "add_ons"
 		}
 		if soldTiers[i] {
 			text(field, t.Name, next.Tiers[i].Name, 0)
 			add(losesDay(old, next, i), "days", holdfast.NotificationEventChanged, "%q is for other days or times", t.Name)
-			add(t.Days != 0 && next.Tiers[i].Days == 0 && !t.Extra && len(next.Days) > 1, "days", 0,
+			add(t.Days != 0 && next.Tiers[i].Days == 0 && !t.AddOn && len(next.Days) > 1, "days", 0,
 				"%q becomes a pass for all days, also for those who have bought it", t.Name)
 		}
 	}
@@ -109,7 +109,7 @@ func losesDay(old, next *eventspec.Spec, tier int) bool {
 			return true
 		}
 	}
-	return len(old.Days) == 0 && !old.Tiers[tier].Extra && next.Tiers[tier].Days != 0
+	return len(old.Days) == 0 && !old.Tiers[tier].AddOn && next.Tiers[tier].Days != 0
 }
 
 // zoneShiftMsMax is the most that the instant of a local time can move when its time zone or the zone's rules change.

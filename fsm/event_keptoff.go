@@ -79,7 +79,7 @@ type describedSeat struct {
 }
 
 // describedSeats returns those of the wanted seats that the organizer's description still has, in the order of a layout
-// of spec. The other seats of the hall cost no time.
+// of spec. The other seats of the seating plan cost no time.
 func describedSeats[V any](spec *eventspec.Spec, layout *eventspec.Layout, wanted map[seatKey]V) []describedSeat {
 	byRow := map[rowKey][]seatKey{}
 	for key := range wanted {
@@ -126,11 +126,11 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	to := holdfast.AllocationIndex(slices.IndexFunc(e.spec.Allocations, named) + 1)
 	switch {
 	case m.state.isSealed(e):
-		return e.refuse(c, hallSealed("seats"))
+		return e.refuse(c, seatingPlanSealed("seats"))
 	case e.spec.AllocationName(to) != c.Allocation:
-		return e.refuse(c, invalid("allocation", "the event has none of this name"))
+		return e.refuse(c, invalid("allocation", "the event has none with this name"))
 	case e.isAccessible(to):
-		return e.refuse(c, invalid("allocation", "it is that of the wheelchair spaces"))
+		return e.refuse(c, invalid("allocation", "it is reserved for wheelchair spaces"))
 	case to != holdfast.Public && isDue(e.spec.Allocations[to-1].Release.UnixMs, m.state.wallMs):
 		return e.refuse(c,
 			invalid("allocation", "its release time has come, so its seats are on sale: block them instead"))
@@ -143,8 +143,8 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	var taken []holdfast.SeatIndex
 	for _, unit := range c.Seats {
 		at, ok := layout.SeatLocation(unit)
-		if !ok || !isDescribed(e.spec, removed, at) || e.isAccessible(current[unit]) || e.units.IsExtra(unit) {
-			return e.refuse(c, invalid("seats", "%s is no ordinary seat", layout.Label(unit)))
+		if !ok || !isDescribed(e.spec, removed, at) || e.isAccessible(current[unit]) || e.units.IsAddOn(unit) {
+			return e.refuse(c, invalid("seats", "%s is not a standard seat", layout.Label(unit)))
 		}
 		key := keyAt(e.spec, at)
 		names[key] = e.spec.AllocationName(to)
@@ -160,7 +160,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	}
 	if len(names)+len(e.KeptOff.RemovedBlocks) > keptOffMax {
 		return e.refuse(c,
-			invalid("seats", "at most %d seats can be allocated so: write them into the file", keptOffMax))
+			invalid("seats", "at most %d seats can be allocated like this: add them to the event file", keptOffMax))
 	}
 	// keepAllocated numbers the seats in the same way, and so writes the same spans when the old file is applied.
 	fresh := e.spec.FreshLayout()
@@ -215,7 +215,7 @@ func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan kept
 		key := seat.key
 		switch index := indexes[names[key]]; {
 		case index != holdfast.Public && allocationOf[unit] == index:
-		case allocationOf[unit] != holdfast.Public || fresh.IsExtra(unit):
+		case allocationOf[unit] != holdfast.Public || fresh.IsAddOn(unit):
 			delete(names, key)
 		case index == holdfast.Public:
 			delete(names, key)
@@ -288,7 +288,7 @@ func (e *event) rememberBlocks(units []holdfast.SeatIndex) {
 	e.KeptOff.RemovedBlocks = blocks
 }
 
-// blockKeptOff runs after an update from the description old. It blocks the free seats that have returned and were
+// blockKeptOff runs after an update from the description old. It blocks the available seats that have returned and were
 // blocked before, and those in toBlock.
 func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKey]bool) {
 	if len(e.KeptOff.RemovedBlocks)+len(toBlock) == 0 {
@@ -317,7 +317,7 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 		}
 	}
 	for _, unit := range slices.Backward(units) {
-		if e.units.State(unit) != holdfast.Free {
+		if e.units.State(unit) != holdfast.Available {
 			continue
 		}
 		at, _ := layout.SeatLocation(unit)
@@ -330,7 +330,7 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 			block = true
 		}
 		if block {
-			m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+			m.transitionUnit(e, unit, holdfast.Available, holdfast.Blocked, 0)
 		}
 	}
 	e.KeptOff.RemovedBlocks = slices.DeleteFunc(slices.Clone(e.KeptOff.RemovedBlocks), func(key seatKey) bool {

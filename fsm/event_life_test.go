@@ -51,12 +51,12 @@ func (s *shard) refused(want holdfast.Outcome, field string, c command.Command) 
 
 func (s *shard) eventView() view.Event { return s.m.eventView(s.m.event(theEvent)) }
 
-// notices completes all effects, and returns the number of mails for changes of the event.
+// notices completes all effects, and returns the number of emails for changes of the event.
 func (s *shard) notices() string {
-	_, mails := s.finishEffects()
-	delete(mails, holdfast.NotificationPaid)
-	delete(mails, holdfast.NotificationRefunded)
-	return fmt.Sprint(mails)
+	_, emails := s.finishEffects()
+	delete(emails, holdfast.NotificationPaid)
+	delete(emails, holdfast.NotificationRefunded)
+	return fmt.Sprint(emails)
 }
 
 func TestDescriptionSetsNeitherStatusNorPostponement(t *testing.T) {
@@ -138,7 +138,7 @@ func TestSaleEndsWithTheEvent(t *testing.T) {
 	held := s.hold(1, 1)
 	paying := s.hold(1, 2)
 	s.must(holdfast.OK, begin(paying, 1))
-	s.must(holdfast.OK, s.joinByMail(4, 1))
+	s.must(holdfast.OK, s.joinByEmail(4, 1))
 	equal(t, "next scheduled change", s.m.NextScheduledMs(), day+3*hour)
 	s.at(day + 3*hour)
 
@@ -148,7 +148,7 @@ func TestSaleEndsWithTheEvent(t *testing.T) {
 	}
 	s.must(holdfast.HoldExpired, begin(held, 1))
 	s.must(holdfast.HoldExpired, paidBy(paying, 1, "pi_2"))
-	for _, c := range []command.Command{wantSeats(5, 1), s.joinByMail(5, 1), &command.SetSale{State: holdfast.SaleOpen},
+	for _, c := range []command.Command{wantSeats(5, 1), s.joinByEmail(5, 1), &command.SetSale{State: holdfast.SaleOpen},
 		&command.SetSale{State: holdfast.SalePaused}, &command.OpenQueue{Secret: holdfast.QueueSecret{1}},
 		&command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{0}, To: []holdfast.SeatIndex{1}}} {
 		s.must(holdfast.EventClosed, c)
@@ -222,11 +222,11 @@ func TestNewDateMustFitTheEvent(t *testing.T) {
 	s.refused(holdfast.ConfirmationRequired, "status", &command.CancelEvent{})
 	s.refused(holdfast.EventConflict, "starts",
 		s.changed(true, func(spec *eventspec.Spec) { spec.Details.Starts.UnixMs-- }))
-	equal(t, "mails", s.notices(), "map[]")
+	equal(t, "emails", s.notices(), "map[]")
 	for range 2 {
 		equal(t, "version", s.must(holdfast.OK, postponeTo(2*day, 0)).Version, 2)
 	}
-	equal(t, "mails", s.notices(), "map[postponed:1]")
+	equal(t, "emails", s.notices(), "map[postponed:1]")
 	for i := range int64(postponementsMax + 1) {
 		s.must(holdfast.OK, postponeTo(3*day+i, 2*day-i))
 	}
@@ -246,17 +246,17 @@ func TestOnlyOrdersFromBeforeAPostponementCanBeReturned(t *testing.T) {
 	s.must(holdfast.OK, begin(paying, 1))
 	s.must(holdfast.OK, postponeTo(9*day, 8*day))
 	s.must(holdfast.OK, paidBy(paying, 1, "pi_3"))
-	equal(t, "mails", s.notices(), "map[postponed:2]")
+	equal(t, "emails", s.notices(), "map[postponed:2]")
 	second := s.paidOrder("pi_4", 3)
 	equal(t, "deadline of a buyer who was paying", until(paying.Hold.Order()), 8*day)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: second})
 
 	s.must(holdfast.OK, postponeTo(20*day, 4*day))
-	equal(t, "mails", s.notices(), "map[postponed:3]") // the buyer who was paying gave no address
+	equal(t, "emails", s.notices(), "map[postponed:3]") // the buyer who was paying gave no address
 	third := s.paidOrder("pi_5", 4)
 	equalAll(t, "deadlines", []int64{until(first), until(second), until(third)}, 8*day, 4*day, 0)
 	s.must(holdfast.OK, postponeTo(20*day, 5*day)) // a correction concerns the same orders
-	equal(t, "mails", s.notices(), "map[postponed:3]")
+	equal(t, "emails", s.notices(), "map[postponed:3]")
 	equalAll(t, "deadlines", []int64{until(first), until(second), until(third)}, 8*day, 5*day, 0)
 	s.at(5 * day)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: second})
@@ -264,7 +264,7 @@ func TestOnlyOrdersFromBeforeAPostponementCanBeReturned(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnOrder{Order: first})
 
 	s.must(holdfast.OK, postponeTo(6*day, 0))
-	equal(t, "deadline after a move to an earlier date", until(alsoFirst), 6*day)
+	equal(t, "deadline after rescheduling to an earlier date", until(alsoFirst), 6*day)
 }
 
 func TestAReturnAfterAPostponementLeavesOutUsedTickets(t *testing.T) {
@@ -293,9 +293,9 @@ func TestACancellationRefundsWhatWasAnnounced(t *testing.T) {
 	announced := view.Affected(theEvent)
 	view.Release()
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
-	refunds, mails := s.finishEffects()
+	refunds, emails := s.finishEffects()
 	equal(t, "the announcement", announced, holdfast.Affected{Orders: 2, Example: first,
-		Mails: int64(mails[holdfast.NotificationEventCancelled]), RefundMinor: refunds["pi_1"] + refunds["pi_3"]})
+		Emails: int64(emails[holdfast.NotificationEventCancelled]), RefundMinor: refunds["pi_1"] + refunds["pi_3"]})
 }
 
 func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
@@ -320,8 +320,8 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 		none    = "map[]"
 	)
 	for i, c := range []struct {
-		field, mails string
-		change       func(*spec)
+		field, emails string
+		change        func(*spec)
 	}{
 		{"venue.name", venue, func(s *spec) { s.Details.Venue = eventspec.Venue{Name: "Barn"} }},
 		{"venue.address", venue, func(s *spec) { s.Details.Venue.Address = "Market 2" }},
@@ -377,7 +377,7 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 			}
 			s.must(holdfast.OK, s.changed(c.field != "", c.change))
 			equal(t, "the plan came true", eventspec.Equal(plan.Next, *s.m.Spec(theEvent)), true)
-			equal(t, "mails", s.notices(), c.mails)
+			equal(t, "emails", s.notices(), c.emails)
 		})
 	}
 }
@@ -391,7 +391,7 @@ func TestChangeOfVenueIsToldBesideAPostponement(t *testing.T) {
 	s.entry(0, postponeTo(2*day, 0), &command.ChangeVenue{Venue: barn, Confirm: true},
 		&command.ChangeVenue{Venue: barn})
 	equal(t, "version", s.eventView().Version, 3)
-	equal(t, "mails", s.notices(), "map[postponed:1 venue_changed:1]")
+	equal(t, "emails", s.notices(), "map[postponed:1 venue_changed:1]")
 }
 
 func TestRemovedQuestionsAreRemembered(t *testing.T) {
@@ -481,7 +481,7 @@ func TestAllocateChangesAllSeatsOrNone(t *testing.T) {
 			{Name: "press"},
 			{Name: "late", Release: eventspec.LocalTime{UnixMs: 1}},
 		}
-		spec.AddExtra("parking", 100, 1, 1)
+		spec.AddAddOn("parking", 100, 1, 1)
 	})
 	to := func(allocation string, seats ...holdfast.SeatIndex) command.Command {
 		return &command.Allocate{Allocation: allocation, Seats: seats}

@@ -9,25 +9,25 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file mails the organizer's own words to the holders of an event's tickets. An order sweep finds the holders, and
-// each address gets one mail, however many tickets and orders it has.
+// This file emails the organizer's own words to the holders of an event's tickets. An order sweep finds the holders, and
+// each address gets one email, however many tickets and orders it has.
 
 // holderNotices are the texts that the organizer has written to an event's ticket holders.
 type holderNotices struct {
 	Messages []message `cbor:"1,keyasint,omitempty"` // oldest first
-	// Mailed has the hashes of the addresses that have got the latest message, one after the other, until its sweep ends.
+	// Emailed has the hashes of the addresses that have got the latest message, one after the other, until its sweep ends.
 	// It is only appended to.
-	Mailed []byte `cbor:"2,keyasint,omitempty"`
+	Emailed []byte `cbor:"2,keyasint,omitempty"`
 	// The texts in the emails about the latest postponement, and about the cancellation.
 	PostponementText string `cbor:"3,keyasint,omitzero"`
 	CancellationText string `cbor:"4,keyasint,omitzero"`
 }
 
 const (
-	messageDayMs  = 86_400_000
-	mailHashBytes = len(holdfast.MailHash{})
-	// mailedBytesMax allows an address for each seat of the largest event.
-	mailedBytesMax = holdfast.UnitsPerEventMax * mailHashBytes
+	messageDayMs   = 86_400_000
+	emailHashBytes = len(holdfast.EmailHash{})
+	// emailedBytesMax allows an address for each seat of the largest event.
+	emailedBytesMax = holdfast.UnitsPerEventMax * emailHashBytes
 	// wordsBytesMax limits the encoded messages of an event, and the words of its postponement and its cancellation.
 	wordsBytesMax = (holdfast.MessagesPerEventMax + 2) * (holdfast.MessageSubjectBytesMax + holdfast.MessageTextBytesMax + 32)
 )
@@ -40,30 +40,30 @@ type message struct {
 	Recipients    uint32 // set when its sweep ends
 }
 
-// mailHoldersOfEvent stores a message, and starts its sweep. The same words as the last, within a day, are a repeated
+// emailHoldersOfEvent stores a message, and starts its sweep. The same words as the last, within a day, are a repeated
 // request.
-func (m *Machine) mailHoldersOfEvent(e *event, c *command.MailHolders) holdfast.Outcome {
+func (m *Machine) emailHoldersOfEvent(e *event, c *command.EmailHolders) holdfast.Outcome {
 	all := e.Notices.Messages
 	recent := slices.DeleteFunc(slices.Clone(all), func(x message) bool { return x.AtMs+messageDayMs <= m.state.wallMs })
 	switch last := len(recent) - 1; {
 	case last >= 0 && recent[last].Subject == c.Subject && recent[last].Text == c.Text:
 		return holdfast.OK
 	case e.spec.Status == eventspec.StatusCancelled:
-		return e.refuse(c, conflict("event", "the event is cancelled, so nobody holds a ticket"))
+		return e.refuse(c, conflict("event", "the event is cancelled, so there are no ticket holders"))
 	case len(e.orders) == 0:
-		return e.refuse(c, conflict("event", "the event has no orders, so nobody holds a ticket"))
+		return e.refuse(c, conflict("event", "the event has no orders, so there are no ticket holders"))
 	case len(all) >= holdfast.MessagesPerEventMax:
-		return e.refuse(c, conflict("event", "its holders have had %d mails, which is the most for one date", len(all)))
+		return e.refuse(c, conflict("event", "its holders have had %d emails, which is the limit for one date", len(all)))
 	case len(recent) >= holdfast.MessagesPerDayMax:
 		const hourMs = 3_600_000
 		hours := (recent[0].AtMs + messageDayMs - m.state.wallMs + hourMs - 1) / hourMs
-		return e.refuse(c, conflict("event", "its holders have had %d mails in a day: send the next in %d h",
+		return e.refuse(c, conflict("event", "its holders have had %d emails in a day: send the next in %d h",
 			len(recent), hours))
 	case e.messageSweep().running():
-		return e.refuse(c, conflict("event", "the previous mail is still being sent: try again when that is done"))
+		return e.refuse(c, conflict("event", "the previous email is still being sent: try again when that is done"))
 	case !c.Confirm:
 		return e.refuse(c, newRefusal(holdfast.ConfirmationRequired, "text",
-			"this mails everyone who holds a ticket, so it needs a confirmation"))
+			"this emails everyone who holds a ticket, so it needs a confirmation"))
 	}
 
 	e.Notices.Messages = append(slices.Clip(all), message{Subject: c.Subject, Text: c.Text, AtMs: m.state.wallMs})
@@ -77,40 +77,40 @@ func (e *event) messageSweep() orderSweep {
 
 // holdersOf yields the address of each person who holds tickets of an order, with the transfer of a friend, or with nil
 // for the buyer. It leaves out people without an address and those who were erased. An address may come more than once.
-func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.MailHash, *transferRecord] {
-	return func(yield func(holdfast.MailHash, *transferRecord) bool) {
-		isKnown := func(address holdfast.MailHash, person uint32, id holdfast.HoldID) bool {
-			return address != holdfast.MailHash{} && s.persons.Has(person) && s.persons.At(person).Hold == id
+func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transferRecord] {
+	return func(yield func(holdfast.EmailHash, *transferRecord) bool) {
+		isKnown := func(address holdfast.EmailHash, person uint32, id holdfast.HoldID) bool {
+			return address != holdfast.EmailHash{} && s.persons.Has(person) && s.persons.At(person).Hold == id
 		}
 		details := s.detailsOf(o)
 		held := s.openTickets(o) &^ details.ForResale
-		buyerHolds := held&^s.passedOn(&details) != 0
-		if buyerHolds && isKnown(details.MailHash, o.Person, s.holds.At(o.Hold).ID) && !yield(details.MailHash, nil) {
+		buyerHolds := held&^s.transferred(&details) != 0
+		if buyerHolds && isKnown(details.EmailHash, o.Person, s.holds.At(o.Hold).ID) && !yield(details.EmailHash, nil) {
 			return
 		}
 		for _, x := range s.transfersOf(&details) {
 			friendHolds := x.State == holdfast.TransferAccepted && held.has(int(x.Index))
-			if friendHolds && isKnown(x.MailHash, x.Person, x.ID.Hold()) && !yield(x.MailHash, x) {
+			if friendHolds && isKnown(x.EmailHash, x.Person, x.ID.Hold()) && !yield(x.EmailHash, x) {
 				return
 			}
 		}
 	}
 }
 
-// mailMessage adds the event's latest message to the outbox, for those holders of an order who have not got it yet.
-func (m *Machine) mailMessage(e *event, order uint32) {
-	if e.mailed == nil {
-		e.mailed = map[holdfast.MailHash]bool{}
-		for address := range slices.Chunk(e.Notices.Mailed, mailHashBytes) {
-			e.mailed[holdfast.MailHash(address)] = true
+// emailMessage adds the event's latest message to the outbox, for those holders of an order who have not got it yet.
+func (m *Machine) emailMessage(e *event, order uint32) {
+	if e.emailed == nil {
+		e.emailed = map[holdfast.EmailHash]bool{}
+		for address := range slices.Chunk(e.Notices.Emailed, emailHashBytes) {
+			e.emailed[holdfast.EmailHash(address)] = true
 		}
 	}
 	for address, friend := range m.state.holdersOf(m.state.orders.At(order)) {
-		if e.mailed[address] || len(e.Notices.Mailed) >= mailedBytesMax {
+		if e.emailed[address] || len(e.Notices.Emailed) >= emailedBytesMax {
 			continue
 		}
-		e.mailed[address] = true
-		e.Notices.Mailed = append(e.Notices.Mailed, address[:]...)
+		e.emailed[address] = true
+		e.Notices.Emailed = append(e.Notices.Emailed, address[:]...)
 		mail := effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Order: order, Event: e.index,
 			Reason: holdfast.NotificationMessage, Message: uint8(len(e.Notices.Messages))}
 		if friend != nil {
@@ -126,15 +126,15 @@ func (e *event) finishMessage() {
 	if e.messageSweep().running() {
 		return
 	}
-	if len(e.Notices.Mailed) > 0 {
+	if len(e.Notices.Emailed) > 0 {
 		e.Notices.Messages = slices.Clone(e.Notices.Messages)
-		e.Notices.Messages[len(e.Notices.Messages)-1].Recipients = uint32(len(e.Notices.Mailed) / mailHashBytes)
+		e.Notices.Messages[len(e.Notices.Messages)-1].Recipients = uint32(len(e.Notices.Emailed) / emailHashBytes)
 	}
-	e.Notices.Mailed = nil
-	e.mailed = nil
+	e.Notices.Emailed = nil
+	e.emailed = nil
 }
 
-// dueEffectView is effectView for a worker, which needs the organizer's words for a mail.
+// dueEffectView is effectView for a worker, which needs the organizer's words for an email.
 func (s *state) dueEffectView(slot uint32) holdfast.Effect {
 	v := s.effectView(slot)
 	x := s.effects.At(slot)
@@ -154,15 +154,15 @@ func (s *state) dueEffectView(slot uint32) holdfast.Effect {
 	return v
 }
 
-// hasItsMessage reports whether an effect names a message of its event if, and only if, it mails one.
+// hasItsMessage reports whether an effect names a message of its event if, and only if, it emails one.
 func (s *state) hasItsMessage(x *effectRecord) bool {
 	isMessage := x.Reason == holdfast.NotificationMessage
 	return isMessage == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].Notices.Messages)
 }
 
 func (notices *holderNotices) withinLimits() bool {
-	return len(notices.Messages) <= holdfast.MessagesPerEventMax && len(notices.Mailed)%mailHashBytes == 0 &&
-		(len(notices.Mailed) == 0 || len(notices.Messages) > 0)
+	return len(notices.Messages) <= holdfast.MessagesPerEventMax && len(notices.Emailed)%emailHashBytes == 0 &&
+		(len(notices.Emailed) == 0 || len(notices.Messages) > 0)
 }
 
 // Messages returns what the organizer has written to the holders of an event, which must exist, oldest first.
@@ -174,7 +174,7 @@ func (sv *StateView) Messages(id holdfast.EventID) (all []holdfast.Message) {
 	}
 	if e.messageSweep().running() {
 		all[len(all)-1].Sending = true
-		all[len(all)-1].Recipients = len(e.Notices.Mailed) / mailHashBytes
+		all[len(all)-1].Recipients = len(e.Notices.Emailed) / emailHashBytes
 	}
 	return all
 }

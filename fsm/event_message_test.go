@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-func news(text string) *command.MailHolders {
-	return &command.MailHolders{Subject: "News", Text: text, Confirm: true}
+func news(text string) *command.EmailHolders {
+	return &command.EmailHolders{Subject: "News", Text: text, Confirm: true}
 }
 
 // orderBy returns a paid order of a buyer who has left an address.
@@ -19,12 +19,12 @@ func (s *shard) orderBy(address byte, seats ...holdfast.SeatIndex) holdfast.Orde
 	r := s.hold(1, seats...)
 	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte{address}})
 	pay := begin(r, 1)
-	pay.MailHash = holdfast.MailHash{address}
+	pay.EmailHash = holdfast.EmailHash{address}
 	s.must(holdfast.OK, pay)
 	return s.must(holdfast.OK, paidBy(r, 1, fmt.Sprint("pi_", seats[0]))).Hold.Order()
 }
 
-// words completes all effects, and counts the mails by the organizer's text in them.
+// words completes all effects, and counts the emails by the organizer's text in them.
 func (s *shard) words() string {
 	texts := map[string]int{}
 	s.m.DueEffects(1000, func(x holdfast.Effect) bool {
@@ -60,12 +60,12 @@ func TestAMessageReachesEachHolderOnce(t *testing.T) {
 	erased := s.orderBy(4, first+6, first+7)
 	returned := s.orderBy(5, first+8)
 	s.finishEffects()
-	s.passOn(7, twice, 2)
-	s.passOn(7, twice, 3)
-	s.passOn(8, giver, 1)
-	s.must(holdfast.OK, &command.ErasePerson{Hold: s.passOn(9, erased, 2).Hold()})
+	s.transferTicket(7, twice, 2)
+	s.transferTicket(7, twice, 3)
+	s.transferTicket(8, giver, 1)
+	s.must(holdfast.OK, &command.ErasePerson{Hold: s.transferTicket(9, erased, 2).Hold()})
 	s.must(holdfast.OK, &command.ErasePerson{Hold: erased.Hold()})
-	s.must(holdfast.OK, s.offerTo(6, twice, 1))
+	s.must(holdfast.OK, s.transferTo(6, twice, 1))
 	s.must(holdfast.OK, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer})
 	s.must(holdfast.OK, &command.ReturnTicket{Order: returned, Ticket: 1, Version: s.ticketNow(returned, 1).Version})
 	s.finishEffects()
@@ -73,14 +73,14 @@ func TestAMessageReachesEachHolderOnce(t *testing.T) {
 	view := s.m.StateView()
 	equal(t, "the preview", view.Affected(theEvent).Holders, 3)
 	view.Release()
-	s.refused(holdfast.ConfirmationRequired, "text", &command.MailHolders{Subject: "News", Text: "Rain"})
+	s.refused(holdfast.ConfirmationRequired, "text", &command.EmailHolders{Subject: "News", Text: "Rain"})
 	s.must(holdfast.OK, news("Rain"))
 	s.must(holdfast.OK, news("Rain"))
-	equal(t, "mails", s.mailed(), "[message:0 message:7 message:8]")
+	equal(t, "emails", s.emailed(), "[message:0 message:7 message:8]")
 	equal(t, "recipients", s.messages()[0].Recipients, 3)
 }
 
-func TestAnAddressGetsOneMailFromASweepOfManyEntries(t *testing.T) {
+func TestAnAddressGetsOneEmailFromASweepOfManyEntries(t *testing.T) {
 	s := newCheckout(t, dated, addRow)
 	first := holdfast.SeatIndex(s.m.event(theEvent).units.Len() - 600)
 	for i := range holdfast.SeatIndex(orderSweepChangesMax + 20) {
@@ -93,8 +93,8 @@ func TestAnAddressGetsOneMailFromASweepOfManyEntries(t *testing.T) {
 	for s.messages()[0].Sending {
 		s.wait(1)
 	}
-	equal(t, "mails", s.words(), "map[Rain:250]")
-	equal(t, "addresses that are kept", len(s.m.event(theEvent).Notices.Mailed), 0)
+	equal(t, "emails", s.words(), "map[Rain:250]")
+	equal(t, "addresses that are kept", len(s.m.event(theEvent).Notices.Emailed), 0)
 }
 
 func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {
@@ -109,7 +109,7 @@ func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {
 		s.wait(1)
 	}
 	s.refused(holdfast.EventConflict, "event", news("D"))
-	equal(t, "mails", s.words(), "map[A:1 B:1 C:1 Later:1]")
+	equal(t, "emails", s.words(), "map[A:1 B:1 C:1 Later:1]")
 
 	for sent := 3; sent < holdfast.MessagesPerEventMax; sent++ {
 		s.at(s.m.state.wallMs + day)
@@ -117,10 +117,10 @@ func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {
 	}
 	s.at(s.m.state.wallMs + day)
 	s.refused(holdfast.EventConflict, "event", news("Too many"))
-	equal(t, "mails", s.words(), "map[Daily:17]")
+	equal(t, "emails", s.words(), "map[Daily:17]")
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true, Text: "Sorry"})
 	s.wait(1)
-	equal(t, "mails", s.words(), "map[Sorry:1]")
+	equal(t, "emails", s.words(), "map[Sorry:1]")
 }
 
 func TestTicketsGoBeforeBulkEmailAndAnOutageSpendsNoTries(t *testing.T) {

@@ -7,51 +7,51 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
-// This file migrates an event from one shard to another, with all other dates of its show; command.MoveEvent lists the steps.
+// This file migrates an event from one shard to another, with all other dates of its show; command.MigrateEvent lists the steps.
 // The source shard removes the event before the target imports it, so two shards never sell the same seats.
-// The event is transferred as an ordinary shard snapshot that contains only these events.
+// The event is sent as an ordinary shard snapshot that contains only these events.
 
-// moveRecordsMax limits the number of holds and orders of a show that moves to another shard. A shard cannot execute
+// migrationRecordsMax limits the number of holds and orders of a show that migrates to another shard. A shard cannot execute
 // other commands while it copies these records.
-const moveRecordsMax = 250_000
+const migrationRecordsMax = 250_000
 
-// moveEvent executes one step of moving an event between shards. Repeating a step changes nothing.
-func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
+// migrateEvent executes one step of migrating an event between shards. Repeating a step changes nothing.
+func (m *Machine) migrateEvent(c *command.MigrateEvent) holdfast.Outcome {
 	e := m.event(c.Event)
-	lastMove := m.state.moves.Of(c.Event)
-	sameMove := c.MoveNumber == lastMove.Number && c.To == lastMove.To
-	atTarget := c.Step == command.MoveReceive || c.Step == command.MoveImport
+	lastMigration := m.state.migrations.Of(c.Event)
+	sameMigration := c.MigrationNumber == lastMigration.Number && c.To == lastMigration.To
+	atTarget := c.Step == command.MigrationReceive || c.Step == command.MigrationImport
 	switch {
-	case c.MoveNumber < lastMove.Number, sameMove && (c.Step == command.MoveExport || e != nil):
+	case c.MigrationNumber < lastMigration.Number, sameMigration && (c.Step == command.MigrationExport || e != nil):
 		return holdfast.OK // a retry of a step that is already done
 	case atTarget != (c.To == m.shard), atTarget && e != nil:
 		return holdfast.EventConflict
-	case c.Step == command.MoveExport && c.MoveNumber == lastMove.Number+1:
-		return m.exportEvent(e, moves.Move{Event: c.Event, Number: c.MoveNumber, To: c.To})
-	case c.Step == command.MoveReceive && sameMove:
-		return m.receivePart(lastMove, c)
-	case c.Step == command.MoveReceive && c.MoveNumber > lastMove.Number && len(m.state.moves) < moves.Max:
-		return m.receivePart(moves.Move{Event: c.Event, Number: c.MoveNumber, To: c.To}, c)
-	case c.Step == command.MoveImport && sameMove:
-		return m.importEvent(lastMove)
-	case c.Step == command.MoveFinish && sameMove:
-		lastMove.Data = nil
-		m.state.moves = m.state.moves.With(lastMove)
+	case c.Step == command.MigrationExport && c.MigrationNumber == lastMigration.Number+1:
+		return m.exportEvent(e, migrations.Migration{Event: c.Event, Number: c.MigrationNumber, To: c.To})
+	case c.Step == command.MigrationReceive && sameMigration:
+		return m.receivePart(lastMigration, c)
+	case c.Step == command.MigrationReceive && c.MigrationNumber > lastMigration.Number && len(m.state.migrations) < migrations.Max:
+		return m.receivePart(migrations.Migration{Event: c.Event, Number: c.MigrationNumber, To: c.To}, c)
+	case c.Step == command.MigrationImport && sameMigration:
+		return m.importEvent(lastMigration)
+	case c.Step == command.MigrationFinish && sameMigration:
+		lastMigration.Data = nil
+		m.state.migrations = m.state.migrations.With(lastMigration)
 		return holdfast.OK
 	}
 	return holdfast.EventChanged
 }
 
 // exportEvent removes the dates of an event's show and all their records from the shard. It keeps a snapshot of them in
-// move.Data, to be copied to the target shard.
-func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
+// migration.Data, to be copied to the target shard.
+func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
@@ -59,8 +59,8 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	records := 0
 	for _, date := range dates {
 		records += int(date.holdCount) + len(date.orders)
-		if date.saleState == holdfast.SaleOpen || records > moveRecordsMax || m.hasRefundEffects(date) || date.hasBusyBallot() {
-			return holdfast.EventNotMovable
+		if date.saleState == holdfast.SaleOpen || records > migrationRecordsMax || m.hasRefundEffects(date) || date.hasBusyBallot() {
+			return holdfast.EventNotMigratable
 		}
 	}
 	if m.state.pausedAfterRestore {
@@ -76,28 +76,28 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 		}
 	}
 	m.state.audit = ofOthers
-	move.Organization = e.spec.Organization
-	var carried moves.Table
+	migration.Organization = e.spec.Organization
+	var carried migrations.Table
 	for _, date := range dates {
 		m.state.orderIndex.Depart(m.state.indexOf(date, false))
 		if date != e {
-			carried = carried.With(moves.Move{Event: date.id, Number: m.state.moves.Of(date.id).Number + 1, To: move.To,
-				With: e.id, Organization: move.Organization})
+			carried = carried.With(migrations.Migration{Event: date.id, Number: m.state.migrations.Of(date.id).Number + 1, To: migration.To,
+				With: e.id, Organization: migration.Organization})
 		}
 	}
-	move.Data = m.extractEvents(dates, move.To, ofShow, carried)
+	migration.Data = m.extractEvents(dates, migration.To, ofShow, carried)
 	m.setDates(e.spec.ShowKey(), slices.DeleteFunc(slices.Clone(m.datesByShow[e.spec.ShowKey()]), func(id holdfast.EventID) bool {
 		return m.event(id) == nil
 	}))
-	for _, each := range append(carried, move) {
-		m.state.moves = m.state.moves.With(each)
+	for _, each := range append(carried, migration) {
+		m.state.migrations = m.state.migrations.With(each)
 	}
 	return holdfast.OK
 }
 
 // extractEvents removes events and their records from the shard, and returns their export: a snapshot of the shard `to`
-// that has only these events, the given audit log, and the moves of those that the first one carries.
-func (m *Machine) extractEvents(events []*event, to holdfast.ShardID, audit auditlog.Log, carried moves.Table) []byte {
+// that has only these events, the given audit log, and the migrations of those that the first one carries.
+func (m *Machine) extractEvents(events []*event, to holdfast.ShardID, audit auditlog.Log, carried migrations.Table) []byte {
 	m.publishQueueChanges()
 	for _, e := range events {
 		// Skip a revision number. The gap makes watchers reload the event, and so discover that it has left.
@@ -111,7 +111,7 @@ func (m *Machine) extractEvents(events []*event, to holdfast.ShardID, audit audi
 	exported.commandOutcomes = dedup.NewTable(1)
 	exported.endedHolds = dedup.NewEndedHolds()
 	exported.audit = audit
-	exported.moves = carried
+	exported.migrations = carried
 	exported.orderIndex = *old.indexOf(events[0], false)
 	for _, e := range events[1:] {
 		exported.orderIndex.Add(old.indexOf(e, false))
@@ -136,7 +136,7 @@ func (m *Machine) dropEvents(dropped ...*event) {
 	m.rebuildIndexes(m.hashSeed)
 }
 
-// hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot move to another
+// hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot migrate to another
 // shard: a refund might get a new ID there, which would change its idempotency key at the payment provider, so it could
 // be paid twice.
 func (m *Machine) hasRefundEffects(e *event) bool {
@@ -149,28 +149,28 @@ func (m *Machine) hasRefundEffects(e *event) bool {
 }
 
 // receivePart appends one chunk of an exported event to the data that the target shard has received so far.
-func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Outcome {
+func (m *Machine) receivePart(migration migrations.Migration, c *command.MigrateEvent) holdfast.Outcome {
 	switch at := int(c.Offset); {
-	case at > len(move.Data), at+len(c.Data) > moves.DataBytesMax:
+	case at > len(migration.Data), at+len(c.Data) > migrations.DataBytesMax:
 		return holdfast.EventChanged
-	case bytes.HasPrefix(move.Data[at:], c.Data):
+	case bytes.HasPrefix(migration.Data[at:], c.Data):
 		return holdfast.OK
-	case at < len(move.Data):
-		// The stored bytes at this offset differ from the received ones. They are left over from a transfer that began
+	case at < len(migration.Data):
+		// The stored bytes at this offset differ from the received ones. They are left over from a migration that began
 		// before the cluster was restored from a backup, so discard them.
-		move.Data = slices.Clip(move.Data[:at])
+		migration.Data = slices.Clip(migration.Data[:at])
 	}
-	move.Data = append(move.Data, c.Data...)
-	m.state.moves = m.state.moves.With(move)
+	migration.Data = append(migration.Data, c.Data...)
+	m.state.migrations = m.state.migrations.With(migration)
 	return holdfast.OK
 }
 
 // importEvent checks the received event and adds it to the shard.
-func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
-	from, err := Restore(Config{Shard: m.shard}, bytes.NewReader(move.Data))
+func (m *Machine) importEvent(migration migrations.Migration) holdfast.Outcome {
+	from, err := Restore(Config{Shard: m.shard}, bytes.NewReader(migration.Data))
 	switch {
 	case err != nil,
-		!m.isExportOf(move, from),
+		!m.isExportOf(migration, from),
 		len(from.Check()) > 0,
 		m.sharesIDs(from):
 		return holdfast.EventConflict
@@ -178,12 +178,12 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 		return holdfast.EventsFull
 	}
 
-	move.Data = nil
-	m.state.moves = m.state.moves.With(move)
+	migration.Data = nil
+	m.state.migrations = m.state.migrations.With(migration)
 	m.state.orderIndex.LastChange = max(m.state.orderIndex.LastChange, from.state.orderIndex.LastChange)
-	for _, carried := range from.state.moves {
+	for _, carried := range from.state.migrations {
 		carried.Organization = ""
-		m.state.moves = m.state.moves.With(carried)
+		m.state.migrations = m.state.migrations.With(carried)
 	}
 	for _, e := range from.state.events {
 		e.Residence.ArrivalChange = m.state.nextChange()
@@ -192,24 +192,24 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// isExportOf reports whether a machine has the event of a move, and besides only dates that this move carries here.
-func (m *Machine) isExportOf(move moves.Move, from *Machine) bool {
-	e := from.event(move.Event)
-	if e == nil || len(from.state.events) != 1+len(from.state.moves) {
+// isExportOf reports whether a machine has the event of a migration, and besides only dates that this migration carries here.
+func (m *Machine) isExportOf(migration migrations.Migration, from *Machine) bool {
+	e := from.event(migration.Event)
+	if e == nil || len(from.state.events) != 1+len(from.state.migrations) {
 		return false
 	}
-	return !slices.ContainsFunc(from.state.moves, func(carried moves.Move) bool {
+	return !slices.ContainsFunc(from.state.migrations, func(carried migrations.Migration) bool {
 		date := from.event(carried.Event)
-		isKnown := m.event(carried.Event) != nil || m.Cold(carried.Event) != nil || m.state.moves.Of(carried.Event).Number >= carried.Number
+		isKnown := m.event(carried.Event) != nil || m.Cold(carried.Event) != nil || m.state.migrations.Of(carried.Event).Number >= carried.Number
 		return date == nil || date == e || isKnown || carried.With != e.id || carried.To != m.shard || len(carried.Data) > 0
 	})
 }
 
-// canImport reports whether the shard has room for the events, images and moves of an export.
+// canImport reports whether the shard has room for the events, images and migrations of an export.
 func (m *Machine) canImport(from *Machine) bool {
 	return m.CanImportEvent() && len(m.state.events)+len(from.state.events) <= m.limit(holdfast.EventsInMemoryMax) &&
-		m.state.pictures.Len()+from.state.pictures.Len() <= picturesInMemoryFactor*m.picturesMax() &&
-		len(m.state.moves)+len(from.state.moves) <= moves.Max
+		m.state.images.Len()+from.state.images.Len() <= imagesInMemoryFactor*m.imagesMax() &&
+		len(m.state.migrations)+len(from.state.migrations) <= migrations.Max
 }
 
 // adoptEvents adds the events of a machine that was restored from an export. That machine must not be used afterwards.
@@ -231,7 +231,7 @@ func (m *Machine) adoptEvents(from *Machine) {
 	from.rebuildIndexes(from.hashSeed)
 	m.state.hasEmailWorker = m.state.hasEmailWorker || from.state.hasEmailWorker // workers serve all shards
 	// Set the wall clocks of both shards to the later of the two, so that the event neither returns to an earlier phase
-	// nor misses a change that became due during the move.
+	// nor misses a change that became due during the migration.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
 	// Such a change can add effects, for example if the event has ended. They need this shard's ids and restore epoch.
 	from.state.wallMs = m.state.wallMs
@@ -266,7 +266,7 @@ func (m *Machine) adoptEvents(from *Machine) {
 	}
 	for _, e := range events {
 		m.state.setRecord(e, m.state.recordOf(e))
-		m.changeTerms(e) // a phase may have begun during the move
+		m.changeTerms(e) // a phase may have begun during the migration
 		m.markOffersDue(e)
 		m.publishEventChange(e)
 	}
@@ -287,47 +287,47 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 	return false
 }
 
-// CanImportEvent reports whether the shard has room for one more event and one more picture.
+// CanImportEvent reports whether the shard has room for one more event and one more image.
 func (m *Machine) CanImportEvent() bool {
-	return len(m.state.events) < m.limit(holdfast.EventsInMemoryMax) && m.hasRoomForPicture()
+	return len(m.state.events) < m.limit(holdfast.EventsInMemoryMax) && m.hasRoomForImage()
 }
 
-// Moves returns the latest move of each event that has moved to or from this shard.
-func (m *Machine) Moves() moves.Table { return m.state.moves }
+// Migrations returns the latest migration of each event that has migrated to or from this shard.
+func (m *Machine) Migrations() migrations.Table { return m.state.migrations }
 
-// MovedTo returns the shard to which requests for a moved event should be redirected. While the transfer is in
-// progress, it returns this shard's own ID, so that the client retries here later. moved is false if this shard has the
+// MigratedTo returns the shard to which requests for a migrated event should be redirected. While the migration is in
+// progress, it returns this shard's own ID, so that the client retries here later. migrated is false if this shard has the
 // event, or never had it.
-func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bool) {
-	switch move := m.state.moves.Of(id); {
-	case move.Number == 0 || m.event(id) != nil || m.Cold(id) != nil:
+func (m *Machine) MigratedTo(id holdfast.EventID) (shard holdfast.ShardID, migrated bool) {
+	switch migration := m.state.migrations.Of(id); {
+	case migration.Number == 0 || m.event(id) != nil || m.Cold(id) != nil:
 		return 0, false
-	case len(move.Data) > 0, move.With != 0 && len(m.state.moves.Of(move.With).Data) > 0:
+	case len(migration.Data) > 0, migration.With != 0 && len(m.state.migrations.Of(migration.With).Data) > 0:
 		return m.shard, true
 	default:
-		return move.To, true
+		return migration.To, true
 	}
 }
 
-// refuseIfMoved prevents a command from running on both the old and the new shard of a moved event. The new shard
-// cannot recognize retries, because the deduplication table does not move with the event. For an event that has ever
-// moved, a command is refused in three cases: the event is not on this shard, the command's ID names another shard, or
-// an earlier try was already redirected with EventMoved.
-func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
+// refuseIfMigrated prevents a command from running on both the old and the new shard of a migrated event. The new shard
+// cannot recognize retries, because the deduplication table does not migrate with the event. For an event that has ever
+// migrated, a command is refused in three cases: the event is not on this shard, the command's ID names another shard, or
+// an earlier try was already redirected with EventMigrated.
+func (m *Machine) refuseIfMigrated(cmd []byte) (refused bool) {
 	event := command.EventOf(cmd)
 	id := command.IDOf(cmd)
 	fingerprint := command.Fingerprint(cmd)
-	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindFor[command.MoveEvent]() {
+	if m.state.migrations.Of(event).Number == 0 || command.KindOf(cmd) == command.KindFor[command.MigrateEvent]() {
 		return false
 	}
 	r := &m.output.result
-	to, moved := m.MovedTo(event)
+	to, migrated := m.MigratedTo(event)
 	firstOutcome, found, _ := m.state.commandOutcomes.Find(id, fingerprint)
 	switch {
-	case !moved && id.Shard() == m.shard && firstOutcome != holdfast.EventMoved:
+	case !migrated && id.Shard() == m.shard && firstOutcome != holdfast.EventMigrated:
 		return false
-	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && firstOutcome != holdfast.EventMoved:
-		// The command may have run before the event moved. Sending the client to the new shard could run it twice.
+	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && firstOutcome != holdfast.EventMigrated:
+		// The command may have run before the event migrated. Sending the client to the new shard could run it twice.
 		r.Outcome = holdfast.CommandExpired
 	case id.ValidUntil() > m.state.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
@@ -336,9 +336,9 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	default:
 		// Redirect the client to the shard that has the event. If the event has arrived here since the client's first
 		// try, redirect to this shard itself.
-		r.Outcome = holdfast.EventMoved
+		r.Outcome = holdfast.EventMigrated
 		r.Shard = to
-		if !moved {
+		if !migrated {
 			r.Shard = m.shard
 		}
 		if !found {
@@ -399,8 +399,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 		for i, p := range e.Life.Postponements {
 			e.Life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
 		}
-		if picture := from.pictures.Get(e.spec.Details.Picture.Hash); picture != nil {
-			s.pictures.Put(picture)
+		if image := from.images.Get(e.spec.Details.Image.Hash); image != nil {
+			s.images.Put(image)
 		}
 	}
 	s.accessCodes.CopyEvents(&from.accessCodes, c.events)

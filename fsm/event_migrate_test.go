@@ -44,12 +44,12 @@ func (s *shard) addNeighbour() {
 	}
 }
 
-// The move helper moves the test event from one shard to the other. To simulate retries and restarts, it sends each
+// The migrate helper migrates the test event from one shard to the other. To simulate retries and restarts, it sends each
 // step twice and restores the shards from snapshots between steps.
-func move(from, to *shard) holdfast.Outcome {
-	number := from.m.Moves().Of(theEvent).Number + 1
-	step := func(s *shard, c command.MoveEvent) {
-		c.MoveNumber = number
+func migrate(from, to *shard) holdfast.Outcome {
+	number := from.m.Migrations().Of(theEvent).Number + 1
+	step := func(s *shard, c command.MigrateEvent) {
+		c.MigrationNumber = number
 		c.To = to.m.shard
 		again := c
 		twin := s.restoredCopy()
@@ -60,17 +60,17 @@ func move(from, to *shard) holdfast.Outcome {
 		}
 		s.must(holdfast.OK, &again)
 	}
-	if o := from.entry(0, &command.MoveEvent{Step: command.MoveExport, MoveNumber: number, To: to.m.shard})[0].Outcome; o != holdfast.OK {
+	if o := from.entry(0, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: number, To: to.m.shard})[0].Outcome; o != holdfast.OK {
 		return o
 	}
-	step(from, command.MoveEvent{Step: command.MoveExport})
+	step(from, command.MigrateEvent{Step: command.MigrationExport})
 	offset := 0
-	for part := range slices.Chunk(from.m.Moves().Of(theEvent).Data, 4000) {
-		step(to, command.MoveEvent{Step: command.MoveReceive, Offset: uint32(offset), Data: part})
+	for part := range slices.Chunk(from.m.Migrations().Of(theEvent).Data, 4000) {
+		step(to, command.MigrateEvent{Step: command.MigrationReceive, Offset: uint32(offset), Data: part})
 		offset += len(part)
 	}
-	step(to, command.MoveEvent{Step: command.MoveImport})
-	step(from, command.MoveEvent{Step: command.MoveFinish})
+	step(to, command.MigrateEvent{Step: command.MigrationImport})
+	step(from, command.MigrateEvent{Step: command.MigrationFinish})
 	return holdfast.OK
 }
 
@@ -118,10 +118,10 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 	return strings.Join(lines, "\n")
 }
 
-// The test moves a random sale, with a queue, a waitlist and payments, between two shards whose clocks differ. Reads
+// The test migrates a random sale, with a queue, a waitlist and payments, between two shards whose clocks differ. Reads
 // must return the same data before and after.
-func TestMovesChangeNothingThatReadersSee(t *testing.T) {
-	moved := 0
+func TestMigrationsChangeNothingThatReadersSee(t *testing.T) {
+	migrated := 0
 	for seed := range uint64(48) {
 		from, r := newRandomQueuePayments(t, seed)
 		from.idsNameShard = true
@@ -140,7 +140,7 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 			}
 			from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 			want := []string{factsOf(from.m, theEvent), factsOf(from.m, neighbour), factsOf(to.m, neighbour)}
-			if move(from, to) == holdfast.OK {
+			if migrate(from, to) == holdfast.OK {
 				equalAll(
 					t,
 					"facts",
@@ -148,17 +148,17 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 					want...)
 				equal(t, "orders at the source", from.m.Stats().Orders, 3)
 				from, to = to, from
-				moved++
+				migrated++
 			}
 			from.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 		}
 	}
-	if moved < 30 {
-		t.Errorf("only %d moves", moved)
+	if migrated < 30 {
+		t.Errorf("only %d migrations", migrated)
 	}
 }
 
-func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
+func TestNoCommandIsExecutedTwiceAcrossMigrations(t *testing.T) {
 	from := shardWithNeighbour(t, 3)
 	to := shardWithNeighbour(t, 4)
 	from.sale()
@@ -170,47 +170,47 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 	hold := from.must(holdfast.OK, keyed())
 	block := &command.Block{Seats: []holdfast.SeatIndex{5}}
 	from.must(holdfast.OK, block)
-	equal(t, "move of an open sale", move(from, to), holdfast.EventNotMovable)
+	equal(t, "migration of an open sale", migrate(from, to), holdfast.EventNotMigratable)
 	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
-	equal(t, "move", move(from, to), holdfast.OK)
+	equal(t, "migration", migrate(from, to), holdfast.OK)
 
 	from.must(holdfast.CommandExpired, block)
 	to.must(holdfast.CommandExpired, block)
 	equal(t, "hold of the repeated request", to.must(holdfast.OK, keyed()).Hold, hold.Hold)
 	late := &command.PutEvent{Spec: hall()}
-	equal(t, "shard to ask", from.must(holdfast.EventMoved, late).Shard, 4)
+	equal(t, "shard to ask", from.must(holdfast.EventMigrated, late).Shard, 4)
 
-	equal(t, "move back", move(to, from), holdfast.OK)
-	from.must(holdfast.EventMoved, late)
-	// The event has moved away and back. A late retry of the first move's export step must not remove it from this
+	equal(t, "migration back", migrate(to, from), holdfast.OK)
+	from.must(holdfast.EventMigrated, late)
+	// The event has migrated away and back. A late retry of the first migration's export step must not remove it from this
 	// shard again.
-	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
+	from.must(holdfast.OK, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: 4})
 	equalAll(t, "seats", from.states(0, 5), holdfast.Held, holdfast.Blocked)
 }
 
-func TestMoveRefusesDamagedData(t *testing.T) {
+func TestMigrationRefusesDamagedData(t *testing.T) {
 	s := newShard(t)
-	s.must(holdfast.EventChanged, &command.MoveEvent{
-		Step:       command.MoveReceive,
-		MoveNumber: 1,
-		To:         3,
-		Offset:     1,
-		Data:       []byte("x"),
+	s.must(holdfast.EventChanged, &command.MigrateEvent{
+		Step:            command.MigrationReceive,
+		MigrationNumber: 1,
+		To:              3,
+		Offset:          1,
+		Data:            []byte("x"),
 	})
-	s.must(holdfast.OK, &command.MoveEvent{
-		Step:       command.MoveReceive,
-		MoveNumber: 1,
-		To:         3,
-		Data:       []byte("no snapshot"),
+	s.must(holdfast.OK, &command.MigrateEvent{
+		Step:            command.MigrationReceive,
+		MigrationNumber: 1,
+		To:              3,
+		Data:            []byte("no snapshot"),
 	})
-	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: 3})
+	s.must(holdfast.EventConflict, &command.MigrateEvent{Step: command.MigrationImport, MigrationNumber: 1, To: 3})
 }
 
-// Moving an event rebuilds the shard's eventRecords, so any field of those that event_migrate.go does not copy is silently lost. This
+// Migrating an event rebuilds the shard's eventRecords, so any field of those that event_migrate.go does not copy is silently lost. This
 // test fails when a field is added, as a reminder to handle it there.
-func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
+func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		events pictures holds orders orderDetails tickets entries transfers history refunds manualPayments links
+		events images holds orders orderDetails tickets entries transfers history refunds manualPayments links
 		buyers waitlist payments effects promos accessCodes persons chunks requestOutcomes paymentLists effectLists
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)
 	for field := range reflect.TypeFor[eventRecords]().Fields() {
@@ -225,6 +225,6 @@ func TestAMigratedEventTellsItsShardThatEmailIsSent(t *testing.T) {
 	from.m.state.hasEmailWorker = true
 	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	to := shardWithNeighbour(t, 4)
-	equal(t, "the migration", move(from, to), holdfast.OK)
+	equal(t, "the migration", migrate(from, to), holdfast.OK)
 	equal(t, "offers wait for their emails", to.m.state.hasEmailWorker, true)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
@@ -19,7 +19,7 @@ import (
 )
 
 // This file takes finished events out of memory, and brings them back. An offloaded event is a ColdEvent in the state
-// and an export, as for a move, in a file of each member. The machine never reads these files: what it needs of one
+// and an export, as for a migration, in a file of each node. The machine never reads these files: what it needs of one
 // comes through the log. See docs/decisions/0075-finished-events-are-offloaded.md.
 //
 //	in memory ──OffloadEvent──▶ export in the state ──FinishOffload──▶ export in files ──ReloadEvent──▶ in memory
@@ -163,7 +163,7 @@ func (e *event) isFinished() bool {
 // mustStayInMemory reports whether a finished event is too large for an export, or has pending work: a hold, an effect,
 // a deadline of an unpaid order, or an open dispute. It takes time in proportion to the event's orders.
 func (m *Machine) mustStayInMemory(e *event) bool {
-	if e.holdCount > 0 || len(e.orders) > moveRecordsMax || e.orderSweeps.running() || !e.effects.Empty() || e.hasBusyBallot() {
+	if e.holdCount > 0 || len(e.orders) > migrationRecordsMax || e.orderSweeps.running() || !e.effects.Empty() || e.hasBusyBallot() {
 		return true
 	}
 	for _, o := range m.state.ordersOf(e) {
@@ -207,7 +207,7 @@ func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
 		}
 	}
 	crowded := len(finished) > finishedInMemory || units > finishedUnitsInMemory ||
-		m.state.pictures.Len()-m.picturesInUse() > m.picturesMax()
+		m.state.images.Len()-m.imagesInUse() > m.imagesMax()
 	if crowded {
 		afterMs = min(afterMs, crowdedStayMs)
 	}
@@ -389,7 +389,7 @@ func (s *state) readColdEvents(f *frame.Reader) {
 	for range f.Count("offloaded events", holdfast.EventsMax) {
 		c := &ColdEvent{Event: holdfast.EventID(f.U32())}
 		f.Bytes(c.Hash[:])
-		c.Bytes = f.Count("bytes of an export", moves.DataBytesMax)
+		c.Bytes = f.Count("bytes of an export", migrations.DataBytesMax)
 		c.Published = f.Bool()
 		c.Sold = int(f.U32())
 		c.Finished = true

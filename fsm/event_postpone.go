@@ -103,11 +103,11 @@ func checkNewDate(old, next *eventspec.Spec, nowMs int64) *explanation {
 	case is.Starts.UnixMs <= nowMs:
 		return invalid("starts", "the new start is in the past")
 	case is.Starts.UnixMs == next.Postponed.FromMs:
-		return invalid("starts", "the event has this date already")
+		return invalid("starts", "the event already has this date")
 	case was.Doors.IsSet() && !is.Doors.IsSet():
-		return invalid("doors", "the event has a time for its doors, so it needs a new one")
+		return invalid("doors", "the event has a doors time, so enter a new one")
 	case was.Ends.IsSet() && !is.Ends.IsSet():
-		return invalid("ends", "the event has an end, so it needs a new one")
+		return invalid("ends", "the event has an end time, so enter a new one")
 	case until != 0 && (until <= nowMs || until > is.Starts.UnixMs):
 		return invalid("refund-until", "it must be between now and the new start")
 	}

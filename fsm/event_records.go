@@ -30,7 +30,7 @@ type topicRecords struct {
 
 // recordsBytesMax limits an encoded topicRecords. A remembered seat has up to four names.
 const recordsBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + wordsBytesMax + mailedBytesMax + decisionsBytesMax + 1<<20
+	letterheadsMax*letterheadBytesMax + wordsBytesMax + emailedBytesMax + decisionsBytesMax + 1<<20
 
 func (e *topicRecords) write(f *frame.Writer) {
 	packed := codec.Append(nil, e)

@@ -101,7 +101,7 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	before, _ := s.m.Event(theEvent)
 	equal(t, "version", s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: other}).Version, 2)
 	after, _ := s.m.Event(theEvent)
-	equal(t, "free seats", after.Total.Free, 1)
+	equal(t, "available seats", after.Total.Available, 1)
 	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
@@ -165,12 +165,12 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	// Removing all 20 places of the floor must fail, because unit 59 is held.
 	change(holdfast.EventConflict, 1, 0)
 	change(holdfast.OK, 1, 18)
-	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free,
+	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Available,
 		holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58, 58}}) // counts once
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{57}})
 	change(holdfast.OK, 2, 19)
-	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Blocked, holdfast.Free, holdfast.Blocked,
-		holdfast.Free, holdfast.Free)
+	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Blocked, holdfast.Available, holdfast.Blocked,
+		holdfast.Available, holdfast.Available)
 }

@@ -55,7 +55,7 @@ func (m *Machine) checkUpdates(e *event, c command.Command, puts []*command.PutE
 		case u.refusal != nil:
 			return e.refuse(c, u.refusal)
 		case reshapedSeats > reshapedSeatsOfShowMax:
-			return e.refuse(c, conflict("sections", "this removes or reshapes more than %d seats on all dates together: "+
+			return e.refuse(c, conflict("sections", "this removes or reshapes more than %d seats across all dates: "+
 				"keep them and block them", reshapedSeatsOfShowMax))
 		case len(u.impacts) > 0 && !puts[i].Confirm:
 			return e.refuse(c, needsConfirmation(u.impacts))
@@ -135,13 +135,13 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 	return u
 }
 
-// isSameDescription looks at the hall last, because encoding a stadium takes a hundred times as long as the rest.
+// isSameDescription looks at the seating plan last, because encoding a stadium takes a hundred times as long as the rest.
 func isSameDescription(a, b eventspec.Spec) bool {
-	withoutHall := func(s eventspec.Spec) eventspec.Spec {
+	withoutSeatingPlan := func(s eventspec.Spec) eventspec.Spec {
 		s.Sections = nil
 		return s
 	}
-	return a.Parts() == b.Parts() && eventspec.Equal(withoutHall(a), withoutHall(b)) && eventspec.Equal(a, b)
+	return a.Parts() == b.Parts() && eventspec.Equal(withoutSeatingPlan(a), withoutSeatingPlan(b)) && eventspec.Equal(a, b)
 }
 
 // mergeDescription turns u.next from the description as it was written into the one that the event would store.
@@ -156,7 +156,7 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	case next.Name != old.Name:
 		return conflict("name", "the name is fixed")
 	case next.Organization != old.Organization:
-		return conflict("organization", "the event stays with the organization that created it")
+		return conflict("organization", "the event cannot leave the organization that created it")
 	case next.ShowName() != old.ShowName():
 		return conflict("show", "the event stays a date of the show %q", old.ShowName())
 	case !next.IsAsWritten():
@@ -239,7 +239,7 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 	case e.spec.Postponed.FromMs != 0:
 		return conflict("starts", "the event was postponed: keep its new date, also in its file, or postpone it again")
 	case len(e.orders) > 0:
-		return conflict("starts", "buyers have tickets for another date: postpone the event, which tells them")
+		return conflict("starts", "buyers have tickets for another date: postpone the event, which notifies them")
 	}
 	return nil
 }
@@ -258,8 +258,8 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 	} else {
 		u.removal = e.units.PlanRemoval(e.spec, &u.next)
 		if len(u.removal.Taken) > 0 {
-			return conflict("sections", "buyers have seats that the description no longer has: "+
-				"move or refund them first, or keep these seats").naming(u.removal.Taken)
+			return conflict("sections", "buyers have seats that this change removes: "+
+				"reseat or refund them first, or keep these seats").naming(u.removal.Taken)
 		}
 	}
 	if len(u.keptOff.allocated)+len(e.KeptOff.RemovedBlocks)+len(u.removal.LostBlocks) > keptOffMax {
@@ -269,14 +269,14 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 	return nil
 }
 
-// checkDays refuses to give a day more tickets than places.
+// checkDays refuses to give a day more tickets than its capacity.
 func (m *Machine) checkDays(e *event, u *update) *explanation {
 	limits := u.next.DayLimits()
 	used := limits.Used(e.units.Stock())
-	twice := m.placesCountedTwice(e, &limits)
+	twice := m.ticketsCountedTwice(e, &limits)
 	for day, capacity := range limits.Capacity {
 		if used[day]-twice[day] > int(capacity) {
-			return conflict(fmt.Sprintf("days[%d].capacity", day), "buyers have %d tickets for %s, so it needs as many places",
+			return conflict(fmt.Sprintf("days[%d].capacity", day), "buyers have %d tickets for %s, so its capacity cannot be lower",
 				used[day], u.next.Days[day].Name)
 		}
 	}
@@ -332,10 +332,10 @@ func (m *Machine) applyUpdate(e *event, u *update) {
 	}
 	m.setSpec(e, new(u.next)) // a copy, so that the event does not keep u and the old spec in memory
 	for _, unit := range u.removal.Block {
-		m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+		m.transitionUnit(e, unit, holdfast.Available, holdfast.Blocked, 0)
 	}
 	for _, unit := range u.removal.Unblock {
-		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
+		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Available, 0)
 	}
 	m.blockKeptOff(e, old, u.keptOff.toBlock)
 	m.notifyOf(e, u.impacts)

@@ -123,7 +123,7 @@ func TestClusterVersionNeverGoesBack(t *testing.T) {
 	)
 	m := New(Config{Shard: newShard(t).m.shard})
 	for i, step := range []struct{ entry, want uint8 }{{old, old}, {latest, latest}, {old, latest}} {
-		m.Apply(uint64(i+1), command.FinishEntry(command.BeginEntryAtVersion(nil, step.entry), 0, 0, 0),
+		m.Apply(uint64(i+1), command.FinishLogEntry(command.BeginLogEntryAtVersion(nil, step.entry), 0, 0, 0),
 			&command.Output{})
 		if m.ClusterVersion() != step.want {
 			t.Errorf("entry %d was decided at cluster version %d, want %d", i+1, m.ClusterVersion(), step.want)

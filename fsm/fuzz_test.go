@@ -122,7 +122,7 @@ func FuzzApply(f *testing.F) {
 		{&command.SetQueue{Header: of(1), Change: holdfast.QueuePause}, &command.JoinBatch{Header: of(2), Count: 3, Root: [32]byte{1}}, &command.SetQueue{Header: of(3), Change: holdfast.QueueResume},
 			&command.OpenQueue{Header: of(4), Secret: holdfast.QueueSecret{1}}, &command.Draw{Header: of(5)}, &command.SetQueue{Header: of(6), Change: holdfast.QueueClose}},
 		{&command.Hold{Header: through(1), Buyer: ann, Selections: seats(0)}, &command.BeginPayment{Header: through(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1,
-			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, MailHash: holdfast.MailHash{1}},
+			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, EmailHash: holdfast.EmailHash{1}},
 			&command.Sell{Header: through(3), Hold: holdfast.HoldID(id(1)), SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Payment: "p", Mode: holdfast.ModeTest, Account: "a"},
 			&command.Refund{Header: through(4), Order: holdfast.OrderID(id(1)), Reason: holdfast.RefundBuyer, ReturnSeats: true},
 			&command.AckEffect{Header: through(5), Effect: 1, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}},
@@ -169,7 +169,7 @@ func FuzzApply(f *testing.F) {
 			}
 		}
 		m := fsm.New(fsm.Config{})
-		opening := command.Append(command.BeginEntry(nil), &command.PutEvent{Header: head(100), Spec: spec})
+		opening := command.Append(command.BeginLogEntry(nil), &command.PutEvent{Header: head(100), Spec: spec})
 		opening = command.Append(opening, &command.SetSale{Header: head(101), State: holdfast.SaleOpen})
 		opening = command.Append(opening, &command.PutEvent{Header: of(102), Spec: queued})
 		opening = command.Append(opening, &command.SetSale{Header: of(103), State: holdfast.SaleOpen})
@@ -192,17 +192,17 @@ func FuzzApply(f *testing.F) {
 			opening = command.Append(opening, enter(140+n, holdfast.BallotWish{Count: 5}))
 		}
 		out := command.Output{WantResults: true}
-		m.Apply(1, command.FinishEntry(opening, 0, 1, 20), &out)
-		m.Apply(2, command.FinishEntry(append(command.BeginEntry(nil), batch...), step, 1, count), &out)
+		m.Apply(1, command.FinishLogEntry(opening, 0, 1, 20), &out)
+		m.Apply(2, command.FinishLogEntry(append(command.BeginLogEntry(nil), batch...), step, 1, count), &out)
 		if len(out.Ends) != count {
 			t.Fatalf("%d commands, %d results", count, len(out.Ends))
 		}
 		// Apply the same batch four more times while the clock advances, to cover retries and expiring holds. Each entry
 		// also asks for the draw, which succeeds once the ballot is sealed.
 		for n := range byte(4) {
-			again := command.Append(append(command.BeginEntry(nil), batch...),
+			again := command.Append(append(command.BeginLogEntry(nil), batch...),
 				&command.DrawBallot{Header: inBallot(150 + n), Secret: holdfast.QueueSecret{2}})
-			m.Apply(m.Index()+1, command.FinishEntry(again, step, 2, count+1), &out)
+			m.Apply(m.Index()+1, command.FinishLogEntry(again, step, 2, count+1), &out)
 			for _, v := range m.Check() {
 				t.Error(v)
 			}

@@ -11,7 +11,7 @@ import (
 )
 
 // This file has the commands that create and change holds. A unit is one thing that can be sold: a numbered seat, a
-// general-admission place, or an extra such as parking. Tickets are all units except extras. A slot is the number of a
+// general-admission ticket, or an add-on such as parking. Tickets are all units except add-ons. A slot is the number of a
 // record (hold, buyer, access code) in its table; slot 0 means none.
 //
 // Each command first checks every reason for a refusal, and only then changes the state. hold_entitlement.go decides which
@@ -116,7 +116,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 		return holdfast.EventPaused
 	}
 	tickets := seating.SelectedTickets(c.Selections)
-	if e.inBallotPhase && tickets > 0 { // a winner may still add extras
+	if e.inBallotPhase && tickets > 0 { // a winner may still add add-ons
 		return holdfast.BallotOnly
 	}
 	slot, lookup := m.findEventHold(e, c.Hold)
@@ -154,7 +154,7 @@ func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeat
 	choosesSeats = isOpen && choosesSeats
 	// A visitor with neither a session nor a hold must not learn whether a code exists.
 	if e.needsSession && (choosesSeats || hasCode && !isOpen) {
-		if state, queued := m.queueStateOf(m.findBuyer(m.state.roomOf(e), c.Buyer)); !queued || state != holdfast.EntryAdmitted {
+		if state, queued := m.queueStateOf(m.findBuyer(m.state.roomOf(e), c.Buyer)); !queued || state != holdfast.QueueEntryAdmitted {
 			return 0, holdfast.SessionRequired
 		}
 	}
@@ -235,7 +235,7 @@ func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// release frees the units of an open hold.
+// release gives back the units of an open hold.
 func (m *Machine) release(c *command.Release) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -281,15 +281,15 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 			}
 		case command.SelectGeneral:
 			if int(selection.Section) >= len(e.spec.Sections) || !e.spec.Sections[selection.Section].General() ||
-				e.spec.IsExtra(selection.Section) {
+				e.spec.IsAddOn(selection.Section) {
 				return false
 			}
 		case command.SelectWish:
 			if !e.validWish(allocation, selection.Wish) {
 				return false
 			}
-		case command.SelectExtra:
-			if !e.spec.IsExtra(selection.Section) || seating.SelectsExtra(selections[:i], selection.Section) ||
+		case command.SelectAddOn:
+			if !e.spec.IsAddOn(selection.Section) || seating.SelectsAddOn(selections[:i], selection.Section) ||
 				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
 				return false
 			}

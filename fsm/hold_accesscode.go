@@ -28,7 +28,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	changesTerms := slices.ContainsFunc(c.Codes, exists)
 	switch {
 	case changesTerms && m.state.isSealed(e):
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	case c.Revoked && !m.state.accessCodes.Revoke(e.index, c.Codes):
 		return holdfast.CodeInvalid
 	case c.Revoked:
@@ -112,7 +112,7 @@ func (m *Machine) allocationFor(
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
 // chooseCodeSeats applies an access code that is valid only for certain seats: a request for any n seats gets the first
-// free ones among them. It returns false if there are too few.
+// available ones among them. It returns false if there are too few.
 func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
 	allowed := m.state.accessCodes.At(codeSlot).Seats
 	toPick := 0
@@ -120,26 +120,26 @@ func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Re
 		return true
 	}
 	var seats []holdfast.SeatIndex
-	var extras []command.SeatSelection
+	var addOns []command.SeatSelection
 	for i := range request.Selections {
 		switch selection := &request.Selections[i]; selection.Kind {
 		case command.SelectSeats:
 			seats = append(seats, selection.Seats...)
-		case command.SelectExtra:
-			extras = append(extras, *selection)
+		case command.SelectAddOn:
+			addOns = append(addOns, *selection)
 		default:
 			toPick += int(selection.Count)
 		}
 	}
 	for _, u := range allowed {
-		if free := e.units.State(u) == holdfast.Free ||
-			slices.Contains(request.CurrentUnits, u); toPick > 0 && free &&
+		if available := e.units.State(u) == holdfast.Available ||
+			slices.Contains(request.CurrentUnits, u); toPick > 0 && available &&
 			!slices.Contains(seats, u) {
 			seats = append(seats, u)
 			toPick = toPick - 1
 		}
 	}
-	request.Selections = append(extras, command.SeatSelection{
+	request.Selections = append(addOns, command.SeatSelection{
 		Kind:  command.SelectSeats,
 		Count: uint8(len(seats)),
 		Seats: seats,

@@ -26,7 +26,7 @@ type ticketPlan struct {
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	replaced        []holdfast.SeatIndex     // see seating.Request.Replaced
 	ticketsBefore   uint32
-	skippedTiers    holdfast.TierSet     // tiers that a wish has found too dear
+	skippedTiers    holdfast.TierSet     // tiers that a wish has found too expensive
 	steps           int                  // that the plan's searches have taken: see seating.StepsMax
 	units           []holdfast.SeatIndex // the hold's units after the command
 	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
@@ -95,10 +95,10 @@ func (m *Machine) planSelections(e *event, selections []command.SeatSelection) h
 	return m.planAtAnyPrice(e, selections)
 }
 
-// planAtAnyPrice is planSelections without the highest price of a wish.
+// planAtAnyPrice is planSelections without the maximum price of a wish.
 func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) holdfast.Outcome {
 	if m.needsSealedSeats(e, selections) { // this refusal comes before those of the code
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	}
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
@@ -124,13 +124,13 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 func (m *Machine) pick(e *event, request *seating.Request) holdfast.Outcome {
 	if m.needsSealedSeats(e, request.Selections) {
 		m.picker.StepsUsed = request.StepsUsed
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	}
 	request.EndedTiers = e.spec.EndedTiers(m.saleTimeMs(e))
 	return m.picker.Pick(&e.units, request)
 }
 
-// needsSealedSeats reports whether the selections ask for tickets while a ballot has sealed the hall. Extras stay on sale.
+// needsSealedSeats reports whether the selections ask for tickets while a ballot has sealed the seating plan. Add-ons stay on sale.
 func (m *Machine) needsSealedSeats(e *event, selections []command.SeatSelection) bool {
 	return m.state.isSealed(e) && seating.SelectedTickets(selections) > 0
 }
@@ -145,11 +145,11 @@ func (e *event) checkSteps(units int) int {
 }
 
 // codeAllowsSeats reports whether the plan's code allows the seats that the selections name or, if a new code comes
-// with extras only, the seats that the hold has. The picker keeps all other seats within the code's allocation.
+// with add-ons only, the seats that the hold has. The picker keeps all other seats within the code's allocation.
 func (m *Machine) codeAllowsSeats(e *event, selections []command.SeatSelection) bool {
 	p := &m.plan
 	forbidden := func(u holdfast.SeatIndex) bool {
-		return !e.units.IsExtra(u) && !m.codeAllowsSeat(e, p.code, p.requested, u)
+		return !e.units.IsAddOn(u) && !m.codeAllowsSeat(e, p.code, p.requested, u)
 	}
 	if seating.SelectedTickets(selections) == 0 {
 		return p.code == p.oldCode || !slices.ContainsFunc(p.before, forbidden)
@@ -159,7 +159,7 @@ func (m *Machine) codeAllowsSeats(e *event, selections []command.SeatSelection) 
 	})
 }
 
-// planAgain plans a new hold, without a code, for the units and price types of a hold that has ended. Extras may be
+// planAgain plans a new hold, without a code, for the units and price types of a hold that has ended. Add-ons may be
 // replaced by others of their kind.
 func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.SeatIndex,
 	types []holdfast.PriceTypeIndex) holdfast.Outcome {
@@ -201,13 +201,13 @@ func (m *Machine) planPriceTypes(e *event) {
 		for len(rest) > 0 && slices.Contains(p.units, rest[0]) {
 			rest = rest[1:]
 		}
-		if len(rest) > 0 && p.adds(e, i) && !e.units.IsExtra(unit) {
+		if len(rest) > 0 && p.adds(e, i) && !e.units.IsAddOn(unit) {
 			give(i, e.units.PriceType(rest[0]))
 			rest = rest[1:]
 		}
 	}
 	for i, unit := range p.units {
-		if p.types[i] == 0 && (newCode || p.adds(e, i)) && !e.units.IsExtra(unit) {
+		if p.types[i] == 0 && (newCode || p.adds(e, i)) && !e.units.IsAddOn(unit) {
 			give(i, m.codePriceType(e, p.code, unit))
 		}
 	}
@@ -236,7 +236,7 @@ func (m *Machine) checkPlan(e *event) holdfast.Outcome {
 	for i, unit := range p.units {
 		switch {
 		case !p.adds(e, i):
-		case !e.units.IsExtra(unit):
+		case !e.units.IsAddOn(unit):
 			addsTicket = true
 		case e.countTier(p.units, e.units.Tier(unit)) > uint32(e.spec.Tiers[e.units.Tier(unit)].PerOrderMax):
 			return holdfast.SelectionInvalid
@@ -356,7 +356,7 @@ func (p *ticketPlan) countPricedBefore(e *event, i int, tier holdfast.TierIndex)
 // addPlannedHold creates a hold with the units of m.plan, which checkPlan has accepted, and returns its slot.
 func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyerSlot uint32, deadline holdfast.Clock) uint32 {
 	slot := m.addHold(holdRecord{ID: id, Deadline: deadline, Buyer: buyerSlot, Event: e.index,
-		UnitCount: uint8(m.plan.tickets), State: holdfast.HoldHeld}) // applyPlan adds the extras to UnitCount
+		UnitCount: uint8(m.plan.tickets), State: holdfast.HoldHeld}) // applyPlan adds the add-ons to UnitCount
 	m.applyPlan(e, slot)
 	return slot
 }
@@ -366,7 +366,7 @@ func (m *Machine) applyPlan(e *event, slot uint32) {
 	p := &m.plan
 	for _, unit := range p.before {
 		if !slices.Contains(p.units, unit) {
-			m.transitionUnit(e, unit, holdfast.Held, holdfast.Free, slot)
+			m.transitionUnit(e, unit, holdfast.Held, holdfast.Available, slot)
 		}
 	}
 	m.assignUnits(e, slot, p.units)

@@ -50,7 +50,7 @@ func richHall(spec *eventspec.Spec) {
 			{Name: "early", Tier: eventspec.TierOf(0), Seats: 2, TypeMinor: []int64{3000, 2000, 100}},
 		},
 	}
-	spec.AddExtra("parking", 800, 4, 2)
+	spec.AddAddOn("parking", 800, 4, 2)
 	spec.HoldRules.SeatsPerHold = 4
 	spec.HoldRules.SeatsPerBuyer = 5
 	spec.PaymentRules.AutoCaptureWindowMs = 1000
@@ -66,7 +66,7 @@ func newRichSale(t *testing.T, change ...func(*eventspec.Spec)) *shard {
 }
 
 func parking(count uint8) command.SeatSelection {
-	return command.SeatSelection{Kind: command.SelectExtra, Section: 1, Count: count}
+	return command.SeatSelection{Kind: command.SelectAddOn, Section: 1, Count: count}
 }
 
 // forceHold gives buyer 1 a hold without any check, at the normal prices. edit may change the plan before it is applied.
@@ -114,7 +114,7 @@ func TestCheckFindsTicketsWithoutEntitlement(t *testing.T) {
 			s.hold(1, 0, 1, 2)
 			s.forceHold(none, nil, 3, 4, 5)
 		},
-		"too many of an extra":     func(s *shard) { s.forceHold(none, nil, 0, firstParking, firstParking+1, firstParking+2) },
+		"too many of an add-on":    func(s *shard) { s.forceHold(none, nil, 0, firstParking, firstParking+1, firstParking+2) },
 		"too many children":        func(s *shard) { s.forceHold(none, priced(childType, 2000), 0, 1) },
 		"too many spaces":          func(s *shard) { s.forceHold(none, nil, wheelchair, wheelchair+1, wheelchair+2) },
 		"a companion seat alone":   func(s *shard) { s.forceHold(none, nil, companion) },
@@ -163,7 +163,7 @@ func TestCheckAllowsHoldsOfEarlierTerms(t *testing.T) {
 	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: seatsWanted(0), Code: seatCode})
 	s.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{seatCode}})
 	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(2), Selections: seatsWanted(pressSeat), Allocation: 2})
-	s.must(holdfast.OK, moveSeat(s.paidOrder("pi_1", 1), 1, pressSeat+1))
+	s.must(holdfast.OK, reseatCommand(s.paidOrder("pi_1", 1), 1, pressSeat+1))
 	s.hold(3, 2, 3, 4)
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerHold = 2 })
 
@@ -198,7 +198,7 @@ func TestLatePaymentBuysOnlyWhatItsBuyerCouldHold(t *testing.T) {
 			edit(func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 2 }), false},
 		"orders are smaller": {command.Hold{Selections: seatsWanted(0, 1)},
 			edit(func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerHold = 1 }), false},
-		"orders have fewer extras": {command.Hold{Selections: append(seatsWanted(0), parking(2))},
+		"orders have fewer add-ons": {command.Hold{Selections: append(seatsWanted(0), parking(2))},
 			edit(func(spec *eventspec.Spec) { spec.Tiers[1].PerOrderMax = 1 }), false},
 		"orders have fewer spaces": {command.Hold{Selections: seatsWanted(wheelchair, wheelchair+1), Allocation: 1},
 			edit(func(spec *eventspec.Spec) { spec.Accessible.SpacesPerOrder = 1 }), false},
@@ -213,7 +213,7 @@ func TestLatePaymentBuysOnlyWhatItsBuyerCouldHold(t *testing.T) {
 			s.wait(400_000)
 			p, _ := s.m.Attempt(h.Hold, 1)
 			s.must(holdfast.OK, &command.AckEffect{Effect: p.Effect, Result: holdfast.EffectDone, Amount: eur(0)})
-			equal(t, "state of the seat", s.states(h.Seats[0])[0], holdfast.Free)
+			equal(t, "state of the seat", s.states(h.Seats[0])[0], holdfast.Available)
 			if c.meanwhile != nil {
 				c.meanwhile(s)
 			}
@@ -231,9 +231,9 @@ func TestOffersFollowTheRulesOfTheirMoment(t *testing.T) {
 	s := newRichSale(t)
 	s.paidOrder("pi_1", 0, 1, 2, 3)
 	last := s.hold(2, 4, 5, 6, 7)
-	three := s.joinByMail(3, 3)
-	two := s.joinByMail(4, 2)
-	later := s.joinByMail(5, 2)
+	three := s.joinByEmail(3, 3)
+	two := s.joinByEmail(4, 2)
+	later := s.joinByEmail(5, 2)
 	s.entry(0, three, two, later)
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerHold = 2 })
 	offered := func(c *command.JoinWaitlist) []holdfast.SeatIndex {

@@ -26,7 +26,7 @@ func (m *Machine) expireHolds() {
 			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))
 			continue
 		}
-		if m.awaitsItsMail(slot) {
+		if m.awaitsItsEmail(slot) {
 			m.setDeadline(slot, now+clockFromMs(offerRecheckMs))
 			continue
 		}
@@ -63,7 +63,7 @@ func (m *Machine) beginGrace(slot uint32) {
 	}
 }
 
-// endGrace runs when a hold's grace period for late payments is over. Normally it voids the payment attempt and frees
+// endGrace runs when a hold's grace period for late payments is over. Normally it voids the payment attempt and releases
 // the seats. But if the payment method captures immediately, the buyer may already have been charged. In that case the
 // seats stay reserved until the provider has answered the request to void the payment.
 func (m *Machine) endGrace(slot uint32) {

@@ -23,7 +23,7 @@ func (e *event) basketOf(h *holdRecord) eventspec.Basket {
 	b := eventspec.Basket{Currency: e.spec.Currency}
 	unit := h.FirstUnit
 	for range h.UnitCount {
-		b.Add(e.units.Price(unit), e.units.IsExtra(unit))
+		b.Add(e.units.Price(unit), e.units.IsAddOn(unit))
 		unit = e.units.Next(unit)
 	}
 	return b

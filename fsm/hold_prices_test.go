@@ -72,7 +72,7 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	p, _ := s.m.Attempt(h.Hold, 1)
 	s.must(holdfast.OK, &command.AckEffect{Effect: p.Effect, Result: holdfast.EffectDone, Amount: eur(0)})
 	s.hold(2, 2)
-	equal(t, "state of the seat", s.states(0)[0], holdfast.Free)
+	equal(t, "state of the seat", s.states(0)[0], holdfast.Available)
 	s.must(holdfast.OK, &command.ReportUnmatchedPayment{
 		Hold:     h.Hold,
 		Attempt:  1,
@@ -88,9 +88,9 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 		holdfast.SeatPrice{Type: 1, AmountMinor: 2000})
 }
 
-// TestMoneyOfExtras checks payments for extras, here a parking space. Parking incurs no per-seat fee. A payment that
+// TestMoneyOfAddOns checks payments for add-ons, here a parking space. Parking incurs no per-seat fee. A payment that
 // arrives after its hold expired gets another space if necessary. A refund puts the space back on sale.
-func TestMoneyOfExtras(t *testing.T) {
+func TestMoneyOfAddOns(t *testing.T) {
 	var parking command.SeatSelection
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.PaymentRules = eventspec.PaymentRules{
@@ -100,8 +100,8 @@ func TestMoneyOfExtras(t *testing.T) {
 			AutoCaptureWindowMs: 1000,
 			KeepFees:            true,
 		}
-		spec.AddExtra("parking", 800, 2, 1)
-		parking = command.SeatSelection{Kind: command.SelectExtra, Section: spec.Extras()[0], Count: 1}
+		spec.AddAddOn("parking", 800, 2, 1)
+		parking = command.SeatSelection{Kind: command.SelectAddOn, Section: spec.AddOns()[0], Count: 1}
 	})
 	withParking := func(seat holdfast.SeatIndex) []command.SeatSelection {
 		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}, parking}
@@ -127,7 +127,7 @@ func TestMoneyOfExtras(t *testing.T) {
 	order, _ := s.m.Order(h.Hold.Order())
 	equalAll(t, "units", order.Seats, 0, other.Seats[1]+1)
 
-	s.must(holdfast.ExtraUnavailable, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})
+	s.must(holdfast.AddOnUnavailable, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})
 	s.must(holdfast.OK, &command.Refund{
 		Order:       order.ID,
 		Reason:      holdfast.RefundBuyer,

@@ -29,7 +29,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 		return outcome
 	}
 	for _, s := range c.Seats {
-		if e.units.Owner(s.Seat) != slot || e.units.IsExtra(s.Seat) {
+		if e.units.Owner(s.Seat) != slot || e.units.IsAddOn(s.Seat) {
 			return holdfast.SeatRestricted
 		}
 	}
@@ -53,7 +53,7 @@ func (m *Machine) typePrices(e *event, units []holdfast.SeatIndex) [][]int64 {
 	}
 	all := make([][]int64, len(units))
 	for i, unit := range units {
-		if e.units.IsExtra(unit) {
+		if e.units.IsAddOn(unit) {
 			continue
 		}
 		tier := e.units.Tier(unit)

@@ -19,18 +19,18 @@ import (
 //
 // The transitions of a unit. Its state is "paying" in all three hold states between held and sold.
 //
-//	free    → held      Hold, StaffHold, Swap (a hold changes its seats), or an offer to the waitlist
-//	held    → free      Release, Swap, or the hold expires
-//	held    → paying    BeginPayment
-//	held    → sold      Sell, if the order costs nothing or is sold by staff
-//	paying  → held      the buyer cancels the payment before its deadline
-//	paying  → sold      the provider has authorised or charged the payment
-//	paying  → free      the payment fails, or the provider's result does not arrive in time
-//	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
-//	sold    ↔ free      ReturnTicket and WithdrawReturn
-//	free    → sold      the buyer was charged after the hold had ended; if the seats are gone, the money is refunded
-//	free    → blocked   Block
-//	blocked → free      Unblock
+//	available → held       Hold, StaffHold, Swap (a hold changes its seats), or an offer to the waitlist
+//	held      → available  Release, Swap, or the hold expires
+//	held      → paying     BeginPayment
+//	held      → sold       Sell, if the order costs nothing or is sold by staff
+//	paying    → held       the buyer cancels the payment before its deadline
+//	paying    → sold       the provider has authorised or charged the payment
+//	paying    → available  the payment fails, or the provider's result does not arrive in time
+//	sold      → available  Refund with return of the seats, or the capture fails and the buyer does not pay again
+//	sold      ↔ available  ReturnTicket and WithdrawReturn
+//	available → sold       the buyer was charged after the hold had ended; if the seats are gone, the money is refunded
+//	available → blocked    Block
+//	blocked   → available  Unblock
 //
 // A buyer has at most one hold that is not sold, unless the event allows more. A buyer who lets a hold expire must wait
 // for a while, the cool-down, before holding seats again.
@@ -79,7 +79,7 @@ func (m *Machine) unlinkHold(slot uint32) {
 	m.state.events[h.Event].holdCount--
 }
 
-// endHold frees the hold's seats and deletes its record. It stores endReason in state.endedHolds, so that the answer to
+// endHold releases the hold's seats and deletes its record. It stores endReason in state.endedHolds, so that the answer to
 // a later command can say why the hold is gone.
 func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
@@ -92,7 +92,7 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	}
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= m.state.events[h.Event].ticketCount(&h)
-	m.transitionUnits(m.state.events[h.Event], slot, from, holdfast.Free)
+	m.transitionUnits(m.state.events[h.Event], slot, from, holdfast.Available)
 	m.holdByID.Remove(container.HashID(m.hashSeed, h.ID), slot)
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
@@ -113,7 +113,7 @@ func (m *Machine) setDeadline(slot uint32, deadline holdfast.Clock) {
 func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex) {
 	for _, unit := range units {
 		if e.units.Owner(unit) != slot {
-			m.transitionUnit(e, unit, holdfast.Free, holdfast.Held, slot)
+			m.transitionUnit(e, unit, holdfast.Available, holdfast.Held, slot)
 		}
 	}
 	e.units.Link(units)
@@ -140,9 +140,9 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	e.units.Transition(unit, from, to, slot)
 	e.revision++
 	// A sale or a block can release the accessible seats.
-	if to == holdfast.Free || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
+	if to == holdfast.Available || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
 		m.queueOffers(e)
-		if e.hasBallotPhase && (to == holdfast.Free || e.units.HasReleasedSeats()) {
+		if e.hasBallotPhase && (to == holdfast.Available || e.units.HasReleasedSeats()) {
 			m.restartBallotOffers(e, unit)
 		}
 	}
@@ -158,7 +158,7 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	})
 }
 
-// unitsOf appends the hold's seats and extras to the given slice, in the order in which they were assigned.
+// unitsOf appends the hold's seats and add-ons to the given slice, in the order in which they were assigned.
 func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatIndex {
 	unit := h.FirstUnit
 	for range h.UnitCount {

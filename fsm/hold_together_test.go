@@ -19,7 +19,7 @@ func TestAnOfflineScanIsJudgedAtItsTime(t *testing.T) {
 	old := s.codeOf(order, 1)
 	before := s.m.WallMs()
 	s.wait(1000)
-	s.must(holdfast.OK, moveSeat(order, 10, 0))
+	s.must(holdfast.OK, reseatCommand(order, 10, 0))
 	s.wait(1000)
 	s.scan(holdfast.ScanReplaced, command.Scan{Ticket: old, Door: "Yard", OfflineMs: s.m.WallMs() - 1})
 	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: old, Door: "Yard", OfflineMs: before})
@@ -53,7 +53,7 @@ func TestAKeptSeatStaysBlockedWhenTheRestIsRefunded(t *testing.T) {
 	order := s.paidOrder("pi", 10, 11)
 	s.must(holdfast.OK, ofSeats(order, 10))
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})
-	equal(t, "seats", fmt.Sprint(s.states(10, 11)), "[blocked free]")
+	equal(t, "seats", fmt.Sprint(s.states(10, 11)), "[blocked available]")
 }
 
 func TestAResaleRefundsNoMoreThanItEarns(t *testing.T) {
@@ -85,11 +85,11 @@ func TestASeatThatACodeGivesAwayIsRefundedInFull(t *testing.T) {
 	equal(t, "the refund", o.Ledger.Owed+o.Ledger.Refunded, o.Amount.AmountMinor)
 }
 
-func TestTheTillCountsAPayoutInItsOwnWay(t *testing.T) {
+func TestTheCashReportCountsAPayoutUnderItsOwnMethod(t *testing.T) {
 	s := newCheckout(t)
 	order := s.paidOrder("pi", 0)
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Method: holdfast.InCash})
-	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ cash eur 0 0 0 0 0 5000}]")
+	equal(t, "cash report", s.cashReport(0, math.MaxInt64), "[{ cash eur 0 0 0 0 0 5000}]")
 }
 
 func TestStaffCanLeaveOutTheFees(t *testing.T) {
@@ -122,8 +122,8 @@ func TestAClassSitsInRowsBehindEachOther(t *testing.T) {
 	s.must(holdfast.NotEnough, class(20))
 }
 
-func TestATierAndAnExtraCanBeRenamedAfterASale(t *testing.T) {
-	s := newCheckout(t, func(spec *eventspec.Spec) { spec.AddExtra("Praking", 500, 2, 2) })
+func TestATierAndAnAddOnCanBeRenamedAfterASale(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.AddAddOn("Praking", 500, 2, 2) })
 	s.paidOrder("pi", 0)
 	before, _ := s.m.Event(theEvent)
 	spec := before.Spec.Clone()
@@ -159,13 +159,13 @@ func TestEachCreditNoteHasTheTaxOfItsOwnSum(t *testing.T) {
 	}
 }
 
-func TestAnExtraCanBeReturned(t *testing.T) {
+func TestAnAddOnCanBeReturned(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.Resale.Enabled = true
-		spec.AddExtra("Parking", 500, 2, 2)
+		spec.AddAddOn("Parking", 500, 2, 2)
 	})
 	r := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: append(seatsWanted(0),
-		command.SeatSelection{Kind: command.SelectExtra, Section: 3, Count: 1})})
+		command.SeatSelection{Kind: command.SelectAddOn, Section: 3, Count: 1})})
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
 	r.Amount = quote.Total
 	s.must(holdfast.OK, begin(r, 1))

@@ -8,31 +8,31 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file keeps a seat wish to its highest price, and finds the nearest choices for a wish that is refused. Package
+// This file keeps a seat wish to its maximum price, and finds the nearest choices for a wish that is refused. Package
 // seating picks the seats. docs/concepts/wishes.md gives the rules in words.
 
 // validWish reports whether the event has the sections of a wish, and the command may have its wheelchair spaces.
 func (e *event) validWish(allocation holdfast.AllocationIndex, w *command.Wish) bool {
 	unknown := func(s holdfast.SectionIndex) bool {
-		return s != holdfast.AnySection && (int(s) >= len(e.spec.Sections) || e.spec.IsExtra(s))
+		return s != holdfast.AnySection && (int(s) >= len(e.spec.Sections) || e.spec.IsAddOn(s))
 	}
 	return !slices.ContainsFunc(w.Sections, unknown) && (w.Wheelchairs == 0 || e.isAccessible(allocation))
 }
 
 // planWish is planSelections for selections with a wish. A ticket's price depends on the code, the price steps and the
 // other tickets of the hold, so the plan is priced as usual. If a ticket then costs more than priceMax (0: no limit), its
-// tier is left out, and the search is repeated: at most once for each tier. So a refusal for the extras
+// tier is left out, and the search is repeated: at most once for each tier. So a refusal for the add-ons
 // or the accessible seats comes before WishUnmet if only the price is in the way.
 func (m *Machine) planWish(e *event, selections []command.SeatSelection, priceMax int64) holdfast.Outcome {
 	for p := &m.plan; ; {
 		switch outcome := m.planAtAnyPrice(e, selections); outcome {
 		case holdfast.OK:
-		case holdfast.SeatRestricted: // the code is for certain seats, and too few of them are free
+		case holdfast.SeatRestricted: // the code is for certain seats, and too few of them are available
 			return holdfast.WishUnmet
 		default:
 			return outcome
 		}
-		tier, price := p.dearestTicket(e)
+		tier, price := p.mostExpensiveTicket(e)
 		switch {
 		case priceMax == 0 || price <= priceMax:
 			return holdfast.OK
@@ -43,12 +43,12 @@ func (m *Machine) planWish(e *event, selections []command.SeatSelection, priceMa
 	}
 }
 
-// dearestTicket returns the tier and the price, with fees and tax, of the first of the plan's dearest tickets.
-func (p *ticketPlan) dearestTicket(e *event) (tier holdfast.TierIndex, price int64) {
+// mostExpensiveTicket returns the tier and the price, with fees and tax, of the first of the plan's most expensive tickets.
+func (p *ticketPlan) mostExpensiveTicket(e *event) (tier holdfast.TierIndex, price int64) {
 	price = -1
 	for i, unit := range p.units {
 		t := e.units.Tier(unit)
-		if !e.units.IsExtra(unit) {
+		if !e.units.IsAddOn(unit) {
 			if full := e.spec.FullPrice(t, p.prices[i]); full > price {
 				tier = t
 				price = full
@@ -93,7 +93,7 @@ func (m *Machine) WishChoices(id holdfast.EventID, q *query.WishChoicesRequest) 
 	}
 	m.beginPlan(e, q.Buyer, 0, m.state.accessCodes.Find(e.index, q.Code), q.Allocation)
 	search := choiceSearch{machine: m, event: e}
-	search.offerNearest(wish)
+	search.suggestNearest(wish)
 	return search.found, true
 }
 
@@ -101,23 +101,23 @@ func (w *looserWish) selections() []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectWish, Count: w.count, Adjacent: w.adjacent, Wish: &w.Wish}}
 }
 
-func (s *choiceSearch) offerNearest(wish looserWish) {
+func (s *choiceSearch) suggestNearest(wish looserWish) {
 	elsewhere := wish
 	apart := wish
-	dearer := wish
+	pricier := wish
 	elsewhere.Sections = nil
 	apart.adjacent = false
-	dearer.cheapest = true
+	pricier.cheapest = true
 	if len(wish.Sections) > 0 {
-		s.offer(elsewhere)
+		s.suggest(elsewhere)
 	}
 	if wish.adjacent {
-		s.offer(apart)
+		s.suggest(apart)
 	}
 	if wish.PriceMaxMinor > 0 {
-		s.offer(dearer)
+		s.suggest(pricier)
 	}
-	for fewer := wish; fewer.dropTicket() && !s.offer(fewer); {
+	for fewer := wish; fewer.dropTicket() && !s.suggest(fewer); {
 	}
 	if len(s.found) > 0 {
 		return
@@ -125,7 +125,7 @@ func (s *choiceSearch) offerNearest(wish looserWish) {
 	for wish.Sections, wish.cheapest = nil, true; ; {
 		apart = wish
 		apart.adjacent = false
-		if s.offer(wish) || wish.adjacent && s.offer(apart) || !wish.dropTicket() {
+		if s.suggest(wish) || wish.adjacent && s.suggest(apart) || !wish.dropTicket() {
 			return
 		}
 	}
@@ -137,8 +137,8 @@ func (w *looserWish) dropTicket() bool {
 	return w.count >= max(w.Wheelchairs, 1)
 }
 
-// offer reports whether the buyer could hold the wish now. If so, it adds that choice to s.found.
-func (s *choiceSearch) offer(w looserWish) (found bool) {
+// suggest reports whether the buyer could hold the wish now. If so, it adds that choice to s.found.
+func (s *choiceSearch) suggest(w looserWish) (found bool) {
 	m := s.machine
 	e := s.event
 	p := &m.plan
@@ -158,7 +158,7 @@ func (s *choiceSearch) offer(w looserWish) (found bool) {
 		}) {
 			choice.Section = holdfast.AnySection
 		}
-		_, choice.PriceMinor = p.dearestTicket(e)
+		_, choice.PriceMinor = p.mostExpensiveTicket(e)
 		if priceMax = choice.PriceMinor - 1; !w.cheapest || priceMax <= 0 {
 			break
 		}

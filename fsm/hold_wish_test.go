@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
-// manySections makes a hall of equal sections. Their tiers get cheaper from the first section to the last, so a wish
-// with a highest price leaves them out one by one.
+// manySections makes a seating plan of equal sections. Their tiers get cheaper from the first section to the last, so a wish
+// with a maximum price leaves them out one by one.
 func manySections(sections, tiers, rows int, seats uint16) func(*eventspec.Spec) {
 	return func(spec *eventspec.Spec) {
 		spec.Allocations = nil
@@ -39,7 +39,7 @@ func wishFor(count uint8, adjacent bool, priceMax int64) *command.Hold {
 		{Kind: command.SelectWish, Count: count, Adjacent: adjacent, Wish: &command.Wish{PriceMaxMinor: priceMax}}}}
 }
 
-func TestAHallCannotRaiseTheWorkOfACommand(t *testing.T) {
+func TestASeatingPlanCannotRaiseTheWorkOfACommand(t *testing.T) {
 	s := newSale(t, manySections(4032, 63, 1, 1))
 	s.compareWithRestored()
 	const slack = seating.StepsMax / 10 // a search notices between two zones that it must stop
@@ -74,7 +74,7 @@ func TestAStadiumIsFarFromTheBound(t *testing.T) {
 	}
 }
 
-// A restored replica has exact bounds in its index of free seats, and this one has bounds that are too high.
+// A restored replica has exact bounds in its index of available seats, and this one has bounds that are too high.
 func TestReplicasCountTheSameSteps(t *testing.T) {
 	s := newSale(t, manySections(3, 3, 130, 4))
 	var blocked []holdfast.SeatIndex
@@ -91,7 +91,7 @@ func TestReplicasCountTheSameSteps(t *testing.T) {
 func TestAPassThroughTheWaitlistIsBounded(t *testing.T) {
 	s := newSale(t, manySections(4096, 64, 1, 1))
 	join := func(buyer byte, tier holdfast.TierIndex, count uint8) {
-		s.must(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{buyer}}, WithoutEntry: true,
+		s.must(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{buyer}}, WithoutQueueEntry: true,
 			Section: holdfast.AnySection, Tier: tier, Count: count, Person: []byte{1},
 			Offer: holdfast.NewOfferID(theEvent, time.Unix(1, 0), [6]byte{buyer})})
 	}

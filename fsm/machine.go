@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
+	"github.com/holdfast-db/holdfast/fsm/internal/images"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/changelog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -18,14 +18,14 @@ type Config struct {
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events in memory, and the most
 	// access codes, join batches, waitlist entries and scans of unknown tickets of an event. The shard stores one
-	// picture fewer, and four times as many scans of an event. Use 2 or more.
+	// image fewer, and four times as many scans of an event. Use 2 or more.
 	TablesMax int
 }
 
 // limit returns the size of a table that normally has room for n records.
 func (m *Machine) limit(n int) int { return cmp.Or(m.tablesMax, n) }
 
-func (m *Machine) picturesMax() int { return m.limit(pictures.Max+1) - 1 }
+func (m *Machine) imagesMax() int { return m.limit(images.Max+1) - 1 }
 
 // OutcomesMaxDefault is the default size of the deduplication table. The Go client's command ids expire after 30 s, so
 // this size allows a sustained 260,000 commands a second, and short peaks above that. While the table is full, the
@@ -50,7 +50,7 @@ type Machine struct {
 	orderByProviderPaymentID   container.Index
 	paymentByProviderPaymentID container.Index
 	paymentByAttempt           container.Index // by hold and attempt number
-	offerMails                 container.Index // the effects that email an offer, by hashOffer
+	offerEmails                container.Index // the effects that email an offer, by hashOffer
 	effectByID                 container.Index
 	promoByCode                container.Index            // by event and promotion code
 	orderByTransfer            container.Index            // by the id of a transfer
@@ -103,8 +103,8 @@ type Machine struct {
 	ticketLines         []eventspec.Line     // the bill of the hold that is being sold
 	expiredSlots        []uint32             // slots returned by holdTimers or sessionTimers
 	changedQueues       []*event             // events whose queue has changed in this entry
-	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
-	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
+	eventsWithOffersDue []*event             // events with available units to offer to their waitlist
+	unmetSelections     []unmetSelection     // waitlist requests that the available units could not satisfy
 	activatedEffects    []uint32             // slots returned by delayedEffects
 	resalesDue          []resaleSeat         // returned seats that the current command may have sold
 }
@@ -157,7 +157,7 @@ func (c *orderCounts) increment(buyerSlot uint32) {
 	(*c)[buyerSlot]++
 }
 
-// unmetSelection is a waitlist request that the free units could not satisfy. Requests for as many or more seats in the
+// unmetSelection is a waitlist request that the available units could not satisfy. Requests for as many or more seats in the
 // same section and tier would fail too, so offerUnits skips them.
 type unmetSelection struct {
 	section    holdfast.SectionIndex
@@ -255,7 +255,7 @@ func (e *event) money(amountMinor int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: amountMinor, Currency: e.spec.Currency}
 }
 
-// ticketCount returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
+// ticketCount returns the number of tickets in the hold. Add-ons such as parking are excluded, because they do not count
 // towards purchase limits. A hold's units are a linked list, which starts at h.FirstUnit.
 func (e *event) ticketCount(h *holdRecord) uint32 {
 	return e.units.TicketsInHold(h.FirstUnit, h.UnitCount)
@@ -286,7 +286,7 @@ func (m *Machine) markQueueChanged(e *event) {
 	}
 }
 
-// markOffersDue notes that units of the event may have become free and should be offered to its ballots and its waitlist.
+// markOffersDue notes that units of the event may have become available and should be offered to its ballots and its waitlist.
 func (m *Machine) markOffersDue(e *event) {
 	if e.hasBallotPhase {
 		m.restartBallotOffers(e, NoSeat)

@@ -16,7 +16,7 @@ import (
 // if a buyer sent it.
 func (s *shard) authored(authors []string, cmds ...command.Command) {
 	s.Helper()
-	b := command.BeginEntry(nil)
+	b := command.BeginLogEntry(nil)
 	var all []command.AuthorRange
 	for i, c := range cmds {
 		c.Head().ID = s.newID(30_000)
@@ -24,7 +24,7 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 		b = command.Append(b, c)
 		all = append(all, command.AuthorRange{FirstCommand: uint32(i), Author: authors[i]})
 	}
-	s.apply(command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index+1)*1000, len(cmds)))
+	s.apply(command.FinishLogEntry(command.AppendAuthors(b, all), 0, int64(s.index+1)*1000, len(cmds)))
 }
 
 // decoded returns the two commands in an audit record: the one that was applied, and one that describes the previous

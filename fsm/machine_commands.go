@@ -41,12 +41,12 @@ var handlers = byKind(
 	newChangeHandler((*Machine).postponeEvent),
 	newChangeHandler((*Machine).changeVenue),
 	newChangeHandler((*Machine).cancelEvent),
-	newChangeHandler((*Machine).mailHoldersOfEvent),
+	newChangeHandler((*Machine).emailHoldersOfEvent),
 	newChangeHandler((*Machine).allocate),
 	newHandler((*Machine).deleteEvent, (*Machine).fillDeleteEventResult),
 	withEventInResult(newHandler((*Machine).setSale, nil)),
-	newHandler((*Machine).putPicture, nil),
-	newHandler((*Machine).moveEvent, nil),
+	newHandler((*Machine).putImage, nil),
+	newHandler((*Machine).migrateEvent, nil),
 	newHandler((*Machine).offloadEvent, nil),
 	newHandler((*Machine).finishOffload, nil),
 	newHandler((*Machine).reloadEvent, nil),
@@ -84,7 +84,7 @@ var handlers = byKind(
 	newHandler((*Machine).putPerson, nil),
 	newHandler((*Machine).correctPerson, nil),
 	newHandler((*Machine).erasePerson, nil),
-	newHandler((*Machine).mailOrder, nil),
+	newHandler((*Machine).emailOrder, nil),
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
 	newHandler((*Machine).holdChange, (*Machine).fillHoldChangeResult),
 	newHandler((*Machine).changeOrder, nil),
@@ -92,9 +92,9 @@ var handlers = byKind(
 
 	newHandler((*Machine).scan, (*Machine).fillScanResult),
 	newHandler((*Machine).undoScan, (*Machine).fillUndoScanResult),
-	newHandler((*Machine).offerTicket, nil),
-	newHandler((*Machine).withdrawOffer, nil),
-	newHandler((*Machine).acceptTicket, nil),
+	newHandler((*Machine).startTransfer, nil),
+	newHandler((*Machine).cancelTransfer, nil),
+	newHandler((*Machine).acceptTransfer, nil),
 	newHandler((*Machine).recallTicket, nil),
 	newHandler((*Machine).reportBounce, nil),
 	newHandler((*Machine).giveOutTickets, nil),
@@ -190,7 +190,7 @@ func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Ou
 // set. It panics with an *invariant.Error if the entry is damaged or is out of order; the machine must
 // not be used afterwards.
 func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
-	entry, err := command.OpenEntry(data)
+	entry, err := command.OpenLogEntry(data)
 	if err != nil {
 		invariant.Fail("entry %d: %v", index, err)
 	}
@@ -240,7 +240,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 
 // applyCommands applies the commands of an entry in order. It works in batches, so that it can prefetch the data of
 // several commands at a time.
-func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
+func (m *Machine) applyCommands(entry command.LogEntry, out *command.Output) {
 	var batch [prefetchBatchSize][]byte
 	m.author = ""
 	rest := entry.Commands
@@ -285,7 +285,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		return
 	}
 	usesKey := command.HasKey(cmd) // an idempotency key
-	if usesKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
+	if usesKey && m.answerRepeatedRequest(cmd) || len(m.state.migrations) > 0 && m.refuseIfMigrated(cmd) {
 		return
 	}
 	// One request can send two commands with the same idempotency key, such as PutPerson and then BeginPayment. Only
@@ -315,7 +315,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		} else {
 			r.Outcome = m.execute(cmd, undecided)
 		}
-		// JoinWaitlist and OfferTicket can answer CommandReused. A snapshot that stored this outcome could not be read.
+		// JoinWaitlist and StartTransfer can answer CommandReused. A snapshot that stored this outcome could not be read.
 		if !r.Outcome.Remembered() {
 			return
 		}

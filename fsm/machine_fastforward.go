@@ -15,7 +15,7 @@ func (m *Machine) FastForward(micros, wallMs int64) (changed bool) {
 	for passed := int64(0); passed < micros; {
 		step := min(micros-passed, int64(command.ClockDeltaMax))
 		passed += step
-		entry = command.FinishEntry(command.BeginEntry(entry), uint32(step), wallMs+passed/1000, 0)
+		entry = command.FinishLogEntry(command.BeginLogEntry(entry), uint32(step), wallMs+passed/1000, 0)
 		m.state.index--
 		m.Apply(m.state.index+1, entry, &out)
 		changed = changed || len(m.Changes()) > 0

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/fsm/internal/activity"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/images"
+	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
-	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
@@ -37,9 +37,9 @@ type state struct {
 	// eventRecords has all that leaves the shard's memory with an event. The other fields stay.
 	eventRecords
 
-	shows showTable   // derived from events and cold
-	moves moves.Table // events that have moved to or from this shard
-	cold  coldEvents  // finished events that have left memory
+	shows      showTable        // derived from events and cold
+	migrations migrations.Table // events that have migrated to or from this shard
+	cold       coldEvents       // finished events that have left memory
 
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
 	pausedAfterRestore bool                  // true from a restore until payments are reconciled with the provider
@@ -60,7 +60,7 @@ type state struct {
 // eventRecords has the events that are in memory, and their records. takeEvents must copy each of its tables.
 type eventRecords struct {
 	events         []*event // in order of creation; each record's Event field is an index into this slice
-	pictures       pictures.Store
+	images         images.Store
 	holds          container.Slab[holdRecord]
 	orders         container.Slab[orderRecord]
 	orderDetails   container.Slab[orderDetails] // only for orders that need them
@@ -144,7 +144,7 @@ func (s *state) freeze(pin *container.Pin, events []*event) state {
 // Records that are stored in a container.Slab have a fixed size and no pointers, so that Go's garbage collector need
 // not scan them. Fields named _ are padding.
 
-// holdRecord stores a hold until its seats are free again. If the hold is sold, the record stays as part of the order.
+// holdRecord stores a hold until its seats are available again. If the hold is sold, the record stays as part of the order.
 // Its size is 64 bytes, which is one cache line.
 type holdRecord struct {
 	ID holdfast.HoldID
@@ -198,7 +198,7 @@ type orderRecord struct {
 	Ref [holdfast.PaymentRefBytesMax]byte // the provider's id of the payment, or an invoice's reference
 }
 
-// orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's mail hash. An
+// orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's email hash. An
 // order without any of them has no such record. These records are never deleted.
 type orderDetails struct {
 	Quote          eventspec.Quote // price breakdown at the time of the sale
@@ -215,7 +215,7 @@ type orderDetails struct {
 	Payments container.Chain // in state.manualPayments
 	Links    container.Chain // in state.links
 
-	NewestTransfer uint32 // slot in state.transfers of the latest offer of a ticket; 0: none
+	NewestTransfer uint32 // slot in state.transfers of the latest transfer of a ticket; 0: none
 
 	NewestHistory uint32 // slot in state.history of the latest record; 0: none
 	HistoryCount  uint16 // length of that list
@@ -223,17 +223,17 @@ type orderDetails struct {
 	NewestEntry uint32 // slot in state.entries of the latest ledger entry; 0 if there is only the sale
 	EntryCount  uint16 // length of that list
 
-	Promo    holdfast.PromoCode // hash of the promotion code, or zero
-	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
-	Traits   holdfast.Traits    // of the buyer at the sale; a corrected address does not change them
+	Promo     holdfast.PromoCode // hash of the promotion code, or zero
+	EmailHash holdfast.EmailHash // keyed hash of the buyer's email address, or zero
+	Traits    holdfast.Traits    // of the buyer at the sale; a corrected address does not change them
 
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
-	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
+	// it, and the buyer's tickets get new versions, so the links and codes that were emailed to the old address stop working.
 	TicketVersion uint16
 	Invoiced      bool   // it was sold with an open invoice: see invoiceDue
 	ChangeHolds   uint8  // how often its buyer has held seats for a change
-	MailRound     uint16 // see holdfast.Order; it wraps around
-	MailFailed    bool
+	EmailRound    uint16 // see holdfast.Order; it wraps around
+	EmailFailed   bool
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
@@ -309,12 +309,12 @@ type event struct {
 	holdCount         uint32     // number of unsold holds; derived from the records
 	letterheadVersion uint32     // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
 	dueEffectCount    int        // number of the event's effects that are ready to run; derived from state.effects
-	dueMailCount      int        // how many of those are emails
+	dueEmailCount     int        // how many of those are emails
 
 	topicRecords
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
-	// mailed is derived from life.Mailed when a sweep needs it. A StateView must not use it.
-	mailed map[holdfast.MailHash]bool
+	// emailed is derived from Notices.Emailed when a sweep needs it. A StateView must not use it.
+	emailed map[holdfast.EmailHash]bool
 
 	// waitlist lists this event's waitlist entries, as indexes into state.waitlist, in the order in which they get
 	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
@@ -324,7 +324,7 @@ type event struct {
 	ballots        []*ballot // those that it stores, which other dates may share: see ballot.go
 	hasBallotPhase bool      // some phase of spec is a ballot
 	inBallotPhase  bool      // the current phase is
-	lostMailCount  int       // its pending mails to entrants without seats; derived from state.effects
+	lostEmailCount int       // its pending emails to entrants without seats; derived from state.effects
 	// sealedAtMs is set only in a ballot's copy of the event. Its seats have the prices of that time.
 	sealedAtMs int64
 }
@@ -439,7 +439,7 @@ type calledGroup struct {
 // movingAverage is an exponential moving average, as a fixed-point number: 65536 means 1.
 type movingAverage uint32
 
-// waitlistEntry is a buyer's request for Count seats in a section and tier, should any become free.
+// waitlistEntry is a buyer's request for Count seats in a section and tier, should any become available.
 type waitlistEntry struct {
 	Buyer      uint32                 // the buyer's slot in state.buyers
 	Position   holdfast.QueuePosition // the buyer's position in the queue, by which the waitlist is sorted
@@ -472,10 +472,10 @@ func (t *entryTraits) all() *holdfast.Traits {
 // Otherwise it is deleted retentionMs after the payment has ended. Money at the provider that matches no known attempt
 // also gets a record.
 type paymentRecord struct {
-	Hold     holdfast.HoldID
-	Buyer    holdfast.BuyerID
-	Promo    holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
-	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
+	Hold      holdfast.HoldID
+	Buyer     holdfast.BuyerID
+	Promo     holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
+	EmailHash holdfast.EmailHash // keyed hash of the buyer's email address, or zero
 
 	Traits holdfast.Traits // the card is known from the sale or its refusal on
 
@@ -539,7 +539,7 @@ type effectRecord struct {
 	Refund      uint16                      // the number of the refund that a message is about, or 0
 	Code        [errorCodeBytesMax]byte     // error code of the last try
 
-	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For a mail to a friend of the buyer, it is
+	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For an email to a friend of the buyer, it is
 	// the id of their transfer, and for one to an entrant of a ballot, that of their entry.
 	Offer holdfast.HoldID
 }

@@ -80,7 +80,7 @@ func hall() eventspec.Spec {
 // entry advances the clock by stepMs, applies the commands in one entry, and returns their results.
 func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.Helper()
-	b := command.BeginEntry(nil)
+	b := command.BeginLogEntry(nil)
 	for _, c := range cmds {
 		head := c.Head()
 		if head.ID == (holdfast.CommandID{}) {
@@ -92,7 +92,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 		b = command.Append(b, c)
 	}
 	s.out.WantResults = true
-	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
+	packed := command.FinishLogEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
 	s.apply(packed)
 	results := make([]command.Result, len(cmds))
 	rest := s.out.Results
@@ -109,7 +109,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 // commands.
 func (s *shard) pass(stepMicros uint32, wallMs int64) {
 	s.Helper()
-	s.apply(command.FinishEntry(command.BeginEntry(nil), stepMicros, wallMs, 0))
+	s.apply(command.FinishLogEntry(command.BeginLogEntry(nil), stepMicros, wallMs, 0))
 }
 
 // apply applies an encoded log entry and checks the invariants.
@@ -217,7 +217,7 @@ func TestHoldIsAllOrNothing(t *testing.T) {
 	r := s.must(holdfast.SeatHeld, wantSeats(2, 4, 5, 6))
 	equalAll(t, "taken", r.Unavailable, 5)
 	equal(t, "alternatives", len(r.Alternatives), 3)
-	equalAll(t, "states", s.states(4, 5, 6), holdfast.Free, holdfast.Held, holdfast.Free)
+	equalAll(t, "states", s.states(4, 5, 6), holdfast.Available, holdfast.Held, holdfast.Available)
 	s.must(holdfast.SeatRestricted, wantSeats(2, 5, 30))
 	s.must(holdfast.OK, &command.Hold{
 		Buyer:      buyerNo(2),
@@ -256,7 +256,7 @@ func TestHoldExpiresAndReturnsSeats(t *testing.T) {
 	s.wait(299_999)
 	equalAll(t, "states", s.states(1, 2), holdfast.Held, holdfast.Held)
 	s.wait(1)
-	equalAll(t, "states", s.states(1, 2), holdfast.Free, holdfast.Free)
+	equalAll(t, "states", s.states(1, 2), holdfast.Available, holdfast.Available)
 	equal(t, "changes", len(s.m.Changes()), 2)
 	endReason, _ := s.m.HoldEndReason(hold)
 	equal(t, "end", endReason, holdfast.HoldExpired)
@@ -292,13 +292,13 @@ func TestHoldsExpireInOrderOfDeadlineAndId(t *testing.T) {
 	equalAll(t, "seats in order", seats, 5, 9, 1)
 }
 
-func TestReleaseFreesSeatsAtOnce(t *testing.T) {
+func TestReleaseReturnsSeatsAtOnce(t *testing.T) {
 	s := newSale(t)
 	hold := s.hold(1, 1, 2).Hold
 	s.must(holdfast.HoldUnknown, &command.Release{Buyer: buyerNo(1), Hold: holdfast.HoldID{1}})
 	s.must(holdfast.HoldNotYours, &command.Release{Buyer: buyerNo(2), Hold: hold})
 	s.must(holdfast.OK, &command.Release{Buyer: buyerNo(1), Hold: hold})
-	equalAll(t, "states", s.states(1, 2), holdfast.Free, holdfast.Free)
+	equalAll(t, "states", s.states(1, 2), holdfast.Available, holdfast.Available)
 	s.must(holdfast.HoldReleased, &command.Release{Buyer: buyerNo(1), Hold: hold})
 	s.hold(1, 2, 3)
 }
@@ -367,14 +367,14 @@ func TestFullDedupTableRefusesCommands(t *testing.T) {
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	s.must(holdfast.DedupTableFull, wantSeats(1, 1))
 	s.must(holdfast.OK, put)
-	equalAll(t, "states", s.states(1), holdfast.Free)
+	equalAll(t, "states", s.states(1), holdfast.Available)
 	s.wait(31_000)
 	s.hold(1, 1)
 }
 
 func TestApplyPanicsOnImpossibleEntries(t *testing.T) {
-	good := command.FinishEntry(
-		command.Append(command.BeginEntry(nil),
+	good := command.FinishLogEntry(
+		command.Append(command.BeginLogEntry(nil),
 			&command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}}),
 		0,
 		0,
@@ -391,16 +391,16 @@ func TestApplyPanicsOnImpossibleEntries(t *testing.T) {
 			m.Apply(1, good, &command.Output{})
 		},
 		"a command of the directory's": func(m *Machine) {
-			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.AssignEvent{Spec: hall()}), 0, 0, 1), &command.Output{})
+			m.Apply(1, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), &command.AssignEvent{Spec: hall()}), 0, 0, 1), &command.Output{})
 		},
 		"a command that does not decode": func(m *Machine) {
-			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.SetSale{State: 9}), 0, 0, 1), &command.Output{})
+			m.Apply(1, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), &command.SetSale{State: 9}), 0, 0, 1), &command.Output{})
 		},
 		"more commands than counted": func(m *Machine) {
-			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 0), &command.Output{})
+			m.Apply(1, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), &command.HashState{}), 0, 0, 0), &command.Output{})
 		},
 		"fewer commands than counted": func(m *Machine) {
-			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 2), &command.Output{})
+			m.Apply(1, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), &command.HashState{}), 0, 0, 2), &command.Output{})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

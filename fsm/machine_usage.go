@@ -10,8 +10,8 @@ func (m *Machine) Usage() []holdfast.Usage {
 	shard := m.shard.String()
 	all := []holdfast.Usage{
 		usage("events_in_memory", shard, len(m.state.events), m.limit(holdfast.EventsInMemoryMax)),
-		usage("pictures", shard, m.picturesInUse(), m.picturesMax()),
-		usage("pictures_in_memory", shard, m.state.pictures.Len(), picturesInMemoryFactor*m.picturesMax()),
+		usage("images", shard, m.imagesInUse(), m.imagesMax()),
+		usage("images_in_memory", shard, m.state.images.Len(), imagesInMemoryFactor*m.imagesMax()),
 	}
 	for _, e := range m.state.events {
 		if e.isFinished() {

@@ -10,7 +10,7 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 //	capturing  the tickets are valid; the card is authorised, and is charged when the provider's rate limit has room
 //	paid       the tickets are valid; an order starts here if it costs nothing, is sold by staff, or was charged at once
 //	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
-//	cancelled  the order was never paid, and its seats are free again
+//	cancelled  the order was never paid, and its seats are available again
 //	refunded   no valid ticket is left
 //	exchanged  no valid ticket is left, and linked orders replace some
 
@@ -29,7 +29,7 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 // markUnpaid runs when the capture of an order's payment has failed permanently. It suspends the tickets and gives the
 // buyer a deadline to pay again. Pending refunds are dropped, since no money was taken.
 func (m *Machine) markUnpaid(payment uint32) {
-	m.moveRefunds(payment, m.state.providerRefunds(payment, refundDue), refundVoid, 0)
+	m.setRefundState(payment, m.state.providerRefunds(payment, refundDue), refundVoid, 0)
 	p := m.state.payments.Edit(payment)
 	order := p.Order
 	p.Order = 0
@@ -46,7 +46,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 		o.State = holdfast.OrderRefunded
 		m.removePromoUse(payment)
 		m.noteResalesOf(order)
-		failed.changeKind = failed.withoutMail()
+		failed.changeKind = failed.withoutEmail()
 		m.record(order, failed)
 		return
 	}
@@ -115,7 +115,7 @@ func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
 		}
 	}
 	for _, unit := range released {
-		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
+		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Available, slot)
 	}
 	details.Returned |= tickets
 	changed := m.state.holds.Edit(slot)

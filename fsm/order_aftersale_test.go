@@ -21,7 +21,7 @@ func (s *shard) capturingOrder(ref string, seats ...holdfast.SeatIndex) holdfast
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
 	r.Amount = quote.Total
 	pay := begin(r, 1)
-	pay.MailHash = holdfast.MailHash{1}
+	pay.EmailHash = holdfast.EmailHash{1}
 	s.must(holdfast.OK, pay)
 	return s.must(holdfast.OK, paidBy(r, 1, ref)).Hold.Order()
 }
@@ -32,11 +32,11 @@ func (s *shard) paidOrder(ref string, seats ...holdfast.SeatIndex) holdfast.Orde
 	return order
 }
 
-// finishEffects reports all due outbox work, such as refunds and mails, as done. It returns the amount refunded for
-// each payment, and the number of mails for each reason.
-func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.NotificationReason]int) {
+// finishEffects reports all due outbox work, such as refunds and emails, as done. It returns the amount refunded for
+// each payment, and the number of emails for each reason.
+func (s *shard) finishEffects() (refunds map[string]int64, emails map[holdfast.NotificationReason]int) {
 	refunds = map[string]int64{}
-	mails = map[holdfast.NotificationReason]int{}
+	emails = map[holdfast.NotificationReason]int{}
 	for {
 		var acks []command.Command
 		s.m.DueEffects(1000, func(x holdfast.Effect) bool {
@@ -48,12 +48,12 @@ func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.No
 			case holdfast.EffectRefund:
 				refunds[x.Payment] += x.Amount.AmountMinor
 			case holdfast.EffectReceipt:
-				mails[x.Reason]++
+				emails[x.Reason]++
 			}
 			return true
 		})
 		if len(acks) == 0 {
-			return refunds, mails
+			return refunds, emails
 		}
 		for _, r := range s.entry(0, acks...) {
 			equal(s, "acknowledgement", r.Outcome, holdfast.OK)
@@ -94,11 +94,11 @@ func (s *shard) compareWithRestored() {
 	}
 }
 
-func moveSeat(order holdfast.OrderID, from, to holdfast.SeatIndex) *command.ReseatOrder {
+func reseatCommand(order holdfast.OrderID, from, to holdfast.SeatIndex) *command.ReseatOrder {
 	return &command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{from}, To: []holdfast.SeatIndex{to}}
 }
 
-func TestMovedTicketsKeepTheirPrices(t *testing.T) {
+func TestReseatedTicketsKeepTheirPrices(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	order := s.paidOrder("pi_1", 10, 11)
@@ -113,13 +113,13 @@ func TestMovedTicketsKeepTheirPrices(t *testing.T) {
 	equal(t, "old seat", s.m.event(theEvent).units.State(10), holdfast.Blocked)
 	equal(t, "price of gold for others", s.hold(2, 1).Amount, eur(5000))
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}})
-	refunds, mails := s.finishEffects()
+	refunds, emails := s.finishEffects()
 	equal(t, "refund of a silver ticket on a gold seat", refunds["pi_1"], 3000)
-	equal(t, "mails", mails[holdfast.NotificationMoved], 1)
-	s.must(holdfast.SeatNotInOrder, moveSeat(order, 0, 2))
+	equal(t, "emails", emails[holdfast.NotificationReseated], 1)
+	s.must(holdfast.SeatNotInOrder, reseatCommand(order, 0, 2))
 }
 
-func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
+func TestManualRefundDoesNotReachTheProvider(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	order := s.capturingOrder("pi_1", 0, 10)
@@ -141,7 +141,7 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 	equal(t, "ledger", s.m.Ledger(theEvent), holdfast.Ledger{Captured: 8000, Refunded: 8000, ManuallyRefunded: 5000})
 }
 
-func TestRefundByHandWithoutAPayment(t *testing.T) {
+func TestManualRefundWithoutAPayment(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.AllowInvoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
@@ -150,7 +150,7 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 		SaleKind: holdfast.SoldByInvoice,
 		Amount:   r.Amount,
 	}).Hold.Order()
-	byHand := func(reference string, seats ...holdfast.SeatIndex) command.Command {
+	manual := func(reference string, seats ...holdfast.SeatIndex) command.Command {
 		return &command.Refund{
 			Order:           order,
 			Reason:          holdfast.RefundBuyer,
@@ -159,20 +159,20 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 			ManualReference: reference,
 		}
 	}
-	s.must(holdfast.OK, byHand("till 2", 0))
+	s.must(holdfast.OK, manual("till 2", 0))
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	to := shardWithNeighbour(t, 4)
-	equal(t, "move to another shard", move(s, to), holdfast.OK)
+	equal(t, "migration to another shard", migrate(s, to), holdfast.OK)
 	s = to
 	equal(t, "after the cancellation", s.progress(), holdfast.RefundProgress{
 		Orders:        1,
 		PaidElsewhere: 1,
 		RefundedMinor: 5000,
 	})
-	s.must(holdfast.SeatNotInOrder, byHand("one seat", 10))
-	s.must(holdfast.RefundOwed, byHand("again"))
+	s.must(holdfast.SeatNotInOrder, manual("one seat", 10))
+	s.must(holdfast.RefundOwed, manual("again"))
 	s.must(holdfast.OK, &command.MarkRefunded{Order: order, Refund: 2, Reference: "SEPA 7"})
-	s.must(holdfast.OK, byHand("twice"))
+	s.must(holdfast.OK, manual("twice"))
 	equal(t, "after the transfer", s.progress(), holdfast.RefundProgress{Orders: 1, Refunded: 1, RefundedMinor: 8000})
 	o, _ := s.m.Order(order)
 	equal(t, "ledger of the order", o.Balance, holdfast.Balance{PaidMinor: 8000, RefundedMinor: 8000})
@@ -212,9 +212,9 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	equal(t, "disputed", s.progress().Disputed, 2)
 	dispute("won", holdfast.DisputeWon)
 	dispute("lost", holdfast.DisputeLost)
-	refunds, mails := s.finishEffects()
+	refunds, emails := s.finishEffects()
 	equal(t, "refunds", fmt.Sprint(refunds), "map[capturing:5000 half:3000 late:5000 paid:5000 won:5000]")
-	equal(t, "mails", mails[holdfast.NotificationEventCancelled], 6)
+	equal(t, "emails", emails[holdfast.NotificationEventCancelled], 6)
 	equal(t, "progress", s.progress(), holdfast.RefundProgress{Orders: 7, Refunded: 6, RefundedMinor: 28000})
 }
 
@@ -222,7 +222,7 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	cancelWithoutWorkers(t, &command.Subscribe{}, 100+orderSweepBacklogMax/2) // each order adds two webhooks
 }
 
-func TestCancellationDoesNotWaitForTheMailServer(t *testing.T) {
+func TestCancellationDoesNotWaitForTheEmailServer(t *testing.T) {
 	cancelWithoutWorkers(t, &command.Subscribe{Organization: "another"}, 0)
 }
 
@@ -237,10 +237,10 @@ func cancelWithoutWorkers(t *testing.T, webhooks *command.Subscribe, wantUnproce
 			&command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
 				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
 			&command.Sell{
-				Hold:     holdfast.HoldID(id),
-				SaleKind: holdfast.SoldWithoutCharge,
-				Amount:   eur(0),
-				MailHash: holdfast.MailHash{1},
+				Hold:      holdfast.HoldID(id),
+				SaleKind:  holdfast.SoldWithoutCharge,
+				Amount:    eur(0),
+				EmailHash: holdfast.EmailHash{1},
 			},
 		)
 	}
@@ -253,10 +253,10 @@ func cancelWithoutWorkers(t *testing.T, webhooks *command.Subscribe, wantUnproce
 	s.wait(3000)
 	equal(t, "without workers", s.progress().Unprocessed, wantUnprocessed)
 	to := shardWithNeighbour(t, 4)
-	equal(t, "move to another shard", move(s, to), holdfast.OK)
+	equal(t, "migration to another shard", migrate(s, to), holdfast.OK)
 	s = to
-	_, mails := s.finishEffects()
-	equal(t, "mails", mails[holdfast.NotificationEventCancelled], orders)
+	_, emails := s.finishEffects()
+	equal(t, "emails", emails[holdfast.NotificationEventCancelled], orders)
 	equal(t, "done", s.progress().Done(), true)
 }
 
@@ -266,7 +266,7 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	early := s.paidOrder("early", 0)
 	late := s.paidOrder("late", 1)
 	s.must(holdfast.OK, postponeTo(2*day, s.m.WallMs()+10_000))
-	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = "No reason for a mail" })
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = "No reason for an email" })
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.hold(2, 0)
@@ -275,21 +275,21 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	// wait writes.
 	s.wait(5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: late})
-	refunds, mails := s.finishEffects()
+	refunds, emails := s.finishEffects()
 	equal(t, "refunds", fmt.Sprint(refunds), "map[early:5000]")
-	equal(t, "mails", mails[holdfast.NotificationPostponed], 2)
+	equal(t, "emails", emails[holdfast.NotificationPostponed], 2)
 }
 
-func (s *shard) joinByMail(buyer, count byte) *command.JoinWaitlist {
+func (s *shard) joinByEmail(buyer, count byte) *command.JoinWaitlist {
 	s.ids++
 	return &command.JoinWaitlist{
-		Proof:        command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}},
-		WithoutEntry: true,
-		Count:        count,
-		Section:      holdfast.AnySection,
-		Tier:         holdfast.AnyTier,
-		Offer:        holdfast.NewOfferID(theEvent, time.Unix(int64(s.ids), 0), [6]byte{}),
-		Person:       []byte{buyer},
+		Proof:             command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}},
+		WithoutQueueEntry: true,
+		Count:             count,
+		Section:           holdfast.AnySection,
+		Tier:              holdfast.AnyTier,
+		Offer:             holdfast.NewOfferID(theEvent, time.Unix(int64(s.ids), 0), [6]byte{}),
+		Person:            []byte{buyer},
 	}
 }
 
@@ -305,34 +305,34 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 	s := newCheckout(t, twoSeatHall)
 	s.compareWithRestored()
 	s.idsNameShard = true
-	s.must(holdfast.WaitlistNotNeeded, s.joinByMail(2, 2))
+	s.must(holdfast.WaitlistNotNeeded, s.joinByEmail(2, 2))
 	order := s.paidOrder("pi_1", 0, 1)
-	first := s.joinByMail(4, 2)
-	second := s.joinByMail(3, 2)
-	third := s.joinByMail(2, 2)
+	first := s.joinByEmail(4, 2)
+	second := s.joinByEmail(3, 2)
+	third := s.joinByEmail(2, 2)
 	first.IdempotencyKey = holdfast.IdempotencyKey{1}
 	s.entry(0, first, second, third)
-	again := s.joinByMail(4, 2)
+	again := s.joinByEmail(4, 2)
 	again.IdempotencyKey = first.IdempotencyKey
 	equal(t, "repeated", s.must(holdfast.OK, again).Repeated, true)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	to := shardWithNeighbour(t, 4)
-	equal(t, "move to another shard", move(s, to), holdfast.OK)
-	equal(t, "move back", move(to, s), holdfast.OK)
+	equal(t, "migration to another shard", migrate(s, to), holdfast.OK)
+	equal(t, "migration back", migrate(to, s), holdfast.OK)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	visitor, _ := s.m.Visitor(theEvent, buyerNo(2))
 	equal(t, "rank", visitor.WaitlistRank, 2)
 
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})
 	s.must(holdfast.SeatHeld, wantSeats(9, 0))
-	s.mailOffer(holdfast.NotificationOffered)
+	s.emailOffer(holdfast.NotificationOffered)
 	s.wait(2000)
 	s.must(holdfast.HoldExpired, &command.ClaimOffer{Hold: first.Offer, Buyer: buyerNo(1)})
 	s.must(holdfast.OK, &command.ClaimOffer{Hold: second.Offer, Buyer: buyerNo(1)})
 	s.must(holdfast.OK, &command.BeginPayment{Hold: second.Offer, Buyer: buyerNo(1), Attempt: 1, Amount: eur(10_000)})
 	s.must(holdfast.HoldInPayment, &command.ClaimOffer{Hold: second.Offer, Buyer: buyerNo(3)})
-	_, mails := s.finishEffects()
-	equal(t, "further mailed offers", mails[holdfast.NotificationOffered], 1)
+	_, emails := s.finishEffects()
+	equal(t, "further emailed offers", emails[holdfast.NotificationOffered], 1)
 	equal(t, "addresses", s.m.state.persons.Len(), 2)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
 	equal(t, "addresses after the sale", s.m.state.persons.Len(), 1)
@@ -354,8 +354,8 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 			}
 			h, _ := s.m.Hold(id)
 			amount := eur(h.Amount.AmountMinor)
-			join := s.joinByMail(buyer, byte(1+r.IntN(2)))
-			all := []command.Command{join, wantSeats(buyer, seat), moveSeat(id.Order(), seat, 1-seat),
+			join := s.joinByEmail(buyer, byte(1+r.IntN(2)))
+			all := []command.Command{join, wantSeats(buyer, seat), reseatCommand(id.Order(), seat, 1-seat),
 				&command.LeaveWaitlist{Buyer: buyerNo(buyer)}, &command.ClaimOffer{Hold: id, Buyer: buyerNo(buyer)},
 				&command.Release{Hold: id, Buyer: h.Buyer}, &command.ErasePerson{Hold: id},
 				&command.BeginPayment{Hold: id, Buyer: h.Buyer, Attempt: 1, Amount: amount},
@@ -383,13 +383,13 @@ func TestWaitlistBesideAQueue(t *testing.T) {
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	s.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Root([]draw.Hash{draw.Leaf(theEvent, key)})})
 	s.must(holdfast.OK, &command.Draw{})
-	// Someone outside the queue may not join the waitlist by email while seats are free and a visitor in the queue is
+	// Someone outside the queue may not join the waitlist by email while seats are available and a visitor in the queue is
 	// waiting for those seats.
-	s.must(holdfast.SessionRequired, s.joinByMail(2, 2))
+	s.must(holdfast.SessionRequired, s.joinByEmail(2, 2))
 	s.must(holdfast.OK, &command.Block{Seats: both})
-	late := s.joinByMail(2, 2)
-	queued := s.joinByMail(1, 2)
-	queued.WithoutEntry = false
+	late := s.joinByEmail(2, 2)
+	queued := s.joinByEmail(1, 2)
+	queued.WithoutQueueEntry = false
 	s.entry(0, late, queued)
 
 	s.must(holdfast.OK, &command.Block{Seats: both, Unblock: true})
@@ -412,7 +412,7 @@ func TestWaitlistOutlivesItsPhase(t *testing.T) {
 	}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.must(holdfast.OK, &command.Block{Seats: both})
-	join := s.joinByMail(2, 2)
+	join := s.joinByEmail(2, 2)
 	s.must(holdfast.OK, join)
 	s.wait(5000)
 	s.must(holdfast.OK, &command.Block{Seats: both, Unblock: true})
@@ -426,16 +426,16 @@ func TestOnlyAnotherAddressRaisesTheTicketVersion(t *testing.T) {
 		contact       byte
 		ticketVersion uint16
 	}{{0, 0}, {1, 0}, {2, 1}, {2, 1}, {1, 2}} {
-		s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{step.contact}})
+		s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{step.contact}})
 		o, _ := restored(t, snapshot(t, s.m)).Order(order)
 		equal(t, "ticketVersion", o.TicketVersion, step.ticketVersion)
 		equal(t, "kind of sale", o.SaleKind, holdfast.SoldByPayment)
 	}
 }
 
-func TestWaitlistIsNotForExtras(t *testing.T) {
-	s := newCheckout(t, twoSeatHall, func(spec *eventspec.Spec) { spec.AddExtra("parking", 800, 3, 2) })
-	join := s.joinByMail(2, 1)
+func TestWaitlistIsNotForAddOns(t *testing.T) {
+	s := newCheckout(t, twoSeatHall, func(spec *eventspec.Spec) { spec.AddAddOn("parking", 800, 3, 2) })
+	join := s.joinByEmail(2, 1)
 	join.Tier = holdfast.TierIndex(len(s.m.event(theEvent).spec.Tiers) - 1)
 	s.must(holdfast.SelectionInvalid, join)
 }
@@ -449,10 +449,10 @@ func TestSecondPaymentKeepsACorrectedAddress(t *testing.T) {
 	o, _ := s.m.Order(order)
 	hold := command.Result{Hold: order.Hold(), Amount: o.Amount}
 	again := begin(hold, 2)
-	again.MailHash = o.MailHash
+	again.EmailHash = o.EmailHash
 	s.must(holdfast.OK, again)
-	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{2}})
+	s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{2}})
 	s.must(holdfast.OK, paidBy(hold, 2, "pi_2"))
 	o, _ = s.m.Order(order)
-	equal(t, "contact", o.MailHash, holdfast.MailHash{2})
+	equal(t, "contact", o.EmailHash, holdfast.EmailHash{2})
 }

@@ -177,9 +177,9 @@ func (e *event) cashier(number uint16) string {
 	return e.Cashiers[number-1]
 }
 
-// Takings adds up what each cashier has sold, collected and paid out for an event, which must exist, from fromMs until
+// CashReport adds up what each cashier has sold, collected and paid out for an event, which must exist, from fromMs until
 // before untilMs on the wall clock.
-func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all view.Takings) {
+func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all view.CashReport) {
 	s := &sv.state
 	e := sv.event(id)
 	add := func(atMs int64, total view.CashierTotal) {
@@ -198,7 +198,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all vi
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
 		if o.Kind.ByStaff() {
-			s.addSaleToTakings(o, &details, add)
+			s.addSaleToCashReport(o, &details, add)
 		}
 		addPayouts(details.Refunds, s.idOf(o))
 	}
@@ -208,14 +208,14 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all vi
 	return all
 }
 
-// addSaleToTakings calls add for an order that staff have sold, and for each later payment, with the time at which it counts.
-func (s *state) addSaleToTakings(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
+// addSaleToCashReport calls add for an order that staff have sold, and for each later payment, with the time at which it counts.
+func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
 	e := s.eventOf(o)
 	credit := s.sumLinks(details).CreditMinor
 	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: 1,
 		SoldMinor: details.Quote.TotalMinor - credit}
 	for _, t := range s.ticketsOf(o) {
-		if !t.Extra {
+		if !t.AddOn {
 			sale.Tickets++
 		}
 	}

@@ -38,10 +38,10 @@ func (s *shard) sellAs(
 	return hold.Order()
 }
 
-func (s *shard) takings(fromMs, untilMs int64) string {
+func (s *shard) cashReport(fromMs, untilMs int64) string {
 	view := s.m.StateView()
 	defer view.Release()
-	return fmt.Sprint(view.Takings(theEvent, fromMs, untilMs))
+	return fmt.Sprint(view.CashReport(theEvent, fromMs, untilMs))
 }
 
 func TestStaffPassTheRulesForBuyers(t *testing.T) {
@@ -89,9 +89,9 @@ func TestEachCashierHasATotal(t *testing.T) {
 	})
 	nextDay := s.m.state.wallMs + 1
 	s.authored([]string{"bob"}, ofSeats(cash, 10))
-	equal(t, "the day of the sales", s.takings(0, nextDay),
+	equal(t, "the day of the sales", s.cashReport(0, nextDay),
 		"[{ann card eur 1 1 5100 0 0 0} {ann cash eur 1 2 8200 0 0 0} {bob complimentary eur 1 2 0 0 0 0}]")
-	equal(t, "the next day", s.takings(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 0 0 3000}]")
+	equal(t, "the next day", s.cashReport(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 0 0 3000}]")
 	equal(t, "figures", fmt.Sprint(s.figures().SaleKinds),
 		"[{card 1 0 0 0 0 0 5100 100 0} {cash 2 1 0 0 0 0 5200 200 0} {complimentary 2 0 0 0 0 0 0 0 0}]")
 
@@ -102,8 +102,8 @@ func TestEachCashierHasATotal(t *testing.T) {
 	s.authored([]string{"cem"}, &command.MarkRefunded{Order: card, Refund: 1, Method: holdfast.ByCard})
 	s.must(holdfast.RefundUnknown, &command.MarkRefunded{Order: card, Refund: 1})
 	to := shardWithNeighbour(t, 4)
-	equal(t, "move to another shard", move(s, to), holdfast.OK)
-	equal(t, "after the move", to.takings(0, math.MaxInt64), "[{ann card eur 1 1 5100 0 0 0} {ann cash eur 1 2 8200 0 0 0} "+
+	equal(t, "migration to another shard", migrate(s, to), holdfast.OK)
+	equal(t, "after the migration", to.cashReport(0, math.MaxInt64), "[{ann card eur 1 1 5100 0 0 0} {ann cash eur 1 2 8200 0 0 0} "+
 		"{bob cash eur 0 0 0 0 0 3000} {bob complimentary eur 1 2 0 0 0 0} {cem card eur 0 0 0 0 0 5100}]")
 }
 
@@ -127,9 +127,9 @@ func TestOpenInvoices(t *testing.T) {
 	s.mustHaveLedger(cancelled, "sale 8200, #1 5100/0, #2 3100/0", "refund 3000, #2 -3100/0, kept_fees 100/0",
 		"invoice_cancelled 5200, #1 -5100/0, kept_fees -100/0")
 	equal(t, "a cancelled ticket", s.orderOf(cancelled).Tickets[0].Status, holdfast.TicketUnpaid)
-	equal(t, "its seats", fmt.Sprint(s.states(1, 11)), "[free blocked]")
+	equal(t, "its seats", fmt.Sprint(s.states(1, 11)), "[available blocked]")
 	equal(t, "revenue", s.figures().Total.RevenueMinor, 5200+5100)
-	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ transfer eur 0 0 0 5200 0 0} {ann invoice eur 3 5 21500 0 0 11200}]")
+	equal(t, "cash report", s.cashReport(0, math.MaxInt64), "[{ transfer eur 0 0 0 5200 0 0} {ann invoice eur 3 5 21500 0 0 11200}]")
 	nextDay := s.m.state.wallMs + 1
 
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
@@ -137,7 +137,7 @@ func TestOpenInvoices(t *testing.T) {
 	equal(t, "owed for an open one", s.orderOf(forgotten).Balance.OwedMinor(), 0)
 	equal(t, "still open", s.figures().OpenInvoices.Count, 0)
 	s.authored([]string{"bob"}, &command.MarkRefunded{Order: paid, Refund: 1, Reference: "SEPA 2"})
-	equal(t, "takings after the event is cancelled", s.takings(nextDay, math.MaxInt64),
+	equal(t, "cash report after the event is cancelled", s.cashReport(nextDay, math.MaxInt64),
 		"[{ann invoice eur 0 0 0 0 0 5100} {bob transfer eur 0 0 0 0 0 5100}]")
 }
 

@@ -8,74 +8,74 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file mails an order again, changes its address, and records that the address has failed.
+// This file emails an order again, changes its address, and records that the address has failed.
 
 // hasAddress reports whether an order's buyer has given an email address.
 func (m *Machine) hasAddress(o *orderRecord) bool {
-	return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
+	return m.state.detailsOf(o).EmailHash != holdfast.EmailHash{}
 }
 
-// mailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
+// emailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
 // address of the order and its linked orders is replaced with it,
 // and the previous address gets a notice.
-func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
+func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
 		return outcome
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
-	if !m.hasAddress(o) && c.MailHash == (holdfast.MailHash{}) {
-		return holdfast.OrderWithoutMail
+	if !m.hasAddress(o) && c.EmailHash == (holdfast.EmailHash{}) {
+		return holdfast.OrderWithoutEmail
 	}
 
-	var alsoMailed []uint32 // their codes change too
-	if old := m.state.detailsOf(o).MailHash; c.MailHash != (holdfast.MailHash{}) && c.MailHash != old {
-		m.changeBuyersAddress(order, c.MailHash)
-		if old != (holdfast.MailHash{}) {
+	var alsoEmailed []uint32 // their codes change too
+	if old := m.state.detailsOf(o).EmailHash; c.EmailHash != (holdfast.EmailHash{}) && c.EmailHash != old {
+		m.changeBuyersAddress(order, c.EmailHash)
+		if old != (holdfast.EmailHash{}) {
 			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
 				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
 		}
 		for _, linked := range m.linkedOrders(order) {
-			if m.state.detailsOf(m.state.orders.At(linked)).MailHash != old {
+			if m.state.detailsOf(m.state.orders.At(linked)).EmailHash != old {
 				continue
 			}
-			m.changeBuyersAddress(linked, c.MailHash)
+			m.changeBuyersAddress(linked, c.EmailHash)
 			if m.state.openTickets(m.state.orders.At(linked)) != 0 {
-				alsoMailed = append(alsoMailed, linked)
+				alsoEmailed = append(alsoEmailed, linked)
 			}
 		}
 	}
-	for _, mailed := range append(alsoMailed, order) {
-		m.beginMailRound(mailed)
-		m.addHistory(mailed, historyRecord{Kind: holdfast.HistoryMailRequested})
-		date := m.state.eventOf(m.state.orders.At(mailed))
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: mailed, Event: date.index,
-			Reason: m.state.reasonToMailAgain(date, m.state.orders.At(mailed)), State: holdfast.EffectPending})
+	for _, emailed := range append(alsoEmailed, order) {
+		m.beginEmailRound(emailed)
+		m.addHistory(emailed, historyRecord{Kind: holdfast.HistoryEmailRequested})
+		date := m.state.eventOf(m.state.orders.At(emailed))
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: emailed, Event: date.index,
+			Reason: m.state.reasonToEmailAgain(date, m.state.orders.At(emailed)), State: holdfast.EffectPending})
 	}
 	return holdfast.OK
 }
 
-// beginMailRound clears an order's mark of a failed email, and makes the bounces of its earlier emails stale.
-func (m *Machine) beginMailRound(order uint32) {
+// beginEmailRound clears an order's mark of a failed email, and makes the bounces of its earlier emails stale.
+func (m *Machine) beginEmailRound(order uint32) {
 	details := m.editDetails(order)
-	details.MailRound++
-	details.MailFailed = false
+	details.EmailRound++
+	details.EmailFailed = false
 	m.state.eventOf(m.state.orders.At(order)).problems.failedAddresses.put(order, false)
 }
 
-// markMailFailed records that an order's buyer has not got an email. It reports whether that changes the order.
-func (m *Machine) markMailFailed(order uint32) bool {
-	if o := m.state.orders.At(order); !m.hasAddress(o) || m.state.detailsOf(o).MailFailed {
+// markEmailFailed records that an order's buyer has not got an email. It reports whether that changes the order.
+func (m *Machine) markEmailFailed(order uint32) bool {
+	if o := m.state.orders.At(order); !m.hasAddress(o) || m.state.detailsOf(o).EmailFailed {
 		return false
 	}
-	m.editDetails(order).MailFailed = true
+	m.editDetails(order).EmailFailed = true
 	m.state.eventOf(m.state.orders.At(order)).problems.failedAddresses.put(order, true)
 	return true
 }
 
-// isMailToBuyer reports whether an effect is an email to the current address of an order's buyer.
-func (x *effectRecord) isMailToBuyer() bool {
+// isEmailToBuyer reports whether an effect is an email to the current address of an order's buyer.
+func (x *effectRecord) isEmailToBuyer() bool {
 	isAboutOrder := x.Kind == holdfast.EffectReceipt && x.Order != 0
 	return isAboutOrder && x.Offer.IsZero() && x.Reason != holdfast.NotificationAddressChanged
 }
@@ -88,20 +88,20 @@ func (m *Machine) reportBounce(c *command.ReportBounce) holdfast.Outcome {
 		return outcome
 	}
 	order := m.state.holds.At(hold).Order
-	if m.state.detailsOf(m.state.orders.At(order)).MailRound != c.Round {
+	if m.state.detailsOf(m.state.orders.At(order)).EmailRound != c.Round {
 		return holdfast.OK
 	}
-	if m.markMailFailed(order) {
-		m.addHistory(order, historyRecord{Kind: holdfast.HistoryMailBounced, Detail: uint8(c.Reason)})
+	if m.markEmailFailed(order) {
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryEmailBounced, Detail: uint8(c.Reason)})
 	}
 	return holdfast.OK
 }
 
 // changeBuyersAddress gives an order another address. If it had one, its links and codes end.
-func (m *Machine) changeBuyersAddress(order uint32, mail holdfast.MailHash) {
+func (m *Machine) changeBuyersAddress(order uint32, mail holdfast.EmailHash) {
 	m.releasePendingChange(order) // its hold may have the old address
 	corrected := m.hasAddress(m.state.orders.At(order))
-	m.setMailHash(order, mail)
+	m.setEmailHash(order, mail)
 	var reissued ticketSet
 	if details := m.editDetails(order); corrected && details.TicketVersion < math.MaxUint16 {
 		details.TicketVersion++
@@ -110,8 +110,8 @@ func (m *Machine) changeBuyersAddress(order uint32, mail holdfast.MailHash) {
 	m.record(order, changeAddress.of(reissued, 0))
 }
 
-// reasonToMailAgain returns the mail that describes an order as it is now.
-func (s *state) reasonToMailAgain(e *event, o *orderRecord) holdfast.NotificationReason {
+// reasonToEmailAgain returns the email that describes an order as it is now.
+func (s *state) reasonToEmailAgain(e *event, o *orderRecord) holdfast.NotificationReason {
 	switch {
 	case e.spec.Status == eventspec.StatusCancelled:
 		return holdfast.NotificationEventCancelled
@@ -122,11 +122,11 @@ func (s *state) reasonToMailAgain(e *event, o *orderRecord) holdfast.Notificatio
 	case o.State == holdfast.OrderPaid && s.invoiceDue(o, new(s.detailsOf(o))) > 0:
 		return holdfast.NotificationInvoiced
 	}
-	return mailReasons[o.State]
+	return emailReasons[o.State]
 }
 
-// mailReasons maps each order state to the email that is sent for it.
-var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
+// emailReasons maps each order state to the email that is sent for it.
+var emailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
 	holdfast.OrderCapturing: holdfast.NotificationPaid,
 	holdfast.OrderPaid:      holdfast.NotificationPaid,
 	holdfast.OrderUnpaid:    holdfast.NotificationUnpaid,

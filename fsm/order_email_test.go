@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// An event without payment rules sends the same mails and webhooks as one with them.
-func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
+// An event without payment rules sends the same emails and webhooks as one with them.
+func TestEmailsDoNotDependOnPaymentRules(t *testing.T) {
 	for name, rules := range map[string]eventspec.PaymentRules{
 		"with":    {Mode: holdfast.ModeTest, Account: "acct", AllowInvoices: true},
 		"without": {},
@@ -30,36 +30,36 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 				}
 				equalAll(t, "new effects", got, want...)
 			}
-			sell := func(r command.Result, kind holdfast.SaleKind, address holdfast.MailHash) holdfast.OrderID {
+			sell := func(r command.Result, kind holdfast.SaleKind, address holdfast.EmailHash) holdfast.OrderID {
 				t.Helper()
 				sold := s.must(holdfast.OK, &command.Sell{
-					Hold:     r.Hold,
-					SaleKind: kind,
-					Amount:   r.Amount,
-					MailHash: address,
+					Hold:      r.Hold,
+					SaleKind:  kind,
+					Amount:    r.Amount,
+					EmailHash: address,
 				})
 				equal(t, "state", sold.OrderState, holdfast.OrderPaid)
 				return r.Hold.Order()
 			}
 
-			free := sell(s.hold(1, 1), holdfast.SoldWithoutCharge, holdfast.MailHash{1})
+			free := sell(s.hold(1, 1), holdfast.SoldWithoutCharge, holdfast.EmailHash{1})
 			added("receipt paid", "notify paid")
-			sell(s.hold(2, 45), holdfast.SoldByInvoice, holdfast.MailHash{2})
+			sell(s.hold(2, 45), holdfast.SoldByInvoice, holdfast.EmailHash{2})
 			added("receipt paid", "notify paid")
-			anonymous := sell(s.hold(3, 3), holdfast.SoldWithoutCharge, holdfast.MailHash{})
+			anonymous := sell(s.hold(3, 3), holdfast.SoldWithoutCharge, holdfast.EmailHash{})
 			added("notify paid")
 
-			s.must(holdfast.OrderWithoutMail, &command.MailOrder{Order: anonymous})
-			s.must(holdfast.OK, &command.MailOrder{Order: anonymous, MailHash: holdfast.MailHash{3}})
+			s.must(holdfast.OrderWithoutEmail, &command.EmailOrder{Order: anonymous})
+			s.must(holdfast.OK, &command.EmailOrder{Order: anonymous, EmailHash: holdfast.EmailHash{3}})
 			added("notify address_changed", "receipt paid")
-			s.must(holdfast.OK, &command.MailOrder{Order: free, MailHash: holdfast.MailHash{4}})
+			s.must(holdfast.OK, &command.EmailOrder{Order: free, EmailHash: holdfast.EmailHash{4}})
 			added("notify address_changed", "receipt address_changed", "receipt paid")
 			s.must(holdfast.OK, &command.ReseatOrder{
 				Order: free,
 				From:  []holdfast.SeatIndex{1},
 				To:    []holdfast.SeatIndex{2},
 			})
-			added("receipt moved", "notify moved")
+			added("receipt reseated", "notify reseated")
 		})
 	}
 }

@@ -137,7 +137,7 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 			return holdfast.TicketUsed
 		}
 	}
-	if tickets&s.passedOn(&details) != 0 || len(s.linksOf(o)) >= holdfast.LinksPerOrderMax {
+	if tickets&s.transferred(&details) != 0 || len(s.linksOf(o)) >= holdfast.LinksPerOrderMax {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK
@@ -156,9 +156,9 @@ func (m *Machine) replacedSeats(e *event, r *changeRequest) (seats []holdfast.Se
 	return seats
 }
 
-// placesCountedTwice returns, for each day of a festival, the places that both the old and the new tickets of pending changes
+// ticketsCountedTwice returns, for each day of a festival, the places that both the old and the new tickets of pending changes
 // use. A full day can exceed its capacity by them, because at most one of the two remains.
-func (m *Machine) placesCountedTwice(e *event, limits *eventspec.DayLimits) (twice [holdfast.DaysMax]int) {
+func (m *Machine) ticketsCountedTwice(e *event, limits *eventspec.DayLimits) (twice [holdfast.DaysMax]int) {
 	if !limits.Any() {
 		return twice
 	}
@@ -186,7 +186,7 @@ func (m *Machine) replacedTypes(e *event, r *changeRequest) (types []holdfast.Pr
 	o := m.state.orders.At(r.order)
 	old := m.state.eventOf(o).spec.Prices.Types
 	for index, t := range m.state.ticketsOf(o) {
-		if r.tickets.has(index) && !t.Extra {
+		if r.tickets.has(index) && !t.AddOn {
 			at := slices.IndexFunc(e.spec.Prices.Types, func(other eventspec.PriceType) bool {
 				return t.Type != 0 && !other.Removed && other.Name == old[t.Type].Name
 			})
@@ -260,7 +260,7 @@ func (p *changePlan) price(s *state, e *event, prices []int64) {
 	}
 	basket := eventspec.Basket{Currency: e.spec.Currency}
 	for i, unit := range p.units {
-		basket.Add(prices[i], e.units.IsExtra(unit))
+		basket.Add(prices[i], e.units.IsAddOn(unit))
 	}
 	p.quote = rules.Quote(basket, nil)
 	p.newMinor = p.quote.TotalMinor
@@ -289,7 +289,7 @@ func (m *Machine) checkLimitsOfChange(e *event, plan *changePlan, kept []holdfas
 	h := s.holds.At(o.Hold)
 	for _, unit := range plan.units {
 		tier := e.units.Tier(unit)
-		if e.units.IsExtra(unit) && e.countTier(kept, tier)+e.countTier(plan.units, tier) > uint32(e.spec.Tiers[tier].PerOrderMax) {
+		if e.units.IsAddOn(unit) && e.countTier(kept, tier)+e.countTier(plan.units, tier) > uint32(e.spec.Tiers[tier].PerOrderMax) {
 			return holdfast.BuyerOverLimit
 		}
 	}
@@ -504,7 +504,7 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	m.endChange(id)
 	origin := *s.orders.At(plan.order)
 	old := s.detailsOf(&origin)
-	details := orderDetails{Quote: plan.quote, MailHash: old.MailHash, Traits: old.Traits}
+	details := orderDetails{Quote: plan.quote, EmailHash: old.EmailHash, Traits: old.Traits}
 	details.TicketVersion = old.TicketVersion // whoever has lost the purchase to a new address does not get it back
 	var cashier uint16
 	if plan.byStaff {
@@ -546,10 +546,10 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	m.requireBalance(origin.Payment)
 }
 
-// endExchangedTickets takes the old tickets of a change out of their order and its ledger, and frees their seats.
+// endExchangedTickets takes the old tickets of a change out of their order and its ledger, and releases their seats.
 func (m *Machine) endExchangedTickets(plan *changePlan) {
 	hold := m.state.orders.At(plan.order).Hold
-	m.withdrawOffers(plan.order, plan.tickets)
+	m.cancelTransfers(plan.order, plan.tickets)
 	m.editDetails(plan.order).Exchanged |= plan.tickets
 	m.book(plan.order, plan.old.entry)
 	m.setValue(plan.order, &plan.old.after)

@@ -14,7 +14,7 @@ import (
 // This file numbers the changes of orders, and lists an event's orders page by page.
 //
 // An order stores the number of its latest change, so the numbers survive whatever the order survives: a failover, a
-// move to another shard, offloading. A number is at least the wall clock in microseconds. So after a restore from a
+// migration to another shard, offloading. A number is at least the wall clock in microseconds. So after a restore from a
 // backup, new changes still come after the cursors that readers got before it.
 
 // orderChange is an entry of event.changes. It is outdated once its order has another number.

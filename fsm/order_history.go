@@ -24,12 +24,12 @@ type historyRecord struct {
 	Detail            uint8 // a LedgerEntryKind for HistoryBooked, and otherwise a NotificationReason
 }
 
-func (x *historyRecord) isAboutMail() bool {
-	return x.Kind >= holdfast.HistoryMailRequested && x.Kind <= holdfast.HistoryFriendMailed || x.Kind == holdfast.HistoryMailBounced
+func (x *historyRecord) isAboutEmail() bool {
+	return x.Kind >= holdfast.HistoryEmailRequested && x.Kind <= holdfast.HistoryFriendEmailed || x.Kind == holdfast.HistoryEmailBounced
 }
 
 // addHistory adds a record to an order's history, with the time and the author. It does nothing if order is 0. It is for
-// what changes nothing, such as a mail that goes out. A change goes through Machine.record.
+// what changes nothing, such as an email that goes out. A change goes through Machine.record.
 func (m *Machine) addHistory(order uint32, x historyRecord) {
 	if order == 0 {
 		return
@@ -54,14 +54,14 @@ func (s *state) appendHistory(details *orderDetails, x historyRecord) {
 	details.HistoryCount++
 }
 
-// trimHistory drops the oldest record about a mail, or else the oldest of all, but never the newest. So a buyer who asks
-// for mails again and again cannot push out what staff have done.
+// trimHistory drops the oldest record about an email, or else the oldest of all, but never the newest. So a buyer who asks
+// for emails again and again cannot push out what staff have done.
 func (s *state) trimHistory(details *orderDetails) {
 	var dropAfter uint32
-	for slot, foundMail := details.NewestHistory, false; s.history.At(slot).Older != 0; slot = s.history.At(slot).Older {
-		if isMail := s.history.At(s.history.At(slot).Older).isAboutMail(); isMail || !foundMail {
+	for slot, foundEmail := details.NewestHistory, false; s.history.At(slot).Older != 0; slot = s.history.At(slot).Older {
+		if isEmail := s.history.At(s.history.At(slot).Older).isAboutEmail(); isEmail || !foundEmail {
 			dropAfter = slot
-			foundMail = isMail
+			foundEmail = isEmail
 		}
 	}
 	dropped := s.history.At(dropAfter).Older
@@ -79,18 +79,18 @@ func (s *state) historyOf(details *orderDetails) (all []*historyRecord) {
 	return all
 }
 
-// addMailToHistory records that a mail was sent, or has failed for good. It ignores other effects.
-func (m *Machine) addMailToHistory(effect *effectRecord, sent bool) {
+// addEmailToHistory records that an email was sent, or has failed for good. It ignores other effects.
+func (m *Machine) addEmailToHistory(effect *effectRecord, sent bool) {
 	x := historyRecord{AmountMinor: effect.Amount, Tickets: effect.Tickets, Detail: uint8(effect.Reason)}
 	switch {
 	case effect.Kind != holdfast.EffectReceipt:
 		return
 	case !sent:
-		x.Kind = holdfast.HistoryMailFailed
+		x.Kind = holdfast.HistoryEmailFailed
 	case effect.Offer.IsZero():
-		x.Kind = holdfast.HistoryMailSent
+		x.Kind = holdfast.HistoryEmailSent
 	default:
-		x.Kind = holdfast.HistoryFriendMailed
+		x.Kind = holdfast.HistoryFriendEmailed
 	}
 	m.addHistory(effect.Order, x)
 }
@@ -115,7 +115,7 @@ func (m *Machine) giveOutTickets(c *command.GiveOutTickets) holdfast.Outcome {
 			tickets |= 1 << index
 		}
 	}
-	tickets &^= s.passedOn(&details)
+	tickets &^= s.transferred(&details)
 	isRepeat := func(x *historyRecord) bool {
 		isSame := x.Kind == holdfast.HistoryGivenOut && x.Tickets == tickets && e.cashier(x.Author) == m.auditedAuthor
 		return isSame && s.wallMs-x.AtMs < givenOutAgainMs
@@ -146,7 +146,7 @@ func (m *Machine) OrderHistory(event holdfast.EventID, id holdfast.OrderID) (all
 		if x.Kind == holdfast.HistoryBooked {
 			entry.Ledger = holdfast.LedgerEntryKind(x.Detail)
 		} else {
-			entry.Mail = holdfast.NotificationReason(x.Detail)
+			entry.Email = holdfast.NotificationReason(x.Detail)
 		}
 		all = append(all, entry)
 	}

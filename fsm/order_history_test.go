@@ -13,7 +13,7 @@ import (
 func (s *shard) history(order holdfast.OrderID) (lines []string) {
 	all, _ := s.m.OrderHistory(theEvent, order)
 	for _, x := range all {
-		line := fmt.Sprint(x.Kind, " ", x.Ledger, x.Mail, " ", x.Tickets, " ", x.Door, " ", x.Author)
+		line := fmt.Sprint(x.Kind, " ", x.Ledger, x.Email, " ", x.Tickets, " ", x.Door, " ", x.Author)
 		if x.Kind == holdfast.HistoryReseated {
 			line += fmt.Sprint(" ", uint32(x.From), " to ", uint32(x.To))
 		}
@@ -27,7 +27,7 @@ func TestAnOrderHasItsHistory(t *testing.T) {
 	s := newHandovers(t)
 	order := s.paidOrder("pi_1", 10, 11)
 	other := s.paidOrder("pi_2", 0)
-	s.passOn(7, order, 1)
+	s.transferTicket(7, order, 1)
 	s.authored([]string{"acme/ann@example.org", "acme/ben@example.org", "acme/ben@example.org"},
 		&command.RecallTicket{Order: order, Ticket: 1},
 		&command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{11}, To: []holdfast.SeatIndex{12}},
@@ -37,35 +37,35 @@ func TestAnOrderHasItsHistory(t *testing.T) {
 	s.scan(holdfast.ScanAlreadyIn, command.Scan{Ticket: s.codeOf(order, 2), Door: "South"})
 	want := `booked sale [1 2]
 captured
-mail_sent paid
-offered [1]
-passed_on [1]
+email_sent paid
+transfer_started [1]
+transferred [1]
 recalled [1] acme/ann@example.org
 reseated [2] acme/ben@example.org 11 to 12
 booked refund [1] acme/ben@example.org
 refund_paid [1]
-friend_mailed transfer_offered [1]
-friend_mailed ticket_received [1]
-mail_sent passed_on [1]
-friend_mailed recalled [1]
-mail_sent recalled [1]
-mail_sent moved [2]
-mail_sent refunded [1]
+friend_emailed transfer_started [1]
+friend_emailed ticket_received [1]
+email_sent transferred [1]
+friend_emailed recalled [1]
+email_sent recalled [1]
+email_sent reseated [2]
+email_sent refunded [1]
 scanned_in [2] North
 scan_refused [2] South`
 	equal(t, "the history", strings.Join(s.history(order), "\n"), want)
-	equalAll(t, "the other order's history", s.history(other), "booked sale [1]", "captured", "mail_sent paid")
+	equalAll(t, "the other order's history", s.history(other), "booked sale [1]", "captured", "email_sent paid")
 	if _, found := s.m.OrderHistory(neighbour, order); found {
 		t.Error("another event has the order")
 	}
 
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	to := shardWithNeighbour(t, 2)
-	equal(t, "the move", move(s, to), holdfast.OK)
-	equal(t, "the history after a move", strings.Join(to.history(order), "\n"), want)
+	equal(t, "the migration", migrate(s, to), holdfast.OK)
+	equal(t, "the history after a migration", strings.Join(to.history(order), "\n"), want)
 }
 
-func TestMailsCannotPushChangesOutOfAHistory(t *testing.T) {
+func TestEmailsCannotPushChangesOutOfAHistory(t *testing.T) {
 	s := newCheckout(t)
 	order := s.paidOrder("pi_1", 10)
 	reseat := func(from, to holdfast.SeatIndex) command.Command {
@@ -73,18 +73,18 @@ func TestMailsCannotPushChangesOutOfAHistory(t *testing.T) {
 	}
 	s.must(holdfast.OK, reseat(10, 11))
 	for range holdfast.HistoryMax {
-		s.must(holdfast.OK, &command.MailOrder{Order: order})
+		s.must(holdfast.OK, &command.EmailOrder{Order: order})
 	}
 	lines := s.history(order)
 	equal(t, "entries", len(lines), 1+holdfast.HistoryMax)
 	equalAll(t, "the first entries", lines[:4], "booked sale [1]", "captured", "reseated [1] 10 to 11",
-		"mail_requested")
+		"email_requested")
 
 	for range holdfast.HistoryMax / 2 {
 		s.must(holdfast.OK, reseat(11, 12))
 		s.must(holdfast.OK, reseat(12, 11))
 	}
 	lines = s.history(order)
-	equal(t, "entries without any mail", len(lines), 1+holdfast.HistoryMax)
+	equal(t, "entries without any email", len(lines), 1+holdfast.HistoryMax)
 	equalAll(t, "the first entries", lines[:2], "booked sale [1]", "reseated [1] 11 to 12")
 }

@@ -159,19 +159,19 @@ func (s *state) valueOf(o *orderRecord) orderValue {
 func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, orderFee bool) (
 	sum lineSum, fees taxedSums,
 ) {
-	add := func(line eventspec.Line, extra bool) {
+	add := func(line eventspec.Line, addOn bool) {
 		amounts := q.AmountsOf(line)
 		feeRate := q.Rates.Group(eventspec.TaxOnFees)
 		feeMinor := line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor
 		fee := taxedSum{feeMinor, line.FeeTaxMinor, feeMinor, line.FeeTaxMinor}
-		price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(extra))]
+		price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(addOn))]
 		*price = price.plus(taxedSum{Minor: amounts.Total() - fee.Minor, TaxMinor: line.TaxMinor - fee.TaxMinor})
 		sum.Amounts = sum.Plus(amounts)
 		fees[feeRate] = fees[feeRate].plus(fee)
 	}
 	for index, t := range s.ticketsOf(o) {
 		if tickets.has(index) {
-			add(t.Line, t.Extra)
+			add(t.Line, t.AddOn)
 		}
 	}
 	if orderFee {

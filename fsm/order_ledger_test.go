@@ -107,11 +107,11 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 		spec.PaymentRules.FeePerUnitMinor = 300
 		spec.Tiers[0].PriceMinor = 6000
 		spec.Tiers[1].PriceMinor = 1000
-		spec.AddExtra("parking", 3000, 9, 1)
+		spec.AddAddOn("parking", 3000, 9, 1)
 	})
 	s.compareWithRestored()
 	r := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: append(seatsWanted(0, 10),
-		command.SeatSelection{Kind: command.SelectExtra, Section: 3, Count: 1})})
+		command.SeatSelection{Kind: command.SelectAddOn, Section: 3, Count: 1})})
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
 	equalAll(t, "quoted prices", totalsOf(quote.Tickets), 6300, 1300, 3000)
 	r.Amount = quote.Total
@@ -134,7 +134,7 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 		Status:       holdfast.TicketRefunded,
 		Amounts:      holdfast.Amounts{PriceMinor: 1000, FeesMinor: 300},
 	})
-	equal(t, "parking is an extra", o.Tickets[2].Extra, true)
+	equal(t, "parking is an add-on", o.Tickets[2].AddOn, true)
 	equal(t, "remaining", o.RemainingMinor, 6300)
 
 	// The adult moves to the child's former seat. The old ticket for that seat is not affected.
@@ -145,7 +145,7 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 		Seats:       child.Seats,
 		ReturnSeats: true,
 	})
-	s.must(holdfast.OK, moveSeat(order, 0, 10))
+	s.must(holdfast.OK, reseatCommand(order, 0, 10))
 	s.mustRefund(6300, &command.Refund{Order: order, Seats: child.Seats, ReturnSeats: true})
 	equal(t, "the tier of the adult's ticket", s.figures().Tiers[0], view.Group{Name: "gold", Sold: 1, Refunded: 1})
 	equal(t, "the child's ticket", s.orderOf(order).Tickets[1], o.Tickets[1])
@@ -228,31 +228,31 @@ func TestFreeTicketsAndPriceTypesAreInTheLedger(t *testing.T) {
 func TestRefundedTicketsAreNotifiedOnceEvenWithoutMoney(t *testing.T) {
 	s := newTaxedSale(t)
 	s.compareWithRestored()
-	mustMail := func(what string, want int) {
+	mustEmail := func(what string, want int) {
 		t.Helper()
-		_, mails := s.finishEffects()
-		equal(t, "refund mails after "+what, mails[holdfast.NotificationRefunded], want)
+		_, emails := s.finishEffects()
+		equal(t, "refund emails after "+what, emails[holdfast.NotificationRefunded], want)
 	}
 	order := s.paidOrder("pi", 0, 10)
 	s.mustRefund(12600, goodwill(order, 12600))
-	mustMail("all money went back", 1)
+	mustEmail("all money went back", 1)
 	s.mustRefund(0, ofSeats(order, 0))
-	mustMail("a ticket for which nothing is left", 1)
+	mustEmail("a ticket for which nothing is left", 1)
 	s.mustRefund(0, ofSeats(order))
-	mustMail("the last ticket", 1)
+	mustEmail("the last ticket", 1)
 	s.must(holdfast.OK, ofSeats(order))
-	mustMail("a refund that changes nothing", 0)
+	mustEmail("a refund that changes nothing", 0)
 
 	r := s.hold(2, 1, 2)
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
 	s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: quote.Total,
-		MailHash: holdfast.MailHash{2}})
+		EmailHash: holdfast.EmailHash{2}})
 	s.must(holdfast.OK, ofSeats(r.Hold.Order(), 1))
-	mustMail("an invoiced ticket", 1)
-	byHand := ofSeats(r.Hold.Order(), 2)
-	byHand.ManualReference = "cash"
-	s.must(holdfast.OK, byHand)
-	mustMail("a refund by hand", 1)
+	mustEmail("an invoiced ticket", 1)
+	manual := ofSeats(r.Hold.Order(), 2)
+	manual.ManualReference = "cash"
+	s.must(holdfast.OK, manual)
+	mustEmail("a manual refund", 1)
 }
 
 func TestCreditCapsOnlyWhatTheOrderCannotPay(t *testing.T) {
@@ -394,12 +394,12 @@ func TestTicketStatusAndVersion(t *testing.T) {
 		From:  []holdfast.SeatIndex{1, 0},
 		To:    []holdfast.SeatIndex{1, 11},
 	})
-	want("after a move", "valid v1, valid v0")
+	want("after reseating", "valid v1, valid v0")
 	f := s.figures()
 	equal(t, "the tier that was sold", f.Tiers[0],
 		view.Group{Name: "gold", Sold: 1, RevenueMinor: 14400, FeesMinor: 2000, TaxMinor: 2400})
 	equal(t, "the new tier", f.Tiers[1], view.Group{Name: "silver", Sold: 1})
-	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{2}})
+	s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{2}})
 	want("after a new address", "valid v2, valid v1")
 	s.must(holdfast.OK, ofSeats(order, 1))
 	s.finishEffects()
@@ -450,7 +450,7 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 		Result: holdfast.EffectFailed,
 		Amount: eur(0),
 	})
-	rest := s.m.Effects(1, 2)[1] // after the mail about the lost dispute
+	rest := s.m.Effects(1, 2)[1] // after the email about the lost dispute
 	equal(t, "the new refund", fmt.Sprint(rest.Tickets, rest.Amount.AmountMinor), "[1] 4000")
 }
 
@@ -462,24 +462,24 @@ func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 		SaleKind: holdfast.SoldByInvoice,
 		Amount:   eur(12600),
 	}).Hold.Order()
-	byHand := ofSeats(order, 10)
-	byHand.ManualReference = "cash"
-	s.mustRefund(3600, byHand)
+	manual := ofSeats(order, 10)
+	manual.ManualReference = "cash"
+	s.mustRefund(3600, manual)
 	s.salesAddUp(0)
 	equal(t, "paid elsewhere", s.m.Ledger(theEvent).PaidElsewhere, 9000)
 
 	// Giving back the kept fees does not settle what the cancellation owes.
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.entry(1)
-	byHand = goodwill(order, 1200)
-	byHand.ManualReference = "cash"
-	s.mustRefund(1200, byHand)
+	manual = goodwill(order, 1200)
+	manual.ManualReference = "cash"
+	s.mustRefund(1200, manual)
 	equal(t, "owed", s.orderOf(order).Balance.RefundDueMinor, 7800)
-	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{1}})
+	s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{1}})
 	s.finishEffects()
 	s.must(holdfast.OK, &command.MarkRefunded{Order: order, Refund: 2, Reference: "cash"})
 	mail := s.m.Effects(1, 1)[0]
-	equal(t, "the mail is about", fmt.Sprint(mail.Tickets, mail.Amount.AmountMinor), "[1] 7800")
+	equal(t, "the email is about", fmt.Sprint(mail.Tickets, mail.Amount.AmountMinor), "[1] 7800")
 }
 
 // fillLedger refunds single minor units until the order's ledger is full.
@@ -607,14 +607,14 @@ func TestALateWinGivesKeptFeesBackToTheOrganizer(t *testing.T) {
 	equal(t, "the books after the win", s.orderOf(order).Ledger, before)
 }
 
-func TestGoodwillOnAnOpenInvoiceIsMailed(t *testing.T) {
+func TestGoodwillOnAnOpenInvoiceIsEmailed(t *testing.T) {
 	s := newTaxedSale(t)
 	hold := s.hold(1, 0).Hold
 	s.must(holdfast.OK, &command.PutPerson{Hold: hold, Ciphertext: []byte("ann")})
 	s.must(holdfast.OK, &command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(7800),
-		MailHash: holdfast.MailHash{1}})
+		EmailHash: holdfast.EmailHash{1}})
 	s.must(holdfast.OK, &command.Refund{Order: hold.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: eur(1000)})
-	equal(t, "mails", len(s.mailsFor(holdfast.NotificationRefunded)), 1)
+	equal(t, "emails", len(s.emailsFor(holdfast.NotificationRefunded)), 1)
 }
 
 // firstRefund returns a refund from a payment, for a test to damage.

@@ -8,7 +8,7 @@ import (
 )
 
 // This file announces the changes of orders. A command describes each change once, and Machine.record derives from that
-// the order's history, its place in the feed, the webhook and the mails. docs/developers/notifications.md has the table.
+// the order's history, its place in the feed, the webhook and the emails. docs/developers/notifications.md has the table.
 
 // A change is one thing that has happened to an order.
 type change struct {
@@ -35,41 +35,41 @@ type changeKind struct {
 type changeOptions uint8
 
 const (
-	mailsBuyer   changeOptions = 1 << iota
-	mailsFriends               // those who hold its tickets
-	itemized                   // its messages name its tickets and its amount; others are about the whole order
+	emailsBuyer   changeOptions = 1 << iota
+	emailsFriends               // those who hold its tickets
+	itemized                    // its messages name its tickets and its amount; others are about the whole order
 
-	mailsAll = mailsBuyer | mailsFriends
+	emailsAll = emailsBuyer | emailsFriends
 )
 
 var (
-	changeSold             = unlisted(holdfast.NotificationPaid, mailsAll)
-	changeInvoiced         = unlisted(holdfast.NotificationInvoiced, mailsAll)
+	changeSold             = unlisted(holdfast.NotificationPaid, emailsAll)
+	changeInvoiced         = unlisted(holdfast.NotificationInvoiced, emailsAll)
 	changeCaptured         = listed(holdfast.HistoryCaptured, holdfast.NotificationCaptured, 0)
-	changeCaptureFailed    = booked(holdfast.LedgerCaptureFailed, holdfast.NotificationUnpaid, mailsAll)
-	changePaidAgain        = booked(holdfast.LedgerSale, holdfast.NotificationPaid, mailsAll)
-	changeCancelled        = listed(holdfast.HistoryCancelled, holdfast.NotificationCancelled, mailsAll)
-	changeBanned           = listed(holdfast.HistoryBanned, holdfast.NotificationBanned, mailsBuyer|itemized)
-	changeInvoicePaid      = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePaid, mailsBuyer|itemized)
-	changeInvoicePartPaid  = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePartPaid, mailsBuyer|itemized)
+	changeCaptureFailed    = booked(holdfast.LedgerCaptureFailed, holdfast.NotificationUnpaid, emailsAll)
+	changePaidAgain        = booked(holdfast.LedgerSale, holdfast.NotificationPaid, emailsAll)
+	changeCancelled        = listed(holdfast.HistoryCancelled, holdfast.NotificationCancelled, emailsAll)
+	changeBanned           = listed(holdfast.HistoryBanned, holdfast.NotificationBanned, emailsBuyer|itemized)
+	changeInvoicePaid      = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePaid, emailsBuyer|itemized)
+	changeInvoicePartPaid  = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePartPaid, emailsBuyer|itemized)
 	changePaymentCorrected = listed(holdfast.HistoryPaymentCorrected, holdfast.NotificationPaymentCorrected, itemized)
-	changeInvoiceCancelled = booked(holdfast.LedgerInvoiceCancelled, holdfast.NotificationCancelled, mailsAll)
+	changeInvoiceCancelled = booked(holdfast.LedgerInvoiceCancelled, holdfast.NotificationCancelled, emailsAll)
 
 	changeRefundGranted  = booked(holdfast.LedgerRefund, holdfast.NotificationRefundGranted, itemized)
-	changeRefundPaid     = listed(holdfast.HistoryRefundPaid, holdfast.NotificationRefunded, mailsBuyer|itemized)
-	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, mailsBuyer|itemized) // no money is on its way
-	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, mailsBuyer|itemized)
+	changeRefundPaid     = listed(holdfast.HistoryRefundPaid, holdfast.NotificationRefunded, emailsBuyer|itemized)
+	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, emailsBuyer|itemized) // no money is on its way
+	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, emailsBuyer|itemized)
 	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, itemized)
 	changeProviderRefund = booked(holdfast.LedgerProviderRefund, holdfast.NotificationRefunded, itemized)
 
 	changeDisputed = map[holdfast.DisputeState]changeKind{
-		holdfast.DisputeOpened:  booked(holdfast.LedgerDisputeOpened, holdfast.NotificationDisputed, mailsAll),
-		holdfast.DisputeWon:     booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, mailsAll),
-		holdfast.DisputeLost:    booked(holdfast.LedgerChargeback, holdfast.NotificationDisputeLost, mailsAll),
+		holdfast.DisputeOpened:  booked(holdfast.LedgerDisputeOpened, holdfast.NotificationDisputed, emailsAll),
+		holdfast.DisputeWon:     booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, emailsAll),
+		holdfast.DisputeLost:    booked(holdfast.LedgerChargeback, holdfast.NotificationDisputeLost, emailsAll),
 		holdfast.DisputeInquiry: booked(holdfast.LedgerDisputeInquiry, holdfast.NotificationInquiry, 0),
-		holdfast.DisputeClosed:  booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, mailsAll),
+		holdfast.DisputeClosed:  booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, emailsAll),
 	}
-	changeChargebackReversed = booked(holdfast.LedgerChargebackReversed, holdfast.NotificationDisputeWon, mailsAll)
+	changeChargebackReversed = booked(holdfast.LedgerChargebackReversed, holdfast.NotificationDisputeWon, emailsAll)
 
 	changeDetails = listed(holdfast.HistoryDetailsChanged, holdfast.NotificationDetailsChanged, 0)
 	changeAddress = listed(holdfast.HistoryAddressChanged, holdfast.NotificationAddressChanged, 0)
@@ -77,22 +77,22 @@ var (
 	// changeHolderErased is about a friend, and names their ticket.
 	changeHolderErased = listed(holdfast.HistoryErased, holdfast.NotificationErased, itemized)
 
-	changeReseated     = listed(holdfast.HistoryReseated, holdfast.NotificationMoved, mailsAll|itemized)
+	changeReseated     = listed(holdfast.HistoryReseated, holdfast.NotificationReseated, emailsAll|itemized)
 	changeExchanged    = listed(holdfast.HistoryExchanged, holdfast.NotificationExchanged, itemized)
-	changeReplaces     = listed(holdfast.HistoryReplaces, holdfast.NotificationExchanged, mailsAll)
+	changeReplaces     = listed(holdfast.HistoryReplaces, holdfast.NotificationExchanged, emailsAll)
 	changeAddOnsBought = listed(holdfast.HistoryAddOnsBought, holdfast.NotificationAddOnsBought, itemized)
 
-	changeOffered         = listed(holdfast.HistoryOffered, holdfast.NotificationTransferOffered, itemized)
-	changeOfferWithdrawn  = listed(holdfast.HistoryOfferWithdrawn, holdfast.NotificationOfferWithdrawn, itemized)
-	changePassedOn        = listed(holdfast.HistoryPassedOn, holdfast.NotificationPassedOn, mailsBuyer|itemized)
-	changeRecalled        = listed(holdfast.HistoryRecalled, holdfast.NotificationRecalled, mailsBuyer|itemized)
-	changeReturned        = listed(holdfast.HistoryReturned, holdfast.NotificationReturned, mailsBuyer|itemized)
-	changeReturnWithdrawn = listed(holdfast.HistoryReturnWithdrawn, holdfast.NotificationReturnWithdrawn,
-		mailsBuyer|itemized)
+	changeTransferStarted   = listed(holdfast.HistoryTransferStarted, holdfast.NotificationTransferStarted, itemized)
+	changeTransferCancelled = listed(holdfast.HistoryTransferCancelled, holdfast.NotificationTransferCancelled, itemized)
+	changeTransferred       = listed(holdfast.HistoryTransferred, holdfast.NotificationTransferred, emailsBuyer|itemized)
+	changeRecalled          = listed(holdfast.HistoryRecalled, holdfast.NotificationRecalled, emailsBuyer|itemized)
+	changeReturned          = listed(holdfast.HistoryReturned, holdfast.NotificationReturned, emailsBuyer|itemized)
+	changeReturnWithdrawn   = listed(holdfast.HistoryReturnWithdrawn, holdfast.NotificationReturnWithdrawn,
+		emailsBuyer|itemized)
 )
 
 // changeOfEvent is a change of the event, such as a postponement, as it reaches one order.
-func changeOfEvent(topic holdfast.NotificationReason) changeKind { return unlisted(topic, mailsAll) }
+func changeOfEvent(topic holdfast.NotificationReason) changeKind { return unlisted(topic, emailsAll) }
 
 func listed(history holdfast.HistoryKind, topic holdfast.NotificationReason, options changeOptions) changeKind {
 	return changeKind{history: history, topic: topic, options: options}
@@ -106,9 +106,9 @@ func booked(ledger holdfast.LedgerEntryKind, topic holdfast.NotificationReason, 
 	return changeKind{history: holdfast.HistoryBooked, ledger: ledger, topic: topic, options: options}
 }
 
-// withoutMail is for a change that no longer concerns the buyer.
-func (k changeKind) withoutMail() changeKind {
-	k.options &^= mailsAll
+// withoutEmail is for a change that no longer concerns the buyer.
+func (k changeKind) withoutEmail() changeKind {
+	k.options &^= emailsAll
 	return k
 }
 
@@ -141,7 +141,7 @@ func (m *Machine) record(order uint32, c change) {
 		message.Refund = c.refund
 		friends = c.tickets
 	}
-	if c.options&mailsBuyer != 0 && m.hasAddress(o) {
+	if c.options&emailsBuyer != 0 && m.hasAddress(o) {
 		message.Kind = holdfast.EffectReceipt
 		m.addEffect(message)
 	}
@@ -149,8 +149,8 @@ func (m *Machine) record(order uint32, c change) {
 		message.Kind = holdfast.EffectNotify
 		m.addEffect(message)
 	}
-	if c.options&mailsFriends != 0 {
-		m.mailHolders(order, c.topic, friends)
+	if c.options&emailsFriends != 0 {
+		m.emailHolders(order, c.topic, friends)
 	}
 }
 

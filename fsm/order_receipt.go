@@ -105,7 +105,7 @@ func (l letterhead) showsSame(other letterhead) bool {
 // checkLetterheads refuses an update that would need one letterhead too many.
 func (m *Machine) checkLetterheads(e *event, u *update) *explanation {
 	if len(e.Receipts.Letterheads) >= letterheadsEditable && !letterheadOf(e.spec).showsSame(letterheadOf(&u.next)) {
-		return conflict("seller", "what receipts show has changed %d times during the sale: keep the seller, the "+
+		return conflict("seller", "the receipt details have changed %d times during the sale: keep the seller, the "+
 			"title, the time zone, and the names of prices and fees", letterheadsEditable)
 	}
 	return nil
@@ -261,7 +261,7 @@ func (l *letterhead) nameOf(t *ticketRecord) (name string) {
 	if int(t.Tier) < len(l.Tiers) {
 		name = l.Tiers[t.Tier]
 	}
-	if int(t.Type) < len(l.PriceTypes) && !t.Extra {
+	if int(t.Type) < len(l.PriceTypes) && !t.AddOn {
 		name += ", " + l.PriceTypes[t.Type]
 	}
 	return name

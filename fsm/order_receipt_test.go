@@ -22,7 +22,7 @@ func twoRates(spec *eventspec.Spec) {
 	other := eventspec.OwnRate{Set: true, Bps: 1900}
 	r.TaxBps = 700
 	r.FeeTax = other
-	r.ExtraTax = other
+	r.AddOnTax = other
 	r.TaxIncluded = true
 	r.FeeName = "booking"
 	r.FeePerUnitMinor = 200
@@ -30,7 +30,7 @@ func twoRates(spec *eventspec.Spec) {
 	r.AllowInvoices = true
 	r.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 1000}}
 	spec.Seller = eventspec.Seller{Name: "Hall Ltd", Address: "1 Old Street", TaxID: "DE1"}
-	spec.AddExtra("parking", 2000, 9, 1)
+	spec.AddAddOn("parking", 2000, 9, 1)
 }
 
 func (s *shard) receipts() []holdfast.Receipt {
@@ -63,7 +63,7 @@ func TestAPromotionAndPartialRefundsAcrossTwoRates(t *testing.T) {
 	s := newCheckout(t, twoRates)
 	s.compareWithRestored()
 	r := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: append(seatsWanted(0, 10),
-		command.SeatSelection{Kind: command.SelectExtra, Section: 3, Count: 1})})
+		command.SeatSelection{Kind: command.SelectAddOn, Section: 3, Count: 1})})
 	r.Amount = eur(4500 + 2700 + 1800 + 400)
 	pay := begin(r, 1)
 	pay.Promo = holdfast.PromoCode{1}
@@ -125,7 +125,7 @@ func TestAReceiptNeverChanges(t *testing.T) {
 		spec.PaymentRules.TaxBps = 1000
 	})
 	s.must(holdfast.OK, postponeTo(2*day, 0))
-	s.must(holdfast.OK, moveSeat(order, 0, 1))
+	s.must(holdfast.OK, reseatCommand(order, 0, 1))
 	s.must(holdfast.OK, &command.ErasePerson{Hold: order.Hold()})
 	s.mustRefund(5000, &command.Refund{Order: order, ReturnSeats: true})
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Tiers[0].Name = "platinum" })
@@ -189,7 +189,7 @@ func TestCheckFindsEveryInjectedReceiptFault(t *testing.T) {
 		{"leaves a gap", func(m *Machine) { series(m).Letterheads[0].SeriesAfter++ }},
 		{"no letterhead", func(m *Machine) { series(m).Letterheads = nil }},
 	} {
-		s := newCheckout(t, twoRates, func(spec *eventspec.Spec) { spec.PaymentRules.ExtraTax = eventspec.OwnRate{} })
+		s := newCheckout(t, twoRates, func(spec *eventspec.Spec) { spec.PaymentRules.AddOnTax = eventspec.OwnRate{} })
 		s.must(holdfast.OK, ofSeats(s.paidOrder("pi", 0, 10), 10))
 		c.plant(s.m)
 		if found := fmt.Sprint(s.m.Check()); !strings.Contains(found, c.want) {

@@ -71,21 +71,21 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 		p.promo = &e.paymentRules.Promos[promo-1]
 	}
 	basket := eventspec.Basket{Currency: e.spec.Currency}
-	afterExtra := false
+	afterAddOn := false
 	for len(b) > 0 {
 		unit := holdfast.SeatIndex(below(uint64(e.units.Len())))
 		kind := holdfast.PriceTypeIndex(below(uint64(e.spec.PriceTypes())))
 		price := int64(below(eventspec.PriceMinorMax + 1))
-		extra := ok && e.units.IsExtra(unit)
+		addOn := ok && e.units.IsAddOn(unit)
 		if !ok || slices.Contains(p.units, unit) || len(p.units) == holdfast.UnitsPerHoldMax ||
-			extra && (kind != 0 || len(p.units) == 0) || !extra && afterExtra {
+			addOn && (kind != 0 || len(p.units) == 0) || !addOn && afterAddOn {
 			return p, false
 		}
 		p.units = append(p.units, unit)
 		p.types = append(p.types, kind)
 		p.prices = append(p.prices, price)
-		basket.Add(price, extra)
-		afterExtra = extra
+		basket.Add(price, addOn)
+		afterAddOn = addOn
 	}
 	p.quote = e.paymentRules.Quote(basket, p.promo)
 	return p, ok && len(p.units) > 0 && p.buyer != holdfast.BuyerID{}
@@ -113,7 +113,7 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 	if own := m.findHold(c.Hold); own != 0 {
 		ended = append(ended, own)
 		if earlier := m.findAttempt(c.Hold, m.state.holds.At(own).Attempt); earlier != 0 {
-			p.MailHash = m.state.payments.At(earlier).MailHash
+			p.EmailHash = m.state.payments.At(earlier).EmailHash
 			p.Traits = m.state.payments.At(earlier).Traits
 		}
 	}
@@ -126,15 +126,15 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 			ended = append(ended, owner)
 		}
 	}
-	var freed []holdfast.SeatIndex
+	var released []holdfast.SeatIndex
 	for _, slot := range ended {
 		h := m.state.holds.At(slot)
 		if h.State == holdfast.HoldSold || h.Event != e.index {
 			return false
 		}
-		freed = e.unitsOf(h, freed)
+		released = e.unitsOf(h, released)
 	}
-	if e.units.CheckDays(bought.units, freed) != holdfast.OK {
+	if e.units.CheckDays(bought.units, released) != holdfast.OK {
 		return false
 	}
 	if bought.promo != nil {
@@ -187,7 +187,7 @@ func (m *Machine) creditRecoveredOrder(b *ballot, slot uint32, dates ...*event) 
 	}
 }
 
-// holdPurchase creates a hold with the purchase's units, which must be free, and returns its slot.
+// holdPurchase creates a hold with the purchase's units, which must be available, and returns its slot.
 func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) uint32 {
 	buyerSlot := m.findBuyer(e, bought.buyer)
 	if buyerSlot == 0 {
@@ -206,7 +206,7 @@ func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) u
 
 // dropOfferOf removes the waitlist entry that would be offered seats under this id, if there is one.
 func (m *Machine) dropOfferOf(id holdfast.HoldID) {
-	if !id.IsMailedOffer() {
+	if !id.IsEmailedOffer() {
 		return
 	}
 	for _, e := range m.state.events {

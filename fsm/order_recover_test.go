@@ -33,13 +33,13 @@ func lostOrder(t *testing.T) (holdfast.Order, func() *command.ReportUnmatchedPay
 	}
 }
 
-func TestLostOrderIsMadeAgainWhereItsSeatsAreFree(t *testing.T) {
+func TestLostOrderIsMadeAgainWhereItsSeatsAreAvailable(t *testing.T) {
 	lost, report := lostOrder(t)
 	for name, c := range map[string]struct {
 		before    func(*shard, *command.ReportUnmatchedPayment)
 		recovered bool
 	}{
-		"free":            {func(*shard, *command.ReportUnmatchedPayment) {}, true},
+		"available":       {func(*shard, *command.ReportUnmatchedPayment) {}, true},
 		"held by another": {func(s *shard, _ *command.ReportUnmatchedPayment) { s.hold(2, 4, 5) }, true},
 		"sold to another": {func(s *shard, _ *command.ReportUnmatchedPayment) { s.paidOrder("pi_other", 4) }, false},
 		"another amount":  {func(_ *shard, c *command.ReportUnmatchedPayment) { c.Amount.AmountMinor-- }, false},
@@ -174,7 +174,7 @@ func TestAnEntrantWhoseOrderIsMadeAgainHasBought(t *testing.T) {
 		s.decide()
 		s.wait(500)
 		equal(t, "the buyer's entry", s.entryStates(buyer), "bought")
-		for _, mail := range s.mailsFor(holdfast.NotificationBallotLost) {
+		for _, mail := range s.emailsFor(holdfast.NotificationBallotLost) {
 			if mail.Hold == entryID(buyer) && !isDrawn {
 				t.Error("the buyer is told that they have lost")
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file moves an order to other seats.
+// This file reseats an order.
 
 // reseatOrder moves tickets of an order to different seats, even to seats that are not on public sale. Nothing is
 // charged or refunded.
@@ -21,7 +21,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid
 	case m.state.isSealed(e):
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	case outcome != holdfast.OK:
 		return outcome
 	}
@@ -47,9 +47,9 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	}
 
 	for _, unit := range c.From {
-		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
+		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Available, slot)
 		if c.Block && !slices.Contains(c.To, unit) {
-			m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+			m.transitionUnit(e, unit, holdfast.Available, holdfast.Blocked, 0)
 		}
 	}
 	m.assignUnits(e, slot, units)
@@ -69,15 +69,15 @@ func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outc
 	if outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.From) && e.validSeats(c.To) {
 		r.Unavailable = append(r.Unavailable, e.takenDestinations(c)...)
 		if e.units.CheckDays(c.To, c.From) != holdfast.OK {
-			r.Reason = "a day of the new tickets has no places left"
+			r.Reason = "a day of the new tickets is sold out"
 		}
 	}
 }
 
-// validSeats reports whether the seats exist, are all different, and include no extras such as parking.
+// validSeats reports whether the seats exist, are all different, and include no add-ons such as parking.
 func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}) &&
-		!slices.ContainsFunc(seats, e.units.IsExtra)
+		!slices.ContainsFunc(seats, e.units.IsAddOn)
 }
 
 // takenDestinations returns the seats in c.To that are unavailable. Seats that the order is giving up (c.From) count as
@@ -85,6 +85,6 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	daysHaveRoom := e.units.CheckDays(c.To, c.From) == holdfast.OK
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
-		return daysHaveRoom && e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
+		return daysHaveRoom && e.units.State(unit) == holdfast.Available || slices.Contains(c.From, unit)
 	})
 }

@@ -70,8 +70,8 @@ func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, 
 // payment provider, because there may be no worker that executes such an event's effects.
 func (e *event) orderSweepMayContinue() bool {
 	backlog := e.dueEffectCount
-	if e.orderSweeps.refunding() { // refunds must not wait for a slow mail server
-		backlog -= e.dueMailCount
+	if e.orderSweeps.refunding() { // refunds must not wait for a slow email server
+		backlog -= e.dueEmailCount
 	}
 	return e.orderSweeps.running() && (backlog < orderSweepBacklogMax || !e.paymentRules.Enabled())
 }

@@ -8,7 +8,7 @@ import (
 
 // This file says whose money an order has, and adds up its payments and refunds. docs/concepts/money.md has the rules.
 
-// A fund is money that one order, the payer, was paid. Exchanges pass it on, and refunds return it to where it came from.
+// A fund is money that one order, the payer, was paid. Exchanges carry it over, and refunds return it to where it came from.
 type fund struct {
 	payer  holdfast.OrderID
 	method holdfast.PaymentMethod
@@ -90,7 +90,7 @@ func (s *state) planPayouts(funds []fund, how payoutChoice) (refunds []refundRec
 	for _, f := range funds {
 		r := refundRecord{Payer: f.payer, GrantedMs: s.wallMs, AmountMinor: f.minor, Method: f.method, Stage: refundDue}
 		if how.manual && !f.method.IsManual() {
-			r.Method = holdfast.ByTransfer
+			r.Method = holdfast.ByBankTransfer
 		}
 		if how.byStaff && r.Method.IsManual() {
 			r.Stage = refundPaid

@@ -42,7 +42,7 @@ func TestCancelledPaymentFreesTheBuyer(t *testing.T) {
 			equal(t, "deadline of the next attempt", again.Deadline, deadline)
 			s.must(holdfast.OK, cancel(r))
 			s.must(holdfast.OK, &command.Release{Buyer: buyerNo(1), Hold: r.Hold})
-			equalAll(t, "seats", s.states(1, 2, 3), holdfast.Free, holdfast.Free, holdfast.Free)
+			equalAll(t, "seats", s.states(1, 2, 3), holdfast.Available, holdfast.Available, holdfast.Available)
 			s.hold(1, 4)
 		})
 	}
@@ -69,7 +69,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	equal(t, "ledger", p.Ledger, holdfast.Ledger{Captured: 5000, Owed: 5000})
 	refund, _ := s.m.Effect(p.Effect)
 	equal(t, "effect", refund.Kind, holdfast.EffectRefund)
-	equalAll(t, "seats", s.states(1), holdfast.Free)
+	equalAll(t, "seats", s.states(1), holdfast.Available)
 }
 
 // If the buyer cancels a payment after the hold's deadline, the hold ends at once, even if it was being kept until the
@@ -88,7 +88,7 @@ func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 		s.wait(ms)
 		equalAll(t, "seats", s.states(1), holdfast.Paying)
 		s.must(holdfast.OK, cancel(r))
-		equalAll(t, "seats", s.states(1), holdfast.Free)
+		equalAll(t, "seats", s.states(1), holdfast.Available)
 		s.must(holdfast.HoldExpired, cancel(r))
 	}
 }
@@ -153,11 +153,11 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 			late := s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {
 				return &command.Sell{
-					Hold:     r.Hold,
-					SaleKind: holdfast.SoldWithoutCharge,
-					Amount:   eur(0),
-					Promo:    holdfast.PromoCode{code},
-					MailHash: holdfast.MailHash{7},
+					Hold:      r.Hold,
+					SaleKind:  holdfast.SoldWithoutCharge,
+					Amount:    eur(0),
+					Promo:     holdfast.PromoCode{code},
+					EmailHash: holdfast.EmailHash{7},
 				}
 			}
 			s.must(holdfast.PaymentRequired, free(r, 0))
@@ -165,13 +165,13 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 			sold := s.must(holdfast.OK, free(r, 1))
 			equal(t, "state", sold.OrderState, holdfast.OrderPaid)
 			order, _ := s.m.Order(r.Hold.Order())
-			equal(t, "contact", order.MailHash, holdfast.MailHash{7})
+			equal(t, "contact", order.EmailHash, holdfast.EmailHash{7})
 			receipt, _ := s.m.Effect(sold.Effect)
 			equal(t, "effect", receipt.Kind, holdfast.EffectReceipt)
 			s.must(holdfast.OK, free(r, 1))
 			s.must(holdfast.PromoUsedUp, free(late, 1))
 			s.must(holdfast.OK, &command.Refund{Order: r.Hold.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true})
-			equalAll(t, "seats", s.states(1), holdfast.Free)
+			equalAll(t, "seats", s.states(1), holdfast.Available)
 		})
 	}
 }

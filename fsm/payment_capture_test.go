@@ -15,12 +15,12 @@ func TestTicketIsValidUntilItsCaptureFails(t *testing.T) {
 	equal(t, "status while capturing", s.orderOf(first).Tickets[0].Status, holdfast.TicketValid)
 	equal(t, "status after the failure", s.orderOf(second).Tickets[0].Status, holdfast.TicketUnpaid)
 
-	// The search for mails does not look at the capture, which is more urgent.
-	s.must(holdfast.OK, &command.MailOrder{Order: first, MailHash: holdfast.MailHash{7}})
+	// The search for emails does not look at the capture, which is more urgent.
+	s.must(holdfast.OK, &command.EmailOrder{Order: first, EmailHash: holdfast.EmailHash{7}})
 	var found []holdfast.NotificationReason
 	s.m.DueMessages(holdfast.EffectReceipt, 1, func(e holdfast.Effect) bool {
 		found = append(found, e.Reason)
 		return true
 	})
-	equalAll(t, "mails", found, holdfast.NotificationPaid)
+	equalAll(t, "emails", found, holdfast.NotificationPaid)
 }

@@ -196,7 +196,7 @@ func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) 
 		return holdfast.AttemptOver
 	}
 	switch p := m.state.payments.At(payment); {
-	case p.Promo != c.Promo || p.MailHash != c.MailHash || p.Capture != max(c.Capture, holdfast.CaptureManual):
+	case p.Promo != c.Promo || p.EmailHash != c.EmailHash || p.Capture != max(c.Capture, holdfast.CaptureManual):
 		return holdfast.AttemptStale
 	case !p.isOpen():
 		return holdfast.AttemptOver
@@ -216,7 +216,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	p := paymentRecord{
 		Hold:      h.ID,
 		Buyer:     c.Buyer,
-		MailHash:  c.MailHash,
+		EmailHash: c.EmailHash,
 		Traits:    m.traitsOfBuyer(e, h.ID, c.Traits),
 		Quote:     quote,
 		Attempt:   c.Attempt,

@@ -75,7 +75,7 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 	}
 }
 
-// proof picks one of the 14 most recent visitors at random, and returns the proof of that visitor's place in the queue.
+// proof picks one of the 14 most recent visitors at random, and returns the proof of that visitor's position in the queue.
 func (r *randomQueuePayments) proof() command.Proof {
 	number := max(0, len(r.people)-1-r.IntN(14))
 	return command.Proof{QueueNumber: holdfast.QueueNumber(number), Key: queueKey(r.people[number])}
@@ -216,7 +216,7 @@ func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []
 	r.before = now
 }
 
-// checkNoOvertaking checks that no seat stays free while an eligible visitor on the waitlist wants it.
+// checkNoOvertaking checks that no seat stays available while an eligible visitor on the waitlist wants it.
 func checkNoOvertaking(s *shard) {
 	e := s.m.event(theEvent)
 	if e.saleState != holdfast.SaleOpen || s.m.state.pausedAfterRestore {
@@ -231,14 +231,14 @@ func checkNoOvertaking(s *shard) {
 		}
 		if s.m.picker.Pick(&e.units,
 			&seating.Request{Selections: []command.SeatSelection{r.selection(e)}}) == holdfast.OK {
-			s.Fatalf("entry %d: seats %v are free, but %s is on the waitlist for %d",
+			s.Fatalf("entry %d: seats %v are available, but %s is on the waitlist for %d",
 				s.index, s.m.picker.Units, b.ID, r.Count)
 		}
 	}
 }
 
 // TestRandomPaymentsInAQueueKeepTheLedger applies random payment commands to an event with a waiting room, and checks
-// that the money adds up. It also checks that no seat stays free while someone on the waitlist wants it, and that no
+// that the money adds up. It also checks that no seat stays available while someone on the waitlist wants it, and that no
 // waitlist offers are made while payments are suspended.
 func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 	seeds := soak.Pick[uint64](3, 16)

@@ -157,7 +157,7 @@ func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
 	loss := min(rest, p.ChargebackLoss)
 	p.ChargebackLoss -= loss
 	offset := m.takeRefunds(payment, s.providerRefunds(payment, refundOffset), rest-loss)
-	m.moveRefunds(payment, offset, refundDue, 0)
+	m.setRefundState(payment, offset, refundDue, 0)
 	owe(payer, rest-loss-sumOfRefunds(offset))
 	if rest > loss {
 		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
@@ -191,7 +191,7 @@ func (s *state) keptAndChargedBack(o *orderRecord) (fees taxedSums) {
 }
 
 // announceDispute records a change of a payment's dispute for its order, and for the linked orders that it has
-// paid for. The end of a dispute is mailed only if it makes the tickets valid again.
+// paid for. The end of a dispute is emailed only if it makes the tickets valid again.
 func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c change) {
 	p := *m.state.payments.At(payment)
 	if p.Order == 0 {
@@ -199,12 +199,12 @@ func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c chang
 	}
 	hasEnded := c.topic == holdfast.NotificationDisputeWon
 	if hasEnded && (p.suspendsTickets() || !before.suspendsTickets()) {
-		c.changeKind = c.withoutMail()
+		c.changeKind = c.withoutEmail()
 	}
 	m.record(p.Order, c)
 	m.shareDispute(p.Order, c.changeKind)
 	if hasEnded && p.suspendsTickets() { // so that the history and the last webhook say that they stay suspended
-		still := changeDisputed[holdfast.DisputeOpened].withoutMail()
+		still := changeDisputed[holdfast.DisputeOpened].withoutEmail()
 		m.record(p.Order, still.of(0, 0))
 		m.shareDispute(p.Order, still)
 	}
@@ -219,9 +219,9 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 // shareDispute records a change of a dispute for the linked orders that the disputed order has paid for.
 func (m *Machine) shareDispute(payer uint32, kind changeKind) {
 	for _, order := range m.ordersPaidBy(payer) {
-		m.record(order, kind.withoutMail().of(0, 0)) // the payer's buyer has the mail
-		if kind.options&mailsFriends != 0 {
-			m.mailHolders(order, kind.topic, ^ticketSet(0))
+		m.record(order, kind.withoutEmail().of(0, 0)) // the payer's buyer has the email
+		if kind.options&emailsFriends != 0 {
+			m.emailHolders(order, kind.topic, ^ticketSet(0))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // An exhaustive model check of payments. The system is one seat, a buyer who pays for it in several attempts, a second
-// buyer who may take the seat when it is free, a payment provider with its webhooks, settlement workers, and the clock.
+// buyer who may take the seat when it is available, a payment provider with its webhooks, payment workers, and the clock.
 // The test visits every order in which these can act. It runs the real machine and restores it from a snapshot at each
 // step, so every step also covers a change of leader. States that differ only in irrelevant details count as one.
 //

@@ -124,7 +124,7 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 	case paid < due && len(m.state.paymentsFor(o, new(m.state.detailsOf(o)))) >= holdfast.PaymentsPerOrderMax:
 		return holdfast.LedgerFull
 	}
-	m.addManualPayment(order, manualPayment{AmountMinor: paid, Method: cmp.Or(c.Method, holdfast.ByTransfer),
+	m.addManualPayment(order, manualPayment{AmountMinor: paid, Method: cmp.Or(c.Method, holdfast.ByBankTransfer),
 		Reference: newReference(c.Reference)})
 	if paid < due {
 		m.record(order, changeInvoicePartPaid.of(0, paid))
@@ -140,7 +140,7 @@ func (m *Machine) addManualPayment(order uint32, p manualPayment) {
 	e := m.state.eventOf(o)
 	p.AtMs = m.state.wallMs
 	p.Cashier = e.cashierNumber(m.author)
-	indexTakings(&m.state.orderIndex, e, o.Kind, p.AtMs)
+	indexCashReport(&m.state.orderIndex, e, o.Kind, p.AtMs)
 	m.state.manualPayments.Append(&m.editDetails(order).Payments, p)
 	m.updateAttention(order)
 }

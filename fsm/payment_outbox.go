@@ -50,7 +50,7 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	m.scheduleEffect(slot)
 }
 
-// addEffect gives an effect its ID, adds it to the outbox, and schedules it. It drops the mails and webhooks of a
+// addEffect gives an effect its ID, adds it to the outbox, and schedules it. It drops the emails and webhooks of a
 // rehearsal, and then returns 0.
 func (m *Machine) addEffect(effect effectRecord) uint32 {
 	isMessage := effect.Kind == holdfast.EffectReceipt || effect.Kind == holdfast.EffectNotify
@@ -62,7 +62,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 	effect.NotBefore = max(effect.NotBefore, m.state.clock)
 	slot := m.state.effects.Add(effect)
 	m.effectByID.Add(m.hashEffect(effect.ID), slot)
-	m.indexOfferMail(slot)
+	m.indexOfferEmail(slot)
 	m.state.effectLists.Add(&m.state.events[effect.Event].effects, slot)
 	m.scheduleEffect(slot)
 	if m.output.wantResults {
@@ -82,8 +82,8 @@ func (m *Machine) dropEffect(slot uint32) {
 		m.state.payments.Edit(effect.Payment).Effect = 0
 	}
 	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
-	if effect.isOfferMail() {
-		m.offerMails.Remove(m.hashOffer(effect.Offer), slot)
+	if effect.isOfferEmail() {
+		m.offerEmails.Remove(m.hashOffer(effect.Offer), slot)
 	}
 	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
 	m.state.effects.Remove(slot)
@@ -102,7 +102,7 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 // failed permanently (dead-lettered) is only counted, and added to neither.
 func (m *Machine) scheduleEffect(slot uint32) {
 	effect := m.state.effects.At(slot)
-	m.countLostMail(effect, +1)
+	m.countLostEmail(effect, +1)
 	m.state.events[effect.Event].problems.putEffect(slot, effect, effect.isStuck())
 	switch {
 	case effect.State == holdfast.EffectDeadLettered:
@@ -125,7 +125,7 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 		}
 	}
 	m.state.events[m.state.effects.At(slot).Event].problems.putEffect(slot, m.state.effects.At(slot), false)
-	m.countLostMail(m.state.effects.At(slot), -1)
+	m.countLostEmail(m.state.effects.At(slot), -1)
 	switch effect := m.state.effects.At(slot); {
 	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount--
@@ -141,7 +141,7 @@ func (m *Machine) countDue(effect *effectRecord, change int) {
 	e := m.state.events[effect.Event]
 	e.dueEffectCount += change
 	if effect.Kind == holdfast.EffectReceipt {
-		e.dueMailCount += change
+		e.dueEmailCount += change
 	}
 }
 
@@ -161,7 +161,7 @@ func (m *Machine) activateDelayedEffects() {
 
 // effectPriority returns the priority of an effect. Status checks of a payment come first, because a buyer is
 // waiting. They are followed by other urgent effects, captures (earliest deadline first), voids, refunds, emails (by
-// holdfast.MailPriority) and webhooks. Among equals, the older effect comes first. Each payment account has its own
+// holdfast.EmailPriority) and webhooks. Among equals, the older effect comes first. Each payment account has its own
 // group, so that the backlog of one does not delay the others.
 func (s *state) effectPriority(effect *effectRecord) container.Priority {
 	priority := container.Priority{ID: uint64(effect.ID), Group: messagesGroup}
@@ -173,7 +173,7 @@ func (s *state) effectPriority(effect *effectRecord) container.Priority {
 		priority.Class = 0
 	case effect.Kind == holdfast.EffectReceipt:
 		priority.Class = uint8(effect.Kind)
-		priority.At = uint64(effect.Reason.MailPriority())
+		priority.At = uint64(effect.Reason.EmailPriority())
 	case effect.BlocksSeats:
 		priority.Class = 1
 	case effect.Kind == holdfast.EffectCapture:
@@ -205,7 +205,7 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// postponeEffect records why an email waits. It stays due, so that it leaves as soon as the mail server is back.
+// postponeEffect records why an email waits. It stays due, so that it leaves as soon as the email server is back.
 func (m *Machine) postponeEffect(slot uint32, code string) {
 	switch effect := m.state.effects.At(slot); {
 	case effect.Kind != holdfast.EffectReceipt:
@@ -268,9 +268,9 @@ func (m *Machine) deadLetter(slot uint32) {
 	if effect.Payment == 0 {
 		effect.DeadlineMs = m.state.wallMs
 	}
-	m.addMailToHistory(effect, false)
-	if effect.isMailToBuyer() {
-		m.markMailFailed(effect.Order)
+	m.addEmailToHistory(effect, false)
+	if effect.isEmailToBuyer() {
+		m.markEmailFailed(effect.Order)
 	}
 	m.scheduleEffect(slot)
 }
@@ -279,8 +279,8 @@ func (m *Machine) deadLetter(slot uint32) {
 func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
 	effect := m.state.effects.Edit(slot)
-	if effect.State == holdfast.EffectDeadLettered && effect.isMailToBuyer() {
-		m.beginMailRound(effect.Order)
+	if effect.State == holdfast.EffectDeadLettered && effect.isEmailToBuyer() {
+		m.beginEmailRound(effect.Order)
 	}
 	if effect.Kind == holdfast.EffectReceipt {
 		effect.setCode("") // a code without a try would mean that it is postponed

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// newPaidQueue creates a sale with a queue and online payments. Two seats are free, and one visitor has been admitted.
+// newPaidQueue creates a sale with a queue and online payments. Two seats are available, and one visitor has been admitted.
 func newPaidQueue(t *testing.T) *queue {
 	q := &queue{shard: newCheckout(t)}
 	spec := hall()
@@ -32,7 +32,7 @@ func newPaidQueue(t *testing.T) *queue {
 	return q
 }
 
-// The begins helper makes the first visitor hold the two free seats and start paying. If withWaitlist is set, a second
+// The begins helper makes the first visitor hold the two available seats and start paying. If withWaitlist is set, a second
 // visitor joins the waitlist for two seats.
 func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) command.Result {
 	r := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
@@ -66,7 +66,7 @@ func (q *queue) firstOffer() (holdfast.Hold, bool) {
 	return q.m.Hold(id)
 }
 
-// TestSeatsOfFailedPaymentsAreOffered: seats that become free after a failed payment or a refund are offered to the
+// TestSeatsOfFailedPaymentsAreOffered: seats that become available after a failed payment or a refund are offered to the
 // waitlist.
 func TestSeatsOfFailedPaymentsAreOffered(t *testing.T) {
 	t.Run("after the grace period", func(t *testing.T) {
@@ -144,7 +144,7 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 			t.Errorf("with a waitlist: %t; ledger %+v", returns, p.Ledger)
 		}
 		if !returns {
-			equal(t, "the place", q.entryView(0).State, holdfast.EntryFinished)
+			equal(t, "the place", q.entryView(0).State, holdfast.QueueEntryFinished)
 		}
 	}
 }

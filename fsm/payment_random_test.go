@@ -49,13 +49,13 @@ func (r *randomPayments) command(s *shard) command.Command {
 			q.Total = amount
 		}
 		return &command.BeginPayment{
-			Buyer:    v.Buyer,
-			Hold:     hold,
-			Attempt:  max(1, v.Attempt+holdfast.Attempt(r.IntN(5)+3)/4),
-			Amount:   q.Total,
-			Promo:    code,
-			Capture:  holdfast.CaptureMethod(r.IntN(3)),
-			MailHash: holdfast.MailHash{byte(r.IntN(2))},
+			Buyer:     v.Buyer,
+			Hold:      hold,
+			Attempt:   max(1, v.Attempt+holdfast.Attempt(r.IntN(5)+3)/4),
+			Amount:    q.Total,
+			Promo:     code,
+			Capture:   holdfast.CaptureMethod(r.IntN(3)),
+			EmailHash: holdfast.EmailHash{byte(r.IntN(2))},
 		}
 	case 3, 4, 5:
 		c := &command.Sell{
@@ -73,11 +73,11 @@ func (r *randomPayments) command(s *shard) command.Command {
 		return c
 	case 6:
 		return &command.Sell{
-			Hold:     hold,
-			SaleKind: holdfast.SaleKind(2 + r.IntN(2)),
-			Amount:   []holdfast.Money{amount, eur(0)}[r.IntN(2)],
-			Promo:    holdfast.PromoCode{byte(r.IntN(8) / 6)},
-			MailHash: holdfast.MailHash{byte(r.IntN(2))},
+			Hold:      hold,
+			SaleKind:  holdfast.SaleKind(2 + r.IntN(2)),
+			Amount:    []holdfast.Money{amount, eur(0)}[r.IntN(2)],
+			Promo:     holdfast.PromoCode{byte(r.IntN(8) / 6)},
+			EmailHash: holdfast.EmailHash{byte(r.IntN(2))},
 		}
 	case 7, 8, 9, 10:
 		return r.ack(s)

@@ -132,7 +132,7 @@ func (m *Machine) completeEffect(slot uint32) {
 		refunds = m.state.refundsIn(slot)
 	}
 	m.dropEffect(slot)
-	m.addMailToHistory(&effect, true)
+	m.addEmailToHistory(&effect, true)
 	m.restartOffer(&effect)
 	if effect.Payment == 0 {
 		return
@@ -211,8 +211,8 @@ func (m *Machine) settleByChargeback(slot uint32) {
 	p := m.editPayment(payment)
 	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
 	p.ChargebackLoss -= covered
-	m.moveRefunds(payment, m.takeRefunds(payment, m.state.refundsIn(slot), covered), refundOffset, 0)
-	m.moveRefunds(payment, m.state.refundsIn(slot), refundDue, 0)
+	m.setRefundState(payment, m.takeRefunds(payment, m.state.refundsIn(slot), covered), refundOffset, 0)
+	m.setRefundState(payment, m.state.refundsIn(slot), refundDue, 0)
 	m.dropEffect(slot)
 	m.enqueueRefund(payment)
 	m.closeReturnedPayment(payment)

@@ -171,9 +171,9 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
 	// corrected. A payment that began before the correction still has the wrong address.
-	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) &&
+	if c := m.state.payments.At(payment).EmailHash; c != (holdfast.EmailHash{}) &&
 		m.state.detailsOf(o).TicketVersion == 0 {
-		m.setMailHash(order, c)
+		m.setEmailHash(order, c)
 	}
 	if before, traits := *m.state.traitsOf(o), m.state.payments.At(payment).Traits; traits != before {
 		m.editDetails(order).Traits = traits
@@ -220,7 +220,7 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, MailHash: c.MailHash}
+	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, EmailHash: c.EmailHash}
 	if c.SaleKind.ByStaff() {
 		o.Cashier = e.cashierNumber(m.author)
 		details.Invoiced = c.InvoiceOpen && details.Quote.TotalMinor > 0
@@ -251,7 +251,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 }
 
 func detailsFromPayment(p *paymentRecord) orderDetails {
-	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash, Traits: p.Traits}
+	return orderDetails{Quote: p.Quote, Promo: p.Promo, EmailHash: p.EmailHash, Traits: p.Traits}
 }
 
 // makeOrder turns a hold into an order with tickets, and marks its seats as sold.

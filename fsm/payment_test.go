@@ -95,17 +95,17 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 	})
 	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)})
 
-	dear := s.hold(2, 1)
+	expensive := s.hold(2, 1)
 	s.must(holdfast.PaymentRequired, &command.Sell{
-		Hold:     dear.Hold,
+		Hold:     expensive.Hold,
 		SaleKind: holdfast.SoldWithoutCharge,
 		Amount:   eur(0),
 	})
-	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(0)})
+	s.must(holdfast.AmountMismatch, &command.Sell{Hold: expensive.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(0)})
 	s.must(holdfast.OK, &command.Sell{
-		Hold:     dear.Hold,
+		Hold:     expensive.Hold,
 		SaleKind: holdfast.SoldByInvoice,
-		Amount:   dear.Amount,
+		Amount:   expensive.Amount,
 		Payment:  "invoice 1",
 	})
 	also := s.hold(3, 2)
@@ -422,16 +422,16 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	two := moving.paidOrder("pi_m", 0, 10)
 	moving.hold(2, 1)
 	ladder(
-		"move order",
+		"reseat order",
 		moving,
-		refusal{holdfast.SelectionInvalid, moveSeat(holdfast.OrderID{1}, 5, 999)},
+		refusal{holdfast.SelectionInvalid, reseatCommand(holdfast.OrderID{1}, 5, 999)},
 		refusal{
 			holdfast.OrderUnknown,
-			moveSeat(holdfast.OrderID{1}, 5, 1),
+			reseatCommand(holdfast.OrderID{1}, 5, 1),
 		},
-		refusal{holdfast.SeatNotInOrder, moveSeat(two, 5, 1)},
-		refusal{holdfast.SeatTaken, moveSeat(two, 0, 1)},
-		refusal{holdfast.OK, moveSeat(two, 0, 2)},
+		refusal{holdfast.SeatNotInOrder, reseatCommand(two, 5, 1)},
+		refusal{holdfast.SeatTaken, reseatCommand(two, 0, 1)},
+		refusal{holdfast.OK, reseatCommand(two, 0, 2)},
 	)
 	ladder("refund an amount", moving, refusal{holdfast.AmountMismatch, &command.Refund{
 		Reason: holdfast.RefundBuyer,
@@ -454,11 +454,11 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: two}},
 	)
 	ladder(
-		"mail order",
+		"email order",
 		s,
-		refusal{holdfast.EventUnknown, &command.MailOrder{Header: elsewhere, Order: b.Hold.Order()}},
-		refusal{holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{9}}},
-		refusal{holdfast.OrderWithoutMail, &command.MailOrder{Order: b.Hold.Order()}},
+		refusal{holdfast.EventUnknown, &command.EmailOrder{Header: elsewhere, Order: b.Hold.Order()}},
+		refusal{holdfast.OrderUnknown, &command.EmailOrder{Order: holdfast.OrderID{9}}},
+		refusal{holdfast.OrderWithoutEmail, &command.EmailOrder{Order: b.Hold.Order()}},
 	)
 	ladder("incarnation", s, refusal{holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 5}},
 		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 4}},
@@ -615,7 +615,7 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 		out := command.Output{WantResults: true}
 		for i := range orders {
 			x := s.m.state.lastEffectID
-			b := command.BeginEntry(nil)
+			b := command.BeginLogEntry(nil)
 			hold := &command.ReportUnmatchedPayment{
 				Header:   command.Header{ID: s.newID(1000), Event: theEvent},
 				Hold:     holdfast.HoldID{9},
@@ -634,7 +634,7 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 				Amount: eur(5),
 			})
 			s.index++
-			s.m.Apply(s.index, command.FinishEntry(b, 100, 1000, 2), &out)
+			s.m.Apply(s.index, command.FinishLogEntry(b, 100, 1000, 2), &out)
 		}
 		if s.m.Stats().Effects != backlog+1 {
 			t.Fatalf("%d effects, want %d", s.m.Stats().Effects, backlog+1)
@@ -791,9 +791,9 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 }
 
-// TestOrderIsMailedAgain checks that each MailOrder command sends one more receipt, with the order's current state. If
+// TestOrderIsEmailedAgain checks that each EmailOrder command sends one more receipt, with the order's current state. If
 // the command names a new email address (by its hash), that receipt and all later ones go there.
-func TestOrderIsMailedAgain(t *testing.T) {
+func TestOrderIsEmailedAgain(t *testing.T) {
 	s := newCheckout(t)
 	order := s.order(4, "pi_1").Hold.Order()
 	receipts := func() (reasons []holdfast.NotificationReason) {
@@ -805,12 +805,12 @@ func TestOrderIsMailedAgain(t *testing.T) {
 		return reasons
 	}
 	equal(t, "receipts without an address", len(receipts()), 0)
-	s.must(holdfast.OrderWithoutMail, &command.MailOrder{Order: order})
-	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{7}})
-	s.must(holdfast.OK, &command.MailOrder{Order: order})
+	s.must(holdfast.OrderWithoutEmail, &command.EmailOrder{Order: order})
+	s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{7}})
+	s.must(holdfast.OK, &command.EmailOrder{Order: order})
 	equalAll(t, "receipts", receipts(), holdfast.NotificationPaid, holdfast.NotificationPaid)
-	equal(t, "contact", s.m.state.detailsOf(s.m.state.orders.At(1)).MailHash, holdfast.MailHash{7})
-	s.must(holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{1}})
+	equal(t, "contact", s.m.state.detailsOf(s.m.state.orders.At(1)).EmailHash, holdfast.EmailHash{7})
+	s.must(holdfast.OrderUnknown, &command.EmailOrder{Order: holdfast.OrderID{1}})
 }
 
 // TestRefundsAddUpInAnyOrder creates an order with three different seat prices, fees and tax. It then refunds the seats

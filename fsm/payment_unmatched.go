@@ -141,9 +141,9 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	var basket eventspec.Basket
 	for i, unit := range m.plan.units {
-		basket.Add(m.plan.prices[i], e.units.IsExtra(unit))
+		basket.Add(m.plan.prices[i], e.units.IsAddOn(unit))
 	}
-	if basket.ExtrasMinor != p.Quote.ExtrasMinor { // the same sum of other prices would have another tax
+	if basket.AddOnsMinor != p.Quote.AddOnsMinor { // the same sum of other prices would have another tax
 		return false
 	}
 

@@ -109,14 +109,14 @@ func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(hold
 	m.dueMessagesFrom(kind, 0, max, visit)
 }
 
-// DueMails is DueMessages for the emails of one priority.
-func (m *Machine) DueMails(priority holdfast.MailPriority, max int, visit func(holdfast.Effect) bool) {
+// DueEmails is DueMessages for the emails of one priority.
+func (m *Machine) DueEmails(priority holdfast.EmailPriority, max int, visit func(holdfast.Effect) bool) {
 	m.dueMessagesFrom(holdfast.EffectReceipt, priority, max, func(e holdfast.Effect) bool {
-		return e.Reason.MailPriority() == priority && visit(e)
+		return e.Reason.EmailPriority() == priority && visit(e)
 	})
 }
 
-func (m *Machine) dueMessagesFrom(kind holdfast.EffectKind, from holdfast.MailPriority, max int, visit func(holdfast.Effect) bool) {
+func (m *Machine) dueMessagesFrom(kind holdfast.EffectKind, from holdfast.EmailPriority, max int, visit func(holdfast.Effect) bool) {
 	m.dueEffects.From(container.Priority{Group: messagesGroup, Class: uint8(kind), At: uint64(from)}, func(slot uint32) bool {
 		effect := m.state.effects.At(slot)
 		max--
@@ -378,7 +378,7 @@ func (s *state) countProblems(e *event, problems *view.Problems) {
 		case x.Kind == holdfast.EffectRefund:
 			problems.StuckRefunds.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectReceipt:
-			problems.StuckMails.Add(s.effectView(slot).Order)
+			problems.StuckEmails.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectNotify:
 			problems.StuckWebhooks.Add(s.effectView(slot).Order)
 		default:
@@ -406,9 +406,9 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 		switch {
 		case x.Kind != holdfast.EffectReceipt:
 		case x.State == holdfast.EffectDeadLettered:
-			p.MailsFailed++
+			p.EmailsFailed++
 		default:
-			p.MailsPending++
+			p.EmailsPending++
 		}
 	}
 	return p

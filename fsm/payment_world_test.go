@@ -33,7 +33,7 @@ type intent struct {
 	atOnce   bool
 	refunded int64
 	lost     int64 // lost in a dispute, in minor units
-	byHand   int64 // amount that the organizer refunded outside the provider
+	manual   int64 // amount that the organizer refunded outside the provider
 }
 
 // job is an effect, such as a capture or refund, that a simulated worker has fetched.
@@ -296,14 +296,14 @@ func (x *explorer) returnedRefunds(from systemState, try func(free bool, name st
 		})
 	}
 	for i, j := range from.jobs {
-		try(true, "return the money by hand", func() bool {
+		try(true, "return the money manually", func() bool {
 			if j.kind != holdfast.EffectRefund || j.made ||
 				x.ask(&command.MarkRefunded{Effect: j.id, Reference: "transfer"}) != holdfast.OK {
 				return false
 			}
 			// The refund had failed for good (it was dead-lettered), so no worker will execute it. Remove its job.
 			x.s.jobs = slices.Delete(x.s.jobs, i, i+1)
-			x.s.intents[1].byHand += j.amount
+			x.s.intents[1].manual += j.amount
 			return true
 		})
 	}
@@ -319,7 +319,7 @@ func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i.atOnce = x.attempts[a-1] == holdfast.CaptureAutomatic
 }
 
-// reportProviderState simulates a settlement worker that tells the state machine the status of a payment at the
+// reportProviderState simulates a payment worker that tells the state machine the status of a payment at the
 // provider. The worker may have read that status long ago.
 func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 	switch status {
@@ -458,12 +458,12 @@ func (x *explorer) ask(c command.Command) holdfast.Outcome {
 }
 
 func (x *explorer) entry(stepMicros uint32, cmds ...command.Command) holdfast.Outcome {
-	b := command.BeginEntry(nil)
+	b := command.BeginLogEntry(nil)
 	for _, c := range cmds {
 		b = command.Append(b, c)
 	}
 	out := command.Output{WantResults: true}
-	x.m.Apply(x.m.Index()+1, command.FinishEntry(b, stepMicros, 1000, len(cmds)), &out)
+	x.m.Apply(x.m.Index()+1, command.FinishLogEntry(b, stepMicros, 1000, len(cmds)), &out)
 	var r command.Result
 	if len(cmds) > 0 {
 		if _, err := command.DecodeResult(out.Results, &r); err != nil {
@@ -611,7 +611,7 @@ func (x *explorer) checkFinalState(at int) {
 	x.s = x.states[at]
 	ledger := x.m.Ledger(theEvent)
 	for a, in := range x.s.intents {
-		net := -in.refunded - in.lost - in.byHand
+		net := -in.refunded - in.lost - in.manual
 		if in.status == captured {
 			net += seatPrice
 		}

@@ -13,7 +13,7 @@ import (
 
 // This file implements an event's waiting room: opening the queue, joining it, and the draw that orders it.
 // queue_advance.go decides when visitors get their turn, queue_session.go handles their time in the shop, and waitlist.go
-// offers seats that become free again.
+// offers seats that become available again.
 //
 // A waiting visitor needs no record in the shard. Each visitor is identified by a key. A frontend collects the keys of
 // new visitors, builds a Merkle tree over them, and sends only its root and size in one JoinBatch command. It gives
@@ -253,9 +253,9 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 	slot := m.findBuyer(e, c.Key.Buyer())
 	state, hasEntry := m.queueStateOf(slot)
 	switch {
-	case hasEntry && state == holdfast.EntryLeft:
+	case hasEntry && state == holdfast.QueueEntryLeft:
 		return holdfast.OK
-	case hasEntry && state == holdfast.EntryFinished:
+	case hasEntry && state == holdfast.QueueEntryFinished:
 		return holdfast.QueueEntryUsed
 	case slot != 0 && (m.state.buyers.At(slot).NewestHold != 0 || m.state.buyers.At(slot).isAway()):
 		return holdfast.BuyerHasHold
@@ -264,11 +264,11 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 	}
 
 	slot = m.ensureQueueEntry(e, &c.Proof)
-	if state == holdfast.EntryAdmitted {
+	if state == holdfast.QueueEntryAdmitted {
 		m.closeSession(e, slot)
 	}
 	m.removeFromWaitlist(e, slot)
-	m.setQueueState(e, slot, holdfast.EntryLeft)
+	m.setQueueState(e, slot, holdfast.QueueEntryLeft)
 	e.queue.listedJoins.SetCode(draw.Leaf(e.id, c.Key), holdfast.AccessCode{})
 	return holdfast.OK
 }

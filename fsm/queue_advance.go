@@ -14,8 +14,8 @@ import (
 // may start a shopping session.
 //
 // The leader proposes how many visitors to call, based on its load and the payment provider's capacity. The state
-// machine may call fewer, because of the session limit, the organizer's rate limit, or too few free seats. It calls
-// nobody while the queue or the sale is paused. If seats are free and no visitor is active, it calls at least one.
+// machine may call fewer, because of the session limit, the organizer's rate limit, or too few available seats. It calls
+// nobody while the queue or the sale is paused. If seats are available and no visitor is active, it calls at least one.
 
 // calledGroupsMax limits the number of records of visitors whose turn has begun and not yet expired. Visitors whose
 // turns begin close together share one record: start times are rounded up to 1/128 of a turn's duration, so about 128
@@ -68,14 +68,14 @@ func (q *queueRecord) turnState(
 	position holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32,
 ) (holdfast.QueueEntryState, holdfast.Clock) {
 	if position >= q.calledUpTo {
-		return holdfast.EntryWaiting, 0
+		return holdfast.QueueEntryWaiting, 0
 	}
 	if at := q.admission.findCalledGroup(position); at >= 0 {
 		if until := q.admission.calledGroups[at].calledAt + clockFromMs(turnMs); until > q.turnClock(clock) {
-			return holdfast.EntryCalled, until
+			return holdfast.QueueEntryCalled, until
 		}
 	}
-	return holdfast.EntryNoShow, 0
+	return holdfast.QueueEntryNoShow, 0
 }
 
 // findCalledGroup returns the index in calledGroups of the range of queue positions that contains position, or -1.
@@ -267,9 +267,9 @@ func (m *Machine) countCallable(
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
 	public := m.state.stockOfRoom(e)
-	free := public[holdfast.Free]
-	sessions := q.entriesByState[holdfast.EntryAdmitted]
-	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
+	available := public[holdfast.Available]
+	sessions := q.entriesByState[holdfast.QueueEntryAdmitted]
+	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each available place
 	expected := showUpRate.scale(q.recentlyCalled(m.state.clock, rules.CallMs))
 
 	n := c.Count
@@ -284,16 +284,16 @@ func (m *Machine) countCallable(
 	callsToFill := func(places, taken uint32) uint32 {
 		return uint32(min(uint64(places-min(places, taken))*averageUnit/uint64(showUpRate), 1<<31))
 	}
-	buyers := buyersForFreeSeats(public, q.admission.ticketsPerOrder)
+	buyers := buyersForAvailableSeats(public, q.admission.ticketsPerOrder)
 	choosing := q.activeSessions() + expected
 	limit(callsToFill(buyers, choosing), holdfast.LimitedByStock)
 	// Entries that the draw has deferred do not race those before them for the seats, unless there are enough for all.
-	isScarce := uint64(free) < uint64(choosing+q.deferredSize)*uint64(e.rules.SeatsPerHold)
+	isScarce := uint64(available) < uint64(choosing+q.deferredSize)*uint64(e.rules.SeatsPerHold)
 	if front := q.frontSize(); q.deferredSize > 0 && isScarce && (q.calledUpTo < front || q.calledUpTo == front && choosing > 0) {
 		limit(uint32(front-q.calledUpTo), holdfast.LimitedByStock)
 	}
 	limit(callsToFill(ceiling, sessions+expected), holdfast.LimitedByCeiling)
-	if n == 0 && free > 0 && choosing == 0 && sessions < ceiling {
+	if n == 0 && available > 0 && choosing == 0 && sessions < ceiling {
 		n = 1
 	}
 	if rate > 0 {
@@ -308,28 +308,28 @@ func (m *Machine) countCallable(
 func (m *Machine) vacancies(e *event, rules *eventspec.QueueRules) (uint32, holdfast.LimitedBy) {
 	q := e.queue
 	called := q.expectedArrivals(m.state.clock, rules.CallMs)
-	buyers := buyersForFreeSeats(m.state.stockOfRoom(e), q.admission.ticketsPerOrder)
+	buyers := buyersForAvailableSeats(m.state.stockOfRoom(e), q.admission.ticketsPerOrder)
 	ceiling, _ := q.activeLimits(rules)
 	forSeats := int64(buyers) - int64(q.activeSessions()+called)
-	forSessions := int64(ceiling) - int64(q.entriesByState[holdfast.EntryAdmitted]+called)
+	forSessions := int64(ceiling) - int64(q.entriesByState[holdfast.QueueEntryAdmitted]+called)
 	if forSessions < forSeats {
 		return uint32(max(forSessions, 0)), holdfast.LimitedByCeiling
 	}
 	return uint32(max(forSeats, 0)), holdfast.LimitedByStock
 }
 
-// buyersForFreeSeats estimates how many more buyers the free seats are enough for. It adds 20%, because not all
-// visitors buy. When at most 1% of the seats are free it adds nothing, so that few visitors are admitted only to find
+// buyersForAvailableSeats estimates how many more buyers the available seats are enough for. It adds 20%, because not all
+// visitors buy. When at most 1% of the seats are available it adds nothing, so that few visitors are admitted only to find
 // the event sold out.
-func buyersForFreeSeats(counts seating.Counts, ticketsPerOrder movingAverage) uint32 {
+func buyersForAvailableSeats(counts seating.Counts, ticketsPerOrder movingAverage) uint32 {
 	all := uint64(0)
 	for _, n := range counts {
 		all += uint64(n)
 	}
-	free := uint64(counts[holdfast.Free])
-	buyers := free * averageUnit / uint64(max(ticketsPerOrder, averageUnit))
-	if free*100 > all {
-		buyers = free * averageUnit * 12 / 10 / uint64(max(ticketsPerOrder, averageUnit))
+	available := uint64(counts[holdfast.Available])
+	buyers := available * averageUnit / uint64(max(ticketsPerOrder, averageUnit))
+	if available*100 > all {
+		buyers = available * averageUnit * 12 / 10 / uint64(max(ticketsPerOrder, averageUnit))
 	}
 	return uint32(min(buyers, 1<<31))
 }

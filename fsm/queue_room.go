@@ -104,7 +104,7 @@ func (m *Machine) updateTurnClocks(e *event) {
 // isAway reports whether the buyer has a session, and uses it for a hold on another date.
 func (b *buyerRecord) isAway() bool {
 	state, queued := b.queueState()
-	return queued && state == holdfast.EntryAdmitted && b.IdleEnds == 0
+	return queued && state == holdfast.QueueEntryAdmitted && b.IdleEnds == 0
 }
 
 // checkOneDateAtATime refuses a hold for the event while the visitor in a slot of the room has one for another date.

@@ -19,7 +19,7 @@ import (
 // hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
 // A visitor who misses their turn is put back near the front of the queue, at most requeuesNearFrontMax times; after
-// that they go to the end. The new position is requeueDistance places from the front, plus up to requeueSpread-1 more.
+// that they go to the end. The new position is requeueDistance positions from the front, plus up to requeueSpread-1 more.
 // The extra distance varies, so that late visitors do not all get their next turn at once.
 const (
 	requeuesNearFrontMax = 2
@@ -96,7 +96,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	proven := e.validProof(&c.Proof)
 	slot := m.findBuyer(e, c.Key.Buyer())
 	state, hasEntry := m.queueStateOf(slot)
-	if proven && hasEntry && state == holdfast.EntryAdmitted {
+	if proven && hasEntry && state == holdfast.QueueEntryAdmitted {
 		return m.requireSession(e, slot) // counts as activity
 	}
 	switch {
@@ -113,17 +113,17 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	}
 	ceiling, _ := q.activeLimits(&rules)
 	switch turn, _ := q.turnState(position, m.state.clock, rules.CallMs); {
-	case turn == holdfast.EntryWaiting:
+	case turn == holdfast.QueueEntryWaiting:
 		return holdfast.TurnPending
-	case state == holdfast.EntryWaiting && e.mustGiveWay(position, c.Network):
+	case state == holdfast.QueueEntryWaiting && e.mustGiveWay(position, c.Network):
 		m.deferTurn(e, m.ensureQueueEntry(e, &c.Proof), position)
 		return holdfast.TurnDeferred
-	case turn == holdfast.EntryNoShow && state != holdfast.EntryOffered:
+	case turn == holdfast.QueueEntryNoShow && state != holdfast.QueueEntryOffered:
 		m.requeue(e, m.ensureQueueEntry(e, &c.Proof))
 		return holdfast.TurnMissed
 	case q.paused:
 		return holdfast.QueuePaused
-	case q.entriesByState[holdfast.EntryAdmitted] >= ceiling:
+	case q.entriesByState[holdfast.QueueEntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
 	case !hasEntry && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
 		// The buyer still has a hold from an earlier phase of the sale. Refuse to start a shopping session, because the
@@ -166,7 +166,7 @@ func (m *Machine) queueRefusal(e *event) holdfast.Outcome {
 
 // isFinal reports whether a queue entry in this state can never get another turn.
 func isFinal(s holdfast.QueueEntryState) bool {
-	return s == holdfast.EntryFinished || s == holdfast.EntryLeft
+	return s == holdfast.QueueEntryFinished || s == holdfast.QueueEntryLeft
 }
 
 // ensureQueueEntry finds or creates the buyer record that stores a visitor's queue entry, and returns its index in
@@ -182,7 +182,7 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 		if e.queue.drawn {
 			b.QueuePosition = e.queue.drawnPosition(p)
 		}
-		m.setQueueState(e, slot, holdfast.EntryWaiting)
+		m.setQueueState(e, slot, holdfast.QueueEntryWaiting)
 	}
 	return slot
 }
@@ -190,7 +190,7 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosition) {
 	rules := e.queueRules()
 	e.queue.admission.recordArrival(position)
-	m.setQueueState(e, slot, holdfast.EntryAdmitted)
+	m.setQueueState(e, slot, holdfast.QueueEntryAdmitted)
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds = m.state.clock + clockFromMs(rules.SessionMs)
 	b.IdleEnds = m.state.clock + clockFromMs(rules.IdleMs)
@@ -211,7 +211,7 @@ func (b *buyerRecord) sessionDeadline() holdfast.Clock { return min(b.SessionEnd
 // requireSession returns OK if the buyer has a shopping session. The call counts as activity, so it postpones the
 // session's idle deadline.
 func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
-	if state, ok := m.queueStateOf(slot); !ok || state != holdfast.EntryAdmitted {
+	if state, ok := m.queueStateOf(slot); !ok || state != holdfast.QueueEntryAdmitted {
 		return holdfast.SessionRequired
 	}
 	if m.state.buyers.At(slot).isAway() {
@@ -246,7 +246,7 @@ func (m *Machine) moveToBack(e *event, slot uint32) {
 func (m *Machine) deferTurn(e *event, slot uint32, position holdfast.QueuePosition) {
 	e.queue.admission.recordAnswer(position)
 	m.moveToBack(e, slot)
-	m.setQueueState(e, slot, holdfast.EntryRequeued)
+	m.setQueueState(e, slot, holdfast.QueueEntryRequeued)
 }
 
 // requeue gives a visitor who missed a turn a new position.
@@ -261,7 +261,7 @@ func (m *Machine) requeue(e *event, slot uint32) {
 		m.moveToBack(e, slot)
 	}
 	m.state.buyers.Edit(slot).MissedTurns = min(b.MissedTurns+1, requeuesNearFrontMax+1)
-	m.setQueueState(e, slot, holdfast.EntryRequeued)
+	m.setQueueState(e, slot, holdfast.QueueEntryRequeued)
 }
 
 // stopIdleTimer stops the session's timer when its visitor gets a hold. The hold's deadline applies instead.
@@ -293,10 +293,10 @@ func (m *Machine) updateEntryAfterHold(e *event, slot uint32, h *holdRecord, end
 	e.queue.admission.totals.Payments += uint64(h.Attempt)
 	e.queue.admission.conversionRate.add(0, 1)
 	switch state, _ := b.queueState(); {
-	case state == holdfast.EntryOffered && isOffer(h.ID):
+	case state == holdfast.QueueEntryOffered && isOffer(h.ID):
 		m.moveToBack(e, slot)
-		m.setQueueState(e, slot, holdfast.EntrySessionExpired)
-	case state != holdfast.EntryAdmitted:
+		m.setQueueState(e, slot, holdfast.QueueEntrySessionExpired)
+	case state != holdfast.QueueEntryAdmitted:
 	case endReason == holdfast.HoldExpired || hasNoHold && b.SessionEnds <= m.state.clock:
 		m.expireSession(e, slot)
 	case hasNoHold:
@@ -309,7 +309,7 @@ func (m *Machine) updateEntryAfterHold(e *event, slot uint32, h *holdRecord, end
 func (m *Machine) expireSession(e *event, slot uint32) {
 	m.closeSession(e, slot)
 	m.moveToBack(e, slot)
-	m.setQueueState(e, slot, holdfast.EntrySessionExpired)
+	m.setQueueState(e, slot, holdfast.QueueEntrySessionExpired)
 }
 
 // finishQueueEntry marks a queue entry as finished, after its visitor has bought the seats of hold h.
@@ -317,10 +317,10 @@ func (m *Machine) finishQueueEntry(e *event, slot uint32, h *holdRecord) {
 	e.queue.admission.totals.Payments += uint64(max(h.Attempt, 1))
 	e.queue.admission.conversionRate.add(1, 1)
 	e.queue.admission.ticketsPerOrder.add(m.state.events[h.Event].ticketCount(h), 1)
-	if state, _ := m.queueStateOf(slot); state == holdfast.EntryAdmitted {
+	if state, _ := m.queueStateOf(slot); state == holdfast.QueueEntryAdmitted {
 		m.closeSession(e, slot)
 	}
-	m.setQueueState(e, slot, holdfast.EntryFinished)
+	m.setQueueState(e, slot, holdfast.QueueEntryFinished)
 }
 
 // expireSessions ends the shopping sessions that have expired, in order of deadline and then of buyer. A buyer's
@@ -385,7 +385,7 @@ func (m *Machine) effectiveState(
 	e *event, b *buyerRecord, state holdfast.QueueEntryState,
 ) (holdfast.QueueEntryState, holdfast.Clock) {
 	switch state {
-	case holdfast.EntryAdmitted:
+	case holdfast.QueueEntryAdmitted:
 		if b.NewestHold != 0 {
 			return state, m.state.holds.At(b.NewestHold).Deadline
 		}
@@ -393,16 +393,16 @@ func (m *Machine) effectiveState(
 			return state, m.state.holds.At(m.holdOnOtherDate(e, b.ID)).Deadline
 		}
 		return state, b.sessionDeadline()
-	case holdfast.EntryOffered:
+	case holdfast.QueueEntryOffered:
 		if b.NewestHold != 0 {
 			return state, m.state.holds.At(b.NewestHold).Deadline
 		}
-	case holdfast.EntryWaiting, holdfast.EntryRequeued, holdfast.EntrySessionExpired:
+	case holdfast.QueueEntryWaiting, holdfast.QueueEntryRequeued, holdfast.QueueEntrySessionExpired:
 		if !e.queue.drawn {
 			return state, 0
 		}
 		turn, until := e.queue.turnState(b.QueuePosition, m.state.clock, e.queueRules().CallMs)
-		if turn != holdfast.EntryWaiting {
+		if turn != holdfast.QueueEntryWaiting {
 			return turn, until
 		}
 	}
@@ -487,7 +487,7 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 		return true
 	}
 	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !m.state.purgesEntries(e) {
+	if state == holdfast.QueueEntryAdmitted || b.WaitlistSlot != 0 || !m.state.purgesEntries(e) {
 		return false
 	}
 	e.queue.entriesByState[state]--

@@ -24,7 +24,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		plant func(m *Machine, l *queueRecord, slots []uint32)
 	}{
 		"too many queue entries are counted":       {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entryCount++ }},
-		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entriesByState[holdfast.EntryLeft]++ }},
+		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entriesByState[holdfast.QueueEntryLeft]++ }},
 		"idle sessions are miscounted":             {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.idleSessions++ }},
 		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.purgedCount += 1000 }},
 		"a batch has another root":                 {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(0).Root[3]++ }},
@@ -47,7 +47,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		"a position is past the tail":        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).QueuePosition = l.tail }},
 		"a queue entry has an unknown state": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).QueueEntryState = 99 }},
 		"an offer has no hold": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
-			m.state.buyers.Edit(slots[2]).QueueEntryState = uint8(holdfast.EntryOffered) + 1
+			m.state.buyers.Edit(slots[2]).QueueEntryState = uint8(holdfast.QueueEntryOffered) + 1
 		}},
 		"a change was not reported":               {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.changed = true }},
 		"a session has no timer":                  {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.sessionTimers.Remove(slots[0]) }},
@@ -124,12 +124,12 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
 	closed := q.m.WallMs()
 	q.pass(0, closed+entryRetentionMs-1)
-	equal(t, "a queue entry just before the deadline", q.entryView(7).State, holdfast.EntryLeft)
-	equal(t, "another", q.entryView(0).State, holdfast.EntrySessionExpired)
+	equal(t, "a queue entry just before the deadline", q.entryView(7).State, holdfast.QueueEntryLeft)
+	equal(t, "another", q.entryView(0).State, holdfast.QueueEntrySessionExpired)
 	q.pass(0, closed+entryRetentionMs)
 	equal(t, "records one day after the sale", q.m.state.buyers.Len(), 0)
 	v := q.queueView()
-	equal(t, "places forgotten", v.Counts[holdfast.EntryPurged], 5)
+	equal(t, "places forgotten", v.Counts[holdfast.QueueEntryPurged], 5)
 	sum := uint32(0)
 	for _, n := range v.Counts {
 		sum += n
@@ -239,15 +239,15 @@ func TestTurnsDoNotExpireWhilePaused(t *testing.T) {
 	q.wait(5_000)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.wait(100_000)
-	equal(t, "the visitor with a session", q.entryView(0).State, holdfast.EntryAdmitted)
-	equal(t, "the called visitor", q.entryView(1).State, holdfast.EntryCalled)
+	equal(t, "the visitor with a session", q.entryView(0).State, holdfast.QueueEntryAdmitted)
+	equal(t, "the called visitor", q.entryView(1).State, holdfast.QueueEntryCalled)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	q.must(holdfast.OK, holdBy(queueKey(0), 1))
 	q.wait(4_000)
 	q.redeem(holdfast.OK, 1)
 }
 
-// TestNoCallsWhenSoldOut: waiting visitors get their turn only if there are free seats for them.
+// TestNoCallsWhenSoldOut: waiting visitors get their turn only if there are available seats for them.
 func TestNoCallsWhenSoldOut(t *testing.T) {
 	q := newQueue(t, eventspec.QueueRules{}, 20)
 	q.blockAllBut(1, 2)
@@ -257,7 +257,7 @@ func TestNoCallsWhenSoldOut(t *testing.T) {
 	q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
 	equal(t, "called while all seats are held", q.queueView().CalledUpTo, 1)
-	q.wait(301_000) // the hold expires: two seats are free, and there are no sessions
+	q.wait(301_000) // the hold expires: two seats are available, and there are no sessions
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 0})
 	equal(t, "called after the hold expired, with a requested count of 0", q.queueView().CalledUpTo, 2)
 }
@@ -281,7 +281,7 @@ func BenchmarkApplyStartSession(b *testing.B) {
 		s.must(holdfast.OK, &command.Draw{})
 		s.must(holdfast.OK, &command.JoinBatch{Count: people, Root: draw.Root(leaves)})
 		s.must(holdfast.OK, &command.AdvanceQueue{Count: people})
-		entry = command.BeginEntry(entry)
+		entry = command.BeginLogEntry(entry)
 		for i := range people {
 			c := &command.StartSession{
 				Header: command.Header{ID: s.newID(1000), Event: theEvent},
@@ -289,7 +289,7 @@ func BenchmarkApplyStartSession(b *testing.B) {
 			}
 			entry = command.Append(entry, c)
 		}
-		entry = command.FinishEntry(entry, 0, 0, people)
+		entry = command.FinishLogEntry(entry, 0, 0, people)
 		b.StartTimer()
 		s.m.Apply(s.index+1, entry, &command.Output{})
 		b.StopTimer()

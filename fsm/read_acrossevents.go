@@ -55,11 +55,11 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 			s.indexEntry(x, e, o, &details.Quote, entry)
 		}
 		for p := range s.manualPayments.Backward(details.Payments) {
-			indexTakings(x, e, o.Kind, p.AtMs)
+			indexCashReport(x, e, o.Kind, p.AtMs)
 		}
 		for r := range s.refunds.Backward(details.Refunds) {
 			if r.isPaidOut() {
-				indexTakings(x, e, o.Kind, r.PaidMs)
+				indexCashReport(x, e, o.Kind, r.PaidMs)
 			}
 		}
 		if offloaded {
@@ -70,43 +70,43 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 	for _, p := range s.paymentsOf(e) {
 		for r := range s.refunds.Backward(p.Refunds) {
 			if r.isPaidOut() && p.Order == 0 {
-				indexTakings(x, e, 0, r.PaidMs)
+				indexCashReport(x, e, 0, r.PaidMs)
 			}
 		}
 	}
 	return x
 }
 
-// mailHashesOf calls visit for the address of an order's buyer, and for each to which one of its tickets was offered.
-func (s *state) mailHashesOf(o *orderRecord, visit func(holdfast.MailHash)) {
+// emailHashesOf calls visit for the address of an order's buyer, and for each to which one of its tickets was sent in a transfer.
+func (s *state) emailHashesOf(o *orderRecord, visit func(holdfast.EmailHash)) {
 	if o.Details == 0 {
 		return
 	}
 	details := s.orderDetails.At(o.Details)
-	visit(details.MailHash)
+	visit(details.EmailHash)
 	for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
-		visit(s.transfers.At(slot).MailHash)
+		visit(s.transfers.At(slot).EmailHash)
 	}
 }
 
 func (s *state) indexAddresses(x *orderindex.Index, o *orderRecord, name orderindex.Order) {
-	s.mailHashesOf(o, func(mail holdfast.MailHash) { x.AddAddress(mail, name) })
+	s.emailHashesOf(o, func(mail holdfast.EmailHash) { x.AddAddress(mail, name) })
 }
 
-// changeAddresses calls change, and updates the index. Every change of an order's mail hashes must go through it.
+// changeAddresses calls change, and updates the index. Every change of an order's email hashes must go through it.
 func (s *state) changeAddresses(order uint32, change func()) {
 	_, name := s.orderIn(order)
-	s.mailHashesOf(s.orders.At(order), func(mail holdfast.MailHash) { s.orderIndex.RemoveAddress(mail, name) })
+	s.emailHashesOf(s.orders.At(order), func(mail holdfast.EmailHash) { s.orderIndex.RemoveAddress(mail, name) })
 	change()
 	s.indexAddresses(&s.orderIndex, s.orders.At(order), name)
 }
 
-// setMailHash replaces the address of an order's buyer.
-func (m *Machine) setMailHash(order uint32, mail holdfast.MailHash) {
-	if o := m.state.orders.At(order); m.hasAddress(o) && m.state.detailsOf(o).MailHash != mail {
-		m.beginMailRound(order)
+// setEmailHash replaces the address of an order's buyer.
+func (m *Machine) setEmailHash(order uint32, mail holdfast.EmailHash) {
+	if o := m.state.orders.At(order); m.hasAddress(o) && m.state.detailsOf(o).EmailHash != mail {
+		m.beginEmailRound(order)
 	}
-	m.state.changeAddresses(order, func() { m.editDetails(order).MailHash = mail })
+	m.state.changeAddresses(order, func() { m.editDetails(order).EmailHash = mail })
 }
 
 func (s *state) indexSale(x *orderindex.Index, e *event, o *orderRecord) {
@@ -121,8 +121,8 @@ func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eve
 	}
 }
 
-// indexTakings leaves a sign that a cashier has taken or paid out money for an order that was sold in the given way.
-func indexTakings(x *orderindex.Index, e *event, by holdfast.SaleKind, atMs int64) {
+// indexCashReport leaves a sign that a cashier has taken or paid out money for an order that was sold with the given payment method.
+func indexCashReport(x *orderindex.Index, e *event, by holdfast.SaleKind, atMs int64) {
 	if !by.ByStaff() {
 		by = holdfast.SoldForCash // the sum is 0, and any sale by staff is a sign
 	}
@@ -136,7 +136,7 @@ func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *even
 	isSale := entry.Kind == holdfast.LedgerSale
 	for index, t := range s.ticketsOf(o) {
 		switch {
-		case t.Extra || !entry.Tickets.has(index):
+		case t.AddOn || !entry.Tickets.has(index):
 		case isSale:
 			first.Tickets++
 		default:

@@ -29,14 +29,14 @@ func (s *state) organizationsFor(c *query.Call, named string) []string {
 // newPart begins the shard's part of an answer. It fails while an event of these organizations is between two shards,
 // because neither would count it.
 func newPart[A any](s *state, shard holdfast.ShardID, organizations []string) (query.Part[A], error) {
-	for _, move := range s.moves {
-		if len(move.Data) > 0 && move.To != shard && slices.Contains(organizations, move.Organization) {
+	for _, migration := range s.migrations {
+		if len(migration.Data) > 0 && migration.To != shard && slices.Contains(organizations, migration.Organization) {
 			return query.Part[A]{}, &holdfast.Error{Kind: holdfast.Unavailable,
-				Message: fmt.Sprintf("%s is moving to another shard; if that was interrupted, an operator must run "+
-					"the move again", move.Event)}
+				Message: fmt.Sprintf("%s is migrating to another shard; if that was interrupted, an operator must run "+
+					"the migration again", migration.Event)}
 		}
 	}
-	return query.Part[A]{Moves: s.moves.Progress()}, nil
+	return query.Part[A]{Migrations: s.migrations.Progress()}, nil
 }
 
 // factsOf returns the facts of the event e or, if that is nil, of the offloaded event with this id.
@@ -50,7 +50,7 @@ func (s *state) factsOf(e *event, id holdfast.EventID) eventFacts {
 	return eventFacts{}
 }
 
-// Booking is what one event has booked in one quarter of an hour, in one way of payment and at one tax rate. Without
+// Booking is what one event has booked in one quarter of an hour, with one payment method and at one tax rate. Without
 // documents, TimeZone and Test are those that the event has now.
 type Booking struct {
 	orderindex.Sum
@@ -133,7 +133,7 @@ func answerEventsWithOrders(m *Machine, c *query.Call, q query.EventsRequest) (e
 
 func answerEventsOfAddress(m *Machine, c *query.Call, q query.AddressRequest) (eventsPart, error) {
 	var ids []holdfast.EventID
-	for _, mail := range q.MailHashes {
+	for _, mail := range q.EmailHashes {
 		ids = append(ids, m.state.orderIndex.EventsWithAddress(mail)...)
 	}
 	return m.listEvents(c, q.EventsRequest, ids)
@@ -161,18 +161,18 @@ func answerEventsOfOrder(m *Machine, c *query.Call, q query.NamedOrderRequest) (
 }
 
 func answerSellers(m *Machine, _ *query.Call, _ query.None) (query.Part[[]string], error) {
-	return query.Part[[]string]{Answer: m.state.orderIndex.Organizations(), Moves: m.state.moves.Progress()}, nil
+	return query.Part[[]string]{Answer: m.state.orderIndex.Organizations(), Migrations: m.state.migrations.Progress()}, nil
 }
 
-// MayHaveOrdersOf returns false if no order of an event, which may be offloaded, has this hash of a mail address.
-func (m *Machine) MayHaveOrdersOf(event holdfast.EventID, mail holdfast.MailHash) bool {
+// MayHaveOrdersOf returns false if no order of an event, which may be offloaded, has this hash of an email address.
+func (m *Machine) MayHaveOrdersOf(event holdfast.EventID, mail holdfast.EmailHash) bool {
 	for range m.state.orderIndex.OrdersWithAddress(mail, event) {
 		return true
 	}
 	return false
 }
 
-// answerOrderChanges does not wait for an event that is moving: its changes stay in this shard's feed.
+// answerOrderChanges does not wait for an event that is migrating: its changes stay in this shard's feed.
 func answerOrderChanges(m *Machine, c *query.Call, q query.ChangesRequest) (changes []query.OrderChange, _ error) {
 	after := orderindex.Change{Number: q.After.Number, Order: orderindex.Order{Event: q.After.Event,
 		Position: q.After.Position}}

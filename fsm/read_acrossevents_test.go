@@ -12,7 +12,7 @@ import (
 func TestCheckFindsEachWrongTableOfTheIndex(t *testing.T) {
 	first := orderindex.Order{Event: theEvent}
 	for name, spoil := range map[string]func(*state, *event){
-		"an address too many": func(s *state, _ *event) { s.orderIndex.AddAddress(holdfast.MailHash{1}, first) },
+		"an address too many": func(s *state, _ *event) { s.orderIndex.AddAddress(holdfast.EmailHash{1}, first) },
 		"a code too many":     func(s *state, _ *event) { s.orderIndex.AddCode(7, theEvent) },
 		"a foreign event":     func(s *state, e *event) { s.orderIndex.AddEvent(e.spec.Organization, 99) },
 		"another owner":       func(s *state, _ *event) { s.orderIndex.AddEvent("rival", theEvent) },
@@ -23,7 +23,7 @@ func TestCheckFindsEachWrongTableOfTheIndex(t *testing.T) {
 		"a cent too many": func(s *state, e *event) {
 			s.orderIndex.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: s.wallMs, Event: theEvent, SalesMinor: 1})
 		},
-		"changes kept without a move": func(s *state, e *event) {
+		"changes kept without a migration": func(s *state, e *event) {
 			s.orderIndex.Depart(s.indexOf(e, false))
 			s.orderIndex.Add(s.indexOf(e, false))
 		},

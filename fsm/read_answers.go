@@ -33,11 +33,11 @@ func (sv *StateView) Answer(c *query.Call, send func(any) error) error {
 
 // machineAnswers run under the shard's lock, so they must be quick.
 var machineAnswers = query.Table(
-	query.Answer(query.Picture, func(m *Machine, c *query.Call, _ query.None) ([]byte, error) {
-		if data := m.Picture(c.Event); data != nil {
+	query.Answer(query.Image, func(m *Machine, c *query.Call, _ query.None) ([]byte, error) {
+		if data := m.Image(c.Event); data != nil {
 			return data, nil
 		}
-		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event has no picture"}
+		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event has no image"}
 	}),
 	query.Answer(query.Hold, func(m *Machine, c *query.Call, q query.HoldRequest) (a query.HoldAnswer, _ error) {
 		h, ok := m.Hold(q.Hold)
@@ -162,13 +162,13 @@ var machineAnswers = query.Table(
 		v.SessionLimitRemaining = c.Left(v.SessionLimitRemaining)
 		return v, found(ok, "visitor", q.Buyer)
 	}),
-	query.Answer(query.Move, func(m *Machine, _ *query.Call, q query.MoveRequest) (query.MoveState, error) {
-		move := m.state.moves.Of(q.Event)
-		rest := move.Data[min(int(q.Offset), len(move.Data)):]
-		return query.MoveState{Number: move.Number, To: move.To, With: move.With,
-			Data: rest[:min(len(rest), command.MovePartBytesMax)],
+	query.Answer(query.Migration, func(m *Machine, _ *query.Call, q query.MigrationRequest) (query.MigrationState, error) {
+		migration := m.state.migrations.Of(q.Event)
+		rest := migration.Data[min(int(q.Offset), len(migration.Data)):]
+		return query.MigrationState{Number: migration.Number, To: migration.To, With: migration.With,
+			Data: rest[:min(len(rest), command.MigrationPartBytesMax)],
 			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Suspended: m.state.pausedAfterRestore,
-			Progress: m.state.moves.Progress()}, nil
+			Progress: m.state.migrations.Progress()}, nil
 	}),
 	query.Answer(query.Show, func(m *Machine, c *query.Call, _ query.None) (view.Show, error) {
 		show, found := m.Show(c.Event)
@@ -235,7 +235,7 @@ var viewAnswers = query.Table(
 
 	query.Pages(query.PersonsOf,
 		func(sv *StateView, c *query.Call, q query.PersonsOfRequest, send func([]query.PersonMatch) error) error {
-			matches := sv.state.personsOf(sv.event(c.Event), q.MailHash)
+			matches := sv.state.personsOf(sv.event(c.Event), q.EmailHash)
 			return query.InPages(slices.Values(matches), personMatchesPerPage, nil, send)
 		}),
 
@@ -351,20 +351,20 @@ func (sv *StateView) ordersWhere(id holdfast.EventID, matches func(*orderRecord)
 }
 
 // ordersOfAddress returns the orders that were placed with an address. For a holder, it returns those with a ticket that
-// was passed on to the address, each with only those transfers. It calls step for each order that it looks at.
+// was transferred to the address, each with only those transfers. It calls step for each order that it looks at.
 func (sv *StateView) ordersOfAddress(id holdfast.EventID, q query.OrdersOfRequest, step func()) iter.Seq[holdfast.Order] {
 	isOfOthers := func(t holdfast.Transfer) bool {
-		return t.State != holdfast.TransferAccepted || t.MailHash != q.MailHash
+		return t.State != holdfast.TransferAccepted || t.EmailHash != q.EmailHash
 	}
 	return func(yield func(holdfast.Order) bool) {
 		e := sv.event(id)
-		for position := range sv.state.orderIndex.OrdersWithAddress(q.MailHash, id) {
+		for position := range sv.state.orderIndex.OrdersWithAddress(q.EmailHash, id) {
 			if int(position) >= len(e.orders) {
 				return // Check reports it
 			}
 			step()
 			o := sv.state.orderView(e.orders[position])
-			matches := o.MailHash == q.MailHash
+			matches := o.EmailHash == q.EmailHash
 			if q.AsHolder {
 				o.Transfers = slices.DeleteFunc(o.Transfers, isOfOthers)
 				matches = len(o.Transfers) > 0

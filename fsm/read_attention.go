@@ -35,7 +35,7 @@ func (set *slotSet) put(slot uint32, isIn bool) {
 	}
 }
 
-// isStuck reports whether an effect has failed for good or several times, or waits for a mail server that is down.
+// isStuck reports whether an effect has failed for good or several times, or waits for an email server that is down.
 // A refund that is pending at the bank is not stuck, because each of its tries only checks its status.
 func (x *effectRecord) isStuck() bool {
 	const triesStuck = 4
@@ -48,7 +48,7 @@ func (p *openProblems) putEffect(slot uint32, x *effectRecord, isStuck bool) {
 	case holdfast.EffectRefund:
 		p.stuckRefunds.put(slot, isStuck)
 	case holdfast.EffectReceipt:
-		hasMarkedOrder := x.State == holdfast.EffectDeadLettered && x.isMailToBuyer() // see failedAddresses
+		hasMarkedOrder := x.State == holdfast.EffectDeadLettered && x.isEmailToBuyer() // see failedAddresses
 		p.stuckEmails.put(slot, isStuck && !hasMarkedOrder)
 	}
 }
@@ -69,7 +69,7 @@ func (s *state) putOrderInto(p *openProblems, order uint32) {
 		isDue = isDue || r.waitsForStaff()
 	}
 	p.refundsDue.put(order, isDue)
-	p.failedAddresses.put(order, details.MailFailed)
+	p.failedAddresses.put(order, details.EmailFailed)
 	delete(p.invoices, order)
 	if s.invoiceDue(o, details) > 0 {
 		if p.invoices == nil {
@@ -136,7 +136,7 @@ func answerAttention(m *Machine, c *query.Call, q query.AttentionRequest) (query
 	isAsked := func(name string) bool {
 		return name == organization || organization == "" && c.User.Role == holdfast.NoRole
 	}
-	part := query.Part[[]query.EventAttention]{Moves: s.moves.Progress()}
+	part := query.Part[[]query.EventAttention]{Migrations: s.migrations.Progress()}
 	add := func(id holdfast.EventID, name string, l Listing, a view.Attention) {
 		part.Answer = append(part.Answer, query.EventAttention{ID: id, Name: name, Title: l.Title, StartsMs: l.StartsMs,
 			TimeZone: l.TimeZone, Attention: a})

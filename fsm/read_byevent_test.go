@@ -84,7 +84,7 @@ func BenchmarkReadBesideALargeEvent(b *testing.B) {
 		}{
 			{query.Attendance.Row, &query.None{}},
 			{query.OrderFeed.Row, &query.FeedRequest{Limit: 50}},
-			{query.OrdersOf.Row, &query.OrdersOfRequest{MailHash: holdfast.MailHash{1}}},
+			{query.OrdersOf.Row, &query.OrdersOfRequest{EmailHash: holdfast.EmailHash{1}}},
 			{query.Progress.Row, &query.None{}},
 		} {
 			b.Run(fmt.Sprintf("%s/others=%d", read.row.Name, others), func(b *testing.B) {

@@ -29,10 +29,10 @@ type Stats struct {
 // Index returns the log index of the last entry applied.
 func (m *Machine) Index() uint64 { return m.state.index }
 
-// Picture returns the content of an event's picture; nil if none is stored. The caller must not modify it.
-func (m *Machine) Picture(id holdfast.EventID) []byte {
+// Image returns the content of an event's image; nil if none is stored. The caller must not modify it.
+func (m *Machine) Image(id holdfast.EventID) []byte {
 	if e := m.event(id); e != nil {
-		return m.state.pictures.Get(e.spec.Details.Picture.Hash)
+		return m.state.images.Get(e.spec.Details.Image.Hash)
 	}
 	return nil
 }
@@ -208,13 +208,13 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		SoldAt:         holdfast.WallTime(o.SoldAtMs),
 		State:          o.State,
 		Promo:          details.Promo,
-		MailHash:       details.MailHash,
+		EmailHash:      details.EmailHash,
 		Deadline:       h.Deadline,
 		RemainingMinor: details.RemainingMinor,
 		EventVersion:   e.version,
 		TicketVersion:  details.TicketVersion,
-		MailRound:      details.MailRound,
-		MailFailed:     details.MailFailed,
+		EmailRound:     details.EmailRound,
+		EmailFailed:    details.EmailFailed,
 		Code:           o.Code,
 		Tickets:        s.ticketViews(o, &details),
 		Entries:        s.entryViews(o, &details),
@@ -346,7 +346,7 @@ func (s *state) queueView(e *event) holdfast.Queue {
 	v.JoinBatches = uint32(q.batches.Len())
 	v.CalledUpTo = q.calledUpTo
 	v.Tail = q.tail
-	v.Sessions = q.entriesByState[holdfast.EntryAdmitted]
+	v.Sessions = q.entriesByState[holdfast.QueueEntryAdmitted]
 	v.Browsing = q.idleSessions
 	v.Called = q.expectedArrivals(s.clock, rules.CallMs)
 	v.Counts = q.countEntries(v.Called)
@@ -373,14 +373,14 @@ func (q *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 	for _, n := range counts {
 		tracked += n
 	}
-	counts[holdfast.EntryPurged] += q.purgedCount
+	counts[holdfast.QueueEntryPurged] += q.purgedCount
 	untracked := q.entryCount - tracked
 	called = min(called, untracked)
 	everCalled := min(uint32(q.calledUpTo), q.entryCount)
 	missed := min(everCalled-min(everCalled, tracked+called), untracked-called)
-	counts[holdfast.EntryCalled] += called
-	counts[holdfast.EntryNoShow] += missed
-	counts[holdfast.EntryWaiting] += untracked - called - missed
+	counts[holdfast.QueueEntryCalled] += called
+	counts[holdfast.QueueEntryNoShow] += missed
+	counts[holdfast.QueueEntryWaiting] += untracked - called - missed
 	return counts
 }
 
@@ -411,7 +411,7 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (holdfast
 		Units: int(b.Tickets), Waitlisted: b.WaitlistSlot != 0, WaitlistRank: e.waitlistRank(m, b.WaitlistSlot)}
 	if queued {
 		var until holdfast.Clock
-		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
+		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.QueueEntryAdmitted {
 			v.Session = until
 			v.SessionLimit = b.SessionEnds
 			v.SessionRemaining = m.state.clock.Until(until)
@@ -454,7 +454,7 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 	tally.Balance = view.Balance{
 		KeptMinor:      tally.KeptMinor(),
 		PendingMinor:   ledger.Owed,
-		ByHandMinor:    ledger.ManuallyRefunded,
+		ManualMinor:    ledger.ManuallyRefunded,
 		OutsideMinor:   ledger.PaidElsewhere - paidOnline,
 		ExchangedMinor: ledger.Exchanged - paidOnline,
 		CapturingMinor: ledger.Capturing,

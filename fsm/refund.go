@@ -32,7 +32,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	m.notifyOfRefundWithoutMoney(&plan)
 	for index, t := range m.state.ticketsOf(&o) {
 		if toBlock.has(index) {
-			m.transitionUnit(m.event(c.Event), t.Seat, holdfast.Free, holdfast.Blocked, 0)
+			m.transitionUnit(m.event(c.Event), t.Seat, holdfast.Available, holdfast.Blocked, 0)
 		}
 	}
 	return holdfast.OK
@@ -157,7 +157,7 @@ func (m *Machine) applyRefund(plan *refundPlan, returnSeats bool) {
 	if m.state.eventOf(m.state.orders.At(plan.order)).spec.Status == eventspec.StatusCancelled {
 		m.editDetails(plan.order).RefundedWithEvent |= plan.tickets
 	} else {
-		m.mailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
+		m.emailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
 	}
 	m.editDetails(plan.order).Refunded |= plan.tickets
 	m.grantRefunds(plan.order, plan.refunds, plan.tickets)
@@ -207,14 +207,14 @@ func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
 	o := m.state.orders.At(plan.order)
 	used, inside := m.state.usedTickets(o)
 	return holdfast.RefundPreview{
-		Entry:     m.state.entryView(o, &plan.after.quote, &plan.entry),
-		Tickets:   plan.tickets.numbers(),
-		Used:      (plan.tickets & used).numbers(),
-		Inside:    (plan.tickets & inside).numbers(),
-		PassedOn:  (plan.tickets & m.state.passedOn(new(m.state.detailsOf(o)))).numbers(),
-		KeptMinor: plan.kept,
-		Payouts:   m.payoutViews(m.event(c.Event), plan.refunds),
-		Currency:  m.event(c.Event).spec.Currency,
+		Entry:       m.state.entryView(o, &plan.after.quote, &plan.entry),
+		Tickets:     plan.tickets.numbers(),
+		Used:        (plan.tickets & used).numbers(),
+		Inside:      (plan.tickets & inside).numbers(),
+		Transferred: (plan.tickets & m.state.transferred(new(m.state.detailsOf(o)))).numbers(),
+		KeptMinor:   plan.kept,
+		Payouts:     m.payoutViews(m.event(c.Event), plan.refunds),
+		Currency:    m.event(c.Event).spec.Currency,
 	}
 }
 
@@ -323,7 +323,7 @@ func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKin
 		}
 	}
 	unsent := m.takeRefunds(payment, s.providerRefunds(payment, refundDue), rest)
-	m.moveRefunds(payment, unsent, refundOffset, 0)
+	m.setRefundState(payment, unsent, refundOffset, 0)
 	m.editPayment(payment).ChargebackLoss += rest - sumOfRefunds(unsent)
 	m.closeReturnedPayment(payment)
 	return d
@@ -346,7 +346,7 @@ func (m *Machine) lowerValue(order uint32, kind holdfast.LedgerEntryKind, minor,
 func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	chargedBack := min(amount, m.state.payments.At(payment).ChargebackLoss) // the buyer has got this part all the same
 	m.editPayment(payment).ChargebackLoss -= chargedBack
-	m.moveRefunds(payment, m.takeRefunds(payment, m.state.providerRefunds(payment, refundPaid), chargedBack), refundOffset, 0)
+	m.setRefundState(payment, m.takeRefunds(payment, m.state.providerRefunds(payment, refundPaid), chargedBack), refundOffset, 0)
 	if failed := m.takeRefunds(payment, m.state.providerRefunds(payment, refundPaid), amount-chargedBack); len(failed) > 0 {
 		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
 		m.announceFailure(m.addFailedRefund(payment, failed, code))

@@ -130,8 +130,8 @@ func (m *Machine) storeRefund(payment uint32, r *refundRecord) {
 	}
 }
 
-// moveRefunds gives refunds of a payment another stage. effect is 0 unless that is refundSent.
-func (m *Machine) moveRefunds(payment uint32, all []refundRecord, stage refundStage, effect uint32) {
+// setRefundState gives refunds of a payment another stage. effect is 0 unless that is refundSent.
+func (m *Machine) setRefundState(payment uint32, all []refundRecord, stage refundStage, effect uint32) {
 	for i := range all {
 		all[i].Stage = stage
 		all[i].Effect = effect
@@ -175,7 +175,7 @@ func (m *Machine) markRefundPaid(payment uint32, r *refundRecord) {
 	if r.Method.IsManual() {
 		e, kind := m.cashReportOf(payment, m.orderSlot(r.Order))
 		r.Cashier = e.cashierNumber(m.author)
-		indexTakings(&m.state.orderIndex, e, kind, r.PaidMs)
+		indexCashReport(&m.state.orderIndex, e, kind, r.PaidMs)
 	}
 	m.storeRefund(payment, r)
 }
@@ -238,7 +238,7 @@ func (m *Machine) addRefundEffect(payment uint32, all []refundRecord) uint32 {
 	}
 	effect := m.addEffect(x)
 	p.Effect = cmp.Or(p.Effect, effect)
-	m.moveRefunds(payment, all, refundSent, effect)
+	m.setRefundState(payment, all, refundSent, effect)
 	return effect
 }
 
@@ -258,7 +258,7 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 	}
 	effect := named[0].Effect
 	for _, r := range named {
-		r.Method = cmp.Or(c.Method, holdfast.ByTransfer)
+		r.Method = cmp.Or(c.Method, holdfast.ByBankTransfer)
 		r.Reference = newReference(c.Reference)
 		m.markRefundPaid(payment, &r)
 		m.announceRefund(&r, changeRefundPaid)

@@ -31,8 +31,8 @@ func (s *shard) salesAddUp(atProvider int64) {
 		s.Fatalf("entry %d: the rows add up to %d, the total is %+v, the days %+v", s.index, revenue, t.Total, t.Days)
 	}
 	b := t.Balance
-	payout := revenue + b.PendingMinor + b.ByHandMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
-	if payout != b.ProviderMinor || payout-b.ByHandMinor != atProvider {
+	payout := revenue + b.PendingMinor + b.ManualMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
+	if payout != b.ProviderMinor || payout-b.ManualMinor != atProvider {
 		s.Fatalf("entry %d: revenue %d and %+v do not lead to %d", s.index, revenue, b, atProvider)
 	}
 	for unit, heat := range t.Seats {

@@ -168,7 +168,7 @@ func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 	if e == nil || !e.hasColdDates {
 		return nil
 	}
-	isForShow := kind == command.KindFor[command.PutShow]() || kind == command.KindFor[command.MoveEvent]()
+	isForShow := kind == command.KindFor[command.PutShow]() || kind == command.KindFor[command.MigrateEvent]()
 	if !isForShow && e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.InShow.LinksToOtherDates) {
 		return nil
 	}

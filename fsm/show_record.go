@@ -282,7 +282,7 @@ func (s *state) readShows(f *frame.Reader) {
 			record := &showRecord{}
 			long(record)
 			if !f.Failed() && (record.Spec.Validate() != nil || latest[key] != nil && eventspec.Equal(latest[key], record)) {
-				f.Fail("the record of the show %q is invalid, or stands twice", key.Name)
+				f.Fail("the record of the show %q is invalid, or appears twice", key.Name)
 			}
 			latest[key] = record
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/changelog"
@@ -73,12 +73,12 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.Begin(partAudit)
 	s.audit.Write(f)
 	writeSlab(f, partHolds, &s.holds, (*holdRecord).write)
-	f.Begin(partPictures)
-	s.pictures.Write(f)
+	f.Begin(partImages)
+	s.images.Write(f)
 	writeSlab(f, partOrders, &s.orders, s.writeOrder)
 	writeSlab(f, partBuyers, &s.buyers, (*buyerRecord).write)
-	f.Begin(partMoves)
-	s.moves.Write(f)
+	f.Begin(partMigrations)
+	s.migrations.Write(f)
 	s.cold.write(f)
 	f.Begin(partOutcomes)
 	s.commandOutcomes.Write(f)
@@ -201,12 +201,12 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partAudit)
 	s.audit.Read(f)
 	readSlab(f, partHolds, &s.holds, (*holdRecord).read)
-	f.Begin(partPictures)
-	s.pictures.Read(f)
+	f.Begin(partImages)
+	s.images.Read(f)
 	readSlab(f, partOrders, &s.orders, s.readOrder)
 	readSlab(f, partBuyers, &s.buyers, (*buyerRecord).read)
-	f.Begin(partMoves)
-	s.moves = moves.Read(f)
+	f.Begin(partMigrations)
+	s.migrations = migrations.Read(f)
 	if f.BeginEither(partOutcomes, partCold) == partCold {
 		s.readColdEvents(f)
 		f.Begin(partOutcomes)
@@ -365,7 +365,7 @@ func New(cfg Config) *Machine {
 }
 
 // rebuildIndexes recomputes all fields that snapshots do not store. It runs after a restore, and after an event has
-// moved between shards.
+// migrated between shards.
 func (m *Machine) rebuildIndexes(seed uint64) {
 	m.hashSeed = seed
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
@@ -378,8 +378,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		e.payments = container.List{}
 		e.effects = container.List{}
 		e.dueEffectCount = 0
-		e.dueMailCount = 0
-		e.lostMailCount = 0
+		e.dueEmailCount = 0
+		e.lostEmailCount = 0
 		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
@@ -427,7 +427,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	}
 	for _, e := range m.state.events {
 		m.rebuildScanIndexes(e)
-		if e.changes == nil { // they name no slots, so they outlast a move
+		if e.changes == nil { // they name no slots, so they outlast a migration
 			e.changes = m.state.sortedChanges(e)
 		}
 	}
@@ -457,13 +457,13 @@ func (m *Machine) rebuildPaymentIndexes() {
 		m.indexPayment(slot)
 	}
 	m.effectByID = container.NewIndex(m.state.effects.Len(), nil)
-	m.offerMails = container.Index{}
+	m.offerEmails = container.Index{}
 	m.dueEffects = container.PriorityQueue{}
 	m.delayedEffects = container.NewWheel(m.state.clock)
 	m.deadLetterCount = 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
-		m.indexOfferMail(slot)
+		m.indexOfferEmail(slot)
 		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
 		m.scheduleEffect(slot)
 	}

@@ -64,7 +64,7 @@ func (b *ballot) write(f *frame.Writer) {
 	for _, ms := range []int64{b.sealedMs, b.drawnMs, b.decidedMs, b.abandonedMs, b.remindedMs} {
 		f.U64(uint64(ms))
 	}
-	for _, clock := range []holdfast.Clock{b.mailGap, b.nextMailAt, b.steppedAt} {
+	for _, clock := range []holdfast.Clock{b.emailGap, b.nextEmailAt, b.steppedAt} {
 		f.U64(uint64(clock))
 	}
 	f.U64(b.round.Round)
@@ -85,11 +85,11 @@ func (b *ballot) write(f *frame.Writer) {
 	for _, line := range b.head {
 		writeBlob(f, line)
 	}
-	f.U32(uint32(len(b.halls)))
-	for _, hall := range b.halls {
-		writeBlob(f, hall.spec.Append(nil))
-		f.U16(hall.termsVersion)
-		hall.units.Write(f)
+	f.U32(uint32(len(b.seatingPlans)))
+	for _, seatingPlan := range b.seatingPlans {
+		writeBlob(f, seatingPlan.spec.Append(nil))
+		f.U16(seatingPlan.termsVersion)
+		seatingPlan.units.Write(f)
 	}
 	b.crowds.write(f)
 	b.writeEntries(f)
@@ -128,7 +128,7 @@ func (b *ballot) writeEntries(f *frame.Writer) {
 	container.WriteSlab(f, &b.entries.Slab, func(entry *ballotEntry, f *frame.Writer) {
 		f.Bytes(entry.Buyer[:])
 		f.Bytes(entry.ID[:])
-		f.Bytes(entry.Mail[:])
+		f.Bytes(entry.Email[:])
 		f.U32(entry.Position)
 		f.U32(uint32(entry.Date))
 		f.U8(uint8(entry.State))
@@ -165,7 +165,7 @@ func (b *ballot) read(f *frame.Reader) {
 	for _, ms := range []*int64{&b.sealedMs, &b.drawnMs, &b.decidedMs, &b.abandonedMs, &b.remindedMs} {
 		*ms = int64(f.U64())
 	}
-	for _, clock := range []*holdfast.Clock{&b.mailGap, &b.nextMailAt, &b.steppedAt} {
+	for _, clock := range []*holdfast.Clock{&b.emailGap, &b.nextEmailAt, &b.steppedAt} {
 		*clock = holdfast.Clock(f.U64())
 	}
 	b.round.Round = f.U64()
@@ -184,27 +184,27 @@ func (b *ballot) read(f *frame.Reader) {
 	for range f.Count("lines", 1+len(b.sealedDates)) {
 		b.head = append(b.head, readBlob(f, math.MaxInt32))
 	}
-	for i := range f.Count("halls", len(b.sealedDates)) {
-		b.readHall(f, b.sealedDates[i])
+	for i := range f.Count("seating plans", len(b.sealedDates)) {
+		b.readSeatingPlan(f, b.sealedDates[i])
 	}
 	b.crowds.read(f)
 	b.readEntries(f)
 }
 
-func (b *ballot) readHall(f *frame.Reader, id holdfast.EventID) {
+func (b *ballot) readSeatingPlan(f *frame.Reader, id holdfast.EventID) {
 	spec, err := eventspec.Decode(readBlob(f, holdfast.SpecBytesMax))
 	if err != nil {
-		f.Fail("invalid description of a sealed hall: %v", err)
+		f.Fail("invalid description of a sealed seating plan: %v", err)
 		return
 	}
-	hall := &event{spec: &spec, termsVersion: f.U16()}
-	hall.units.Read(f, &spec)
-	if f.Failed() || !hall.units.IsSealed() {
-		f.Fail("a sealed hall has invalid seats")
+	seatingPlan := &event{spec: &spec, termsVersion: f.U16()}
+	seatingPlan.units.Read(f, &spec)
+	if f.Failed() || !seatingPlan.units.IsSealed() {
+		f.Fail("a sealed seating plan has invalid seats")
 		return
 	}
-	hall.prepareHall(id, b.lastEntryMs())
-	b.halls = append(b.halls, hall)
+	seatingPlan.prepareSeatingPlan(id, b.lastEntryMs())
+	b.seatingPlans = append(b.seatingPlans, seatingPlan)
 }
 
 func (b *ballot) readEntries(f *frame.Reader) {
@@ -212,7 +212,7 @@ func (b *ballot) readEntries(f *frame.Reader) {
 	container.ReadSlab(f, &t.Slab, func(entry *ballotEntry, f *frame.Reader) {
 		entry.Buyer = f.ID()
 		entry.ID = f.ID()
-		f.Bytes(entry.Mail[:])
+		f.Bytes(entry.Email[:])
 		entry.Position = f.U32()
 		entry.Date = holdfast.EventID(f.U32())
 		entry.State = entryState(f.U8())
@@ -270,8 +270,8 @@ func (s *state) validateBallots() error {
 			n := &b.next
 			isValid := b.state >= holdfast.BallotOpen && b.state <= holdfast.BallotAbandoned &&
 				int(max(n.seal, n.erase)) <= b.entries.Slots() && int(max(n.draw, n.offer, n.firstWaiting, n.remind, n.deferred)) <= b.order.Len() &&
-				int(n.mail) <= b.mailsEnd() &&
-				(b.key.Beacon.Kind == holdfast.BeaconNone || b.key.Beacon.PeriodMs > 0) && b.nextMailAt < math.MaxUint64/4 &&
+				int(n.mail) <= b.emailsEnd() &&
+				(b.key.Beacon.Kind == holdfast.BeaconNone || b.key.Beacon.PeriodMs > 0) && b.nextEmailAt < math.MaxUint64/4 &&
 				(!b.isSealing() || s.hasSealedDates(b))
 			if !isValid {
 				return fmt.Errorf("%s has an invalid ballot in state %s", e.id, b.state)
@@ -284,7 +284,7 @@ func (s *state) validateBallots() error {
 func (s *state) hasSealedDates(b *ballot) bool {
 	for i, id := range b.sealedDates {
 		at := slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })
-		if at < 0 || !s.events[at].takesPartIn(&b.key) || i < len(b.halls) && !b.halls[i].hasPartsOf(s.events[at]) {
+		if at < 0 || !s.events[at].takesPartIn(&b.key) || i < len(b.seatingPlans) && !b.seatingPlans[i].hasPartsOf(s.events[at]) {
 			return false
 		}
 	}
@@ -292,10 +292,10 @@ func (s *state) hasSealedDates(b *ballot) bool {
 		_, err := b.resumeHash()
 		return err == nil && len(b.sealedDates) > 0
 	}
-	return len(b.halls) == len(b.sealedDates)
+	return len(b.seatingPlans) == len(b.sealedDates)
 }
 
-// hasPartsOf reports whether a sealed hall has as many seats, price types and allocations as its event.
+// hasPartsOf reports whether a sealed seating plan has as many seats, price types and allocations as its event.
 func (e *event) hasPartsOf(date *event) bool {
 	return e.units.Len() == date.units.Len() && e.spec.PriceTypes() == date.spec.PriceTypes() &&
 		len(e.spec.Allocations) == len(date.spec.Allocations)

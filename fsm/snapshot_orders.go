@@ -83,7 +83,7 @@ func readAmounts(f *frame.Reader, amounts ...*int64) {
 
 func writeQuote(f *frame.Writer, q *eventspec.Quote) {
 	writeAmounts(f, q.SeatsMinor, q.DiscountMinor, q.FeeMinor, q.SeatFeesMinor, q.OrderFeeMinor, q.TaxMinor,
-		q.TaxIncludedMinor, q.TotalMinor, q.ExtrasMinor, q.ExtrasDiscountMinor)
+		q.TaxIncludedMinor, q.TotalMinor, q.AddOnsMinor, q.AddOnsDiscountMinor)
 	for _, bps := range q.Rates {
 		f.U16(bps)
 	}
@@ -91,7 +91,7 @@ func writeQuote(f *frame.Writer, q *eventspec.Quote) {
 
 func readQuote(f *frame.Reader) (q eventspec.Quote) {
 	readAmounts(f, &q.SeatsMinor, &q.DiscountMinor, &q.FeeMinor, &q.SeatFeesMinor, &q.OrderFeeMinor, &q.TaxMinor,
-		&q.TaxIncludedMinor, &q.TotalMinor, &q.ExtrasMinor, &q.ExtrasDiscountMinor)
+		&q.TaxIncludedMinor, &q.TotalMinor, &q.AddOnsMinor, &q.AddOnsDiscountMinor)
 	for c := range q.Rates {
 		q.Rates[c] = f.U16()
 	}
@@ -128,13 +128,13 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 		f.U64(uint64(set))
 	}
 	f.Bytes(d.Promo[:])
-	f.Bytes(d.MailHash[:])
+	f.Bytes(d.EmailHash[:])
 	writeTraits(f, d.Traits[:])
 	f.U16(d.TicketVersion)
 	f.Bool(d.Invoiced)
 	f.U8(d.ChangeHolds)
-	f.U16(d.MailRound)
-	f.Bool(d.MailFailed)
+	f.U16(d.EmailRound)
+	f.Bool(d.EmailFailed)
 	s.refunds.Write(f, d.Refunds, (*refundRecord).write)
 	s.manualPayments.Write(f, d.Payments, (*manualPayment).write)
 	s.links.Write(f, d.Links, (*linkRecord).write)
@@ -155,13 +155,13 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 		*set = ticketSet(f.U64())
 	}
 	d.Promo = f.ID()
-	d.MailHash = f.ID()
+	d.EmailHash = f.ID()
 	readTraits(f, d.Traits[:])
 	d.TicketVersion = f.U16()
 	d.Invoiced = f.Bool()
 	d.ChangeHolds = f.U8()
-	d.MailRound = f.U16()
-	d.MailFailed = f.Bool()
+	d.EmailRound = f.U16()
+	d.EmailFailed = f.Bool()
 	d.Refunds = s.refunds.Read(f, "refunds", refundsMax, (*refundRecord).read)
 	d.Payments = s.manualPayments.Read(f, "manual payments", manualPaymentsMax, (*manualPayment).read)
 	d.Links = s.links.Read(f, "links", holdfast.LinksPerOrderMax+1, (*linkRecord).read)
@@ -185,7 +185,7 @@ func (t *ticketRecord) write(f *frame.Writer) {
 	f.U8(t.Returns)
 	f.U8(uint8(t.Tier))
 	f.U8(uint8(t.Type))
-	f.Bool(t.Extra)
+	f.Bool(t.AddOn)
 	f.Bool(t.Reseated)
 	f.U64(uint64(t.PriceMinor))
 	onlyPrice := t.Line == eventspec.Line{PriceMinor: t.PriceMinor}
@@ -203,7 +203,7 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 	t.Returns = f.U8()
 	t.Tier = holdfast.TierIndex(f.U8())
 	t.Type = holdfast.PriceTypeIndex(f.U8())
-	t.Extra = f.Bool()
+	t.AddOn = f.Bool()
 	t.Reseated = f.Bool()
 	t.PriceMinor = int64(f.U64())
 	if onlyPrice := f.Bool(); !onlyPrice {

@@ -29,7 +29,7 @@ func (m *Machine) rebuildQueueIndexes() {
 		}
 		e := m.state.events[b.Event]
 		e.queue.entriesByState[state]++
-		if state == holdfast.EntryAdmitted && b.NewestHold == 0 && !b.isAway() {
+		if state == holdfast.QueueEntryAdmitted && b.NewestHold == 0 && !b.isAway() {
 			m.startIdleTimer(e, slot)
 		}
 	}
@@ -307,7 +307,7 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Wheelchair = f.Bool()
 	r.Offer = f.ID()
 	readTraits(f, r.Traits[:])
-	if !r.Offer.IsZero() && !r.Offer.IsMailedOffer() {
+	if !r.Offer.IsZero() && !r.Offer.IsEmailedOffer() {
 		f.Fail("%s is not the id of an offer", r.Offer)
 	}
 }
@@ -319,10 +319,10 @@ func (s *state) validateQueues() error {
 		q := s.events[b.Event].queue
 		switch {
 		case !ok:
-		case q == nil || state >= holdfast.EntryPurged || uint32(b.QueueNumber) >= q.entryCount:
+		case q == nil || state >= holdfast.QueueEntryPurged || uint32(b.QueueNumber) >= q.entryCount:
 			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d",
 				slot, b.QueueNumber, b.QueueEntryState, b.Event)
-		case state == holdfast.EntryAdmitted && b.NewestHold == 0 && !b.isAway() && b.sessionDeadline() <= s.clock:
+		case state == holdfast.QueueEntryAdmitted && b.NewestHold == 0 && !b.isAway() && b.sessionDeadline() <= s.clock:
 			return fmt.Errorf("the session of the buyer in slot %d has expired", slot)
 		case b.WaitlistSlot != 0 && (!s.waitlist.Has(b.WaitlistSlot) || s.waitlist.At(b.WaitlistSlot).Buyer != slot):
 			return fmt.Errorf("the buyer in slot %d has the invalid waitlist entry %d", slot, b.WaitlistSlot)

@@ -28,7 +28,7 @@ const (
 	partEndedHolds uint8 = 7 // whether each recently ended hold expired or was released
 	partRequests   uint8 = 8
 	partAudit      uint8 = 9
-	partPictures   uint8 = 10
+	partImages     uint8 = 10
 	partQueue      uint8 = 16 // written once per event that has a queue
 	partWaitlist   uint8 = 17
 	partCodes      uint8 = 18
@@ -36,7 +36,7 @@ const (
 	partBallot     uint8 = 20 // written once per ballot
 	partShows      uint8 = 21
 	partOrderIndex uint8 = 50
-	partMoves      uint8 = 61
+	partMigrations uint8 = 61
 	partCold       uint8 = 62 // written only if an event is offloaded
 
 	partOutbox   uint8 = 32
@@ -58,7 +58,7 @@ var partNames = map[uint8]string{
 	partEndedHolds: "ended holds",
 	partRequests:   "requests",
 	partAudit:      "audit",
-	partPictures:   "pictures",
+	partImages:     "images",
 	partQueue:      "queue",
 	partWaitlist:   "waitlist",
 	partCodes:      "codes",
@@ -66,7 +66,7 @@ var partNames = map[uint8]string{
 	partBallot:     "ballot",
 	partShows:      "shows",
 	partOrderIndex: "order index",
-	partMoves:      "moves",
+	partMigrations: "migrations",
 	partCold:       "offloaded events",
 	partOutbox:     "outbox",
 	partPayments:   "payments",
@@ -217,7 +217,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
 	f.Bytes(p.Buyer[:])
 	f.Bytes(p.Promo[:])
-	f.Bytes(p.MailHash[:])
+	f.Bytes(p.EmailHash[:])
 	writeTraits(f, p.Traits[:])
 	f.U8(uint8(p.Refusal))
 	writeQuote(f, &p.Quote)
@@ -252,7 +252,7 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	p.Hold = f.ID()
 	p.Buyer = f.ID()
 	p.Promo = f.ID()
-	p.MailHash = f.ID()
+	p.EmailHash = f.ID()
 	readTraits(f, p.Traits[:])
 	p.Refusal = holdfast.Outcome(f.U8())
 	p.Quote = readQuote(f)

@@ -66,10 +66,10 @@ func (r *randomCommands) hold() holdfast.HoldID {
 }
 
 func (r *randomCommands) command(s *shard) command.Command {
-	const hallUnits = 60
+	const seatingPlanUnits = 60
 	anyone := buyerNo(byte(r.IntN(40)))
 	selections := []command.SeatSelection{
-		{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}},
+		{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(seatingPlanUnits))}},
 	}
 	if r.IntN(2) == 0 {
 		selections = []command.SeatSelection{
@@ -111,7 +111,7 @@ func (r *randomCommands) command(s *shard) command.Command {
 	case 8:
 		return &command.Block{
 			Unblock: r.IntN(2) == 0,
-			Seats:   []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))},
+			Seats:   []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(seatingPlanUnits))},
 		}
 	case 9:
 		spec := hall()
@@ -485,7 +485,7 @@ func tryToRestore(t *testing.T, b []byte) {
 		}
 		money.holds = r.holds
 		for range 40 {
-			pack := command.BeginEntry(nil)
+			pack := command.BeginLogEntry(nil)
 			cmd := r.command(s)
 			if money.IntN(2) == 0 {
 				cmd = money.command(s)
@@ -493,7 +493,7 @@ func tryToRestore(t *testing.T, b []byte) {
 			cmd.Head().ID = s.newID(1000)
 			cmd.Head().Event = theEvent
 			s.index++
-			m.Apply(s.index, command.FinishEntry(command.Append(pack, cmd), 500_000, 0, 1), &s.out)
+			m.Apply(s.index, command.FinishLogEntry(command.Append(pack, cmd), 500_000, 0, 1), &s.out)
 		}
 	})
 }
@@ -536,7 +536,7 @@ func BenchmarkSnapshot(b *testing.B) {
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	for n := 0; n < holds; {
-		entry := command.BeginEntry(nil)
+		entry := command.BeginLogEntry(nil)
 		for range packed {
 			c := command.Hold{
 				Header: command.Header{ID: s.newID(30_000), Event: theEvent},
@@ -549,7 +549,7 @@ func BenchmarkSnapshot(b *testing.B) {
 			n++
 		}
 		s.index++
-		s.m.Apply(s.index, command.FinishEntry(entry, 10_000, 0, packed), &command.Output{})
+		s.m.Apply(s.index, command.FinishLogEntry(entry, 10_000, 0, packed), &command.Output{})
 	}
 	whole := snapshot(b, s.m)
 	b.Run("cut", func(b *testing.B) {

@@ -10,7 +10,7 @@ import (
 
 // This file creates the tickets of an order and decides their status. docs/concepts/money.md has the rules in words.
 
-// ticketRecord is one seat or extra of an order. What was sold never changes. Whether it is refunded, and who holds it,
+// ticketRecord is one seat or add-on of an order. What was sold never changes. Whether it is refunded, and who holds it,
 // is in orderDetails. Tickets are never deleted.
 type ticketRecord struct {
 	eventspec.Line
@@ -21,7 +21,7 @@ type ticketRecord struct {
 	LastScan uint32
 	Tier     holdfast.TierIndex // the tier in which it was sold
 	Type     holdfast.PriceTypeIndex
-	Extra    bool
+	AddOn    bool
 	Reseated bool  // staff have given it another seat than it was sold with
 	Returns  uint8 // how often it was returned for resale
 }
@@ -87,23 +87,23 @@ func (s *state) openTickets(o *orderRecord) ticketSet {
 // reuses buffer.
 func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.Line) []eventspec.Line {
 	lines := buffer[:0]
-	extras := uint64(0)
+	addOns := uint64(0)
 	unit := h.FirstUnit
 	for index := range h.UnitCount {
 		lines = append(lines, eventspec.Line{PriceMinor: e.units.Price(unit)})
-		if e.units.IsExtra(unit) {
-			extras |= 1 << index
+		if e.units.IsAddOn(unit) {
+			addOns |= 1 << index
 		}
 		unit = e.units.Next(unit)
 	}
-	q.Split(lines, extras, e.spec.Currency)
+	q.Split(lines, addOns, e.spec.Currency)
 	return lines
 }
 
 // newTicket returns the ticket for a held unit.
 func (e *event) newTicket(unit holdfast.SeatIndex, line eventspec.Line) ticketRecord {
 	return ticketRecord{Line: line, Seat: unit, Tier: e.units.Tier(unit), Type: e.units.PriceType(unit),
-		Extra: e.units.IsExtra(unit)}
+		AddOn: e.units.IsAddOn(unit)}
 }
 
 // issueTickets creates the tickets of a hold that is being sold for q, and returns the slot of the first.
@@ -197,13 +197,13 @@ func (s *state) isDisputed(o *orderRecord) bool {
 
 // view returns the part of a ticket's view that a quote shows too. q has the totals of its order.
 func (t *ticketRecord) view(index int, q *eventspec.Quote) holdfast.Ticket {
-	return holdfast.Ticket{Number: holdfast.TicketNumber(index + 1), Seat: t.Seat, Extra: t.Extra, Tier: t.Tier,
+	return holdfast.Ticket{Number: holdfast.TicketNumber(index + 1), Seat: t.Seat, AddOn: t.AddOn, Tier: t.Tier,
 		Type: t.Type, Amounts: q.AmountsOf(t.Line), TaxBps: t.taxBps(q)}
 }
 
 // taxBps returns the tax rate of the ticket's price.
 func (t *ticketRecord) taxBps(q *eventspec.Quote) uint16 {
-	return q.Rates[eventspec.TaxClassOf(t.Extra)]
+	return q.Rates[eventspec.TaxClassOf(t.AddOn)]
 }
 
 // ticketViews returns all tickets of an order.

@@ -13,7 +13,7 @@ import (
 func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *ticketRecord) bool {
 	e := s.eventOf(o)
 	return e.spec.Resale.IsOpen(e.spec, s.wallMs) && e.saleState != holdfast.SaleClosed &&
-		t.Returns < holdfast.ReturnsPerTicketMax && !s.passedOn(details).has(index) && s.refundsOnline(o)
+		t.Returns < holdfast.ReturnsPerTicketMax && !s.transferred(details).has(index) && s.refundsOnline(o)
 }
 
 // returnableTickets returns the tickets that the buyer can return now because of a postponement.
@@ -23,7 +23,7 @@ func (s *state) returnableTickets(order uint32) ticketSet {
 		return 0
 	}
 	used, _ := s.usedTickets(o)
-	return s.openTickets(o) &^ s.passedOn(new(s.detailsOf(o))) &^ used
+	return s.openTickets(o) &^ s.transferred(new(s.detailsOf(o))) &^ used
 }
 
 // isCalledOff reports whether the event is over or cancelled, so that no ticket gets another seat.
@@ -46,7 +46,7 @@ func (s *state) addActionsToView(order uint32, details *orderDetails, v *holdfas
 		}
 		isUsable := ticket.Valid() && !e.wasUsed(t)
 		isExchangeable := isUsable && s.checkExchange(o, 1<<index) == holdfast.OK
-		hasValidTicket = hasValidTicket || ticket.Valid() && !t.Extra
+		hasValidTicket = hasValidTicket || ticket.Valid() && !t.AddOn
 		allow(holdfast.MayTransfer, isUsable && e.spec.Transfers.IsOpen(e.spec, s.wallMs))
 		allow(holdfast.MayResell, isUsable && s.mayResell(o, details, index, t))
 		allow(holdfast.MayWithdrawResale, details.ForResale.has(index) && !e.isCalledOff())
@@ -54,10 +54,10 @@ func (s *state) addActionsToView(order uint32, details *orderDetails, v *holdfas
 		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&
 			details.ChangeHolds < holdfast.ChangeHoldsMax)
 		allow(holdfast.StaffMayExchange, isExchangeable)
-		allow(holdfast.StaffMayReseat, (open&^details.ForResale).has(index) && !t.Extra && !e.isCalledOff())
+		allow(holdfast.StaffMayReseat, (open&^details.ForResale).has(index) && !t.AddOn && !e.isCalledOff())
 		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
 	}
-	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.Extra }) &&
+	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&
 		details.ChangeHolds < holdfast.ChangeHoldsMax && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
 		s.checkExchange(o, 0) == holdfast.OK
 	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(e.spec))

@@ -112,7 +112,7 @@ func actInQueue(t *testing.T, state, name string) {
 	switch name {
 	case "LeaveQueue":
 		q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(0)})
-		equal(t, "state of the entry", q.entryView(0).State, holdfast.EntryLeft)
+		equal(t, "state of the entry", q.entryView(0).State, holdfast.QueueEntryLeft)
 	case "StartSession":
 		r := q.entry(0, &command.StartSession{Proof: q.proof(0)})[0]
 		// This test asks whether the action changed anything. TurnMissed does: it puts the visitor back in the queue

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// This file checks tickets in and out. The shard stores only the scans. Whether a ticket is inside, and which entries
+// This file checks tickets in and out. The shard stores only the scans. Whether a ticket is inside, and which check-ins
 // conflict, follows from its scans in the order of their times. So it does not matter in which order offline doors
 // report, and an undo needs no repair.
 
@@ -225,7 +225,7 @@ func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Ver
 	}
 	o := m.state.orders.At(order)
 	details := m.state.detailsOf(o)
-	at := holdfast.ScanSetting{Out: c.Out, Vouchers: c.Vouchers, Admits: e.spec.Admitted(c.Door), Day: e.dayEnds.DayAt(atMs)}
+	at := holdfast.ScanSetting{Out: c.Out, AddOns: c.AddOns, Admits: e.spec.Admitted(c.Door), Day: e.dayEnds.DayAt(atMs)}
 	at.UnknownDoor = c.OfflineMs == 0 && e.spec.IsUnknownDoor(c.Door) // offline, the guest has entered by the name of that time
 	t := m.state.doorTicket(o, &details, int(c.Ticket.Number)-1, m.state.tickets.At(slot))
 	switch v := t.Verdict(c.Ticket, at); {
@@ -316,7 +316,7 @@ func (m *Machine) fillScanResult(c *command.Scan, outcome holdfast.Outcome) {
 	if e == nil || !unrecorded {
 		return
 	}
-	// A refusal needs no record: see holdfast.UnknownScansMax and ScansPerTicketMax. An entry does, also if the ticket has
+	// A refusal needs no record: see holdfast.UnknownScansMax and ScansPerTicketMax. A check-in does, also if the ticket has
 	// become valid between the first try and this one.
 	if verdict, _ := m.verdictOf(e, c, m.state.wallMs); !verdict.Passes() {
 		m.output.result.Scan = &holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out,
@@ -344,7 +344,7 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 	}
 }
 
-// scanView describes a scan. surplus is true for an entry too many: of two entries that conflict, that is the later one.
+// scanView describes a scan. surplus is true for a check-in too many: of two check-ins that conflict, that is the later one.
 func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) {
 	x := e.scans.At(slot)
 	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
@@ -433,7 +433,7 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
 		for index, t := range s.ticketsOf(o) {
-			if t.Extra {
+			if t.AddOn {
 				continue
 			}
 			var v holdfast.Ticket
@@ -623,7 +623,7 @@ func (e *event) wasOutBefore(t *ticketRecord, x *scanRecord) bool {
 		case !e.isSameVisit(t, earlier.AtMs, x.AtMs):
 		case earlier.Verdict == holdfast.ScanGoodbye && (exit == 0 || e.compareScans(slot, exit) > 0):
 			exit = slot
-		// An offline entry may have been a refusal when x was decided: see repeatScan.
+		// An offline check-in may have been a refusal when x was decided: see repeatScan.
 		case earlier.counts() && !earlier.Out && !earlier.Offline && entry == 0:
 			entry = slot
 		}

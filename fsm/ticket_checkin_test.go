@@ -51,7 +51,7 @@ func TestATicketEntersOnce(t *testing.T) {
 	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: holdfast.TicketRef{Order: code.Order, Number: 1}, Door: "Desk"})
 
 	// Another seat gives the ticket a new code, but no second entry.
-	s.must(holdfast.OK, moveSeat(order, 10, 0))
+	s.must(holdfast.OK, reseatCommand(order, 10, 0))
 	s.scan(holdfast.ScanReplaced, command.Scan{Ticket: code, Door: "North", Out: true})
 	s.scan(holdfast.ScanAlreadyIn, command.Scan{Ticket: s.codeOf(order, 1), Door: "North"})
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{11}})
@@ -93,13 +93,13 @@ func TestOfflineScansCountInTheOrderOfTheirTimes(t *testing.T) {
 	equalAll(t, "inside and conflicts", []int{a.Inside, a.Conflicts}, 1, 2)
 }
 
-func TestScansMoveWithTheirEvent(t *testing.T) {
+func TestScansMigrateWithTheirEvent(t *testing.T) {
 	s := newCheckout(t)
 	other := shardWithNeighbour(t, 2)
 	code := s.codeOf(s.paidOrder("pi_1", 10), 1)
 	first := s.scan(holdfast.ScanWelcome, command.Scan{Ticket: code, Door: "North"})
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
-	equal(t, "move", move(s, other), holdfast.OK)
+	equal(t, "migration", migrate(s, other), holdfast.OK)
 	other.scan(holdfast.ScanWelcome, command.Scan{Scan: first.ID, Ticket: code, Door: "North"})
 	other.scan(holdfast.ScanAlreadyIn, command.Scan{Ticket: code, Door: "South"})
 }

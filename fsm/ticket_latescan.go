@@ -12,7 +12,7 @@ import (
 // now. It reports whether it has done so.
 func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 	switch x.Verdict {
-	case holdfast.ScanPassedOn, holdfast.ScanReplaced, holdfast.ScanRefunded, holdfast.ScanUnpaid, holdfast.ScanDisputed,
+	case holdfast.ScanTransferred, holdfast.ScanReplaced, holdfast.ScanRefunded, holdfast.ScanUnpaid, holdfast.ScanDisputed,
 		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanExchanged:
 	default:
 		return false
@@ -22,7 +22,7 @@ func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 	}
 	order, _ := m.findScannedTicket(e, x.Ticket)
 	version, valid := m.state.ticketAsOf(m.state.orders.At(order), int(x.Ticket.Number)-1, x.AtMs)
-	if !valid || !x.Ticket.ByHand() && x.Ticket.Version != version {
+	if !valid || !x.Ticket.IsManual() && x.Ticket.Version != version {
 		return false
 	}
 	x.Verdict = holdfast.ScanWelcome
@@ -37,10 +37,10 @@ func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint32, valid bool) {
 	details := s.detailsOf(o)
 	var ended, returned, disputed, unpaid bool
-	mails := 0
+	emails := 0
 	for _, x := range s.historyOf(&details) {
-		if x.isAboutMail() {
-			mails++
+		if x.isAboutEmail() {
+			emails++
 		}
 		if x.AtMs > atMs {
 			continue
@@ -62,12 +62,12 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 			ended = true
 		case is(changeReturned), is(changeReturnWithdrawn):
 			returned = is(changeReturned)
-		case is(changeReseated), is(changePassedOn), is(changeRecalled), is(changeAddress):
+		case is(changeReseated), is(changeTransferred), is(changeRecalled), is(changeAddress):
 			version++
 		}
 	}
-	// trimHistory drops a change only if no mail but the newest is left.
-	incomplete := details.HistoryCount >= holdfast.HistoryMax && mails <= 1
+	// trimHistory drops a change only if no email but the newest is left.
+	incomplete := details.HistoryCount >= holdfast.HistoryMax && emails <= 1
 	return version, !incomplete && !ended && !returned && !disputed && !unpaid
 }
 
@@ -79,20 +79,20 @@ func (m *Machine) settleLateEntry(e *event, code holdfast.TicketRef) (givenUp bo
 	t, _ := m.findNamedTicket(e.id, m.state.holds.At(o.Hold).ID.Order(), code.Number)
 	ticket := m.state.ticketView(o, &t.details, t.index, m.state.tickets.At(slot))
 	switch {
-	case t.status == holdfast.TicketReturned && e.units.State(ticket.Seat) == holdfast.Free && !m.state.pausedAfterRestore:
+	case t.status == holdfast.TicketReturned && e.units.State(ticket.Seat) == holdfast.Available && !m.state.pausedAfterRestore:
 		m.takeBackReturn(&t)
 		m.changeTerms(e) // the buyer may be over the limit now
 	case ticket.SeatReturned:
 		m.keepSeatOfGuest(e, ticket.Seat)
 		return true
 	}
-	return !code.ByHand() && code.Version < ticket.PassedOnVersion
+	return !code.IsManual() && code.Version < ticket.TransferredVersion
 }
 
-// keepSeatOfGuest blocks a seat that a guest without a valid ticket sits on, if it is free. A seat that waits for its resale
+// keepSeatOfGuest blocks a seat that a guest without a valid ticket sits on, if it is available. A seat that waits for its resale
 // is left alone, because blocking it would refund it.
 func (m *Machine) keepSeatOfGuest(e *event, seat holdfast.SeatIndex) {
-	if e.units.State(seat) == holdfast.Free && m.resales[resaleSeat{e.index, seat}] == 0 {
-		m.transitionUnit(e, seat, holdfast.Free, holdfast.Blocked, 0)
+	if e.units.State(seat) == holdfast.Available && m.resales[resaleSeat{e.index, seat}] == 0 {
+		m.transitionUnit(e, seat, holdfast.Available, holdfast.Blocked, 0)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
-// This file returns single tickets for resale. The seat is free at once, and is sold like any other: to the waitlist
+// This file returns single tickets for resale. The seat is available at once, and is sold like any other: to the waitlist
 // first. The ticket stays open in its order's ledger until the seat is sold and paid for, or the organizer blocks it.
 // Only an order that is paid can return a ticket, so no seat has two returns. docs/concepts/money.md has the rules in words.
 
@@ -27,7 +27,7 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 		return outcome
 	}
 
-	m.withdrawOffers(t.order, 1<<t.index)
+	m.cancelTransfers(t.order, 1<<t.index)
 	m.returnSeats(m.state.orders.At(t.order).Hold, 1<<t.index)
 	m.editDetails(t.order).ForResale |= 1 << t.index
 	ticket := m.state.tickets.Edit(t.slot)
@@ -68,7 +68,7 @@ func (m *Machine) canBeSoldAgain(t *namedTicket) bool {
 	units := &t.e.units
 	seat := m.state.tickets.At(t.slot).Seat
 	allocation := units.SpecAllocation(seat)
-	if units.IsExtra(seat) { // it is sold with any ticket
+	if units.IsAddOn(seat) { // it is sold with any ticket
 		allocation = holdfast.Public
 	}
 	// An earlier return of the seat is still open if its guest had entered: see refundResales.
@@ -107,11 +107,11 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 		return holdfast.TicketNotValid
 	case !t.details.ForResale.has(t.index): // a repeated request
 		return holdfast.OK
-	case !ticket.Extra && m.remainingLimit(t.e, m.state.buyers.At(buyer).ID, m.state.buyers.At(buyer).Tickets) == 0:
+	case !ticket.AddOn && m.remainingLimit(t.e, m.state.buyers.At(buyer).ID, m.state.buyers.At(buyer).Tickets) == 0:
 		return holdfast.BuyerOverLimit
-	case !ticket.Extra && m.checkTraits(t.e, m.state.traitsOf(o), t.e.ticketCount(m.state.holds.At(o.Hold))+1, t.order) != holdfast.OK:
+	case !ticket.AddOn && m.checkTraits(t.e, m.state.traitsOf(o), t.e.ticketCount(m.state.holds.At(o.Hold))+1, t.order) != holdfast.OK:
 		return holdfast.BuyerOverLimit
-	case t.e.units.State(ticket.Seat) != holdfast.Free:
+	case t.e.units.State(ticket.Seat) != holdfast.Available:
 		return holdfast.SeatTaken
 	}
 
@@ -119,7 +119,7 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// takeBackReturn makes a returned ticket valid again. Its seat must be free.
+// takeBackReturn makes a returned ticket valid again. Its seat must be available.
 func (m *Machine) takeBackReturn(t *namedTicket) {
 	ticket := *m.state.tickets.At(t.slot)
 	hold := m.state.orders.At(t.order).Hold
@@ -139,7 +139,7 @@ func (m *Machine) takeBackReturn(t *namedTicket) {
 	h := m.state.holds.Edit(hold)
 	h.Amount = h.Amount + ticket.PriceMinor
 	h.TermsVersion = 0
-	if !ticket.Extra {
+	if !ticket.AddOn {
 		m.state.buyers.Edit(buyer).Tickets++
 	}
 	m.record(t.order, changeReturnWithdrawn.of(1<<t.index, 0))
@@ -154,7 +154,7 @@ func (m *Machine) endResales(order uint32, tickets ticketSet) {
 		if (tickets & details.ForResale).has(index) {
 			delete(m.resales, resaleSeat{e.index, t.Seat})
 			e.units.SetReturned(t.Seat, false)
-			if e.units.HasDayLimits() { // other kinds of ticket may use its places now
+			if e.units.HasDayLimits() { // other ticket types may use its capacity now
 				m.markOffersDue(e)
 			}
 		}
@@ -235,7 +235,7 @@ func (s *state) ticketAt(o *orderRecord, seat holdfast.SeatIndex, among ticketSe
 }
 
 // planResale computes the refund of a returned ticket whose seat is sold or blocked. It is at most what the next buyer has
-// paid for the seat. If the organizer has taken the seat instead, to block it, give it away or move someone to it, the
+// paid for the seat. If the organizer has taken the seat instead, to block it, give it away or reseat someone to it, the
 // refund is not lowered.
 func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) refundPlan {
 	plan := s.planRefund(order, 1<<index, 0, e.paymentRules.KeepFees)

@@ -10,20 +10,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// This file passes tickets on. A ticket stays in its order, and the money with the buyer: only its holder and its
+// This file transfers tickets. A ticket stays in its order, and the money with the buyer: only its holder and its
 // version change. docs/concepts/money.md has the rules in words.
 //
-//	offered ──AcceptTicket──▶ accepted ──the next AcceptTicket, or RecallTicket──▶ past
-//	   └──WithdrawOffer, a new offer, a return, a corrected address, RecallTicket──▶ withdrawn
+//	pending ──AcceptTransfer──▶ accepted ──the next AcceptTransfer, or RecallTicket──▶ past
+//	   └──CancelTransfer, a new transfer, a return, a corrected address, RecallTicket──▶ cancelled
 //
-// A ticket has at most one transfer that is offered, and one that is accepted.
+// A ticket has at most one transfer that is pending, and one that is accepted.
 
-// transferRecord is an offer of a ticket to a friend. It is never deleted, so that offers can be counted. The friend's
+// transferRecord is a transfer of a ticket to a friend. It is never deleted, so that transfers can be counted. The friend's
 // personal data is in state.persons, under the transfer's id. Its size is 64 bytes.
 type transferRecord struct {
 	ID                    holdfast.TransferID
-	MailHash              holdfast.MailHash
-	OfferedMs, AcceptedMs int64  // wall clock
+	EmailHash             holdfast.EmailHash
+	StartedMs, AcceptedMs int64  // wall clock
 	Version               uint32 // the ticket's version after it was accepted; 0: it never was
 	Older                 uint32 // slot in state.transfers of the order's previous transfer; 0: none
 	Person                uint32 // slot in state.persons of the friend's data; derived, see personAt
@@ -40,7 +40,7 @@ func (s *state) findTransfer(details *orderDetails, matches func(*transferRecord
 	return slot
 }
 
-// transferIn returns the slot of the ticket's transfer that is offered, or of the one that is accepted, or 0.
+// transferIn returns the slot of the ticket's transfer that is pending, or of the one that is accepted, or 0.
 func (s *state) transferIn(details *orderDetails, index int, state holdfast.TransferState) uint32 {
 	return s.findTransfer(details, func(x *transferRecord) bool { return int(x.Index) == index && x.State == state })
 }
@@ -83,8 +83,8 @@ func (m *Machine) indexTransfers() {
 	}
 }
 
-// passedOn returns the tickets of an order that others hold.
-func (s *state) passedOn(details *orderDetails) (set ticketSet) {
+// transferred returns the tickets of an order that others hold.
+func (s *state) transferred(details *orderDetails) (set ticketSet) {
 	for _, x := range s.transfersOf(details) {
 		if x.State == holdfast.TransferAccepted {
 			set |= 1 << x.Index
@@ -100,14 +100,14 @@ func (s *state) addHolderToView(details *orderDetails, index int, v *holdfast.Ti
 		return
 	}
 	x := s.transfers.At(slot)
-	v.PassedOnVersion = x.Version
+	v.TransferredVersion = x.Version
 	if x.State == holdfast.TransferAccepted {
 		v.Holder = x.ID
 	}
 }
 
 func (x *transferRecord) hasExpired(wallMs int64) bool {
-	return wallMs >= x.OfferedMs+holdfast.TransferOfferLife.Milliseconds()
+	return wallMs >= x.StartedMs+holdfast.PendingTransferLife.Milliseconds()
 }
 
 // namedTicket is the ticket that a command is about. details is a copy.
@@ -160,16 +160,16 @@ func (m *Machine) checkUsable(t *namedTicket) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkMayPassOn returns OK if the event's rules and the ticket's state allow a transfer now.
-func (m *Machine) checkMayPassOn(t *namedTicket) holdfast.Outcome {
+// checkMayTransfer returns OK if the event's rules and the ticket's state allow a transfer now.
+func (m *Machine) checkMayTransfer(t *namedTicket) holdfast.Outcome {
 	if !t.e.spec.Transfers.IsOpen(t.e.spec, m.state.wallMs) {
 		return holdfast.TransferNotAllowed
 	}
 	return m.checkUsable(t)
 }
 
-// offerTicket records an offer, and mails it to the friend.
-func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
+// startTransfer records a transfer, and emails it to the friend.
+func (m *Machine) startTransfer(c *command.StartTransfer) holdfast.Outcome {
 	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
 	earlier, _ := m.findTransferByID(c.Transfer)
 	switch {
@@ -183,66 +183,66 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 	case m.state.tickets.At(t.slot).Version != c.Version:
 		return holdfast.TicketChanged
 	}
-	if outcome := m.checkMayPassOn(&t); outcome != holdfast.OK {
+	if outcome := m.checkMayTransfer(&t); outcome != holdfast.OK {
 		return outcome
 	}
-	offers := 0
+	started := 0
 	for _, x := range m.state.transfersOf(&t.details) {
 		if int(x.Index) != t.index {
 			continue
 		}
-		offers++
-		if x.State == holdfast.TransferOffered && !x.hasExpired(m.state.wallMs) {
-			return holdfast.TransferPending
+		started++
+		if x.State == holdfast.TransferPending && !x.hasExpired(m.state.wallMs) {
+			return holdfast.TransferAlreadyPending
 		}
 	}
-	if offers >= holdfast.TransfersPerTicketMax {
+	if started >= holdfast.TransfersPerTicketMax {
 		return holdfast.TransferLimit
 	}
 
-	m.withdrawOffers(t.order, 1<<t.index)
-	x := transferRecord{ID: c.Transfer, MailHash: c.MailHash, OfferedMs: m.state.wallMs, Index: uint8(t.index),
-		State: holdfast.TransferOffered}
+	m.cancelTransfers(t.order, 1<<t.index)
+	x := transferRecord{ID: c.Transfer, EmailHash: c.EmailHash, StartedMs: m.state.wallMs, Index: uint8(t.index),
+		State: holdfast.TransferPending}
 	if len(c.Person) > 0 {
 		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
 	m.state.changeAddresses(t.order, func() { m.state.appendTransfer(m.editDetails(t.order), x) })
 	m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), t.order)
-	m.record(t.order, changeOffered.of(1<<t.index, 0))
-	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
+	m.record(t.order, changeTransferStarted.of(1<<t.index, 0))
+	m.emailFriend(t.order, &x, holdfast.NotificationTransferStarted)
 	return holdfast.OK
 }
 
-// withdrawOffer ends an offer. It is too late for that once the friend has accepted.
-func (m *Machine) withdrawOffer(c *command.WithdrawOffer) holdfast.Outcome {
+// cancelTransfer ends a transfer. It is too late for that once the friend has accepted.
+func (m *Machine) cancelTransfer(c *command.CancelTransfer) holdfast.Outcome {
 	slot, t, outcome := m.findNamedTransfer(c.Event, c.Order, c.Transfer)
 	if outcome != holdfast.OK {
 		return outcome
 	}
 	switch m.state.transfers.At(slot).State {
-	case holdfast.TransferOffered:
-		m.withdrawOffers(t.order, 1<<t.index)
+	case holdfast.TransferPending:
+		m.cancelTransfers(t.order, 1<<t.index)
 	case holdfast.TransferAccepted, holdfast.TransferPast:
 		return holdfast.TransferEnded
 	}
 	return holdfast.OK
 }
 
-// withdrawOffers ends the offers of these tickets, and deletes the friends' addresses.
-func (m *Machine) withdrawOffers(order uint32, tickets ticketSet) {
+// cancelTransfers ends the transfers of these tickets, and deletes the friends' addresses.
+func (m *Machine) cancelTransfers(order uint32, tickets ticketSet) {
 	details := m.state.detailsOf(m.state.orders.At(order))
 	for slot := details.NewestTransfer; slot != 0; slot = m.state.transfers.At(slot).Older {
-		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferOffered && tickets.has(int(x.Index)) {
-			m.state.transfers.Edit(slot).State = holdfast.TransferWithdrawn
+		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferPending && tickets.has(int(x.Index)) {
+			m.state.transfers.Edit(slot).State = holdfast.TransferCancelled
 			m.deletePerson(x.ID.Hold())
-			m.record(order, changeOfferWithdrawn.of(1<<x.Index, 0))
+			m.record(order, changeTransferCancelled.of(1<<x.Index, 0))
 		}
 	}
 }
 
-// acceptTicket makes the friend the ticket's holder. A ticket that is passed on to the order's own address returns to
+// acceptTransfer makes the friend the ticket's holder. A ticket that is transferred to the order's own address returns to
 // the order, so that its buyer can return it for a refund.
-func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
+func (m *Machine) acceptTransfer(c *command.AcceptTransfer) holdfast.Outcome {
 	slot, t, outcome := m.findNamedTransfer(c.Event, c.Order, c.Transfer)
 	if outcome != holdfast.OK {
 		return outcome
@@ -250,10 +250,10 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 	switch x := m.state.transfers.At(slot); {
 	case x.Version != 0: // a repeated request
 		return holdfast.OK
-	case x.State != holdfast.TransferOffered || x.hasExpired(m.state.wallMs):
+	case x.State != holdfast.TransferPending || x.hasExpired(m.state.wallMs):
 		return holdfast.TransferEnded
 	}
-	if outcome := m.checkMayPassOn(&t); outcome != holdfast.OK {
+	if outcome := m.checkMayTransfer(&t); outcome != holdfast.OK {
 		return outcome
 	}
 
@@ -265,18 +265,18 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 	if len(c.Person) > 0 {
 		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
-	if x.MailHash == t.details.MailHash && x.MailHash != (holdfast.MailHash{}) {
+	if x.EmailHash == t.details.EmailHash && x.EmailHash != (holdfast.EmailHash{}) {
 		x.State = holdfast.TransferPast
-		m.mailFriend(t.order, previous, holdfast.NotificationPassedOn)
+		m.emailFriend(t.order, previous, holdfast.NotificationTransferred)
 		m.record(t.order, changeRecalled.of(1<<t.index, 0))
 		return holdfast.OK
 	}
-	m.mailFriend(t.order, x, holdfast.NotificationTicketReceived)
+	m.emailFriend(t.order, x, holdfast.NotificationTicketReceived)
 	if previous == nil {
-		m.record(t.order, changePassedOn.of(1<<t.index, 0))
+		m.record(t.order, changeTransferred.of(1<<t.index, 0))
 	} else {
-		m.mailFriend(t.order, previous, holdfast.NotificationPassedOn)
-		m.record(t.order, changePassedOn.withoutMail().of(1<<t.index, 0))
+		m.emailFriend(t.order, previous, holdfast.NotificationTransferred)
+		m.record(t.order, changeTransferred.withoutEmail().of(1<<t.index, 0))
 	}
 	return holdfast.OK
 }
@@ -297,23 +297,23 @@ func (m *Machine) takeFromHolder(t *namedTicket) *transferRecord {
 // recallTicket gives a ticket back to its buyer, whatever the event's deadline says.
 func (m *Machine) recallTicket(c *command.RecallTicket) holdfast.Outcome {
 	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
-	if outcome != holdfast.OK || !m.state.passedOn(&t.details).has(t.index) {
+	if outcome != holdfast.OK || !m.state.transferred(&t.details).has(t.index) {
 		return outcome
 	}
 	if outcome := m.checkUsable(&t); outcome != holdfast.OK {
 		return outcome
 	}
 
-	m.withdrawOffers(t.order, 1<<t.index)
-	m.mailFriend(t.order, m.takeFromHolder(&t), holdfast.NotificationRecalled)
+	m.cancelTransfers(t.order, 1<<t.index)
+	m.emailFriend(t.order, m.takeFromHolder(&t), holdfast.NotificationRecalled)
 	m.record(t.order, changeRecalled.of(1<<t.index, 0))
 	return holdfast.OK
 }
 
-// reissueTickets raises the versions of the tickets that the buyer holds, and ends their offers, after the order's
-// address was corrected. Tickets that were passed on stay as they are. It returns the others.
+// reissueTickets raises the versions of the tickets that the buyer holds, and ends their transfers, after the order's
+// address was corrected. Tickets that were transferred stay as they are. It returns the others.
 func (m *Machine) reissueTickets(order uint32) ticketSet {
-	own := m.state.allTickets(m.state.orders.At(order)) &^ m.state.passedOn(m.editDetails(order))
+	own := m.state.allTickets(m.state.orders.At(order)) &^ m.state.transferred(m.editDetails(order))
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		slot = t.Next
@@ -321,22 +321,22 @@ func (m *Machine) reissueTickets(order uint32) ticketSet {
 			t.Version++
 		}
 	}
-	m.withdrawOffers(order, own)
+	m.cancelTransfers(order, own)
 	return own
 }
 
-// mailFriend adds a mail to the friend of a transfer to the outbox. x may be nil.
-func (m *Machine) mailFriend(order uint32, x *transferRecord, reason holdfast.NotificationReason) {
-	if x != nil && x.MailHash != (holdfast.MailHash{}) {
+// emailFriend adds an email to the friend of a transfer to the outbox. x may be nil.
+func (m *Machine) emailFriend(order uint32, x *transferRecord, reason holdfast.NotificationReason) {
+	if x != nil && x.EmailHash != (holdfast.EmailHash{}) {
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Reason: reason,
 			Order: order, Event: m.state.holds.At(m.state.orders.At(order).Hold).Event, Tickets: 1 << x.Index,
 			Offer: x.ID.Hold()})
 	}
 }
 
-// mailHolders tells the friends who hold some of these tickets of a change. Their tickets that the organizer has refunded
+// emailHolders tells the friends who hold some of these tickets of a change. Their tickets that the organizer has refunded
 // no longer concern them.
-func (m *Machine) mailHolders(order uint32, reason holdfast.NotificationReason, tickets ticketSet) {
+func (m *Machine) emailHolders(order uint32, reason holdfast.NotificationReason, tickets ticketSet) {
 	slot := m.state.orders.At(order).Details
 	if slot == 0 {
 		return
@@ -345,7 +345,7 @@ func (m *Machine) mailHolders(order uint32, reason holdfast.NotificationReason, 
 	tickets &^= details.Refunded &^ details.RefundedWithEvent
 	for _, x := range m.state.transfersOf(details) {
 		if x.State == holdfast.TransferAccepted && tickets.has(int(x.Index)) {
-			m.mailFriend(order, x, reason)
+			m.emailFriend(order, x, reason)
 		}
 	}
 }
@@ -356,8 +356,8 @@ func (s *state) transferViews(details *orderDetails) (views []holdfast.Transfer)
 			ID:         x.ID,
 			Ticket:     holdfast.TicketNumber(x.Index + 1),
 			State:      x.State,
-			MailHash:   x.MailHash,
-			OfferedAt:  holdfast.WallTime(x.OfferedMs),
+			EmailHash:  x.EmailHash,
+			StartedAt:  holdfast.WallTime(x.StartedMs),
 			AcceptedAt: holdfast.WallTime(x.AcceptedMs),
 		})
 	}
@@ -368,7 +368,7 @@ func (s *state) transferViews(details *orderDetails) (views []holdfast.Transfer)
 func (s *state) transferIDs() map[holdfast.HoldID]bool {
 	ids := map[holdfast.HoldID]bool{}
 	for _, x := range s.transfers.All() {
-		if x.State != holdfast.TransferWithdrawn {
+		if x.State != holdfast.TransferCancelled {
 			ids[x.ID.Hold()] = true
 		}
 	}
@@ -381,8 +381,8 @@ func (s *state) writeTransfers(details *orderDetails, f *frame.Writer) {
 	for _, x := range all {
 		f.Record()
 		f.Bytes(x.ID[:])
-		f.Bytes(x.MailHash[:])
-		writeAmounts(f, x.OfferedMs, x.AcceptedMs)
+		f.Bytes(x.EmailHash[:])
+		writeAmounts(f, x.StartedMs, x.AcceptedMs)
 		f.U32(x.Version)
 		f.U8(x.Index)
 		f.U8(uint8(x.State))
@@ -391,8 +391,8 @@ func (s *state) writeTransfers(details *orderDetails, f *frame.Writer) {
 
 func (s *state) readTransfers(details *orderDetails, f *frame.Reader) {
 	for range f.Count("transfers", holdfast.UnitsPerHoldMax*holdfast.TransfersPerTicketMax) {
-		x := transferRecord{ID: f.ID(), MailHash: f.ID()}
-		readAmounts(f, &x.OfferedMs, &x.AcceptedMs)
+		x := transferRecord{ID: f.ID(), EmailHash: f.ID()}
+		readAmounts(f, &x.StartedMs, &x.AcceptedMs)
 		x.Version = f.U32()
 		x.Index = f.U8()
 		x.State = holdfast.TransferState(f.U8())
@@ -408,7 +408,7 @@ func (s *state) validateTransfers(o *orderRecord) error {
 	details := s.detailsOf(o)
 	all := s.allTickets(o)
 	for _, x := range s.transfersOf(&details) {
-		if !all.has(int(x.Index)) || x.State < holdfast.TransferOffered || x.State > holdfast.TransferPast {
+		if !all.has(int(x.Index)) || x.State < holdfast.TransferPending || x.State > holdfast.TransferPast {
 			return fmt.Errorf("invalid transfer: %+v", *x)
 		}
 	}

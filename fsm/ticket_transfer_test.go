@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// Tests of passing tickets on and returning them. Seat 0 costs 50.00, and seats 10 and 11 cost 30.00. The buyer's mail
+// Tests of transferring tickets and returning them. Seat 0 costs 50.00, and seats 10 and 11 cost 30.00. The buyer's email
 // hash is 1.
 
 // newHandovers returns a sale that allows transfers until the start, and returns until two hours before it.
@@ -29,30 +29,30 @@ func (s *shard) ticketNow(order holdfast.OrderID, number holdfast.TicketNumber) 
 	return o.Tickets[number-1]
 }
 
-func (s *shard) offerTo(friend byte, order holdfast.OrderID, number holdfast.TicketNumber) *command.OfferTicket {
-	return &command.OfferTicket{Order: order, Ticket: number, Version: s.ticketNow(order, number).Version,
-		Transfer: holdfast.NewTransferID(theEvent, time.Unix(int64(s.index), 0), [6]byte{friend}),
-		MailHash: holdfast.MailHash{friend}, Person: []byte{friend}}
+func (s *shard) transferTo(friend byte, order holdfast.OrderID, number holdfast.TicketNumber) *command.StartTransfer {
+	return &command.StartTransfer{Order: order, Ticket: number, Version: s.ticketNow(order, number).Version,
+		Transfer:  holdfast.NewTransferID(theEvent, time.Unix(int64(s.index), 0), [6]byte{friend}),
+		EmailHash: holdfast.EmailHash{friend}, Person: []byte{friend}}
 }
 
-func (s *shard) passOn(friend byte, order holdfast.OrderID, number holdfast.TicketNumber) holdfast.TransferID {
+func (s *shard) transferTicket(friend byte, order holdfast.OrderID, number holdfast.TicketNumber) holdfast.TransferID {
 	s.Helper()
-	offer := s.offerTo(friend, order, number)
-	s.must(holdfast.OK, offer)
-	s.must(holdfast.OK, &command.AcceptTicket{Order: order, Transfer: offer.Transfer})
-	return offer.Transfer
+	started := s.transferTo(friend, order, number)
+	s.must(holdfast.OK, started)
+	s.must(holdfast.OK, &command.AcceptTransfer{Order: order, Transfer: started.Transfer})
+	return started.Transfer
 }
 
-// mailed completes all effects, and lists the mails as "reason:friend", where 0 is the buyer.
-func (s *shard) mailed() string {
-	var mails []string
+// emailed completes all effects, and lists the emails as "reason:friend", where 0 is the buyer.
+func (s *shard) emailed() string {
+	var emails []string
 	for _, x := range s.m.Effects(0, 1000) {
 		if x.Kind == holdfast.EffectReceipt {
-			mails = append(mails, fmt.Sprintf("%s:%d", x.Reason, x.Transfer[10]))
+			emails = append(emails, fmt.Sprintf("%s:%d", x.Reason, x.Transfer[10]))
 		}
 	}
 	s.finishEffects()
-	return fmt.Sprint(mails)
+	return fmt.Sprint(emails)
 }
 
 // refundedNow completes all effects, and returns what the provider has refunded of the payment pi_1.
@@ -61,49 +61,49 @@ func (s *shard) refundedNow() int64 {
 	return refunds["pi_1"]
 }
 
-func TestATicketIsPassedOnTwiceAndComesBack(t *testing.T) {
+func TestATicketIsTransferredTwiceAndComesBack(t *testing.T) {
 	s := newHandovers(t)
 	order := s.paidOrder("pi_1", 10, 11)
-	stale := s.offerTo(9, order, 1)
-	ann := s.passOn(7, order, 1)
-	equal(t, "mails", s.mailed(), "[transfer_offered:7 ticket_received:7 passed_on:0]")
+	stale := s.transferTo(9, order, 1)
+	ann := s.transferTicket(7, order, 1)
+	equal(t, "emails", s.emailed(), "[transfer_started:7 ticket_received:7 transferred:0]")
 	got := s.ticketNow(order, 1)
-	equal(t, "ticket", fmt.Sprint(got.Holder, got.Version, got.PassedOnVersion, got.Status),
+	equal(t, "ticket", fmt.Sprint(got.Holder, got.Version, got.TransferredVersion, got.Status),
 		fmt.Sprint(ann, 1, 1, holdfast.TicketValid))
 	equal(t, "version of the other ticket", s.ticketNow(order, 2).Version, 0)
 	s.must(holdfast.TicketChanged, stale)
-	s.must(holdfast.OK, &command.AcceptTicket{Order: order, Transfer: ann})
-	s.must(holdfast.TransferEnded, &command.WithdrawOffer{Order: order, Transfer: ann})
+	s.must(holdfast.OK, &command.AcceptTransfer{Order: order, Transfer: ann})
+	s.must(holdfast.TransferEnded, &command.CancelTransfer{Order: order, Transfer: ann})
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnTicket{Order: order, Ticket: 1, Version: 1})
 
-	bob := s.passOn(8, order, 1)
-	equal(t, "mails", s.mailed(), "[transfer_offered:8 ticket_received:8 passed_on:7]")
-	s.must(holdfast.OK, &command.AcceptTicket{Order: order, Transfer: ann})
+	bob := s.transferTicket(8, order, 1)
+	equal(t, "emails", s.emailed(), "[transfer_started:8 ticket_received:8 transferred:7]")
+	s.must(holdfast.OK, &command.AcceptTransfer{Order: order, Transfer: ann})
 	equal(t, "holder after the first link is used again", s.ticketNow(order, 1).Holder, bob)
 
-	s.passOn(1, order, 1)
-	equal(t, "mails", s.mailed(), "[transfer_offered:1 passed_on:8 recalled:0]")
+	s.transferTicket(1, order, 1)
+	equal(t, "emails", s.emailed(), "[transfer_started:1 transferred:8 recalled:0]")
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1, Version: 3})
 }
 
-func TestACorrectedAddressLeavesPassedOnTicketsAlone(t *testing.T) {
+func TestACorrectedAddressLeavesTransferredTicketsAlone(t *testing.T) {
 	s := newHandovers(t)
 	order := s.paidOrder("pi_1", 10, 11)
-	s.passOn(7, order, 1)
-	byFriend := s.offerTo(8, order, 1)
+	s.transferTicket(7, order, 1)
+	byFriend := s.transferTo(8, order, 1)
 	s.must(holdfast.OK, byFriend)
-	byBuyer := s.offerTo(9, order, 2)
+	byBuyer := s.transferTo(9, order, 2)
 	s.must(holdfast.OK, byBuyer)
-	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{2}})
+	s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{2}})
 	equalAll(t, "versions", []uint32{s.ticketNow(order, 1).Version, s.ticketNow(order, 2).Version}, 1, 1)
-	s.must(holdfast.TransferEnded, &command.AcceptTicket{Order: order, Transfer: byBuyer.Transfer})
+	s.must(holdfast.TransferEnded, &command.AcceptTransfer{Order: order, Transfer: byBuyer.Transfer})
 	_, stored := s.m.Person(byBuyer.Transfer.Hold())
-	equal(t, "the address of a withdrawn offer is stored", stored, false)
-	s.must(holdfast.OK, &command.AcceptTicket{Order: order, Transfer: byFriend.Transfer})
+	equal(t, "the address of a cancelled transfer is stored", stored, false)
+	s.must(holdfast.OK, &command.AcceptTransfer{Order: order, Transfer: byFriend.Transfer})
 
 	s.finishEffects()
 	s.must(holdfast.OK, &command.RecallTicket{Order: order, Ticket: 1})
-	equal(t, "mails", s.mailed(), "[recalled:8 recalled:0]")
+	equal(t, "emails", s.emailed(), "[recalled:8 recalled:0]")
 	equal(t, "version", s.ticketNow(order, 1).Version, 3)
 	s.must(holdfast.OK, &command.ErasePerson{Hold: byFriend.Transfer.Hold()})
 	_, stored = s.m.Person(byFriend.Transfer.Hold())
@@ -113,20 +113,20 @@ func TestACorrectedAddressLeavesPassedOnTicketsAlone(t *testing.T) {
 func TestHoldersHearOfWhatConcernsTheirTicket(t *testing.T) {
 	s := newHandovers(t)
 	order := s.paidOrder("pi_1", 0, 10, 11)
-	s.passOn(7, order, 2)
-	s.passOn(8, order, 3)
+	s.transferTicket(7, order, 2)
+	s.transferTicket(8, order, 3)
 	s.finishEffects()
-	s.must(holdfast.OK, moveSeat(order, 10, 12))
-	equal(t, "mails", s.mailed(), "[moved:0 moved:7]")
+	s.must(holdfast.OK, reseatCommand(order, 10, 12))
+	equal(t, "emails", s.emailed(), "[reseated:0 reseated:7]")
 	s.must(holdfast.OK, postponeTo(2*day, day))
-	equal(t, "mails", s.mailed(), "[postponed:0 postponed:7 postponed:8]")
+	equal(t, "emails", s.emailed(), "[postponed:0 postponed:7 postponed:8]")
 	s.must(holdfast.OK, &command.ReturnOrder{Order: order})
 	equal(t, "refund of the one ticket that the buyer has", s.refundedNow(), 5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: order})
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{11}})
-	equal(t, "mails", s.mailed(), "[refunded:8]")
+	equal(t, "emails", s.emailed(), "[refunded:8]")
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
-	equal(t, "mails", s.mailed(), "[event_cancelled:0 event_cancelled:7]")
+	equal(t, "emails", s.emailed(), "[event_cancelled:0 event_cancelled:7]")
 }
 
 func TestHandoversEndAtTheirDeadlines(t *testing.T) {
@@ -136,14 +136,14 @@ func TestHandoversEndAtTheirDeadlines(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
 	s.at(day - 2*hour)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnTicket{Order: order, Ticket: 2})
-	offer := s.offerTo(7, order, 2)
-	s.must(holdfast.OK, offer)
+	started := s.transferTo(7, order, 2)
+	s.must(holdfast.OK, started)
 	s.at(day)
-	s.must(holdfast.TransferNotAllowed, &command.AcceptTicket{Order: order, Transfer: offer.Transfer})
+	s.must(holdfast.TransferNotAllowed, &command.AcceptTransfer{Order: order, Transfer: started.Transfer})
 	s.must(holdfast.OK, &command.WithdrawReturn{Order: order, Ticket: 1})
 	equal(t, "status", s.ticketNow(order, 1).Status, holdfast.TicketValid)
 	s.must(holdfast.OK, postponeTo(2*day, 0))
-	s.must(holdfast.OK, &command.AcceptTicket{Order: order, Transfer: offer.Transfer})
+	s.must(holdfast.OK, &command.AcceptTransfer{Order: order, Transfer: started.Transfer})
 }
 
 func TestAReturnIsRefundedOnceWhenItsSeatIsPaidFor(t *testing.T) {
@@ -161,7 +161,7 @@ func TestAReturnIsRefundedOnceWhenItsSeatIsPaidFor(t *testing.T) {
 	for range 3 {
 		s.entry(500)
 	}
-	equal(t, "seat after a failed capture", s.m.event(theEvent).units.State(10), holdfast.Free)
+	equal(t, "seat after a failed capture", s.m.event(theEvent).units.State(10), holdfast.Available)
 	equal(t, "refund after a failed capture", s.refundedNow(), 0)
 
 	second := s.capturingOrder("pi_3", 10)
@@ -186,8 +186,8 @@ func TestWhatEndsAReturn(t *testing.T) {
 			s.capturingOrder("pi_2", 10)
 		}, 3000},
 		"reseat onto it": {func(s *shard, order holdfast.OrderID) {
-			s.must(holdfast.SeatNotInOrder, moveSeat(order, 10, 11))
-			s.must(holdfast.OK, moveSeat(order, 0, 10))
+			s.must(holdfast.SeatNotInOrder, reseatCommand(order, 10, 11))
+			s.must(holdfast.OK, reseatCommand(order, 0, 10))
 		}, 3000},
 		"return after a postponement": {func(s *shard, order holdfast.OrderID) {
 			s.must(holdfast.OK, postponeTo(2*day, day))
@@ -225,12 +225,12 @@ func TestAReturnedSeatGoesToTheWaitlist(t *testing.T) {
 		others = append(others, seat)
 	}
 	s.must(holdfast.OK, &command.Block{Seats: slices.Delete(others, 10, 11)})
-	offer := holdfast.NewOfferID(theEvent, time.Unix(1, 0), [6]byte{1})
+	waitlistOffer := holdfast.NewOfferID(theEvent, time.Unix(1, 0), [6]byte{1})
 	s.must(holdfast.OK,
-		&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{5}}, WithoutEntry: true, Count: 1,
-			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: offer, Person: []byte{1}})
+		&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{5}}, WithoutQueueEntry: true, Count: 1,
+			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: waitlistOffer, Person: []byte{1}})
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
-	held, _ := s.m.Hold(offer)
+	held, _ := s.m.Hold(waitlistOffer)
 	equalAll(t, "seats offered", held.Seats, 10)
 	s.must(holdfast.SeatTaken, &command.WithdrawReturn{Order: order, Ticket: 1})
 }
@@ -243,12 +243,12 @@ func TestOnlyTheHoldersCodeEnters(t *testing.T) {
 		return s.must(holdfast.OK, &command.Scan{Scan: holdfast.ScanID{byte(s.index)}, Door: "north",
 			Ticket: o.TicketRef(o.Tickets[number-1])}).Scan.Verdict
 	}
-	s.passOn(7, order, 1)
+	s.transferTicket(7, order, 1)
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 2})
 	after, _ := s.m.Order(order)
 	equalAll(t, "verdicts", []holdfast.Verdict{scan(before, 1), scan(after, 1), scan(after, 2)},
-		holdfast.ScanPassedOn, holdfast.ScanWelcome, holdfast.ScanOnResale)
-	s.must(holdfast.TicketUsed, s.offerTo(8, order, 1))
+		holdfast.ScanTransferred, holdfast.ScanWelcome, holdfast.ScanOnResale)
+	s.must(holdfast.TicketUsed, s.transferTo(8, order, 1))
 	s.must(holdfast.OK, &command.WithdrawReturn{Order: order, Ticket: 2})
 	equal(t, "the old code of a ticket that was taken back", scan(before, 2), holdfast.ScanWelcome)
 	s.must(holdfast.TicketUsed, &command.ReturnTicket{Order: order, Ticket: 2})
@@ -258,8 +258,8 @@ func TestATicketThatHasLeftCannotChangeHands(t *testing.T) {
 	s := newHandovers(t)
 	order := s.paidOrder("pi_1", 10)
 	o, _ := s.m.Order(order)
-	offer := s.offerTo(7, order, 1)
-	s.must(holdfast.OK, offer)
+	started := s.transferTo(7, order, 1)
+	s.must(holdfast.OK, started)
 	in := holdfast.ScanID{1}
 	out := holdfast.ScanID{2}
 	ticket := o.TicketRef(o.Tickets[0])
@@ -267,8 +267,8 @@ func TestATicketThatHasLeftCannotChangeHands(t *testing.T) {
 	left := s.must(holdfast.OK, &command.Scan{Scan: out, Door: "north", Ticket: ticket, Out: true})
 	equal(t, "verdict", left.Scan.Verdict, holdfast.ScanGoodbye)
 
-	s.must(holdfast.TicketUsed, &command.AcceptTicket{Order: order, Transfer: offer.Transfer})
-	s.must(holdfast.TicketUsed, s.offerTo(8, order, 1))
+	s.must(holdfast.TicketUsed, &command.AcceptTransfer{Order: order, Transfer: started.Transfer})
+	s.must(holdfast.TicketUsed, s.transferTo(8, order, 1))
 	s.must(holdfast.TicketUsed, &command.ReturnTicket{Order: order, Ticket: 1})
 
 	s.must(holdfast.OK, &command.UndoScan{Scan: out})
@@ -276,13 +276,13 @@ func TestATicketThatHasLeftCannotChangeHands(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
 }
 
-// The address of a withdrawn offer is deleted. Under the same id, its order would lead to the address of another's friend.
-func TestTheIDOfAnOfferIsUsedOnce(t *testing.T) {
+// The address of a cancelled transfer is deleted. Under the same id, its order would lead to the address of another's friend.
+func TestTheIDOfATransferIsUsedOnce(t *testing.T) {
 	s := newHandovers(t)
-	first := s.offerTo(2, s.paidOrder("pi_1", 0), 1)
+	first := s.transferTo(2, s.paidOrder("pi_1", 0), 1)
 	s.must(holdfast.OK, first)
-	s.must(holdfast.OK, &command.WithdrawOffer{Order: first.Order, Transfer: first.Transfer})
-	second := s.offerTo(3, s.paidOrder("pi_2", 1), 1)
+	s.must(holdfast.OK, &command.CancelTransfer{Order: first.Order, Transfer: first.Transfer})
+	second := s.transferTo(3, s.paidOrder("pi_2", 1), 1)
 	second.Transfer = first.Transfer
 	s.must(holdfast.CommandReused, second)
 }

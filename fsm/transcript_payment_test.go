@@ -23,7 +23,7 @@ import (
 //
 //	rules fee-order=100 tax=1900 keep-fees promo=HALF:50%:2 …   puts the event on sale; its seats 1 to 9 cost 1000
 //	h1 = hold ann 1 2                                           units by number
-//	quote h1 HALF, begin h1 #1 2000 at-once promo=HALF mail     amounts are in minor units of the event's currency
+//	quote h1 HALF, begin h1 #1 2000 at-once promo=HALF email     amounts are in minor units of the event's currency
 //	sell h1 #1 2000 pi_1, sell h1 free, sell h1 invoiced 2000 ref
 //	attach h1 #1 pi_1, fail h1 #1 pi_1
 //	unmatched h1 #1 2000 pi_9 captured                              reports an unmatched payment
@@ -270,8 +270,8 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 			switch {
 			case w == "at-once":
 				c.Capture = holdfast.CaptureAutomatic
-			case w == "mail":
-				c.MailHash = holdfast.MailHash{1}
+			case w == "email":
+				c.EmailHash = holdfast.EmailHash{1}
 			case promo:
 				c.Promo = promoNamed(code)
 			}
@@ -417,7 +417,7 @@ func (s *paymentTranscript) showState() (lines []string) {
 	for _, e := range s.m.Effects(1, 100) {
 		switch {
 		case e.State == holdfast.EffectDeadLettered:
-			lines = append(lines, fmt.Sprintf("  parked %s: %s", e.ID, aboutEffect(e)))
+			lines = append(lines, fmt.Sprintf("  dead-lettered %s: %s", e.ID, aboutEffect(e)))
 		case e.NotBefore > s.m.Clock():
 			lines = append(lines, fmt.Sprintf("  in %s %s: %s", s.m.Clock().Until(e.NotBefore), e.ID, aboutEffect(e)))
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
-// This file implements the waitlist, which buyers can join only while no seats that they want are free. When seats
-// become free again, they are offered to the first waiting buyer whose request they match. This happens within the same
+// This file implements the waitlist, which buyers can join only while no seats that they want are available. When seats
+// become available again, they are offered to the first waiting buyer whose request they match. This happens within the same
 // log entry, so nobody else can take them. An offer is a normal hold; if it expires or is released, the seats go to the
 // next buyer.
 //
@@ -19,7 +19,7 @@ import (
 // advantage, and a buyer gets no offer before everyone ahead in the queue has been called. Buyers who were not in the
 // waiting room go to the end, and get their offers by email.
 
-// selection returns the units that the entry waits for: adjacent seats, places of a general-admission section, or a
+// selection returns the units that the entry waits for: adjacent seats, tickets of a general-admission section, or a
 // wheelchair space with its companions.
 func (r *waitlistEntry) selection(e *event) command.SeatSelection {
 	if r.Wheelchair {
@@ -71,9 +71,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer,
 		Wheelchair: c.Wheelchair, Traits: entryTraitsOf(&c.Traits)}
 	selections := []command.SeatSelection{entry.selection(e)}
-	// Buyers cannot wait for an extra such as parking, because its tier has no seats to offer.
-	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra
-	if extra || !entry.isPossible(e) || !e.validSelections(entry.allocation(e), selections) {
+	// Buyers cannot wait for an add-on such as parking, because its tier has no seats to offer.
+	addOn := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].AddOn
+	if addOn || !entry.isPossible(e) || !e.validSelections(entry.allocation(e), selections) {
 		return holdfast.SelectionInvalid
 	}
 	if c.Count > e.rules.SeatsPerHold {
@@ -104,7 +104,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.BuyerBanned
 	}
 	switch {
-	case !c.WithoutEntry:
+	case !c.WithoutQueueEntry:
 		slot = m.ensureQueueEntry(e, &c.Proof)
 	case slot == 0:
 		slot = m.addBuyer(e, c.Key.Buyer())
@@ -132,7 +132,7 @@ func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Ou
 		return e.saleRefusal()
 	case e != nil && e.inBallotPhase:
 		return holdfast.BallotOnly
-	case e != nil && c.WithoutEntry && !e.needsSession:
+	case e != nil && c.WithoutQueueEntry && !e.needsSession:
 		return holdfast.OK
 	}
 	room := m.state.roomOf(e)
@@ -140,14 +140,14 @@ func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Ou
 		return o
 	}
 	state, hasEntry := m.queueStateOf(m.findBuyer(room, c.Key.Buyer()))
-	hasTurnInRoom := room != e && hasEntry && state == holdfast.EntryAdmitted
+	hasTurnInRoom := room != e && hasEntry && state == holdfast.QueueEntryAdmitted
 	othersWait := room.queue.state != holdfast.QueueOver && room.queue.calledUpTo < room.queue.tail
 	units := e.units.Sellable()
-	unsold := units[holdfast.Free] + units[holdfast.Held] + units[holdfast.Paying]
+	unsold := units[holdfast.Available] + units[holdfast.Held] + units[holdfast.Paying]
 	switch {
-	case !c.WithoutEntry && !e.validProof(&c.Proof):
+	case !c.WithoutQueueEntry && !e.validProof(&c.Proof):
 		return holdfast.QueueProofInvalid
-	case c.WithoutEntry && unsold > 0 && othersWait && !hasTurnInRoom:
+	case c.WithoutQueueEntry && unsold > 0 && othersWait && !hasTurnInRoom:
 		return holdfast.SessionRequired
 	}
 	return holdfast.OK
@@ -227,7 +227,7 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// makeWaitlistOffers offers free units to the ballots and the waitlist of each event that markOffersDue has flagged.
+// makeWaitlistOffers offers available units to the ballots and the waitlist of each event that markOffersDue has flagged.
 func (m *Machine) makeWaitlistOffers() {
 	for i := 0; i < len(m.eventsWithOffersDue); i++ { // a ballot that ends its pass adds its other dates
 		e := m.eventsWithOffersDue[i]
@@ -241,7 +241,7 @@ func (m *Machine) makeWaitlistOffers() {
 }
 
 // These bound the work of one pass through the waitlist. When it stops, the remaining buyers wait until more seats become
-// free.
+// available.
 const (
 	// unmetSelectionsMax is the number of distinct seat requests that could not be met, after which the pass stops.
 	unmetSelectionsMax = 64
@@ -250,21 +250,21 @@ const (
 	offerSteps = seating.StepsMax / holdfast.UnitsPerHoldMax
 )
 
-// offerUnits goes through the waitlist once. For each entry, it looks for matching free units and offers them to the
+// offerUnits goes through the waitlist once. For each entry, it looks for matching available units and offers them to the
 // buyer as a hold. It does nothing unless the sale is open to everyone.
 func (m *Machine) offerUnits(e *event) {
 	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != eventspec.ForEveryone {
 		return
 	}
 	m.unmetSelections = m.unmetSelections[:0]
-	free := e.units.OnSale()[holdfast.Free]
+	available := e.units.OnSale()[holdfast.Available]
 	if e.spec.Accessible.Allocation != holdfast.Public { // wheelchair spaces are not on general sale
-		free = e.units.Total()[holdfast.Free]
+		available = e.units.Total()[holdfast.Available]
 	}
 	room := m.state.roomOf(e)
 	withheld := m.searches.withheld(e)
 	steps := withheld
-	for i := 0; i < len(e.waitlist) && free > 0; {
+	for i := 0; i < len(e.waitlist) && available > 0; {
 		entry := *m.state.waitlist.At(e.waitlist[i])
 		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || room.othersWaitBefore(entry.Position) {
 			break
@@ -292,7 +292,7 @@ func (m *Machine) offerUnits(e *event) {
 		}
 		m.makeOffer(e, entry.Buyer, entry.Offer)
 		m.removeFromWaitlist(e, entry.Buyer)
-		free -= uint32(entry.Count)
+		available -= uint32(entry.Count)
 		steps = max(steps-offerSteps, withheld)
 	}
 	m.searches.add(e, steps-withheld)
@@ -333,8 +333,8 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 // addOfferedHold is addPlannedHold for a buyer who has not asked for the seats just now, and may be in the queue.
 func (m *Machine) addOfferedHold(e *event, id holdfast.HoldID, buyerSlot uint32, deadline holdfast.Clock) uint32 {
 	slot := m.addPlannedHold(e, id, buyerSlot, deadline)
-	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.EntryAdmitted {
-		m.setQueueState(e, buyerSlot, holdfast.EntryOffered)
+	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.QueueEntryAdmitted {
+		m.setQueueState(e, buyerSlot, holdfast.QueueEntryOffered)
 	}
 	m.markQueueChanged(e)
 	return slot
@@ -350,13 +350,13 @@ func (e *event) offerMsAt(wallMs int64, usualMs uint32) uint32 {
 	return uint32(ms)
 }
 
-// offerDeadline returns when an offer ends whose mail leaves at a time.
-func (m *Machine) offerDeadline(e *event, mailAt holdfast.Clock, usualMs uint32) holdfast.Clock {
-	mailAtMs := m.state.wallMs + m.state.clock.Until(mailAt).Milliseconds()
-	return mailAt + clockFromMs(e.offerMsAt(mailAtMs, usualMs))
+// offerDeadline returns when an offer ends whose email leaves at a time.
+func (m *Machine) offerDeadline(e *event, emailAt holdfast.Clock, usualMs uint32) holdfast.Clock {
+	emailAtMs := m.state.wallMs + m.state.clock.Until(emailAt).Milliseconds()
+	return emailAt + clockFromMs(e.offerMsAt(emailAtMs, usualMs))
 }
 
-// claimOffer transfers an emailed waitlist offer to the buyer who opened its link, if that buyer's ticket limits allow
+// claimOffer gives an emailed waitlist offer to the buyer who opened its link, if that buyer's ticket limits allow
 // it. The offer of a ballot needs its entrant. After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats
 // that someone else has paid for.
 func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
@@ -367,7 +367,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	h := *m.state.holds.At(slot)
 	buyerSlot := m.findBuyer(e, c.Buyer)
 	switch {
-	case !h.ID.IsMailedOffer(), m.isOfferToAnotherEntrant(e, h.ID, c.Entrant):
+	case !h.ID.IsEmailedOffer(), m.isOfferToAnotherEntrant(e, h.ID, c.Entrant):
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold

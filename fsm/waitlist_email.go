@@ -8,17 +8,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file lets the time for an offer of the waitlist or of a ballot begin when its email is sent. Otherwise a mail server
+// This file lets the time for an offer of the waitlist or of a ballot begin when its email is sent. Otherwise an email server
 // that is slow or down would cost people their seats.
 
-// An email keeps its offer from expiring until it has been due for offerMailWaitMsMax, or has failed more than
-// offerMailTriesMax times, which takes about half a day.
+// An email keeps its offer from expiring until it has been due for offerEmailWaitMsMax, or has failed more than
+// offerEmailTriesMax times, which takes about half a day.
 const (
-	offerMailWaitMsMax = 86_400_000
-	offerMailTriesMax  = 24
+	offerEmailWaitMsMax = 86_400_000
+	offerEmailTriesMax  = 24
 )
 
-func (x *effectRecord) isOfferMail() bool { return x.Reason.MailPriority() == holdfast.MailOffer }
+func (x *effectRecord) isOfferEmail() bool { return x.Reason.EmailPriority() == holdfast.EmailOffer }
 
 // hashOffer gives a ballot's entry and its offers on all dates the same hash.
 func (m *Machine) hashOffer(id holdfast.HoldID) uint64 {
@@ -26,16 +26,16 @@ func (m *Machine) hashOffer(id holdfast.HoldID) uint64 {
 	return container.Hash(m.hashSeed, id[:])
 }
 
-func (m *Machine) indexOfferMail(slot uint32) {
-	if x := m.state.effects.At(slot); x.isOfferMail() {
-		m.offerMails.Add(m.hashOffer(x.Offer), slot)
+func (m *Machine) indexOfferEmail(slot uint32) {
+	if x := m.state.effects.At(slot); x.isOfferEmail() {
+		m.offerEmails.Add(m.hashOffer(x.Offer), slot)
 	}
 }
 
 // offerOf returns the slot of the open hold that an effect offers, and how long its reader gets from now. Both are 0 if
 // there is no such hold.
 func (m *Machine) offerOf(mail *effectRecord) (hold, offerMs uint32) {
-	if !mail.isOfferMail() {
+	if !mail.isOfferEmail() {
 		return 0, 0
 	}
 	id := mail.Offer
@@ -65,14 +65,14 @@ func (m *Machine) restartOffer(mail *effectRecord) {
 // offerRecheckMs is by how much the deadline of an offer moves each time that its email is still queued.
 const offerRecheckMs = 60_000
 
-// awaitsItsMail reports whether a hold is an offer that must not expire, because its email is still queued.
-func (m *Machine) awaitsItsMail(hold uint32) bool {
+// awaitsItsEmail reports whether a hold is an offer that must not expire, because its email is still queued.
+func (m *Machine) awaitsItsEmail(hold uint32) bool {
 	id := m.state.holds.At(hold).ID
 	keepsIt := func(slot uint32) bool {
 		mail := m.state.effects.At(slot)
 		offered, _ := m.offerOf(mail)
-		withinLimits := mail.Tries <= offerMailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerMailWaitMsMax)
+		withinLimits := mail.Tries <= offerEmailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerEmailWaitMsMax)
 		return offered == hold && mail.State == holdfast.EffectPending && withinLimits
 	}
-	return m.state.hasEmailWorker && id.IsMailedOffer() && m.offerMails.Find(m.hashOffer(id), keepsIt) != 0
+	return m.state.hasEmailWorker && id.IsEmailedOffer() && m.offerEmails.Find(m.hashOffer(id), keepsIt) != 0
 }

@@ -51,9 +51,9 @@ func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
 	b.WaitlistSlot = 0
 }
 
-// usesWaitlist reports whether a buyer is on the waitlist or holds seats that the waitlist offered them by mail.
+// usesWaitlist reports whether a buyer is on the waitlist or holds seats that the waitlist offered them by email.
 func (m *Machine) usesWaitlist(b *buyerRecord) bool {
-	return b.WaitlistSlot != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
+	return b.WaitlistSlot != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsEmailedOffer()
 }
 
 // findWaitlistEntry binary-searches e.waitlist for the entry that is stored in the given table slot.
@@ -84,7 +84,7 @@ func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 }
 
 // isOffer reports whether a hold was created to offer seats to someone on the waitlist.
-func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
+func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsEmailedOffer() }
 
 // offerPrefix begins the ID of each hold that offers seats to the waitlist, unless the offer is emailed: see offerID.
 var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}

@@ -55,20 +55,20 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.StringVar(&o.workloads, "workload", "all",
 		"all, or a comma-separated list of: "+strings.Join(workloadNames(), " "))
 	set.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "determines the faults and what clients do")
-	set.IntVar(&o.members, "members", 3, "cluster members: 3 or 5")
+	set.IntVar(&o.members, "nodes", 3, "number of nodes: 3 or 5")
 	set.IntVar(&o.shards, "shards", 2, "shards that store events, 1 to 8; the workload \"shards\" adds the last one")
 	set.StringVar(&o.network, "network", "auto",
-		"loopback: proxies only; namespaces: a network namespace and a file system for each member; auto: namespaces if permitted")
+		"loopback: proxies only; namespaces: a network namespace and a file system for each node; auto: namespaces if permitted")
 	set.StringVar(&o.disk, "disk", "auto",
 		"auto: chosen with the network; crashfs: file systems that simulate power failures; crashfs-nosync: the same, but syncs of logs are confirmed and not done, which checks must detect")
 	set.StringVar(&o.dir, "dir", "", "folder for histories, logs and the report; default: a new temporary folder")
-	set.BoolVar(&o.keep, "keep", false, "keep histories without violations, and the members' disks")
-	set.IntVar(&o.snapshotEntries, "snapshot-entries", 2000, "entries between two snapshots of a member")
-	set.StringVar(&o.logStore, "log-store", "", "store of the members' Raft logs: wal (the default) or bolt")
+	set.BoolVar(&o.keep, "keep", false, "keep histories without violations, and the nodes' disks")
+	set.IntVar(&o.snapshotEntries, "snapshot-entries", 2000, "entries between two snapshots of a node")
+	set.StringVar(&o.logStore, "log-store", "", "store of the nodes' Raft logs: wal (the default) or bolt")
 	set.Float64Var(&o.intensity, "intensity", 1, "rate of requests; 1 saturates two cores")
 	set.StringVar(&o.binary, "binary", "", "holdfast binary built with the tag jepsen; default: build it")
 	set.BoolVar(&o.limitGaps, "limit-gaps", false, fmt.Sprintf(
-		"on an idle machine: fail if a shard takes no writes for %v in a fault of one member or link, or for %v after any fault",
+		"on an idle machine: fail if a shard takes no writes for %v in a fault of one node or link, or for %v after any fault",
 		history.SingleFaultGapMax, history.RecoveryGapMax))
 	set.BoolVar(&o.failFast, "fail-fast", false, "stop after the first round with a violation")
 	set.StringVar(&o.format, "o", "text", "text or json")
@@ -127,7 +127,7 @@ func selectByName[T any](flag, value string, all []T, name func(T) string) (sele
 	return selected, nil
 }
 
-// useNamespaces reports whether each member gets a network namespace. Otherwise all members use the loopback interface.
+// useNamespaces reports whether each node gets a network namespace. Otherwise all nodes use the loopback interface.
 func useNamespaces(value string, log *slog.Logger) (bool, error) {
 	why := cluster.CheckNamespaces()
 	switch {
@@ -148,7 +148,7 @@ type runResult struct {
 	Seed            uint64       `json:"seed"`
 	Seconds         float64      `json:"seconds"` // how long the clients sent requests
 	Network         string       `json:"network"`
-	Members         int          `json:"members"`
+	Members         int          `json:"nodes"`
 	Shards          int          `json:"shards"`
 	Operations      int          `json:"operations"`
 	Histories       int          `json:"histories"`
@@ -163,7 +163,7 @@ type runResult struct {
 	Commands  map[string]int `json:"commands"`
 	NeverSent []string       `json:"never_sent"`
 	// LongestGapMs is the longest time in which a shard answered no command, during or just after a fault that
-	// affected only one member.
+	// affected only one node.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
 	// LongestAnyGapMs is the longest time in which a shard answered no command, under any fault or combination of
 	// faults.
@@ -194,7 +194,7 @@ type skipped struct {
 }
 
 func (r *runResult) print(to io.Writer) error {
-	fmt.Fprintf(to, "seed %d, %d members with %d shards on %s, %.0f s: %d operations in %d histories, %d faults\n",
+	fmt.Fprintf(to, "seed %d, %d nodes with %d shards on %s, %.0f s: %d operations in %d histories, %d faults\n",
 		r.Seed, r.Members, r.Shards, r.Network, r.Seconds, r.Operations, r.Histories, r.Faults)
 	for _, n := range r.Nemeses {
 		fmt.Fprintf(to, "  %-18s injected %d times, longest write gap when alone %d ms: %s\n",
@@ -205,7 +205,7 @@ func (r *runResult) print(to io.Writer) error {
 	}
 	r.printCommands(to)
 	fmt.Fprintf(to,
-		"longest write gap: %d ms with a fault of one member or link, %d ms with any fault, %d ms after its end; the harness itself was stalled for up to %d ms\n",
+		"longest write gap: %d ms with a fault of one node or link, %d ms with any fault, %d ms after its end; the harness itself was stalled for up to %d ms\n",
 		r.LongestGapMs, r.LongestAnyGapMs, r.LongestRecoveryGapMs, r.LongestStallMs)
 	fmt.Fprintf(to, "%d violations, %d of them undecided checks\nrepeat with: %s\n",
 		r.Violations, r.UndecidedChecks, r.Command)

@@ -337,14 +337,14 @@ func (c *clusterRun) readLogs(ctx context.Context) (map[holdfast.ShardID]cluster
 			return nil, fmt.Errorf("read the log of shard %d: %w", shard, err)
 		}
 		if !logs[shard].Complete {
-			c.log.Warn("every member lacks the same part of the log; this round is not replayed", "shard", shard)
+			c.log.Warn("every node lacks the same part of the log; this round is not replayed", "shard", shard)
 		}
 		c.countCommands(logs[shard].Kinds)
 	}
 	return logs, nil
 }
 
-// compareReplicas checks that all members have the same state hash at the end of a shard's log, and returns that
+// compareReplicas checks that all nodes have the same state hash at the end of a shard's log, and returns that
 // position.
 func (c *clusterRun) compareReplicas(ctx context.Context, shard holdfast.ShardID) (holdfast.LogPosition, error) {
 	at, sums, err := c.cluster.Digests(ctx, shard)
@@ -358,13 +358,13 @@ func (c *clusterRun) compareReplicas(ctx context.Context, shard holdfast.ShardID
 	return at, err
 }
 
-// verifyArchives replays every member's archive offline, which checks all invariants.
+// verifyArchives replays every node's archive offline, which checks all invariants.
 func (c *clusterRun) verifyArchives(ctx context.Context) {
 	for i := range c.cluster.Members() {
 		c.cluster.Stop(i, 10*time.Second)
 		switch err := c.cluster.VerifyArchive(i); {
 		case err != nil && c.target.DamagedArchives[i]:
-			c.log.Info("verify detected the injected damage", "member", localcluster.NodeName(i), "error", err)
+			c.log.Info("verify detected the injected damage", "node", localcluster.NodeName(i), "error", err)
 		case err != nil:
 			c.report(ctx, "", "archive", err.Error())
 		}
@@ -379,7 +379,7 @@ func (c *clusterRun) reportExits() {
 	}
 }
 
-// backUp makes a backup. Call the returned function once all members are stopped: it restores the backup and checks
+// backUp makes a backup. Call the returned function once all nodes are stopped: it restores the backup and checks
 // that every event has as many sold tickets as before.
 func (c *clusterRun) backUp(ctx context.Context) (restore func() error) {
 	err := c.cluster.Backup()

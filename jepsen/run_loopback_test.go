@@ -38,11 +38,11 @@ func TestRunOnLoopback(t *testing.T) {
 	if got.Histories != 4 || got.Operations < 1000 || len(got.Nemeses) < 3 || got.Violations != 0 {
 		t.Errorf("the run says %+v", got)
 	}
-	if got.Commands["hold"] < 100 || !slices.Contains(got.NeverSent, "move_event") {
+	if got.Commands["hold"] < 100 || !slices.Contains(got.NeverSent, "migrate_event") {
 		t.Errorf("the logs have %v, and lack %v", got.Commands, got.NeverSent)
 	}
 	again := "run --duration 9s --round 30s --nemesis kill-leader,kill-all,pause-leader,isolate-leader,reset-clients" +
-		" --workload seats,expiry,limits,watch --intensity 0.3 --snapshot-entries 2000 --members 3 --shards 2 --network loopback --disk auto --seed 1"
+		" --workload seats,expiry,limits,watch --intensity 0.3 --snapshot-entries 2000 --nodes 3 --shards 2 --network loopback --disk auto --seed 1"
 	if !strings.HasSuffix(got.Command, again) {
 		t.Errorf("the command is %s, want %s", got.Command, again)
 	}

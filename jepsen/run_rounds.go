@@ -52,7 +52,7 @@ type runner struct {
 
 const (
 	// recoveryTimeout is how long the cluster may take to become healthy after a fault. It allows for copying all data
-	// to a member that lost its disk.
+	// to a node that lost its disk.
 	recoveryTimeout = time.Minute
 	// violationsMax limits how many violations the result lists. Even beyond this limit, the first violation of each
 	// check is listed.
@@ -242,7 +242,7 @@ func (r *runner) finish() {
 	r.checkEveryKind()
 	r.result.LongestStallMs = time.Duration(r.stall.longest.Load()).Milliseconds()
 	r.result.Command = fmt.Sprintf(
-		"go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --shards %d --network %s --disk %s --seed %d",
+		"go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --nodes %d --shards %d --network %s --disk %s --seed %d",
 		r.options.duration,
 		r.options.roundLength,
 		r.options.nemeses,

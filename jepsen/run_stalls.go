@@ -9,7 +9,7 @@ import (
 )
 
 // stallMonitor measures how late this process's timers fire. Late timers mean that the computer was busy or suspended,
-// which delays the cluster's members too. Such a stall can explain a pause in the cluster's answers.
+// which delays the cluster's nodes too. Such a stall can explain a pause in the cluster's answers.
 type stallMonitor struct{ longest atomic.Int64 }
 
 func (s *stallMonitor) watch(ctx context.Context) {

@@ -42,7 +42,7 @@ func TestLongRunNeedsEveryKindOfCommand(t *testing.T) {
 }
 
 func TestUsageErrors(t *testing.T) {
-	for _, args := range [][]string{{}, {"jump"}, {"run", "--members", "4"}, {"run", "--nemesis", "rain"}, {"run", "--network", "carrier-pigeon"}, {"run", "--disk", "tape"}, {"check"}, {"run", "-o", "xml"}, {"sim", "--length", "1s"}, {"sim", "--plan", "feast"}} {
+	for _, args := range [][]string{{}, {"jump"}, {"run", "--nodes", "4"}, {"run", "--nemesis", "rain"}, {"run", "--network", "carrier-pigeon"}, {"run", "--disk", "tape"}, {"check"}, {"run", "-o", "xml"}, {"sim", "--length", "1s"}, {"sim", "--plan", "feast"}} {
 		if code := run(t.Context(), args, testLog{t}, testLog{t}); code != exitUsage {
 			t.Errorf("%v: exit %d, want %d", args, code, exitUsage)
 		}

@@ -100,7 +100,7 @@ type simResult struct {
 	CommitsPerVirtualSecond float64        `json:"commits_per_virtual_second"`
 	Speed                   float64        `json:"virtual_seconds_per_second"`
 	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
-	// affected only one member. GapsMs has the same figure for each kind of fault. Both are measured only in
+	// affected only one node. GapsMs has the same figure for each kind of fault. Both are measured only in
 	// simulations that run a probing client (Load.Pulse).
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
@@ -337,7 +337,7 @@ func (r *simResult) print(to io.Writer) error {
 	for _, name := range slices.Sorted(maps.Keys(r.Counters)) {
 		fmt.Fprintf(to, "  count  %-14s %d\n", name, r.Counters[name])
 	}
-	fmt.Fprintf(to, "longest write gap after a fault of one member alone: %d ms\n%d violations\n",
+	fmt.Fprintf(to, "longest write gap after a fault of one node alone: %d ms\n%d violations\n",
 		r.LongestGapMs, r.Violations)
 	for _, f := range r.Failing {
 		fmt.Fprintf(to, "  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n",

@@ -65,7 +65,7 @@ func (c *cluster) ballotWithEntries(seats, entries int) (holdfast.EventID, holdf
 	phase := eventspec.Phase{Name: "ballot"}
 	phase.Opens.UnixMs = time.Now().UnixMilli()
 	phase.Ballot.Closes.UnixMs = time.Now().Add(5 * time.Second).UnixMilli()
-	spec := hallOf("ballot", seats)
+	spec := seatingPlanOf("ballot", seats)
 	spec.Phases = []eventspec.Phase{phase}
 	event, shard := c.create(spec)
 

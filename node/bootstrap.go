@@ -25,12 +25,12 @@ import (
 //
 //   - If a peer belongs to a cluster, the node joins that cluster. Unless the node is one of the initial members, the
 //     founders, the leader of each group then adds it as a learner.
-//   - If all expected members have answered, none belongs to a cluster, and all list the same peers, the member with
+//   - If all expected nodes have answered, none belongs to a cluster, and all list the same peers, the node with
 //     the lowest address creates the cluster. It saves the cluster id and the founders in node.json, and then writes
 //     the configuration into each group. If it crashes in between, it resumes from node.json.
 //
 // The Raft library would allow every founder to write the configuration, but here only one does. Suppose that a founder
-// lost its disk during the bootstrap and came back with a new id. Two members could then write different configurations
+// lost its disk during the bootstrap and came back with a new id. Two nodes could then write different configurations
 // at the same log index and term, and Raft would take them for the same entry.
 
 // runBootstrap runs as a goroutine until this node has joined a cluster or created one.
@@ -79,8 +79,8 @@ type bootstrapStep struct {
 	WaitReason     string                // if Cluster is empty: what the node is waiting for
 }
 
-// nextBootstrapStep decides what a node without a cluster does next, given the latest answers of the members; all[0] is
-// this node. The function has no side effects, so that tests can check that all members reach the same decision.
+// nextBootstrapStep decides what a node without a cluster does next, given the latest answers of the nodes; all[0] is
+// this node. The function has no side effects, so that tests can check that all nodes reach the same decision.
 func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	self := all[0].PeerInfo
 	if step, found := findCluster(self, all[1:]); found {
@@ -102,7 +102,7 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	}
 	if len(all) != self.BootstrapExpect {
 		return bootstrapStep{
-			WaitReason: fmt.Sprintf("for %d members, of which %d are named as peers", self.BootstrapExpect, len(all)),
+			WaitReason: fmt.Sprintf("for %d nodes, of which %d are named as peers", self.BootstrapExpect, len(all)),
 		}
 	}
 	if self.Address != self.ConfiguredPeers[0] {

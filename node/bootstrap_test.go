@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// peerInfos returns the peer info of n members that have no cluster yet, with the addresses a:1, b:1, …
+// peerInfos returns the peer info of n nodes that have no cluster yet, with the addresses a:1, b:1, …
 func peerInfos(n int) []transport.Peer {
 	var all []transport.Peer
 	var addresses []string
@@ -45,7 +45,7 @@ func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 			d := node.NextBootstrapStep(from(all, i), node.DefaultTiming())
 			if i > 0 {
 				if d.Cluster != "" || d.Founders != nil || !strings.Contains(d.WaitReason, "a:1") {
-					t.Errorf("member %d of %d: %+v", i, n, d)
+					t.Errorf("node %d of %d: %+v", i, n, d)
 				}
 				continue
 			}
@@ -55,7 +55,7 @@ func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 			}
 			all[n-1].ID = "z-another"
 			if again := node.NextBootstrapStep(from(all, i), node.DefaultTiming()); again.Cluster == d.Cluster {
-				t.Error("other members are the same cluster")
+				t.Error("other nodes are the same cluster")
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func TestAtMostOneClusterIsCreated(t *testing.T) {
 		clusters := map[string]bool{}
 		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
 			i := rapid.IntRange(0, n-1).Draw(t, "member")
-			// Until a cluster exists, occasionally simulate a lost disk by giving the member a new id.
+			// Until a cluster exists, occasionally simulate a lost disk by giving the node a new id.
 			if rapid.IntRange(0, 9).Draw(t, "event") == 0 && len(clusters) == 0 {
 				all[i].ID = fmt.Sprintf("%s-w%d", all[i].Address[:1], step)
 				continue

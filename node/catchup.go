@@ -38,7 +38,7 @@ type readIndexAnswer struct {
 }
 
 // CatchUp waits until this node's replica of a shard has everything that was acknowledged before the call. After it, a
-// stale read is as good as a linearizable one. It works on every member, and writes no log entry. If the leader does not
+// stale read is as good as a linearizable one. It works on every node, and writes no log entry. If the leader does not
 // answer or the replica stays behind for Timing.RPC, the error has the kind holdfast.Unavailable.
 func (n *Node) CatchUp(ctx context.Context, shard holdfast.ShardID) error {
 	g, err := n.group(shard)
@@ -78,7 +78,7 @@ func (g *group) catchUp(ctx context.Context) error {
 }
 
 // checkCaughtUpOnce refuses stale reads and watches until the replica has been current once since it was opened. A new or
-// restarted member passes through old states, which lack events and orders, and have users that were since removed.
+// restarted node passes through old states, which lack events and orders, and have users that were since removed.
 func (g *group) checkCaughtUpOnce() error {
 	if g.catchUps.currentAt.Load() != nil || g.proposer.isServing() {
 		return nil

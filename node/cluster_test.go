@@ -203,15 +203,15 @@ func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command
 // event creates an event with numbered seats in rows of 100, waits until it exists on its shard, and opens its sale.
 func (c *cluster) event(name string, seats int, rules eventspec.HoldRules) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
-	spec := hallOf(name, seats)
+	spec := seatingPlanOf(name, seats)
 	spec.HoldRules = rules
 	event, shard := c.create(spec)
 	c.expect(holdfast.OK, shard, &command.SetSale{Header: c.header(shard, event), State: holdfast.SaleOpen})
 	return event, shard
 }
 
-// hallOf describes an event with numbered seats in rows of 100.
-func hallOf(name string, seats int) eventspec.Spec {
+// seatingPlanOf describes an event with numbered seats in rows of 100.
+func seatingPlanOf(name string, seats int) eventspec.Spec {
 	spec := eventspec.Spec{
 		Name:     name,
 		Title:    name,

@@ -18,13 +18,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 )
 
-// This file keeps a member's cold files in step with its shard's list of offloaded events.
+// This file keeps a node's cold files in step with its shard's list of offloaded events.
 
 const (
 	coldCacheBytes = 32 << 20 // of exports, for all shards of a node
-	// coldCheckInterval is how often a member checks the hash of one file, and looks for files to delete.
+	// coldCheckInterval is how often a node checks the hash of one file, and looks for files to delete.
 	coldCheckInterval = time.Minute
-	// coldFileGrace is how long a file stays after its event was reloaded. A backup or a slow member may still want it.
+	// coldFileGrace is how long a file stays after its event was reloaded. A backup or a slow node may still want it.
 	coldFileGrace = time.Hour
 	reloadsMax    = 64 // events that wait for a reload; the clients of any others repeat their commands
 )
@@ -47,7 +47,7 @@ func (t *coldTasks) wake() {
 	trySend(t.wakeOffloads, struct{}{})
 }
 
-// entryApplied blocks only if the entry has deleted an export that is not on this member's disk yet. So a member that
+// entryApplied blocks only if the entry has deleted an export that is not on this node's disk yet. So a node that
 // applies the log has every file, and only one that receives a snapshot needs its peers.
 func (t *coldTasks) entryApplied(index uint64, changes fsm.ColdChanges) error {
 	for _, event := range changes.Wanted {
@@ -75,7 +75,7 @@ func (g *group) coldEvents() (all []*fsm.ColdEvent) {
 	return all
 }
 
-// keepColdFiles is the goroutine that writes or fetches the files that this member lacks, replaces damaged ones, and
+// keepColdFiles is the goroutine that writes or fetches the files that this node lacks, replaces damaged ones, and
 // deletes those that are no longer needed.
 func (g *group) keepColdFiles(ctx context.Context) {
 	check := time.NewTicker(coldCheckInterval)
@@ -162,14 +162,14 @@ func (g *group) readColdFile(cold *fsm.ColdEvent) ([]byte, error) {
 	had := g.cold.files.Has(cold.Hash)
 	export, err := g.cold.files.Get(cold.Hash, cold.Bytes)
 	if err != nil && had {
-		g.log.Error("the file of an offloaded event is damaged, and will be fetched from another member",
+		g.log.Error("the file of an offloaded event is damaged, and will be fetched from another node",
 			"shard", uint32(g.shard), "event", cold.Event.String(), "error", err)
 		trySend(g.cold.wakeFiles, struct{}{})
 	}
 	return export, err
 }
 
-// exportOf returns an offloaded event's export: from the state, from this member's file, or from another member.
+// exportOf returns an offloaded event's export: from the state, from this node's file, or from another node.
 func (g *group) exportOf(ctx context.Context, cold *fsm.ColdEvent) ([]byte, error) {
 	if export := cold.Export(); export != nil {
 		return export, nil
@@ -200,12 +200,12 @@ func (g *group) exportOf(ctx context.Context, cold *fsm.ColdEvent) ([]byte, erro
 func (g *group) dialColdFiles(id raft.ServerID) (net.Conn, error) {
 	peer, known := g.peers.ByID(id)
 	if !known || !peer.Reachable(g.timing.PeerPoll) {
-		return nil, errors.New("the member does not answer")
+		return nil, errors.New("the node does not answer")
 	}
 	return g.mux.DialColdFiles(peer.ID, peer.Address, g.shard)
 }
 
-// hasColdFiles reports whether a member confirms that it has the files of all these events on disk.
+// hasColdFiles reports whether a node confirms that it has the files of all these events on disk.
 func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdEvent) bool {
 	var hashes []coldstore.Hash
 	for _, cold := range events {
@@ -228,7 +228,7 @@ func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdEvent) bool {
 	return true
 }
 
-// serveColdFiles answers another member's request, and closes the connection.
+// serveColdFiles answers another node's request, and closes the connection.
 func (n *Node) serveColdFiles(conn net.Conn, peerID string, shard holdfast.ShardID) error {
 	defer conn.Close()
 	if err := n.checkMember(peerID); err != nil {
@@ -241,7 +241,7 @@ func (n *Node) serveColdFiles(conn net.Conn, peerID string, shard holdfast.Shard
 	return g.cold.files.Serve(conn)
 }
 
-// ColdExport returns the export of one of a shard's offloaded events. If this member lacks the file, it asks the others.
+// ColdExport returns the export of one of a shard's offloaded events. If this node lacks the file, it asks the others.
 func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm.ColdEvent) ([]byte, error) {
 	g, err := n.group(shard)
 	if err != nil {
@@ -254,7 +254,7 @@ func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm
 	return export, nil
 }
 
-// ColdFiles returns how many of a shard's events are offloaded, and how many of their files this member lacks.
+// ColdFiles returns how many of a shard's events are offloaded, and how many of their files this node lacks.
 func (n *Node) ColdFiles(shard holdfast.ShardID) (offloaded, missing int) {
 	g, err := n.group(shard)
 	if err != nil {

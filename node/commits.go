@@ -159,7 +159,7 @@ func (p *proposer) classifyRaftError(err error) error {
 		return p.newError(holdfast.Unavailable, "leadership of the shard is being transferred; nothing was attempted",
 			retryAfterElection)
 	default:
-		// Leadership was lost, Raft stopped, or the disk failed. The entry may still be committed by another member.
+		// Leadership was lost, Raft stopped, or the disk failed. The entry may still be committed by another node.
 		return &holdfast.Error{
 			Kind:    holdfast.Unknown,
 			Shard:   p.shard,
@@ -297,7 +297,7 @@ func (p *proposer) zeroDeltaIfTermChanged(l *raft.Log) {
 			holdclock.ValidDelta(e.clockDelta, e.term, l.Term) != e.clockDelta {
 			e.clockDelta = holdclock.ValidDelta(e.clockDelta, e.term, l.Term)
 			// Rewrite the header and the checksum in place.
-			command.FinishEntry(l.Data[:len(l.Data)-command.ChecksumBytes], e.clockDelta, e.wallMs, e.commandCount)
+			command.FinishLogEntry(l.Data[:len(l.Data)-command.ChecksumBytes], e.clockDelta, e.wallMs, e.commandCount)
 		}
 	}
 }

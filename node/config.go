@@ -25,29 +25,29 @@ const (
 type Config struct {
 	Name          string   // chosen by the operator; the node's id is this name with a random suffix
 	Dir           string   // folder for all data; ignored if Disk is set
-	RaftAddress   string   // where the node listens for other members; they must be able to dial it
-	ClientAddress string   // where clients reach the node; other members redirect clients to it
+	RaftAddress   string   // where the node listens for other nodes; they must be able to dial it
+	ClientAddress string   // where clients reach the node; other nodes redirect clients to it
 	AdminAddress  string   // monitoring address; only shown to operators
-	Peers         []string // Raft addresses of all members; may contain RaftAddress
+	Peers         []string // Raft addresses of all nodes; may contain RaftAddress
 
-	// BootstrapExpect is the number of members that together create a new cluster. It must equal the number of Peers,
+	// BootstrapExpect is the number of nodes that together create a new cluster. It must equal the number of Peers,
 	// this node included. The cluster is created once all of them are reachable, provided that none belongs to a
 	// cluster yet. If BootstrapExpect is 0, the node only joins an existing cluster.
 	BootstrapExpect int
 	// Shards is the number of shards with which the cluster is created, not counting shard 0, which stores no seats. It
-	// must be the same on all members and does not change when shards are added. 0 means 1.
+	// must be the same on all nodes and does not change when shards are added. 0 means 1.
 	Shards int
 
 	// Zone is the node's failure domain, such as a data centre. Leaders are spread over zones. Empty: none.
 	Zone string
 
-	// AutoReplace applies to a member that has lost its disk and rejoined as a learner. If true, the leader promotes it
+	// AutoReplace applies to a node that has lost its disk and rejoined as a learner. If true, the leader promotes it
 	// to a voter as soon as it has caught up; if false, an operator must. Only the leader's value is used.
 	AutoReplace bool
 
 	// OrdersPerSecond is the rate of orders that the payment provider can handle, or 0 for no limit. Each event's
 	// waiting room admits visitors slowly enough to stay below it. Only the leader's value is used, so set the same
-	// value on all members.
+	// value on all nodes.
 	OrdersPerSecond float64
 
 	// OffloadAfter is how long after its end an event leaves memory. 0 means OffloadAfterDefault, and a negative value
@@ -129,10 +129,10 @@ func (c Config) check() error {
 	}
 	switch {
 	case len(c.Peers) > holdfast.MembersMax:
-		return refuse("peers", "%d members, at most %d", len(c.Peers), holdfast.MembersMax)
+		return refuse("peers", "%d nodes, at most %d", len(c.Peers), holdfast.MembersMax)
 	case c.BootstrapExpect < 0 || c.BootstrapExpect != 0 && c.BootstrapExpect != len(c.Peers):
-		// Require every peer to take part, so that two disjoint groups of members can never each create a cluster.
-		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its members as peers",
+		// Require every peer to take part, so that two disjoint groups of nodes can never each create a cluster.
+		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its nodes as peers",
 			c.BootstrapExpect, len(c.Peers))
 	case c.LogStore != "" && c.LogStore != disk.WAL && c.LogStore != disk.Bolt:
 		return refuse("log-store", "%q is neither wal nor bolt", c.LogStore)

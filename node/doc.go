@@ -10,7 +10,7 @@
 //
 // A caller passes a Batch of encoded commands to Submit. The batch waits in the leader's command queue (batch.go). A
 // full queue refuses new batches. The proposer takes the queued batches, packs them into one log entry, and proposes
-// the entry to Raft (propose.go). When a majority has the entry on disk, the applier runs it through the state machine
+// the entry to Raft (propose.go). When a quorum has the entry on disk, the applier runs it through the state machine
 // (apply.go), and each batch receives its results (commits.go).
 //
 // An entry is "in flight" from the moment it is packed until it is applied or has failed. Thousands of commands can
@@ -22,7 +22,7 @@
 // earlier terms are applied too. From then on the leader serves the shard: it answers reads and proposes commands.
 //
 // A leader whose disk stalls stops serving, although Raft may still consider it the leader (slowdisk.go). If the disk
-// recovers before another member is elected, the leader proposes a new barrier and serves again in the same Raft term.
+// recovers before another node is elected, the leader proposes a new barrier and serves again in the same Raft term.
 // One term can thus contain several periods of serving. To tell them apart, the node keeps a local counter, the leader
 // epoch, which it increments whenever it is elected or its disk stalls.
 //
@@ -30,7 +30,7 @@
 //
 // Each batch is answered exactly once, in one of three ways:
 //
-//   - Without an error: its commands were executed, and a majority has them on disk.
+//   - Without an error: its commands were executed, and a quorum has them on disk.
 //   - With an error of kind holdfast.Unknown: its commands may have been executed, or may still be. To find out, the
 //     caller submits them again with the same command ids. The shard executes each id at most once.
 //   - With any other error: its commands were not executed.
@@ -69,14 +69,14 @@
 // # Subpackages
 //
 //	disk        the interface to the disk
-//	storage     the member's identity, Raft logs and snapshots
+//	storage     the node's identity, Raft logs and snapshots
 //	archive     keeps and verifies all applied entries
-//	transport   connects the members
+//	transport   connects the nodes
 //	personkeys  stores the encryption keys of buyers' personal data, outside the log
 //	holdclock   measures the clock deltas
 //	admission   decides how many visitors to admit from the waiting room
-//	outbox      assigns pending captures, refunds and mails to workers, which run in the frontends
-//	upgrade     keeps new kinds of commands out of the log until all members support them
+//	outbox      assigns pending captures, refunds and emails to workers, which run in the frontends
+//	upgrade     keeps new kinds of commands out of the log until all nodes support them
 //	tally       collects statistics, which package metrics exports
 //	raftlog     passes the Raft library's messages to slog
 //	sim         a network and disks in memory, for tests

@@ -29,13 +29,13 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
 		a := assigned[g.tasks.assignmentsDone]
-		if a.Shard != g.shard || a.MoveCount > 0 || a.FirstSpec == nil {
+		if a.Shard != g.shard || a.MigrationCount > 0 || a.FirstSpec == nil {
 			continue
 		}
 		found := false
 		if _, err := g.applier.withMachine(func(m machine) {
 			_, found = m.(salesMachine).Listing(a.Event)
-			found = found || movedError(m, a.Event) != nil
+			found = found || migratedError(m, a.Event) != nil
 		}); err != nil {
 			return
 		}

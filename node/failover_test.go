@@ -35,7 +35,7 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 	})
 }
 
-// A follower that has fallen behind is needed for the majority as soon as the other one dies. Sales then wait until it
+// A follower that has fallen behind is needed for the quorum as soon as the other one dies. Sales then wait until it
 // has caught up, so that must not depend on further commands.
 func TestWritesResumeSoonWithAFollowerThatWasBehind(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
@@ -81,7 +81,7 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 		}
 		slices.Sort(took)
 		if median := took[losses/2]; median > 500*time.Millisecond {
-			t.Errorf("another member leads after %v, while the old leader still serves", median)
+			t.Errorf("another node leads after %v, while the old leader still serves", median)
 		}
 		t.Logf("%v", took)
 	})
@@ -180,7 +180,7 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 	})
 }
 
-// A leader that is cut off must not answer linearizable reads, even if it still considers itself the leader.
+// A partitioned leader must not answer linearizable reads, even if it still considers itself the leader.
 func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		_, shard := c.event("one", 1000, eventspec.HoldRules{})
@@ -369,7 +369,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		case <-time.After(10 * time.Second):
 			t.Error("the node still runs")
 		}
-		hold() // must succeed, because the other two members still form a majority
+		hold() // must succeed, because the other two nodes still form a quorum
 		if err := c.Nodes[bad].Close(); err != nil && !errors.Is(err, syscall.EIO) {
 			t.Errorf("close: %v", err)
 		}
@@ -414,10 +414,10 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 			t.Errorf("a claim got %v after %v", r[0].Outcome, gap)
 		}
 		if c.Nodes[old].IsLeader(shard) || c.Nodes[old].Ready() {
-			t.Error("the member reports that it serves although its disk is stalled")
+			t.Error("the node reports that it serves although its disk is stalled")
 		}
 		if s := c.Nodes[old].Status(); s.Shards[shard].Role == "leader" || s.LastAppend < 600*time.Millisecond {
-			t.Errorf("the member reports role %s and a write time of %v", s.Shards[shard].Role, s.LastAppend)
+			t.Errorf("the node reports role %s and a write time of %v", s.Shards[shard].Role, s.LastAppend)
 		}
 		c.Disks[old].SetFaults(memcluster.Faults{})
 		c.awaitReady()
@@ -425,7 +425,7 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	})
 }
 
-// A leader must keep its role when all members have slow disks. No other member would be faster, and an election would
+// A leader must keep its role when all nodes have slow disks. No other node would be faster, and an election would
 // time out because it needs several disk writes.
 func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
@@ -438,7 +438,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 			hold()
 		}
 		if now := c.awaitLeader(shard); now != leader {
-			t.Errorf("leadership went from member %d to %d", leader+1, now+1)
+			t.Errorf("leadership went from node %d to %d", leader+1, now+1)
 		}
 		for _, disk := range c.Disks {
 			disk.SetFaults(memcluster.Faults{})
@@ -467,7 +467,7 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 				}
 				if c.Leader(shard) == old || time.Since(began) > 11*time.Second {
-					t.Errorf("with syncs of %v, member %d leads after member %d; 100 claims took %v",
+					t.Errorf("with syncs of %v, node %d leads after node %d; 100 claims took %v",
 						slow, c.Leader(shard)+1, old+1, time.Since(began))
 				}
 			})
@@ -477,7 +477,7 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		hold, shard := c.holder()
-		for range 2 { // fill two leaders' disks in turn, leaving one member with free space
+		for range 2 { // fill two leaders' disks in turn, leaving one node with free space
 			old := c.awaitLeader(shard)
 			c.Disks[old].Fill(disk.HeadroomDefault / 2)
 			began := time.Now()
@@ -492,14 +492,14 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 				t.Errorf("a claim waited for %v", refused)
 			}
 			if c.Nodes[old].IsLeader(shard) {
-				t.Error("a member without free disk space leads")
+				t.Error("a node without free disk space leads")
 			}
 		}
 		last := c.awaitLeader(shard)
 		c.Disks[last].Fill(disk.HeadroomDefault / 2)
 		time.Sleep(5 * time.Second)
 		if c.Leader(shard) != last {
-			t.Error("leadership went to another member that has no free disk space")
+			t.Error("leadership went to another node that has no free disk space")
 		}
 	})
 }

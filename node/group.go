@@ -119,7 +119,7 @@ type waitingRoomState struct {
 	commandsAnswered chan struct{} // closed when the last submitted commands are answered; may be nil
 }
 
-// transferRequest is an operator's request to make another member the shard's leader. It is executed by runLeaderTasks,
+// transferRequest is an operator's request to make another node the shard's leader. It is executed by runLeaderTasks,
 // so that it cannot overlap with an automatic transfer.
 type transferRequest struct {
 	ctx  context.Context // context of the operator's request

@@ -31,7 +31,7 @@ func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 	return &holdfast.Error{
 		Kind:  holdfast.Halted,
 		Shard: shard,
-		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it",
+		Message: fmt.Sprintf("shard %d stopped on this node at log entry %d: %v; other nodes may serve it",
 			shard, c.index, c.reason),
 	}
 }

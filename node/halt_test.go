@@ -36,11 +36,11 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 				t.Fatal("both events are on one shard")
 			}
 			leader := c.awaitLeader(faulty)
-			poison := command.Append(command.BeginEntry(nil), c.assignment(faulty))
-			c.Nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
+			poison := command.Append(command.BeginLogEntry(nil), c.assignment(faulty))
+			c.Nodes[leader].Propose(faulty, command.FinishLogEntry(poison, 0, 0, 1))
 			halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
-			// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.
-			c.await("a majority has halted", func() bool {
+			// Wait for two of the three nodes. The third may never learn that the entry was committed, and so never halt.
+			c.await("a quorum has halted", func() bool {
 				return len(slices.DeleteFunc(slices.Clone(c.Nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
 			})
 			for _, n := range c.Nodes {
@@ -106,7 +106,7 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 		!strings.Contains(about.Stack, "Apply") {
 		t.Errorf("evidence %+v", about)
 	}
-	if _, err := command.OpenEntry(read(names[0])); err != nil {
+	if _, err := command.OpenLogEntry(read(names[0])); err != nil {
 		t.Errorf("the entry in the evidence: %v", err)
 	}
 }

@@ -125,7 +125,7 @@ func (n *Node) openTransport() (err error) {
 	return nil
 }
 
-// Close transfers the leadership of this node's shards to other members, and then stops the node. It returns when
+// Close transfers the leadership of this node's shards to other nodes, and then stops the node. It returns when
 // everything has stopped. Calling it again has no effect.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() {

@@ -21,7 +21,7 @@ const caughtUpLagMax = 500
 // ChangeMember promotes, demotes or removes a member of a shard, and waits until the change is committed. It is
 // idempotent and must be called on the shard's leader. If the leader itself is to be demoted or removed, it only hands
 // over leadership, and the caller must repeat the call on the new leader. A change that would leave the shard without a
-// working majority is refused: as holdfast.Unavailable if members only have to catch up, else as holdfast.Invalid.
+// working quorum is refused: as holdfast.Unavailable if members only have to catch up, else as holdfast.Invalid.
 func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change MemberChange, id string) error {
 	g, err := n.group(shard)
 	if err != nil {

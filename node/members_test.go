@@ -58,7 +58,7 @@ func TestTransferLosesNoRequest(t *testing.T) {
 	})
 }
 
-// A newly started leader may not have heard from every member yet. A leadership transfer to such a member must fail
+// A newly started leader may not have heard from every node yet. A leadership transfer to such a node must fail
 // with Unavailable rather than NotFound. The fault harness found this case (jepsen run, seed 24).
 func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
@@ -69,9 +69,9 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 		c.isolate(away)
 		c.Kill(leader)
 		c.open(leader)
-		c.await("the restarted member leads without having met the third one", func() bool {
+		c.await("the restarted node leads without having met the third one", func() bool {
 			if c.Leader(shard) == follower {
-				// Ignore the error: the transfer fails until the restarted member is ready, and await retries it.
+				// Ignore the error: the transfer fails until the restarted node is ready, and await retries it.
 				_ = c.Nodes[follower].TransferLeadership(t.Context(), shard, testcluster.Name(leader))
 			}
 			return c.Leader(shard) == leader
@@ -103,16 +103,16 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 		if got := kind(leader, 9, testcluster.Name(follower)); got != holdfast.NotFound {
 			t.Errorf("of an unknown shard: %v", got)
 		}
-		// Disconnect one member. A leadership transfer to that member must fail, both before and after the leader
+		// Disconnect one node. A leadership transfer to that node must fail, both before and after the leader
 		// notices the disconnection.
 		c.isolate(dead)
 		time.Sleep(100 * time.Millisecond)
 		if got := kind(leader, shard, testcluster.Name(dead)); got != holdfast.Unavailable {
-			t.Errorf("to a member that was just cut off: %v", got)
+			t.Errorf("to a node that was just cut off: %v", got)
 		}
 		time.Sleep(10 * time.Second)
 		if got := kind(c.awaitLeader(shard), shard, testcluster.Name(dead)); got != holdfast.Unavailable {
-			t.Errorf("to a member that was cut off for ten seconds: %v", got)
+			t.Errorf("to a node that was cut off for ten seconds: %v", got)
 		}
 		// The shard still accepts commands.
 		event, _ := c.event("one", 10, eventspec.HoldRules{})
@@ -120,7 +120,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 	})
 }
 
-// Leadership must not be transferred to a member that has just restarted. It has not caught up, so the
+// Leadership must not be transferred to a node that has just restarted. It has not caught up, so the
 // transfer would block holds and sales until it timed out.
 // Repeating the transfer could also leak goroutines (hashicorp/raft#696), which would make this test panic.
 func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
@@ -129,7 +129,7 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 		leader := c.awaitLeader(shard)
 		gone := (leader + 1) % 3
 		c.Kill(gone)
-		c.event("one", 10, eventspec.HoldRules{}) // write log entries that the stopped member misses
+		c.event("one", 10, eventspec.HoldRules{}) // write log entries that the stopped node misses
 		time.Sleep(22 * time.Second)
 		c.open(gone)
 		refused := 0

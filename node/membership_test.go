@@ -35,7 +35,7 @@ func (c *cluster) join(i int, host string) {
 	c.openWith(i, cfg)
 }
 
-// wipe restarts member i with a new, empty disk.
+// wipe restarts node i with a new, empty disk.
 func (c *cluster) wipe(i int) {
 	c.Kill(i)
 	c.Disks[i] = memcluster.NewDisk(uint64(100+i), 4<<30)
@@ -99,17 +99,17 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 	})
 }
 
-// Raft does not replicate the encryption keys for personal data. A member that lost its disk must copy them from its
+// Raft does not replicate the encryption keys for personal data. A node that lost its disk must copy them from its
 // peers before it becomes a voter again. Otherwise, replacing a second disk could destroy the last copy of a key.
 func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		c.await("all members have exchanged keys", func() bool {
+		c.await("all nodes have exchanged keys", func() bool {
 			return !slices.ContainsFunc(c.Nodes, func(n *node.Node) bool { return !n.PersonKeys().Synced() })
 		})
 		leader := c.awaitLeader(1)
 		wiped := (leader + 1) % 3
 		holder := (leader + 2) % 3
-		// Store the key on only two of the three members, which is enough for a client to consider it saved.
+		// Store the key on only two of the three nodes, which is enough for a client to consider it saved.
 		for _, i := range []int{wiped, holder} {
 			must(t, c.Nodes[i].PersonKeys().Put(t.Context(), personKey(1)))
 		}
@@ -118,7 +118,7 @@ func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 		c.Network.Set(testcluster.Name(wiped), testcluster.Name(holder), memcluster.Link{PerKiB: 300 * time.Millisecond})
 		c.change(node.Promote, c.Nodes[wiped].Status().ID)
 		if _, err := c.Nodes[wiped].PersonKeys().Get(personKey(1).Hold, personKey(1).Salt); err != nil {
-			t.Errorf("the member votes without the key: %v", err)
+			t.Errorf("the node votes without the key: %v", err)
 		}
 	})
 }
@@ -198,7 +198,7 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 			t.Errorf("an unknown node: %v", err)
 		}
 		if err := c.Nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
-			t.Errorf("the silent member cannot be removed: %v", err)
+			t.Errorf("the silent node cannot be removed: %v", err)
 		}
 	})
 }
@@ -297,7 +297,7 @@ func TestMembersChangeAfterASnapshot(t *testing.T) {
 func TestShardIsAddedToARunningCluster(t *testing.T) {
 	inCluster(t, 3, node.Config{SnapshotEntries: 20}, func(t *testing.T, c *cluster) {
 		c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
-		c.Kill(2) // this member learns of the new shard when it returns
+		c.Kill(2) // this node learns of the new shard when it returns
 		c.addShard(2)
 		event, shard := c.event("two", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		if shard != 2 {
@@ -330,17 +330,17 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		c.Kill(2)
 		sell(3)
 
-		// Stop the other two members as well: the new shard must survive a restart of the whole cluster.
+		// Stop the other two nodes as well: the new shard must survive a restart of the whole cluster.
 		c.Kill(0)
 		c.Kill(1)
 		c.openAll()
 		sell(4)
-		time.Sleep(15 * time.Second) // wait for Raft to resume replication to all members
+		time.Sleep(15 * time.Second) // wait for Raft to resume replication to all nodes
 		c.checkReplicas(shard)
 	})
 }
 
-// A newly added shard must become usable even if the members crash while they are creating its Raft group.
+// A newly added shard must become usable even if the nodes crash while they are creating its Raft group.
 func TestAddedShardSurvivesCrashes(t *testing.T) {
 	for _, wait := range []time.Duration{0, time.Millisecond, 5 * time.Millisecond, 30 * time.Millisecond, 200 * time.Millisecond} {
 		inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
@@ -432,7 +432,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
-		c.checkReplicas(shard) // ensures that the member to be recovered has every entry
+		c.checkReplicas(shard) // ensures that the node to be recovered has every entry
 		recover := func(accept bool) ([]node.RecoveredShard, error) {
 			return node.Recover(t.Context(), c.NodeConfig(2), accept)
 		}
@@ -450,7 +450,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.open(2)
 		time.Sleep(10 * time.Second)
 		if c.Leader(shard) >= 0 {
-			t.Fatal("one of three members leads before the recovery")
+			t.Fatal("one of three nodes leads before the recovery")
 		}
 		c.Kill(2)
 		if _, err := recover(true); err != nil {
@@ -472,14 +472,14 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 			r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
 		}
-		// Restart the two members with the old data. They are a majority of the old cluster, but must not elect a
+		// Restart the two nodes with the old data. They are a quorum of the old cluster, but must not elect a
 		// leader.
 		c.open(0)
 		c.open(1)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
 			if c.Nodes[0].IsLeader(shard) || c.Nodes[1].IsLeader(shard) {
-				t.Fatal("members with old data continue the old cluster")
+				t.Fatal("nodes with old data continue the old cluster")
 			}
 		}
 		for i := range 2 {
@@ -492,7 +492,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 	})
 }
 
-// An empty member would tell buyers that their event does not exist.
+// An empty node would tell buyers that their event does not exist.
 func TestNewMemberAnswersStaleReadsOnlyWhenItHasCaughtUp(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{})

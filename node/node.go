@@ -31,7 +31,7 @@ type Node struct {
 
 	storage           *storage.Store
 	mux               *transport.Mux           // carries the Raft traffic of all shards over one port
-	peers             *transport.Peers         // what the other members last reported about themselves
+	peers             *transport.Peers         // what the other nodes last reported about themselves
 	personKeys        *personkeys.Store        // encryption keys of buyers' personal data
 	coldCache         *coldstore.Cache         // offloaded events that were read recently
 	catalog           *catalog.Catalog         // the list of events: see Catalog
@@ -53,7 +53,7 @@ type Node struct {
 	started  atomic.Bool // the node has finished starting: see Started
 
 	// The cluster version says which commands and which state machine rules new log entries may use. An operator raises
-	// it after upgrading all members: see package upgrade.
+	// it after upgrading all nodes: see package upgrade.
 	clusterVersion    upgrade.Version
 	clusterVersionMax uint8 // highest cluster version that this node supports; tests lower it
 
@@ -138,13 +138,13 @@ func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	return salesMachineKind(id)
 }
 
-// snapshotDelayPercent returns the percentage by which this member delays its first snapshot: 0, 33 or 66 in a cluster
+// snapshotDelayPercent returns the percentage by which this node delays its first snapshot: 0, 33 or 66 in a cluster
 // of three. This keeps the replicas from all taking their snapshots at the same time.
 func (n *Node) snapshotDelayPercent() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
 
-// mayLackShard reports whether a shard that this node has not opened may exist all the same. A member learns of added
+// mayLackShard reports whether a shard that this node has not opened may exist all the same. A node learns of added
 // shards from the directory, so it denies a shard only after its replica of the directory has caught up.
 func (n *Node) mayLackShard(id holdfast.ShardID) bool {
 	dir := n.shards()[holdfast.Directory].currentGroup()

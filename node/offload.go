@@ -15,7 +15,7 @@ import (
 
 // This file has the leader's work for finished events: it offloads them, and reloads one when a command needs it. The
 // state says which step is next, so a new leader continues where the old one stopped. coldfiles.go has the work of
-// every member.
+// every node.
 
 const (
 	// OffloadAfterDefault is the default of Config.OffloadAfter. Most refunds and reports come within a month.
@@ -89,14 +89,14 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 	return time.Since(began), true
 }
 
-// finishOffloads deletes each export from the state whose file a majority of the voters has. It returns false if it
+// finishOffloads deletes each export from the state whose file a quorum of the voters has. It returns false if it
 // must be called again. On a follower that is so until the leader has finished, because the follower may become leader.
 func (g *group) finishOffloads(ctx context.Context) (done bool) {
 	done = true
 	for _, cold := range g.coldEvents() {
 		switch {
 		case len(cold.Data) == 0:
-		case !g.proposer.isServing(), !g.majorityHas(cold), g.execute(ctx, cold.Event,
+		case !g.proposer.isServing(), !g.quorumHas(cold), g.execute(ctx, cold.Event,
 			&command.FinishOffload{Hash: cold.Hash}) != nil:
 			done = false
 		default:
@@ -107,7 +107,7 @@ func (g *group) finishOffloads(ctx context.Context) (done bool) {
 	return done
 }
 
-func (g *group) majorityHas(cold *fsm.ColdEvent) bool {
+func (g *group) quorumHas(cold *fsm.ColdEvent) bool {
 	voters := 0
 	have := 0
 	for _, s := range g.servers() {
@@ -129,8 +129,8 @@ func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
 		return err
 	}
 	export, err := g.exportOf(ctx, cold)
-	for at := len(cold.Data); err == nil; at += command.MovePartBytesMax {
-		end := min(at+command.MovePartBytesMax, len(export))
+	for at := len(cold.Data); err == nil; at += command.MigrationPartBytesMax {
+		end := min(at+command.MigrationPartBytesMax, len(export))
 		err = g.execute(ctx, event, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(at), Data: export[at:end]})
 		if err == nil && end == len(export) {
 			g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "bytes", cold.Bytes)
@@ -138,7 +138,7 @@ func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
 		}
 	}
 	if errors.Is(err, holdfast.EventConflict) {
-		return errors.New("another event of the shard has one of its holds or payments: move that event away")
+		return errors.New("another event of the shard has one of its holds or payments: migrate that event away")
 	}
 	return err
 }

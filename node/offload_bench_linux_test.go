@@ -164,7 +164,7 @@ func sellOut(c *cluster, number int) *finished {
 		}
 		id := holdfast.HoldID(h.ID)
 		person := make([]byte, 120)
-		mail := holdfast.MailHash{}
+		mail := holdfast.EmailHash{}
 		for _, random := range [][]byte{h.Buyer[:], person, mail[:], keys[i].Wrapped[:]} {
 			rand.Read(random)
 		}
@@ -175,12 +175,12 @@ func sellOut(c *cluster, number int) *finished {
 			h,
 			&command.PutPerson{Header: head(false), Hold: id, Ciphertext: person},
 			&command.BeginPayment{
-				Header:   head(true),
-				Buyer:    h.Buyer,
-				Hold:     id,
-				Attempt:  1,
-				Amount:   total,
-				MailHash: mail,
+				Header:    head(true),
+				Buyer:     h.Buyer,
+				Hold:      id,
+				Attempt:   1,
+				Amount:    total,
+				EmailHash: mail,
 			},
 			&command.Sell{Header: head(true), Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: total,
 				Payment: "pi_" + rand.Text(), Mode: holdfast.ModeTest, Account: "acct"},

@@ -82,7 +82,7 @@ func (f *finished) offload() {
 	f.awaitOffloaded()
 }
 
-// awaitOffloaded waits until every running member has the event in a file, and nothing of it in its state.
+// awaitOffloaded waits until every running node has the event in a file, and nothing of it in its state.
 func (f *finished) awaitOffloaded() {
 	f.t.Helper()
 	for i, n := range f.Nodes {
@@ -136,7 +136,7 @@ func TestPowerFailsAtEachStepOfOffloadAndReload(t *testing.T) {
 			c.Network.Set(testcluster.Name(i/3), testcluster.Name(i%3), memcluster.Link{Delay: latency})
 		}
 		interrupt := func(cmd command.Command, after time.Duration, everywhere bool) {
-			time.Sleep(2 * time.Second) // until the members have heard of each other
+			time.Sleep(2 * time.Second) // until the nodes have heard of each other
 			leader := c.awaitLeader(f.shard)
 			b := batch(f.shard, cmd)
 			b.Done = func(node.Reply) {}
@@ -144,7 +144,7 @@ func TestPowerFailsAtEachStepOfOffloadAndReload(t *testing.T) {
 			time.Sleep(after)
 			state := "in memory"
 			if cold := f.coldOn(leader); cold != nil {
-				state = fmt.Sprint((len(cold.Data)+command.MovePartBytesMax-1)/command.MovePartBytesMax, " parts")
+				state = fmt.Sprint((len(cold.Data)+command.MigrationPartBytesMax-1)/command.MigrationPartBytesMax, " parts")
 			}
 			seen[fmt.Sprint(cmd.Head().Kind, ": ", state)] = true
 			if everywhere {
@@ -175,7 +175,7 @@ func TestPowerFailsAtEachStepOfOffloadAndReload(t *testing.T) {
 	})
 }
 
-func TestExportStaysInTheStateUntilAMajorityHasTheFile(t *testing.T) {
+func TestExportStaysInTheStateUntilAQuorumHasTheFile(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		f := c.finishedEvent("gala")
 		leader := c.awaitLeader(f.shard)
@@ -185,7 +185,7 @@ func TestExportStaysInTheStateUntilAMajorityHasTheFile(t *testing.T) {
 		c.expect(holdfast.OK, f.shard, &command.OffloadEvent{Header: f.head()})
 		time.Sleep(5 * time.Second)
 		if f.coldOn(leader).Export() == nil {
-			t.Error("the export was deleted from the state while only one member had the file")
+			t.Error("the export was deleted from the state while only one node had the file")
 		}
 		f.checkOrders()
 		resume()
@@ -213,7 +213,7 @@ func TestNewMemberFetchesColdFilesBeforeItVotes(t *testing.T) {
 		one.checkOrders() // it reads from its peers meanwhile
 		err := c.Nodes[c.awaitLeader(one.shard)].ChangeMember(t.Context(), one.shard, node.Promote, id)
 		if !strings.Contains(fmt.Sprint(err), "files of offloaded events") {
-			t.Errorf("the promotion of a member without the files: %v", err)
+			t.Errorf("the promotion of a node without the files: %v", err)
 		}
 		resume()
 		c.change(node.Promote, id)

@@ -29,7 +29,7 @@ func (n *Node) peerInfo() transport.PeerInfo {
 }
 
 // peerInfoWithAddresses returns peerInfo plus the addresses of all reachable peers, so that the receiver can discover
-// members that it does not know yet.
+// nodes that it does not know yet.
 func (n *Node) peerInfoWithAddresses() transport.PeerInfo {
 	info := n.peerInfo()
 	if p := n.peerTable(); p != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/personkeys"
 )
 
-// pollsPerKeySync sets how often members exchange the encryption keys of personal data, which Raft does not replicate:
+// pollsPerKeySync sets how often nodes exchange the encryption keys of personal data, which Raft does not replicate:
 // once per this many Timing.PeerPoll intervals.
 const pollsPerKeySync = 5
 
-// PersonKeys returns this member's store of encryption keys for buyers' personal data.
+// PersonKeys returns this node's store of encryption keys for buyers' personal data.
 func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
 
 // CheckPersonKeys returns an error of kind holdfast.Unavailable while this node is new and has not copied the other
-// members' keys and erasures. Clients may ask it in place of a member whose disk it replaces. It would then store a
+// nodes' keys and erasures. Clients may ask it in place of a node whose disk it replaces. It would then store a
 // key that was erased, and deny one that was stored.
 func (n *Node) CheckPersonKeys() error {
 	if n.personKeys.Synced() {
@@ -33,11 +33,11 @@ func (n *Node) CheckPersonKeys() error {
 	}
 	return &holdfast.Error{
 		Kind:    holdfast.Unavailable,
-		Message: "this member is still copying the keys to personal data",
+		Message: "this node is still copying the keys to personal data",
 	}
 }
 
-// keySyncMembers returns the reachable members with which this node can exchange the encryption keys of personal data.
+// keySyncMembers returns the reachable nodes with which this node can exchange the encryption keys of personal data.
 func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	self := n.storage.Identity()
 	for _, peer := range n.peers.All() {
@@ -52,7 +52,7 @@ func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	return members
 }
 
-// serveKeySync answers another member's request to exchange the encryption keys of personal data, and closes the
+// serveKeySync answers another node's request to exchange the encryption keys of personal data, and closes the
 // connection.
 func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
 	defer conn.Close()
@@ -70,7 +70,7 @@ func (n *Node) checkMember(peerID string) error {
 		return errors.New("the node is starting")
 	}
 	if peer, ok := peers.ByID(raft.ServerID(peerID)); !ok || peer.Cluster != cluster {
-		return fmt.Errorf("%q is not a known member of this cluster", peerID)
+		return fmt.Errorf("%q is not a known node of this cluster", peerID)
 	}
 	return nil
 }

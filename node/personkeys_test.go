@@ -75,7 +75,7 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 		}
 		must(t, c.Nodes[1].PersonKeys().Erase(ctx, []holdfast.HoldID{personKey(3).Hold}))
 		if wrapped := personKey(3).Wrapped; strings.Contains(onDisk(t, c.Nodes[1].Disk()), string(wrapped[:])) {
-			t.Error("the member that confirmed the erasure still has the key on disk")
+			t.Error("the node that confirmed the erasure still has the key on disk")
 		}
 		c.await("all nodes have the erasures", c.equalKeyrings)
 		for i, n := range c.Nodes {
@@ -120,8 +120,8 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	})
 }
 
-// A member that was down when a buyer's personal data was erased still accepts an encryption key for that data. When
-// the members sync, the erasure must win, and the key must not spread to other members.
+// A node that was down when a buyer's personal data was erased still accepts an encryption key for that data. When
+// the nodes sync, the erasure must win, and the key must not spread to other nodes.
 func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		key := personKey(1)
@@ -135,7 +135,7 @@ func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
 		}
 		c.wipe(2)
 		if err := c.Nodes[2].CheckPersonKeys(); !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("a member with an empty disk: %v", err)
+			t.Errorf("a node with an empty disk: %v", err)
 		}
 		c.await("it serves keys", func() bool { return c.Nodes[2].CheckPersonKeys() == nil })
 		if err := c.Nodes[2].PersonKeys().Put(t.Context(), key); !errors.Is(err, holdfast.ErrErased) {
@@ -154,7 +154,7 @@ func TestErasureWinsOverALateKey(t *testing.T) {
 		}
 		c.Kill(0)
 		c.Kill(1)
-		c.open(2) // this member runs alone, so it cannot learn of the erasure
+		c.open(2) // this node runs alone, so it cannot learn of the erasure
 		must(t, c.Nodes[2].PersonKeys().Put(ctx, personKey(1)))
 		c.open(0)
 		c.open(1)

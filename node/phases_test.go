@@ -92,12 +92,12 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		if r.Outcome != holdfast.OK {
 			t.Fatal(r.Outcome)
 		}
-		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) holdfast.Queue {
+		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, available int) holdfast.Queue {
 			t.Helper()
 			v, _ := cr.queueView()
-			if v.State != queue || cr.sale() != sale || v.Units.Free != free {
-				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d",
-					when, v.State, cr.sale(), v.Units.Free, queue, sale, free)
+			if v.State != queue || cr.sale() != sale || v.Units.Available != available {
+				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are available; want %s, %s and %d",
+					when, v.State, cr.sale(), v.Units.Available, queue, sale, available)
 			}
 			return v
 		}
@@ -123,8 +123,8 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 
 		until(2, 22, 0)
-		free := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft,
-			1180-30-40+sold(c, cr, 1)).Units.Free
+		available := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft,
+			1180-30-40+sold(c, cr, 1)).Units.Available
 		if r := cr.one(&command.Hold{
 			Buyer:      cr.people[0].buyer(),
 			Code:       codes[0],
@@ -135,16 +135,16 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		until(3, 9, 30)
 		cr.people = nil
 		cr.join(100)
-		state("in the public waiting room", holdfast.QueueOpen, holdfast.SaleDraft, int(free))
+		state("in the public waiting room", holdfast.QueueOpen, holdfast.SaleDraft, int(available))
 		until(3, 10, 0)
-		state("the general sale", holdfast.QueueDrawn, holdfast.SaleOpen, int(free))
+		state("the general sale", holdfast.QueueDrawn, holdfast.SaleOpen, int(available))
 		for range 60 {
 			time.Sleep(time.Second)
 			cr.buy(make([]holdfast.AccessCode, 100))
 		}
-		state("after the public has bought", holdfast.QueueDrawn, holdfast.SaleOpen, int(free)-200)
+		state("after the public has bought", holdfast.QueueDrawn, holdfast.SaleOpen, int(available)-200)
 		until(4, 10, 0)
-		state("after the release of the sponsor's seats", holdfast.QueueDrawn, holdfast.SaleOpen, int(free)-200+20)
+		state("after the release of the sponsor's seats", holdfast.QueueDrawn, holdfast.SaleOpen, int(available)-200+20)
 		cr.checkReplicas(cr.shard)
 	})
 }

@@ -59,7 +59,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 	}
 	until := time.Hour
 	if p.machineHasTimers {
-		until = p.tickInterval - p.stopwatch.SinceLastEntry(now)
+		until = p.tickInterval - p.stopwatch.SinceLastLogEntry(now)
 	}
 	// Wake up in time for the next scheduled change, such as the opening of a sale. Check at least once a second in
 	// case the wall clock jumps.
@@ -91,7 +91,7 @@ func (p *proposer) needsEmptyEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.pendingReads) > 0
-	clockUpdateDue := p.machineHasTimers && p.stopwatch.SinceLastEntry(now) >= p.tickInterval
+	clockUpdateDue := p.machineHasTimers && p.stopwatch.SinceLastLogEntry(now) >= p.tickInterval
 	return readsWaiting || clockUpdateDue || p.scheduledChangeDue()
 }
 
@@ -167,13 +167,13 @@ func (p *proposer) newEntry() *entry {
 // propose copies the commands into the entry and passes it to Raft. It blocks while Raft is busy writing earlier
 // entries to disk.
 func (p *proposer) propose(e *entry) {
-	size := command.EntryOverheadBytes
+	size := command.LogEntryOverheadBytes
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
 	// The entry records the cluster version, at which the state machine applies it. So during a rolling
 	// upgrade, old and new builds apply the entry by the same rules (see package upgrade).
-	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
+	data := command.BeginLogEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand := uint32(0)
 	author := ""
@@ -187,7 +187,7 @@ func (p *proposer) propose(e *entry) {
 		firstCommand += uint32(b.Count)
 	}
 	data = command.AppendAuthors(data, authors)
-	data = command.FinishEntry(data, e.clockDelta, e.wallMs, e.commandCount)
+	data = command.FinishLogEntry(data, e.clockDelta, e.wallMs, e.commandCount)
 
 	p.mu.Lock()
 	sameEpoch := p.leading && e.leaderEpoch == p.leaderEpoch

@@ -209,7 +209,7 @@ func TestFullDedupTableRefusesBatches(t *testing.T) {
 	b.cacheMachineState(true, 0, tableUsage{used: 900, capacity: 1000})
 	b.offer(30)
 	// The deduplication table has 900 of its 1,000 entries used, and 30 more commands are queued. The remaining room is
-	// reserved for commands that free seats or complete a payment.
+	// reserved for commands that release seats or complete a payment.
 	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) {
 		t.Errorf("a hold above its share of the table: %v", err)
 	}
@@ -402,13 +402,13 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 		b.clock.now += 100 * time.Millisecond
 		b.offer(1)
 		e, _ := b.nextEntry()
-		e.data = command.FinishEntry(append(command.BeginEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs,
+		e.data = command.FinishLogEntry(append(command.BeginLogEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs,
 			e.commandCount)
 		if err := store.StoreLogs(
 			[]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}}); err != nil {
 			t.Fatal(err)
 		}
-		got, err := command.OpenEntry(e.data)
+		got, err := command.OpenLogEntry(e.data)
 		if err != nil || got.ClockDeltaMicros != want || got.Count != 1 {
 			t.Errorf("in term %d: %+v, %v", term, got, err)
 		}

@@ -20,7 +20,7 @@ const (
 	maxAppendEntries = 7 // entries that the Raft library sends, stores or applies at once
 	// entryBytesMax is the size of the largest possible log entry. That entry holds a single batch of the maximum size,
 	// because a batch above the normal entry size gets an entry of its own.
-	entryBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
+	entryBytesMax = holdfast.BatchBytesMax + command.LogEntryOverheadBytes
 
 	pendingReadsMax     = 1 << 16                // maximum number of waiting linearizable reads
 	retryAfterOverload  = 100 * time.Millisecond // retry delay if the queue is full
@@ -78,7 +78,7 @@ type proposer struct {
 	pausedForTransfer bool   // true during a leadership transfer, which stops packing
 
 	// A disk stall sets both flags below. diskStalled is cleared as soon as the write returns. pausedForDiskStall is
-	// cleared later, by resumeLeadership, which gives the node time to hand leadership to another member.
+	// cleared later, by resumeLeadership, which gives the node time to hand leadership to another node.
 	diskStalled        bool // a write to the Raft log is hanging
 	pausedForDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
 
@@ -206,7 +206,7 @@ func (p *proposer) enqueueRead(c chan error) error {
 func (p *proposer) beginReadWithoutEntry(c chan error) (term uint64, elapsed time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	elapsed = p.stopwatch.SinceLastEntry(p.clock.Monotonic())
+	elapsed = p.stopwatch.SinceLastLogEntry(p.clock.Monotonic())
 	timeIsOld := max(elapsed, p.clock.Now().Sub(time.UnixMilli(p.lastWallMs))) >= p.timeAgeMax()
 	entryIsDue := p.queue.len() > 0 || len(p.pendingReads) > 0 || p.scheduledChangeDue()
 	if p.checkReady() != nil || !p.serving || p.pausedForTransfer || timeIsOld || entryIsDue {

@@ -48,7 +48,7 @@ const browseTime = 5 * time.Second
 // newCrowd creates an event with a queue and returns an empty crowd for it. The durations say when, counted from now,
 // the queue opens, its order is drawn, and the sale starts.
 func newCrowd(
-	t *testing.T, c *cluster, places uint32, rules eventspec.QueueRules, opens, draws, sale time.Duration,
+	t *testing.T, c *cluster, capacity uint32, rules eventspec.QueueRules, opens, draws, sale time.Duration,
 ) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
@@ -58,7 +58,7 @@ func newCrowd(
 	rules.SaleMs = at(sale)
 	return c.crowdAt(eventspec.Spec{
 		Name: "one", Title: "one", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
-		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}}, Queue: rules,
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: capacity}}, Queue: rules,
 	})
 }
 
@@ -150,7 +150,7 @@ func (c *crowd) live(seconds int) (v holdfast.Queue) {
 				c.act(p)
 			}
 		}
-		if v.Units.Free+v.Units.Held+v.Units.Paying == 0 {
+		if v.Units.Available+v.Units.Held+v.Units.Paying == 0 {
 			return v
 		}
 	}
@@ -341,7 +341,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		time.Sleep(time.Minute) // the outage must not shorten the visitors' sessions
 		c.openAll()
 		c.awaitReady()
-		if now := place(inside); now.State != holdfast.EntryAdmitted || now.Until != session.Until {
+		if now := place(inside); now.State != holdfast.QueueEntryAdmitted || now.Until != session.Until {
 			t.Errorf("the session was %+v and is %+v", session, now)
 		}
 		if now := place(waiting); now.Position != place1.Position || now.Number != place1.Number {
@@ -398,7 +398,7 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 }
 
 // Visitors of a large crowd learn of the draw up to 37 seconds late. Their seats and sessions are kept so long, and no longer.
-func TestOpeningKeepsThePlacesOfLateVisitors(t *testing.T) {
+func TestOpeningKeepsThePositionsOfLateVisitors(t *testing.T) {
 	for limit, c := range map[holdfast.LimitedBy]struct{ seats, ceiling uint32 }{
 		holdfast.LimitedByStock:   {100, 1000},
 		holdfast.LimitedByCeiling: {1000, 60},

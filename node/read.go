@@ -18,7 +18,7 @@ import (
 
 // Read calls read with the state machine of a shard that stores events. The callback must be quick, because it blocks
 // the shard, and must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers,
-// and the state includes everything that was acknowledged before the call. Otherwise any member answers at once, if
+// and the state includes everything that was acknowledged before the call. Otherwise any node answers at once, if
 // it has caught up since it started.
 func (n *Node) Read(
 	ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine),
@@ -116,12 +116,12 @@ func (n *Node) read(
 }
 
 // withEvent calls visit with the machine that has the event: the shard's, or one that is loaded from the event's cold
-// file. It fails if the event has moved to another shard. withMachine selects the lock, as for Node.read.
+// file. It fails if the event has migrated to another shard. withMachine selects the lock, as for Node.read.
 func (g *group) withEvent(
 	ctx context.Context, event holdfast.EventID,
 	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine),
 ) (holdfast.LogPosition, error) {
-	var moved error
+	var migrated error
 	var cold *fsm.ColdEvent
 	var shared fsm.SharedView
 	at, err := withMachine(g.applier, func(m machine) {
@@ -131,12 +131,12 @@ func (g *group) withEvent(
 				return
 			}
 		}
-		if moved = movedError(m, event); moved == nil {
+		if migrated = migratedError(m, event); migrated == nil {
 			visit(m)
 		}
 	})
 	if cold == nil {
-		return at, cmp.Or(err, moved)
+		return at, cmp.Or(err, migrated)
 	}
 	export := func() ([]byte, error) { return g.exportOf(ctx, cold) }
 	err = g.coldCache.With(ctx, g.shard, cold, export, func(m *fsm.Machine) {
@@ -149,7 +149,7 @@ func (g *group) withEvent(
 	return at, err
 }
 
-// ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MovedError if the event has left
+// ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MigratedError if the event has left
 // the shard. If the event is offloaded, they get a machine that has only this event. Their views are
 // those of fsm.Machine.StateViewOf.
 func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
@@ -158,11 +158,11 @@ func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
 
 type eventKey struct{}
 
-// movedError returns a holdfast.MovedError if the event has moved from this shard to another, and nil otherwise.
-func movedError(m machine, event holdfast.EventID) error {
+// migratedError returns a holdfast.MigratedError if the event has migrated from this shard to another, and nil otherwise.
+func migratedError(m machine, event holdfast.EventID) error {
 	if sales, ok := m.(salesMachine); ok {
-		if to, moved := sales.MovedTo(event); moved {
-			return holdfast.MovedError(event, to)
+		if to, migrated := sales.MigratedTo(event); migrated {
+			return holdfast.MigratedError(event, to)
 		}
 	}
 	return nil

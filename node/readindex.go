@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// This file lets a leader prove that it still leads, without a log entry: a majority must accept a heartbeat that was
+// This file lets a leader prove that it still leads, without a log entry: a quorum must accept a heartbeat that was
 // sent after the read arrived. This is the ReadIndex protocol of Ongaro, "Consensus: Bridging Theory and Practice"
 // (2014), section 6.4. The leader sends these heartbeats itself and matches each answer with its request, which Raft's
 // VerifyLeader does not do (decision 11 in docs/decisions).
@@ -33,7 +33,7 @@ type followerHeartbeats struct {
 }
 
 // confirmLeadership reports whether this node, which won the election of term, was still the only leader at some time
-// after the call. False means that it is not known: a majority did not accept a heartbeat within Timing.Lease.
+// after the call. False means that it is not known: a quorum did not accept a heartbeat within Timing.Lease.
 func (g *group) confirmLeadership(ctx context.Context, term uint64) bool {
 	h := &g.heartbeats
 	followers := []*followerHeartbeats(nil)
@@ -66,7 +66,7 @@ func (g *group) confirmLeadership(ctx context.Context, term uint64) bool {
 			h.followers[s.ID] = f
 		}
 		followers = append(followers, f)
-		// Pause after a failure, so that not every read tries to connect to a member that is down.
+		// Pause after a failure, so that not every read tries to connect to a node that is down.
 		if !f.inFlight && time.Since(f.failedAt) >= g.timing.Lease {
 			f.inFlight = true
 			h.sending.Go(func() { g.sendHeartbeats(s, f, term) })

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-func TestLinearizableReadsWriteNoEntriesWhileAMajorityAnswers(t *testing.T) {
+func TestLinearizableReadsWriteNoEntriesWhileAQuorumAnswers(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		leader := c.awaitLeader(shard)

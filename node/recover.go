@@ -16,10 +16,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
-// This file recovers a cluster from one node's own data. It turns the stopped node into a one-member cluster, which
+// This file recovers a cluster from one node's own data. It turns the stopped node into a single-node cluster, which
 // other nodes then join with empty data folders. restore.go does the same from a backup.
 //
-// Both also record when the recovery happened (the restore epoch). A member with an older epoch has outdated data, and
+// Both also record when the recovery happened (the restore epoch). A node with an older epoch has outdated data, and
 // does not stand for election. Holds and payments stay suspended until the shards have been reconciled with the payment
 // provider.
 
@@ -30,8 +30,8 @@ type RecoveredShard struct {
 	Wall  time.Time        `json:"written_at"` // when that entry was written
 }
 
-// Recover rebuilds the cluster from this node's data after a majority of the members is permanently lost. Writes that
-// had not reached this node are lost, and the other members' data must be deleted. Recover fails if another member
+// Recover rebuilds the cluster from this node's data after a majority of the nodes is permanently lost. Writes that
+// had not reached this node are lost, and the other nodes' data must be deleted. Recover fails if another node
 // still answers. If acceptLoss is false, it changes nothing and only reports the last log entry of each shard.
 func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []RecoveredShard, err error) {
 	n, err := openOffline(ctx, cfg, "")
@@ -63,7 +63,7 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 	})
 }
 
-// openOffline opens a node's storage and transport without starting Raft. It fails if another member of the cluster is
+// openOffline opens a node's storage and transport without starting Raft. It fails if another node of the cluster is
 // running. An empty cluster id means the node's own cluster. Without peers it opens no transport.
 func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error) {
 	n, err := newOffline(cfg)
@@ -93,7 +93,7 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 			return nil, errors.Join(
 				invalid(
 					"peers",
-					"%s answers at %s and belongs to the same cluster; nothing was changed: stop it, or start this node normally if a majority is left",
+					"%s answers at %s and belongs to the same cluster; nothing was changed: stop it, or start this node normally if a quorum is left",
 					peer.Name,
 					peer.Address,
 				),
@@ -175,7 +175,7 @@ func lastEntry(shard holdfast.ShardID, stores *storage.Shard) (recovered Recover
 			return recovered, err
 		}
 		if l.Type == raft.LogCommand { // entries of other types contain no time
-			entry, err := command.OpenEntry(l.Data)
+			entry, err := command.OpenLogEntry(l.Data)
 			recovered.Wall = time.UnixMilli(entry.WallMs)
 			return recovered, err
 		}

@@ -126,11 +126,11 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 		})
 		c.checkReplicas(shard)
 
-		// The member whose disk was wiped has rejoined as a learner, which does not vote. Killing one of the two
+		// The node whose disk was wiped has rejoined as a learner, which does not vote. Killing one of the two
 		// remaining voters must therefore leave the shard without a leader.
 		other := 3 - wiped - c.awaitLeader(shard)
 		c.Kill(other)
-		c.await("no member leads", func() bool { return c.Leader(shard) < 0 })
+		c.await("no node leads", func() bool { return c.Leader(shard) < 0 })
 		time.Sleep(10 * time.Second)
 		if c.Leader(shard) >= 0 {
 			t.Error("a leader was elected with the vote of the wiped node")

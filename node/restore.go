@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
-// This file restores a stopped node from a backup, as a one-member cluster.
+// This file restores a stopped node from a backup, as a single-node cluster.
 
 // BackupContent is the data that Restore reads from a backup.
 type BackupContent struct {
@@ -163,11 +163,11 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	}
 	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
 	c.ID = newCommandID(clock)
-	entry := command.AppendAuthors(command.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get()), &c),
+	entry := command.AppendAuthors(command.Append(command.BeginLogEntryAtVersion(nil, n.clusterVersion.Get()), &c),
 		[]command.AuthorRange{{Author: "restore"}})
 	return stores.Log.StoreLog(&raft.Log{
 		Type: raft.LogCommand, Index: snapshots[0].Index + 1, Term: snapshots[0].Term,
-		Data: command.FinishEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),
+		Data: command.FinishLogEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),
 	})
 }
 

@@ -21,8 +21,8 @@ const (
 	// stallTimeoutFactor is how many election timeouts a write to the Raft log may take before the leader steps down.
 	// The limit is about as long as an election takes, so stepping down needlessly at most doubles the callers' wait.
 	stallTimeoutFactor = 2
-	// fasterDiskFactor is how many times faster another member's disk must be to justify transferring leadership to
-	// that member.
+	// fasterDiskFactor is how many times faster another node's disk must be to justify transferring leadership to
+	// that node.
 	fasterDiskFactor = 3
 )
 
@@ -32,7 +32,7 @@ func (g *group) appendTimeout() time.Duration {
 	return max(stallTimeoutFactor*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
 }
 
-// slowAppendThreshold returns how long a write to the Raft log may take before it counts as slow. A member whose last
+// slowAppendThreshold returns how long a write to the Raft log may take before it counts as slow. A node whose last
 // write was slow should not lead.
 func (g *group) slowAppendThreshold() time.Duration { return g.timing.ElectionTimeout }
 
@@ -45,7 +45,7 @@ func (g *group) onDiskStall(stalled bool) {
 }
 
 // onAppendDone records the duration of a log append. After a slow append it wakes runLeaderTasks. That function may
-// transfer leadership to a member with a faster disk, or let this node resume leading now that its disk has responded.
+// transfer leadership to a node with a faster disk, or let this node resume leading now that its disk has responded.
 func (g *group) onAppendDone(took time.Duration) {
 	g.tally.RecordAppend(took)
 	if took >= g.slowAppendThreshold() {
@@ -82,7 +82,7 @@ func (g *group) healthyVoters() []raft.Server {
 	})
 }
 
-// canLead reports whether a member could take over leadership. The member must respond, follow this leader, have free
+// canLead reports whether a node could take over leadership. The node must respond, follow this leader, have free
 // disk space and a fast disk, and not be barred from leading by an operator (draining).
 func (g *group) canLead(peer transport.Peer) bool {
 	id := raft.ServerID(peer.ID)
@@ -91,8 +91,8 @@ func (g *group) canLead(peer transport.Peer) bool {
 		took < g.slowAppendThreshold()
 }
 
-// isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
-// appends: see Timing.idleAppend. A member that is merely reachable may not be ready to lead: after it
+// isFollowing reports whether a node has recently acknowledged an append from this leader. Even an idle leader sends
+// appends: see Timing.idleAppend. A node that is merely reachable may not be ready to lead: after it
 // restarts, it answers heartbeats before it has the log.
 func (g *group) isFollowing(id raft.ServerID) bool {
 	return time.Since(

@@ -180,7 +180,7 @@ func (g *group) shouldThrottle() bool { return g.snapshotting.Load() && !g.stopp
 func (g *group) snapshotInstalled(index uint64) {
 	now := g.clock.Monotonic()
 	if g.lastInstalled.index == index && now-g.lastInstalled.at < reinstallWindow {
-		g.requestRestart(fmt.Sprintf("the snapshot at entry %d was installed twice", index))
+		g.requestRestart(fmt.Sprintf("the snapshot at log entry %d was installed twice", index))
 	}
 	g.lastInstalled.index = index
 	g.lastInstalled.at = now

@@ -37,7 +37,7 @@ type snapshotSchedule struct {
 	total         entryCounts   // everything applied since the node started
 	inSnapshot    entryCounts   // part of total that the last snapshot contains
 	snapshotBytes int64         // size of the last snapshot
-	delayPercent  int           // delays the first snapshot by this percentage; differs between members
+	delayPercent  int           // delays the first snapshot by this percentage; differs between nodes
 	entriesMax    uint64        // number of entries after which a snapshot is due
 	snapshotIndex uint64        // index of the last snapshot
 	due           chan struct{} // capacity 1: tells takeSnapshots that a snapshot is due

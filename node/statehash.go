@@ -75,7 +75,7 @@ func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64)
 	hash := g.applier.stateHashes.at(index)
 	if hash == nil {
 		return [32]byte{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "digest", Shard: shard,
-			Message: fmt.Sprintf("this node has no state hash at entry %d: repeat the verification", index)}
+			Message: fmt.Sprintf("this node has no state hash at log entry %d: repeat the verification", index)}
 	}
 	select {
 	case <-hash.done:

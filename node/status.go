@@ -38,10 +38,10 @@ type Status struct {
 // ShardStatus describes a shard on this node.
 type ShardStatus struct {
 	Shard holdfast.ShardID
-	// Role is leader, follower, candidate, halted, stopped or stalled. A stalled member is a leader that stepped down
+	// Role is leader, follower, candidate, halted, stopped or stalled. A stalled node is a leader that stepped down
 	// because its disk does not respond.
 	Role   string
-	Leader string // the leader's member id; empty if unknown
+	Leader string // the leader's node id; empty if unknown
 	Term   uint64
 
 	LastIndex     uint64 // last index in the Raft log
@@ -52,7 +52,7 @@ type ShardStatus struct {
 	LastContact   time.Duration  // time since the leader was last heard from; 0 on the leader; negative if never
 	Clock         holdfast.Clock // the hold clock
 
-	Voters, Learners []string // member ids
+	Voters, Learners []string // node ids
 	HealthyVoters    []string // leader only: voters that receive its log and have caught up
 	Holds            int      // holds that have neither been sold nor ended
 	Suspended        bool     // sales wait for an operator after a restore
@@ -69,16 +69,16 @@ type ShardStatus struct {
 	CommitTime        time.Duration // time from queueing to the reply, summed over all answered commands
 }
 
-// MemberStatus is what a node knows about a member, itself included.
+// MemberStatus is what a node knows about a node, itself included.
 type MemberStatus struct {
 	ID, Name      string
 	RaftAddress   string
 	ClientAddress string
 	Reachable     bool
-	WallOffset    time.Duration // the member's wall clock minus this node's
-	Draining      bool          // true while an operator keeps this member from leading; see Node.Drain
-	Zone          string        // the member's availability zone; see Config.Zone
-	OnlyVoter     bool          // no other member votes in the directory
+	WallOffset    time.Duration // the node's wall clock minus this node's
+	Draining      bool          // true while an operator keeps this node from leading; see Node.Drain
+	Zone          string        // the node's availability zone; see Config.Zone
+	OnlyVoter     bool          // no other node votes in the directory
 }
 
 // Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
@@ -108,7 +108,7 @@ func (n *Node) Ready() bool {
 const startupLeaderTimeout = 15 * time.Second
 
 // Started reports whether the node has caught up with the leaders of its shards since it was started. A rolling restart
-// waits for this before it stops the next member. Unlike Ready, it never becomes false again.
+// waits for this before it stops the next node. Unlike Ready, it never becomes false again.
 func (n *Node) Started() bool {
 	if n.started.Load() {
 		return true
@@ -127,8 +127,8 @@ func (n *Node) Started() bool {
 // WallTime returns the time of this node's wall clock.
 func (n *Node) WallTime() time.Time { return n.cfg.Clock.Now() }
 
-// ClockSkew returns how far this node's wall clock is ahead of the median of all members' clocks. It returns 0 if fewer
-// than three members are reachable.
+// ClockSkew returns how far this node's wall clock is ahead of the median of all nodes' clocks. It returns 0 if fewer
+// than three nodes are reachable.
 func (n *Node) ClockSkew() time.Duration { return n.peers.ClockSkew() }
 
 // Tally returns this node's statistics for a shard. The shard must be listed in the result of Node.Status.

@@ -29,7 +29,7 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write the data folder of this build: see docs/internals/compatibility.md")
 
 // storedFolder returns the path of the test fixture for a cluster version. A fixture is a .tar.gz file with the data
-// folder of a one-member cluster after a small sale. Each release adds a fixture.
+// folder of a single-node cluster after a small sale. Each release adds a fixture.
 func storedFolder(version int) string {
 	return filepath.Join("testdata", fmt.Sprintf("member-v%v.tar.gz", version))
 }

@@ -66,7 +66,7 @@ func (g *group) checkBatch(b *Batch) error {
 	case !b.Priority && g.storage.DiskLow():
 		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
 			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
-		// If another member can lead, trigger a leadership transfer and tell the caller to retry soon.
+		// If another node can lead, trigger a leadership transfer and tell the caller to retry soon.
 		if len(g.healthyVoters()) > 0 {
 			g.notifyLeaderTasks()
 			refused.Kind = holdfast.Unavailable

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 )
 
-// Timing contains all durations that determine the behaviour of a cluster. A zero field means its default. All members
+// Timing contains all durations that determine the behaviour of a cluster. A zero field means its default. All nodes
 // should have the same values.
 type Timing struct {
 	// HeartbeatTimeout is the election timeout of followers. A follower becomes a candidate when it has not heard from
@@ -17,7 +17,7 @@ type Timing struct {
 	HeartbeatTimeout time.Duration
 	// ElectionTimeout is how long a candidate waits for votes, and how long a leadership transfer waits for its target.
 	ElectionTimeout time.Duration
-	// Lease is how long a leader may be out of contact with a majority before it steps down. It must not exceed
+	// Lease is how long a leader may be out of contact with a quorum before it steps down. It must not exceed
 	// HeartbeatTimeout. Linearizable reads do not rely on this lease: they wait for a log entry or for new
 	// heartbeats instead.
 	Lease time.Duration
@@ -30,7 +30,7 @@ type Timing struct {
 	PeerPoll time.Duration
 	// RPC is the timeout of one request to another node. Sending a large snapshot may take longer.
 	RPC time.Duration
-	// SkewMax is how far the node's wall clock may be from the median of all members' clocks. Beyond that, the node
+	// SkewMax is how far the node's wall clock may be from the median of all nodes' clocks. Beyond that, the node
 	// refuses to lead.
 	SkewMax time.Duration
 	// RebalanceInterval is the minimum time between two leadership transfers for load balancing.

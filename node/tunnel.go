@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// DialTunnel opens a connection that the member with this id receives from Tunnels. It uses the port for Raft, because
-// nothing requires that members reach each other's client ports. An error is of kind holdfast.Unavailable.
+// DialTunnel opens a connection that the node with this id receives from Tunnels. It uses the port for Raft, because
+// nothing requires that nodes reach each other's client ports. An error is of kind holdfast.Unavailable.
 func (n *Node) DialTunnel(id string) (net.Conn, error) {
 	failure := &holdfast.Error{Kind: holdfast.Unavailable, Op: "open tunnel", Field: "member",
-		Message: n.cfg.Name + " reaches no member with this id"}
+		Message: n.cfg.Name + " reaches no node with this id"}
 	peer, known := n.peers.ByID(raft.ServerID(id))
 	if !known || !peer.Reachable(n.cfg.Timing.PeerPoll) {
 		return nil, failure
@@ -26,7 +26,7 @@ func (n *Node) DialTunnel(id string) (net.Conn, error) {
 	return conn, nil
 }
 
-// Tunnels delivers the connections of clients that come through other members. Their clients are not authenticated yet.
+// Tunnels delivers the connections of clients that come through other nodes. Their clients are not authenticated yet.
 // The receiver must close each. The channel is never closed.
 func (n *Node) Tunnels() <-chan net.Conn { return n.tunnels }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // This file tracks the cluster version, a number that says which commands and rules the Raft log may use (see package
-// upgrade). A member learns the version from its data folder, its peers and the log.
+// upgrade). A node learns the version from its data folder, its peers and the log.
 
 // loadVersion reads which data format (the cluster version) the data folder has, and fails if this build cannot use it.
 func (n *Node) loadVersion() error {
@@ -68,8 +68,8 @@ func (n *Node) saveVersion(v uint8) error {
 	return nil
 }
 
-// FinalizeUpgrade raises the cluster version to the newest that this build supports; the other members follow within a
-// second. The call is idempotent, but cannot be undone. It returns an error of kind holdfast.Invalid if any member of
+// FinalizeUpgrade raises the cluster version to the newest that this build supports; the other nodes follow within a
+// second. The call is idempotent, but cannot be undone. It returns an error of kind holdfast.Invalid if any node of
 // any shard is unreachable or does not support the new version.
 func (n *Node) FinalizeUpgrade() error {
 	if n.clusterVersion.Get() == n.clusterVersionMax {

@@ -19,7 +19,7 @@ func TestNewClusterHasTheLatestVersion(t *testing.T) {
 
 func TestStartedWaitsForCatchingUpButNotForALeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		c.await("a member has started", c.Nodes[0].Started)
+		c.await("a node has started", c.Nodes[0].Started)
 		c.Kill(1)
 		c.Kill(2)
 		c.await("the leader is lost", func() bool { return !c.Nodes[0].Ready() })
@@ -31,6 +31,6 @@ func TestStartedWaitsForCatchingUpButNotForALeader(t *testing.T) {
 		if c.Nodes[0].Started() {
 			t.Error("started before it could catch up")
 		}
-		c.await("a single member has started", c.Nodes[0].Started)
+		c.await("a single node has started", c.Nodes[0].Started)
 	})
 }

@@ -49,7 +49,7 @@ func (c *cluster) watchedEvent(seats int) *watchedEvent {
 	})
 	e.first = e.revisionAt(c.awaitLeader(e.shard))
 	for i := range c.Nodes { // or a watcher could begin before the first revision
-		c.await("every member has the event", func() bool { return e.revisionAt(i) == e.first })
+		c.await("every node has the event", func() bool { return e.revisionAt(i) == e.first })
 	}
 	return e
 }
@@ -64,7 +64,7 @@ func (e *watchedEvent) revisionAt(i int) (revision holdfast.Revision) {
 	return revision
 }
 
-// change makes the given number of seat changes. Each one holds a free seat or releases a held one.
+// change makes the given number of seat changes. Each one holds an available seat or releases a held one.
 func (e *watchedEvent) change(times int) {
 	e.t.Helper()
 	for range times {
@@ -74,7 +74,7 @@ func (e *watchedEvent) change(times int) {
 		held := e.holds[seat]
 		states[seat] = holdfast.Held
 		if held != nil {
-			states[seat] = holdfast.Free
+			states[seat] = holdfast.Available
 		}
 		e.states = append(e.states, states) // record the state before any watcher can see the change
 		e.mu.Unlock()
@@ -151,7 +151,7 @@ func (m *seatMap) take(c holdfast.Changes) {
 	}
 }
 
-// fallBehind disconnects a follower until the other members have deleted the log entries that it has missed. The
+// fallBehind disconnects a follower until the other nodes have deleted the log entries that it has missed. The
 // follower then needs a snapshot to catch up.
 func (e *watchedEvent) fallBehind(follower, changes int) {
 	e.t.Helper()
@@ -218,7 +218,7 @@ func TestAWatcherSeesEverySeatAfterASnapshot(t *testing.T) {
 	})
 }
 
-// If a watch resumes on a member that has installed a Raft snapshot, the watcher must get the event's full state again.
+// If a watch resumes on a node that has installed a Raft snapshot, the watcher must get the event's full state again.
 // This is not necessary if the watcher has already seen every change that the snapshot covers.
 func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {

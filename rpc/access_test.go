@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -36,20 +36,20 @@ import (
 
 // The guarded type is an RPC server that requires client certificates. It serves the first node of a test cluster.
 type guarded struct {
-	t         *testing.T
-	pipe      *bufconn.Listener
-	authority *authority.Authority
-	dir       string
-	operator  *client.Client // reaches the same node without a certificate
+	t        *testing.T
+	pipe     *bufconn.Listener
+	ca       *ca.CA
+	dir      string
+	operator *client.Client // reaches the same node without a certificate
 }
 
 func guard(t *testing.T, s *served) *guarded {
 	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir(), operator: s.client()}
-	g.authority = newAuthority(t, g.dir)
+	g.ca = newCA(t, g.dir)
 	server, err := rpc.New(rpc.Config{
 		Node:     s.Nodes[0],
 		Listener: g.pipe,
-		Identity: g.identity(g.authority, identity.Member),
+		Identity: g.identity(g.ca, identity.Member),
 	})
 	must(t, err)
 	go server.Serve()
@@ -57,13 +57,13 @@ func guard(t *testing.T, s *served) *guarded {
 	return g
 }
 
-func newAuthority(t *testing.T, dir string) *authority.Authority {
-	a, err := authority.Create(dir, "tickets.example.org")
+func newCA(t *testing.T, dir string) *ca.CA {
+	a, err := ca.Create(dir, "tickets.example.org")
 	must(t, err)
 	return a
 }
 
-func (g *guarded) identity(a *authority.Authority, role identity.Role) *identity.Identity {
+func (g *guarded) identity(a *ca.CA, role identity.Role) *identity.Identity {
 	dir := g.t.TempDir()
 	if _, err := a.Issue(role, "n1", dir, time.Hour); err != nil {
 		g.t.Fatal(err)
@@ -86,7 +86,7 @@ func (g *guarded) options(creds credentials.TransportCredentials) []grpc.DialOpt
 // staff adds a user, and returns a client that acts for them with a new token for each call or stream.
 func (g *guarded) staff(user holdfast.User) *client.Client {
 	must(g.t, conn.Of(g.operator).SubmitToDirectory(g.t.Context(), &command.PutUser{User: user}))
-	frontend := g.identity(g.authority, identity.Settlement)
+	frontend := g.identity(g.ca, identity.Payment)
 	c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
 		client.WithUserToken(func(context.Context) (string, error) {
 			token, _, err := frontend.SignUser(user)
@@ -143,7 +143,7 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)
 		for _, role := range identity.Roles() {
-			conn := g.conn(g.options(g.identity(g.authority, role).ClientCredentials())...)
+			conn := g.conn(g.options(g.identity(g.ca, role).ClientCredentials())...)
 			for _, method := range rpcs() {
 				roles, known := rows[method]
 				if !known {
@@ -158,11 +158,11 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 		if len(rpcs()) != len(rows) {
 			t.Errorf("%d RPCs, %d rows", len(rpcs()), len(rows))
 		}
-		// A client without a certificate from this cluster's authority must not be able to connect.
-		stranger := newAuthority(t, t.TempDir())
+		// A client without a certificate from this cluster's CA must not be able to connect.
+		stranger := newCA(t, t.TempDir())
 		for name, conn := range map[string]*grpc.ClientConn{
-			"without TLS":       g.conn(append(g.options(nil), insecureOption())...),
-			"another authority": g.conn(g.options(g.identity(stranger, identity.Operator).ClientCredentials())...),
+			"without TLS": g.conn(append(g.options(nil), insecureOption())...),
+			"another CA":  g.conn(g.options(g.identity(stranger, identity.Operator).ClientCredentials())...),
 		} {
 			for _, method := range rpcs() {
 				if got := call(t.Context(), conn, method); got != codes.Unavailable && got != codes.DeadlineExceeded {
@@ -180,7 +180,7 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 		g := guard(t, s)
 		ctx := t.Context()
 		as := func(role identity.Role) *client.Client {
-			creds := g.identity(g.authority, role).ClientCredentials()
+			creds := g.identity(g.ca, role).ClientCredentials()
 			c, err := client.New([]string{"n1"}, client.WithCredentials(creds),
 				client.WithDialOptions(g.options(creds)...))
 			must(t, err)
@@ -222,8 +222,8 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 func TestLateUserTokenIsAskedForAgain(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)
-		frontend := g.identity(g.authority, identity.Settlement)
-		anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+		frontend := g.identity(g.ca, identity.Payment)
+		anna := holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleOwner}
 		must(t, conn.Of(g.operator).SubmitToDirectory(t.Context(), &command.PutUser{User: anna}))
 		for _, c := range []struct {
 			first func(context.Context) error
@@ -259,7 +259,7 @@ func TestUserTokens(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)
 		ctx := t.Context()
-		frontend := g.identity(g.authority, identity.Settlement)
+		frontend := g.identity(g.ca, identity.Payment)
 		as := func(signer *identity.Identity, u holdfast.User) *client.Client {
 			must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: u}))
 			token := func(context.Context) (string, error) {
@@ -281,12 +281,12 @@ func TestUserTokens(t *testing.T) {
 				Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
 			}
 		}
-		anna := as(frontend, holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner})
-		viewer := as(frontend, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer})
-		other := as(frontend, holdfast.User{Organization: "other", Mail: "eve@example.org", Role: holdfast.RoleOwner})
+		anna := as(frontend, holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleOwner})
+		viewer := as(frontend, holdfast.User{Organization: "acme", Email: "ben@example.org", Role: holdfast.RoleViewer})
+		other := as(frontend, holdfast.User{Organization: "other", Email: "eve@example.org", Role: holdfast.RoleOwner})
 		event, err := eventplan.Put(ctx, anna, hall("acme"))
 		must(t, err)
-		if err := conn.Of(anna).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}}); err != nil {
+		if err := conn.Of(anna).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Email: "ben@example.org", Role: holdfast.RoleViewer}}); err != nil {
 			t.Error(err)
 		}
 		allowed := map[string]func() error{
@@ -307,15 +307,15 @@ func TestUserTokens(t *testing.T) {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
-		stranger := newAuthority(t, t.TempDir())
-		forged := as(g.identity(stranger, identity.Settlement), holdfast.User{
+		stranger := newCA(t, t.TempDir())
+		forged := as(g.identity(stranger, identity.Payment), holdfast.User{
 			Organization: "acme",
-			Mail:         "anna@example.org",
+			Email:        "anna@example.org",
 			Role:         holdfast.RoleOwner,
 		})
 		unsigned, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
 			client.WithUserToken(func(context.Context) (string, error) {
-				return identity.UnsignedUserToken(holdfast.User{Organization: "acme", Mail: "anna@example.org"}), nil
+				return identity.UnsignedUserToken(holdfast.User{Organization: "acme", Email: "anna@example.org"}), nil
 			}))
 		must(t, err)
 		defer unsigned.Close()
@@ -340,7 +340,7 @@ func TestUserTokens(t *testing.T) {
 				_, err := unsigned.Event(ctx, event.EventRef)
 				return err
 			},
-			"a token signed with another authority": func() error {
+			"a token signed with another CA": func() error {
 				_, err := forged.Event(ctx, event.EventRef)
 				return err
 			},
@@ -358,10 +358,10 @@ func TestUserTokens(t *testing.T) {
 				t.Errorf("the audit log has %+v, %v", record, err)
 			}
 		}
-		edge := g.identity(g.authority, identity.Edge)
+		edge := g.identity(g.ca, identity.Edge)
 		if _, _, err := edge.SignUser(holdfast.User{
 			Organization: "acme",
-			Mail:         "anna@example.org",
+			Email:        "anna@example.org",
 			Role:         holdfast.RoleOwner,
 		}); err == nil {
 			t.Error("an edge frontend signs user tokens")

@@ -34,10 +34,10 @@ var nodeAnswers = query.Table(
 	query.Answer(query.WishChoices, (*reading).wishChoices),
 	query.Answer(query.ChangePreview, (*reading).changePreview),
 	query.Answer(query.Sales, (*reading).sales),
-	query.Answer(query.Takings, (*reading).takings),
+	query.Answer(query.CashReport, (*reading).cashReport),
 	query.Answer(query.Ledger, (*reading).ledger),
 	query.Answer(query.DailySales, (*reading).dailySales),
-	query.Answer(query.EventsWithTakings, (*reading).eventsWithTakings),
+	query.Answer(query.EventsWithCashReport, (*reading).eventsWithCashReport),
 	query.Pages(query.Receipts, (*reading).receipts),
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.Audit, (*reading).audit),
@@ -79,7 +79,7 @@ func (r *reading) eventChanges(c *query.Call, since holdfast.EventListVersion) (
 }
 
 func (r *reading) holdObstacle(c *query.Call, _ query.None) (_ string, err error) {
-	// The read proves that this node leads the shard, and that a majority follows it.
+	// The read proves that this node leads the shard, and that a quorum follows it.
 	if r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(*fsm.Machine) {}); err != nil {
 		return "", err
 	}
@@ -174,8 +174,8 @@ func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 	return s, nil
 }
 
-// takings adds up the cashiers' totals. The state machine cannot, because it knows no time zones.
-func (r *reading) takings(c *query.Call, q query.TakingsRequest) (_ view.Takings, err error) {
+// cashReport adds up the cashiers' totals. The state machine cannot, because it knows no time zones.
+func (r *reading) cashReport(c *query.Call, q query.CashReportRequest) (_ view.CashReport, err error) {
 	var state *fsm.StateView
 	var spec *eventspec.Spec
 	state, r.at, err = r.node.ReadWithView(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { spec = m.Spec(c.Event) })
@@ -187,7 +187,7 @@ func (r *reading) takings(c *query.Call, q query.TakingsRequest) (_ view.Takings
 		return nil, query.NotFound("event", c.Event)
 	}
 	day := time.Unix(int64(q.Day)*86_400, 0).UTC()
-	return state.Takings(c.Event, timezone.StartOfDay(day, spec.TimeZone.Name),
+	return state.CashReport(c.Event, timezone.StartOfDay(day, spec.TimeZone.Name),
 		timezone.StartOfDay(day.AddDate(0, 0, 1), spec.TimeZone.Name)), nil
 }
 
@@ -223,8 +223,8 @@ func (r *reading) audit(c *query.Call, q query.AuditRequest, send func(query.Aud
 		return err
 	}
 	if !found {
-		_, moved := r.node.Read(r.ctx, c.Shard, c.Stale, func(*fsm.Machine) {})
-		return cmp.Or(moved, query.NotFound("event", c.Event))
+		_, migrated := r.node.Read(r.ctx, c.Shard, c.Stale, func(*fsm.Machine) {})
+		return cmp.Or(migrated, query.NotFound("event", c.Event))
 	}
 	return query.AuditPages(records, send)
 }
@@ -272,7 +272,7 @@ func (r *reading) organizations(
 
 // reportLatency passes a frontend's response times to the controller that decides how many visitors to admit.
 func (r *reading) reportLatency(c *query.Call, q query.LatencyReport) (none query.None, err error) {
-	// This read only rejects reports for an event that has no queue or has moved to another shard.
+	// This read only rejects reports for an event that has no queue or has migrated to another shard.
 	found := false
 	r.at, err = r.node.Read(r.ctx, c.Shard, true, func(m *fsm.Machine) { _, found = m.Queue(c.Event) })
 	if err != nil || !found {

@@ -65,7 +65,7 @@ func (s *Server) permit(
 
 const (
 	// directoryLagMax is how far behind a node's replica of the directory may be while the node serves users. So it is
-	// also how long a node that is cut off may accept a user who was removed.
+	// also how long a partitioned node may accept a user who was removed.
 	directoryLagMax = 10 * time.Second
 	// streamCheckInterval is how often the user of an open stream is checked again.
 	streamCheckInterval = time.Second
@@ -95,13 +95,13 @@ func (s *Server) userOf(ctx context.Context, token identity.UserToken) (holdfast
 	if err := s.node.CatchUpIfOlder(ctx, holdfast.Directory, directoryLagMax); err != nil {
 		return holdfast.User{}, err
 	}
-	user := holdfast.User{Organization: token.Organization, Mail: token.Mail}
+	user := holdfast.User{Organization: token.Organization, Email: token.Email}
 	_, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
-		user.Role = m.Role(user.Organization, user.Mail)
+		user.Role = m.Role(user.Organization, user.Email)
 	})
 	if err == nil && user.Role == holdfast.NoRole {
 		err = &holdfast.Error{Kind: holdfast.Denied, Op: "authorize",
-			Message: user.Mail + " has no role in " + user.Organization + "; nothing was changed"}
+			Message: user.Email + " has no role in " + user.Organization + "; nothing was changed"}
 	}
 	return user, err
 }

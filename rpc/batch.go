@@ -17,7 +17,7 @@ type batchSummary struct {
 	AnyNames      bool // at least one command can create an event or free its name
 	AnyQuota      bool // at least one command can use up a quota of an organization
 	AnyAudited    bool // at least one command is of a kind that the audit log records
-	AnyNewAddress bool // at least one command gives an order a mail address
+	AnyNewAddress bool // at least one command gives an order an email address
 }
 
 // checkBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.
@@ -29,7 +29,7 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 	summary.AllFromBuyers = true
 	putEvent := command.KindFor[command.PutEvent]()
 	assignEvent := command.KindFor[command.AssignEvent]()
-	mailOrder := command.KindFor[command.MailOrder]()
+	emailOrder := command.KindFor[command.EmailOrder]()
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte
 		if cmd, rest, err = command.Split(rest); err != nil {
@@ -41,9 +41,9 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 		summary.AnyNames = summary.AnyNames || kind == putEvent || kind == assignEvent
 		summary.AnyQuota = summary.AnyQuota || usesQuota[kind]
 		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
-		if kind == mailOrder {
-			c, err := command.DecodeAs[command.MailOrder](d, cmd)
-			summary.AnyNewAddress = summary.AnyNewAddress || err == nil && c.MailHash != holdfast.MailHash{}
+		if kind == emailOrder {
+			c, err := command.DecodeAs[command.EmailOrder](d, cmd)
+			summary.AnyNewAddress = summary.AnyNewAddress || err == nil && c.EmailHash != holdfast.EmailHash{}
 		}
 		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory &&
 			kind != command.KindFor[command.HashState]() {

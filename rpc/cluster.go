@@ -102,7 +102,7 @@ func statusMessage(status node.Status) *api.StatusResponse {
 	return answer
 }
 
-// Digest returns the hash of a shard's state that this member computed for the HashState command at a log index.
+// Digest returns the hash of a shard's state that this node computed for the HashState command at a log index.
 func (s *clusterService) Digest(ctx context.Context, req *api.DigestRequest) (*api.DigestResponse, error) {
 	hash, err := s.node.Digest(ctx, holdfast.ShardID(req.GetShard()), req.GetIndex())
 	if err != nil {
@@ -120,7 +120,7 @@ func (s *clusterService) ChangeMember(
 			Kind:    holdfast.Invalid,
 			Op:      "change member",
 			Field:   "id",
-			Message: "a member's id and a known change are required",
+			Message: "a node's id and a known change are required",
 		}
 	}
 	if caller, ok := callerOf(ctx); ok && change != node.Promote {
@@ -150,9 +150,9 @@ func (s *clusterService) Transfer(ctx context.Context, req *api.TransferRequest)
 	if req.GetTo() == "" || len(req.GetTo()) > holdfast.NameBytesMax {
 		return nil, &holdfast.Error{
 			Kind:    holdfast.Invalid,
-			Op:      "transfer",
+			Op:      "transfer leadership",
 			Field:   "to",
-			Message: "the target member's name is required",
+			Message: "the target node's name is required",
 		}
 	}
 	if err := s.node.TransferLeadership(ctx, holdfast.ShardID(req.GetShard()), req.GetTo()); err != nil {
@@ -173,14 +173,14 @@ func (s *clusterService) Backup(req *api.BackupRequest, stream grpc.ServerStream
 	out := bufio.NewWriterSize(partWriter{stream}, backupPartBytes)
 	if err := files.WriteTar(out); errors.Is(err, disk.ErrDamaged) {
 		return &holdfast.Error{Kind: holdfast.Internal, Shard: holdfast.ShardID(req.GetShard()),
-			Message: fmt.Sprintf("this member's archive of shard %d cannot be used: %v", req.GetShard(), err)}
+			Message: fmt.Sprintf("this node's archive of shard %d cannot be used: %v", req.GetShard(), err)}
 	} else if err != nil {
 		return err
 	}
 	return out.Flush()
 }
 
-// CopyLog streams the entries of a shard that this member has applied.
+// CopyLog streams the entries of a shard that this node has applied.
 func (s *clusterService) CopyLog(req *api.CopyLogRequest, stream grpc.ServerStreamingServer[api.CopiedLog]) error {
 	shard := holdfast.ShardID(req.GetShard())
 	epoch := holdfast.RestoreEpoch(req.GetRestoreEpoch())

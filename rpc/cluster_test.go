@@ -27,7 +27,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// served is an in-process test cluster that runs in virtual time. The client address of a member is its name.
+// served is an in-process test cluster that runs in virtual time. The client address of a node is its name.
 type served struct {
 	*testcluster.Launcher
 	t *testing.T
@@ -58,7 +58,7 @@ func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)
 	})
 }
 
-// stop stops one member as if its process had exited. Unlike Launcher.Stop, it may run beside the test.
+// stop stops one node as if its process had exited. Unlike Launcher.Stop, it may run beside the test.
 func (s *served) stop(i int) {
 	if err := s.Processes[i].Close(); err != nil {
 		s.t.Error(err)

@@ -37,7 +37,7 @@ func (r *reading) coldFile(c *query.Call, q query.ColdFileID, send func([]byte) 
 	return nil
 }
 
-// findsNoColdOrders reports whether the call searches an offloaded event for a mail address that it certainly lacks.
+// findsNoColdOrders reports whether the call searches an offloaded event for an email address that it certainly lacks.
 // Anybody can ask for that, so it must not load a file.
 func (r *reading) findsNoColdOrders(c *query.Call) (none bool) {
 	q, ok := c.Request.(*query.OrdersOfRequest)
@@ -46,7 +46,7 @@ func (r *reading) findsNoColdOrders(c *query.Call) (none bool) {
 	}
 	look := func(stale bool) (none bool) {
 		r.at, _ = r.node.Read(node.ForEvent(r.ctx, 0), c.Shard, stale, func(m *fsm.Machine) {
-			none = m.Cold(c.Event) != nil && !m.MayHaveOrdersOf(c.Event, q.MailHash)
+			none = m.Cold(c.Event) != nil && !m.MayHaveOrdersOf(c.Event, q.EmailHash)
 		})
 		return none
 	}

@@ -72,7 +72,7 @@ func (c *claims) submitToNode(
 		}
 		author = caller.String()
 		// A buyer's commands are logged without their author. But staff can send some of the same commands, such as
-		// MailOrder. Keep the author in that case if the command appears in the audit log, which must name the user.
+		// EmailOrder. Keep the author in that case if the command appears in the audit log, which must name the user.
 		omitAuthor = omitAuthor && !(summary.AnyAudited && caller.IsStaff())
 	}
 	if summary.AnyNames {

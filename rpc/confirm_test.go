@@ -31,7 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// lagging is a cluster in which the directory and shard 1 have different leaders, and the third member leads nothing.
+// lagging is a cluster in which the directory and shard 1 have different leaders, and the third node leads nothing.
 // A follower learns of a commit up to 200 ms late, so it lags right after every change.
 type lagging struct {
 	*served
@@ -44,7 +44,7 @@ type lagging struct {
 func inLaggingCluster(t *testing.T, test func(*testing.T, *lagging)) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		l := &lagging{served: s, operator: s.client()}
-		l.event = s.onSale(l.operator, hallOf("acme"))
+		l.event = s.onSale(l.operator, seatingPlanOf("acme"))
 		l.putUser(owner)
 		s.await("the shards have different leaders", func() bool {
 			return s.Leader(0) >= 0 && s.Leader(1) >= 0 && s.Leader(0) != s.Leader(1)
@@ -66,7 +66,7 @@ func withRole(user holdfast.User, r holdfast.UserRole) holdfast.User {
 	return user
 }
 
-var ben = holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}
+var ben = holdfast.User{Organization: "acme", Email: "ben@example.org", Role: holdfast.RoleViewer}
 
 func (l *lagging) as(user holdfast.User) context.Context {
 	return metadata.AppendToOutgoingContext(l.t.Context(), "authorization", "Bearer "+identity.UnsignedUserToken(user))
@@ -187,7 +187,7 @@ func TestWhatWasJustMadeIsNotRefused(t *testing.T) {
 			return l.ask(l.t.Context(), staleRead(l.event, query.Order, query.OrderRequest{Order: id.Order()}))
 		},
 		"an invitation to a presale": func(l *lagging) error {
-			spec := hallOf("acme")
+			spec := seatingPlanOf("acme")
 			spec.TimeZone.Name = "UTC"
 			spec.Queue = eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink}
 			spec.Phases = []eventspec.Phase{{Name: "presale", Audience: eventspec.ForAddresses,
@@ -250,9 +250,9 @@ func TestNodeThatIsCutOffRefusesNothingForGood(t *testing.T) {
 		readVisitor := staleRead(l.event, query.Visitor, query.VisitorRequest{Buyer: holdfast.BuyerOf("dora")})
 		expect("cut off, a visitor without a record", l.ask(t.Context(), readVisitor), holdfast.NotFound)
 		c := l.clientOf(ben)
-		for range 6 { // stale reads go to each member in turn
+		for range 6 { // stale reads go to each node in turn
 			_, err := c.Event(t.Context(), l.event, client.AllowStale())
-			expect("a client that tries other members", err, 0)
+			expect("a client that tries other nodes", err, 0)
 		}
 
 		time.Sleep(10 * time.Second)

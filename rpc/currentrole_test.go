@@ -15,13 +15,13 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-var owner = holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+var owner = holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleOwner}
 
 func TestOpenStreamsFollowTheRole(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)
 		ctx := t.Context()
-		event := s.onSale(g.operator, hallOf("acme"))
+		event := s.onSale(g.operator, seatingPlanOf("acme"))
 		c := g.staff(owner)
 		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused})) // these two commands open the streams to both shards
 		must(t, conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}))
@@ -42,7 +42,7 @@ func TestOpenStreamsFollowTheRole(t *testing.T) {
 			t.Errorf("a viewer reads: %v", err)
 		}
 
-		must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: owner.Organization, Mail: owner.Mail, Role: holdfast.NoRole}}))
+		must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: owner.Organization, Email: owner.Email, Role: holdfast.NoRole}}))
 		for _, when := range []string{"on the open stream", "on a new stream"} {
 			if err := conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}); !errors.Is(err, holdfast.Denied) {
 				t.Errorf("a removed owner adds herself %s: %v", when, err)
@@ -59,13 +59,13 @@ func TestStreamsEndWithTheirTokenAndUser(t *testing.T) {
 	for name, end := range map[string]func(*guarded){
 		"token": func(*guarded) { time.Sleep(identity.UserTokenLife + 10*time.Second) },
 		"removal": func(g *guarded) {
-			must(g.t, conn.Of(g.operator).SubmitToDirectory(g.t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: owner.Mail, Role: holdfast.NoRole}}))
+			must(g.t, conn.Of(g.operator).SubmitToDirectory(g.t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Email: owner.Email, Role: holdfast.NoRole}}))
 		},
 	} {
 		inCluster(t, 1, 1, func(t *testing.T, s *served) {
 			g := guard(t, s)
-			event := s.onSale(g.operator, hallOf("acme"))
-			frontend := g.identity(g.authority, identity.Settlement)
+			event := s.onSale(g.operator, seatingPlanOf("acme"))
+			frontend := g.identity(g.ca, identity.Payment)
 			conn := g.conn(g.options(frontend.ClientCredentials())...)
 			ctx, cancel := context.WithCancel(g.asUser(frontend, "acme", holdfast.RoleOwner))
 			defer cancel()

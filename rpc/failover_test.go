@@ -41,7 +41,7 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 			},
 		}
 		for range soak.Pick(2, 8) {
-			s.await("all members serve", func() bool {
+			s.await("all nodes serve", func() bool {
 				return s.Nodes[0].Ready() && s.Nodes[1].Ready() && s.Nodes[2].Ready()
 			})
 			old := s.leader(1)
@@ -80,7 +80,7 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 	})
 }
 
-// silence cuts a member off from the others and from clients. Its connections stay open.
+// silence cuts a node off from the others and from clients. Its connections stay open.
 func (s *served) silence(member int) {
 	names := []string{"n1", "n2", "n3"}
 	s.Network.Cut(names[member], clientHost)

@@ -38,7 +38,7 @@ func init() {
 			n := f.next()
 			return holdfast.Currency([]byte{'a' + byte(n/26%26), 'a' + byte(n%26), 'x'})
 		},
-		reflect.TypeFor[holdfast.SeatState](): oneOf(holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold,
+		reflect.TypeFor[holdfast.SeatState](): oneOf(holdfast.Available, holdfast.Held, holdfast.Paying, holdfast.Sold,
 			holdfast.Blocked),
 		reflect.TypeFor[holdfast.CaptureMethod](): oneOf(holdfast.CaptureManual, holdfast.CaptureAutomatic),
 		reflect.TypeFor[holdfast.PaymentMode]():   oneOf(holdfast.ModeTest, holdfast.ModeLive),
@@ -47,7 +47,7 @@ func init() {
 		reflect.TypeFor[holdfast.EffectState](): oneOf(holdfast.EffectPending, holdfast.EffectDeadLettered),
 		reflect.TypeFor[holdfast.EffectResult](): oneOf(holdfast.EffectDone, holdfast.EffectFailed,
 			holdfast.EffectRetry),
-		reflect.TypeFor[holdfast.PaymentMethod](): oneOf(holdfast.InCash, holdfast.ByTransfer),
+		reflect.TypeFor[holdfast.PaymentMethod](): oneOf(holdfast.InCash, holdfast.ByBankTransfer),
 		reflect.TypeFor[command.StaffHold](): func(f *filler) any {
 			return command.StaffHold{Types: []holdfast.PriceTypeIndex{1}, SpecVersion: uint32(f.next()),
 				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},

@@ -43,7 +43,7 @@ func TestEventWithHiddenCodesIsReadByEveryRole(t *testing.T) {
 				applied, err := eventplan.Put(t.Context(), g.operator, spec)
 				must(t, err)
 
-				edgeCredentials := g.identity(g.authority, identity.Edge).ClientCredentials()
+				edgeCredentials := g.identity(g.ca, identity.Edge).ClientCredentials()
 				edge, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(edgeCredentials)...))
 				must(t, err)
 				defer edge.Close()
@@ -61,7 +61,7 @@ func TestEventWithHiddenCodesIsReadByEveryRole(t *testing.T) {
 					holdfast.RoleSupport:   true,
 					holdfast.RoleViewer:    true,
 				} {
-					user := holdfast.User{Organization: "acme", Mail: role.String() + "@example.org", Role: role}
+					user := holdfast.User{Organization: "acme", Email: role.String() + "@example.org", Role: role}
 					check(role.String(), g.staff(user), hidden)
 				}
 			})

@@ -106,9 +106,9 @@ func (r *reading) dailySales(c *query.Call, q query.DaysRequest) (query.Part[vie
 	})
 }
 
-func (r *reading) eventsWithTakings(c *query.Call, q query.DaysRequest) (query.Part[[]holdfast.EventID], error) {
-	asInTakings := func(b *fsm.Booking) string { return b.EventTimeZone }
-	part, err := addUpDays(r, c, q, asInTakings, func(events *[]holdfast.EventID, b *fsm.Booking, _ string) {
+func (r *reading) eventsWithCashReport(c *query.Call, q query.DaysRequest) (query.Part[[]holdfast.EventID], error) {
+	asInCashReport := func(b *fsm.Booking) string { return b.EventTimeZone }
+	part, err := addUpDays(r, c, q, asInCashReport, func(events *[]holdfast.EventID, b *fsm.Booking, _ string) {
 		if b.By.ByStaff() {
 			*events = append(*events, b.Event)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
+func TestReceiptsGoOnAfterAMigrationAndAnOffload(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		c := s.client()
 		ctx := t.Context()
@@ -29,7 +29,7 @@ func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
 		}
 		before := list()
 
-		event, err := admin.Of(c).MoveEvent(ctx, event, 3-event.Shard)
+		event, err := admin.Of(c).MigrateEvent(ctx, event, 3-event.Shard)
 		must(t, err)
 		must(t, admin.Of(c).OffloadEvent(ctx, event))
 		time.Sleep(2 * time.Second)

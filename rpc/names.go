@@ -46,8 +46,8 @@ func (s *Server) checkCreation(
 ) error {
 	var known bool
 	if _, err := s.node.Read(ctx, shard, true, func(m *fsm.Machine) {
-		_, moved := m.MovedTo(id)
-		known = moved || m.Spec(id) != nil || m.Cold(id) != nil
+		_, migrated := m.MigratedTo(id)
+		known = migrated || m.Spec(id) != nil || m.Cold(id) != nil
 	}); err != nil || known {
 		return err
 	}

@@ -18,7 +18,7 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		g := guard(t, s)
 		ownerOf := func(organization string) *client.Client {
-			return g.staff(holdfast.User{Organization: organization, Mail: "a@example.org", Role: holdfast.RoleOwner})
+			return g.staff(holdfast.User{Organization: organization, Email: "a@example.org", Role: holdfast.RoleOwner})
 		}
 		draft := func(name, organization string) eventspec.Spec {
 			return eventspec.Spec{

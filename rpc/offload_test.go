@@ -20,7 +20,7 @@ import (
 func soldAndClosed(
 	t *testing.T, s *served, c *client.Client, organization string,
 ) (holdfast.EventRef, []holdfast.Order) {
-	event := s.onSale(c, hallOf(organization))
+	event := s.onSale(c, seatingPlanOf(organization))
 	ctx := t.Context()
 	var orders []holdfast.Order
 	for i := range byte(2) {
@@ -110,8 +110,8 @@ func TestClientsDoNotNoticeAnOffload(t *testing.T) {
 		freed := make(chan error, 1)
 		go func() {
 			for changes, err := range c.Watch(ctx, event, 0) {
-				if err != nil || len(changes.SeatStates) > 0 && changes.SeatStates[0] == holdfast.Free ||
-					changes.Full && changes.States[0] == holdfast.Free {
+				if err != nil || len(changes.SeatStates) > 0 && changes.SeatStates[0] == holdfast.Available ||
+					changes.Full && changes.States[0] == holdfast.Available {
 					freed <- err
 					return
 				}
@@ -136,7 +136,7 @@ func TestClientsDoNotNoticeAnOffload(t *testing.T) {
 		for range 2 { // there and back again
 			offload()
 			var err error
-			event, err = admin.Of(c).MoveEvent(ctx, event, 3-event.Shard)
+			event, err = admin.Of(c).MigrateEvent(ctx, event, 3-event.Shard)
 			must(t, err)
 		}
 		offload()

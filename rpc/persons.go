@@ -12,7 +12,7 @@ import (
 )
 
 // persons implements the Persons service. A buyer's personal data is stored in the shard, encrypted with a key that
-// belongs to the hold. The read query.Person returns this encrypted data. The methods here use this member's local key store, so they
+// belongs to the hold. The read query.Person returns this encrypted data. The methods here use this node's local key store, so they
 // work without a leader.
 type persons struct {
 	api.UnimplementedPersonsServer

@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Storing the encryption key for a buyer's personal data needs only a majority of the members. Erasing the key is
-// complete only when every member has confirmed it.
-func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
+// Storing the encryption key for a buyer's personal data needs only a quorum of the nodes. Erasing the key is
+// complete only when every node has confirmed it.
+func TestPersonKeyIsStoredByQuorumAndErasedByAll(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		ctx := t.Context()
@@ -29,14 +29,14 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 		}
 		s.Processes[2].CloseServer() // makes the node unreachable for clients, but does not stop it
 		if err := person.StoreOf(c).PutPersonKey(ctx, k); err != nil {
-			t.Fatalf("with two of three members: %v", err)
+			t.Fatalf("with two of three nodes: %v", err)
 		}
 		if got, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); err != nil || got != k {
 			t.Errorf("reading the key returned %v, %v", got, err)
 		}
 		f, err := person.StoreOf(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		if err != nil || f.Complete() {
-			t.Errorf("with an unreachable member the erasure is complete: %+v, %v", f, err)
+			t.Errorf("with an unreachable node the erasure is complete: %+v, %v", f, err)
 		}
 		confirmed := 0
 		for _, m := range f.Members {
@@ -47,10 +47,10 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 			}
 		}
 		if confirmed != 2 {
-			t.Errorf("%d members confirmed, want 2", confirmed)
+			t.Errorf("%d nodes confirmed, want 2", confirmed)
 		}
 		if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("after a majority has erased the key, reading it returned %v", err)
+			t.Errorf("after a quorum has erased the key, reading it returned %v", err)
 		}
 		if err := person.StoreOf(c).PutPersonKey(ctx, k); !errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("storing an erased key again returned %v", err)
@@ -59,7 +59,7 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 		within, cancel := context.WithTimeout(ctx, 20*time.Second)
 		defer cancel()
 		if f, err := person.StoreOf(c).AwaitErasure(within, []holdfast.HoldID{k.Hold}); err != nil || !f.Complete() {
-			t.Errorf("with all members back the erasure is not complete: %+v, %v", f, err)
+			t.Errorf("with all nodes back the erasure is not complete: %+v, %v", f, err)
 		}
 		all, err := admin.Of(c).PersonsSummaries(ctx)
 		if err != nil || len(all) != 3 {
@@ -73,7 +73,7 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 	})
 }
 
-func TestPersonKeyNeedsMajority(t *testing.T) {
+func TestPersonKeyNeedsQuorum(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		for _, i := range []int{1, 2} {
@@ -83,7 +83,7 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 		defer cancel()
 		if err := person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(err,
 			holdfast.Unavailable) {
-			t.Errorf("one member of three returned %v", err)
+			t.Errorf("one node of three returned %v", err)
 		}
 		if err := person.StoreOf(c).PutPersonKey(t.Context(), holdfast.PersonKey{}); err == nil {
 			t.Error("a key without a hold was stored")

@@ -61,7 +61,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 				t.Errorf("the queue is %+v, %v", l, err)
 			}
 			p, err := queue.ReadEntry(ctx, c, entry, opts...)
-			if err != nil || p.State != holdfast.EntryCalled || p.Remaining <= 0 {
+			if err != nil || p.State != holdfast.QueueEntryCalled || p.Remaining <= 0 {
 				t.Errorf("the queue entry is %+v, %v", p, err)
 			}
 			record, err := c.DrawRecord(ctx, event, opts...)
@@ -77,7 +77,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer()); err != nil ||
-			v.State != holdfast.EntryAdmitted {
+			v.State != holdfast.QueueEntryAdmitted {
 			t.Errorf("the visitor reads %+v, %v", v, err)
 		}
 		key := holdfast.FrontendKey{

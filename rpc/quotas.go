@@ -226,7 +226,7 @@ type holdings struct {
 	catalog           *catalog.Catalog
 	events            []*heldEvent
 	deleted           int             // number of deleted drafts that are not offloaded yet
-	users             map[string]bool // by mail address; invited people included
+	users             map[string]bool // by email address; invited people included
 	rehearsalVisitors int64           // of the largest rehearsal in the batch that is being checked
 }
 
@@ -247,7 +247,7 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 		h.usableAccounts = m.PaymentAccountsOf(name)
 		users = m.Users()
 		for _, i := range m.Invitations(name) {
-			h.users[i.User.Mail] = true
+			h.users[i.User.Email] = true
 		}
 	})
 	if err != nil {
@@ -255,7 +255,7 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 	}
 	for _, u := range users {
 		if u.Organization == name {
-			h.users[u.Mail] = true
+			h.users[u.Email] = true
 		}
 	}
 	if h.catalog, _, err = s.node.Catalog(ctx, true); err != nil {
@@ -325,11 +325,11 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 	switch c := c.(type) {
 	case *command.PutUser:
 		if c.User.Role != holdfast.NoRole {
-			h.users[c.User.Mail] = true
+			h.users[c.User.Email] = true
 		}
 	case *command.PutInvitation:
 		if c.User.Role != holdfast.NoRole {
-			h.users[c.User.Mail] = true
+			h.users[c.User.Email] = true
 		}
 	case *command.StartRehearsal:
 		h.rehearsalVisitors = max(h.rehearsalVisitors, int64(c.Plan.Visitors))
@@ -377,7 +377,7 @@ func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
 	if counts(&heldEvent{finished: true}) {
 		used.Events = int64(h.deleted)
 	}
-	pictures := map[[32]byte]bool{}
+	images := map[[32]byte]bool{}
 	for _, e := range h.events {
 		if !counts(e) {
 			continue
@@ -387,20 +387,20 @@ func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
 		for _, spec := range e.proposed {
 			seats += spec.Units()
 			bytes += len(spec.Append(nil))
-			pictures[spec.Details.Picture.Hash] = true
-			used.HallParts = max(used.HallParts, int64(spec.Parts()))
+			images[spec.Details.Image.Hash] = true
+			used.SeatingPlanParts = max(used.SeatingPlanParts, int64(spec.Parts()))
 		}
-		if len(e.proposed) == 0 { // otherwise a new picture replaces this one
-			pictures[e.current.Details.Picture.Hash] = true
+		if len(e.proposed) == 0 { // otherwise a new image replaces this one
+			images[e.current.Details.Image.Hash] = true
 		}
 		used.Events++
-		used.HallParts = max(used.HallParts, int64(e.current.Parts()))
+		used.SeatingPlanParts = max(used.SeatingPlanParts, int64(e.current.Parts()))
 		used.Seats += int64(max(seats, e.units))
 		used.EventBytes += int64(max(bytes, e.bytes))
 		used.AccessCodes += int64(e.codes)
 	}
-	delete(pictures, [32]byte{})
-	used.Pictures = int64(len(pictures))
+	delete(images, [32]byte{})
+	used.Images = int64(len(images))
 	return used
 }
 

@@ -23,13 +23,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
-func fieldOf(organization, name string, places uint32) eventspec.Spec {
+func fieldOf(organization, name string, capacity uint32) eventspec.Spec {
 	return eventspec.Spec{
 		Name:         name,
 		Organization: organization,
 		Currency:     "eur",
 		Tiers:        []eventspec.Tier{{Name: "seat"}},
-		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: capacity}},
 	}
 }
 
@@ -40,20 +40,20 @@ func TestEveryQuota(t *testing.T) {
 			g := guard(t, s)
 			ctx := t.Context()
 			grow := func(organization string) func(n int) error {
-				c := g.staff(holdfast.User{Organization: organization, Mail: owner.Mail, Role: holdfast.RoleOwner})
+				c := g.staff(holdfast.User{Organization: organization, Email: owner.Email, Role: holdfast.RoleOwner})
 				first, err := eventplan.Put(ctx, c, fieldOf(organization, organization, 1))
 				must(t, err)
 				return func(n int) (err error) {
 					spec := fieldOf(organization, fmt.Sprint(organization, n), 1)
 					switch quota.Name {
-					case "pictures":
-						spec.Details.Picture = eventspec.Picture{Hash: [32]byte{byte(n)}, Width: 1, Height: 1}
+					case "images":
+						spec.Details.Image = eventspec.Image{Hash: [32]byte{byte(n)}, Width: 1, Height: 1}
 						fallthrough
 					case "events", "event-bytes":
 						_, err = eventplan.Put(ctx, c, spec)
 					case "seats":
 						_, err = eventplan.Put(ctx, c, fieldOf(organization, organization, uint32(1+n)))
-					case "hall-parts":
+					case "seating-plan-parts":
 						for i := range n {
 							section := spec.Sections[0]
 							section.Name = fmt.Sprint("field ", i)
@@ -63,7 +63,7 @@ func TestEveryQuota(t *testing.T) {
 					case "access-codes":
 						err = accesscode.PutHashes(ctx, c, first.EventRef, eventspec.CodeScope{}, holdfast.AccessCode{byte(n)})
 					case "users":
-						user := holdfast.User{Organization: organization, Mail: fmt.Sprint(n, "@example.org"), Role: holdfast.RoleViewer}
+						user := holdfast.User{Organization: organization, Email: fmt.Sprint(n, "@example.org"), Role: holdfast.RoleViewer}
 						expires := time.Now().Add(time.Hour)
 						err = conn.Of(c).SubmitToDirectory(ctx, &command.PutInvitation{User: user, ExpiresMs: expires.UnixMilli()})
 					case "commands-per-minute":
@@ -103,7 +103,7 @@ func TestEveryQuota(t *testing.T) {
 // rehearse starts a rehearsal, and stops it.
 func rehearse(ctx context.Context, c *client.Client, name string, visitors uint32) error {
 	id := fmt.Sprint("rh_", visitors)
-	plan := organization.RehearsalPlan{Visitors: visitors, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1}
+	plan := organization.RehearsalPlan{Visitors: visitors, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1}
 	start := &command.StartRehearsal{Organization: name, Rehearsal: id, Original: name, Plan: plan,
 		Key: make([]byte, organization.RehearsalKeyBytes)}
 	if err := conn.Of(c).SubmitToDirectory(ctx, start); err != nil {
@@ -116,7 +116,7 @@ func TestAnOperatorCanForbidRehearsals(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		g := guard(t, s)
 		ctx := t.Context()
-		c := g.staff(holdfast.User{Organization: "acme", Mail: owner.Mail, Role: holdfast.RoleOwner})
+		c := g.staff(holdfast.User{Organization: "acme", Email: owner.Email, Role: holdfast.RoleOwner})
 		must(t, rehearse(ctx, c, "acme", organization.RehearsalVisitorsMax))
 		acme := holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{RehearsalVisitors: holdfast.QuotaZero}}
 		must(t, admin.Of(g.operator).PutOrganization(ctx, acme))
@@ -139,11 +139,11 @@ func TestFinishedEventsCountAgainstNoQuota(t *testing.T) {
 		g := guard(t, s)
 		ctx := t.Context()
 		c := g.staff(owner)
-		quotas := holdfast.Quotas{Events: 1, Seats: 10, Pictures: 1, AccessCodes: 1}
+		quotas := holdfast.Quotas{Events: 1, Seats: 10, Images: 1, AccessCodes: 1}
 		must(t, admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: quotas}))
 		night := func(n int) eventspec.Spec {
 			spec := fieldOf("acme", fmt.Sprint("night-", n), 10)
-			spec.Details.Picture = eventspec.Picture{Hash: [32]byte{byte(n), 1}, Width: 1, Height: 1}
+			spec.Details.Image = eventspec.Image{Hash: [32]byte{byte(n), 1}, Width: 1, Height: 1}
 			return spec
 		}
 		var last holdfast.EventRef
@@ -287,7 +287,7 @@ func TestOneNameHasOneOwner(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		g := guard(t, s)
 		acme := g.staff(owner)
-		rival := g.staff(holdfast.User{Organization: "rival", Mail: "rob@example.org", Role: holdfast.RoleOwner})
+		rival := g.staff(holdfast.User{Organization: "rival", Email: "rob@example.org", Role: holdfast.RoleOwner})
 		for n := range 10 {
 			name := fmt.Sprint("hamlet-", n)
 			date := fieldOf("acme", name+"-premiere", 10)

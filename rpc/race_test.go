@@ -51,7 +51,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 		now, err := c.Seats(t.Context(), event)
 		must(t, err)
 		for seat, state := range now.States {
-			if state != holdfast.Free {
+			if state != holdfast.Available {
 				t.Errorf("seat %d is %v after its last hold was released", seat, state)
 			}
 		}

@@ -125,7 +125,7 @@ func (s *Server) authorizeRead(ctx context.Context, req *api.ReadRequest, stream
 	c = &query.Call{Row: query.Named(req.GetRead()), Shard: holdfast.ShardID(req.GetShard()),
 		Event: holdfast.EventID(req.GetEvent()), Cluster: s.node.Cluster(), Role: role.Operator}
 	if c.Row == nil {
-		return refuse("read", "this member knows no read %.64q: it may run an older build", req.GetRead())
+		return refuse("read", "this node knows no read %.64q: it may run an older build", req.GetRead())
 	}
 	if caller, ok := callerOf(ctx); ok {
 		check := func(caller permission.Caller) error { return permission.CheckRead(caller, c.Row) }
@@ -195,8 +195,8 @@ func (r *reading) answer(c *query.Call, send func(any) error) (err error) {
 	return send(answer)
 }
 
-// logPositionMessage converts a log position to its API message. at.Stale, the age of the member's data, is negative if
-// the member has never heard from a leader; that is sent as math.MaxUint32.
+// logPositionMessage converts a log position to its API message. at.Stale, the age of the node's data, is negative if
+// the node has never heard from a leader; that is sent as math.MaxUint32.
 func logPositionMessage(at holdfast.LogPosition) *api.LogPosition {
 	ms := millis(at.Stale)
 	if at.Stale < 0 {

@@ -93,7 +93,7 @@ func reasonOf(err error) string {
 // answered reports whether a read got as far as its answer function, and that function did not fail.
 func answered(err error) bool { return err == nil || reasonOf(err) == holdfast.NotFound.String() }
 
-func hallOf(organization string) eventspec.Spec {
+func seatingPlanOf(organization string) eventspec.Spec {
 	spec := concert(10)
 	spec.Name = "hall-" + organization
 	spec.Organization = organization
@@ -103,7 +103,7 @@ func hallOf(organization string) eventspec.Spec {
 // asUser gives a user a role, and returns a context whose calls act for that user.
 func (g *guarded) asUser(signer *identity.Identity, organization string, r holdfast.UserRole) context.Context {
 	t := g.t
-	user := holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r}
+	user := holdfast.User{Organization: organization, Email: "anna@example.org", Role: r}
 	must(t, engine.Of(g.operator).SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
 	token, _, err := signer.SignUser(user)
 	must(t, err)
@@ -113,7 +113,7 @@ func (g *guarded) asUser(signer *identity.Identity, organization string, r holdf
 func TestEveryRoleTriesEveryRead(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)
-		event := s.onSale(s.client(), hallOf("acme"))
+		event := s.onSale(s.client(), seatingPlanOf("acme"))
 		try := func(ctx context.Context, conn *grpc.ClientConn, who string, allowed func(permission.Row) bool) {
 			for _, row := range permission.Reads() {
 				read := query.Named(row.Name)
@@ -124,10 +124,10 @@ func TestEveryRoleTriesEveryRead(t *testing.T) {
 			}
 		}
 		for _, r := range identity.Roles() {
-			try(t.Context(), g.conn(g.options(g.identity(g.authority, r).ClientCredentials())...), string(r),
+			try(t.Context(), g.conn(g.options(g.identity(g.ca, r).ClientCredentials())...), string(r),
 				func(row permission.Row) bool { return slices.Contains(row.ProgramRoles, string(r)) })
 		}
-		frontend := g.identity(g.authority, identity.Settlement)
+		frontend := g.identity(g.ca, identity.Payment)
 		conn := g.conn(g.options(frontend.ClientCredentials())...)
 		for r := holdfast.RoleOwner; r <= holdfast.RoleAuditor; r++ {
 			hasRole := func(row permission.Row) bool { return slices.Contains(row.UserRoles, r.String()) }
@@ -147,8 +147,8 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		g := guard(t, s)
 		c := s.client()
 		ctx := t.Context()
-		theirs := s.onSale(c, hallOf("acme"))
-		own := s.onSale(c, hallOf("other"))
+		theirs := s.onSale(c, seatingPlanOf("acme"))
+		own := s.onSale(c, seatingPlanOf("other"))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: theirs, Buyer: anna, Selections: wantSeats(3)})
 		must(t, err)
 		_, err = c.Sell(ctx, client.SellRequest{
@@ -160,8 +160,8 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		must(t, err)
 		sold := h.ID
 		must(t, person.StoreOf(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
-		must(t, engine.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}}))
-		frontend := g.identity(g.authority, identity.Settlement)
+		must(t, engine.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Email: "ben@example.org", Role: holdfast.RoleOwner}}))
+		frontend := g.identity(g.ca, identity.Payment)
 		conn := g.conn(
 			g.options(frontend.ClientCredentials())...)
 		user := g.asUser(frontend, "other", holdfast.RoleOwner)
@@ -235,9 +235,9 @@ func TestConcurrentReadsGetTheirOwnAnswers(t *testing.T) {
 func TestShortReadsShareACallAndKeepTheirChecks(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)
-		own := s.onSale(s.client(), hallOf("acme"))
-		other := s.onSale(s.client(), hallOf("other"))
-		frontend := g.identity(g.authority, identity.Settlement)
+		own := s.onSale(s.client(), seatingPlanOf("acme"))
+		other := s.onSale(s.client(), seatingPlanOf("other"))
+		frontend := g.identity(g.ca, identity.Payment)
 		reads := api.NewReadsClient(g.conn(g.options(frontend.ClientCredentials())...))
 		ctx := g.asUser(frontend, "acme", holdfast.RoleOwner)
 		getMany := func(all ...*api.ReadRequest) (*api.ReadAnswers, error) {
@@ -281,7 +281,7 @@ func TestReadsUseRequestedConsistency(t *testing.T) {
 		}
 		conn := s.conn(s.Nodes[follower].Status().Name)
 		for _, read := range query.All() {
-			if read == query.ReportLatency.Row { // the event has no queue, which any member can tell
+			if read == query.ReportLatency.Row { // the event has no queue, which any node can tell
 				continue
 			}
 			for _, c := range []api.Consistency{api.Consistency_LINEARIZABLE, api.Consistency_STALE} {
@@ -297,17 +297,17 @@ func TestReadsUseRequestedConsistency(t *testing.T) {
 	})
 }
 
-func TestEveryReadFollowsAMovedEvent(t *testing.T) {
+func TestEveryReadFollowsAMigratedEvent(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		c := s.client()
 		conn := s.conn("n1")
 		event := s.onSale(c, concert(10))
 		must(t, engine.Of(c).Send(t.Context(), event, &command.SetSale{State: holdfast.SalePaused}))
-		_, err := admin.Of(c).MoveEvent(t.Context(), event, 3-event.Shard)
+		_, err := admin.Of(c).MigrateEvent(t.Context(), event, 3-event.Shard)
 		must(t, err)
 		for _, read := range query.All() {
 			_, err := send(t.Context(), conn, read.Is(query.Paged), validRequest(read, event))
-			if moved := err != nil && engine.ToError(err).Moved(); moved != read.OfEvent() {
+			if migrated := err != nil && engine.ToError(err).Migrated(); migrated != read.OfEvent() {
 				t.Errorf("%s returned %v", read.Name, err)
 			}
 		}

@@ -37,8 +37,8 @@ func heldBy(event holdfast.EventRef, buyer holdfast.BuyerID, state holdfast.Hold
 		RemainingLimit: int(r.RemainingLimit), Repeated: r.Repeated, LogPosition: d.LogPosition}
 }
 
-func entryStatusOf(d decided) holdfast.EntryStatus {
-	return holdfast.EntryStatus{
+func entryStatusOf(d decided) holdfast.QueueEntryStatus {
+	return holdfast.QueueEntryStatus{
 		Number:      d.Result.QueueNumber,
 		Position:    d.Result.Position,
 		CalledUpTo:  d.Result.CalledUpTo,
@@ -114,15 +114,15 @@ func testHolds(t *testing.T, w *wire) {
 		return c.BeginPayment(ctx, q)
 	}, func(q client.PaymentRequest) command.Command {
 		return &command.BeginPayment{
-			Header:   keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold),
-			Buyer:    q.Buyer,
-			Hold:     q.Hold,
-			Attempt:  q.Attempt,
-			Amount:   q.Amount,
-			Capture:  q.CaptureMethod,
-			Promo:    q.Promo,
-			MailHash: q.MailHash,
-			Traits:   q.Traits,
+			Header:    keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold),
+			Buyer:     q.Buyer,
+			Hold:      q.Hold,
+			Attempt:   q.Attempt,
+			Amount:    q.Amount,
+			Capture:   q.CaptureMethod,
+			Promo:     q.Promo,
+			EmailHash: q.EmailHash,
+			Traits:    q.Traits,
 		}
 	}, func(q client.PaymentRequest, d decided) holdfast.Hold {
 		if d.Result.Repeated {
@@ -131,7 +131,7 @@ func testHolds(t *testing.T, w *wire) {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldPaying, d)
 	})
 	// fit makes a generated request valid by clearing the fields that its SaleKind does not allow. For example,
-	// SoldByPayment allows Attempt, but not Promo or MailHash.
+	// SoldByPayment allows Attempt, but not Promo or EmailHash.
 	fit := func(q client.SellRequest) client.SellRequest {
 		q.Person = nil
 		if q.WithoutFees {
@@ -139,7 +139,7 @@ func testHolds(t *testing.T, w *wire) {
 		}
 		if q.SaleKind == holdfast.SoldByPayment {
 			q.Promo = holdfast.PromoCode{}
-			q.MailHash = holdfast.MailHash{}
+			q.EmailHash = holdfast.EmailHash{}
 		} else {
 			q.Attempt = 0
 			q.CaptureBefore = time.Time{}
@@ -177,7 +177,7 @@ func testHolds(t *testing.T, w *wire) {
 			Account:         q.Account,
 			CaptureBeforeMs: captureBefore,
 			Promo:           q.Promo,
-			MailHash:        q.MailHash,
+			EmailHash:       q.EmailHash,
 			Traits:          q.Traits,
 		}
 	}, func(q client.SellRequest, d decided) holdfast.Order {
@@ -439,13 +439,13 @@ func testQueues(t *testing.T, w *wire) {
 		Codes    [2]holdfast.AccessCode
 		Networks [2]holdfast.Trait
 	}
-	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
+	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedQueueEntry, error) {
 		return queue.JoinOnce(ctx, c, q.Event, queue.Joiner{Key: q.Keys[0], Network: q.Networks[0], Code: q.Codes[0]},
 			queue.Joiner{Key: q.Keys[1], Network: q.Networks[1], Code: q.Codes[1]})
 	}, func(q once) command.Command {
 		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Codes: q.Codes[:], Networks: q.Networks[:],
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
-	}, func(_ once, d decided) []command.JoinedEntry { return d.Result.Entries })
+	}, func(_ once, d decided) []command.JoinedQueueEntry { return d.Result.Entries })
 	type round struct {
 		Event holdfast.EventRef
 		Round holdfast.BeaconRound
@@ -455,13 +455,13 @@ func testQueues(t *testing.T, w *wire) {
 	}), func(q round) command.Command {
 		return &command.Draw{Header: head(holdfast.CommandID{}, q.Event), Beacon: q.Round}
 	}, nothing)
-	start := func(c *client.Client, ctx context.Context, q queue.EntryRef) (holdfast.EntryStatus, error) {
+	start := func(c *client.Client, ctx context.Context, q queue.EntryRef) (holdfast.QueueEntryStatus, error) {
 		return queue.StartSession(ctx, c, q)
 	}
 	leave := func(c *client.Client, ctx context.Context, q queue.EntryRef) error { return queue.Leave(ctx, c, q) }
 	claims(t, w, start, func(q queue.EntryRef) command.Command {
 		return &command.StartSession{Header: head(q.CommandID, q.Event), Proof: proof(q)}
-	}, func(_ queue.EntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
+	}, func(_ queue.EntryRef, d decided) holdfast.QueueEntryStatus { return entryStatusOf(d) })
 	claims(t, w, plain(leave), func(q queue.EntryRef) command.Command {
 		return &command.LeaveQueue{
 			Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveQueue](), q.Key.Buyer(),

@@ -38,7 +38,7 @@ func testRefusals(t *testing.T, w *wire) {
 		r.Outcome = outcome
 		in.Decided.LogPosition.Shard = q.Event.Shard
 		in.Decided.LogPosition.Stale = 0
-		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMoved
+		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMigrated
 		w.decide(t, in.Decided, &command.Hold{
 			Header:     keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}),
 			Buyer:      q.Buyer,

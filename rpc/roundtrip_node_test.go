@@ -135,7 +135,7 @@ func (p *shop) sale() {
 	ctx := p.Context()
 	c := p.c
 	promo := holdfast.PromoCode{7}
-	contact := holdfast.MailHash{8}
+	contact := holdfast.EmailHash{8}
 	p.create(eventspec.Spec{Title: "sale", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 1000}},
 		Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}},
 		HoldRules: eventspec.HoldRules{ManyOpenHolds: true, SkipCoolDown: true},
@@ -149,12 +149,12 @@ func (p *shop) sale() {
 		return h
 	}
 	var sold []holdfast.Hold
-	for i, to := range []holdfast.MailHash{contact, {9}} {
+	for i, to := range []holdfast.EmailHash{contact, {9}} {
 		h := hold(2)
 		quote, err := c.Quote(ctx, p.event, h.ID, promo)
 		must(p, err)
 		_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: h.ID, Attempt: 1,
-			Amount: quote.Total, Promo: promo, MailHash: to})
+			Amount: quote.Total, Promo: promo, EmailHash: to})
 		must(p, err)
 		_, err = c.Sell(ctx,
 			client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
@@ -432,7 +432,7 @@ func (p *shop) persons() {
 	}
 }
 
-// The members step tests the client's membership and status calls.
+// The nodes step tests the client's membership and status calls.
 func (p *shop) members() {
 	ctx := p.Context()
 	c := p.c

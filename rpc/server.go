@@ -82,7 +82,7 @@ func New(cfg Config) (*Server, error) {
 		tunnels:  newConnLimit(tunnelsMax, tunnelsMax/connsPerPeerDivisor),
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "holdfast_rpc_calls_total",
-			Help: "gRPC calls that have ended, reads by name (Reads/order), also those in a Reads/GetMany. A stream counts once.",
+			Help: "Completed gRPC calls, reads by name (Reads/order), also those in a Reads/GetMany. A stream counts once.",
 		}, []string{"method", "code"}),
 	}
 	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))

@@ -99,11 +99,11 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 	})
 }
 
-func TestLargestPictureThroughServer(t *testing.T) {
+func TestLargestImageThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		ctx := t.Context()
-		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
+		image := bytes.Repeat([]byte{7}, command.ImageBytesMax)
 		event, err := eventplan.Put(ctx, c, eventspec.Spec{
 			Name:     "show",
 			Title:    "Show",
@@ -111,18 +111,18 @@ func TestLargestPictureThroughServer(t *testing.T) {
 			Tiers:    []eventspec.Tier{{Name: "one"}},
 			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
 			Details: eventspec.Details{
-				Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9},
+				Image: eventspec.Image{Hash: sha256.Sum256(image), Width: 16, Height: 9},
 			},
 		})
 		must(t, err)
-		if _, err := c.Picture(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("a picture that is not stored: %v", err)
+		if _, err := c.Image(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
+			t.Errorf("an image that is not stored: %v", err)
 		}
-		if err := conn.Of(c).Send(ctx, event.EventRef, &command.PutPicture{Data: picture[1:]}); !errors.Is(err, holdfast.EventChanged) {
-			t.Errorf("another picture: %v", err)
+		if err := conn.Of(c).Send(ctx, event.EventRef, &command.PutImage{Data: image[1:]}); !errors.Is(err, holdfast.EventChanged) {
+			t.Errorf("another image: %v", err)
 		}
-		must(t, conn.Of(c).Send(ctx, event.EventRef, &command.PutPicture{Data: picture}))
-		if stored, err := c.Picture(ctx, event.EventRef); err != nil || !bytes.Equal(stored, picture) {
+		must(t, conn.Of(c).Send(ctx, event.EventRef, &command.PutImage{Data: image}))
+		if stored, err := c.Image(ctx, event.EventRef); err != nil || !bytes.Equal(stored, image) {
 			t.Errorf("%d bytes, %v", len(stored), err)
 		}
 	})
@@ -290,8 +290,8 @@ func TestWatchOfAnUnknownEventEnds(t *testing.T) {
 	})
 }
 
-// When a member shuts down, it must first answer the batches that it has accepted. Its clients must then switch to the
-// other members, and a running Watch must neither miss nor repeat a change.
+// When a node shuts down, it must first answer the batches that it has accepted. Its clients must then switch to the
+// other nodes, and a running Watch must neither miss nor repeat a change.
 func TestClientSurvivesMemberFailure(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()

@@ -15,10 +15,10 @@ import (
 // tunnelsMax limits the tunnels that a node carries, and so the connections that it adds to another node's Raft port.
 const tunnelsMax = 256
 
-// Tunnel passes bytes on that it cannot read. The other member authenticates the client as if it had come directly.
+// Tunnel forwards bytes that it cannot read. The other node authenticates the client as if it had come directly.
 func (s *clusterService) Tunnel(stream grpc.BidiStreamingServer[api.TunnelChunk, api.TunnelChunk]) error {
 	client, _ := peer.FromContext(stream.Context())
-	if client.LocalAddr == (tunnelAddr{}) { // it would count against the limit of a member's address
+	if client.LocalAddr == (tunnelAddr{}) { // it would count against the limit of a node's address
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "open tunnel", Message: "a tunnel cannot carry another"}
 	}
 	host := hostOf(client.Addr)
@@ -42,7 +42,7 @@ func (s *clusterService) Tunnel(stream grpc.BidiStreamingServer[api.TunnelChunk,
 	return nil
 }
 
-// tunnelListener accepts the connections that other members carry, until the server closes.
+// tunnelListener accepts the connections that other nodes carry, until the server closes.
 type tunnelListener struct {
 	conns   <-chan net.Conn
 	closing <-chan struct{}

@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// roles waits until shard 1 is at its preferred member, and returns the hosts.
+// roles waits until shard 1 is at its preferred node, and returns the hosts.
 func (s *served) roles() (leader, follower, other string) {
 	time.Sleep(15 * time.Second)
 	i := s.leader(1)
@@ -68,8 +68,8 @@ func TestAClientThatReachesOneMemberSells(t *testing.T) {
 	})
 }
 
-// A buyer's key is stored on a majority, without a leader.
-func TestAClientThatReachesOneMemberReachesAMajority(t *testing.T) {
+// A buyer's key is stored on a quorum, without a leader.
+func TestAClientThatReachesOneMemberReachesAQuorum(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		s.onSale(c, concert(10))
@@ -78,7 +78,7 @@ func TestAClientThatReachesOneMemberReachesAMajority(t *testing.T) {
 		s.Network.Cut(clientHost, other)
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
-		_, err := conn.AskMajority(ctx, conn.Of(c), func(ctx context.Context, to *grpc.ClientConn) (*api.RoutesResponse, error) {
+		_, err := conn.AskQuorum(ctx, conn.Of(c), func(ctx context.Context, to *grpc.ClientConn) (*api.RoutesResponse, error) {
 			return conn.AskRoutes(ctx, to, api.Consistency_STALE)
 		})
 		must(t, err)
@@ -114,7 +114,7 @@ func TestTunnelsLeadOnlyToMembersAndAreLimited(t *testing.T) {
 			stream, err := cluster.Tunnel(ctx)
 			must(t, err)
 			_ = stream.Send(&api.TunnelChunk{Member: member}) // Recv has the error
-			_, err = stream.Recv()                            // the other member's HTTP/2 settings
+			_, err = stream.Recv()                            // the other node's HTTP/2 settings
 			return status.Code(err)
 		}
 		for _, target := range []string{"", "n2", "127.0.0.1:25"} {
@@ -181,7 +181,7 @@ func TestAFrontendLeavesOnlyWhileAnotherSells(t *testing.T) {
 		}
 		s.Network.Cut(follower, leader)
 		s.Network.Cut(follower, other)
-		want("with only an isolated member", true)
+		want("with only an isolated node", true)
 		s.Network.Cut("f2", follower)
 		want("without news of the other side", false)
 		siteSells.Store(true)

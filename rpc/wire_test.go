@@ -216,7 +216,7 @@ func possible(r *command.Result) {
 		b.ScannedAt = time.Time{}
 		b.Inside = false
 		b.Holder = holdfast.TransferID{}
-		b.PassedOnVersion = 0
+		b.TransferredVersion = 0
 		b.Actions = 0
 		b.Days = 0
 		b.DaysEntered = 0

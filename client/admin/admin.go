@@ -1,4 +1,4 @@
-// Package admin operates a holdfast cluster: its members and shards, moves of events between shards, backups, restores
+// Package admin operates a holdfast cluster: its nodes and shards, migrations of events between shards, backups, restores
 // and upgrades. Most calls need an operator's certificate. Errors and timeouts are those of package client.
 //
 //	c, err := client.New(endpoints, client.WithCredentials(operator.ClientCredentials()))

@@ -11,12 +11,12 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// BackupShard downloads a shard's archive from the member at address, and writes it to w as a tar file. The archive
+// BackupShard downloads a shard's archive from the node at address, and writes it to w as a tar file. The archive
 // consists of a snapshot and all log entries after it. BackupShard does not retry. It can take minutes, so
 // the client's default timeout does not apply: it runs until ctx ends.
 //
-// The arguments `since` and `index` are log indexes. The archive begins at or before `since` if the member still has
-// that entry. If `since` is 0, the archive begins at the newest snapshot. The member waits until it has applied the log
+// The arguments `since` and `index` are log indexes. The archive begins at or before `since` if the node still has
+// that entry. If `since` is 0, the archive begins at the newest snapshot. The node waits until it has applied the log
 // up to `index`, which should come from HashState.
 func (c *Client) BackupShard(
 	ctx context.Context, address string, shard holdfast.ShardID, since, index uint64, w io.Writer,
@@ -40,7 +40,7 @@ func (c *Client) BackupShard(
 	return nil
 }
 
-// silenceMax is how long a download of log entries or keys waits for the next message of a member.
+// silenceMax is how long a download of log entries or keys waits for the next message of a node.
 const silenceMax = 10 * time.Second
 
 // LogEntry is an entry of a shard's log. Indexes have gaps, because Raft's own entries are left out.
@@ -49,8 +49,8 @@ type LogEntry struct {
 	Data        []byte
 }
 
-// CopyLog returns the entries after the given index that the member at address has applied, in order. It stops soon
-// after bytesMax bytes. It does not retry. The error is of kind holdfast.NotFound if the member no longer has the
+// CopyLog returns the entries after the given index that the node at address has applied, in order. It stops soon
+// after bytesMax bytes. It does not retry. The error is of kind holdfast.NotFound if the node no longer has the
 // entries, or if the cluster's restore epoch (see Routes) is not the given one.
 func (c *Client) CopyLog(
 	ctx context.Context, address string, shard holdfast.ShardID, epoch holdfast.RestoreEpoch, after uint64,
@@ -84,7 +84,7 @@ func (c *Client) CopyLog(
 	return entries, nil
 }
 
-// NoteBackup tells the members the time of the newest complete backup, and the time up to which a restore would lose
+// NoteBackup tells the nodes the time of the newest complete backup, and the time up to which a restore would lose
 // nothing. They export both as metrics. It returns when all have answered or failed; one that fails reports an older
 // time.
 func (c *Client) NoteBackup(ctx context.Context, members []*api.Member, backup, copied time.Time) {

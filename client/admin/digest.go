@@ -16,9 +16,9 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 	return result.LogPosition, err
 }
 
-// Digest returns the hash of a shard's state at a log index, from the member at address. The entry at that index must
-// be a HashState command. Digest does not retry. It returns an error of kind holdfast.Unavailable if the member has not
-// applied the entry yet, and holdfast.NotFound if the member no longer has the hash.
+// Digest returns the hash of a shard's state at a log index, from the node at address. The entry at that index must
+// be a HashState command. Digest does not retry. It returns an error of kind holdfast.Unavailable if the node has not
+// applied the entry yet, and holdfast.NotFound if the node no longer has the hash.
 func (c *Client) Digest(
 	ctx context.Context, address string, shard holdfast.ShardID, index uint64,
 ) (hash [32]byte, err error) {
@@ -32,7 +32,7 @@ func (c *Client) Digest(
 		return hash, &holdfast.Error{
 			Kind:    holdfast.Internal,
 			Op:      op,
-			Message: "the member returned a hash of the wrong size",
+			Message: "the node returned a hash of the wrong size",
 		}
 	}
 	return hash, nil

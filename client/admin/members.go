@@ -34,7 +34,7 @@ const (
 )
 
 // ChangeMember promotes, demotes or removes the member with this id, in one shard after another. A shard refuses a
-// change that would leave it without a working majority. While members are catching up, the call waits, up to its timeout.
+// change that would leave it without a working quorum. While members are catching up, the call waits, up to its timeout.
 // Shards that were already changed are not rolled back. It is safe to repeat the call.
 func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id string) error {
 	const op = "change member"

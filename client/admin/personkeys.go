@@ -11,16 +11,16 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// PersonsSummary says how many encryption keys for personal data one member stores, and how many erasures it has
-// recorded. Two members with the same Digest store the same keys.
+// PersonsSummary says how many encryption keys for personal data one node stores, and how many erasures it has
+// recorded. Two nodes with the same Digest store the same keys.
 type PersonsSummary struct {
 	ID, Name, Address string
 	Keys, Erased      int
 	Digest            [32]byte
-	Err               error // why the member did not answer
+	Err               error // why the node did not answer
 }
 
-// PersonsSummaries asks every member once for a summary of its encryption keys for personal data.
+// PersonsSummaries asks every node once for a summary of its encryption keys for personal data.
 func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error) {
 	const op = "persons"
 	members, err := c.conn().Members(ctx)
@@ -54,19 +54,19 @@ type PersonKeys struct {
 	Keys   []holdfast.PersonKey // may contain duplicates
 	Erased []holdfast.HoldID    // without duplicates
 
-	positions map[string]uint64 // by member id: how far its changes are included
+	positions map[string]uint64 // by node id: how far its changes are included
 }
 
 // ExportPersonKeys collects the encryption keys for personal data, and the ids of the holds whose keys were destroyed.
-// With keys=false it collects only those ids. It asks all members and fails unless a majority answers, so the result
-// includes every change that was acknowledged before the call. Each member's copy of a key takes about 100 bytes of
+// With keys=false it collects only those ids. It asks all nodes and fails unless a quorum answers, so the result
+// includes every change that was acknowledged before the call. Each node's copy of a key takes about 100 bytes of
 // memory. The client's default timeout does not apply: the call runs until ctx ends.
 func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (PersonKeys, error) {
 	return c.exportPersonKeys(ctx, keys, nil)
 }
 
 // ExportNewPersonKeys is like ExportPersonKeys, but leaves out most of what an earlier result of either method
-// has. A member that was restarted since then sends everything again.
+// has. A node that was restarted since then sends everything again.
 func (c *Client) ExportNewPersonKeys(ctx context.Context, earlier PersonKeys, keys bool) (PersonKeys, error) {
 	return c.exportPersonKeys(ctx, keys, earlier.positions)
 }
@@ -83,7 +83,7 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 	all.positions = map[string]uint64{}
 	erased := map[holdfast.HoldID]bool{}
 	answered := 0
-	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most members do not answer"}
+	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most nodes do not answer"}
 	for i, m := range members {
 		all.positions[m.GetId()] = after[m.GetId()]
 		if !m.GetReachable() {
@@ -110,7 +110,7 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 	return all, nil
 }
 
-// downloadPersonKeys downloads from one member the encryption keys for personal data, and the ids of the holds whose
+// downloadPersonKeys downloads from one node the encryption keys for personal data, and the ids of the holds whose
 // personal data was erased. It adds both to *all.
 func downloadPersonKeys(
 	ctx context.Context, cc *grpc.ClientConn, request *api.ExportPersonsRequest, all *PersonKeys,

@@ -27,7 +27,7 @@ func (c *Client) SuspendedShards(ctx context.Context) (map[holdfast.ShardID]hold
 	}
 	suspended := map[holdfast.ShardID]holdfast.RestoreEpoch{}
 	for _, shard := range shards {
-		state, err := c.readMove(ctx, shard, 0, 0)
+		state, err := c.readMigration(ctx, shard, 0, 0)
 		if err != nil {
 			return nil, conn.WithOp("list suspended shards", err)
 		}
@@ -39,9 +39,9 @@ func (c *Client) SuspendedShards(ctx context.Context) (map[holdfast.ShardID]hold
 }
 
 // copyRestoreEpoch gives a newly added shard the restore epoch of shard 1. The epoch is a number that changes with each
-// restore from a backup. Events can move only between shards that have the same epoch.
+// restore from a backup. Events can migrate only between shards that have the same epoch.
 func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {
-	first, err := c.readMove(ctx, 1, 0, 0)
+	first, err := c.readMigration(ctx, 1, 0, 0)
 	if err != nil {
 		return conn.WithOp("add shard", err)
 	}

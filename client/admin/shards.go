@@ -15,11 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// TransferLeadership hands the leadership of a shard to the named member, and waits until that member leads. Commands
+// TransferLeadership hands the leadership of a shard to the named node, and waits until that node leads. Commands
 // in flight are briefly delayed but not lost.
 func (c *Client) TransferLeadership(ctx context.Context, shard holdfast.ShardID, to string) error {
 	slow := conn.Blocking(3 * time.Second) // the old leader replies only after the handover
-	_, err := conn.Read(ctx, c.conn(), "transfer", shard, []conn.ReadOption{slow},
+	_, err := conn.Read(ctx, c.conn(), "transfer leadership", shard, []conn.ReadOption{slow},
 		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.TransferResponse, error) {
 			return api.NewClusterClient(cc).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
 		})

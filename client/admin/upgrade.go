@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// FinalizeUpgrade completes a rolling upgrade by raising the cluster version to the newest one that the members
+// FinalizeUpgrade completes a rolling upgrade by raising the cluster version to the newest one that the nodes
 // support. Before this call, commands introduced by that version are refused with holdfast.UpgradePending. After it,
-// members can no longer be downgraded. It returns an error of kind holdfast.Invalid if a member is unreachable or still
+// nodes can no longer be downgraded. It returns an error of kind holdfast.Invalid if a node is unreachable or still
 // runs an older build. It is safe to repeat the call.
 func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 	const op = "finalize upgrade"
@@ -29,7 +29,7 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 					m.GetName(), status.GetVersion()))
 		}
 	}
-	// Send the request to every member, so that all switch to the new version at once. If only one were told, the
+	// Send the request to every node, so that all switch to the new version at once. If only one were told, the
 	// others would follow about a second later.
 	for _, m := range members {
 		request := &api.FinalizeUpgradeRequest{}

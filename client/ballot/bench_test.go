@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/ballot"
 )
 
-// stadium returns a record with 50,000 seats in five tiers. Most entries cannot afford the dearest tier, whose seats stay
+// stadium returns a record with 50,000 seats in five tiers. Most entries cannot afford the most expensive tier, whose seats stay
 // free for long. If wishes is small, entries share their wishes.
 func stadium(t testing.TB, entries, wishes int) []byte {
 	var tiers, sections []string

@@ -17,7 +17,7 @@ var shows = flag.Int("ballot.shows", 200, "how many random shows the shard and t
 
 var awardKinds = []string{
 	"no seats", "side by side", "split", "a later section", "any section", "standing instead of seats", "standing tickets",
-	"two kinds of tickets", "a wheelchair group", "wheelchairs apart", "a later date", "any date",
+	"two ticket types", "a wheelchair group", "wheelchairs apart", "a later date", "any date",
 	"deferred entries", "banned entries",
 }
 
@@ -134,7 +134,7 @@ func (s *show) presale(date holdfast.EventID) {
 	}
 }
 
-// reshape sometimes enlarges a hall that is on sale. The new seats get numbers after those of all sections.
+// reshape sometimes enlarges a seating plan that is on sale. The new seats get numbers after those of all sections.
 func (s *show) reshape(date holdfast.EventID, spec eventspec.Spec) {
 	if !s.oneIn(3) {
 		return
@@ -259,7 +259,7 @@ func (s *show) countKinds(w *holdfast.BallotWish, date holdfast.EventID, seats [
 		"any section":               w.OrAnywhere && !slices.Contains(w.Sections, first.Section),
 		"standing instead of seats": first.Standing && w.Count > 0,
 		"standing tickets":          len(w.Tickets) == 1,
-		"two kinds of tickets":      len(w.Tickets) == 2,
+		"two ticket types":          len(w.Tickets) == 2,
 		"a wheelchair group":        w.Wheelchairs > 0 && !isSplit && len(seats) > 1,
 		"wheelchairs apart":         w.Wheelchairs > 0 && isSplit,
 		"a later date":              slices.Index(w.Dates, date) > 0,

@@ -1,6 +1,6 @@
 package ballot_test
 
-// This file makes random halls and wishes.
+// This file makes random seating plans and wishes.
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 
 type dice struct {
 	*rand.Rand
-	scale int // multiplies the size of halls and the number of entries
+	scale int // multiplies the size of seating plans and the number of entries
 }
 
 func newDice(seed int) dice { return dice{rand.New(rand.NewPCG(uint64(seed), 48)), 1} }
@@ -44,7 +44,7 @@ var (
 	standingNames = []string{"floor", "lawn", "terrace"}
 )
 
-// The allocations of every random hall that has the seats for them.
+// The allocations of every random seating plan that has the seats for them.
 const (
 	accessible = iota
 	members
@@ -61,13 +61,13 @@ func (d dice) spec(name string, isFestival bool) eventspec.Spec {
 	for i := range d.between(1, 4) {
 		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: fmt.Sprint("tier ", i), PriceMinor: d.price()})
 	}
-	d.addHall(&spec, isFestival)
+	d.addSeatingPlan(&spec, isFestival)
 	d.addPrices(&spec)
 	if isFestival {
 		d.addDays(&spec)
 	}
 	if d.oneIn(5) {
-		spec.AddExtra("parking", 500, 10, 2)
+		spec.AddAddOn("parking", 500, 10, 2)
 	}
 	phase := &spec.Phases[1]
 	if d.oneIn(4) {
@@ -89,7 +89,7 @@ func (d dice) spec(name string, isFestival bool) eventspec.Spec {
 	return spec
 }
 
-func (d dice) addHall(spec *eventspec.Spec, isFestival bool) {
+func (d dice) addSeatingPlan(spec *eventspec.Spec, isFestival bool) {
 	allocations := []eventspec.Allocation{{Name: "accessible"}, {Name: "members"}, {Name: "sponsors"}}
 	var sections []eventspec.Section
 	for _, name := range some(d, standingNames, 0, 2) {
@@ -226,7 +226,7 @@ func (d dice) addDays(spec *eventspec.Spec) {
 func (d dice) wish(spec *eventspec.Spec, dates []holdfast.EventID) (w holdfast.BallotWish) {
 	var all, standing []string
 	for _, section := range spec.Sections {
-		if spec.Tiers[section.Tier.Index()].Extra {
+		if spec.Tiers[section.Tier.Index()].AddOn {
 			continue
 		}
 		all = append(all, section.Name)

@@ -24,7 +24,7 @@ const (
 	entriesMax   = 5_000_000
 	sealedMax    = 4 << 30 // bytes of the dates and of the requests, which stay in memory
 	ticketsMax   = 64      // of one wish
-	choicesMax   = 8       // sections, kinds of tickets, or dates in one wish
+	choicesMax   = 8       // sections, ticket types, or dates in one wish
 	timeMsMax    = 1 << 47 // in the year 6429
 )
 

@@ -72,7 +72,7 @@ func (s *search) run() bool {
 		if s.wish.PriceMaxMinor == 0 {
 			return true
 		}
-		price, tier := s.dearest()
+		price, tier := s.mostExpensive()
 		if price <= s.wish.PriceMaxMinor {
 			return true
 		}
@@ -134,8 +134,8 @@ func (s *search) daysHaveRoom() bool {
 	return true
 }
 
-// dearest returns the price and the tier of the first of the dearest picked seats.
-func (s *search) dearest() (price int64, tier uint16) {
+// mostExpensive returns the price and the tier of the first of the most expensive picked seats.
+func (s *search) mostExpensive() (price int64, tier uint16) {
 	limit := s.date.PriceTypes[s.terms.PriceType].PerOrder
 	typed := 0
 	for i, p := range s.picked {
@@ -198,7 +198,7 @@ func (s *search) pickIn(a area) bool {
 	return false
 }
 
-// pickPlaces picks the available places with the lowest numbers in a standing section.
+// pickPlaces picks the available tickets with the lowest numbers in a standing section.
 func (s *search) pickPlaces(in *section, count int) bool {
 	before := len(s.picked)
 	for r := range s.rows(area{seated: []*section{in}, stock: &in.stock}, s.terms.Pool, 1) {

@@ -43,7 +43,7 @@ func buyer(n int) (id holdfast.BuyerID) {
 	return id
 }
 
-// newSpec returns a date without a hall. It has an ordinary phase, and then a ballot.
+// newSpec returns a date without a seating plan. It has an ordinary phase, and then a ballot.
 func newSpec(name string, beacon holdfast.Beacon) eventspec.Spec {
 	rules := eventspec.BallotRules{Closes: at(closesMs), DrawDelayMs: drawDelayMs, Beacon: beacon}
 	return eventspec.Spec{
@@ -73,13 +73,13 @@ func newShard(t testing.TB) *shard {
 func (s *shard) apply(entry []byte, commands int) []byte {
 	s.index++
 	out := command.Output{WantResults: true}
-	s.m.Apply(s.index, command.FinishEntry(entry, 1000, s.wallMs, commands), &out)
+	s.m.Apply(s.index, command.FinishLogEntry(entry, 1000, s.wallMs, commands), &out)
 	return out.Results
 }
 
 func (s *shard) passTo(wallMs int64) {
 	s.wallMs = wallMs
-	s.apply(command.BeginEntry(nil), 0)
+	s.apply(command.BeginLogEntry(nil), 0)
 }
 
 func (s *shard) try(event holdfast.EventID, c command.Command) (r command.Result) {
@@ -88,7 +88,7 @@ func (s *shard) try(event holdfast.EventID, c command.Command) (r command.Result
 	binary.BigEndian.PutUint64(random[2:], s.index)
 	c.Head().ID = holdfast.NewCommandID(s.m.Clock()+30_000_000, random).ForEvent(event)
 	c.Head().Event = event
-	_, err := command.DecodeResult(s.apply(command.Append(command.BeginEntry(nil), c), 1), &r)
+	_, err := command.DecodeResult(s.apply(command.Append(command.BeginLogEntry(nil), c), 1), &r)
 	must(s, err)
 	return r
 }

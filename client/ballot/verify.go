@@ -75,7 +75,7 @@ type Result struct {
 	Seats    []Seat   `json:"seats,omitempty"`   // none if the entry has not won
 }
 
-// Seat names a seat or a standing place.
+// Seat names a seat or a standing ticket.
 type Seat struct {
 	Date     string `json:"date"`
 	Section  string `json:"section"`

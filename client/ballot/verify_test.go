@@ -380,7 +380,7 @@ func TestLimitsAreNotBelowTheShards(t *testing.T) {
 	}
 }
 
-// FuzzVerify also gives each input its true awards, so that a changed hall or wish is allocated to the end.
+// FuzzVerify also gives each input its true awards, so that a changed seating plan or wish is allocated to the end.
 func FuzzVerify(f *testing.F) {
 	f.Add(newSmall(f, ballot.BeaconChain).record)
 	for seed := range 8 {

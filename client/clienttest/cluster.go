@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -36,7 +36,7 @@ type Cluster struct {
 	masterKeys *person.MasterKeys
 
 	mu         sync.Mutex
-	authority  *authority.Authority
+	ca         *ca.CA
 	identities map[identity.Role]*identity.Identity
 }
 
@@ -54,7 +54,7 @@ func New(cfg Config) *Cluster {
 	dir, err := os.MkdirTemp("", "clienttest")
 	must(err)
 	c := &Cluster{dir: dir, identities: map[identity.Role]*identity.Identity{}}
-	c.authority, err = authority.Create(filepath.Join(dir, "authority"), "clienttest")
+	c.ca, err = ca.Create(filepath.Join(dir, "ca-address"), "clienttest")
 	must(err)
 	var key [32]byte
 	rand.Read(key[:])
@@ -83,7 +83,7 @@ func (c *Cluster) identity(role identity.Role) *identity.Identity {
 	defer c.mu.Unlock()
 	if c.identities[role] == nil {
 		dir := filepath.Join(c.dir, string(role))
-		_, err := c.authority.Issue(role, "test", dir, certificateLife)
+		_, err := c.ca.Issue(role, "test", dir, certificateLife)
 		must(err)
 		id, err := identity.Load(dir, nil)
 		must(err)
@@ -97,7 +97,7 @@ func (c *Cluster) credentials(role identity.Role) client.Option {
 }
 
 // Client returns a new client for a program with the given role: identity.Edge for a shop that only holds seats,
-// identity.Settlement for one that also confirms payments, or identity.Operator, which may do everything. Calls that
+// identity.Payment for one that also confirms payments, or identity.Operator, which may do everything. Calls that
 // the role may not make fail with holdfast.Denied; docs/reference/permissions.md has the table.
 func (c *Cluster) Client(role identity.Role, opts ...client.Option) *client.Client {
 	return c.cluster.Client(append([]client.Option{c.credentials(role)}, opts...)...)
@@ -112,12 +112,12 @@ func (c *Cluster) Staff(user holdfast.User, opts ...client.Option) *client.Clien
 	if err := conn.Of(operator).SubmitToDirectory(context.Background(), &command.PutUser{User: user}); err != nil {
 		panic(err)
 	}
-	signer := c.identity(identity.Settlement)
+	signer := c.identity(identity.Payment)
 	token := client.WithUserToken(func(context.Context) (string, error) {
 		token, _, err := signer.SignUser(user)
 		return token, err
 	})
-	return c.Client(identity.Settlement, append([]client.Option{token}, opts...)...)
+	return c.Client(identity.Payment, append([]client.Option{token}, opts...)...)
 }
 
 // Organizer returns a caller for the operations of package organizer, which executes them in this process with an

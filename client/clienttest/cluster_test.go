@@ -38,7 +38,7 @@ func Example() {
 		fmt.Printf("%s: done %t, denied %t\n", who, err == nil, errors.Is(err, holdfast.Denied))
 	}
 	staff := func(organization string, role holdfast.UserRole) *client.Client {
-		return cluster.Staff(holdfast.User{Organization: organization, Mail: "ada@example.org", Role: role})
+		return cluster.Staff(holdfast.User{Organization: organization, Email: "ada@example.org", Role: role})
 	}
 	pause("the shop", cluster.Client(identity.Edge))
 	pause("a viewer", staff("acme", holdfast.RoleViewer))

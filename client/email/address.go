@@ -37,7 +37,7 @@ var invisible = strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\
 // refuses the spellings that email servers read in different ways: quotes, comments, routes, IP addresses, a final dot,
 // and characters outside ASCII before the @. It cannot tell whether the mailbox exists.
 //
-// The error is a *holdfast.Error of the kind Invalid for the field "mail". It does not repeat the text.
+// The error is a *holdfast.Error of the kind Invalid for the field "email". It does not repeat the text.
 func Parse(typed string) (Address, error) {
 	if len(typed) > typedBytesMax {
 		return Address{}, invalid("it is too long")
@@ -87,8 +87,8 @@ func MustParse(text string) Address {
 func invalid(reason string) error {
 	return &holdfast.Error{
 		Kind:    holdfast.Invalid,
-		Field:   "mail",
-		Subcode: "mail_invalid",
+		Field:   "email",
+		Subcode: "email_invalid",
 		Message: "not an email address: " + reason,
 	}
 }

@@ -36,7 +36,7 @@ func TestCanonicalForm(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	label := strings.Repeat("x", 63)
 	for _, typed := range []string{
-		"", "ada", "@mail.example", "ada@", "ada@b@mail.example", "a da@mail.example", "ada\uff20mail.example",
+		"", "ada", "@mail.example", "ada@", "ada@b@mail.example", "a da@mail.example", "ada\uff20email.example",
 		"Ada <ada@mail.example>", "<ada@mail.example>", `"ada"@mail.example`, "ada(x)@mail.example", "ada@mail.example (x)",
 		".ada@mail.example", "ada.@mail.example", "a..da@mail.example", "a,da@mail.example",
 		"a%da@mail.example", "a!da@mail.example", "a=?da@mail.example",
@@ -49,8 +49,8 @@ func TestRefusals(t *testing.T) {
 	} {
 		got, err := email.Parse(typed)
 		invalid, ok := errors.AsType[*holdfast.Error](err)
-		if !ok || invalid.Kind != holdfast.Invalid || invalid.Field != "mail" || !got.IsZero() {
-			t.Errorf("%+q is %q, %v; want an error for the field mail", typed, got, err)
+		if !ok || invalid.Kind != holdfast.Invalid || invalid.Field != "email" || !got.IsZero() {
+			t.Errorf("%+q is %q, %v; want an error for the field email", typed, got, err)
 		} else if strings.Contains(err.Error(), "ada") {
 			t.Errorf("the error repeats the input: %v", err)
 		}

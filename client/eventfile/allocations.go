@@ -161,8 +161,8 @@ func (sel *allocationSeats) spansIn(
 	return spans, nil
 }
 
-// unitsIn returns the ranges of places that sel selects in a general admission section. The event file numbers these
-// places from 1.
+// unitsIn returns the ranges of tickets that sel selects in a general admission section. The event file numbers these
+// tickets from 1.
 func (sel *allocationSeats) unitsIn(
 	sec *eventspec.Section, index holdfast.SectionIndex,
 ) (spans []eventspec.Span, err error) {

@@ -20,7 +20,7 @@ type Ballot struct {
 	// Public randomness for the draw: `quicknet`, also written `{network: quicknet}` as for the queue, or `none`. The draw
 	// waits for it without a fallback. With `none`, nobody can check that the order is random.
 	Beacon BallotBeacon `yaml:"beacon,omitempty" default:"quicknet"`
-	// How long a winner has to pay, from their mail on. At most `14d`.
+	// How long a winner has to pay, from their email on. At most `14d`.
 	PayWithin Period `yaml:"pay_within,omitempty" default:"2d" example:"3d"`
 }
 

@@ -49,8 +49,8 @@ func TestBallotInAFile(t *testing.T) {
 func TestErrorsInABallot(t *testing.T) {
 	for fields, want := range map[string]string{
 		"draw_after: 2h":    "phases[0].ballot.draw_after: at most an hour",
-		"draw_after: -5m":   `phases[0].ballot.draw_after: "-5m" is not a time like 2d, 12h or 5m`,
-		"pay_within: 2":     `phases[0].ballot.pay_within: "2" is not a time like 2d, 12h or 5m`,
+		"draw_after: -5m":   `phases[0].ballot.draw_after: "-5m" is not a duration like 2d, 12h or 5m`,
+		"pay_within: 2":     `phases[0].ballot.pay_within: "2" is not a duration like 2d, 12h or 5m`,
 		"pay_within: 0":     "phases[0].ballot.pay_within: winners need some time to pay",
 		"pay_within: 50d":   "phases[0].ballot.pay_within: at most 14 days", // more milliseconds than 32 bits hold
 		"beacon: quicknett": `phases[0].ballot.beacon: "quicknett" is not one of quicknet and none`,

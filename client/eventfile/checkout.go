@@ -54,8 +54,8 @@ type Tax struct {
 	Percent Percent `yaml:"percent,omitempty" jsonschema:"required" example:"19"`
 	// Rate of the tax on fees.
 	Fees Percent `yaml:"fees,omitempty" default:"that of tickets" example:"19"`
-	// Rate of the tax on extras.
-	Extras Percent `yaml:"extras,omitempty" default:"that of tickets" example:"19"`
+	// Rate of the tax on add-ons.
+	AddOns Percent `yaml:"add_ons,omitempty" default:"that of tickets" example:"19"`
 	// Prices and fees include the tax.
 	Included bool `yaml:"included,omitempty"`
 }

@@ -28,7 +28,7 @@ func TestCheckoutErrorsNameLineAndField(t *testing.T) {
 		{with("  mode: test\n  account: a\n  promos: [{code: x, percent: 0}]\n"), `x.yaml:10: checkout.promos: `},
 		{with("  mode: test\n  account: a\n  promos: [{hash: promo_1, percent: 5}]\n"), `x.yaml:10: checkout.promos[0].hash: "promo_1" is not a hash`},
 		{with("  mode: test\n  account: a\n  promos: [{code: x, percent: 5}, {code: \" X\", amount: 1}]\n"), `x.yaml:10: checkout.promos[1]: this promotion code is already in the list`},
-		{with("  mode: test\n  account: a\n  pay_again: 25h\n"), `x.yaml:10: checkout.pay_again: "25h" is not a time`},
+		{with("  mode: test\n  account: a\n  pay_again: 25h\n"), `x.yaml:10: checkout.pay_again: "25h" is not a duration`},
 	} {
 		refused(t, c.file, c.want)
 	}
@@ -71,7 +71,7 @@ func TestPricesOutsideTheProvidersLimitsAreRefused(t *testing.T) {
 		{"hrk", "49.00", "", "x.yaml:1: currency: hrk is no longer in use: write all prices in eur"},
 		{"iqd", "49.000", fmt.Sprintf(paid, "0.000"), "x.yaml:1: currency: the payment provider does not charge in iqd"},
 		{"iqd", "49.000", "", ""},
-		{"eru", "49.00", "", "x.yaml:1: currency: \"eru\" is not the code of a currency in ISO 4217"},
+		{"eru", "49.00", "", "x.yaml:1: currency: \"eru\" is not an ISO 4217 currency code"},
 		// Stripe accepts amounts of up to eight digits. That is 999,999.99 EUR. For ISK it is 999,999, because Stripe
 		// appends two decimal places although the currency has none.
 		{"eur", "999999.99", fmt.Sprintf(paid, "0.00"), ""},
@@ -107,9 +107,9 @@ func TestPricesWithThreeDecimalsEndInZero(t *testing.T) {
 		{"12.345", "", "multiples of 10"},
 		{"12.340", `, fees: {per_order: "0.005"}`, "multiples of 10"},
 		{"12.340", `, promos: [{code: x, amount: "1.505"}]`, "multiples of 10"},
-		{"12.340", `, promos: [{code: x, percent: 5}]`, "no multiple of 10"},
-		{"12.340", `, fees: {percent: 5}`, "no multiple of 10"},
-		{"12.340", `, tax: {percent: 5}`, "no multiple of 10"},
+		{"12.340", `, promos: [{code: x, percent: 5}]`, "not a multiple of 10"},
+		{"12.340", `, fees: {percent: 5}`, "not a multiple of 10"},
+		{"12.340", `, tax: {percent: 5}`, "not a multiple of 10"},
 	} {
 		_, err := Parse("x.yaml", []byte(file(c.price, c.checkout)))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -25,7 +25,7 @@ type Date struct {
 	Doors Time `yaml:"doors,omitempty" example:"2027-03-12 18:45"`
 	// When it ends.
 	Ends Time `yaml:"ends,omitempty" example:"2027-03-12 22:15"`
-	// Identifies this date in addresses and commands. Without it, a date that exists is recognized by its start, and a new
+	// Identifies this date in URLs and commands. Without it, a date that exists is recognized by its start, and a new
 	// one is named after the show and its start. So write it to change the start.
 	Name string `yaml:"name,omitempty" example:"hamlet-premiere"`
 	// Another venue than the show's. Without `time_zone` or `plan`, it has the show's.
@@ -115,7 +115,7 @@ func (f *reader) readDates(in *Event) {
 	}
 	for key, at := range map[string]Time{"doors": in.Doors, "starts": in.Starts, "ends": in.Ends} {
 		if at != "" && len(in.Dates) > 0 {
-			f.addError(key, "a show with dates has its times in each of them")
+			f.addError(key, "in a show with dates, set the times on each date")
 		}
 	}
 	if len(in.Dates) == 0 && len(in.Plans) > 0 {
@@ -142,7 +142,7 @@ func (f *reader) readDate(event *Event, in *Date, listed map[string]eventspec.Se
 	out := eventspec.Date{Name: in.Name}
 	f.readLinked(&in.Venue, &out.Venue, field+".venue")
 	if out.Venue.Name == "" && out.Venue != (eventspec.Venue{}) {
-		f.addError(field+".venue.name", "another venue needs its name")
+		f.addError(field+".venue.name", "a different venue needs a name")
 	}
 	zone := f.spec.TimeZone.Name
 	if in.Venue.TimeZone != "" && zone == "" {
@@ -215,7 +215,7 @@ func (f *reader) checkDates() {
 		units += new(show.SharedOn(&show.Dates[i])).Units()
 	}
 	if units > showUnitsMax {
-		f.addError("dates", "%d seats on all dates together, at most %d", units, showUnitsMax)
+		f.addError("dates", "%d seats across all dates, at most %d", units, showUnitsMax)
 		return
 	}
 	for i := range show.Dates {

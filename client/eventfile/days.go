@@ -27,7 +27,7 @@ type Day struct {
 type Entrance struct {
 	// What door staff choose, of at most 32 characters.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Car park"`
-	// The tiers and extras that it takes, and no others. Without them it takes every ticket, and no extra.
+	// The tiers and add-ons that it takes, and no others. Without them it takes every ticket, and no add-on.
 	Admits []string `yaml:"admits,omitempty" example:"[Parking]"`
 }
 
@@ -56,7 +56,7 @@ func ticketDays(s *eventspec.Spec, days holdfast.DaySet) []string {
 	return dayNames(s, days)
 }
 
-// readDays needs the tiers and the extras.
+// readDays needs the tiers and the add-ons.
 func (f *reader) readDays(in *Event) {
 	s := &f.spec
 	if len(in.Days) > 0 && len(in.Dates) > 0 {
@@ -71,8 +71,8 @@ func (f *reader) readDays(in *Event) {
 	if i := slices.IndexFunc(in.Days, func(day Day) bool { return day.Name == AllDays }); i >= 0 {
 		f.addError(fmt.Sprintf("days[%d].name", i), "%q stands for all days: choose another name", AllDays)
 	}
-	for i, x := range in.Extras {
-		s.Tiers[len(s.Tiers)-len(in.Extras)+i].Days = f.daysNamed(x.Days, fmt.Sprintf("extras[%d].days", i))
+	for i, x := range in.AddOns {
+		s.Tiers[len(s.Tiers)-len(in.AddOns)+i].Days = f.daysNamed(x.Days, fmt.Sprintf("add_ons[%d].days", i))
 	}
 	for i, entrance := range in.Entrances {
 		s.Entrances = append(s.Entrances, entrance.Name)

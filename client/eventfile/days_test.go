@@ -14,7 +14,7 @@ days:
   - {name: Saturday, starts: 2027-09-04 12:00, ends: 2027-09-05 04:00}
 tiers: [{name: Pass, price: 90}, {name: One day, price: 50, days: [Saturday]}]
 sections: [{name: Pass, tier: Pass, capacity: 5}, {name: One day, tier: One day, capacity: 5}]
-extras: [{name: Camping, price: 5, stock: 3, days: [Friday]}]
+add_ons: [{name: Camping, price: 5, stock: 3, days: [Friday]}]
 entrances: [{name: Gate}, {name: Camp site, admits: [Camping]}]
 `
 
@@ -34,7 +34,7 @@ func TestMistakesOfDaysAreAtTheirFields(t *testing.T) {
 		{"ends: 2027-09-04 04:00", "ends: 2027-09-03 04:00", "days[0].ends"},
 		{"starts: 2027-09-04 12:00", "starts: 2027-09-04 03:00", "days[1].starts"},
 		{"days: [Saturday]", "days: [Sunday]", "tiers[1].days"},
-		{"days: [Friday]", "days: [Freitag]", "extras[0].days"},
+		{"days: [Friday]", "days: [Freitag]", "add_ons[0].days"},
 		{"admits: [Camping]", "admits: [Tent]", "entrances[1].admits"},
 		{"name: Camp site", "name: gate", "entrances[1].name"},
 		{"tier: Pass, capacity: 5", "tier: Pass, rows: A x 5", "days[0].capacity"},

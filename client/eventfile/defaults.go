@@ -90,7 +90,7 @@ func copyTax(to, from *eventspec.Spec) {
 	to.PaymentRules.TaxFree = from.PaymentRules.TaxFree
 	to.PaymentRules.TaxIncluded = from.PaymentRules.TaxIncluded
 	to.PaymentRules.FeeTax = from.PaymentRules.FeeTax
-	to.PaymentRules.ExtraTax = from.PaymentRules.ExtraTax
+	to.PaymentRules.AddOnTax = from.PaymentRules.AddOnTax
 }
 
 func hasFees(s *eventspec.Spec) bool {

@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"image"
-	_ "image/jpeg" // register the supported picture formats
+	_ "image/jpeg" // register the supported image formats
 	_ "image/png"
 	"io/fs"
 	"strings"
@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file reads and writes the parts of an event file that describe the event to buyers, such as its venue, picture
+// This file reads and writes the parts of an event file that describe the event to buyers, such as its venue, image
 // and start time.
 
 // Venue is where the event takes place.
@@ -47,37 +47,37 @@ type Venue struct {
 type Contact struct {
 	// Name of the organizer.
 	Name string `yaml:"name,omitempty" example:"Stadttheater"`
-	// Mail address for questions.
-	Mail string `yaml:"mail,omitempty" example:"tickets@example.org"`
+	// Email address for questions.
+	Email string `yaml:"email,omitempty" example:"tickets@example.org"`
 }
 
-// Picture is either the name of a file, or the hash and size of a picture that is already in the cluster.
-type Picture struct {
+// Image is either the name of a file, or the hash and size of an image that is already in the cluster.
+type Image struct {
 	File string `yaml:"-"` // relative to the folder of the event file
-	// Hash of a stored picture.
+	// Hash of a stored image.
 	SHA256 string `yaml:"sha256,omitempty"`
 	// Its width in pixels.
-	Width uint16 `yaml:"width,omitempty" max:"pictureSideMax"`
+	Width uint16 `yaml:"width,omitempty" max:"imageSideMax"`
 	// Its height in pixels.
-	Height uint16 `yaml:"height,omitempty" max:"pictureSideMax"`
+	Height uint16 `yaml:"height,omitempty" max:"imageSideMax"`
 }
 
 // MarshalYAML implements yaml.Marshaler.
-func (p Picture) MarshalYAML() (any, error) {
+func (p Image) MarshalYAML() (any, error) {
 	if p.File != "" {
 		return p.File, nil
 	}
-	type fields Picture // a type without methods, so that Encode does not call MarshalYAML again
+	type fields Image // a type without methods, so that Encode does not call MarshalYAML again
 	return fields(p), nil
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (p *Picture) UnmarshalYAML(n *yaml.Node) error {
+func (p *Image) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
 		p.File = n.Value
 		return nil
 	}
-	type fields Picture // a type without methods, so that Decode does not call UnmarshalYAML again
+	type fields Image // a type without methods, so that Decode does not call UnmarshalYAML again
 	return n.Decode((*fields)(p))
 }
 
@@ -92,10 +92,10 @@ func (f *reader) readDetails(in *Event) {
 		}
 		d.Description = strings.ReplaceAll(strings.TrimPrefix(string(text), "\uFEFF"), "\r\n", "\n")
 	}
-	if in.Picture != nil {
+	if in.Image != nil {
 		var err error
-		if d.Picture, err = f.readPicture(in.Picture); err != nil {
-			f.addError("picture", "%v", err)
+		if d.Image, err = f.readImage(in.Image); err != nil {
+			f.addError("image", "%v", err)
 		}
 	}
 }
@@ -116,37 +116,37 @@ func (f *reader) checkedZone(name, field string) string {
 	return name
 }
 
-const pictureSideMax = 6000 // maximum width and height, in pixels
+const imageSideMax = 6000 // maximum width and height, in pixels
 
-// readPicture returns the hash and size of the event's picture. It decodes the whole image, to reject damaged files.
-func (f *reader) readPicture(in *Picture) (p eventspec.Picture, err error) {
+// readImage returns the hash and size of the event's image. It decodes the whole image, to reject damaged files.
+func (f *reader) readImage(in *Image) (p eventspec.Image, err error) {
 	if in.File == "" {
 		hash, err := hex.DecodeString(in.SHA256)
 		if err != nil || len(hash) != len(p.Hash) {
 			return p, fmt.Errorf("%q is not a SHA-256: 64 hex digits", in.SHA256)
 		}
-		return eventspec.Picture{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil
+		return eventspec.Image{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil
 	}
-	data, err := f.readReferencedFile(in.File, command.PictureBytesMax)
+	data, err := f.readReferencedFile(in.File, command.ImageBytesMax)
 	if err != nil {
 		return p, err
 	}
 	size, _, err := image.DecodeConfig(bytes.NewReader(data))
-	if err == nil && size.Width <= pictureSideMax && size.Height <= pictureSideMax {
+	if err == nil && size.Width <= imageSideMax && size.Height <= imageSideMax {
 		_, _, err = image.Decode(bytes.NewReader(data))
 	}
 	if err != nil {
-		return p, fmt.Errorf("%s is not a JPEG, PNG or WebP picture, or it is damaged: %w", in.File, err)
+		return p, fmt.Errorf("%s is not a JPEG, PNG or WebP image, or it is damaged: %w", in.File, err)
 	}
-	if size.Width > pictureSideMax || size.Height > pictureSideMax {
+	if size.Width > imageSideMax || size.Height > imageSideMax {
 		return p, fmt.Errorf("%s has %d × %d pixels, at most %d on each side",
-			in.File, size.Width, size.Height, pictureSideMax)
+			in.File, size.Width, size.Height, imageSideMax)
 	}
-	f.picture = data
-	return eventspec.Picture{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
+	f.image = data
+	return eventspec.Image{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
 }
 
-// readReferencedFile reads a file that the event file refers to, such as a picture. name is relative to the event
+// readReferencedFile reads a file that the event file refers to, such as an image. name is relative to the event
 // file's folder.
 func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error) {
 	if f.sources.Folder == nil {
@@ -165,7 +165,7 @@ func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error)
 
 func formatDetails(out *Event, s *eventspec.Spec) {
 	out.Venue.TimeZone = s.TimeZone.Name
-	if p := s.Details.Picture; p != (eventspec.Picture{}) {
-		out.Picture = &Picture{SHA256: hex.EncodeToString(p.Hash[:]), Width: p.Width, Height: p.Height}
+	if p := s.Details.Image; p != (eventspec.Image{}) {
+		out.Image = &Image{SHA256: hex.EncodeToString(p.Hash[:]), Width: p.Width, Height: p.Height}
 	}
 }

@@ -19,30 +19,30 @@ description: |
   The *Danish* play.
 
   In four acts.
-picture: hamlet.png
+image: hamlet.png
 venue: {name: Stadttheater, address: "Theaterplatz 1, 10115 Berlin, Germany", time_zone: Europe/Berlin}
 doors: 2027-03-12 18:45
 starts: 2027-03-12 19:30
 ends: 2027-03-12T22:15:00+01:00
 performers: [Ensemble, "1984"]
-contact: {name: Stadttheater, mail: tickets@example.org}
+contact: {name: Stadttheater, email: tickets@example.org}
 `
 
 func grayPNG(t *testing.T, width, height int) []byte {
-	var picture bytes.Buffer
-	must(t, png.Encode(&picture, image.NewGray(image.Rect(0, 0, width, height))))
-	return picture.Bytes()
+	var img bytes.Buffer
+	must(t, png.Encode(&img, image.NewGray(image.Rect(0, 0, width, height))))
+	return img.Bytes()
 }
 
 func TestDetailsAreReadAndWritten(t *testing.T) {
-	picture := grayPNG(t, 160, 90)
-	folder := fstest.MapFS{"hamlet.png": {Data: picture}}
+	img := grayPNG(t, 160, 90)
+	folder := fstest.MapFS{"hamlet.png": {Data: img}}
 	file, err := ParseIn(folder, "hamlet.yaml", []byte(hamlet))
 	must(t, err)
 	want := eventspec.Details{
 		Show:        "hamlet",
 		Description: "The *Danish* play.\n\nIn four acts.\n",
-		Picture:     eventspec.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},
+		Image:       eventspec.Image{Hash: sha256.Sum256(img), Width: 160, Height: 90},
 		Venue:       eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
 		// 18:45 in Berlin is 17:45 UTC.
 		Doors:  eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
@@ -52,10 +52,10 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 			"Ensemble",
 			"1984",
 		},
-		Contact: eventspec.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},
+		Contact: eventspec.Contact{Name: "Stadttheater", Email: "tickets@example.org"},
 	}
 	if !reflect.DeepEqual(file.Spec.Details, want) || file.Spec.TimeZone.Name != "Europe/Berlin" ||
-		!bytes.Equal(file.Picture, picture) {
+		!bytes.Equal(file.Image, img) {
 		t.Errorf("got  %+v\nwant %+v", file.Spec.Details, want)
 	}
 	roundTrip(t, file.Spec)
@@ -64,22 +64,22 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
 	folder := fstest.MapFS{
 		"page.png":  {Data: []byte("<html>")},
-		"large.jpg": {Data: make([]byte, command.PictureBytesMax+1)},
-		"wide.png":  {Data: grayPNG(t, pictureSideMax+1, 1)},
+		"large.jpg": {Data: make([]byte, command.ImageBytesMax+1)},
+		"wide.png":  {Data: grayPNG(t, imageSideMax+1, 1)},
 		"cut.png":   {Data: grayPNG(t, 9, 9)[:40]},
 	}
 	for _, c := range []struct{ line, want string }{
-		{"picture: page.png", "x.yaml:7: picture: page.png is not a JPEG, PNG or WebP picture"},
-		{"picture: cut.png", "x.yaml:7: picture: cut.png is not"},
-		{"picture: wide.png", "x.yaml:7: picture: wide.png has 6001 × 1 pixels, at most 6000"},
-		{"picture: large.jpg", "x.yaml:7: picture: large.jpg has 512 KiB, at most 512"},
-		{"picture: none.jpg", "file does not exist"},
-		{"picture: ../page.png", "the name is relative to the event file"},
-		{"picture: {sha256: abc, width: 1, height: 1}", `x.yaml:7: picture: "abc" is not a SHA-256`},
+		{"image: page.png", "x.yaml:7: image: page.png is not a JPEG, PNG or WebP image"},
+		{"image: cut.png", "x.yaml:7: image: cut.png is not"},
+		{"image: wide.png", "x.yaml:7: image: wide.png has 6001 × 1 pixels, at most 6000"},
+		{"image: large.jpg", "x.yaml:7: image: large.jpg has 512 KiB, at most 512"},
+		{"image: none.jpg", "file does not exist"},
+		{"image: ../page.png", "the name is relative to the event file"},
+		{"image: {sha256: abc, width: 1, height: 1}", `x.yaml:7: image: "abc" is not a SHA-256`},
 		{"venue: {time_zone: Europe/Berln}", `x.yaml:7: venue.time_zone: there is no time zone "Europe/Berln"`},
 		{"starts: 2027-03-12 19:30", "x.yaml:7: starts: "},
 		{"starts: tomorrow", "x.yaml:7: starts: "},
-		{"contact: {mail: nobody}", "x.yaml:7: contact.mail: "},
+		{"contact: {email: nobody}", "x.yaml:7: contact.email: "},
 		{"performers: [A, '']", "x.yaml:7: performers[1]: "},
 		{"description: " + strings.Repeat("x", eventspec.DescriptionMax+1), "x.yaml:7: description: 16385 characters, at most 16384"},
 	} {
@@ -88,7 +88,7 @@ func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
 			t.Errorf("%.60s\ngot  %v\nwant %s", c.line, err, c.want)
 		}
 	}
-	if _, err := Parse("x.yaml", []byte(smallest+"picture: page.png\n")); err == nil {
-		t.Error("a picture was accepted without a folder")
+	if _, err := Parse("x.yaml", []byte(smallest+"image: page.png\n")); err == nil {
+		t.Error("an image was accepted without a folder")
 	}
 }

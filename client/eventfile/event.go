@@ -12,7 +12,7 @@ import (
 // Event describes an event with the fields of an event file. Parts refer to each other by name, and a field that is
 // left out has its default or is refused. Format writes the fields in this order.
 type Event struct {
-	// Identifies the event in addresses and commands: lower-case letters, digits and dashes. It cannot be changed.
+	// Identifies the event in URLs and commands: lower-case letters, digits and dashes. It cannot be changed.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"hamlet-2027-03-12"`
 	// What buyers read.
 	Title string `yaml:"title,omitempty" example:"Hamlet"`
@@ -22,15 +22,15 @@ type Event struct {
 	// An organization's events with the same show are its dates. Write it only for a date that has a file of its own,
 	// such as one with its own on-sale. Without it, the show is `name`. It cannot be changed.
 	Show string `yaml:"show,omitempty" example:"hamlet"`
-	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no pictures and
+	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no images and
 	// no HTML.
 	Description string `yaml:"description,omitempty" example:"The *Danish* play."`
 	// Markdown file with the description, which the dates of a show can share. Its name is relative to this file.
 	DescriptionFile string `yaml:"description_file,omitempty" example:"hamlet.md"`
 	// JPEG, PNG or WebP file beside the event file, up to 512 KiB. 1600 × 900 pixels look good everywhere. `event show
-	// -o yaml` prints the hash and the size of a stored picture instead of a file.
-	Picture *Picture `yaml:"picture,omitempty" example:"hamlet.jpg"`
-	// The place of the event. An event cannot be published without its name and its time zone.
+	// -o yaml` prints the hash and the size of a stored image instead of a file.
+	Image *Image `yaml:"image,omitempty" example:"hamlet.jpg"`
+	// The venue of the event. An event cannot be published without its name and its time zone.
 	Venue Venue `yaml:"venue,omitempty"`
 	// When the doors open.
 	Doors Time `yaml:"doors,omitempty" example:"2027-03-12 18:45"`
@@ -47,7 +47,7 @@ type Event struct {
 	Days []Day `yaml:"days,omitempty" max:"DaysMax"`
 	// Who performs.
 	Performers []string `yaml:"performers,omitempty" example:"[Ensemble]"`
-	// Whom buyers can ask: the organizer's name and mail address.
+	// Whom buyers can ask: the organizer's name and email address.
 	Contact Contact `yaml:"contact,omitempty"`
 	// Up to 16 sites that may show the event's shop in a frame, or `any`. `https://*.example.org` means all subdomains.
 	Embed []string `yaml:"embed,omitempty" example:"[https://www.example.org]"`
@@ -66,7 +66,7 @@ type Event struct {
 	Queue *Queue `yaml:"queue,omitempty"`
 	// Every event has a waitlist for returned tickets. This block changes its settings.
 	Waitlist Waitlist `yaml:"waitlist,omitempty"`
-	// Whether people can pass their tickets on. Without this block they cannot.
+	// Whether people can transfer their tickets. Without this block they cannot.
 	Transfers *Transfers `yaml:"transfers,omitempty"`
 	// Whether buyers can return single tickets for resale. Without this block they cannot.
 	Resale *Resale `yaml:"resale,omitempty"`
@@ -84,7 +84,7 @@ type Event struct {
 	// List of the parts of the venue, unless `venue.plan` has them. Each has rows of numbered seats, or is general
 	// admission.
 	Sections []Section `yaml:"sections,omitempty"`
-	// List of areas in the drawing of the hall that are no seats, such as the stage.
+	// List of areas in the drawing of the venue that are no seats, such as the stage.
 	Shapes []Shape `yaml:"shapes,omitempty"`
 	// How wheelchair spaces and companion seats are sold. Buyers who need them tick a box; a code or proof is not
 	// necessary.
@@ -96,7 +96,7 @@ type Event struct {
 	Phases []Phase `yaml:"phases,omitempty"`
 	// List of things without a seat that buyers can add to their tickets, such as parking. They are reserved, paid and
 	// refunded with the seats. Tax, percentage fees and discounts apply to them; fees and limits per seat do not.
-	Extras []Extra `yaml:"extras,omitempty"`
+	AddOns []AddOn `yaml:"add_ons,omitempty"`
 	// List of the doors that scanners can be set to. Without it, door staff type any name.
 	Entrances []Entrance `yaml:"entrances,omitempty" max:"EntrancesMax"`
 	// List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.
@@ -122,7 +122,7 @@ type HoldRules struct {
 	// The limit per person, or `none`: how many tickets one buyer, one mailbox and one card may have, on all dates of the show
 	// together.
 	SeatsPerBuyer CountOrNone `yaml:"seats_per_buyer,omitempty" default:"the largest order with a waiting room or a ballot, otherwise none" example:"8"`
-	// Refuse a choice that leaves a single free seat, if another choice would not.
+	// Refuse a choice that leaves a single available seat, if another choice would not.
 	NoOrphans bool `yaml:"no_orphans,omitempty"`
 	// Allow several open holds per buyer.
 	ManyOpenHolds bool `yaml:"many_open_holds,omitempty"`
@@ -176,7 +176,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readQueue(in.Queue)
 	f.readPhases(in.Phases)
 	s.HoldRules.SeatsPerBuyer = limitPerPerson(in.Rules.SeatsPerBuyer, s)
-	f.readExtras(in.Extras)
+	f.readAddOns(in.AddOns)
 	f.readDays(in)
 	f.readCheckout(in.Checkout)
 	f.readDates(in)
@@ -185,7 +185,7 @@ func (f *reader) readEvent(in *Event) {
 }
 
 // Describe is the inverse of Event.Build: it describes a valid spec with names. Use it to change an event that the
-// cluster already has. What was removed during the sale is left out. The picture, promotion codes and mail addresses
+// cluster already has. What was removed during the sale is left out. The image, promotion codes and email addresses
 // appear as hashes, because the cluster stores only those.
 func Describe(spec *eventspec.Spec) Event {
 	visible := spec.WithoutRemoved()
@@ -194,7 +194,7 @@ func Describe(spec *eventspec.Spec) Event {
 		Sections:    formatSections(s),
 		Shapes:      formatShapes(s.Shapes),
 		Allocations: formatAllocations(s),
-		Extras:      formatExtras(s),
+		AddOns:      formatAddOns(s),
 		Entrances:   formatEntrances(s),
 		ShowStock:   !s.HideStock,
 	}
@@ -214,7 +214,7 @@ func Describe(spec *eventspec.Spec) Event {
 		out.Rules.SeatsPerBuyer = NoLimit
 	}
 	for i := range s.Tiers {
-		if !s.Tiers[i].Extra {
+		if !s.Tiers[i].AddOn {
 			tier := formatTier(s, i)
 			tier.Days = ticketDays(s, s.Tiers[i].Days)
 			out.Tiers = append(out.Tiers, tier)

@@ -68,7 +68,7 @@ func linksOf(file, spec any) []link {
 		return []link{{&f.Name, &s.Name}, {&f.City, &s.City}, {&f.Address, &s.Address}}
 	case *Contact:
 		s := spec.(*eventspec.Contact)
-		return []link{{&f.Name, &s.Name}, {&f.Mail, &s.Mail}}
+		return []link{{&f.Name, &s.Name}, {&f.Email, &s.Email}}
 	case *Seller:
 		s := spec.(*eventspec.Seller)
 		return []link{
@@ -157,7 +157,7 @@ func linksOf(file, spec any) []link {
 		return []link{
 			{&f.Percent, &s.TaxBps},
 			{&f.Fees, &s.FeeTax},
-			{&f.Extras, &s.ExtraTax},
+			{&f.AddOns, &s.AddOnTax},
 			{&f.Included, &s.TaxIncluded},
 		}
 	case *Promo:

@@ -1,10 +1,10 @@
 package eventfile
 
-// Transfers configures the passing on of tickets.
+// Transfers configures ticket transfers.
 type Transfers struct {
-	// Let people pass a ticket on to a friend, who gets a new code.
+	// Let people transfer a ticket to a friend, who gets a new code.
 	Enabled bool `yaml:"enabled,omitempty"`
-	// Offers are made and accepted until this many hours before the start.
+	// Transfers can be started and accepted until this many hours before the start.
 	HoursBefore uint16 `yaml:"until_hours_before,omitempty" max:"HoursBeforeMax" default:"until the start" example:"2"`
 }
 

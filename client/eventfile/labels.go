@@ -52,7 +52,7 @@ func expandLabelRange(from, to string) ([]string, error) {
 			continue
 		}
 		if last < first || last-first >= labelsMax {
-			return nil, fmt.Errorf("%s-%s does not count up, or has too many labels", from, to)
+			return nil, fmt.Errorf("%s-%s is not ascending, or has too many labels", from, to)
 		}
 		labels := make([]string, 0, last-first+1)
 		for n := first; n <= last; n++ {

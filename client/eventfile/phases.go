@@ -24,7 +24,7 @@ type Phase struct {
 	Opens Time `yaml:"opens,omitempty" jsonschema:"required" example:"2027-01-12 10:00"`
 	// When it closes, such as `1h before start`. Without it, when the next phase or its waiting room opens.
 	Closes Time `yaml:"closes,omitempty" example:"2027-01-14 22:00"`
-	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), or a list of mail
+	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), or a list of email
 	// addresses. For a list, set the queue's `identity: link`.
 	Audience Audience `yaml:"audience,omitempty" default:"everyone" example:"codes"`
 	// Names of the allocations that are on sale. `public` are the seats that are in no allocation.
@@ -102,7 +102,7 @@ func (f *reader) readAudience(in Audience, out *eventspec.Phase, field string) {
 		if err != nil {
 			address, err := email.Parse(text)
 			if err != nil {
-				f.addError(field, "%q is neither everyone, codes nor a mail address", text)
+				f.addError(field, "%q is neither everyone, codes nor an email address", text)
 			}
 			code = address.AccessCode()
 		}

@@ -13,7 +13,7 @@ import (
 // Point is an x, y position on the seat map. For scale, neighbouring seats are about 25 apart.
 type Point [2]float64
 
-// Shape is an area in the drawing of the hall that is no seat, such as the stage.
+// Shape is an area in the drawing of the venue that is no seat, such as the stage.
 type Shape struct {
 	// What is written in it. The name of a general-admission section shows where that section is.
 	Text string `yaml:"text,omitempty" example:"Stage"`

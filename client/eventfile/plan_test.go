@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// inHall returns an event file with these sections.
-func inHall(sections string) string {
+// inSeatingPlan returns an event file with these sections.
+func inSeatingPlan(sections string) string {
 	return "name: hall\ncurrency: eur\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\nsections:\n" + sections
 }
 
@@ -26,7 +26,7 @@ func labels(row *eventspec.Row) string {
 	return strings.TrimSpace(b.String())
 }
 
-func TestRowsOfRealHalls(t *testing.T) {
+func TestRowsOfRealVenues(t *testing.T) {
 	for seats, want := range map[string]string{
 		"3":   "1 2 3",
 		"5-7": "5 6 7",
@@ -45,7 +45,7 @@ func TestRowsOfRealHalls(t *testing.T) {
 		if seats[0] != '[' {
 			quoted = `"` + seats + `"`
 		}
-		spec := read(t, inHall("  - {name: S, tier: one, rows: [{row: A, seats: "+quoted+"}]}"))
+		spec := read(t, inSeatingPlan("  - {name: S, tier: one, rows: [{row: A, seats: "+quoted+"}]}"))
 		if got := labels(&spec.Sections[0].Rows[0]); got != want {
 			t.Errorf("%s: %s, want %s", seats, got, want)
 		}
@@ -59,16 +59,16 @@ func TestPlansThatCanBeReadInTwoWays(t *testing.T) {
 		`[{rows: V-X, seats: 44}]`:                  "can be read in two ways",
 		`[{row: A, seats: 7 | 14 | 7}]`:             "can be read in two ways: write 7-7 for the seat with this number, or 1-7 for as many seats",
 		`[{row: A, seats: 1-9 even}]`:               "must be even",
-		`[{row: A, seats: "1-5, 4"}]`:               `seat "4" stands twice`,
+		`[{row: A, seats: "1-5, 4"}]`:               `seat "4" appears twice`,
 		`[{row: A, seats: 1-5 |}]`:                  "empty label",
 		`[{row: A, seats: a-b}]`:                    "write labels that contain a dash as a list",
 		`[{row: A, seats: 5, wheelchair: 6}]`:       `the row has no seat "6"`,
 		`[{row: A, seats: 5, positions: [[0, 0]]}]`: "1 positions for 5 seats",
 	} {
-		refused(t, inHall("  - {name: S, tier: one, rows: "+rows+"}"), want)
+		refused(t, inSeatingPlan("  - {name: S, tier: one, rows: "+rows+"}"), want)
 	}
 	for rows, want := range map[string]string{"I-V roman": "I II III IV V", "I-V letters": "I J K L M N O P Q R S T U V", "C-D": "C D", "VIII-XI roman": "VIII IX X XI"} {
-		spec := read(t, inHall("  - {name: S, tier: one, rows: "+rows+" x 44}"))
+		spec := read(t, inSeatingPlan("  - {name: S, tier: one, rows: "+rows+" x 44}"))
 		var got []string
 		for _, row := range spec.Sections[0].Rows {
 			got = append(got, row.Label)
@@ -96,7 +96,7 @@ accessible: {release: tier}
 allocations:
   - {name: press, seats: [{section: Stalls, rows: A-B, seats: "3, 1, 2, 4"}, {section: Stalls, rows: D, seats: 10A}]}
 `
-	first := read(t, inHall(hall))
+	first := read(t, inSeatingPlan(hall))
 	text := roundTrip(t, first)
 	for _, want := range []string{"{rows: A-C, seats: 19-1 odd | 2-20 even}", `{rows: I-III roman, seats: 1-10, wheelchair: '1, 6', companion: '2-4, 7-9'}`, "positions: [[0, 40], [50, 40]]"} {
 		if !strings.Contains(text, want) {
@@ -110,7 +110,7 @@ allocations:
 }
 
 func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
-	spec := read(t, inHall(`
+	spec := read(t, inSeatingPlan(`
   - {name: S, tier: one, at: [100, 50], rows: [{row: A, seats: 1-2 | 3-3}, {row: B, seats: 1-1}]}
   - {name: T, tier: one, at: [0, 0], turn: 90, rows: A-B x 1}
 `))

@@ -76,7 +76,7 @@ func readPlanFile(name string, text []byte, tiers []eventspec.Tier) (*reader, *p
 	in := &planFile{}
 	doc, err := parseYAML(text)
 	if err != nil || len(doc.Content) == 0 {
-		f.addError("", "the file is empty or no YAML: %v", err)
+		f.addError("", "the file is empty or not valid YAML: %v", err)
 		return f, in
 	}
 	f.root = doc.Content[0]

@@ -14,7 +14,7 @@ type Price string
 func parsePrice(text string, currency holdfast.Currency) (minor int64, err error) {
 	price, err := holdfast.ParseMoney(text, currency)
 	if price.AmountMinor > eventspec.PriceMinorMax {
-		return 0, fmt.Errorf("%q is more than the highest price of a seat", text)
+		return 0, fmt.Errorf("%q is more than the maximum price of a seat", text)
 	}
 	return price.AmountMinor, err
 }

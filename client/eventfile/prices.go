@@ -12,7 +12,7 @@ import (
 // This file reads and writes price types (such as adult and child) and price steps (temporary prices, such as an
 // early-bird offer).
 
-// PriceType is a kind of ticket with its own prices, such as adult or child.
+// PriceType is a class of buyer with its own prices, such as adult or child.
 type PriceType struct {
 	// Name of the price type.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"child"`

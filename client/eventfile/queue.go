@@ -9,7 +9,7 @@ import (
 )
 
 // This file reads and writes the queue block, which configures the waiting room. An empty block, `queue: {}`, enables a
-// waiting room without a schedule: the organizer opens it and makes its draw by hand.
+// waiting room without a schedule: the organizer opens it and makes its draw manually.
 
 // Queue configures the waiting room.
 type Queue struct {
@@ -31,9 +31,9 @@ type Queue struct {
 	Idle time.Duration `yaml:"idle,omitempty" default:"IdleMsDefault"`
 	// How long a called buyer may take to come.
 	Call time.Duration `yaml:"call,omitempty" default:"CallMsDefault"`
-	// How long returned tickets are held for a buyer of the waitlist who gave no mail address.
+	// How long returned tickets are held for a buyer of the waitlist who gave no email address.
 	Offer time.Duration `yaml:"offer,omitempty" default:"OfferMsDefault"`
-	// How buyers prove who they are: not at all, with a link in a mail, with an account at a provider, or with an
+	// How buyers prove who they are: not at all, with a link in an email, with an account at a provider, or with an
 	// account of the shop that embeds the waiting room.
 	Identity string `yaml:"identity,omitempty" enum:"anonymous link oidc assertion" default:"anonymous" example:"link"`
 	// What slows down bots. It guards the waiting room, ballots, the waitlist, free tickets, and emails to addresses that are
@@ -50,7 +50,7 @@ type Queue struct {
 
 // Waitlist configures the list for returned tickets.
 type Waitlist struct {
-	// How long returned tickets are held for a buyer who gets the offer by mail. Shortly before the show it is half of
+	// How long returned tickets are held for a buyer who gets the offer by email. Shortly before the show it is half of
 	// the time that is left.
 	Offer time.Duration `yaml:"offer,omitempty" default:"WaitlistOfferMsDefault"`
 }

@@ -78,7 +78,7 @@ type reader struct {
 	sources    Sources
 	spec       eventspec.Spec
 	show       eventspec.Show // its dates and plans
-	picture    []byte
+	image      []byte
 	errs       []*FieldError
 
 	savedVenues          map[[2]string]savedVenue // by slug and plan
@@ -91,13 +91,13 @@ type reader struct {
 	fileFields map[string]string
 }
 
-// File is a valid event, together with the picture that it refers to.
+// File is a valid event, together with the image that it refers to.
 type File struct {
 	// Spec is the event. If there are Dates, it is what they share, and is not applied itself: see Events.
-	Spec    eventspec.Spec
-	Dates   []eventspec.Date        // a date has no name if the file gives none
-	Plans   []eventspec.SeatingPlan // those that the dates name
-	Picture []byte                  // nil if there is no picture, or the file refers to it only by hash
+	Spec  eventspec.Spec
+	Dates []eventspec.Date        // a date has no name if the file gives none
+	Plans []eventspec.SeatingPlan // those that the dates name
+	Image []byte                  // nil if there is no image, or the file refers to it only by hash
 	// SkipDefaults names the parts that FillDefaults leaves empty.
 	SkipDefaults []string
 	// UsesSavedVenues is true if a venue was copied from a saved one while the file was read.
@@ -110,7 +110,7 @@ type Sources struct {
 	Venues SavedVenues
 }
 
-// Load reads an event file, and the files beside it that it refers to: a picture, a description or a seating plan.
+// Load reads an event file, and the files beside it that it refers to: an image, a description or a seating plan.
 func Load(path string) (File, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -209,7 +209,7 @@ func readFile(sources Sources, name string, root *yaml.Node) (File, error) {
 	if len(f.errs) > 0 {
 		return File{}, invalidFile(f.errors())
 	}
-	return File{Spec: f.spec, Dates: f.show.Dates, Plans: f.show.Plans, Picture: f.picture, SkipDefaults: f.skipDefaults,
+	return File{Spec: f.spec, Dates: f.show.Dates, Plans: f.show.Plans, Image: f.image, SkipDefaults: f.skipDefaults,
 		UsesSavedVenues: f.usesSavedVenues}, nil
 }
 

@@ -20,7 +20,7 @@ import (
 func checkDuration(text string) error {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Millisecond || d%time.Millisecond != 0 || d > eventspec.DurationMsMax*time.Millisecond {
-		return fmt.Errorf("%q is not a time like 5m or 90s, between 1ms and 24h", text)
+		return fmt.Errorf("%q is not a duration like 5m or 90s, above zero and up to 24h", text)
 	}
 	return nil
 }
@@ -41,7 +41,7 @@ func (p Period) Milliseconds() (uint32, error) {
 }
 
 func (p Period) longMilliseconds() (int64, error) {
-	invalid := fmt.Errorf("%q is not a time like 2d, 12h or 5m", p)
+	invalid := fmt.Errorf("%q is not a duration like 2d, 12h or 5m", p)
 	parts := periodPattern.FindStringSubmatch(string(p))
 	if parts == nil {
 		return 0, invalid

@@ -99,8 +99,8 @@ func generateSchema(t *testing.T) *jsonschema.Schema {
 		defs[typ.Name()] = &jsonschema.Schema{}
 		must(t, json.Unmarshal([]byte(text), &defs[typ.Name()].Extras))
 	}
-	defs["Picture"].Type = ""
-	defs["Picture"].Extras = map[string]any{"type": []string{"object", "string"}}
+	defs["Image"].Type = ""
+	defs["Image"].Extras = map[string]any{"type": []string{"object", "string"}}
 	root := defs["Event"]
 	delete(defs, "Event")
 	root.Version = jsonschema.Version

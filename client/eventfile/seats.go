@@ -26,9 +26,9 @@ type Section struct {
 	// Rows, the best first: a short form, or a list of short forms and of fields. `A-C x 18, D-F x 5-22` has 18 seats
 	// in each of the rows A to C, and the seats 5 to 22 in each of the rows D to F.
 	Rows Rows `yaml:"rows,omitempty" example:"A-Z x 24"`
-	// Where the section is in the drawing of the hall: x and y of the middle of its first row. The other rows follow
+	// Where the section is in the drawing of the venue: x and y of the middle of its first row. The other rows follow
 	// behind it. The stage is at the top, and neighbouring seats are 25 apart. With `names`, each further section is on
-	// the audience's right of the one before. Without positions, holdfast draws a schematic hall.
+	// the audience's right of the one before. Without positions, holdfast draws a schematic seating plan.
 	At *Point `yaml:"at,omitempty,flow" example:"[400, 100]"`
 	// Turns the section around this point, in degrees clockwise.
 	Turn float64 `yaml:"turn,omitempty" example:"-15"`
@@ -62,7 +62,7 @@ type Row struct {
 	Companion Labels `yaml:"companion,omitempty" example:"2-4, 6-8"`
 	// Labels of the seats from which a part of the stage cannot be seen. Buyers are told before they pay.
 	RestrictedView Labels `yaml:"restricted_view,omitempty" example:"1, 24"`
-	// Position of each seat in the drawing of the hall, or of the first and the last seat of a straight row. A list
+	// Position of each seat in the drawing of the venue, or of the first and the last seat of a straight row. A list
 	// of points, or a text such as `0,100 25,102 50,103`.
 	Positions Positions `yaml:"positions,omitempty" example:"[[0, 100], [575, 100]]"`
 }
@@ -254,7 +254,7 @@ func (f *reader) labels(text, field string) []string {
 func formatSections(s *eventspec.Spec) (out []Section) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
-		if s.Tiers[sec.Tier.Index()].Extra {
+		if s.Tiers[sec.Tier.Index()].AddOn {
 			continue
 		}
 		out = append(out, Section{

@@ -27,7 +27,7 @@ func (f *reader) readQuantities(tiers []Tier) {
 		}
 		switch {
 		case withSeats.Has(tier) && in.Quantity > 0:
-			f.addError(field, "the seating plan has seats of %q, and so says how many there are", in.Name)
+			f.addError(field, "the seating plan has seats of %q, which determine the quantity", in.Name)
 		case !withSeats.Has(tier) && section.Capacity > 0:
 			f.fileFields[fmt.Sprintf("sections[%d]", len(s.Sections))] = field
 			s.Sections = append(s.Sections, section)

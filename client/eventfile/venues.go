@@ -118,7 +118,7 @@ func (f *reader) readPlans(in []DatePlan) map[string]eventspec.SeatingPlan {
 	for i := range in {
 		field := fmt.Sprintf("plans[%d]", i)
 		if _, twice := plans[in[i].Name]; twice {
-			f.addError(field+".name", "%q stands twice", in[i].Name)
+			f.addError(field+".name", "%q appears twice", in[i].Name)
 		}
 		part := f.partAt(field, nil)
 		part.readSections(in[i].Sections)

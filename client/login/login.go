@@ -18,7 +18,7 @@ import (
 )
 
 // Site is the frontend at which staff sign in, identified by its public URL, such as https://tickets.example.org. It
-// must be a settlement frontend: the kind that serves the organizers' dashboard.
+// must be a payment frontend: the kind that serves the organizers' dashboard.
 type Site struct {
 	URL string
 	TLS *tls.Config // if nil, the system's certificate authorities are trusted
@@ -34,7 +34,7 @@ func (s Site) parse() (*url.URL, error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback.Is(u.Hostname())) {
 		return nil, fmt.Errorf(
-			"%q is not an address like https://tickets.example.org; without TLS it must be on this machine", s.URL)
+			"%q is not a URL like https://tickets.example.org; without TLS it must be on this machine", s.URL)
 	}
 	return u, nil
 }
@@ -44,7 +44,7 @@ type Session struct {
 	Site      string          `json:"site"`
 	Session   string          `json:"session"` // the session token, which must be kept secret
 	ExpiresMs int64           `json:"expires_ms"`
-	Mail      string          `json:"mail"`
+	Email     string          `json:"email"`
 	Roles     []holdfast.User `json:"roles"` // the user's role in each organization
 }
 
@@ -150,17 +150,17 @@ func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 	}
 }
 
-// BeginMail requests a sign-in code by email. The code is sent only if the address belongs to a user of an
-// organization. Pass the returned state to FinishMail.
-func (s Site) BeginMail(ctx context.Context, mail string) (state string, err error) {
+// BeginEmail requests a sign-in code by email. The code is sent only if the address belongs to a user of an
+// organization. Pass the returned state to FinishEmail.
+func (s Site) BeginEmail(ctx context.Context, mail string) (state string, err error) {
 	var out struct{ State string }
-	err = s.call(ctx, "/login/mail", fields{"mail": mail}, &out)
+	err = s.call(ctx, "/login/email", fields{"email": mail}, &out)
 	return out.State, err
 }
 
-// FinishMail signs in with the mailed code.
-func (s Site) FinishMail(ctx context.Context, state, code string) (Session, error) {
-	return s.session(ctx, "/login/mail/session", fields{"state": state, "code": code})
+// FinishEmail signs in with the emailed code.
+func (s Site) FinishEmail(ctx context.Context, state, code string) (Session, error) {
+	return s.session(ctx, "/login/email/session", fields{"state": state, "code": code})
 }
 
 // SignOut ends a session and every copy of it. It also succeeds if the session has ended before.

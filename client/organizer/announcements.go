@@ -11,71 +11,71 @@ var (
 	// PreviewPostponement changes nothing, and does not say whether the change would be accepted.
 	PreviewPostponement = define[Postponement, Announcement](Row{Name: "previewPostponement",
 		Route: "POST /events/{event}/postpone/preview", Roles: Owners, Command: "event postpone",
-		Summary: "Show the mail that a new date would send"})
+		Summary: "Show the email that a new date would send"})
 	// PreviewVenueChange changes nothing, and does not say whether the change would be accepted.
 	PreviewVenueChange = define[VenueChange, Announcement](Row{Name: "previewVenueChange",
 		Route: "POST /events/{event}/venue/preview", Roles: Owners, Command: "event venue",
-		Summary: "Show the mail that a new venue would send"})
+		Summary: "Show the email that a new venue would send"})
 	// PreviewCancellation changes nothing, and does not say whether the change would be accepted.
 	PreviewCancellation = define[Cancellation, Announcement](Row{Name: "previewCancellation",
 		Route: "POST /events/{event}/cancel/preview", Roles: Owners, Command: "event cancel",
-		Summary: "Show the refunds and the mail that a cancellation would cause"})
+		Summary: "Show the refunds and the email that a cancellation would cause"})
 )
 
-// Announcement is what buyers would get after a change of their event, or from a mail to its holders.
+// Announcement is what buyers would get after a change of their event, or from an email to its holders.
 type Announcement struct {
 	Change string `json:"change"` // in English, with all times
 	Orders int64  `json:"orders"` // those that have tickets
-	// For a change: the orders with an address; friends who hold tickets get a mail too. For a mail to the holders: the
+	// For a change: the orders with an address; friends who hold tickets get an email too. For an email to the holders: the
 	// people who get it.
-	Mails int64 `json:"mails"`
+	Emails int64 `json:"emails"`
 	// For a cancellation: what the payment provider would refund, and what you would have to return yourself.
 	Refund *holdfast.Money `json:"refund,omitempty"`
-	ByHand *holdfast.Money `json:"by_hand,omitempty"`
-	// The mail for one of the orders, in the shop's language and without the buyer's name. Empty if nobody gets one.
+	Manual *holdfast.Money `json:"manual,omitempty"`
+	// The email for one of the orders, in the shop's language and without the buyer's name. Empty if nobody gets one.
 	Subject string `json:"subject,omitempty"`
 	Text    string `json:"text,omitempty"`
 }
 
-// MailHolders mails your own words to each person who holds a ticket of one date, once, and returns all such mails. That
-// includes friends to whom a ticket was passed on, but nobody who was refunded or erased. A date takes 3 mails in 24
+// EmailHolders emails your own words to each person who holds a ticket of one date, once, and returns all such emails. That
+// includes friends to whom a ticket was transferred, but nobody who was refunded or erased. A date takes 3 emails in 24
 // hours, and 20 in all. The same words as the last time are not sent again within 24 hours.
-var MailHolders = define[HolderMail, HolderMailList](Row{Name: "mailHolders", Route: "POST /events/{event}/mails",
-	Roles: Owners, Command: "event mail",
-	Summary: "Mail your own words to everyone who holds a ticket of a date",
-	Help: `Each person gets one mail, also friends to whom a ticket was passed on. It needs a confirmation: answer the
-question at a terminal, or give --yes. A date takes 3 mails in 24 hours, and 20 in all. It is safe to repeat.`,
-	Example: `holdfast event mail hamlet --subject "Come by tram" --text "The car park is closed tonight." --preview
-holdfast event mail hamlet --subject "A new Ophelia" --text "Anna Berg plays tonight." --yes --wait`,
+var EmailHolders = define[HolderEmail, HolderEmailList](Row{Name: "emailHolders", Route: "POST /events/{event}/emails",
+	Roles: Owners, Command: "event email",
+	Summary: "Email a message to everyone who holds a ticket of a date",
+	Help: `Each person gets one email, also friends to whom a ticket was transferred. It needs a confirmation: answer the
+prompt, or pass --yes. A date takes 3 emails in 24 hours, and 20 in all. It is safe to repeat.`,
+	Example: `holdfast event email hamlet --subject "Come by tram" --text "The car park is closed tonight." --preview
+holdfast event email hamlet --subject "A new Ophelia" --text "Anna Berg plays tonight." --yes --wait`,
 })
 
-// PreviewHolderMail changes nothing, and does not say whether the mail would be accepted.
-var PreviewHolderMail = define[HolderMail, Announcement](Row{Name: "previewHolderMail",
-	Route: "POST /events/{event}/mails/preview", Roles: Owners, Command: "event mail",
-	Summary: "Show a mail to the holders of a date, and how many would get it"})
+// PreviewHolderEmail changes nothing, and does not say whether the email would be accepted.
+var PreviewHolderEmail = define[HolderEmail, Announcement](Row{Name: "previewHolderEmail",
+	Route: "POST /events/{event}/emails/preview", Roles: Owners, Command: "event email",
+	Summary: "Show an email to the holders of a date, and how many would get it"})
 
-// HolderMail is a mail in the organizer's own words. Holders get it with a greeting, the date and a link to their tickets.
-type HolderMail struct {
+// HolderEmail is an email in the organizer's own words. Holders get it with a greeting, the date and a link to their tickets.
+type HolderEmail struct {
 	EventAction
 	Subject string `json:"subject" cli:",required" help:"one line of at most 150 bytes"`
 	Text    string `json:"text" cli:",required" help:"plain text of at most 4000 bytes; an empty line begins a paragraph"`
-	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm that the mail is to be sent"`
+	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm that the email is to be sent"`
 }
 
-// ListHolderMails lists what was written to the holders of a date, oldest first.
-var ListHolderMails = define[EventRef, HolderMailList](Row{Name: "listHolderMails", Route: "GET /events/{event}/mails",
-	Roles: OrderReaders, Command: "event mails",
-	Summary: "List the mails that were written to the holders of a date",
+// ListHolderEmails lists what was written to the holders of a date, oldest first.
+var ListHolderEmails = define[EventRef, HolderEmailList](Row{Name: "listHolderEmails", Route: "GET /events/{event}/emails",
+	Roles: OrderReaders, Command: "event emails",
+	Summary: "List the emails that were written to the holders of a date",
 	Columns: "sent_at recipients subject",
 })
 
-// HolderMailList has all mails to the holders of a date: at most 20.
-type HolderMailList struct {
-	Items []SentMail `json:"items"`
+// HolderEmailList has all emails to the holders of a date: at most 20.
+type HolderEmailList struct {
+	Items []SentEmail `json:"items"`
 }
 
-// SentMail is a mail to the holders of a date. GetProgress says how many mails wait for the mail server.
-type SentMail struct {
+// SentEmail is an email to the holders of a date. GetProgress says how many emails wait for the email server.
+type SentEmail struct {
 	SentAt     time.Time `json:"sent_at"`
 	Subject    string    `json:"subject"`
 	Text       string    `json:"text"`

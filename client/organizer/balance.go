@@ -58,7 +58,7 @@ type InvoicePayment struct {
 	By string `json:"by,omitempty" help:"cash, card or transfer, the default"`
 	// It is refused with holdfast.AmountMismatch if less is due.
 	AmountMinor *int64 `json:"amount_minor,omitempty" help:"what has arrived, such as 150.00; by default all that is due"`
-	Reference   string `json:"reference,omitempty" help:"such as that of the transfer; it is kept for good, so use no name"`
+	Reference   string `json:"reference,omitempty" help:"such as that of the bank transfer; it is stored permanently, so leave out names"`
 }
 
 // CorrectPayment changes no seat and no ticket. The cash report of the cashier who took the payment shows it today.
@@ -80,7 +80,7 @@ type PaymentCorrection struct {
 var PayOutRefund = define[RefundPayout, Order](Row{Name: "payOutRefund",
 	Route: "POST /events/{event}/orders/{order}/refunds/{refund}/pay-out", Roles: OrderEditors, Command: "order pay-out",
 	Summary: "Record that you have paid out a refund that was due or has failed",
-	Help:    `For a failed refund, first look at the payment provider whether it was made after all.`,
+	Help:    `For a failed refund, first check with the payment provider whether it was made after all.`,
 	Example: `holdfast order pay-out hamlet K7M3QXA 1 --by transfer --reference "SEPA 0048"`,
 })
 
@@ -89,5 +89,5 @@ type RefundPayout struct {
 	OrderAction
 	Refund    string `json:"-" path:"refund"`
 	By        string `json:"by,omitempty" help:"cash, card or transfer, the default"`
-	Reference string `json:"reference,omitempty" help:"the reference of your transfer; no account numbers"`
+	Reference string `json:"reference,omitempty" help:"the reference of your bank transfer; no account numbers"`
 }

@@ -16,16 +16,16 @@ var GetBallot = define[BallotRequest, Ballot](Row{Name: "getBallot", Route: "GET
 // GetBallotDemand adds up the wishes of a ballot. The shard reads every entry for it, so do not poll it.
 var GetBallotDemand = define[BallotRequest, BallotDemand](Row{Name: "getBallotDemand",
 	Route: "GET /events/{event}/ballot/demand", Roles: FigureReaders, Command: "ballot demand", TakesShow: true,
-	Summary: "Compare the wishes of a ballot with the free seats, by date, section and price",
+	Summary: "Compare the wishes of a ballot with the available seats, by date, section and price",
 	Help: `An entry counts under FIRST for what it names first, and under ACCEPTED for all that it would take. For a price,
-FIRST counts the entries for which it is the dearest that they accept.`,
+FIRST counts the entries for which it is the highest that they accept.`,
 })
 
 // GetBallotRecord downloads the public record of a ballot as JSON Lines. It is not found before the ballot is sealed.
 var GetBallotRecord = define[BallotRequest, File](Row{Name: "getBallotRecord",
 	Route: "GET /events/{event}/ballot/record", Roles: AllStaff, Command: "ballot record", TakesShow: true,
 	Summary: "Download the public record of a ballot",
-	Help: `From the close on it has the hall, the rules and every wish, and after the draw also the winners' seats. It has no
+	Help: `From the close on it has the seating plan, the rules and every wish, and after the draw also the winners' seats. It has no
 names or addresses. With it anyone can recompute the result, with "ballot verify".`,
 	Example: "holdfast ballot record hamlet --file ballot.jsonl",
 })
@@ -37,13 +37,13 @@ var ListWinners = define[WinnersRequest, EntrantList](Row{Name: "listWinners", R
 	Columns: entrantColumns,
 })
 
-const entrantColumns = "position mail state date order"
+const entrantColumns = "position email state date order"
 
 // FindEntrant finds the entry of an email address, in any spelling of its mailbox. The list is empty if there is none.
 var FindEntrant = define[EntrantSearch, EntrantList](Row{Name: "findEntrant", Route: "POST /events/{event}/ballot/entrant-searches",
 	Roles: Reviewers, Command: "ballot find", TakesShow: true, Needs: MasterKeys,
 	Summary: "Find the entry of an email address",
-	Args:    "EVENT MAIL",
+	Args:    "EVENT EMAIL",
 	Columns: entrantColumns + " obstacle group",
 })
 
@@ -64,7 +64,7 @@ type WinnersRequest struct {
 // EntrantSearch has the address to look for.
 type EntrantSearch struct {
 	BallotRequest
-	Mail string `json:"mail"`
+	Email string `json:"email"`
 }
 
 // EntrantList is a page of entrants. It may be empty although more follow.
@@ -75,9 +75,9 @@ type EntrantList struct {
 
 // Entrant is an entry of a ballot, as staff see it.
 type Entrant struct {
-	Mail     string     `json:"mail,omitempty"` // missing if it was erased
-	State    string     `json:"state"`          // entered, waiting, offered, bought, missed or withdrawn
-	Tickets  int        `json:"tickets"`        // that it wishes for
+	Email    string     `json:"email,omitempty"` // missing if it was erased
+	State    string     `json:"state"`           // entered, waiting, offered, bought, missed or withdrawn
+	Tickets  int        `json:"tickets"`         // that it wishes for
 	Position int        `json:"position,omitempty"`
 	Obstacle string     `json:"obstacle,omitempty"` // why it can get no seats, such as buyer_banned
 	Date     string     `json:"date,omitempty"`     // the event of its offer
@@ -101,7 +101,7 @@ type BallotRules struct {
 	ClosesAt    time.Time `json:"closes_at"`     // the end of the time to enter
 	DrawAfterMs uint32    `json:"draw_after_ms"` // the least time between the seal and the draw
 	Beacon      string    `json:"beacon"`        // quicknet, chain or none
-	PayWithinMs uint32    `json:"pay_within_ms"` // from a winner's mail on
+	PayWithinMs uint32    `json:"pay_within_ms"` // from a winner's email on
 }
 
 // Ballot is the state of a ballot. Times are in UTC.
@@ -134,16 +134,16 @@ type Ballot struct {
 
 // BallotDemand compares the wishes of a ballot with its seats. Sections and prices count all dates together.
 type BallotDemand struct {
-	Ballot          Ballot      `json:"ballot"`
-	Total           Demand      `json:"total"`
-	Free            int         `json:"free"`        // seats of the ballot that are free now, on all dates
-	Paid            int         `json:"paid"`        // offers that are bought
-	Unpaid          int         `json:"unpaid"`      // offers whose seats are still held
-	Wheelchairs     int         `json:"wheelchairs"` // spaces that are wished for
-	FreeWheelchairs int         `json:"free_wheelchairs"`
-	Dates           []DemandRow `json:"dates"`
-	Sections        []DemandRow `json:"sections"`
-	Prices          []DemandRow `json:"prices"` // from the lowest
+	Ballot               Ballot      `json:"ballot"`
+	Total                Demand      `json:"total"`
+	Available            int         `json:"available"`   // seats of the ballot that are available now, on all dates
+	Paid                 int         `json:"paid"`        // offers that are bought
+	Unpaid               int         `json:"unpaid"`      // offers whose seats are still held
+	Wheelchairs          int         `json:"wheelchairs"` // spaces that are wished for
+	AvailableWheelchairs int         `json:"available_wheelchairs"`
+	Dates                []DemandRow `json:"dates"`
+	Sections             []DemandRow `json:"sections"`
+	Prices               []DemandRow `json:"prices"` // from the lowest
 }
 
 // Demand counts entries, and the tickets that they are for.
@@ -156,8 +156,8 @@ type Demand struct {
 type DemandRow struct {
 	Name  string          `json:"name,omitempty"`  // missing for a price, and for the entries that name no date or section
 	Price *holdfast.Money `json:"price,omitempty"` // with fees and tax
-	// The entries that name it first. For a price, those for which it is the dearest that they accept.
-	First    Demand `json:"first"`
-	Accepted Demand `json:"accepted"` // the entries that would take it
-	Free     int    `json:"free"`
+	// The entries that name it first. For a price, those for which it is the highest that they accept.
+	First     Demand `json:"first"`
+	Accepted  Demand `json:"accepted"` // the entries that would take it
+	Available int    `json:"available"`
 }

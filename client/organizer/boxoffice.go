@@ -13,10 +13,10 @@ var (
 		Row{Name: "sellTickets", Route: "POST /events/{event}/orders", Roles: SeatManagers,
 			Command: "order sell", Summary: "Sell tickets for cash, by card or by invoice, or give them away",
 			Needs: MasterKeys | Secret,
-			Help: `The sale passes the waiting room and the limits for buyers, and works also before and between the phases. The
+			Help: `The sale bypasses the waiting room and purchase limits, and works also before and between the phases. The
 tickets are valid at once. The output has the link to their page, and --pdf writes them for printing.`,
 			Example: `holdfast order sell hamlet --best 2 --by cash
-holdfast order sell hamlet --seat 105/C/7 --seat 105/C/8 --price-type adult,child --by card --mail < customer.txt
+holdfast order sell hamlet --seat 105/C/7 --seat 105/C/8 --price-type adult,child --by card --email < customer.txt
 holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
 		},
 	)
@@ -24,31 +24,31 @@ holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
 	CancelInvoice = define[InvoiceCancellation, Order](Row{Name: "cancelInvoice",
 		Route: "POST /events/{event}/orders/{order}/invoice/cancel", Roles: SeatManagers, Command: "order cancel",
 		Summary: "Cancel an order whose invoice is open, and put its seats back on sale"})
-	// GetTakings adds up one day over all events of the organization.
-	GetTakings = define[TakingsRequest, Takings](Row{Name: "getTakings", Route: "GET /takings", Roles: TakingsReaders,
-		Command: "order takings", Summary: "Show what each cashier has sold and paid out on one day, across events"})
+	// GetCashReport adds up one day over all events of the organization.
+	GetCashReport = define[CashReportRequest, CashReport](Row{Name: "getCashReport", Route: "GET /cash-report", Roles: CashReportReaders,
+		Command: "order cash-report", Summary: "Show what each cashier has sold and paid out on one day, across events"})
 )
 
 // InvoiceCancellation cancels an order whose invoice is open.
 type InvoiceCancellation struct {
 	OrderAction
-	EvenIfUsed bool `json:"even_if_used,omitempty" help:"cancel it although some of its tickets have entered"`
+	EvenIfUsed bool `json:"even_if_used,omitempty" help:"cancel it even if some of its tickets have entered"`
 }
 
-// TakingsReaders may see the cashiers' totals.
-var TakingsReaders = Auditors.And(holdfast.RoleBoxOffice)
+// CashReportReaders may see the cash report.
+var CashReportReaders = Auditors.And(holdfast.RoleBoxOffice)
 
 // Selection says which seats to take. Its fields can be combined.
 type Selection struct {
 	Seats      []string       `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER"`
-	Best       int            `json:"best,omitempty" help:"this many of the best free seats, side by side"`
+	Best       int            `json:"best,omitempty" help:"this many of the best available seats, side by side"`
 	Wheelchair int            `json:"wheelchair,omitempty" help:"a wheelchair space and seats beside it, this many in all"`
 	General    int            `json:"general,omitempty" help:"this many general-admission tickets"`
 	Section    string         `json:"section,omitempty" help:"for best, wheelchair and general: only this section"`
 	Tier       string         `json:"tier,omitempty" help:"for best and wheelchair: only this price tier"`
 	AllowApart bool           `json:"allow_apart,omitempty" help:"the best seats need not be side by side"`
 	Allocation string         `json:"allocation,omitempty" help:"for best and general; named seats can be in any"`
-	Extras     map[string]int `json:"extras,omitempty" cli:"extra" help:"the count of each extra, by its name"`
+	AddOns     map[string]int `json:"add_ons,omitempty" cli:"add-on" help:"the count of each add-on, by its name"`
 }
 
 // SellRequest is a sale at the box office.
@@ -63,26 +63,26 @@ type SellRequest struct {
 
 	By          string `json:"by" help:"cash, card, invoice or complimentary"`
 	Paid        bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
-	Reference   string `json:"reference,omitempty" help:"such as an invoice's number; it is kept for good, so use no name"`
+	Reference   string `json:"reference,omitempty" help:"such as an invoice's number; it is stored permanently, so leave out names"`
 	WithoutFees bool   `json:"without_fees,omitempty" help:"leave out the fees of the online shop"`
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`
 
 	Name    string   `json:"name,omitempty" cli:"-"`
-	Mail    string   `json:"mail,omitempty" cli:"-"`    // gets the tickets
+	Email   string   `json:"email,omitempty" cli:"-"`   // gets the tickets
 	Billing *Billing `json:"billing,omitempty" cli:"-"` // the addressee of the invoice
 	// Answers has the answers to the event's questions, by name: one, or one for each ticket.
 	Answers       map[string][]string `json:"answers,omitempty" cli:"-"`
 	SkipQuestions bool                `json:"skip_questions,omitempty" help:"sell without answers, even required ones"`
 }
 
-// TakingsRequest names a day.
-type TakingsRequest struct {
+// CashReportRequest names a day.
+type CashReportRequest struct {
 	Day string `json:"-" query:"day" required:"true" help:"such as 2027-03-12, in the time zone of each event"`
 }
 
-// Takings has one total for each cashier, currency and payment method.
-type Takings struct {
+// CashReport has one total for each cashier, currency and payment method.
+type CashReport struct {
 	Day    string              `json:"day"`
 	Totals []view.CashierTotal `json:"totals"`
 }

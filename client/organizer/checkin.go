@@ -25,11 +25,11 @@ signature of a code, an operator needs the secret of the frontends. The command 
 		Example: "holdfast checkin scan hamlet K7M3QXA-2 --door North",
 	})
 	UndoScan = define[ScanRef, Scan](Row{Name: "undoScan", Route: "POST /events/{event}/scans/{scan}/undo",
-		Roles: DoorStaff, Command: "checkin undo", Summary: "Take a scan back"})
+		Roles: DoorStaff, Command: "checkin undo", Summary: "Undo a scan"})
 	ListScans = define[ScansRequest, ScanList](Row{Name: "listScans", Route: "GET /events/{event}/scans",
-		Roles: AllStaff, Command: "checkin list", Summary: "List scans or conflicts, the last to arrive first"})
+		Roles: AllStaff, Command: "checkin list", Summary: "List scans or conflicts, most recently received first"})
 	GetAttendance = define[EventRef, Attendance](Row{Name: "getAttendance", Route: "GET /events/{event}/attendance",
-		Roles: AllStaff, Command: "checkin status", Summary: "Count who is in, and the scans of each door"})
+		Roles: AllStaff, Command: "checkin status", Summary: "Show attendance, and scans per door"})
 	// FindGuests uses POST to keep names out of URLs.
 	FindGuests = define[GuestSearch, Guests](Row{Name: "findGuests", Route: "POST /events/{event}/guests/search",
 		Roles: GuestReaders, Command: "checkin find", Summary: "Find tickets by a guest's name or an order code",
@@ -58,7 +58,7 @@ type ScanRequest struct {
 	Ticket      string `json:"ticket,omitempty"` // a name such as K7M3QXA-2, for a guest without a code
 	Door        string `json:"door" default:"Command line" help:"the name of the door, at most 32 characters"`
 	Out         bool   `json:"out,omitempty" help:"the guest leaves, and may enter again"`
-	Vouchers    bool   `json:"vouchers,omitempty" help:"the door takes vouchers for extras instead of tickets, unless the event says what it takes"`
+	AddOns      bool   `json:"add_ons,omitempty" help:"the door takes add-ons instead of tickets, unless the event says what it takes"`
 	// OfflineAt says that the door has already let the guest pass, at this time.
 	OfflineAt time.Time `json:"offline_at,omitzero" help:"the guest was already let through at this time, in RFC 3339"`
 }
@@ -72,7 +72,7 @@ type ScanRef struct {
 // Scan is the answer to a scan. If the verdict is invalid, nothing was recorded, and it has no ID and no time.
 type Scan struct {
 	ID string `json:"id,omitempty"`
-	// Verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on,
+	// Verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, add_on, not_add_on, transferred,
 	// replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.
 	Verdict   string    `json:"verdict"`
 	Passes    bool      `json:"passes"`  // the guest may go through the door
@@ -91,9 +91,9 @@ type Scan struct {
 	// Earlier: it was made for the date from which the event was postponed, and counts for nothing.
 	Earlier bool `json:"earlier,omitempty"`
 	// Conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given
-	// up before its offline entry was known.
+	// up before its offline check-in was known.
 	Conflict bool `json:"conflict,omitempty"`
-	// OtherDoor and OtherAt name the ticket's other entry, if it is already in or has entered twice.
+	// OtherDoor and OtherAt name the ticket's other check-in, if it is already in or has entered twice.
 	OtherDoor string    `json:"other_door,omitempty"`
 	OtherAt   time.Time `json:"other_at,omitzero"`
 }
@@ -101,7 +101,7 @@ type Scan struct {
 // ScansRequest asks for one page of scans.
 type ScansRequest struct {
 	EventRef
-	Conflicts bool   `json:"-" query:"conflicts" help:"only second entries, and offline entries of invalid tickets"`
+	Conflicts bool   `json:"-" query:"conflicts" help:"only second check-ins, and offline check-ins of invalid tickets"`
 	Cursor    string `json:"-" query:"cursor"`
 	Limit     int    `json:"-" query:"limit"`
 }
@@ -114,7 +114,7 @@ type ScanList struct {
 
 // Attendance counts who is in.
 type Attendance struct {
-	Tickets   int         `json:"tickets"`   // tickets that are valid or have entered, without vouchers
+	Tickets   int         `json:"tickets"`   // tickets that are valid or have entered, without add-ons
 	Arrived   int         `json:"arrived"`   // tickets that have entered at least once
 	Inside    int         `json:"inside"`    // tickets that are inside now
 	Conflicts int         `json:"conflicts"` // entries too many
@@ -157,7 +157,7 @@ type Guest struct {
 	DoorTicket
 }
 
-// DoorList is all that a scanner needs without a network. It has no personal data.
+// DoorList is all that a scanner needs to work offline. It has no personal data.
 type DoorList struct {
 	Event uint32    `json:"event"` // the number in the event's codes
 	At    time.Time `json:"at"`    // it knows all scans and changes before this time
@@ -172,24 +172,24 @@ type DoorList struct {
 // Entrance is a door that the event names.
 type Entrance struct {
 	Name  string `json:"name"`
-	Tiers []int  `json:"tiers,omitempty"` // the only tickets and vouchers that it takes; absent: any ticket
+	Tiers []int  `json:"tiers,omitempty"` // the only tickets and add-ons that it takes; absent: any ticket
 }
 
 // DoorTicket is a ticket as a door knows it.
 type DoorTicket struct {
-	Ticket          string `json:"ticket"`
-	Check           uint16 `json:"check"`                       // as in the ticket's code
-	Version         uint32 `json:"version,omitempty"`           // a code with a lower version was replaced
-	PassedOnVersion uint32 `json:"passed_on_version,omitempty"` // a code with a lower version was passed on
-	Refusal         string `json:"refusal,omitempty"`           // the verdict, if the ticket is not valid
-	InvoiceOpen     bool   `json:"invoice_open,omitempty"`      // it enters, but is not paid for yet
-	Voucher         bool   `json:"voucher,omitempty"`
-	Tier            int    `json:"tier,omitempty"` // see Entrance
-	Days            []int  `json:"days,omitempty"` // it enters once on each of these days, from 0; absent: once in all
-	Seat            string `json:"seat"`
-	PriceType       string `json:"price_type,omitempty"`
-	Door            string `json:"door,omitempty"`  // where it entered; empty unless it is inside
-	Since           int64  `json:"since,omitempty"` // when it entered, in Unix seconds, rounded down to a minute
+	Ticket             string `json:"ticket"`
+	Check              uint16 `json:"check"`                         // as in the ticket's code
+	Version            uint32 `json:"version,omitempty"`             // a code with a lower version was replaced
+	TransferredVersion uint32 `json:"transferred_version,omitempty"` // a code with a lower version was transferred
+	Refusal            string `json:"refusal,omitempty"`             // the verdict, if the ticket is not valid
+	InvoiceOpen        bool   `json:"invoice_open,omitempty"`        // it enters, but is not paid for yet
+	AddOn              bool   `json:"add_on,omitempty"`
+	Tier               int    `json:"tier,omitempty"` // see Entrance
+	Days               []int  `json:"days,omitempty"` // it enters once on each of these days, from 0; absent: once in all
+	Seat               string `json:"seat"`
+	PriceType          string `json:"price_type,omitempty"`
+	Door               string `json:"door,omitempty"`  // where it entered; empty unless it is inside
+	Since              int64  `json:"since,omitempty"` // when it entered, in Unix seconds, rounded down to a minute
 }
 
 // ReadDoorList decodes the response of GetDoorList.

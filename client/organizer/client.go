@@ -151,9 +151,9 @@ type Error struct {
 	Field        string `json:"field"`
 	RetryAfterMs int64  `json:"retry_after_ms"`
 	Command      string `json:"command"` // for an unknown outcome: the id of the command
-	// UnavailableSeats are the requested seats that are not free.
+	// UnavailableSeats are the requested seats that are not available.
 	UnavailableSeats []holdfast.SeatIndex          `json:"unavailable_seats"`
-	Alternatives     []holdfast.SeatIndex          `json:"alternatives"` // free seats near them
+	Alternatives     []holdfast.SeatIndex          `json:"alternatives"` // available seats near them
 	SeatLabels       map[holdfast.SeatIndex]string `json:"seat_labels"`  // the names of both
 	Hold             string                        `json:"hold"`         // the buyer's hold that prevents another one
 	RemainingLimit   int                           `json:"remaining_limit"`

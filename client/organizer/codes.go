@@ -28,7 +28,7 @@ type CodeCount struct {
 // RevokeCodes makes access codes invalid. Orders that used them stay. It is safe to repeat.
 var RevokeCodes = define[CodeRevocation, CodeCount](Row{Name: "revokeCodes", Route: "POST /events/{event}/codes/revoke",
 	Roles: Owners, Command: "code revoke", BodyBytesMax: eventBytesMax,
-	Summary: "Make access codes invalid; orders that used them stay",
+	Summary: "Revoke access codes; existing orders are not affected",
 	Args:    "EVENT [CODE...]",
 	Example: `holdfast code revoke hamlet K7QF-2M4X-7RTC
 holdfast code revoke hamlet -f stolen.txt`,

@@ -13,12 +13,12 @@ type DateList struct {
 	Items []Event `json:"items"`
 }
 
-// CopyShow creates a new show as a draft, and returns its dates. It has the hall, prices, texts and picture of the event,
+// CopyShow creates a new show as a draft, and returns its dates. It has the seating plan, prices, texts and image of the event,
 // which may be over, but no orders, access codes or promotion codes. The name of a show stands for its last date. It is
 // safe to repeat.
 var CopyShow = define[ShowCopy, DateList](Row{Name: "copyShow", Route: "POST /events/{event}/copy",
 	Roles: Owners, Command: "event copy", TakesShow: true,
-	Summary: "Copy a show with its hall to new dates, as a draft",
+	Summary: "Copy a show with its seating plan to new dates, as a draft",
 	Columns: "event name starts_at status",
 	Help: `The copy has no orders and no codes. Doors and ends keep their distance from each start. The phases of the sale,
 early prices and releases of allocations move with the first date.`,

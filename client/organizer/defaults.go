@@ -17,7 +17,7 @@ type Defaults struct {
 
 	TaxPercent       string `json:"tax_percent"` // on tickets; 0 is a rate
 	TaxPercentFees   string `json:"tax_percent_fees"`
-	TaxPercentExtras string `json:"tax_percent_extras"`
+	TaxPercentAddOns string `json:"tax_percent_add_ons"`
 	TaxIncluded      bool   `json:"tax_included"`
 
 	Currency    string `json:"currency"` // of the fees; the dashboard offers it for new events
@@ -36,7 +36,7 @@ var UpdateDefaults = define[DefaultsUpdate, Defaults](Row{Name: "updateDefaults"
 	Roles: Owners, Command: "defaults set",
 	Summary: "Change the seller, tax rates, fees or terms that new events get",
 	Args:    "ORGANIZATION",
-	Help:    "Only the fields that flags name change. An empty value removes one. Events that exist stay as they are.",
+	Help:    "Only the fields given as flags change. An empty value clears a field. Events that exist stay as they are.",
 	Example: `holdfast defaults set acme --seller-name "City Theatre Ltd" --tax-percent 7 --tax-included
 holdfast defaults set acme --currency eur --fee-per-seat 1.50`,
 })
@@ -49,8 +49,8 @@ type DefaultsUpdate struct {
 	SellerPayTo   *string `json:"seller_pay_to,omitempty" help:"where invoices are paid, such as an IBAN"`
 
 	TaxPercent       *string `json:"tax_percent,omitempty" help:"the tax rate of tickets, such as 19, or 0 for no tax"`
-	TaxPercentFees   *string `json:"tax_percent_fees,omitempty" help:"the tax rate of fees, if it is another"`
-	TaxPercentExtras *string `json:"tax_percent_extras,omitempty" help:"the tax rate of extras, if it is another"`
+	TaxPercentFees   *string `json:"tax_percent_fees,omitempty" help:"the tax rate of fees, if different"`
+	TaxPercentAddOns *string `json:"tax_percent_add_ons,omitempty" help:"the tax rate of add-ons, if different"`
 	TaxIncluded      *bool   `json:"tax_included,omitempty" help:"prices and fees include the tax"`
 
 	Currency    *string `json:"currency,omitempty" help:"the currency of the fees, such as eur"`
@@ -61,5 +61,5 @@ type DefaultsUpdate struct {
 	KeepFees    *bool   `json:"keep_fees,omitempty" help:"refunds at the buyer's request do not include the fees"`
 
 	Terms    *string `json:"terms,omitempty" help:"the sentence that buyers must tick, such as: I accept the terms"`
-	TermsURL *string `json:"terms_url,omitempty" help:"the address of the terms, which that sentence links to"`
+	TermsURL *string `json:"terms_url,omitempty" help:"the URL of the terms, which that sentence links to"`
 }

@@ -1,6 +1,6 @@
 package organizer
 
-// This file has the operations on payment work that has failed for good, such as a refund to a closed card.
+// This file has the operations on payment work that has failed permanently, such as a refund to a closed card.
 
 // RetryEffects asks for dead-lettered work to be tried again, one effect after the other. An idempotency key
 // belongs to the first of them: once that is retried, a repeat retries none.
@@ -32,7 +32,7 @@ var MarkRefunded = define[ManualRefundRequest, MarkedRefund](Row{Name: "markRefu
 	Help: `Nothing is paid by this command. The order then shows the amount, the time, your name and the reference, and the
 failed refund is no longer an alarm. "order show" prints the effect.
 
-First look at the payment provider whether the refund was made after all, so that the buyer does not get the money twice.`,
+First check with the payment provider whether the refund was made after all, so that the buyer does not get the money twice.`,
 	Example: `holdfast payments mark-refunded hamlet eff_712 --reference "SEPA 2026-12-22/0047"`,
 })
 
@@ -40,7 +40,7 @@ First look at the payment provider whether the refund was made after all, so tha
 type ManualRefundRequest struct {
 	EventAction
 	Effect    string `json:"-" path:"effect"` // such as eff_712; an order lists its failed refunds
-	Reference string `json:"reference" cli:",required" help:"the reference of your transfer; no account numbers"`
+	Reference string `json:"reference" cli:",required" help:"the reference of your bank transfer; no account numbers"`
 	By        string `json:"by,omitempty" help:"cash, card or transfer, the default"`
 }
 

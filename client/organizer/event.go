@@ -39,7 +39,7 @@ type Event struct {
 	Sections     []SectionCounts    `json:"sections"`
 	Tiers        []TierCounts       `json:"tiers"`
 	Allocations  []AllocationCounts `json:"allocations"`
-	Extras       []TierCounts       `json:"extras,omitempty"`
+	AddOns       []TierCounts       `json:"add_ons,omitempty"`
 	Phases       []Phase            `json:"phases"`
 	// Only after applying its file, publishing or opening: why buyers could not pay on this site, if they could not.
 	PaymentProblem string `json:"payment_problem,omitempty"`
@@ -53,7 +53,7 @@ type SectionCounts struct {
 	Counts
 }
 
-// TierCounts counts the seats of a tier, or the units of an extra.
+// TierCounts counts the seats of a tier, or the units of an add-on.
 type TierCounts struct {
 	Name  string         `json:"name"`
 	Price holdfast.Money `json:"price,omitzero"` // missing for the role check-in
@@ -80,12 +80,12 @@ type Phase struct {
 // Counts holds the number of seats in each state.
 type Counts struct {
 	Capacity int `json:"capacity"`
-	Free     int `json:"free"`
+	Unsold   int `json:"unsold"` // not held, in payment, sold or blocked
 	Held     int `json:"held"`
 	Paying   int `json:"paying"`
 	Sold     int `json:"sold"`
 	Blocked  int `json:"blocked"`
-	// How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.
+	// How many tickets can still be sold. At a festival that can be fewer than are unsold, because ticket types share their days.
 	Available int `json:"available"`
 	// Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.
 	Shortage string `json:"shortage,omitempty"`
@@ -96,8 +96,8 @@ func CountsOf(c holdfast.Counts, available eventspec.Available) Counts {
 	return Counts{
 		Available: available.Tickets,
 		Shortage:  available.Reason.String(),
-		Capacity:  c.Free + c.Held + c.Paying + c.Sold + c.Blocked,
-		Free:      c.Free,
+		Capacity:  c.Available + c.Held + c.Paying + c.Sold + c.Blocked,
+		Unsold:    c.Available,
 		Held:      c.Held,
 		Paying:    c.Paying,
 		Sold:      c.Sold,
@@ -138,12 +138,12 @@ type DatePlan struct {
 type Impact struct {
 	Field  string `json:"field"`
 	Change string `json:"change"`
-	Notice string `json:"notice,omitempty"` // the mail and webhook that each order gets
+	Notice string `json:"notice,omitempty"` // the email and webhook that each order gets
 }
 
 func (o Impact) String() string {
 	if o.Notice != "" {
-		return o.Field + ": " + o.Change + "; every buyer gets a mail"
+		return o.Field + ": " + o.Change + "; every buyer gets an email"
 	}
 	return o.Field + ": " + o.Change
 }

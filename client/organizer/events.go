@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// eventBytesMax is enough for the largest event file with its picture, as JSON.
+// eventBytesMax is enough for the largest event file with its image, as JSON.
 const eventBytesMax = 8 << 20
 
 // ListEvents lists the organization's events, drafts included, oldest first.
@@ -62,7 +62,7 @@ var PlanEvent = define[EventFile, Plan](Row{Name: "planEvent", Route: "POST /eve
 type EventFile struct {
 	File string          `json:"file,omitempty"` // YAML; docs/reference/events.md explains it
 	Spec json.RawMessage `json:"spec,omitempty"`
-	// The files that the event refers to by name, such as its picture or its seating plan.
+	// The files that the event refers to by name, such as its image or its seating plan.
 	Files map[string][]byte `json:"files,omitempty"`
 }
 
@@ -79,14 +79,14 @@ type EventUpdate struct {
 	// The version that you have read. If the event has another by now, the request is refused with event_changed. For the
 	// file of a show, take it from the export or the plan.
 	Version uint32 `json:"version"`
-	Confirm bool   `json:"confirm,omitempty"` // allow a change for people who have tickets, which may mail them
+	Confirm bool   `json:"confirm,omitempty"` // allow a change for people who have tickets, which may email them
 }
 
 // ExportEvent returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all
 // dates that are still to come.
 var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
 	Roles: FigureReaders, Command: "event export",
-	TakesShow: true, Summary: "Read an event as its file; applying that changes nothing",
+	TakesShow: true, Summary: "Export an event as a file; applying that changes nothing",
 	Example: "holdfast event export hamlet > hamlet.yaml",
 })
 
@@ -96,23 +96,23 @@ type ExportedEvent struct {
 	Version uint32 `json:"version"`
 }
 
-// GetPicture downloads the event's picture.
-var GetPicture = define[EventRef, File](Row{Name: "getPicture", Route: "GET /events/{event}/picture",
-	Roles: AllStaff, Command: "event picture",
-	Summary: "Download the picture",
-	Example: "holdfast event picture hamlet --file hamlet.jpg",
+// GetImage downloads the event's image.
+var GetImage = define[EventRef, File](Row{Name: "getImage", Route: "GET /events/{event}/image",
+	Roles: AllStaff, Command: "event image",
+	Summary: "Download the image",
+	Example: "holdfast event image hamlet --file hamlet.jpg",
 })
 
-// PutPicture replaces the event's picture, on all dates that its file has.
-var PutPicture = define[PictureRequest, Event](Row{Name: "putPicture", Route: "PUT /events/{event}/picture",
-	Roles: Owners, Command: "event set-picture", BodyBytesMax: eventBytesMax,
-	Summary: "Replace the picture",
+// PutImage replaces the event's image, on all dates that its file has.
+var PutImage = define[ImageRequest, Event](Row{Name: "putImage", Route: "PUT /events/{event}/image",
+	Roles: Owners, Command: "event set-image", BodyBytesMax: eventBytesMax,
+	Summary: "Replace the image",
 	Columns: "event name version",
-	Example: "holdfast event set-picture hamlet --file hamlet.jpg",
+	Example: "holdfast event set-image hamlet --file hamlet.jpg",
 })
 
-// PictureRequest has a picture.
-type PictureRequest struct {
+// ImageRequest has an image.
+type ImageRequest struct {
 	EventAction
 	Data []byte `json:"data" cli:"file,required" help:"JPEG, PNG or WebP, of at most 512 KiB"`
 }
@@ -120,9 +120,9 @@ type PictureRequest struct {
 // CheckEvent checks what buyers will need.
 var CheckEvent = define[EventRef, Checks](Row{Name: "checkEvent", Route: "GET /events/{event}/checks",
 	Roles: Owners, Command: "event check",
-	Summary: "Check what buyers will need: payment, prices, codes, mail, times and the cluster",
-	Help: `The exit code is 3 if there is a problem. "event publish" checks the same. Settlement frontends repeat it a day
-and an hour before the waiting room or the sale opens, and mail problems to the event's contact.`,
+	Summary: "Check what buyers will need: payment, prices, codes, email, times and the cluster",
+	Help: `The exit code is 3 if there is a problem. "event publish" checks the same. Payment frontends repeat it a day
+and an hour before the waiting room or the sale opens, and email problems to the event's contact.`,
 })
 
 // Checks has the result of each check.
@@ -134,8 +134,8 @@ type Checks struct {
 type Check struct {
 	Check   string `json:"check"`
 	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
-	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
-	Skipped bool   `json:"skipped,omitempty"` // the check was not made, or only in part; the advice says why
+	Warning string `json:"warning,omitempty"` // a recommendation that does not block the sale
+	Skipped bool   `json:"skipped,omitempty"` // the check was not made, or only in part; the warning says why
 }
 
 // DeleteEvent deletes a draft that was never opened, and frees its name.
@@ -157,7 +157,7 @@ that "event check" finds are printed as warnings. The name of a show publishes a
 // OpenSale opens the sale now, or continues a paused one. It publishes a draft.
 var OpenSale = define[EventAction, Event](Row{Name: "openSale", Route: "POST /events/{event}/open",
 	Roles: Owners, Command: "event open",
-	Summary: "Open the sale, or continue a paused one",
+	Summary: "Open the sale, or resume a paused one",
 	Columns: "event name sale",
 })
 
@@ -171,17 +171,17 @@ var PauseSale = define[EventAction, Event](Row{Name: "pauseSale", Route: "POST /
 // CloseSale ends the sale for good.
 var CloseSale = define[EventAction, Event](Row{Name: "closeSale", Route: "POST /events/{event}/close",
 	Roles: Owners, Command: "event close",
-	Summary: "Close the sale for good",
+	Summary: "Close the sale permanently",
 	Columns: "event name sale",
 })
 
-// PostponeEvent gives an event a new date, and mails every buyer.
+// PostponeEvent gives an event a new date, and emails every buyer.
 var PostponeEvent = define[Postponement, Event](Row{Name: "postponeEvent", Route: "POST /events/{event}/postpone",
 	Roles: Owners, Command: "event postpone",
-	Summary: "Give an event a new date, and mail every buyer",
-	Help: `Tickets stay valid. Every buyer gets a mail with a calendar entry, and can return the order for a full refund on
+	Summary: "Give an event a new date, and email every buyer",
+	Help: `Tickets stay valid. Every buyer gets an email with a calendar entry, and can return the order for a full refund on
 its page. Times are those of the venue. The times of the sale and its phases do not move. A sale that closed only because
-the event was over opens again. An event with orders needs a confirmation: answer the question at a terminal, or give --yes.`,
+the event was over opens again. An event with orders needs a confirmation: answer the prompt, or pass --yes.`,
 	Example: `holdfast event postpone hamlet --starts "2027-09-18 20:00" --yes --wait`,
 })
 
@@ -192,19 +192,19 @@ type Postponement struct {
 	Doors       string `json:"doors,omitempty" help:"when the doors open; by default they move with the start"`
 	Ends        string `json:"ends,omitempty" help:"the end; by default it moves with the start"`
 	RefundUntil string `json:"refund_until,omitempty" help:"how long buyers can return tickets, or none; by default until a day before the start"`
-	Text        string `json:"text,omitempty" help:"your own words in the mail, as plain text of at most 4000 bytes"`
+	Text        string `json:"text,omitempty" help:"a custom message for the email, as plain text of at most 4000 bytes"`
 	Confirm     bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // NoReturns is a value for Postponement.RefundUntil: buyers cannot return their tickets themselves.
 const NoReturns = "none"
 
-// ChangeVenue moves an event to another venue in the same time zone, and mails every buyer.
+// ChangeVenue moves an event to another venue in the same time zone, and emails every buyer.
 var ChangeVenue = define[VenueChange, Event](Row{Name: "changeVenue", Route: "POST /events/{event}/venue",
 	Roles: Owners, Command: "event venue",
-	Summary: "Move an event to another venue, and mail every buyer",
-	Help: `The venue must be in the same time zone. Tickets and seats stay as they are, and every buyer gets a mail with a
-calendar entry. An event with orders needs a confirmation: answer the question at a terminal, or give --yes.`,
+	Summary: "Move an event to another venue, and email every buyer",
+	Help: `The venue must be in the same time zone. Tickets and seats stay as they are, and every buyer gets an email with a
+calendar entry. An event with orders needs a confirmation: answer the prompt, or pass --yes.`,
 	Example: `holdfast event venue hamlet --name "City Hall" --address "Market 1, Hamburg" --yes`,
 })
 
@@ -217,35 +217,35 @@ type VenueChange struct {
 	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
-// CancelEvent cancels an event for good: every order is refunded, and every buyer gets a mail.
+// CancelEvent cancels an event for good: every order is refunded, and every buyer gets an email.
 var CancelEvent = define[Cancellation, Event](Row{Name: "cancelEvent", Route: "POST /events/{event}/cancel",
 	Roles: Owners, Command: "event cancel",
-	Summary: "Cancel an event for good: refund every order and mail every buyer",
+	Summary: "Cancel an event permanently: refund every order and email every buyer",
 	Help: `Its sale closes, all holds end, and every order is refunded with its fees. The cluster does this work within the
-payment provider's limits, also if this command or a frontend stops. It cannot be undone, and it is safe to repeat.`,
+payment provider's limits, even if this command or a frontend stops. It cannot be undone, and it is safe to repeat.`,
 	Example: "holdfast event cancel hamlet --yes --wait",
 })
 
 // Cancellation cannot be undone.
 type Cancellation struct {
 	EventAction
-	Text    string `json:"text,omitempty" help:"your own words in the mail, as plain text of at most 4000 bytes"`
+	Text    string `json:"text,omitempty" help:"a custom message for the email, as plain text of at most 4000 bytes"`
 	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
-// GetProgress says how far the refunds and mails of a cancelled or changed event are.
+// GetProgress says how far the refunds and emails of a cancelled or changed event are.
 var GetProgress = define[EventRef, holdfast.RefundProgress](
 	Row{Name: "getProgress", Route: "GET /events/{event}/progress",
 		Roles: FigureReaders, Command: "event progress",
-		Summary: "Show how far the refunds and mails of a cancelled or changed event are"},
+		Summary: "Show the progress of refunds and emails for a cancelled or changed event"},
 )
 
-// BlockSeats takes free seats off sale: all of them or none.
+// BlockSeats takes available seats off sale: all of them or none.
 var BlockSeats = define[SeatsRequest, SeatsChanged](Row{Name: "blockSeats", Route: "POST /events/{event}/block",
 	Roles: SeatManagers, Command: "event block",
-	Summary: "Take free seats off sale: all of them or none",
+	Summary: "Take available seats off sale: all of them or none",
 	Args:    "EVENT SEAT...",
-	Columns: "event name changed total.blocked total.free",
+	Columns: "event name changed total.blocked total.unsold",
 	Example: `holdfast event block hamlet 104/A/10 104/A/11
 holdfast event block hamlet 104/B    # a whole row`,
 })
@@ -255,7 +255,7 @@ var UnblockSeats = define[SeatsRequest, SeatsChanged](Row{Name: "unblockSeats", 
 	Roles: SeatManagers, Command: "event unblock",
 	Summary: "Put blocked seats back on sale",
 	Args:    "EVENT SEAT...",
-	Columns: "event name changed total.blocked total.free",
+	Columns: "event name changed total.blocked total.unsold",
 })
 
 // SeatsRequest names seats.
@@ -275,7 +275,7 @@ var AllocateSeats = define[AllocateRequest, SeatsChanged](Row{Name: "allocateSea
 	Roles: Owners, Command: "event allocate",
 	Summary: "Move seats that no buyer has into an allocation: all of them or none",
 	Args:    "EVENT SEAT...",
-	Columns: "event name changed total.blocked total.free",
+	Columns: "event name changed total.blocked total.unsold",
 	Help: `The seats stay there even if the event's file has them on public sale, until they are moved to public. Seats
 that the file has in an allocation return to it with the next "event apply".`,
 	Example: "holdfast event allocate hamlet 104/B 104/A/10 --to sponsor",
@@ -288,5 +288,5 @@ type AllocateRequest struct {
 	To    string   `json:"to" cli:",required" help:"the name of an allocation, or public"`
 }
 
-// TaxCheck names the Check whose advice is shown wherever an event is published, because a sale cannot be taxed later.
+// TaxCheck names the Check whose warning is shown wherever an event is published, because a sale cannot be taxed later.
 const TaxCheck = "tax"

@@ -146,6 +146,6 @@ func Example_allocateSeats() {
 		log.Fatal(err)
 	}
 	press, err := event.Spec.FindAllocation("press")
-	fmt.Println(event.Allocations[press].Free, "seats for the press", err)
+	fmt.Println(event.Allocations[press].Available, "seats for the press", err)
 	// Output: 2 seats for the press <nil>
 }

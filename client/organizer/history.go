@@ -6,11 +6,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// GetOrderHistory lists what has happened to an order: payments, mails, changes, transfers and scans. It has the sale,
-// up to 200 later entries, of which old mails are dropped first, and the latest 200 scans.
+// GetOrderHistory lists what has happened to an order: payments, emails, changes, transfers and scans. It has the sale,
+// up to 200 later entries, of which old emails are dropped first, and the latest 200 scans.
 var GetOrderHistory = define[OrderRef, History](Row{Name: "getOrderHistory",
 	Route: "GET /events/{event}/orders/{order}/history", Roles: OrderReaders, Command: "order history",
-	Summary: "List an order's payments, mails, changes, transfers and scans, and who made them",
+	Summary: "List an order's payments, emails, changes, transfers and scans, and who made them",
 	Columns: "at:time text:what amount tickets author:by",
 })
 
@@ -23,14 +23,14 @@ type History struct {
 type HistoryEntry struct {
 	At time.Time `json:"at"`
 	// A kind of the order's ledger, such as sale or refund, or one of captured, refund_paid, refund_retried,
-	// mail_requested, mail_sent, mail_failed, mail_bounced, friend_mailed, address_changed, details_changed, erased, reseated, offered,
-	// offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out,
+	// email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started,
+	// transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, replaces, scanned_in, scanned_out,
 	// scan_refused and scan_undone.
 	Kind    string          `json:"kind"`
 	Text    string          `json:"text"` // a few words of English, without the amount and the tickets
 	Amount  *holdfast.Money `json:"amount,omitempty"`
 	Tickets []string        `json:"tickets,omitempty"` // names
-	Mail    string          `json:"mail,omitempty"`    // what a mail was about, such as paid or postponed
+	Email   string          `json:"email,omitempty"`   // what an email was about, such as paid or postponed
 	From    string          `json:"from,omitempty"`    // the old seat
 	To      string          `json:"to,omitempty"`      // the new seat
 	Address string          `json:"address,omitempty"` // that has bounced, unless it was erased or corrected twice since

@@ -16,7 +16,7 @@ type HoldRequest struct {
 	EventAction
 	Selection
 	Buyer     string `json:"buyer,omitempty" help:"buyer_… or any text, which is hashed; by default a new buyer"`
-	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
+	CommandID string `json:"command_id,omitempty" help:"retry a command whose outcome is unknown, if it had no idempotency key"`
 }
 
 // HoldAtBoxOffice holds seats past the waiting room, the phases of the sale and the limits for buyers. Sell takes the
@@ -24,17 +24,17 @@ type HoldRequest struct {
 var HoldAtBoxOffice = define[BoxOfficeHoldRequest, Hold](Row{Name: "holdAtBoxOffice",
 	Route: "POST /events/{event}/box-office-holds", Roles: SeatManagers, Command: "hold box-office",
 	Summary: "Hold seats for a customer of the box office, or change such a hold",
-	Help:    `The hold passes the waiting room and the limits for buyers. "order sell --hold" sells it.`,
+	Help:    `The hold bypasses the waiting room and purchase limits. "order sell --hold" sells it.`,
 	Example: "holdfast hold box-office hamlet --best 2 --price-type adult,child",
 })
 
 // BoxOfficeHoldRequest asks for seats for a customer of the box office.
 type BoxOfficeHoldRequest struct {
 	EventAction
-	// The selected tickets replace those of this hold. Its extras stay, unless they are selected.
+	// The selected tickets replace those of this hold. Its add-ons stay, unless they are selected.
 	Hold string `json:"hold,omitempty" help:"change this hold instead of making a new one"`
-	// Seats and standing places by their numbers, as a hold lists them. They come before the selection.
-	Places []holdfast.SeatIndex `json:"places,omitempty" cli:"-"`
+	// Seats and standing tickets by their numbers, as a hold lists them. They come before the selection.
+	SeatIndexes []holdfast.SeatIndex `json:"seat_indexes,omitempty" cli:"-"`
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"those of the tickets, in their order"`
 }
@@ -79,13 +79,13 @@ type HoldAction struct {
 	EventAction
 	Hold      string `json:"-" path:"hold"`
 	Buyer     string `json:"buyer,omitempty" help:"as given when the hold was made; none for a hold of the box office"`
-	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
+	CommandID string `json:"command_id,omitempty" help:"retry a command whose outcome is unknown, if it had no idempotency key"`
 }
 
 // ReleaseRequest names the hold to release.
 type ReleaseRequest struct {
 	HoldAction
-	CancelPayment bool `json:"cancel_payment,omitempty" help:"also if the buyer is paying"`
+	CancelPayment bool `json:"cancel_payment,omitempty" help:"even if the buyer is paying"`
 }
 
 // ReleasedHold is a hold that has ended.

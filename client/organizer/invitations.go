@@ -6,33 +6,33 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Invite offers a person a role, by mail. A repeat replaces the invitation and sends the mail again.
-var Invite = define[InvitationRequest, Invitation](Row{Name: "invite", Route: "PUT /invitations/{mail}",
+// Invite invites a person to a role, by email. A repeat replaces the invitation and sends the email again.
+var Invite = define[InvitationRequest, Invitation](Row{Name: "invite", Route: "PUT /invitations/{email}",
 	Roles: Owners, Command: "invitation create",
-	Summary: "Invite a colleague by mail",
-	Args:    "ORGANIZATION MAIL ROLE",
-	Help: `The role is one of "user set". The person accepts in the dashboard. The site sends the mail, so there is one only
+	Summary: "Invite a colleague by email",
+	Args:    "ORGANIZATION EMAIL ROLE",
+	Help: `The role is one of "user set". The person accepts in the dashboard. The site sends the email, so there is one only
 after "holdfast login" or with an API key. A repeat sends it again.`,
 	Example: "holdfast invitation create acme anna@example.org box-office",
 })
 
 // InvitationRequest describes an invitation.
 type InvitationRequest struct {
-	Mail string            `json:"-" path:"mail"`
-	Role holdfast.UserRole `json:"role"`
-	Days int               `json:"days,omitempty" help:"how long it can be accepted: 1 to 30, by default 7"`
+	Email string            `json:"-" path:"email"`
+	Role  holdfast.UserRole `json:"role"`
+	Days  int               `json:"days,omitempty" help:"how long it can be accepted: 1 to 30, by default 7"`
 }
 
-// Invitation is a role that waits to be accepted. The person accepts with the link in the mail, or in the dashboard
+// Invitation is a role that waits to be accepted. The person accepts with the link in the email, or in the dashboard
 // after signing in.
 type Invitation struct {
-	Mail      string            `json:"mail"`
+	Email     string            `json:"email"`
 	Role      holdfast.UserRole `json:"role"`
 	ExpiresAt time.Time         `json:"expires_at"`
 	Expired   bool              `json:"expired"`
 	InvitedBy string            `json:"invited_by"`
-	// Only in the response to an invitation: why no mail was sent. The invitation stands.
-	NotMailed string `json:"not_mailed,omitempty"`
+	// Only in the response to an invitation: why no email was sent. The invitation stands.
+	NotEmailed string `json:"not_emailed,omitempty"`
 }
 
 // ListInvitations lists the invitations that have not been answered.
@@ -40,7 +40,7 @@ var ListInvitations = define[None, InvitationList](Row{Name: "listInvitations", 
 	Roles: Owners, Command: "invitation list",
 	Summary: "List the invitations that have not been answered",
 	Args:    "ORGANIZATION",
-	Columns: "mail role expires_at:until expired",
+	Columns: "email role expires_at:until expired",
 })
 
 // InvitationList has all invitations, at most 100, ordered by address.
@@ -49,9 +49,9 @@ type InvitationList struct {
 }
 
 // RevokeInvitation withdraws an invitation. It is safe to repeat.
-var RevokeInvitation = define[UserRef, None](Row{Name: "revokeInvitation", Route: "DELETE /invitations/{mail}",
+var RevokeInvitation = define[UserRef, None](Row{Name: "revokeInvitation", Route: "DELETE /invitations/{email}",
 	Roles: Owners, Command: "invitation revoke",
 	Summary: "Withdraw an invitation",
-	Args:    "ORGANIZATION MAIL",
+	Args:    "ORGANIZATION EMAIL",
 	Then:    ListInvitations.Row,
 })

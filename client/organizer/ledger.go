@@ -6,7 +6,7 @@ import "github.com/holdfast-db/holdfast/fsm/view"
 var (
 	// GetLedger adds up the receipts and credit notes of all events of the organization.
 	GetLedger = define[LedgerRequest, Ledger](Row{Name: "getLedger", Route: "GET /ledger", Roles: Auditors,
-		Command: "report ledger", Summary: "Read net and tax by month, way of payment and tax rate, across events"})
+		Command: "report ledger", Summary: "Read net and tax by month, payment method and tax rate, across events"})
 	// ExportLedger downloads the totals of GetLedger, or the documents that they add up.
 	ExportLedger = define[LedgerExport, File](Row{Name: "exportLedger", Route: "GET /ledger/{report}", Roles: Auditors,
 		Command: "report receipts", Summary: "Download the ledger's totals, or its receipts and credit notes",
@@ -52,7 +52,7 @@ type LedgerRequest struct {
 type LedgerExport struct {
 	Report string `json:"-" path:"report" cli:"-"` // totals; or receipts, with a line for each document and tax rate
 	LedgerRequest
-	Format string `json:"-" query:"format"` // csv, xlsx, table, or json with one object a line, which is the default
+	Format string `json:"-" query:"format"` // csv, xlsx, table, or json with one object per line, which is the default
 }
 
 // Ledger has every month of a period, in order.
@@ -61,7 +61,7 @@ type Ledger struct {
 	Shows  []string      `json:"shows"` // those that have a part in the totals
 }
 
-// LedgerMonth has one total for each currency, way of payment and tax rate that was used in a month.
+// LedgerMonth has one total for each currency, payment method and tax rate that was used in a month.
 type LedgerMonth struct {
 	Month string `json:"month"`
 	// Closed is true from the second day of the next month, 00:00 UTC. The totals then never change.
@@ -96,7 +96,7 @@ type Receipt struct {
 	PayTo         string `json:"pay_to,omitempty"`
 
 	Title    string        `json:"title"` // of the event
-	By       string        `json:"by"`    // the way of payment: payment (online), cash, card or invoice
+	By       string        `json:"by"`    // the payment method: payment (online), cash, card or invoice
 	Currency string        `json:"currency"`
 	Lines    []ReceiptLine `json:"lines"`
 	Taxes    []TaxTotal    `json:"taxes"` // the sums of the lines
@@ -105,7 +105,7 @@ type Receipt struct {
 // ReceiptLine is the sum of things of one kind, name and tax rate, after any discount.
 type ReceiptLine struct {
 	Text  string `json:"text"`
-	Count int    `json:"count,omitempty"` // of tickets or extras
+	Count int    `json:"count,omitempty"` // of tickets or add-ons
 	TaxTotal
 }
 

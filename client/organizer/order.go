@@ -42,7 +42,7 @@ type Order struct {
 
 	Buyer   string   `json:"buyer"`
 	Name    string   `json:"name,omitempty"`
-	Mail    string   `json:"mail,omitempty"`
+	Email   string   `json:"email,omitempty"`
 	Contact string   `json:"contact,omitempty"`
 	Answers []Answer `json:"answers,omitempty"`
 	Billing *Billing `json:"billing,omitempty"` // if an invoice was asked for
@@ -129,7 +129,7 @@ type TicketSeat struct {
 	Row     string `json:"row,omitempty"`
 	Number  string `json:"number,omitempty"`
 	Tier    string `json:"tier"`
-	Extra   bool   `json:"extra,omitempty"` // an extra, such as parking, and no ticket
+	AddOn   bool   `json:"add_on,omitempty"` // an add-on, such as parking; not valid for entry
 	// What the ticket costs, with its discount, fees and tax. In an order it never changes.
 	PriceMinor int64 `json:"price_minor"`
 }
@@ -140,7 +140,7 @@ type Ticket struct {
 	ID      string     `json:"id"`
 	Name    string     `json:"name"` // the order's code and the ticket's number, such as K7M3QXA-2
 	Status  string     `json:"status" jsonschema_extras:"enumOf=TicketStatus"`
-	Version uint32     `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
+	Version uint32     `json:"version"` // rises when the ticket is reseated or is reissued; the code of a lower one is not valid
 	Seat    TicketSeat `json:"seat"`
 	// What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange,
 	// staff_reseat and staff_refund.
@@ -152,13 +152,13 @@ type Ticket struct {
 // OrderTicket is a ticket as it was sold, with its current seat and status.
 type OrderTicket struct {
 	Ticket
-	Refunded bool `json:"refunded,omitempty"`
-	PassedOn bool `json:"passed_on,omitempty"` // a friend of the buyer holds it
-	// HolderName and HolderMail are those of that friend. Webhooks, searches and paged lists lack them.
-	HolderName string  `json:"holder_name,omitempty"`
-	HolderMail string  `json:"holder_mail,omitempty"`
-	TaxBps     uint16  `json:"tax_bps"` // the tax rate of its price; fees may have another
-	Amounts    Amounts `json:"amounts"`
+	Refunded    bool `json:"refunded,omitempty"`
+	Transferred bool `json:"transferred,omitempty"` // a friend of the buyer holds it
+	// HolderName and HolderEmail are those of that friend. Webhooks, searches and paged lists lack them.
+	HolderName  string  `json:"holder_name,omitempty"`
+	HolderEmail string  `json:"holder_email,omitempty"`
+	TaxBps      uint16  `json:"tax_bps"` // the tax rate of its price; fees may have another
+	Amounts     Amounts `json:"amounts"`
 }
 
 // LedgerEntry is a ledger entry. AmountMinor is the sum that it is about, and the other amounts say how it changes the

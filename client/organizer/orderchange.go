@@ -11,11 +11,11 @@ var ChangeOrder = define[ChangeRequest, Order](Row{Name: "changeOrder",
 	Summary: "Exchange tickets for other seats, days or dates, or sell add-ons for an order",
 	Needs:   MasterKeys,
 	Help: `What was paid for the old tickets counts towards the new ones. If they cost more, say with --by how you have taken
-the difference. If they cost less, it goes back the way it came. With --waive no money moves. "order quote" shows the
+the difference. If they cost less, it goes back to the original payment method. With --waive no money moves. "order quote" shows the
 difference first.`,
 	Example: `holdfast order exchange hamlet K7M3QXA --ticket 2 --seat Stalls/C/7 --by cash --difference 15.00
 holdfast order exchange hamlet-2027-03-12-1930 K7M3QXA --all --date hamlet-2027-03-13-1930 --waive
-holdfast order exchange hamlet K7M3QXA --extra Parking=1 --by card`,
+holdfast order exchange hamlet K7M3QXA --add-on Parking=1 --by card`,
 })
 
 // PreviewChange returns what ChangeOrder would do now. It holds and changes nothing.

@@ -19,7 +19,7 @@ var ListOrders = define[OrderListRequest, OrderList](Row{Name: "listOrders", Rou
 	Summary: "List the orders of an event, oldest first"})
 
 // ListOrderChanges lists the orders that have changed since a cursor, each as it is now, in the order of their latest
-// changes. The response always has a cursor to go on with, which stays valid across a failover and a move of the event.
+// changes. The response always has a cursor to go on with, which stays valid across a failover and a migration of the event.
 // Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not.
 var ListOrderChanges = define[OrderListRequest, OrderList](
 	Row{Name: "listOrderChanges", Route: "GET /events/{event}/order-changes",
@@ -28,7 +28,7 @@ var ListOrderChanges = define[OrderListRequest, OrderList](
 		OnePage: true,
 		Needs:   MasterKeys,
 		Help: `Each order is as it is now, and the cursor for the next call follows. Without --cursor the list begins with the
-oldest change. No change is missed, also across a failover or a move of the event.`,
+oldest change. No change is missed, also across a failover or a migration of the event.`,
 		Example: "holdfast order changes hamlet --cursor evt_1.1798312345678000 -o json",
 	},
 )
@@ -42,7 +42,7 @@ var ListAllOrderChanges = define[FeedRequest, OrderList](
 		OnePage: true,
 		Needs:   MasterKeys,
 		Help: `Each order is as it is now, and the cursor for the next call follows. Without --cursor the list begins with the
-oldest change. No change is missed or repeated, also when an event is offloaded or moves to another shard.`,
+oldest change. No change is missed or repeated, also when an event is offloaded or migrates to another shard.`,
 		Example: `holdfast order feed --since 2027-03-01T00:00:00Z
 holdfast order feed --cursor gxpYm0wFAIGDGwAGY5Ddp-4AAQA -o json`,
 	},
@@ -118,7 +118,7 @@ With --reason buyer the event's rules decide whether fees are kept; with --reaso
 --key or --command-id to repeat one whose result is unknown. With --seat, --ticket or --all the buyer gets the amount
 instead of what the tickets cost. Without any of the four, all tickets are refunded.
 
-With --by-hand you have returned the money yourself, and the provider is not asked. For a refund that is due
+With --manual you have returned the money yourself, and the provider is not asked. For a refund that is due
 or has failed, use "order pay-out".`,
 	Example: `holdfast order refund hamlet K7M3QXA --seat 105/A/2 --reason organizer --keep-seats
 holdfast order refund hamlet K7M3QXA --ticket 2 --preview
@@ -138,18 +138,18 @@ type RefundRequest struct {
 
 	All     bool     `json:"all,omitempty" help:"all tickets that are left"`
 	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, its name or its id"`
-	Seats   []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one unit of a standing section or extra"`
+	Seats   []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on"`
 	// What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.
 	AmountMinor *int64 `json:"amount_minor,omitempty" help:"what the buyer gets, such as 12.50"`
 	KeepSeats   bool   `json:"keep_seats,omitempty" help:"block the seats instead of putting them on sale again"`
 	EvenIfUsed  bool   `json:"even_if_used,omitempty" help:"also refund tickets that have entered; the seats of guests who are inside are blocked"`
-	// How you have paid the money out yourself. The default is the way of a sale at the counter, and otherwise transfer.
+	// How you have paid the money out yourself. The default is the payment method of a sale at the counter, and otherwise transfer.
 	By string `json:"by,omitempty" help:"you have paid it out yourself: cash, card or transfer"`
 	// Who asked: buyer, the default, for whom the event's rules may keep fees; or organizer.
 	Reason string `json:"reason,omitempty" help:"who asked: buyer, the default, or organizer"`
-	// The reference of your own transfer or cash payment, without the buyer's name. The provider then refunds nothing.
-	ManualReference string `json:"manual_reference,omitempty" cli:"by-hand" help:"the reference of your transfer or cash payment, without the buyer's name"`
-	CommandID       string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
+	// The reference of your own bank transfer or cash payment, without the buyer's name. The provider then refunds nothing.
+	ManualReference string `json:"manual_reference,omitempty" cli:"manual" help:"the reference of your bank transfer or cash payment, without the buyer's name"`
+	CommandID       string `json:"command_id,omitempty" help:"retry a command whose outcome is unknown, if it had no idempotency key"`
 	// The amount of a preview, and the method of its first payout with the state paid.
 	// The refund is refused with holdfast.AmountMismatch if it would now have others.
 	ExpectedMinor  *int64 `json:"expected_minor,omitempty" help:"refuse it unless the buyer gets this amount, as in a preview"`
@@ -162,11 +162,11 @@ type RefundPreview struct {
 	KeptMinor int64          `json:"kept_minor"` // for the organizer
 	Tickets   []string       `json:"tickets"`    // names
 	// Of those tickets: the ones that have entered, whose guests are still inside, and that friends of the buyer hold.
-	Used     []string     `json:"used,omitempty"`
-	Inside   []string     `json:"inside,omitempty"`
-	PassedOn []string     `json:"passed_on,omitempty"`
-	Parts    []RefundPart `json:"parts"`             // they add up to the amount
-	Payouts  []Payout     `json:"payouts,omitempty"` // how the money goes back; the rest of the amount lowers an open invoice
+	Used        []string     `json:"used,omitempty"`
+	Inside      []string     `json:"inside,omitempty"`
+	Transferred []string     `json:"transferred,omitempty"`
+	Parts       []RefundPart `json:"parts"`             // they add up to the amount
+	Payouts     []Payout     `json:"payouts,omitempty"` // how the money goes back; the rest of the amount lowers an open invoice
 }
 
 // RefundPart is a part of a refund's amount.
@@ -176,30 +176,30 @@ type RefundPart struct {
 	AmountMinor int64  `json:"amount_minor"`   // negative for what the buyer does not get
 }
 
-// Reseat moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices.
+// Reseat moves tickets to available seats, all of them or none, and emails the buyer. Tickets keep their prices.
 var Reseat = define[ReseatRequest, Order](Row{Name: "reseat", Route: "POST /events/{event}/orders/{order}/reseat",
 	Roles: OrderEditors, Command: "order change",
-	Summary: "Move tickets to other seats",
+	Summary: "Reseat tickets",
 	Needs:   MasterKeys,
 })
 
 // ReseatRequest has one new seat for each old one.
 type ReseatRequest struct {
 	OrderAction
-	From    []string `json:"from,omitempty" cli:"seat" help:"the old seats, each as SECTION/ROW/NUMBER, or the name of a standing section"`
+	From    []string `json:"from,omitempty" cli:"seat" help:"the old seats, each as SECTION/ROW/NUMBER, or the name of a ticket type"`
 	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"instead of the old seats: each by its number in the order, its name or its id"`
 	To      []string `json:"to" help:"the new seats, one for each old one"`
 	Block   bool     `json:"block,omitempty" help:"take the old seats off sale"`
 }
 
-// MailOrder sends the buyer the order and the link to its tickets again.
-var MailOrder = define[OrderAction, Order](Row{Name: "mailOrder", Route: "POST /events/{event}/orders/{order}/mail",
+// EmailOrder sends the buyer the order and the link to its tickets again.
+var EmailOrder = define[OrderAction, Order](Row{Name: "emailOrder", Route: "POST /events/{event}/orders/{order}/email",
 	Roles: OrderEditors, Command: "order resend",
-	Summary: "Mail the tickets to the buyer again",
+	Summary: "Email the tickets to the buyer again",
 	Needs:   MasterKeys,
 })
 
-// ChangeBuyer corrects the buyer, also in linked orders, and mails the order.
+// ChangeBuyer corrects the buyer, also in linked orders, and emails the order.
 // A new address makes earlier links and codes invalid.
 var ChangeBuyer = define[BuyerChange, Order](
 	Row{Name: "changeBuyer", Route: "POST /events/{event}/orders/{order}/buyer",
@@ -210,8 +210,8 @@ var ChangeBuyer = define[BuyerChange, Order](
 // BuyerChange has the values to replace.
 type BuyerChange struct {
 	OrderAction
-	Name string `json:"name,omitempty"`
-	Mail string `json:"mail,omitempty"`
+	Name  string `json:"name,omitempty"`
+	Email string `json:"email,omitempty"`
 	// The addressee of the invoice. With it, the order's receipt is an invoice, under the same number.
 	Billing *Billing `json:"billing,omitempty" cli:"-"`
 }
@@ -221,7 +221,7 @@ type BuyerChange struct {
 // It is safe to repeat.
 var EraseBuyer = define[OrderRef, Erasure](Row{Name: "eraseBuyer", Route: "POST /events/{event}/orders/{order}/erase-buyer",
 	Roles: Owners, Command: "order erase-buyer",
-	Summary: "Erase a buyer's personal data for good, in all of their orders with you",
+	Summary: "Erase a buyer's personal data permanently, in all of their orders with you",
 	Needs:   MasterKeys,
 })
 

@@ -44,10 +44,10 @@ type Row struct {
 	TakesShow    bool  // {event} may also be the name of a show, which stands for one of its dates
 
 	// The rest says how the command line shows the operation. All of it is optional: see commandline.go.
-	Args    string  // such as "ORGANIZATION MAIL [ROLE]" or "EVENT SEAT..."; by default the wildcards of the route
+	Args    string  // such as "ORGANIZATION EMAIL [ROLE]" or "EVENT SEAT..."; by default the wildcards of the route
 	Help    string  // what "holdfast … --help" says after the summary
 	Example string  // command lines, one on each line
-	Columns string  // such as "id:webhook url total.free": JSON names of the response or its items, and other headings
+	Columns string  // such as "id:webhook url total.unsold": JSON names of the response or its items, and other headings
 	Then    *Row    // a list that is printed in place of the response
 	OnePage bool    // the command takes --cursor and --limit; otherwise it reads all pages
 	Needs   Secrets // what an operator must give the command; after "holdfast login" the site has it

@@ -44,25 +44,25 @@ type SeatChanges struct {
 // SeatState is the new state of a seat.
 type SeatState struct {
 	Seat  holdfast.SeatIndex `json:"seat"`
-	State string             `json:"state"` // free, held, paying, sold or blocked
+	State string             `json:"state"` // available, held, paying, sold or blocked
 }
 
 // Overview is the summary of a sale that the dashboard and the "event watch" command show. All its numbers come from
 // the same revision of the event.
 type Overview struct {
-	Title    string            `json:"title"`
-	Revision holdfast.Revision `json:"revision"`
-	Index    uint64            `json:"index"` // shard log index of these figures
-	Status   string            `json:"status"`
-	Currency holdfast.Currency `json:"currency"`
-	Orders   int               `json:"orders"`
-	Free     int               `json:"free"`
-	Blocked  int               `json:"blocked"`
+	Title     string            `json:"title"`
+	Revision  holdfast.Revision `json:"revision"`
+	Index     uint64            `json:"index"` // shard log index of these figures
+	Status    string            `json:"status"`
+	Currency  holdfast.Currency `json:"currency"`
+	Orders    int               `json:"orders"`
+	Available int               `json:"available"`
+	Blocked   int               `json:"blocked"`
 	view.Figures
 
 	Breakdowns []Breakdown   `json:"breakdowns"`
 	Sections   []Counts      `json:"sections"`       // in the order of the event file
-	Days       []DayPlaces   `json:"days,omitempty"` // if the event lists any
+	Days       []DayCapacity `json:"days,omitempty"` // if the event lists any
 	Queue      *QueueFigures `json:"queue,omitempty"`
 	Ballot     *Ballot       `json:"ballot,omitempty"` // the current, next or last one
 	Funnel     []Count       `json:"funnel"`           // how many people reached each step of the purchase
@@ -73,14 +73,14 @@ type Overview struct {
 // Breakdown is a table of sales grouped by tier, price type, sale phase or add-on (such as parking).
 type Breakdown struct {
 	By     string         `json:"by"`
-	Shared bool           `json:"shared,omitempty"` // true if the rows share the same free seats, so their Free counts overlap
+	Shared bool           `json:"shared,omitempty"` // true if the rows share the same available seats, so their Available counts overlap
 	Rows   []BreakdownRow `json:"rows"`
 }
 
 // BreakdownRow is one row of a Breakdown.
 type BreakdownRow struct {
 	view.Group
-	Free int `json:"free"`
+	Available int `json:"available"`
 	// MoneyOnly marks revenue without seats of its own, such as kept fees. With these rows, the revenue adds up.
 	MoneyOnly bool `json:"money_only,omitempty"`
 }
@@ -100,7 +100,7 @@ type Alert struct {
 }
 
 // Capacity returns the number of seats that are not blocked.
-func (o *Overview) Capacity() int { return o.Total.Taken() + o.Total.Held + o.Free }
+func (o *Overview) Capacity() int { return o.Total.Taken() + o.Total.Held + o.Available }
 
 // QueueFigures describes the waiting room. The shard does not record how long each visitor waited, so rates and times are
 // estimated from periodic samples of the queue's counters. A wait begins when the visitor joins or at the draw,
@@ -118,12 +118,12 @@ type QueueFigures struct {
 	WaitExpectedMs int64 `json:"wait_expected_ms"` // for a visitor who joins now, at the pace of the last minute
 }
 
-// DayPlaces counts the tickets for one day of a festival, passes included.
-type DayPlaces struct {
-	Name     string `json:"name"`
-	Capacity int    `json:"capacity,omitempty"` // absent if the day has no limit of its own
-	Sold     int    `json:"sold"`
-	Held     int    `json:"held"`
-	Returned int    `json:"returned,omitempty"` // kept for returned tickets until they are sold again
-	Free     int    `json:"free"`
+// DayCapacity counts the tickets for one day of a festival, passes included.
+type DayCapacity struct {
+	Name      string `json:"name"`
+	Capacity  int    `json:"capacity,omitempty"` // absent if the day has no limit of its own
+	Sold      int    `json:"sold"`
+	Held      int    `json:"held"`
+	Returned  int    `json:"returned,omitempty"` // kept for returned tickets until they are sold again
+	Available int    `json:"available"`
 }

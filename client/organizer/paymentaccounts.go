@@ -84,7 +84,7 @@ type PaymentAccountRef struct {
 // event called "Payment test", which takes up to 25 seconds. It succeeds also if checks fail.
 var RunPaymentSelftest = define[SelftestRequest, Selftest](Row{Name: "runPaymentSelftest",
 	Route: "POST /payment-selftests", Roles: Owners, Command: "payments selftest",
-	Summary: "Try the account at Stripe, and the running site with it",
+	Summary: "Test the Stripe account and its integration with the running site",
 	Args:    "[ORGANIZATION]",
 	Needs:   MasterKeys,
 	Help: `It checks that the account can charge, that the key has the permissions that holdfast needs and no others, and that the
@@ -98,7 +98,7 @@ no money. Exit code 3: a check has failed.`,
 type SelftestRequest struct {
 	Account string `json:"account,omitempty" help:"default: the one that new events get"`
 	// ReadOnly leaves out the checks that make payments.
-	ReadOnly bool `json:"read_only,omitempty" help:"leave out the checks that make payments"`
+	ReadOnly bool `json:"read_only,omitempty" help:"skip the checks that make payments"`
 }
 
 // Selftest has the result of each check.

@@ -7,21 +7,21 @@ var GetProfile = define[None, Profile](Row{Name: "getProfile", Route: "GET /prof
 	Args:    "ORGANIZATION",
 })
 
-// Profile is how an organization appears on pages and in mails. Every text may be empty.
+// Profile is how an organization appears on pages and in emails. Every text may be empty.
 type Profile struct {
-	Organization string `json:"organization"`
-	Version      uint32 `json:"version"` // rises with each change
-	Name         string `json:"name"`
-	Colour       string `json:"colour"` // #rrggbb
-	Mail         string `json:"mail"`   // where replies to mails go, unless the event has a contact
-	Welcome      string `json:"welcome"`
-	OrderNote    string `json:"order_note"`
-	Signature    string `json:"signature"`
-	Footer       string `json:"footer"`
-	ImprintURL   string `json:"imprint_url"`
-	PrivacyURL   string `json:"privacy_url"`
-	TermsURL     string `json:"terms_url"`
-	LogoURL      string `json:"logo_url"`
+	Organization   string `json:"organization"`
+	Version        uint32 `json:"version"` // rises with each change
+	Name           string `json:"name"`
+	Colour         string `json:"colour"` // #rrggbb
+	Email          string `json:"email"`  // where replies to emails go, unless the event has a contact
+	Welcome        string `json:"welcome"`
+	OrderNote      string `json:"order_note"`
+	Signature      string `json:"signature"`
+	Footer         string `json:"footer"`
+	LegalNoticeURL string `json:"legal_notice_url"`
+	PrivacyURL     string `json:"privacy_url"`
+	TermsURL       string `json:"terms_url"`
+	LogoURL        string `json:"logo_url"`
 }
 
 // UpdateProfile changes the fields that the request has, and reports all their mistakes at once. It is safe to repeat.
@@ -29,7 +29,7 @@ var UpdateProfile = define[ProfileUpdate, Profile](Row{Name: "updateProfile", Ro
 	Roles: Owners, Command: "profile set", BodyBytesMax: 16 << 20,
 	Summary: "Change the organization's name, logo, colour, texts or legal links",
 	Args:    "ORGANIZATION",
-	Help:    "Only the fields that flags name change. An empty value removes one.",
+	Help:    "Only the fields given as flags change. An empty value clears a field.",
 	Example: `holdfast profile set acme --name "City Theatre" --colour "#b3202f" --logo logo.png`,
 })
 
@@ -37,19 +37,19 @@ var UpdateProfile = define[ProfileUpdate, Profile](Row{Name: "updateProfile", Ro
 type ProfileUpdate struct {
 	// If set, the change is refused with profile_changed unless this is the current version.
 	Version *uint32 `json:"version,omitempty" cli:"-"`
-	Name    *string `json:"name,omitempty" help:"the name on pages, and of the sender of mails"`
+	Name    *string `json:"name,omitempty" help:"the name on pages, and of the sender of emails"`
 	// Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.
-	Colour     *string `json:"colour,omitempty" help:"the brand colour, such as #2f4bc0 or teal"`
-	Mail       *string `json:"mail,omitempty" help:"the address for replies to mails"`
-	Welcome    *string `json:"welcome,omitempty" help:"above the list of events, if the site has no other organization"`
-	OrderNote  *string `json:"order_note,omitempty" help:"with the tickets, on their page and in their mail"`
-	Signature  *string `json:"signature,omitempty" help:"ends the mails about an order"`
-	Footer     *string `json:"footer,omitempty" help:"below every page and mail"`
-	ImprintURL *string `json:"imprint_url,omitempty" help:"the address of the imprint"`
-	PrivacyURL *string `json:"privacy_url,omitempty" help:"the address of the privacy policy"`
-	TermsURL   *string `json:"terms_url,omitempty" help:"the address of the terms"`
-	// A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.
-	Logo       []byte `json:"logo,omitempty" help:"a picture, which is trimmed and scaled; mails do not show SVG"`
+	Colour         *string `json:"colour,omitempty" help:"the brand colour, such as #2f4bc0 or teal"`
+	Email          *string `json:"email,omitempty" help:"the address for replies to emails"`
+	Welcome        *string `json:"welcome,omitempty" help:"above the list of events, if the site has no other organization"`
+	OrderNote      *string `json:"order_note,omitempty" help:"with the tickets, on their page and in their email"`
+	Signature      *string `json:"signature,omitempty" help:"ends the emails about an order"`
+	Footer         *string `json:"footer,omitempty" help:"below every page and email"`
+	LegalNoticeURL *string `json:"legal_notice_url,omitempty" help:"the URL of the legal notice"`
+	PrivacyURL     *string `json:"privacy_url,omitempty" help:"the URL of the privacy policy"`
+	TermsURL       *string `json:"terms_url,omitempty" help:"the URL of the terms"`
+	// A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which emails do not show.
+	Logo       []byte `json:"logo,omitempty" help:"an image, which is trimmed and scaled; emails do not show SVG"`
 	RemoveLogo bool   `json:"remove_logo,omitempty" cli:"-"`
 }
 
@@ -64,7 +64,7 @@ var SendTestEmail = define[None, TestEmail](Row{Name: "sendTestEmail", Route: "P
 
 // TestEmail is the result of a test.
 type TestEmail struct {
-	Sent    bool   `json:"sent"`              // the mail server has accepted it
+	Sent    bool   `json:"sent"`              // the email server has accepted it
 	Problem string `json:"problem,omitempty"` // why it was not sent
 }
 

@@ -22,7 +22,7 @@ var PauseQueue = define[EventAction, Queue](Row{Name: "pauseQueue", Route: "POST
 // ResumeQueue continues admission.
 var ResumeQueue = define[EventAction, Queue](Row{Name: "resumeQueue", Route: "POST /events/{event}/queue/resume",
 	Roles: Owners, Command: "queue resume",
-	Summary: "Continue admission"})
+	Summary: "Resume admission"})
 
 // FreezeQueue ends the time to join before the draw, if the event file has no time for it.
 var FreezeQueue = define[EventAction, Queue](Row{Name: "freezeQueue", Route: "POST /events/{event}/queue/freeze",
@@ -32,7 +32,7 @@ var FreezeQueue = define[EventAction, Queue](Row{Name: "freezeQueue", Route: "PO
 // CloseQueue closes the waiting room for good.
 var CloseQueue = define[EventAction, Queue](Row{Name: "closeQueue", Route: "POST /events/{event}/queue/close",
 	Roles: Owners, Command: "queue close",
-	Summary: "Close the waiting room for good"})
+	Summary: "Close the waiting room permanently"})
 
 // SetQueueRate limits how many visitors are called per second.
 var SetQueueRate = define[QueueLimit, Queue](Row{Name: "setQueueRate", Route: "POST /events/{event}/queue/rate",
@@ -45,7 +45,7 @@ var SetQueueRate = define[QueueLimit, Queue](Row{Name: "setQueueRate", Route: "P
 var SetQueueCeiling = define[QueueLimit, Queue](
 	Row{Name: "setQueueCeiling", Route: "POST /events/{event}/queue/ceiling",
 		Roles: Owners, Command: "queue ceiling",
-		Summary: "Limit the open sessions; 0 means as in the event file",
+		Summary: "Limit concurrent sessions; 0 means as in the event file",
 		Args:    "EVENT NUMBER",
 	},
 )
@@ -60,7 +60,7 @@ type QueueLimit struct {
 var SetQueueMessage = define[QueueMessage, Queue](
 	Row{Name: "setQueueMessage", Route: "POST /events/{event}/queue/message",
 		Roles: Owners, Command: "queue message",
-		Summary: "Show a message to the visitors who wait; an empty text removes it",
+		Summary: "Show a message to the waiting visitors; an empty text removes it",
 		Args:    "EVENT TEXT",
 		Example: `holdfast queue message hamlet "The floor is sold out. Seats are still available."`,
 	},

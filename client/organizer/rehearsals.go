@@ -38,15 +38,15 @@ type RehearsalRequest struct {
 
 // RehearsalPlan says how large a rehearsal is. Only Visitors is required.
 type RehearsalPlan struct {
-	Visitors       uint32 `json:"visitors" help:"number of visitors on all machines together, 10 to 1000000"`
-	Machines       uint32 `json:"machines,omitempty" help:"number of machines that share the crowd; 0 means 1"`
+	Visitors       uint32 `json:"visitors" help:"number of visitors on all load generators together, 10 to 1000000"`
+	Generators     uint32 `json:"generators,omitempty" help:"number of load generators; 0 means 1"`
 	ArrivalSeconds uint32 `json:"arrival_seconds,omitempty" help:"how long visitors keep arriving, at most 600; 0 means 60"`
 	SaleSeconds    uint32 `json:"sale_seconds,omitempty" help:"how long to sell before the rest is estimated, at most 1800; 0 means 300"`
-	ProviderLimit  uint32 `json:"provider_limit,omitempty" help:"requests a second that the test provider allows; 0 means those of the event's account"`
+	ProviderLimit  uint32 `json:"provider_limit,omitempty" help:"requests per second that the test provider allows; 0 means those of the event's account"`
 	Wishes         uint32 `json:"wishes,omitempty" help:"percentage of visitors who choose seats with a wish while they wait"`
-	LoseLeader     bool   `json:"lose_leader,omitempty" help:"hold up the crowd's changes for a second, as the loss of a leader does"`
+	LoseLeader     bool   `json:"lose_leader,omitempty" help:"simulate a leader failover by stalling writes for a second"`
 	Seed           uint32 `json:"seed,omitempty" help:"seed of the visitors' decisions; 0 means other visitors each time"`
-	Attacker       string `json:"attacker,omitempty" jsonschema:"enum=one-card,enum=farm,enum=idle,enum=hoard,enum=idle-farm,enum=hoard-farm" help:"add a script to the crowd: one-card, farm, idle, hoard, idle-farm or hoard-farm"`
+	Attacker       string `json:"attacker,omitempty" jsonschema:"enum=one-card,enum=farm,enum=idle,enum=hoard,enum=idle-farm,enum=hoard-farm" help:"add a bot attack: one-card, farm, idle, hoard, idle-farm or hoard-farm"`
 }
 
 // RehearsalRef names a rehearsal.
@@ -86,7 +86,7 @@ type RehearsalReport struct {
 	Title         string    `json:"title"`
 	OpenedAt      time.Time `json:"opened_at"`
 	Visitors      int       `json:"visitors"`
-	Machines      int       `json:"machines"`
+	Generators    int       `json:"generators"`
 	Seats         int       `json:"seats"` // on public sale, on all dates
 	ProviderLimit uint32    `json:"provider_limit"`
 	LostLeader    bool      `json:"lost_leader"`
@@ -100,7 +100,7 @@ type RehearsalReport struct {
 	Estimated bool  `json:"estimated"` // the time was up before, so SellOutMs follows from the last rate
 
 	Crowd CrowdResults `json:"crowd"`
-	// Cause is what held the sale back most: crowd_machine, provider, rate, ceiling, slow_disk, proxy_cache, servers or none.
+	// Cause is what held the sale back most: load_generator, provider, rate, ceiling, slow_disk, proxy_cache, servers or none.
 	Cause    string             `json:"cause"`
 	Findings []RehearsalFinding `json:"findings"` // the most important first
 	Disks    []DiskSpeed        `json:"disks"`
@@ -109,7 +109,7 @@ type RehearsalReport struct {
 	Clean    bool               `json:"clean"` // every check of the audit has passed
 }
 
-// CrowdResults is what simulated visitors have experienced. Of several machines, the percentiles are the highest.
+// CrowdResults is what simulated visitors have experienced. Of several load generators, the percentiles are the highest.
 type CrowdResults struct {
 	Answered   int `json:"answered"`    // visitors whose visit came to an end
 	Dropped    int `json:"dropped"`     // visitors who gave up on a request without an answer
@@ -122,7 +122,7 @@ type CrowdResults struct {
 
 	Polls       int64 `json:"polls"`        // of the waiting room's shared status
 	PollsCached int64 `json:"polls_cached"` // those that a proxy or a CDN has answered
-	// Strain says why a machine of the crowd could not keep up. It is empty if all could.
+	// Strain says why a load generator could not keep up. It is empty if all could.
 	Strain string `json:"strain,omitempty"`
 
 	Attack *AttackResults `json:"attack,omitempty"` // if the plan has an attacker
@@ -136,7 +136,7 @@ type AttackResults struct {
 	Voided  int `json:"voided"` // payments that the shop has refused because of a limit or a ban
 }
 
-// Percentiles are the median and the 99th percentile of a time.
+// Percentiles are the p50 and p99 of a latency.
 type Percentiles struct {
 	P50Ms float64 `json:"p50_ms"`
 	P99Ms float64 `json:"p99_ms"`

@@ -11,7 +11,7 @@ var GetReport = define[ReportRequest, File](Row{Name: "getReport", Route: "GET /
 type ReportRequest struct {
 	EventRef
 	Report string `json:"-" path:"report" cli:"-"` // sales, tickets, orders or guests; each is for the roles that need it
-	Format string `json:"-" query:"format"`        // csv, xlsx, table, or json with one object a line, which is the default
+	Format string `json:"-" query:"format"`        // csv, xlsx, table, or json with one object per line, which is the default
 	Dates  string `json:"-" query:"dates" cli:"-"` // all: every date of the show; also if the path has a show's name that no date has
 }
 

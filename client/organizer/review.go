@@ -109,7 +109,7 @@ type GroupMember struct {
 	Order   string `json:"order,omitempty"` // the code; missing for an entry
 	OrderID string `json:"order_id,omitempty"`
 	Tickets int    `json:"tickets"` // of an order, that are still valid
-	Mail    string `json:"mail,omitempty"`
+	Email   string `json:"email,omitempty"`
 	Name    string `json:"name,omitempty"`
 	Allowed bool   `json:"allowed,omitempty"` // its mailbox is exempt from bans
 	// The ids of its groups, where they are known.

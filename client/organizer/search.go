@@ -14,7 +14,7 @@ var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route:
 	Help: `The newest events come first. Case and accents do not matter, and names that are spelt a little differently come
 after the others, marked with ~. A seat can be C12, "row c seat 12" or "Stalls C-12".
 
-Without TEXT it is read from standard input: do that for names and addresses, so that the list of processes does not
+Without TEXT it is read from standard input: do that for names and addresses, so that the process list does not
 show them. A code or a whole address is found at once. For other text, one call reads about 50,000 orders, and prints a
 cursor if more are left.`,
 	Example: `echo anna muller | holdfast order search

@@ -1,6 +1,6 @@
 package organizer
 
-// GetTickets reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is
+// GetTickets reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has transferred, is
 // left out. The order's history and the audit log record who has read them.
 var GetTickets = define[OrderRef, Tickets](Row{Name: "getOrderTickets",
 	Route: "GET /events/{event}/orders/{order}/tickets", Roles: OrderEditors, Command: "order tickets",

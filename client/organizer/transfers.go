@@ -1,12 +1,12 @@
 package organizer
 
-// RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes
+// RecallTicket gives a ticket that was transferred back to the order's buyer, with a new code, and emails both. It changes
 // nothing if the buyer has the ticket.
 var RecallTicket = define[RecallRequest, Order](Row{Name: "recallTicket",
 	Route: "POST /events/{event}/orders/{order}/recall", Roles: OrderEditors, Command: "order recall",
-	Summary: "Give a ticket that was passed on back to its buyer",
+	Summary: "Give a ticket that was transferred back to its buyer",
 	Needs:   MasterKeys,
-	Help:    "The ticket gets a new code, and both people get a mail.",
+	Help:    "The ticket gets a new code, and both people get an email.",
 	Example: "holdfast order recall hamlet K7M3QXA --ticket 2",
 })
 

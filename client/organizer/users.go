@@ -11,7 +11,7 @@ var ListUsers = define[ListRequest, UserList](Row{Name: "listUsers", Route: "GET
 	Roles: Owners, Command: "user list",
 	Summary: "List the users and their roles",
 	Args:    "[ORGANIZATION]",
-	Columns: "organization mail role",
+	Columns: "organization email role",
 })
 
 // ListRequest asks for a page of a list.
@@ -28,10 +28,10 @@ type UserList struct {
 
 // PutUser changes a user's role. A person who does not work for the organization yet is invited as by Invite, and has
 // the role after accepting. Only an operator adds a person at once.
-var PutUser = define[UserRequest, UserChange](Row{Name: "putUser", Route: "PUT /users/{mail}",
+var PutUser = define[UserRequest, UserChange](Row{Name: "putUser", Route: "PUT /users/{email}",
 	Roles: Owners, Command: "user set",
 	Summary: "Change a user's role, or invite a new one",
-	Args:    "ORGANIZATION MAIL ROLE",
+	Args:    "ORGANIZATION EMAIL ROLE",
 	Then:    ListUsers.Row,
 	Help: `An operator adds a person at once, and the organization exists as soon as it has a user. After "holdfast login" or
 with an API key, a new person is invited, and has the role after accepting. An owner who gets another role loses what
@@ -50,8 +50,8 @@ docs/reference/permissions.md lists what each role may do.`,
 
 // UserRequest gives a person a role.
 type UserRequest struct {
-	Mail string            `json:"-" path:"mail"`
-	Role holdfast.UserRole `json:"role"`
+	Email string            `json:"-" path:"email"`
+	Role  holdfast.UserRole `json:"role"`
 }
 
 // UserChange is a user with the role that was asked for.
@@ -62,10 +62,10 @@ type UserChange struct {
 
 // RemoveUser ends a person's access at once, with the API keys, read-only links, webhooks and invitations that the
 // person has made. It is safe to repeat.
-var RemoveUser = define[UserRef, None](Row{Name: "removeUser", Route: "DELETE /users/{mail}",
+var RemoveUser = define[UserRef, None](Row{Name: "removeUser", Route: "DELETE /users/{email}",
 	Roles: Owners, Command: "user remove",
 	Summary: "Remove a user",
-	Args:    "ORGANIZATION MAIL",
+	Args:    "ORGANIZATION EMAIL",
 	Then:    ListUsers.Row,
 	Help: `A person who is signed in loses access at once. The API keys, read-only links, webhooks and invitations that the
 person has made end too: "api-key list" and "webhook list" show their makers.`,
@@ -73,7 +73,7 @@ person has made end too: "api-key list" and "webhook list" show their makers.`,
 
 // UserRef names a user.
 type UserRef struct {
-	Mail string `json:"-" path:"mail"`
+	Email string `json:"-" path:"email"`
 }
 
 // CreateAPIKey returns a new key, which cannot be read again. A repeat is refused, because the name is taken: if the
@@ -84,7 +84,7 @@ var CreateAPIKey = define[APIKeyRequest, APIKey](Row{Name: "createAPIKey", Route
 	Args:    "ORGANIZATION NAME ROLE",
 	Help: `The key is printed once: the cluster stores only its hash. It has the rights of its role, as in "user set".
 Programs send it as "Authorization: Bearer KEY". This program uses it if HOLDFAST_API_KEY has the key and HOLDFAST_SITE
-the address of the site.`,
+the URL of the site.`,
 	Example: "holdfast api-key create acme web-shop box-office",
 })
 
@@ -123,7 +123,7 @@ type APIKeyList struct {
 // RevokeAPIKey makes a key invalid at once, with the keys, webhooks and invitations that were made with it.
 var RevokeAPIKey = define[APIKeyRef, None](Row{Name: "revokeAPIKey", Route: "DELETE /api-keys/{name}",
 	Roles: Owners, Command: "api-key revoke",
-	Summary: "Make an API key invalid at once",
+	Summary: "Revoke an API key immediately",
 	Args:    "ORGANIZATION NAME",
 	Then:    ListAPIKeys.Row,
 	Help: `The keys, webhooks and invitations that were made with it end too. To replace a key and keep its keys and webhooks,

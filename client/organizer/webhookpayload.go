@@ -13,7 +13,7 @@ type OrderChange struct {
 	// As it was when the message was sent, and without its url. It has the buyer's name, address and answers only if the
 	// webhook gets personal data.
 	Order       Order    `json:"order"`
-	Tickets     []string `json:"tickets,omitempty"`      // the names of those that were refunded, moved, exchanged, passed on or returned
+	Tickets     []string `json:"tickets,omitempty"`      // the names of those that were refunded, reseated, exchanged, transferred or returned
 	Refund      string   `json:"refund,omitempty"`       // the id of the refund that it is about, which the order lists
 	RefundMinor int64    `json:"refund_minor,omitempty"` // what the buyer gets back this time
 	PaidMinor   int64    `json:"paid_minor,omitempty"`   // what has arrived for an invoice this time

@@ -16,7 +16,7 @@ docs/developers/notifications.md describes the requests.`,
 
 // WebhookSettings say what is posted where.
 type WebhookSettings struct {
-	URL          string   `json:"url"` // https, in the public internet
+	URL          string   `json:"url"` // https, on the public internet
 	Topics       []string `json:"topics,omitempty" cli:",commas" help:"such as paid or refunded; none means all"`
 	PersonalData bool     `json:"personal_data,omitempty" help:"with the buyer's name, address and answers"`
 }

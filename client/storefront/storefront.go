@@ -65,9 +65,9 @@ func (Buyer) LogValue() slog.Value { return slog.StringValue(redacted) }
 // EncryptedBuyer has the values for the fields of the same names in client.PaymentRequest or, for a sale without the
 // provider, in client.SellRequest.
 type EncryptedBuyer struct {
-	Person   []byte
-	MailHash holdfast.MailHash
-	Traits   holdfast.Traits // for bans and the limit per person; a sale by staff, such as by invoice, ignores them
+	Person    []byte
+	EmailHash holdfast.EmailHash
+	Traits    holdfast.Traits // for bans and the limit per person; a sale by staff, such as by invoice, ignores them
 }
 
 // EncryptBuyer encrypts a buyer for one hold of an event, and stores the key in the cluster. The event may have been read
@@ -77,7 +77,7 @@ func (s *Storefront) EncryptBuyer(ctx context.Context, event *view.Event, hold h
 		return EncryptedBuyer{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "encrypt buyer", Field: "hold",
 			Message: "it belongs to another event or date"}
 	}
-	p, err := person.Clean(person.Person{Mail: b.Email, Name: b.Name, Language: b.Language})
+	p, err := person.Clean(person.Person{Email: b.Email, Name: b.Name, Language: b.Language})
 	if err != nil {
 		return EncryptedBuyer{}, err
 	}
@@ -86,9 +86,9 @@ func (s *Storefront) EncryptBuyer(ctx context.Context, event *view.Event, hold h
 		return EncryptedBuyer{}, err
 	}
 	return EncryptedBuyer{
-		Person:   encrypted,
-		MailHash: s.vault.MailHash(event.Spec.Organization, p.Mail),
-		Traits:   s.traits.Of(firstDate(event), b.IP, p.Mail, p.Name),
+		Person:    encrypted,
+		EmailHash: s.vault.EmailHash(event.Spec.Organization, p.Email),
+		Traits:    s.traits.Of(firstDate(event), b.IP, p.Email, p.Name),
 	}, nil
 }
 

@@ -65,7 +65,7 @@ func wantError(t *testing.T, got, want error) {
 	}
 }
 
-func (s *tour) join(id string) storefront.Entry {
+func (s *tour) join(id string) storefront.QueueEntry {
 	entry, err := s.room.Join(s.t.Context(), storefront.Visitor{ID: id, IP: netip.MustParseAddr("192.0.2.1")})
 	if err != nil {
 		s.t.Error(err)
@@ -73,7 +73,7 @@ func (s *tour) join(id string) storefront.Entry {
 	return entry
 }
 
-func (s *tour) wantState(entry storefront.Entry, want holdfast.QueueEntryState) {
+func (s *tour) wantState(entry storefront.QueueEntry, want holdfast.QueueEntryState) {
 	s.t.Helper()
 	if got, err := s.room.Poll(s.t.Context(), entry); err != nil || got.State != want {
 		s.t.Fatalf("the entry is %s, want %s: %v", got.State, want, err)
@@ -98,7 +98,7 @@ func (s *tour) sellToAda(id string) error {
 	stored, err := s.front.EncryptBuyer(ctx, &event, hold.ID, ada())
 	wantError(s.t, err, nil)
 	_, err = c.Sell(ctx, client.SellRequest{Event: s.second, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge,
-		Amount: hold.Amount, Person: stored.Person, MailHash: stored.MailHash, Traits: stored.Traits})
+		Amount: hold.Amount, Person: stored.Person, EmailHash: stored.EmailHash, Traits: stored.Traits})
 	return err
 }
 
@@ -106,11 +106,11 @@ func TestVisitorBuysAnotherDateAndStaffFindTheBuyer(t *testing.T) {
 	s := newTour(t)
 	entry := s.join("17")
 	other := s.join("18")
-	s.wantState(entry, holdfast.EntryWaiting)
+	s.wantState(entry, holdfast.QueueEntryWaiting)
 	wantError(t, s.sellToAda("17"), holdfast.SessionRequired)
 	s.DrawQueue(s.first)
 	s.AdvanceQueue(s.first, 2)
-	s.wantState(entry, holdfast.EntryAdmitted)
+	s.wantState(entry, holdfast.QueueEntryAdmitted)
 	wantError(t, s.sellToAda("17"), nil)
 	_, err := s.room.Poll(t.Context(), entry)
 	wantError(t, err, holdfast.QueueEntryUsed)
@@ -122,7 +122,7 @@ func TestVisitorBuysAnotherDateAndStaffFindTheBuyer(t *testing.T) {
 	if err != nil || len(found.Items) != 1 || found.Items[0].Name != "Ada" {
 		t.Errorf("staff find %+v, %v", found, err)
 	}
-	s.wantState(other, holdfast.EntryAdmitted)
+	s.wantState(other, holdfast.QueueEntryAdmitted)
 	wantError(t, s.sellToAda("18"), holdfast.MailboxOverLimit)
 }
 
@@ -132,10 +132,10 @@ func TestPollRequeuesALateVisitorAndKeepsASessionAlive(t *testing.T) {
 	s.DrawQueue(s.first)
 	s.AdvanceQueue(s.first, 1)
 	s.Advance(11 * time.Second)
-	s.wantState(entry, holdfast.EntryRequeued)
+	s.wantState(entry, holdfast.QueueEntryRequeued)
 	s.AdvanceQueue(s.first, 1)
 	for range 3 {
-		s.wantState(entry, holdfast.EntryAdmitted)
+		s.wantState(entry, holdfast.QueueEntryAdmitted)
 		s.Advance(15 * time.Second)
 	}
 	wantError(t, s.room.Leave(t.Context(), entry), nil)
@@ -144,7 +144,7 @@ func TestPollRequeuesALateVisitorAndKeepsASessionAlive(t *testing.T) {
 
 func TestJoinsShareBatchesAndCanBeRepeated(t *testing.T) {
 	s := newTour(t)
-	entries := make([]storefront.Entry, 500)
+	entries := make([]storefront.QueueEntry, 500)
 	var joining sync.WaitGroup
 	for i := range entries {
 		joining.Go(func() { entries[i] = s.join(fmt.Sprint(i)) })
@@ -152,7 +152,7 @@ func TestJoinsShareBatchesAndCanBeRepeated(t *testing.T) {
 	joining.Wait()
 	text, err := json.Marshal(entries[17])
 	wantError(t, err, nil)
-	var stored storefront.Entry
+	var stored storefront.QueueEntry
 	wantError(t, json.Unmarshal(text, &stored), nil)
 	if again := s.join("17"); !reflect.DeepEqual(again, stored) || again.Network == (holdfast.Trait{}) {
 		t.Errorf("got %+v, and before %+v", again, stored)
@@ -172,7 +172,7 @@ func TestBadInputNamesItsField(t *testing.T) {
 	failures := map[string]error{}
 	_, failures["master-keys-file"] = storefront.New(nil, "")
 	_, failures["id"] = s.room.Join(t.Context(), storefront.Visitor{})
-	_, failures["mail"] = s.front.EncryptBuyer(t.Context(), &event, holdOf(s.first), storefront.Buyer{Name: "Ada"})
+	_, failures["email"] = s.front.EncryptBuyer(t.Context(), &event, holdOf(s.first), storefront.Buyer{Name: "Ada"})
 	_, failures["hold"] = s.front.EncryptBuyer(t.Context(), &event, holdOf(s.second), ada())
 	for field, err := range failures {
 		if failure, ok := errors.AsType[*holdfast.Error](err); !ok || failure.Field != field {

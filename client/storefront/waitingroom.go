@@ -81,9 +81,9 @@ type Visitor struct {
 	Code holdfast.AccessCode // only in a phase that needs one
 }
 
-// Entry is a visitor's queue entry. Store it on your server, for example as JSON: any of your processes can go on with it.
+// QueueEntry is a visitor's queue entry. Store it on your server, for example as JSON: any of your processes can go on with it.
 // It is not signed, so never take one from a browser.
-type Entry struct {
+type QueueEntry struct {
 	Number  holdfast.QueueNumber
 	Key     holdfast.QueueKey
 	Path    [][32]byte // proves that Key has joined
@@ -91,23 +91,23 @@ type Entry struct {
 }
 
 // Buyer returns the buyer for the visitor's holds. It is holdfast.BuyerOf their ID.
-func (e Entry) Buyer() holdfast.BuyerID { return e.Key.Buyer() }
+func (e QueueEntry) Buyer() holdfast.BuyerID { return e.Key.Buyer() }
 
-func (w *WaitingRoom) ref(e Entry) queue.EntryRef {
+func (w *WaitingRoom) ref(e QueueEntry) queue.EntryRef {
 	return queue.EntryRef{Event: w.event, Number: e.Number, Key: e.Key, Path: e.Path, Network: e.Network}
 }
 
 // Join adds a visitor to the queue. The same ID always gets the same entry, so repeat the call after a failure.
-func (w *WaitingRoom) Join(ctx context.Context, v Visitor) (Entry, error) {
+func (w *WaitingRoom) Join(ctx context.Context, v Visitor) (QueueEntry, error) {
 	if v.ID == "" {
-		return Entry{}, missing("join", "id")
+		return QueueEntry{}, missing("join", "id")
 	}
 	joiner := queue.Joiner{Key: sha256.Sum256([]byte(v.ID)), Network: w.front.traits.Network(w.firstDate, v.IP), Code: v.Code}
 	joined, err := w.joins.Join(ctx, joiner, true)
 	if err != nil {
-		return Entry{}, err
+		return QueueEntry{}, err
 	}
-	return Entry{Number: joined.QueueNumber, Key: joiner.Key, Path: joined.Path, Network: joined.Network}, nil
+	return QueueEntry{Number: joined.QueueNumber, Key: joiner.Key, Path: joined.Path, Network: joined.Network}, nil
 }
 
 // keepsWaiting lists the refusals of a session after which the visitor polls again.
@@ -116,22 +116,22 @@ var keepsWaiting = []holdfast.Outcome{
 }
 
 // Poll returns the state of an entry. When the visitor's turn has come, it starts their session: the state is then
-// holdfast.EntryAdmitted, and Client.Hold accepts Entry.Buyer. A further poll counts as activity, and restarts the session's
+// holdfast.QueueEntryAdmitted, and Client.Hold accepts QueueEntry.Buyer. A further poll counts as activity, and restarts the session's
 // idle time. A visitor who has missed their turn gets a new position. If the visitor has bought or left, the error is
 // holdfast.QueueEntryUsed.
 //
 // Each poll is a read at a node. With a large crowd, read Queue once a second, and poll a drawn entry again only when
 // CalledUpTo has passed its Position. Only Queue tells waiting visitors that the queue is over.
-func (w *WaitingRoom) Poll(ctx context.Context, e Entry) (holdfast.QueueEntry, error) {
+func (w *WaitingRoom) Poll(ctx context.Context, e QueueEntry) (holdfast.QueueEntry, error) {
 	c := w.front.client
 	status, err := queue.ReadEntry(ctx, c, w.ref(e), client.AllowStale())
 	if err != nil {
 		return status, err
 	}
 	switch status.State {
-	case holdfast.EntryWaiting, holdfast.EntryRequeued, holdfast.EntrySessionExpired:
+	case holdfast.QueueEntryWaiting, holdfast.QueueEntryRequeued, holdfast.QueueEntrySessionExpired:
 		return status, nil
-	case holdfast.EntryFinished, holdfast.EntryLeft:
+	case holdfast.QueueEntryFinished, holdfast.QueueEntryLeft:
 		return status, &holdfast.Refusal{Op: "poll", Outcome: holdfast.QueueEntryUsed}
 	}
 	if _, err := queue.StartSession(ctx, c, w.ref(e)); err != nil {
@@ -144,6 +144,6 @@ func (w *WaitingRoom) Poll(ctx context.Context, e Entry) (holdfast.QueueEntry, e
 }
 
 // Leave gives up an entry for good, and ends its session, so that the next visitor is called sooner.
-func (w *WaitingRoom) Leave(ctx context.Context, e Entry) error {
+func (w *WaitingRoom) Leave(ctx context.Context, e QueueEntry) error {
 	return queue.Leave(ctx, w.front.client, w.ref(e))
 }

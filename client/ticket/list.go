@@ -35,8 +35,8 @@ func NewList(from organizer.DoorList) (*List, error) {
 		}
 		ref.Check = listed.Check
 		ref.Version = listed.Version
-		t := &holdfast.DoorTicket{Ref: ref, Extra: listed.Voucher, Tier: holdfast.TierIndex(listed.Tier),
-			Status: statusOf(listed.Refusal), PassedOnVersion: listed.PassedOnVersion, Inside: listed.Door != "",
+		t := &holdfast.DoorTicket{Ref: ref, AddOn: listed.AddOn, Tier: holdfast.TierIndex(listed.Tier),
+			Status: statusOf(listed.Refusal), TransferredVersion: listed.TransferredVersion, Inside: listed.Door != "",
 			ScannedAt: time.Unix(listed.Since, 0)}
 		for _, day := range listed.Days {
 			t.Days = t.Days.With(max(day, 0))
@@ -64,16 +64,16 @@ func nameOf(r holdfast.TicketRef) holdfast.TicketRef {
 	return holdfast.TicketRef{Order: r.Order, Number: r.Number}
 }
 
-// Door says where and when a ticket is shown. Name, Out and Vouchers are as in organizer.ScanRequest.
+// Door says where and when a ticket is shown. Name, Out and AddOns are as in organizer.ScanRequest.
 type Door struct {
-	Name     string
-	Out      bool
-	Vouchers bool
-	At       time.Time // zero: now
+	Name   string
+	Out    bool
+	AddOns bool
+	At     time.Time // zero: now
 }
 
 func (l *List) settingOf(door Door) holdfast.ScanSetting {
-	at := holdfast.ScanSetting{Out: door.Out, Vouchers: door.Vouchers, Day: l.dayEnds.DayAt(door.At.UnixMilli())}
+	at := holdfast.ScanSetting{Out: door.Out, AddOns: door.AddOns, Day: l.dayEnds.DayAt(door.At.UnixMilli())}
 	isListed := false
 	for _, entrance := range l.entrances {
 		isThis := strings.EqualFold(entrance.Name, strings.TrimSpace(door.Name))
@@ -106,11 +106,11 @@ func (l *List) Scan(code Ticket, door Door) holdfast.Verdict {
 	defer l.mu.Unlock()
 	t := l.tickets[nameOf(code.TicketRef)]
 	switch {
-	case t == nil && (code.ByHand() || at.Admits != 0):
+	case t == nil && (code.IsManual() || at.Admits != 0):
 		return holdfast.ScanUnknown
 	case t == nil:
-		t = &holdfast.DoorTicket{Ref: code.TicketRef, Extra: code.Extra, Tier: holdfast.AnyTier, Status: holdfast.TicketValid}
-		if !code.Extra {
+		t = &holdfast.DoorTicket{Ref: code.TicketRef, AddOn: code.AddOn, Tier: holdfast.AnyTier, Status: holdfast.TicketValid}
+		if !code.AddOn {
 			t.Days = holdfast.FirstDays(min(len(l.dayEnds), holdfast.DaysMax))
 		}
 		l.tickets[nameOf(code.TicketRef)] = t

@@ -1,7 +1,7 @@
 // Package ticket verifies the codes on tickets, for scanners at the door.
 //
 // A code identifies one version of one ticket, and has no personal data. It is signed, so a Verifier with the public key
-// detects forgeries offline. Whether the ticket has since been refunded, passed on or used is decided by
+// detects forgeries offline. Whether the ticket has since been refunded, transferred or used is decided by
 // organizer.ScanTicket or, without a network, by a List.
 package ticket
 
@@ -17,7 +17,7 @@ import (
 // Ticket is the data encoded in a ticket's QR code.
 type Ticket struct {
 	holdfast.TicketRef
-	Extra bool // a voucher for an extra, such as parking: see ErrVoucher
+	AddOn bool // an add-on, such as parking: see ErrAddOn
 }
 
 // Verifier verifies codes without a network. It is safe for concurrent use.
@@ -40,9 +40,9 @@ func NewVerifier(keys ...ed25519.PublicKey) (*Verifier, error) {
 var (
 	ErrNotATicket = errors.New("this is not a ticket")
 	ErrForged     = errors.New("the ticket is forged, is from another shop, or has a newer key than this scanner")
-	// ErrVoucher means that the code is valid but is for an add-on, such as parking. It is returned with the decoded
+	// ErrAddOn means that the code is valid but is for an add-on, such as parking. It is returned with the decoded
 	// Ticket, so that a car park scanner can accept the code while a door scanner refuses it.
-	ErrVoucher = errors.New("this is a voucher for an extra, and no ticket")
+	ErrAddOn = errors.New("this is an add-on, not valid for entry")
 )
 
 // Verify checks a ticket code's signature and returns the ticket. It cannot know whether the order is still paid.
@@ -53,8 +53,8 @@ func (v *Verifier) Verify(code string) (Ticket, error) {
 		return Ticket{}, ErrNotATicket
 	case !slices.ContainsFunc(v.keys, parsed.SignedBy):
 		return Ticket{}, ErrForged
-	case parsed.Ticket.Extra:
-		return Ticket(parsed.Ticket), ErrVoucher
+	case parsed.Ticket.AddOn:
+		return Ticket(parsed.Ticket), ErrAddOn
 	}
 	return Ticket(parsed.Ticket), nil
 }

@@ -123,7 +123,7 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 	}
 	list, err := ticket.NewList(organizer.DoorList{Event: 7, Tickets: []organizer.DoorTicket{
 		{Ticket: code(1, 0).TicketRef.String(), Check: 9, Refusal: "refunded"},
-		{Ticket: code(2, 2).TicketRef.String(), Check: 9, Version: 2, PassedOnVersion: 1},
+		{Ticket: code(2, 2).TicketRef.String(), Check: 9, Version: 2, TransferredVersion: 1},
 		{Ticket: code(3, 0).TicketRef.String(), Check: 9},
 		{Ticket: code(5, 0).TicketRef.String(), Check: 9, Door: "north"},
 		{Ticket: code(7, 0).TicketRef.String(), Check: 9, Refusal: holdfast.ScanExchanged.String()},
@@ -142,11 +142,11 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 		want holdfast.Verdict
 	}{
 		{code(1, 0), false, holdfast.ScanRefunded},
-		{code(2, 0), false, holdfast.ScanPassedOn},
+		{code(2, 0), false, holdfast.ScanTransferred},
 		{code(2, 1), false, holdfast.ScanReplaced},
 		{code(2, 2), false, holdfast.ScanWelcome},
 		{code(2, 2), false, holdfast.ScanAlreadyIn},
-		{code(2, 0), true, holdfast.ScanPassedOn},
+		{code(2, 0), true, holdfast.ScanTransferred},
 		{code(2, 2), true, holdfast.ScanGoodbye},
 		{code(2, 2), false, holdfast.ScanWelcome},
 		{ofLostOrder, false, holdfast.ScanUnknown},
@@ -192,7 +192,7 @@ func TestListKnowsDaysAndEntrances(t *testing.T) {
 		Tickets: []organizer.DoorTicket{
 			{Ticket: pass.String(), Days: []int{0, 1}},
 			{Ticket: saturday.String(), Tier: 1, Days: []int{1}},
-			{Ticket: camping.String(), Tier: 2, Voucher: true},
+			{Ticket: camping.String(), Tier: 2, AddOn: true},
 		}})
 	if err != nil {
 		t.Fatal(err)
@@ -215,7 +215,7 @@ func TestListKnowsDaysAndEntrances(t *testing.T) {
 		{camping, "Camp site", 17, holdfast.ScanAlreadyIn}, // it has no days
 	} {
 		code := ticket.Ticket{TicketRef: c.ref}
-		code.Extra = c.ref == camping
+		code.AddOn = c.ref == camping
 		if got := list.Scan(code, ticket.Door{Name: c.door, At: friday.Add(c.hours * time.Hour)}); got != c.want {
 			t.Errorf("scan %d: %s, want %s", i, got, c.want)
 		}

@@ -34,32 +34,32 @@ import (
 var cancelledOrders = flag.Int("cancelled-orders", soak.Pick(200, 1000),
 	"orders in TestCancellationSurvivesAKilledFrontend")
 
-// mailingShop is a test fixture that sells the event "gig". It runs one node and two frontends as separate processes,
-// plus a payment sandbox and a mail server.
-type mailingShop struct {
+// emailingShop is a test fixture that sells the event "gig". It runs one node and two frontends as separate processes,
+// plus a payment sandbox and an email server.
+type emailingShop struct {
 	*shell
 	*localcluster.Shop
 	dir    string
 	local  *localcluster.Cluster
 	client *client.Client
-	mails  *mailtest.Server
+	emails *mailtest.Server
 	http   *http.Client
 }
 
-func newMailingShop(t *testing.T, places int, changes ...func(*sandbox.Config)) *mailingShop {
+func newEmailingShop(t *testing.T, capacity int, changes ...func(*sandbox.Config)) *emailingShop {
 	startsProcesses(t)
-	mails := mailtest.New(t)
-	s := newShopWithMailServer(t, places, fmt.Sprintf("host: %s\nport: %d", mails.Host, mails.Port), changes...)
-	s.mails = mails
+	emails := mailtest.New(t)
+	s := newShopWithEmailServer(t, capacity, fmt.Sprintf("host: %s\nport: %d", emails.Host, emails.Port), changes...)
+	s.emails = emails
 	return s
 }
 
-// newShopWithMailServer takes the lines of the section smtp that name the server.
-func newShopWithMailServer(t *testing.T, places int, server string, changes ...func(*sandbox.Config)) *mailingShop {
+// newShopWithEmailServer takes the lines of the section smtp that name the server.
+func newShopWithEmailServer(t *testing.T, capacity int, server string, changes ...func(*sandbox.Config)) *emailingShop {
 	// A pool can have connections that it has never used. The sandbox closes those after 10 s, and a payment that is sent
 	// on one at that moment is not repeated, so the pool must close them first.
 	pool := &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: 2 * time.Second}
-	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), http: &http.Client{Transport: pool}}
+	s := &emailingShop{shell: &shell{t: t}, dir: t.TempDir(), http: &http.Client{Transport: pool}}
 	s.local, s.client = startCluster(t, localcluster.Config{Dir: s.dir, Nodes: 1})
 	t.Cleanup(s.http.CloseIdleConnections)
 	s.endpoints = strings.Join(s.local.Endpoints(), ",")
@@ -68,8 +68,8 @@ title: Gig
 currency: eur
 checkout: {mode: test, account: %s}
 tiers: [{name: all, price: 20}]
-sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAccount, places))
-	mail := writeFile(t, s.dir, "mail.yaml", server+"\ntls: none\nfrom: shop@example.org")
+sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAccount, capacity))
+	mail := writeFile(t, s.dir, "email.yaml", server+"\ntls: none\nfrom: shop@example.org")
 	s.must("event", "apply", "-f", event)
 	s.must("event", "open", "gig")
 	bank := localcluster.SandboxConfig(1, 0)
@@ -77,7 +77,7 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 		change(&bank)
 	}
 	var err error
-	s.Shop, err = s.local.StartShop(localcluster.ShopConfig{Sandbox: bank, Flags: []string{"--mail-config", mail}})
+	s.Shop, err = s.local.StartShop(localcluster.ShopConfig{Sandbox: bank, Flags: []string{"--email-config", mail}})
 	must(t, err)
 	t.Cleanup(func() { _ = s.Shop.Close() })
 	must(t, s.Ready(t.Context(), "gig"))
@@ -85,7 +85,7 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 }
 
 // buy buys one ticket as buyer number n, whose email address is zorblax<n>@example.org.
-func (s *mailingShop) buy(n int, card string) error {
+func (s *emailingShop) buy(n int, card string) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
 	defer cancel()
 	v := visitor.New(visitor.Config{
@@ -96,7 +96,7 @@ func (s *mailingShop) buy(n int, card string) error {
 	})
 	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    visitor.SeatSelection{General: &visitor.General{Count: 1}},
-		Buyer:    visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"},
+		Buyer:    visitor.Buyer{Email: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"},
 		Provider: s.SandboxURL,
 		Card:     card,
 	})
@@ -105,7 +105,7 @@ func (s *mailingShop) buy(n int, card string) error {
 
 // checkBooksAndPrivacy checks that the payments match the provider's records, and that no buyer's name has leaked into
 // logs, stored files, metrics or the change feed.
-func (s *mailingShop) checkBooksAndPrivacy() {
+func (s *emailingShop) checkBooksAndPrivacy() {
 	report, err := s.Reconcile(s.t.Context(), s.client, client.Named("gig"))
 	if err != nil || len(report.Differences) > 0 {
 		s.t.Errorf("reconciliation: %+v, %v", report.Differences, err)
@@ -140,7 +140,7 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	const buyersAtOnce = 32
 	orders := *cancelledOrders
-	s := newMailingShop(t, orders)
+	s := newEmailingShop(t, orders)
 	var buying sync.WaitGroup
 	failures := make([]error, buyersAtOnce)
 	for i := range failures {
@@ -178,7 +178,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	// Killing the frontend may have caused an email to be sent twice, so count distinct recipients and message ids.
 	informed := map[string]bool{}
 	ids := map[string]bool{}
-	for _, mail := range s.mails.Mails() {
+	for _, mail := range s.emails.Emails() {
 		if header := mail.Message(t).Header; strings.HasSuffix(header.Get("Subject"), " is cancelled") {
 			informed[mail.To[0]] = true
 			ids[header.Get("Message-ID")] = true
@@ -192,12 +192,12 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	s.checkBooksAndPrivacy()
 }
 
-// awaitMail waits for an email with the given recipient and subject. It returns the body and the path of the link in
+// awaitEmail waits for an email with the given recipient and subject. It returns the body and the path of the link in
 // it.
-func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text, link string) {
+func awaitEmail(t *testing.T, server *mailtest.Server, to, subject string) (text, link string) {
 	t.Helper()
-	await(t, "the mail "+subject, patience, func() bool {
-		for _, mail := range server.Mails() {
+	await(t, "the email "+subject, patience, func() bool {
+		for _, mail := range server.Emails() {
 			m := mail.Message(t)
 			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to &&
 				strings.Contains(got, subject) {
@@ -213,24 +213,24 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 
 // A sold-out event is postponed, and a buyer returns a ticket. The seat must be offered to the waitlist even though the
 // bank rejects the refund.
-func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
-	s := newMailingShop(t, 1)
+func TestReturnedTicketReachesTheWaitlistByEmail(t *testing.T) {
+	s := newEmailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_refundFail"))
-	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	awaitEmail(t, s.emails, "zorblax0@example.org", "Your tickets")
 	laptop := newSurferAt(t, s.Addresses[0])
 	phone := newSurferAt(t, s.Addresses[1])
 	buyer := newSurferAt(t, s.Addresses[0])
 	laptop.awaitText("/e/gig/waitlist", "Sold out")
-	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax"}}, "Join the waitlist")
-	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "sent you a link")
-	_, confirm := awaitMail(t, s.mails, "zorblax1@example.org", "Confirm your address")
+	laptop.submit("/waitlist", url.Values{"count": {"1"}, "email": {"zorblax"}}, "Join the waitlist")
+	laptop.submit("/waitlist", url.Values{"count": {"1"}, "email": {"zorblax1@example.org"}}, "sent you a link")
+	_, confirm := awaitEmail(t, s.emails, "zorblax1@example.org", "Confirm your address")
 	phone.awaitText(confirm, "Confirm your address")
 	phone.submit("/waitlist", url.Values{}, "on the waitlist")
 	laptop.awaitText("/e/gig/waitlist", "You're next")
 	s.must("person", "erase", "gig", "--abandoned")
 
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")
-	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
+	text, order := awaitEmail(t, s.emails, "zorblax0@example.org", "New date")
 	mustContain(t, text, "18 September 2098, 20:00 instead of", "17 September 2098") // the new date and the deadline
 	code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml"))
 	if code == exitOK ||
@@ -239,13 +239,13 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	}
 	buyer.awaitText(order, "Confirm your email address") // this is not the browser in which the ticket was bought
 	buyer.awaitText(strings.Replace(order, "?", "/verify?", 1), "Send me a code")
-	buyer.submit("/verify", url.Values{"mail": {"zorblax0@example.org"}}, "We have sent a code")
-	text, _ = awaitMail(t, s.mails, "zorblax0@example.org", "Your confirmation code")
+	buyer.submit("/verify", url.Values{"email": {"zorblax0@example.org"}}, "We have sent a code")
+	text, _ = awaitEmail(t, s.emails, "zorblax0@example.org", "Your confirmation code")
 	confirmation := regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).FindString(text)
 	buyer.submit("/verify", url.Values{"code": {confirmation}}, "Return my tickets")
 	buyer.submit("/return", url.Values{}, "The tickets are no longer valid.")
 
-	_, offer := awaitMail(t, s.mails, "zorblax1@example.org", "available for you")
+	_, offer := awaitEmail(t, s.emails, "zorblax1@example.org", "available for you")
 	laptop.awaitText("/e/gig/waitlist", "These seats are reserved for you")
 	phone.awaitText(offer[:len(offer)-6]+"AAAAAA", "Show my offer")
 	phone.submit("/offer", url.Values{}, "not_found")
@@ -264,10 +264,10 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s.checkBooksAndPrivacy()
 }
 
-func TestChangesForBuyersAreConfirmedAndMailed(t *testing.T) {
-	s := newMailingShop(t, 1)
+func TestChangesForBuyersAreConfirmedAndEmailed(t *testing.T) {
+	s := newEmailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_visa"))
-	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	awaitEmail(t, s.emails, "zorblax0@example.org", "Your tickets")
 	refused := func(field string, args ...string) {
 		t.Helper()
 		code, _, errs := s.run(args...)
@@ -278,32 +278,32 @@ func TestChangesForBuyersAreConfirmedAndMailed(t *testing.T) {
 	refused("starts", "event", "postpone", "gig", "--starts", "2098-09-18 20:00")
 	refused("venue.name", "event", "venue", "gig", "--name", "Old Barn")
 	s.must("event", "venue", "gig", "--name", "Old Barn", "--yes")
-	text, _ := awaitMail(t, s.mails, "zorblax0@example.org", "New venue")
+	text, _ := awaitEmail(t, s.emails, "zorblax0@example.org", "New venue")
 	mustContain(t, text, "Old Barn")
 
 	file := filepath.Join(s.dir, "gig.yaml") // it still has the first venue
 	_, plan, _ := s.run("event", "plan", "-f", file)
-	mustContain(t, plan, "needs a confirmation", `venue.name: "Old Barn" becomes`, "every buyer gets a mail")
+	mustContain(t, plan, "needs a confirmation", `venue.name: "Old Barn" becomes`, "every buyer gets an email")
 	refused("venue.name", "event", "apply", "-f", file)
 	s.must("event", "apply", "-f", file, "--yes")
 	s.must("event", "plan", "-f", file)
 }
 
-func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
-	s := newMailingShop(t, 1)
+func TestCorrectedAddressRevokesTheEmailedLink(t *testing.T) {
+	s := newEmailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_visa"))
-	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	_, old := awaitEmail(t, s.emails, "zorblax0@example.org", "Your tickets")
 	buyer := newSurferAt(t, s.Addresses[0])
 	stranger := newSurferAt(t, s.Addresses[1])
 	buyer.awaitText(old, "QR code of the ticket")
-	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
+	buyer.submit("/email", url.Values{"email": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
 	withStdin(t, "zorblax1@example.org\n")
 	order := regexp.MustCompile(`ord_\w+`).FindString(old)
-	s.must("order", "resend", "gig", order, "--mail", "--master-keys-file", s.local.SecretFile())
-	if notice, link := awaitMail(t, s.mails, "zorblax0@example.org", "new email address"); link != "" {
+	s.must("order", "resend", "gig", order, "--email", "--master-keys-file", s.local.SecretFile())
+	if notice, link := awaitEmail(t, s.emails, "zorblax0@example.org", "new email address"); link != "" {
 		t.Errorf("the notice to the old address has a link: %s", notice)
 	}
-	_, link := awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
+	_, link := awaitEmail(t, s.emails, "zorblax1@example.org", "Your tickets")
 	var codes []string
 	for _, path := range []string{old, link} {
 		stranger.read(stranger.Get(stranger.site +
@@ -343,14 +343,14 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	order := run("operator", "", "order invoice hall "+hold, `ord_\w+`)
 	must(t, s.login("sam", "sam@example.org"))
 
-	run("sam", "ann\nAnn", "order change hall --mail --name "+order, "not an email address")
-	run("sam", "ann@example.org\nAnn Müller", "order change hall --mail --name "+order, "Ann Müller")
-	awaitMail(t, s.mails, "ann@example.org", "Your tickets")
+	run("sam", "ann\nAnn", "order change hall --email --name "+order, "not an email address")
+	run("sam", "ann@example.org\nAnn Müller", "order change hall --email --name "+order, "Ann Müller")
+	awaitEmail(t, s.emails, "ann@example.org", "Your tickets")
 	run("sam", "muller", "order find hall --name", order+".*Ann Müller")
 	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Floor; Gallery")
-	awaitMail(t, s.mails, "ann@example.org", "Your new seats")
+	awaitEmail(t, s.emails, "ann@example.org", "Your new seats")
 	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, 0.00 EUR, refunded")
-	run("operator", "", "event watch hall --once", "1 of 3 tickets sold, 0 held, 2 free") // one is blocked
+	run("operator", "", "event watch hall --once", "1 of 3 tickets sold, 0 held, 2 available") // one is blocked
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
 	run("sam", "", "order list hall", `^ORDER.*\n`+order+`.*Ann Müller\n$`)
@@ -358,22 +358,22 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order list hall --state refunded", `^ORDER.*\n$`)
 	run("sam", "", "event cancel hall --yes", "your role does not allow")
 	run("sam", "ann miller", "order search", `hall .*~Ann Müller`)
-	run("sam", "", "order history hall "+order, `Moved from Floor to Gallery .*acme/sam@example.org`)
+	run("sam", "", "order history hall "+order, `Reseated from Floor to Gallery .*acme/sam@example.org`)
 	run("operator", "", "audit list hall",
 		`(?s)sam@example.org +correct_person[^\n]*new_address.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }
 
-// Running frontends must keep selling and refunding after the event moves to a shard that was added after they started.
-func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
-	s := newMailingShop(t, 2)
+// Running frontends must keep selling and refunding after the event migrates to a shard that was added after they started.
+func TestOrdersAreSoldAndRefundedAfterAMigrationToANewShard(t *testing.T) {
+	s := newEmailingShop(t, 2)
 	must(t, s.buy(0, "pm_card_visa"))
-	_, order := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	_, order := awaitEmail(t, s.emails, "zorblax0@example.org", "Your tickets")
 	s.must("cluster", "shards", "add")
 	s.must("event", "pause", "gig")
-	s.must("event", "move", "gig", "--shard", "2")
+	s.must("event", "migrate", "gig", "--shard", "2")
 	s.must("event", "open", "gig")
 	must(t, s.buy(1, "pm_card_visa"))
-	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
+	awaitEmail(t, s.emails, "zorblax1@example.org", "Your tickets")
 	s.must("event", "cancel", "gig", "--yes", "--wait")
 	newSurferAt(t, s.Addresses[1]).awaitText(order, "Your order was refunded")
 	for _, payment := range s.Sandbox.Payments() {

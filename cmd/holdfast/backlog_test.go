@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -43,8 +43,8 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 // large backlog of captures, and while a worker drains that backlog at realistic provider rate limits.
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const (
-		backlog = 100_000
-		places  = 200_000
+		backlog  = 100_000
+		capacity = 200_000
 	)
 	_, c := startCluster(b, localcluster.Config{Nodes: 3})
 	spec := eventspec.Spec{
@@ -52,7 +52,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 		Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "a", PriceMinor: 4900}},
 		Sections: []eventspec.Section{
-			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: capacity},
 		},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount},
 	}
@@ -69,8 +69,8 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	// reported in the last 30 seconds, so a run at 80 calls per second would throttle a following run at 1000.
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
-		w, err := settlement.New(ctx,
-			settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
+		w, err := paymentworker.New(ctx,
+			paymentworker.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
 				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 		must(b, err)
 		var running sync.WaitGroup

@@ -30,7 +30,7 @@ func TestBallotVerify(t *testing.T) {
 
 	out := verify(exitOK, file, "--digest", digest, "--receipt", receipt)
 	mustContain(t, out, "the record is valid", "4 with 8 seats", digest+", as noted", "quicknet, round 1000", "position 1, won",
-		"friday, stalls, row A, place 2")
+		"friday, stalls, row A, position 2")
 	if strings.Contains(out, "WARNING") {
 		t.Errorf("nothing is left to warn of in\n%s", out)
 	}

@@ -32,12 +32,12 @@ sections: [{name: Floor, tier: all, capacity: 2}]`)
 	run(
 		"sam",
 		"ann@example.org\nAnn",
-		"order sell hall --general 2 --section Floor --by card --mail --pdf "+s.file("t.pdf"),
+		"order sell hall --general 2 --section Floor --by card --email --pdf "+s.file("t.pdf"),
 		`(?s)Ann.*/o/ord_.*cashier +acme/sam@example.org`,
 	)
 	if !strings.HasPrefix(readFile(t, s.file("t.pdf")), "%PDF") {
 		t.Error("the tickets are no PDF")
 	}
-	awaitMail(t, s.mails, "ann@example.org", "Your tickets")
+	awaitEmail(t, s.emails, "ann@example.org", "Your tickets")
 	run("operator", "", "audit list hall", `acme/sam@example.org.*sell.*card`)
 }

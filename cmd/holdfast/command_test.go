@@ -36,7 +36,7 @@ type shell struct {
 
 func newShell(t *testing.T) *shell { return newShellOn(t, 1) }
 
-// newShellOn returns a shell whose cluster has the given number of members.
+// newShellOn returns a shell whose cluster has the given number of nodes.
 func newShellOn(t *testing.T, members int) *shell {
 	c := testcluster.New(t, testcluster.Config{Members: members, Loopback: true})
 	return &shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")}
@@ -148,13 +148,13 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 		var errs bytes.Buffer
 		ended <- run(ctx, []string{"--endpoints", s.endpoints, "event", "watch", "club", "-o", "json"}, printed, &errs)
 	}()
-	if first := <-printed; !strings.Contains(first, `"full":true,"counts":{"capacity":50,"free":50,`) {
+	if first := <-printed; !strings.Contains(first, `"full":true,"counts":{"capacity":50,"unsold":50,`) {
 		t.Errorf("the output begins with %s", first)
 	}
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	for line := range printed {
 		if strings.Contains(line, `"seats":[{"seat":1,"state":"held"}]`) &&
-			strings.Contains(line, `"free":49,"held":1,`) {
+			strings.Contains(line, `"unsold":49,"held":1,`) {
 			break
 		}
 	}
@@ -182,7 +182,7 @@ func TestClusterTransfer(t *testing.T) {
 	s := newShellOn(t, 3)
 	for i, address := range s.cluster.Endpoints() {
 		to := fmt.Sprint("n", i+1)
-		got := field(t, s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"), "leader")
+		got := field(t, s.must("cluster", "transfer-leadership", "--shard", "1", "--to", to, "-o", "json"), "leader")
 		if got != to ||
 			s.cluster.Leader() != address {
 			t.Errorf("%s should lead; the command printed %q, and %s leads", to, got, s.cluster.Leader())
@@ -212,8 +212,8 @@ func TestExitCodesAndErrors(t *testing.T) {
 		{"bad-id", []string{"hold", "show", "club", "hold_1"}, exitUsage},
 		{"no-file", []string{"event", "apply", "-f", "testdata/nothing.yaml"}, exitUsage},
 		{"bad-file", []string{"event", "apply", "-f", "testdata/bad.yaml"}, exitUsage},
-		{"no-target", []string{"cluster", "transfer", "--shard", "1"}, exitUsage},
-		{"no-member", []string{"cluster", "transfer", "--shard", "1", "--to", "n9"}, exitNotFound},
+		{"no-target", []string{"cluster", "transfer-leadership", "--shard", "1"}, exitUsage},
+		{"no-member", []string{"cluster", "transfer-leadership", "--shard", "1", "--to", "n9"}, exitNotFound},
 		{"no-event", []string{"event", "show", "nothing"}, exitNotFound},
 		{"no-hold", []string{"hold", "show", "club", nobody}, exitNotFound},
 		{"no-order", []string{"order", "show", "club", "ord" + strings.TrimPrefix(nobody, "hold")}, exitNotFound},
@@ -339,7 +339,7 @@ func TestSeatsAreBlockedAndUnblocked(t *testing.T) {
 	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
 	out := s.must("event", "block", "club", "Stalls/A", "Stalls/B/4", "-o", "json") // a row of ten seats and one more
-	mustContain(t, out, `"blocked": 11`, `"free": 39`)
+	mustContain(t, out, `"blocked": 11`, `"unsold": 39`)
 	s.exits(exitDenied, "hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	s.prints(exitOK, `"changed": 1`, "event", "unblock", "club", "Stalls/A/2", "-o", "json")
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
@@ -348,16 +348,16 @@ func TestSeatsAreBlockedAndUnblocked(t *testing.T) {
 }
 
 // These commands have no code but their rows and handlers.
-func TestHoldsAndPicturesComeFromTheirRows(t *testing.T) {
+func TestHoldsAndImagesComeFromTheirRows(t *testing.T) {
 	s := newShell(t)
 	s.applies(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1), exitOK, "")
-	var picture bytes.Buffer
-	must(t, png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
-	s.must("event", "set-picture", "gala", "--file", tempFile(t, picture.String()))
-	saved := filepath.Join(t.TempDir(), "picture")
-	s.must("event", "picture", "gala", "--file", saved)
-	if readFile(t, saved) != picture.String() {
-		t.Error("the downloaded picture differs")
+	var img bytes.Buffer
+	must(t, png.Encode(&img, image.NewGray(image.Rect(0, 0, 4, 3))))
+	s.must("event", "set-image", "gala", "--file", tempFile(t, img.String()))
+	saved := filepath.Join(t.TempDir(), "image")
+	s.must("event", "image", "gala", "--file", saved)
+	if readFile(t, saved) != img.String() {
+		t.Error("the downloaded image differs")
 	}
 
 	s.must("event", "open", "gala")

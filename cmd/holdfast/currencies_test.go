@@ -167,8 +167,8 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			// data-amount must equal the payment's amount in Stripe's units, or Stripe rejects the payment form.
 			mustContain(t, page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
 			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{
-				"mail": "ann@example.org",
-				"name": "Ann",
+				"email": "ann@example.org",
+				"name":  "Ann",
 			})
 			entries := s.bank.Payments()
 			entry := entries[len(entries)-1]

@@ -227,7 +227,7 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 	}
 	for _, f := range s.frontends {
 		if !localcluster.RespondsOK(s.t.Context(), f) {
-			s.t.Errorf("%s is not ready, although a member answers", f)
+			s.t.Errorf("%s is not ready, although a node answers", f)
 		}
 	}
 	must(s.t, other.Start())

@@ -205,7 +205,7 @@ oidc: {issuer: %q, client_id: tickets, client_secret_file: secret}
 captcha: {verify_url: %q, secret_file: secret, site_key: k, script: "https://captcha.example.org/api.js", class: captcha}
 notify: {allow_private: true, endpoints: [{url: %q, secret_files: [hook-secret], allow_private: true}]}
 `, d.startSMTP(), issuer, captcha, receiver))
-	d.open(self, "", "--settings settings.yaml --mail smtp --drand-relays "+d.startService(&d.drandDown, drandtest.Relay))
+	d.open(self, "", "--settings settings.yaml --email smtp --drand-relays "+d.startService(&d.drandDown, drandtest.Relay))
 	d.do("organization set acme --payment-accounts acct_sandbox")
 	key := find(t, `(?m)^(\S{30,})$`, d.do("api-key create acme shop owner"))
 	owner := &organizer.Client{URL: d.frontends[0].URL(), Token: key}
@@ -243,7 +243,7 @@ func (d *dependencyDrill) startService(down *atomic.Bool, handler http.HandlerFu
 
 // startSMTP starts an email server behind a proxy, which drops its connections while smtpDown is set.
 func (d *dependencyDrill) startSMTP() (port int) {
-	var server localcluster.MailServer
+	var server localcluster.EmailServer
 	config := filepath.Join(d.dir, "smtp.yaml")
 	must(d, server.Start(config))
 	d.Cleanup(server.Close)

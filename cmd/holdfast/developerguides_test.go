@@ -37,7 +37,7 @@ func guideBlocks(t *testing.T, page string, languages ...string) map[string][]st
 
 // nameOrganization does what the link of a new shop asks for.
 func (r *guideReader) nameOrganization(name string) {
-	newSurfer(r.t).open(http.StatusOK, r.setup, "organization", name, "mail", "olga@example.org")
+	newSurfer(r.t).open(http.StatusOK, r.setup, "organization", name, "email", "olga@example.org")
 }
 
 // TestGoGuide builds one program of the examples that the Go guide shows and links, with only the ports changed. It runs
@@ -66,7 +66,7 @@ func TestGoGuide(t *testing.T) {
 	writeFile(t, r.home, "probe.yaml", strings.Replace(paidEvent, "main", "acct_sandbox", 1))
 	r.run("holdfast event apply -f probe.yaml")
 	await(t, "the frontend takes money", time.Minute, func() bool {
-		return !strings.Contains(r.run("holdfast event check gala || [ $? = 3 ]"), "no frontend") || sleep(200*time.Millisecond)
+		return !strings.Contains(r.run("holdfast event check gala || [ $? = 3 ]"), "no payment provider") || sleep(200*time.Millisecond)
 	})
 
 	out := r.run(strings.Join(blocks["sh"], "") + "./shop")
@@ -78,7 +78,7 @@ func TestGoGuide(t *testing.T) {
 		"! recital: ", "checkout: is missing")
 }
 
-// TestNotificationsGuide starts a shop with the files of two guides, for a local mail server and a local receiver of
+// TestNotificationsGuide starts a shop with the files of two guides, for a local email server and a local receiver of
 // webhooks. An order must reach both, and its webhook must have every field that the guide prints.
 func TestNotificationsGuide(t *testing.T) {
 	blocks := guideBlocks(t, "developers/notifications.md", "yaml", "json")
@@ -112,7 +112,7 @@ func TestNotificationsGuide(t *testing.T) {
 		"port: 587", fmt.Sprint("port: ", smtp.Port), "https://shop.example.org", receiver.URL,
 		"allow_private: false", "allow_private: true")
 	r := newGuideReaderWith(t, []string{
-		"--mail-config", tempFile(t, local.Replace(blocks["yaml"][0])+"ca_file: "+smtp.CAFile+"\n"),
+		"--email-config", tempFile(t, local.Replace(blocks["yaml"][0])+"ca_file: "+smtp.CAFile+"\n"),
 		"--notify-config", tempFile(t, local.Replace(blocks["yaml"][1])),
 	})
 	r.nameOrganization("Acme")
@@ -121,8 +121,8 @@ func TestNotificationsGuide(t *testing.T) {
 	r.run("holdfast event apply -f concert.yaml; holdfast event open spring-concert")
 	r.buy(&newSurfer(t).Client, "spring-concert", "ada@example.org")
 
-	await(t, "the email and the webhook", time.Minute, func() bool { return len(smtp.Mails()) > 0 && len(bodies) > 0 })
-	mustContain(t, string(smtp.Mails()[0].Raw), "<tickets@example.org>", "help@example.org")
+	await(t, "the email and the webhook", time.Minute, func() bool { return len(smtp.Emails()) > 0 && len(bodies) > 0 })
+	mustContain(t, string(smtp.Emails()[0].Raw), "<tickets@example.org>", "help@example.org")
 	body := <-bodies
 	var printed, sent map[string]any
 	must(t, json.Unmarshal([]byte(blocks["json"][0]), &printed))

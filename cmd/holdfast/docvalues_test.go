@@ -162,7 +162,7 @@ func TestDocumentedWordsExist(t *testing.T) {
 					continue
 				}
 				checked++
-				metric := strings.TrimPrefix(strings.TrimPrefix(word[1], "holdfast_frontend_"), "holdfast_settlement_")
+				metric := strings.TrimPrefix(strings.TrimPrefix(word[1], "holdfast_frontend_"), "holdfast_payment_worker_")
 				if !known[word[1]] && !known[metric] {
 					t.Errorf("%s: nothing in the program is called %q", file, word[1])
 				}
@@ -274,7 +274,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		least         int
 		code          bool // true if the row must start with the exact name in backticks
 	}{
-		{"internal/payment/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
+		{"internal/payment/paymentworker/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
 		{"cmd/internal/clusterstatus/health.go", `problem\(\s*"([^":]*)`, 8, false},
 	} {

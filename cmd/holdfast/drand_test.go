@@ -23,7 +23,7 @@ func TestSettingsCheckTriesEachRelay(t *testing.T) {
 	}{
 		{wrong, wrong + ": the relay answered with status 404", exitUnhealthy},
 		{wrong + ", " + good, "1 of 2 relays work; " + wrong, exitOK},
-		{"nowhere, " + good, "is not the address of a relay", exitUnhealthy},
+		{"nowhere, " + good, "is not the URL of a relay", exitUnhealthy},
 		{"", "no relay is set", exitOK},
 	} {
 		dir := t.TempDir()

@@ -28,7 +28,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		webhook     = "whsec_0123456789abcdef"
 	)
 	free := freeAddresses(t, 2)
-	settlement := free[0]
+	paymentFrontend := free[0]
 	edge := free[1]
 	bank, err := sandbox.New(sandbox.Config{
 		Account:        localcluster.ShopAccount,
@@ -58,9 +58,9 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 			localcluster.FrontendConfig{Name: name, Address: address, Role: role, Flags: flags})
 		must(t, err)
 	}
-	start("money", settlement, identity.Settlement,
+	start("money", paymentFrontend, identity.Payment,
 		"--payments-key-file", s.file("key"), "--payments-webhook-file", s.file("webhook"))
-	start("edge", edge, identity.Edge, "--settlement", "http://"+settlement)
+	start("edge", edge, identity.Edge, "--payment-frontends", "http://"+paymentFrontend)
 
 	s.write("event.yaml",
 		dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\nsections: [{name: floor, tier: seat, capacity: 9}]\ncheckout: {mode: test, account: "+localcluster.ShopAccount+"}\n")
@@ -68,7 +68,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	s.prints("operator", "event open hall", exitOK, "")
 	await(t, "the frontends start", localcluster.StartTimeout, func() bool {
 		return localcluster.RespondsOK(t.Context(), "http://"+edge+"/api/v1/events/hall") &&
-			localcluster.RespondsOK(t.Context(), "http://"+settlement+"/readyz")
+			localcluster.RespondsOK(t.Context(), "http://"+paymentFrontend+"/readyz")
 	})
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -37,7 +37,7 @@ func exitCodesTopic() *cobra.Command {
     1  another error; see the message
     2  wrong flag, argument or field of a file; nothing was changed
     3  the command worked, but found a problem, or "event plan" found changes
-    4  there is no such event, hold, order, payment, effect or member
+    4  there is no such event, hold, order, payment, effect or node
     5  refused: sold out, held by another buyer, expired, or in the wrong state; nothing was changed
     6  unavailable: no leader, no quorum or overload; or the outcome is unknown, and the message has the id to repeat with
     7  denied: the hold or seat is not for this buyer
@@ -122,7 +122,7 @@ type errorOutput struct {
 	Command        string           `json:"command,omitempty"`
 	Hold           string           `json:"hold,omitempty"`
 	Unavailable    []organizer.Seat `json:"unavailable_seats,omitempty"` // requested seats that are already taken
-	Alternatives   []organizer.Seat `json:"alternatives,omitempty"`      // free seats near the requested ones
+	Alternatives   []organizer.Seat `json:"alternatives,omitempty"`      // available seats near the requested ones
 	RemainingLimit int              `json:"remaining_limit,omitempty"`
 	RetryAfter     int64            `json:"retry_after_ms,omitempty"`
 }

@@ -42,7 +42,7 @@ A plan can be a file of its own, which many events name as ` + "`venue.plan`" + 
 
 ` + "```yaml\n%s```" + `
 
-Seats on two sides of an aisle are not adjacent: best available seats never cross it. Buyers see the hall as it is drawn.
+Seats on two sides of an aisle are not adjacent: best available seats never cross it. Buyers see the seat map as it is drawn.
 Without ` + "`at` or `positions`" + ` the map shows the order of the sections.
 
 Wheelchair spaces and the seats beside them are sold from the same start and at the same price as others, to everyone who

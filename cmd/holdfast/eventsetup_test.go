@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -31,7 +31,7 @@ func (s *shell) applies(file string, want int, text string) {
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
-	if _, err := settlement.Lease(s.t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := paymentworker.Lease(s.t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -54,7 +54,7 @@ func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	s.must("event", "open", "harbour-arena-last-night")
 
 	s.applies(paidEvent, exitOK,
-		"checkout.account: is main in mode test, but the frontends take money for account acct_sandbox in mode test")
+		"checkout.account: is main in mode test, but this site accepts payments for account acct_sandbox in mode test")
 	s.prints(exitUsage, "checkout.account", "event", "open", "gala")
 	missing := strings.Replace(paidEvent, "checkout: {mode: test, account: main}\n", "", 1)
 	s.must("event", "apply", "-f", tempFile(t, missing))
@@ -162,27 +162,27 @@ func TestSeatsMoveBetweenAllocations(t *testing.T) {
 	s.applies(file, exitOK, "change their allocation; their buyers keep them: Hall, row A, seat 7")
 }
 
-func TestFreeSeatsCanChangeDuringTheSale(t *testing.T) {
+func TestAvailableSeatsCanChangeDuringTheSale(t *testing.T) {
 	const (
 		parking = "{name: Parking, price: 8, stock: 5}"
 		drink   = "{name: Drink, price: 3, stock: 5}"
 	)
 	s := newShell(t)
-	file := paidEvent + "extras: [" + drink + ", " + parking + "]\n"
+	file := paidEvent + "add_ons: [" + drink + ", " + parking + "]\n"
 	s.applies(file, exitOK, "")
 	s.must("event", "open", "gala")
-	s.must("hold", "create", "gala", "--seat", "Hall/A/1", "--extra", "Parking=2")
+	s.must("hold", "create", "gala", "--seat", "Hall/A/1", "--add-on", "Parking=2")
 	file = strings.NewReplacer("tiers: [", "tiers: [{name: cheap, price: 5}, ", drink+", ", "", "stock: 5", "stock: 3",
 		`"A-E x 44"`, `["A-D x 44", {row: E, seats: 101-144, tier: cheap}]`).Replace(file)
 	s.applies(file, exitOK, "")
-	s.prints(exitOK, "13.00 EUR", "hold", "create", "gala", "--seat", "Hall/E/101", "--extra", "Parking=1")
-	for _, extra := range []string{"Parking=1", "Drink=1"} {
-		s.prints(exitConflict, "not enough of this extra", "hold", "create", "gala", "--best", "1", "--extra", extra)
+	s.prints(exitOK, "13.00 EUR", "hold", "create", "gala", "--seat", "Hall/E/101", "--add-on", "Parking=1")
+	for _, addOn := range []string{"Parking=1", "Drink=1"} {
+		s.prints(exitConflict, "not enough of this add-on", "hold", "create", "gala", "--best", "1", "--add-on", addOn)
 	}
 	s.applies(s.must("event", "show", "gala", "-o", "yaml"), exitOK, "")
 	s.prints(exitOK, "version 3", "event", "show", "gala") // one version each for creating, publishing and changing it
 	s.applies(strings.Replace(file, "tier: cheap", "tier: a", 1), exitConflict, "Hall, row E, seat 101")
-	s.applies(strings.Replace(file, "101-144", "1-44", 1), exitConflict, "move or refund them first")
+	s.applies(strings.Replace(file, "101-144", "1-44", 1), exitConflict, "reseat or refund them first")
 	s.applies(strings.Replace(file, "stock: 3", "stock: 2", 1), exitConflict, "Parking")
 }
 
@@ -285,7 +285,7 @@ func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 
 // The test loads the seating plans of two real venues: a handball arena, and a theatre with Roman row numbers. Held
 // seats must get the right labels.
-func TestRealHallsSellFromTheirFiles(t *testing.T) {
+func TestRealVenuesSellFromTheirFiles(t *testing.T) {
 	head, _, _ := strings.Cut(paidEvent, "sections:")
 	s := newShell(t)
 	file := head + `sections:
@@ -321,7 +321,7 @@ func TestWheelchairSpacesAreReleasedAfterSeatsWereRemoved(t *testing.T) {
 }
 
 // This test imports a theatre from a CSV file with one line per seat, and checks that the seats keep their labels.
-func TestImportedHallSellsWithItsLabels(t *testing.T) {
+func TestImportedSeatingPlanSellsWithItsLabels(t *testing.T) {
 	list := "section,row,seat,tier,access\n" + strings.Repeat("Pit,,,a,\n", 100)
 	for _, row := range "ABCDEFGHIJKL" {
 		for seat := 1; seat <= 24; seat++ {

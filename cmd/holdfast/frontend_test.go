@@ -118,7 +118,7 @@ func TestFrontendRunServesUntilStopped(t *testing.T) {
 }
 
 // The waiting room and the seat map must keep working while the payment provider is down. Once the provider is back,
-// the frontend must finish all pending background tasks. No mail server or webhook is configured here, so those tasks
+// the frontend must finish all pending background tasks. No email server or webhook is configured here, so those tasks
 // must simply be marked as done.
 func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 	s := newPaidShell(t)
@@ -150,14 +150,14 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		f.get("/metrics") != http.StatusNotFound {
 		t.Error("the frontend does not serve without the payment provider")
 	}
-	mustContain(t, f.said.String(), "payment provider does not", "no mails are sent")
+	mustContain(t, f.said.String(), "payment provider does not", "no emails are sent")
 	f.until("only the capture waits for the provider", func() bool { return owed() == 1 })
 	up.Store(true)
 	f.until("no payment work is pending", func() bool { return owed() == 0 })
 	for kind, count := range map[string]string{"capture": "1", "receipt": "1", "notify": "2"} { // sold, and captured
 		f.until("each "+kind+" is counted", func() bool {
 			_, counters := monitoring.read("/metrics")
-			return strings.Contains(counters, `holdfast_settlement_effects_total{end="acknowledged",kind="`+kind+`"} `+count)
+			return strings.Contains(counters, `holdfast_payment_worker_effects_total{end="acknowledged",kind="`+kind+`"} `+count)
 		})
 	}
 	if got := f.stop(); got != exitOK {
@@ -180,8 +180,8 @@ func TestFrontendRunRefusesWrongFlags(t *testing.T) {
 		{free + "--listen 0.0.0.0:0", "--tls-cert"},
 		{free + "--trusted-proxies 10.0.0", "10.0.0"},
 		{free + "--tls-cert x", "--tls-key"},
-		{free + "--mail pigeon", "pigeon"},
-		{free + "--mail smtp", "--mail-config"},
+		{free + "--email pigeon", "pigeon"},
+		{free + "--email smtp", "--email-config"},
 		{free + "--settings /nowhere", "settings"},
 	} {
 		code, _, errs := execute(t, strings.Fields(start+c.flags)...)

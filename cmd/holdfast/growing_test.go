@@ -25,7 +25,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/join"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
@@ -92,7 +92,7 @@ func purchase(ctx context.Context, shop, bank string, n int64) error {
 	})
 	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    visitor.SeatSelection{Best: &visitor.Best{Count: 1}},
-		Buyer:    visitor.Buyer{Mail: fmt.Sprint("b", n, "@example.org"), Name: "Ada"},
+		Buyer:    visitor.Buyer{Email: fmt.Sprint("b", n, "@example.org"), Name: "Ada"},
 		Provider: bank,
 	})
 	return err
@@ -103,7 +103,7 @@ func openBigEvent(t *testing.T, m guideMachine) {
 title: Big
 venue: {name: Arena, time_zone: Europe/London}
 starts: 2031-03-14 19:30
-contact: {name: Box office, mail: tickets@example.org}
+contact: {name: Box office, email: tickets@example.org}
 currency: gbp
 tiers: [{name: Floor, price: "12.00"}]
 sections: [{name: Floor, tier: Floor, rows: "A-T x 50"}]
@@ -115,11 +115,11 @@ checkout: {mode: test, account: acct_sandbox}
 }
 
 // ageCertificate replaces the certificate in dir by one with the same key that has 2 of its 90 days left.
-func ageCertificate(t testing.TB, ca, dir string) {
-	cert, certErr := authority.Installed(dir)
-	block, _ := pem.Decode([]byte(readFile(t, filepath.Join(ca, identity.CAFile))))
+func ageCertificate(t testing.TB, caDir, dir string) {
+	cert, certErr := ca.Installed(dir)
+	block, _ := pem.Decode([]byte(readFile(t, filepath.Join(caDir, identity.CAFile))))
 	signer, signerErr := x509.ParseCertificate(block.Bytes)
-	keys, keysErr := identity.ParseKeys([]byte(readFile(t, filepath.Join(ca, "ca.key"))))
+	keys, keysErr := identity.ParseKeys([]byte(readFile(t, filepath.Join(caDir, "ca.key"))))
 	must(t, errors.Join(certErr, signerErr, keysErr))
 	cert.NotBefore = time.Now().AddDate(0, 0, -88)
 	cert.NotAfter = time.Now().AddDate(0, 0, 2)
@@ -208,12 +208,12 @@ func TestGrowingGuide(t *testing.T) {
 		report = string(out)
 		return err == nil || sleep(500*time.Millisecond)
 	})
-	mustContain(t, report, "1 of 3 members")
+	mustContain(t, report, "1 of 3 nodes")
 	awaitPurchases()
 	endSale()
 	buyers.Wait()
 	t.Logf("%d purchases while growing", bought.Load())
-	if m3.dir.Has(servedir.Secrets) || m2.dir.Has(servedir.BackupKey) || m2.dir.Has(servedir.Authority) {
+	if m3.dir.Has(servedir.Secrets) || m2.dir.Has(servedir.BackupKey) || m2.dir.Has(servedir.CA) {
 		t.Error("a machine has got secrets that it does not need")
 	}
 	for _, s := range []*served{s1, s2, s3} {
@@ -239,7 +239,7 @@ func TestGrowingGuide(t *testing.T) {
 
 	s1.kill()
 	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
-	first, err := m2.command(t, "holdfast order find big --mail", "b1@example.org\n").CombinedOutput()
+	first, err := m2.command(t, "holdfast order find big --email", "b1@example.org\n").CombinedOutput()
 	if err != nil || !strings.Contains(string(first), "Ada") {
 		t.Errorf("the order from before the second machine came: %v\n%s", err, first)
 	}
@@ -249,18 +249,18 @@ func TestGrowingGuide(t *testing.T) {
 		return !strings.Contains(m2.output(t, "holdfast cluster members list"), "n1") || sleep(500*time.Millisecond)
 	})
 
-	// The second machine takes over the authority and the backups, and renews the certificate of the third.
+	// The second machine takes over the CA and the backups, and renews the certificate of the third.
 	s2.stop()
 	s2 = watchServe(t, m2.script(t, next("cp ")))
 	s3.stop()
-	ageCertificate(t, m2.dir.Path(servedir.Authority), m3.dir.Identity(identity.Member))
+	ageCertificate(t, m2.dir.Path(servedir.CA), m3.dir.Identity(identity.Member))
 	joinAddress := find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " "))
-	watchServe(t, m3.script(t, strings.Replace(next("holdfast serve --authority"), "10.0.0.2:7500", joinAddress, 1)))
-	if membership, err := m3.dir.Membership(); err != nil || membership.Authority != joinAddress {
-		t.Errorf("the next start would ask %s: %v", membership.Authority, err)
+	watchServe(t, m3.script(t, strings.Replace(next("holdfast serve --ca-address"), "10.0.0.2:7500", joinAddress, 1)))
+	if membership, err := m3.dir.Membership(); err != nil || membership.CAAddress != joinAddress {
+		t.Errorf("the next start would ask %s: %v", membership.CAAddress, err)
 	}
 	await(t, "a renewed certificate", time.Minute, func() bool {
-		cert, err := authority.Installed(m3.dir.Identity(identity.Member))
+		cert, err := ca.Installed(m3.dir.Identity(identity.Member))
 		return err == nil && time.Until(cert.NotAfter) > servedir.CertificateLife/2
 	})
 	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
@@ -277,7 +277,7 @@ func TestGrowingGuide(t *testing.T) {
 		report = string(out)
 		return err == nil || sleep(500*time.Millisecond)
 	})
-	mustContain(t, report, "1 of 3 members")
+	mustContain(t, report, "1 of 3 nodes")
 	must(t, purchase(t.Context(), s4.shop, stripe.URL, started.Add(1)))
 	if len(blocks) > 0 {
 		t.Errorf("not run: %q", blocks)
@@ -311,7 +311,7 @@ func checkEnded(t *testing.T, removed, running guideMachine) {
 		if role == identity.Member {
 			addresses = append(addresses, state.RaftAddress)
 		}
-		if role != identity.Settlement && running.dir.Has(servedir.Authority) {
+		if role != identity.Payment && running.dir.Has(servedir.CA) {
 			addresses = append(addresses, state.JoinAddress)
 		}
 		for _, address := range addresses {
@@ -390,9 +390,9 @@ func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
 	watchServe(t, m.command(t, "holdfast serve", ""))
 	state, err := m.dir.State()
 	must(t, err)
-	own, err := authority.Open(m.dir.Path(servedir.Authority))
+	own, err := ca.Open(m.dir.Path(servedir.CA))
 	must(t, err)
-	foreign, err := authority.Create(other, own.Cluster())
+	foreign, err := ca.Create(other, own.Cluster())
 	must(t, err)
 	stranger := t.TempDir()
 	unknown := t.TempDir()
@@ -401,7 +401,7 @@ func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
 		must(t, err)
 	}
 	writeFile(t, unknown, identity.CAFile, readFile(t, filepath.Join(other, identity.CAFile))+
-		readFile(t, filepath.Join(m.dir.Path(servedir.Authority), identity.CAFile)))
+		readFile(t, filepath.Join(m.dir.Path(servedir.CA), identity.CAFile)))
 	plain, _ := startCluster(t, localcluster.Config{Nodes: 1})
 	for _, c := range []struct{ endpoint, identity, says string }{
 		{state.ClientAddress, "", "TLS certificate is missing"},

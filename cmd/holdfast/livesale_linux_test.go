@@ -33,7 +33,7 @@ import (
 // Values that must not appear in metrics, traces or logs.
 const (
 	liveName    = "Zofia Quillfeather"
-	liveMail    = "quillfeather%d@example.org" // each buyer has a mailbox
+	liveEmail   = "quillfeather%d@example.org" // each buyer has a mailbox
 	liveKey     = "sk_test_00112233445566778899aabb"
 	liveWebhook = "whsec_00112233445566778899aabb"
 	liveSecret  = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
@@ -95,7 +95,7 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 		s.do(line)
 	}
 	s.write("secret", liveSecret)
-	flags := strings.Fields("--log-level info --secret-file secret --trusted-proxies 127.0.0.0/8 --mail log " +
+	flags := strings.Fields("--log-level info --secret-file secret --trusted-proxies 127.0.0.0/8 --email log " +
 		"--payments sandbox --sandbox " + s.bankURL + " --publishable-key pk_test_1 " + frontendFlags)
 	for i, address := range addresses {
 		f, err := s.cluster.StartFrontend(
@@ -237,7 +237,7 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 	}
 	v.SwitchFrontend()
 	_, err = v.PayHold(ctx, h.ID, visitor.Purchase{
-		Buyer:    visitor.Buyer{Name: liveName, Mail: fmt.Sprintf(liveMail, n)},
+		Buyer:    visitor.Buyer{Name: liveName, Email: fmt.Sprintf(liveEmail, n)},
 		Provider: s.bankURL,
 		AfterStep: func(step visitor.Step, _ time.Duration) {
 			if step == visitor.StepPay {

@@ -35,7 +35,7 @@ type site struct {
 	address string // the frontend's base URL
 	cluster *localcluster.Cluster
 	client  *client.Client // has the rights of an operator
-	mails   *mailtest.Server
+	emails  *mailtest.Server
 }
 
 func newSite(t *testing.T) *site {
@@ -46,10 +46,10 @@ func newSite(t *testing.T) *site {
 
 func newSiteWithoutFrontend(t *testing.T) *site {
 	startsProcesses(t)
-	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
+	s := &site{t: t, dir: t.TempDir(), emails: mailtest.New(t)}
 	s.cluster, s.client = startCluster(t, localcluster.Config{Dir: s.dir, Nodes: 1, TLS: true})
-	s.write("mail.yaml", fmt.Sprintf("host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n",
-		s.mails.Host, s.mails.Port, s.mails.CAFile))
+	s.write("email.yaml", fmt.Sprintf("host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n",
+		s.emails.Host, s.emails.Port, s.emails.CAFile))
 	return s
 }
 
@@ -62,7 +62,7 @@ func (s *site) startFrontend() {
 		"--tls-cert", s.file("public.crt"),
 		"--tls-key", s.file("public.key"),
 		"--payments", "none",
-		"--mail-config", s.file("mail.yaml"),
+		"--email-config", s.file("email.yaml"),
 	}})
 	must(s.t, err)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
@@ -143,21 +143,21 @@ func (s *site) transport() *http.Transport {
 
 // login runs "holdfast login" for the named user, and enters the sign-in code from the resulting email.
 func (s *site) login(name, mail string) error {
-	cmd := s.command(name, "login", s.address, "--mail", mail)
+	cmd := s.command(name, "login", s.address, "--email", mail)
 	var output bytes.Buffer
 	cmd.Stdout = &output
 	cmd.Stderr = &output
 	in, err := cmd.StdinPipe()
 	must(s.t, err)
-	before := len(s.mails.Mails())
+	before := len(s.emails.Emails())
 	must(s.t, cmd.Start())
 	code := "AAAAA-BBBBB" // a wrong code, which is entered if no email arrives
 	wait := time.Minute
-	if name == "stranger" { // an unknown user gets no mail
+	if name == "stranger" { // an unknown user gets no email
 		wait = 5 * time.Second
 	}
 	for began := time.Now(); time.Since(began) < wait; {
-		if all := s.mails.Mails(); len(all) > before {
+		if all := s.emails.Emails(); len(all) > before {
 			text, err := io.ReadAll(all[len(all)-1].Message(s.t).Body)
 			must(s.t, err)
 			code = string(regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).Find(text))
@@ -195,11 +195,11 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("eve", "event show hall", exitNotFound, "")
 	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, `seat +floor`)
 	s.prints("anna", "hold release hall hold_00000000000000000000000000000001 --buyer ada", exitNotFound, "")
-	s.prints("vic", "event watch hall --once", exitOK, "2 held, 7 free")
+	s.prints("vic", "event watch hall --once", exitOK, "2 held, 7 available")
 	s.prints("anna", "organization list", exitOK, `acme +events +1 `)
 	s.prints("anna", "code create hall --count 3 --file "+s.file("codes.txt"), exitOK, "")
 	s.prints("anna", "code list hall", exitOK, ` 1 +3 +0 `)
-	s.prints("anna", "code export hall", exitOK, `(?s)^id,code,state.*(,valid,.*){3}`)
+	s.prints("anna", "code export hall", exitOK, `(?s)^ID,Access code,Status.*(,valid,.*){3}`)
 	s.prints("anna", "payments retry hall --all", exitOK, "nothing is dead-lettered")
 	s.prints("anna", "report sales hall", exitOK, `(?m)^total `)
 	sold, err := s.command("anna", "order", "sell", "hall", "--by", "complimentary", "--general", "2", "--section", "floor",
@@ -215,7 +215,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		t.Errorf("the PDF has %d bytes: %.20q", len(file), file)
 	}
 	s.prints("anna", "audit list hall", exitOK, `acme/anna@example\.org`)
-	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "for the operators of the cluster.*--identity")
+	s.prints("anna", "cluster transfer-leadership --shard 1 --to n1", exitDenied, "for the operators of the cluster.*--identity")
 	s.write("hall.yaml", strings.Replace(readFile(t, s.file("event.yaml")), "organization: acme\n", "", 1))
 	s.prints("anna", "event apply -f "+s.file("hall.yaml"), exitOK, "hall")
 	s.write("other.yaml", strings.Replace(readFile(t, s.file("hall.yaml")), "name: hall", "name: yard", 1))
@@ -234,15 +234,15 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 
 func TestLoginWithoutTLSWorksOnlyOnThisMachine(t *testing.T) {
 	startsProcesses(t)
-	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
+	s := &site{t: t, dir: t.TempDir(), emails: mailtest.New(t)}
 	s.write("holdfast.yaml", fmt.Sprintf("smtp: {host: %s, port: %d, ca_file: %s, from: tickets@example.org}\n",
-		s.mails.Host, s.mails.Port, s.mails.CAFile))
+		s.emails.Host, s.emails.Port, s.emails.CAFile))
 	shop := startServe(t, s.file("data"), "--listen", "127.0.0.1:0", "--settings", s.file("holdfast.yaml"))
 	s.address = shop.shop
-	newSurfer(t).open(http.StatusOK, shop.setup, "organization", "Acme", "mail", "anna@example.org")
+	newSurfer(t).open(http.StatusOK, shop.setup, "organization", "Acme", "email", "anna@example.org")
 	must(t, s.login("anna", "anna@example.org"))
 	s.write("hamlet.yaml", find(t, "(?s)```yaml\n(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md")))
 	s.prints("anna", "event apply -f "+s.file("hamlet.yaml"), exitOK, "hamlet")
 	s.prints("anna", "event list", exitOK, "hamlet")
-	s.prints("anna", "login http://192.0.2.7:8080 --mail anna@example.org", exitUsage, "must be on this machine")
+	s.prints("anna", "login http://192.0.2.7:8080 --email anna@example.org", exitUsage, "must be on this machine")
 }

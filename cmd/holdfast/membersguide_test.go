@@ -14,7 +14,7 @@ import (
 )
 
 // This test runs every membership procedure in docs/operating/operations.md during a sale. Then it adds a shard
-// and moves the event there.
+// and migrates the event there.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
 	// guide returns the arguments of the example command that starts with `begin` in the given section of
@@ -73,7 +73,7 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 
 	g.runGuide("operations.md", "Add a shard")
 	bought := stop()
-	g.runGuide("operations.md", "Move an event to another shard")
+	g.runGuide("operations.md", "Migrate an event to another shard")
 	if sold := g.soldInBackup(); sold < bought {
 		t.Errorf("%d purchases were confirmed, but only %d seats are sold", bought, sold)
 	}

@@ -118,7 +118,7 @@ func TestMonitoredSale(t *testing.T) {
 	}
 	for _, want := range []string{`holdfast_shard_commands_total{kind="hold",outcome="ok",shard="1"} [1-9]`,
 		`holdfast_frontend_hold_seconds_count [1-9]`,
-		`holdfast_settlement_effects_total`, `shard=1 index=\d+ event=evt_\d kind=hold outcome=ok hold=\w+`,
+		`holdfast_payment_worker_effects_total`, `shard=1 index=\d+ event=evt_\d kind=hold outcome=ok hold=\w+`,
 		`goroutine profile`} {
 		if !regexp.MustCompile(want).Match(all) {
 			t.Errorf("the bundle lacks %s", want)

@@ -15,12 +15,12 @@ import (
 
 // Each step begins with the event offloaded, and goes through real frontends, the provider's webhooks or the command line.
 func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
-	s := newMailingShop(t, 2, func(bank *sandbox.Config) { bank.Webhooks.LostPerMille = 0 })
+	s := newEmailingShop(t, 2, func(bank *sandbox.Config) { bank.Webhooks.LostPerMille = 0 })
 	for n := range 2 {
 		must(t, s.buy(n, "pm_card_visa"))
 	}
-	_, link := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
-	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
+	_, link := awaitEmail(t, s.emails, "zorblax0@example.org", "Your tickets")
+	awaitEmail(t, s.emails, "zorblax1@example.org", "Your tickets")
 	order := regexp.MustCompile(`ord_\w+`).FindString(link)
 	keys := s.local.SecretFile()
 	s.prints(exitConflict, "not over", "event", "offload", "gig")
@@ -41,8 +41,8 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	offload()
 	buyer.awaitText(link, "Your order was refunded")
 	buyer.awaitText("/find", "Send me the link")
-	buyer.submit("/find", url.Values{"mail": {"zorblax1@example.org"}}, "Check your email")
-	awaitMail(t, s.mails, "zorblax1@example.org", "Your orders")
+	buyer.submit("/find", url.Values{"email": {"zorblax1@example.org"}}, "Check your email")
+	awaitEmail(t, s.emails, "zorblax1@example.org", "Your orders")
 	mustContain(t, s.must("order", "list", "gig", "--master-keys-file", keys), order, "Zoë")
 	s.checkBooksAndPrivacy()
 	if e, err := s.client.Event(t.Context(), client.Named("gig")); err != nil || !e.Offloaded {

@@ -46,7 +46,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	withStdin(t, "ann@example.org\nAnn\n")
 	order := field(t,
-		s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"), "order")
+		s.must("order", "invoice", "paid", hold, "--email", "--master-keys-file", keys, "-o", "json"), "order")
 
 	out := s.must("order", "tickets", "paid", order, "--secret-file", keys, "--public-url", "https://shop.example")
 	if !strings.Contains(out, "https://shop.example/o/"+order+"?") || strings.Count(out, "HF") < 2 ||
@@ -62,22 +62,22 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 		}
 	}
 	if receipts != 1 {
-		t.Errorf("%d mails with the tickets are pending, want 1", receipts)
+		t.Errorf("%d emails with the tickets are pending, want 1", receipts)
 	}
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
 	if p, found, err := person.NewVault(masters, person.StoreOf(s.client)).Lookup(t.Context(), person.StoreOf(s.client),
-		s.event, id); err != nil || !found || p.Mail.String() != "ann@example.org" ||
+		s.event, id); err != nil || !found || p.Email.String() != "ann@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
 
 	// Correct the buyer's email address. The stored name must stay the same.
 	withStdin(t, "anna@example.org\n")
-	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
+	s.must("order", "email", "paid", order, "--email", "--master-keys-file", keys)
 	if p, _, err := person.NewVault(masters, person.StoreOf(s.client)).Lookup(t.Context(), person.StoreOf(s.client),
-		s.event, id); err != nil || p.Mail.String() != "anna@example.org" ||
+		s.event, id); err != nil || p.Email.String() != "anna@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the corrected address was not stored: %v", err)
 	}
@@ -102,7 +102,7 @@ func withStdin(t *testing.T, text string) {
 }
 
 // "order find" must read the email address from standard input, and must not print it.
-func TestOrderFindReadsMailFromStdin(t *testing.T) {
+func TestOrderFindReadsEmailFromStdin(t *testing.T) {
 	s := newPaidShell(t)
 	keys := secretFile(t, 0o600)
 	masters, err := person.ReadMasterKeys(keys)
@@ -114,7 +114,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	must(t, err)
 	_, err = s.client.BeginPayment(t.Context(),
 		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash("", email.MustParse("ann@example.org"))})
+			EmailHash: person.NewVault(masters, person.StoreOf(s.client)).EmailHash("", email.MustParse("ann@example.org"))})
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})
@@ -123,7 +123,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	t.Setenv(cli.MasterKeysEnv, keys)
 	find := func(address string) (int, string) {
 		withStdin(t, address)
-		code, out, errs := s.run("order", "find", "paid", "--mail", "-o", "json")
+		code, out, errs := s.run("order", "find", "paid", "--email", "-o", "json")
 		if strings.Contains(strings.ToLower(out+errs), "@") {
 			t.Errorf("the output contains the address: %s%s", out, errs)
 		}
@@ -163,7 +163,7 @@ func TestBoxOfficeAsksTheQuestions(t *testing.T) {
 	order := field(t, s.must(append(sell, tempFile(t, "{terms: yes, guest: [Ann, Bob]}"))...), "order")
 
 	withStdin(t, "ann@example.org\n") // adding an email address later must not erase the answers
-	s.must("order", "mail", "gala", order, "--mail", "--master-keys-file", keys)
+	s.must("order", "email", "gala", order, "--email", "--master-keys-file", keys)
 	s.prints(exitOK, "Bob", "report", "tickets", "gala", "--master-keys-file", keys)
 
 	hold = field(t, s.must("hold", "create", "gala", "--best", "2", "-o", "json"), "hold")

@@ -17,7 +17,7 @@ func TestOrderSell(t *testing.T) {
 	sell := func(args ...string) []string {
 		return append([]string{"order", "sell", "paid", "--best", "2", "-o", "json"}, args...)
 	}
-	s.prints(exitUsage, "no payment method", sell("--by", "payment")...)
+	s.prints(exitUsage, "not a payment method", sell("--by", "payment")...)
 	s.prints(exitUsage, "105.45", sell("--by", "cash", "--total", "98.00")...)
 	s.prints(exitOK, " 0 held", "event", "watch", "paid", "--once")
 
@@ -32,16 +32,16 @@ func TestOrderSell(t *testing.T) {
 	s.prints(exitOK, "due               105.45 EUR", "order", "show", "paid", invoice)
 	s.must("order", "mark-paid", "paid", invoice)
 	s.prints(exitConflict, "no open invoice", "order", "cancel", "paid", invoice)
-	s.prints(exitOK, "sold by,cash,2,", "report", "sales", "paid", "-o", "csv")
+	s.prints(exitOK, "payment method,cash,2,", "report", "sales", "paid", "-o", "csv")
 
 	e, err := s.client.Event(t.Context(), s.event)
 	must(t, err)
 	soldAt, err := time.Parse(time.RFC3339, field(t, s.must("order", "show", "paid", cash, "-o", "json"), "sold_at"))
 	must(t, err)
 	today := timezone.In(soldAt.UnixMilli(), e.Spec.TimeZone.Name).Format(time.DateOnly)
-	out := s.must("order", "takings", "--day", today)
+	out := s.must("order", "cash-report", "--day", today)
 	if !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).MatchString(out) {
-		t.Errorf("the takings:\n%s", out)
+		t.Errorf("the cash report:\n%s", out)
 	}
 
 	month := today[:len(holdfast.MonthLayout)]

@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -38,7 +38,7 @@ type paidShell struct {
 	key    string // the secret key for bank
 	event  holdfast.EventRef
 	pay    payment.Provider
-	worker *settlement.Worker
+	worker *paymentworker.Worker
 }
 
 func newPaidShell(t *testing.T) *paidShell { return newPaidShellOn(newShell(t)) }
@@ -60,7 +60,7 @@ func newPaidShellOn(on *shell) *paidShell {
 	s.key = secret.Reveal()
 	s.pay, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	must(t, err)
-	s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"})
+	s.worker, err = paymentworker.New(t.Context(), paymentworker.Config{Client: s.client, Provider: s.pay, Name: "paidShell"})
 	must(t, err)
 	t.Cleanup(s.worker.Close)
 	s.event, err = s.client.Locate(t.Context(), client.Named("paid"))
@@ -90,7 +90,7 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	must(s.t, err)
 	if _, err := s.client.BeginPayment(ctx,
 		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
-			Promo: eventspec.PromoOf("early"), MailHash: holdfast.MailHash{1}}); err != nil {
+			Promo: eventspec.PromoOf("early"), EmailHash: holdfast.EmailHash{1}}); err != nil {
 		s.t.Fatal(err)
 	}
 	p, err := s.pay.Create(ctx, payment.CreateRequest{
@@ -148,7 +148,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	s.settle()
 	compareGolden(t, "order-refunded", stable(s.must("order", "show", "paid", order.String())))
 	compareGolden(t, "order-list", stable(s.must("order", "list", "paid", "--state", "paid")))
-	for _, by := range [][]string{{"--contact", holdfast.MailHash{1}.String()}, {"--buyer", "ada"}} {
+	for _, by := range [][]string{{"--contact", holdfast.EmailHash{1}.String()}, {"--buyer", "ada"}} {
 		out := s.must(
 			append(
 				[]string{"order", "find", "paid", "-o", "json"},
@@ -260,7 +260,7 @@ func TestSuspensionIsShownAndResumed(t *testing.T) {
 			t.Errorf("%s: exit code %d\n%s%s", line, code, out, errs)
 		}
 	}
-	lease, err := settlement.Lease(t.Context(), s.client, query.LeaseRequest{
+	lease, err := paymentworker.Lease(t.Context(), s.client, query.LeaseRequest{
 		Shard:   s.event.Shard,
 		Worker:  "test",
 		Max:     1,

@@ -29,7 +29,7 @@ func createPerson(
 		Selections: []client.Selection{client.SeatIndexes{seat}},
 	})
 	must(t, err)
-	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: email.MustParse(mail)})
+	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Email: email.MustParse(mail)})
 	must(t, err)
 	must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 	if buys {
@@ -68,7 +68,7 @@ func TestPersonErase(t *testing.T) {
 		Holds    int
 		Complete bool
 		Orders   []string
-		Members  []struct{ Confirmed bool }
+		Nodes    []struct{ Confirmed bool }
 	}
 	decode := func(text string) (out erased) {
 		t.Helper()
@@ -82,15 +82,15 @@ func TestPersonErase(t *testing.T) {
 	s.cluster.SetKeyStoreDown(1, true)
 	code, text, errs := s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	out := decode(text)
-	if code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed ||
-		!out.Members[2].Confirmed {
-		t.Errorf("with a member away: exit %d, %s %s", code, text, errs)
+	if code != exitUnhealthy || out.Complete || len(out.Nodes) != 3 || out.Nodes[1].Confirmed ||
+		!out.Nodes[2].Confirmed {
+		t.Errorf("with a node away: exit %d, %s %s", code, text, errs)
 	}
 	s.prints(exitUnhealthy, `"agree": false`, "person", "status", "-o", "json")
 	s.cluster.SetKeyStoreDown(1, false)
 	code, text, errs = s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 1 {
-		t.Errorf("with all members: exit %d, %s %s", code, text, errs)
+		t.Errorf("with all nodes: exit %d, %s %s", code, text, errs)
 	}
 	if known(ben) || !known(anna) {
 		t.Error("the data of another hold was erased")
@@ -98,7 +98,7 @@ func TestPersonErase(t *testing.T) {
 
 	// Erase by email address. The address is read from standard input, and must not appear in the output.
 	withStdin(t, " ANNA@example.org\n")
-	code, text, errs = s.run("person", "erase", "club", "--mail", "--master-keys-file", keys, "-o", "json")
+	code, text, errs = s.run("person", "erase", "club", "--email", "--master-keys-file", keys, "-o", "json")
 	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 2 ||
 		strings.Contains(strings.ToLower(text+errs), "anna") {
 		t.Errorf("by address: exit %d, %s %s", code, text, errs)
@@ -106,9 +106,9 @@ func TestPersonErase(t *testing.T) {
 	if known(anna) || known(anna2) || !known(gone) {
 		t.Error("erasing by address erased the wrong holds")
 	}
-	// Wait until all members report the same encryption keys. A key counts as stored once a majority has it, so the
-	// third member may lag.
-	await(t, "the members agree", 30*time.Second, func() bool {
+	// Wait until all nodes report the same encryption keys. A key counts as stored once a quorum has it, so the
+	// third node may lag.
+	await(t, "the nodes agree", 30*time.Second, func() bool {
 		code, text, _ := s.run("person", "status", "-o", "json")
 		return code == exitOK && strings.Contains(text, `"agree": true`)
 	})
@@ -116,7 +116,7 @@ func TestPersonErase(t *testing.T) {
 	s.exits(exitUsage, "person", "erase", "club")
 	s.exits(exitUsage, "person", "erase", "club", anna.Order().String(), "--abandoned")
 	s.exits(exitUsage, "person", "erase", "club", "nonsense")
-	s.exits(exitUsage, "person", "erase", "club", "--mail", "--master-keys-file", "missing")
+	s.exits(exitUsage, "person", "erase", "club", "--email", "--master-keys-file", "missing")
 	s.exits(exitNotFound, "person", "erase", "club", holdfast.OrderID{9}.String())
 
 	// First erase the personal data of visitors who bought nothing. Then erase everyone's.

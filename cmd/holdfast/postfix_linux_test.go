@@ -120,7 +120,7 @@ func TestThroughPostfix(t *testing.T) {
 	address := addresses[0]
 	host, port, err := net.SplitHostPort(address)
 	must(t, err)
-	s := newShopWithMailServer(t, holders+2, fmt.Sprintf("host: %s\nport: %s\nreturn_path: bounces@example.org", host, port))
+	s := newShopWithEmailServer(t, holders+2, fmt.Sprintf("host: %s\nport: %s\nreturn_path: bounces@example.org", host, port))
 	guide, err := os.ReadFile("../../docs/operating/email.md")
 	must(t, err)
 	aliases := string(regexp.MustCompile(`(?m)^bounces: .*\n`).Find(guide))
@@ -142,7 +142,7 @@ func TestThroughPostfix(t *testing.T) {
 	p.run("postfix", "start")
 	time.Sleep(time.Minute) // otherwise the frontends take the backlog for a part of what the limit allows
 	began := time.Now()
-	s.must("event", "mail", "gig", "--subject", "Another entrance", "--text", "Use the north door.", "--yes")
+	s.must("event", "email", "gig", "--subject", "Another entrance", "--text", "Use the north door.", "--yes")
 	time.Sleep(140 * time.Second) // each frontend may need a minute to learn the rate
 	must(t, s.buy(lateBuyer, card))
 	p.await("a new buyer's tickets", fmt.Sprint("zorblax", lateBuyer), 1, time.Now(), 30*time.Second)

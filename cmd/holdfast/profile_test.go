@@ -7,9 +7,9 @@ import (
 
 func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s := newShellOn(t, 1)
-	const picture = "../../internal/office/eventexample/lighthouse.jpg"
+	const image = "../../internal/office/eventexample/lighthouse.jpg"
 	s.prints(exitOK, "/static/logos/acme/", "profile", "set", "acme", "--name", "Acme", "--colour", "teal",
-		"--logo", picture)
+		"--logo", image)
 	s.prints(exitOK, "#008080", "profile", "set", "acme", "--footer", "Market Street", "--logo", "")
 	s.prints(exitOK, `"logo_url": ""`, "profile", "show", "acme", "-o", "json")
 	s.prints(exitOK, `"name": ""`, "profile", "show", "rival", "-o", "json")
@@ -20,7 +20,7 @@ func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s.prints(exitOK, "Kind", "translation", "list", "acme", "de")
 	s.prints(exitUsage, "en, de", "translation", "list", "acme", "fr")
 
-	s.prints(exitOK, "No mail was sent", "invitation", "create", "acme", "sam@example.org", "support")
+	s.prints(exitOK, "No email was sent", "invitation", "create", "acme", "sam@example.org", "support")
 	s.prints(exitOK, "sam@example.org", "invitation", "list", "acme")
 	s.prints(exitOK, `"items": []`, "invitation", "revoke", "acme", "sam@example.org", "-o", "json")
 

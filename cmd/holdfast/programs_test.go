@@ -48,8 +48,8 @@ func TestDemo(t *testing.T) {
 			t.Errorf("%v: %v", c["name"], c["detail"])
 		}
 	}
-	for _, name := range strings.Fields(`capacity sold held free blocked double_sells oversold lost_acknowledged orders buyers answered dropped
-		hold_p50_ms hold_p99_ms faults state_hash_equal duration_ms joined admitted refused_with_reason places_lost draw_verified
+	for _, name := range strings.Fields(`capacity sold held available blocked double_sells oversold lost_acknowledged orders buyers answered dropped
+		hold_p50_ms hold_p99_ms faults state_hash_equal duration_ms joined admitted refused_with_reason queue_entries_lost draw_verified
 		captured_minor sold_value_minor payment_differences orders_paid_late voided refunded`) {
 		if _, ok := got[name]; !ok {
 			t.Errorf("the document lacks %s", name)
@@ -84,7 +84,7 @@ func TestBenchMinute(t *testing.T) {
 	}
 }
 
-// TestDemoWithABallot checks that the whole story happens: winners get their mails and pay, and unpaid seats go on.
+// TestDemoWithABallot checks that the whole story happens: winners get their emails and pay, and unpaid seats go on.
 func TestDemoWithABallot(t *testing.T) {
 	var got struct {
 		Sold, Held, Orders int

@@ -75,7 +75,7 @@ func newProxiedSite(t *testing.T, name string) *proxiedSite {
 			"--trusted-proxies", "127.0.0.1/32",
 			"--origins", embeddingSite,
 			"--payments", "none",
-			"--mail-config", s.file("mail.yaml"),
+			"--email-config", s.file("email.yaml"),
 		}})
 		must(t, err)
 		s.frontends = append(s.frontends, process)
@@ -139,7 +139,7 @@ func (s *proxiedSite) ask(method, path string, headers ...string) (status int, h
 // checkCommands signs in, and puts the event "hall" on sale with commands that go through the proxy.
 func (s *proxiedSite) checkCommands() {
 	s.prints("operator", "user set acme anna@example.org owner", exitOK, "")
-	s.prints("anna", "login "+s.address, exitDenied, "add --mail")
+	s.prints("anna", "login "+s.address, exitDenied, "add --email")
 	must(s.t, s.login("anna", "anna@example.org"))
 	s.write("event.yaml", dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\nqueue: {}\n"+
 		"tiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n")
@@ -147,7 +147,7 @@ func (s *proxiedSite) checkCommands() {
 	s.prints("anna", "queue open hall", exitOK, "")
 	s.prints("anna", "event open hall", exitOK, "")
 	s.prints("anna", "audit list hall", exitOK, `acme/anna@example\.org`)
-	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "")
+	s.prints("anna", "cluster transfer-leadership --shard 1 --to n1", exitDenied, "")
 	inARow := 0
 	s.await("both frontends show the event", func() bool {
 		if status, _, _ := s.ask("GET", "/api/v1/events/hall"); status != http.StatusOK {
@@ -174,11 +174,11 @@ func (s *proxiedSite) checkUploads() {
 	for name, size := range map[string]int{"usual": 2 << 20, "largest": 24<<20 - 8<<10} {
 		var photo, body bytes.Buffer
 		must(t, jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 40, 30)), nil))
-		photo.Write(make([]byte, size)) // decoders ignore what follows a picture
+		photo.Write(make([]byte, size)) // decoders ignore what follows an image
 		form := multipart.NewWriter(&body)
 		page := owner.open(http.StatusOK, s.address+"/dashboard/new/file")
 		must(t, form.WriteField("csrf", find(t, `name="csrf" value="(.*?)"`, page)))
-		for file, content := range map[string]string{"p.jpg": photo.String(), "e.yaml": event(name) + "picture: p.jpg"} {
+		for file, content := range map[string]string{"p.jpg": photo.String(), "e.yaml": event(name) + "image: p.jpg"} {
 			part, err := form.CreateFormFile("files", file)
 			must(t, err)
 			_, err = io.WriteString(part, content)
@@ -190,7 +190,7 @@ func (s *proxiedSite) checkUploads() {
 			t.Errorf("the %s photo: status %d\n%s", name, status, owner.page)
 			continue
 		}
-		mustContain(t, owner.open(http.StatusOK, s.address+"/dashboard/events/"+name+"/picture"), "\xff\xd8")
+		mustContain(t, owner.open(http.StatusOK, s.address+"/dashboard/events/"+name+"/image"), "\xff\xd8")
 	}
 
 	comments := strings.Repeat("# "+strings.Repeat("x", 1021)+"\n", eventfile.BytesMax>>10-1)

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-// withQueue creates an event whose waiting room is controlled by hand rather than by a schedule, and opens its sale.
+// withQueue creates an event whose waiting room is controlled manually rather than by a schedule, and opens its sale.
 func (s *shell) withQueue() {
 	s.t.Helper()
 	s.applies(readFile(s.t, clubFile)+"queue: {ceiling: 50}\n", exitOK, "")
@@ -44,7 +44,7 @@ func TestQueueCommands(t *testing.T) {
 	s.withQueue()
 	o := s.queueNow("queue", "show", "club")
 	if o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 ||
-		o.Units.Free != 46 {
+		o.Units.Available != 46 {
 		t.Errorf("before the queue opens: %+v", o)
 	}
 	if o := s.queueNow("queue", "open", "club"); o.State != "open" || len(o.Commitment) != 64 || o.Seed != "" {

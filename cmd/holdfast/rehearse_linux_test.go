@@ -48,7 +48,7 @@ type rehearsedSite struct {
 	cluster *localcluster.Cluster
 	shop    *localcluster.Shop
 	client  *client.Client
-	mails   *mailtest.Server
+	emails  *mailtest.Server
 	key     string // an owner's
 }
 
@@ -65,7 +65,7 @@ sections: [{name: Floor, tier: seat, capacity: %d}, {name: Circle, tier: seat, r
 
 // newRehearsedSite starts the site. proxy may be nil.
 func newRehearsedSite(t *testing.T, seats int, proxy *proxytest.Proxy) *rehearsedSite {
-	s := &rehearsedSite{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
+	s := &rehearsedSite{t: t, dir: t.TempDir(), emails: mailtest.New(t)}
 	var err error
 	s.cluster, err = localcluster.Start(localcluster.Config{Dir: s.dir, Nodes: 3, Program: e2e.Binary(t), TLS: true})
 	must(t, err)
@@ -92,9 +92,9 @@ func newRehearsedSite(t *testing.T, seats int, proxy *proxytest.Proxy) *rehearse
 	if proxy != nil {
 		s.url = proxy.URL
 	}
-	mail := s.write("mail.yaml", fmt.Sprintf("host: %s\nport: %d\ntls: none\nfrom: shop@example.org\n",
-		s.mails.Host, s.mails.Port))
-	flags := []string{"--mail-config", mail, "--public-url", s.url}
+	mail := s.write("email.yaml", fmt.Sprintf("host: %s\nport: %d\ntls: none\nfrom: shop@example.org\n",
+		s.emails.Host, s.emails.Port))
+	flags := []string{"--email-config", mail, "--public-url", s.url}
 	s.shop, err = s.cluster.StartShop(localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(1, 0), Flags: flags,
 		Settings: "limits: {frontends: 2, polls_per_second: 400}\n"}) // one machine runs the site and its crowd
 	must(t, err)
@@ -131,7 +131,7 @@ func (s *rehearsedSite) start(flags string) (_ *exec.Cmd, wait func() *organizer
 		if err := cmd.Wait(); err != nil || json.Unmarshal(out.Bytes(), &r) != nil {
 			s.t.Fatalf("%v\n%s\n%s\n%s\n%s", err, &errs, &out, s.shop.Frontends[0].LogTail(), s.shop.Frontends[1].LogTail())
 		}
-		s.t.Logf("%s: %s %.0f orders a second; %+v; %+v", flags, r.Summary, r.Report.OrdersPerS, r.Report.Crowd, r.Report.Disks)
+		s.t.Logf("%s: %s %.0f orders per second; %+v; %+v", flags, r.Summary, r.Report.OrdersPerS, r.Report.Crowd, r.Report.Disks)
 		s.t.Logf("timeline: %+v", r.Report.Timeline)
 		if r.Report.Crowd.TurnedAway > 0 {
 			s.t.Errorf("visitors were turned away: %+v", r.Report.Crowd)
@@ -150,7 +150,7 @@ func (s *rehearsedSite) rehearse(flags, cause string) *organizer.RehearsalReport
 	return report
 }
 
-// sellMeanwhile buys real tickets. The result stops that, and checks that the real books, seats and mails have only those.
+// sellMeanwhile buys real tickets. The result stops that, and checks that the real books, seats and emails have only those.
 func (s *rehearsedSite) sellMeanwhile() (check func()) {
 	ctx, stop := context.WithCancel(s.t.Context())
 	var buying sync.WaitGroup
@@ -161,7 +161,7 @@ func (s *rehearsedSite) sellMeanwhile() (check func()) {
 			v := visitor.New(visitor.Config{Frontends: []string{s.url}, Event: "club", HTTP: browser, Patience: time.Minute})
 			if _, err := v.Buy(s.t.Context(), visitor.Purchase{Provider: s.shop.SandboxURL,
 				Seats: visitor.SeatSelection{General: &visitor.General{Count: 1}},
-				Buyer: visitor.Buyer{Mail: "real@example.org", Name: "Real Buyer"}}); err != nil {
+				Buyer: visitor.Buyer{Email: "real@example.org", Name: "Real Buyer"}}); err != nil {
 				s.t.Errorf("a real buyer: %v", err)
 				return
 			}
@@ -171,10 +171,10 @@ func (s *rehearsedSite) sellMeanwhile() (check func()) {
 	return func() {
 		stop()
 		buying.Wait()
-		s.await("the mails of the real buyers", func() bool { return len(s.mails.Mails()) >= orders })
-		for _, m := range s.mails.Mails() {
+		s.await("the emails of the real buyers", func() bool { return len(s.emails.Emails()) >= orders })
+		for _, m := range s.emails.Emails() {
 			if to := m.Message(s.t).Header.Get("To"); !strings.Contains(to, "real@example.org") {
-				s.t.Fatalf("a mail went to %s", to)
+				s.t.Fatalf("an email went to %s", to)
 			}
 		}
 		for name, want := range map[string]int{"club": orders, "gala": 0} {
@@ -221,10 +221,10 @@ func (s *rehearsedSite) latest() (r organization.Rehearsal) {
 	return r
 }
 
-func TestTwoMachinesRehearseBesideARealSale(t *testing.T) {
+func TestTwoGeneratorsRehearseBesideARealSale(t *testing.T) {
 	s := newRehearsedSite(t, 300, nil)
 	check := s.sellMeanwhile()
-	_, first := s.start("--visitors 1500 --machines 2 --arrival-seconds 4 --wishes 50 --lose-leader --report first.html")
+	_, first := s.start("--visitors 1500 --generators 2 --arrival-seconds 4 --wishes 50 --lose-leader --report first.html")
 	s.await("the copy", func() bool { return len(s.latest().Host.Copies) > 0 })
 	for _, path := range []string{"/e/" + s.latest().Host.Copies[0].String(), "/"} {
 		if page, _ := localcluster.Download(t.Context(), s.url+path); bytes.Contains(page, []byte("rehearsal-")) {
@@ -241,7 +241,7 @@ func TestTwoMachinesRehearseBesideARealSale(t *testing.T) {
 
 	owner := &organizer.Client{URL: s.url, Token: s.key}
 	checks, err := organizer.CheckEvent.Call(t.Context(), owner, organizer.EventRef{Event: "gala"})
-	mentionsIt := func(c organizer.Check) bool { return strings.Contains(c.Advice, "1,500 visitors sell out 300 seats") }
+	mentionsIt := func(c organizer.Check) bool { return strings.Contains(c.Warning, "1,500 visitors sell out 300 seats") }
 	if err != nil || !slices.ContainsFunc(checks.Checks, mentionsIt) {
 		t.Errorf("%+v, %v", checks, err)
 	}

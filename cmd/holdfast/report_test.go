@@ -55,7 +55,7 @@ func (f *festival) sell(ctx context.Context) error {
 	h, err := f.hold(ctx)
 	if err == nil {
 		var blob []byte
-		blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: email.MustParse("zoe@example.org")})
+		blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Email: email.MustParse("zoe@example.org")})
 		if err == nil {
 			err = person.StoreOf(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}
@@ -76,7 +76,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	f := newFestival(t, s.client, secret, 10)
 	must(t, f.sell(ctx))
 	for name, role := range map[string]holdfast.UserRole{"anna": holdfast.RoleOwner, "vic": holdfast.RoleViewer} {
-		must(t, conn.Of(s.client).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}}))
+		must(t, conn.Of(s.client).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Email: name + "@example.org", Role: role}}))
 		must(t, s.login(name, name+"@example.org"))
 	}
 
@@ -112,21 +112,21 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s.prints("vic", "report tickets fest -o csv", exitDenied, `your role`)
 	s.prints("vic", "report sales fest", exitOK, `total +1 +eur .* 49.50`)
 	s.prints("vic", "event watch fest --once", exitOK,
-		`paused .*\n1 of 10 tickets sold, 0 held, 9 free; revenue 49.50 EUR`)
+		`paused .*\n1 of 10 tickets sold, 0 held, 9 available; revenue 49.50 EUR`)
 	s.prints("vic", "event watch fest --once -o json", exitOK, `"revenue_minor": 4950`)
 	s.prints("operator", "report orders fest -o json", exitOK, `Names are left out.*\n.*"name":""`)
 	s.prints("operator", "report guests fest --master-keys-file "+secret, exitOK, `Zoë Müller +1 +Field`)
 	s.prints("operator", "report sales fest -o pdf", exitUsage, `table, csv, xlsx or json`)
 
 	// A frontend's calls on behalf of a user must get that user's permissions, not those of the frontend's certificate.
-	signer, err := identity.Load(s.cluster.IdentityDir(identity.Settlement, "f1"), nil)
+	signer, err := identity.Load(s.cluster.IdentityDir(identity.Payment, "f1"), nil)
 	must(t, err)
 	defer signer.Close()
 	frontend, err := client.New(s.cluster.Endpoints(), client.WithCredentials(signer.ClientCredentials()))
 	must(t, err)
 	defer frontend.Close()
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
-		eve := holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner}
+		eve := holdfast.User{Organization: organization, Email: "eve@example.org", Role: holdfast.RoleOwner}
 		must(t, conn.Of(s.client).SubmitToDirectory(ctx, &command.PutUser{User: eve}))
 		token, _, err := signer.SignUser(eve)
 		must(t, err)

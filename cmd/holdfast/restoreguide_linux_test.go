@@ -60,7 +60,7 @@ func TestRestoreGuide(t *testing.T) {
 	if out, err := s.command("office", append([]string{"cluster", "health"}, s.operator...)...).Output(); err == nil {
 		t.Errorf("healthy before sales resume:\n%s", out)
 	}
-	s.awaitPage(third, "this order is not back yet")
+	s.awaitPage(third, "this order is not available yet")
 	out := s.follow("Resume sales after a restore")
 	mustContain(t, out, third.Order, "the buyer has the order again")
 	if strings.Contains(out, second.Order) {
@@ -230,7 +230,7 @@ func (s *restoreSite) startShop() {
 	s.env = append(s.env, payments.StripeKeyEnv+"="+secret.Reveal(), payments.StripeWebhookEnv+"=whsec_unused")
 	guide := guideCommands(s.t, "security.md", "Set up three nodes")
 	s.frontend = guide[slices.IndexFunc(guide, func(args []string) bool { return args[0] == "frontend" })]
-	s.frontend = append(s.on("f1", "settlement", s.frontend), "--payments", "sandbox", "--settings", "settings.yaml",
+	s.frontend = append(s.on("f1", "payment", s.frontend), "--payments", "sandbox", "--settings", "settings.yaml",
 		"--publishable-key", publishable.Reveal())
 	s.kills["f1"]()
 	s.kills["f2"]()
@@ -256,7 +256,7 @@ func (s *restoreSite) buy(name string) visitor.Confirmation {
 	v := visitor.New(visitor.Config{Frontends: []string{restoreShop}, Event: "gig", HTTP: s.browser})
 	bought, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    visitor.SeatSelection{General: &visitor.General{Count: 1}},
-		Buyer:    visitor.Buyer{Mail: name + "@example.org", Name: name},
+		Buyer:    visitor.Buyer{Email: name + "@example.org", Name: name},
 		Provider: payments.SandboxURLDefault,
 	})
 	if err != nil {

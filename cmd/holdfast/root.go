@@ -63,7 +63,7 @@ Exit codes:         holdfast help exit-codes`,
 	}
 	a.AddFlags(root)
 	dataDir := root.PersistentFlags().String("data-dir", os.Getenv(settings.Variable("data-dir")),
-		"folder of the holdfast serve to work on; also from HOLDFAST_DATA_DIR; default: "+string(
+		"data directory of holdfast serve; also from HOLDFAST_DATA_DIR; default: "+string(
 			servedir.Default)+", if it exists")
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		a.ConnectDirectly = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" ||

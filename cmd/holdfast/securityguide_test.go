@@ -206,7 +206,7 @@ func newGuidedSite(t *testing.T) *guidedSite {
 			}
 		case args[0] == "frontend":
 			for _, f := range []string{"f1", "f2"} {
-				g.start(f, append(g.on(f, "settlement", args), "--settings", "settings.yaml")...)
+				g.start(f, append(g.on(f, "payment", args), "--settings", "settings.yaml")...)
 			}
 		default:
 			g.must("office", args...)
@@ -233,15 +233,15 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 	stop := m.startBuyers("https://10.0.0.11:8443,https://10.0.0.12:8443")
 
 	reissue := func() {
-		for role, names := range map[string][]string{"member": nodes, "settlement": frontends, "operator": {"anna"}} {
+		for role, names := range map[string][]string{"member": nodes, "payment": frontends, "operator": {"anna"}} {
 			for _, name := range names {
 				m.must("office", "ca", "issue", role, name)
 				time.Sleep(300 * time.Millisecond) // replace the certificates one at a time, as an operator would
 			}
 		}
 	}
-	copyAuthority := func() {
-		for role, names := range map[string][]string{"member": nodes, "settlement": frontends, "operator": {"anna"}} {
+	copyCA := func() {
+		for role, names := range map[string][]string{"member": nodes, "payment": frontends, "operator": {"anna"}} {
 			for _, name := range names {
 				m.copy("ca/ca.crt", "ca/"+role+"-"+name+"/ca.crt")
 			}
@@ -249,7 +249,7 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 	}
 	const reload = 3 * time.Second // long enough for the processes to reload their files, which they do every 2 s
 	reissue()
-	for _, distribute := range []func(){copyAuthority, reissue, copyAuthority} {
+	for _, distribute := range []func(){copyCA, reissue, copyCA} {
 		m.must("office", "ca", "rotate")
 		distribute()
 		time.Sleep(reload)

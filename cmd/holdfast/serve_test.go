@@ -88,7 +88,7 @@ const exampleEvent = "theatre-d-ete-example"
 // setUp names the organization, and publishes the example event.
 func (s *served) setUp(owner *surfer) {
 	s.t.Helper()
-	events := owner.open(http.StatusOK, s.setup, "organization", "Théâtre d'Été", "mail", "Olga@example.org")
+	events := owner.open(http.StatusOK, s.setup, "organization", "Théâtre d'Été", "email", "Olga@example.org")
 	mustContain(s.t, events, "olga@example.org", "Publish the example event")
 	events = owner.open(http.StatusOK, s.shop+"/dashboard/example", "csrf",
 		find(s.t, `name="csrf" value="(.*?)"`, events))
@@ -108,7 +108,7 @@ func (s *served) buySeats(with *http.Client, event, mail string, seats visitor.S
 	v := visitor.New(visitor.Config{Frontends: []string{s.shop}, Event: event, HTTP: with})
 	paid, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    seats,
-		Buyer:    visitor.Buyer{Mail: mail, Name: "Ada Lovelace"},
+		Buyer:    visitor.Buyer{Email: mail, Name: "Ada Lovelace"},
 		Provider: s.shop,
 	})
 	must(s.t, err)
@@ -140,18 +140,18 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 
 	owner := newSurfer(t)
 	stranger := newSurfer(t)
-	stranger.open(http.StatusForbidden, s.setup+"x", "organization", "thief", "mail", "thief@example.org")
+	stranger.open(http.StatusForbidden, s.setup+"x", "organization", "thief", "email", "thief@example.org")
 	mustContain(t,
-		owner.open(http.StatusBadRequest, s.setup, "organization", "?", "mail", "olga@example.org"), "letters")
+		owner.open(http.StatusBadRequest, s.setup, "organization", "?", "email", "olga@example.org"), "letters")
 	s.setUp(owner)
-	stranger.open(http.StatusForbidden, s.setup, "organization", "thief", "mail", "thief@example.org")
+	stranger.open(http.StatusForbidden, s.setup, "organization", "thief", "email", "thief@example.org")
 	order := s.buy(&stranger.Client, exampleEvent, "ada@example.org")
-	var mails string
+	var emails string
 	await(t, "the receipt", time.Minute, func() bool {
-		mails = owner.open(http.StatusOK, s.shop+"/dashboard/mail")
-		return strings.Contains(mails, "ada@example.org")
+		emails = owner.open(http.StatusOK, s.shop+"/dashboard/email")
+		return strings.Contains(emails, "ada@example.org")
 	})
-	tickets := find(t, `href="(http[^"]*/o/[^"]*)"`, mails)
+	tickets := find(t, `href="(http[^"]*/o/[^"]*)"`, emails)
 	for _, page := range []string{s.shop + "/", s.shop + "/e/" + exampleEvent, s.shop + "/find", tickets, s.shop + "/dashboard/"} {
 		mustContain(t, owner.open(http.StatusOK, page), "Test mode:")
 	}
@@ -192,28 +192,28 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	mustContain(t, owner.open(http.StatusOK, s.shop+"/dashboard/events/"+exampleEvent+"/orders"), "Ada Lovelace")
 	again.buy(&stranger.Client, exampleEvent, "ben@example.org")
 	mustContain(t, metricsOf(t, dir, addresses[2]), "holdfast_frontend_", "holdfast_shard_", `role="serve"`)
-	mustContain(t, onFolder(t, dir, "ca issue monitor prometheus -o json"), filepath.Join(dir, servedir.Authority))
+	mustContain(t, onFolder(t, dir, "ca issue monitor prometheus -o json"), filepath.Join(dir, servedir.CA))
 
-	// The mail page shows sign-in codes, so it must not help anyone to more rights.
+	// The email page shows sign-in codes, so it must not help anyone to more rights.
 	signIn := func(organization, mail, role string) *surfer {
 		onFolder(t, dir, strings.Join([]string{"user set", organization, mail, role}, " "))
 		b := newSurfer(t)
 		b.open(http.StatusOK, strings.TrimSpace(onFolder(t, dir, "user link "+mail)))
 		return b
 	}
-	stranger.open(http.StatusUnauthorized, s.shop+"/dashboard/mail")
-	signIn("theatre-d-ete", "sam@example.org", "support").open(http.StatusForbidden, s.shop+"/dashboard/mail")
+	stranger.open(http.StatusUnauthorized, s.shop+"/dashboard/email")
+	signIn("theatre-d-ete", "sam@example.org", "support").open(http.StatusForbidden, s.shop+"/dashboard/email")
 	colleague := newSurfer(t)
-	asked := colleague.open(http.StatusOK, s.shop+"/dashboard/signin", "mail", "sam@example.org")
-	code := find(t, `Your code is (\S+)`, owner.open(http.StatusOK, s.shop+"/dashboard/mail"))
+	asked := colleague.open(http.StatusOK, s.shop+"/dashboard/signin", "email", "sam@example.org")
+	code := find(t, `Your code is (\S+)`, owner.open(http.StatusOK, s.shop+"/dashboard/email"))
 	mustContain(t, colleague.open(http.StatusOK, s.shop+"/dashboard/signin/code",
 		"state", find(t, `name="state" value="(.*?)"`, asked), "code", code), "Sign out")
-	signIn("rival", "rita@example.org", "owner").open(http.StatusForbidden, s.shop+"/dashboard/mail")
-	owner.open(http.StatusForbidden, s.shop+"/dashboard/mail")
+	signIn("rival", "rita@example.org", "owner").open(http.StatusForbidden, s.shop+"/dashboard/email")
+	owner.open(http.StatusForbidden, s.shop+"/dashboard/email")
 	late := again.buy(&stranger.Client, exampleEvent, "cleo@example.org")
 	again.stop()
 
-	// The disk is lost. The secrets and the backups are enough to go on, with a new authority and new ports.
+	// The disk is lost. The secrets and the backups are enough to go on, with a new CA and new ports.
 	// The sandbox's journal stands for Stripe, which loses nothing.
 	lost := dir
 	dir = filepath.Join(t.TempDir(), "shop")

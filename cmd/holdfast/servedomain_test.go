@@ -102,7 +102,7 @@ func TestServeGetsAndRenewsCertificates(t *testing.T) {
 			https := at[0]
 			plain := at[1]
 			closed := at[2]
-			// The authority reaches only the port of one challenge. With the other one, the certificate lasts.
+			// The CA reaches only the port of one challenge. With the other one, the certificate lasts.
 			renews := challenge == "tls-alpn-01"
 			var ca *pebble
 			if renews {

@@ -16,7 +16,7 @@ func TestAFolderKeepsItsPaymentMode(t *testing.T) {
 	startsProcesses(t)
 	const test = ""
 	const live = "payments: stripe\npublishable_key: pk_live_0123456789abcdef\npayments_key_file: key\n" +
-		"payments_webhook_file: webhook\nmail: none\nreconcile_every: -1s\nbackup_to: elsewhere\n"
+		"payments_webhook_file: webhook\nemail: none\nreconcile_every: -1s\nbackup_to: elsewhere\n"
 	for _, c := range []struct{ first, then, says string }{
 		{test, live, "data is from test mode"},
 		{live, test, "data is live"},

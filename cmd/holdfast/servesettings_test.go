@@ -10,9 +10,9 @@ func TestServeRefusesSettingsThatWouldSurprise(t *testing.T) {
 	for _, c := range []struct{ flags, says string }{
 		{"--publishable-key pk_live_1", `"payments: stripe"`},
 		{"--payments stripe", "publishable_key"},
-		{live, "no mail"},
-		{"--payments none", "no mail"},
-		{live + "--mail none --listen 0.0.0.0:0", "--tls-cert"},
+		{live, "no email"},
+		{"--payments none", "no email"},
+		{live + "--email none --listen 0.0.0.0:0", "--tls-cert"},
 		{"--domain localhost", "--domain"},
 		{"--domain tickets.example.org --tls-cert x", "its own certificate"},
 		{"--listen 8080", "--listen"},

@@ -75,11 +75,11 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	}
 
 	invited, err := organizer.Invite.Call(ctx, site,
-		organizer.InvitationRequest{Mail: "sam@example.org", Role: holdfast.RoleViewer})
-	if err != nil || invited.NotMailed != "" {
+		organizer.InvitationRequest{Email: "sam@example.org", Role: holdfast.RoleViewer})
+	if err != nil || invited.NotEmailed != "" {
 		t.Errorf("%+v, %v", invited, err)
 	}
-	mustContain(t, owner.open(http.StatusOK, s.shop+"/dashboard/mail"), "You are invited to work for", "API key shop")
+	mustContain(t, owner.open(http.StatusOK, s.shop+"/dashboard/email"), "You are invited to work for", "API key shop")
 
 	// A backup is encrypted as a whole, so search the snapshots that its restore writes.
 	keyFile := filepath.Join(t.TempDir(), "key")

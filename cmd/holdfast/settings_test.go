@@ -185,7 +185,7 @@ smtp: {host: %s, port: %d, ca_file: %s, from: tickets@example.org, username: tic
 	mustContain(t, check(secret.Reveal(), smtp.Password, exitUnhealthy, "--publishable-key", "pk_live_1"), "pk_test_")
 	mustContain(t, check(secret.Reveal(), smtp.Password, exitOK), "checkout: {mode: test, account: acct_theatre}")
 	check(secret.Reveal(), smtp.Password, exitOK, "--send-to", "olga@example.org")
-	if mails := smtp.Mails(); len(mails) != 1 || mails[0].To[0] != "olga@example.org" {
-		t.Errorf("mails: %v", mails)
+	if emails := smtp.Emails(); len(emails) != 1 || emails[0].To[0] != "olga@example.org" {
+		t.Errorf("emails: %v", emails)
 	}
 }

@@ -25,7 +25,7 @@ price_types: [{name: Adult}, {name: Child}]
 tiers: [{name: a, price: 20, prices: {Child: 10}}]
 sections: [{name: Hall, tier: a, rows: "A-C x 4"}]
 allocations: [{name: press, seats: [{section: Hall, rows: C, seats: "1"}]}]
-extras: [{name: Parking, price: 5, stock: 4}]
+add_ons: [{name: Parking, price: 5, stock: 4}]
 dates:
   - {starts: 2041-03-12 19:30, name: first}
   - {starts: 2041-03-13 19:30, name: second}
@@ -51,7 +51,7 @@ func TestAShowIsAppliedPublishedAndExportedAsOne(t *testing.T) {
 	s.applies(strings.Replace(showFile, "  - {starts: 2041-03-13 19:30, name: second}\n", "", 1),
 		exitConflict, "cancel it")
 	s.applies(strings.Replace(showFile, ", name: second", "", 1), exitOK, "") // it is recognized by its start
-	s.must("event", "move", "first", "--shard", s.otherShardThan("first"))
+	s.must("event", "migrate", "first", "--shard", s.otherShardThan("first"))
 	if s.otherShardThan("first") != s.otherShardThan("second") {
 		t.Error("the second date has not migrated with the first")
 	}
@@ -112,29 +112,29 @@ func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
 	must(t, hold("south-2", ann, 3, "MEMBER-1"))
 }
 
-func TestOneOfTwoTicketsMovesAndIsRefunded(t *testing.T) {
+func TestOneOfTwoTicketsIsExchangedAndRefunded(t *testing.T) {
 	s := newShell(t)
 	s.applies(showFile, exitOK, "")
 	s.must("event", "publish", "hamlet")
 	order := field(t, s.must("order", "sell", "first", "--seat", "Hall/A/1", "--seat", "Hall/A/2", "--price-type",
-		"Adult,Child", "--extra", "Parking=1", "--by", "cash", "-o", "json"), "order")
+		"Adult,Child", "--add-on", "Parking=1", "--by", "cash", "-o", "json"), "order")
 	s.must("event", "block", "second", "Hall/A/2")
-	move := []string{
+	exchange := []string{
 		"order", "change-date", "first", order, "--date", "second", "--ticket", "3", "--ticket", "2", "-o", "json",
 	}
-	s.prints(exitUsage, "choose another seat", move...)
-	moved := s.must(append(move, "--to", "Hall/B/4")...)
-	mustContain(t, moved, "Hall, row B, seat 4", `"Child"`, "Parking", `"origin"`)
-	s.prints(exitUsage, "is not valid, but exchanged", append(move, "--to", "Hall/B/3")...)
+	s.prints(exitUsage, "choose another seat", exchange...)
+	exchanged := s.must(append(exchange, "--to", "Hall/B/4")...)
+	mustContain(t, exchanged, "Hall, row B, seat 4", `"Child"`, "Parking", `"origin"`)
+	s.prints(exitUsage, "is not valid, but exchanged", append(exchange, "--to", "Hall/B/3")...)
 	mustContain(t, s.must("report", "sales", "hamlet", "-o", "csv"),
 		"total,,1,eur,0.00,0.00,20.00", "total,,1,eur,0.00,0.00,15.00", "all,,total,,2,eur,0.00,0.00,35.00")
 
 	s.must("event", "cancel", "first", "--yes")
-	s.prints(exitConflict, "pay out that refund", "order", "refund", "first", order, "--by-hand", "at the counter")
+	s.prints(exitConflict, "pay out that refund", "order", "refund", "first", order, "--manual", "at the counter")
 	s.must("order", "pay-out", "first", order, "1", "--by", "cash")
-	s.prints(exitOK, `"status": "valid"`, "order", "show", "second", field(t, moved, "order"), "-o", "json")
-	s.must("order", "refund", "second", field(t, moved, "order"))
+	s.prints(exitOK, `"status": "valid"`, "order", "show", "second", field(t, exchanged, "order"), "-o", "json")
+	s.must("order", "refund", "second", field(t, exchanged, "order"))
 	s.prints(exitOK, `"refunded_minor": 2000`, "order", "show", "first", order, "-o", "json")
-	s.prints(exitOK, `"refunded_minor": 1500`, "order", "show", "second", field(t, moved, "order"), "-o", "json")
+	s.prints(exitOK, `"refunded_minor": 1500`, "order", "show", "second", field(t, exchanged, "order"), "-o", "json")
 	s.prints(exitOK, "all,,total,,0,eur,0.00,0.00,0.00", "report", "sales", "first", "--all-dates", "-o", "csv")
 }

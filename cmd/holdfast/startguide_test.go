@@ -21,7 +21,7 @@ import (
 )
 
 // TestStartGuide runs every code block of docs/start.md as printed, and does in between what the text asks for. The
-// environment replaces Stripe, the mail server and Let's Encrypt by local ones, and /mnt is a temporary
+// environment replaces Stripe, the email server and Let's Encrypt by local ones, and /mnt is a temporary
 // folder. Only a long run compiles the program.
 func TestStartGuide(t *testing.T) {
 	startsProcesses(t)
@@ -105,12 +105,12 @@ func TestStartGuide(t *testing.T) {
 	env = append(env, "HOLDFAST_PAYMENTS=sandbox", "HOLDFAST_SANDBOX="+stripe.URL,
 		"HOLDFAST_PUBLISHABLE_KEY="+publishable.Reveal(), "HOLDFAST_ACME_DIRECTORY="+stripe.URL,
 		"HOLDFAST_LISTEN="+address, "HOLDFAST_LISTEN_HTTP=127.0.0.1:0",
-		"HOLDFAST_MAIL_CONFIG="+tempFile(t, fmt.Sprintf(
+		"HOLDFAST_EMAIL_CONFIG="+tempFile(t, fmt.Sprintf(
 			"{host: %s, port: %d, ca_file: %s, from: a@example.org, username: %s, password_file: %s}",
 			smtp.Host, smtp.Port, smtp.CAFile, smtp.Username, "holdfast-data/secrets/smtp-password")))
 	mustContain(t, run(shell(next("holdfast settings check"))), "checkout: {mode: test, account: acct_sandbox}")
-	if len(smtp.Mails()) != 1 {
-		t.Errorf("%d test mails", len(smtp.Mails()))
+	if len(smtp.Emails()) != 1 {
+		t.Errorf("%d test emails", len(smtp.Emails()))
 	}
 	s = watchServe(t, shell("exec "+next("holdfast serve")))
 	mustContain(t, s.setup, "https://tickets.example.org")

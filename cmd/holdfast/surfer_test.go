@@ -60,7 +60,7 @@ func (b *surfer) open(status int, address string, form ...string) string {
 	return b.page
 }
 
-// patience is how long these tests wait for a page, a mail or a refund.
+// patience is how long these tests wait for a page, an email or a refund.
 const patience = 3 * time.Minute
 
 // awaitText loads a page of the site until it contains the text in want, and returns it without HTML's escapes.

@@ -24,8 +24,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -52,7 +52,7 @@ func TestTheatreSellsByItself(t *testing.T) {
 		member.open("").sees("The waiting room opens in", "Members' presale", "General sale", "€60.00", "Child €30.00")
 
 		w.until("2027-09-14T09:30:00+02:00")
-		public.open("").submit("/queue", url.Values{"code": {"a guess"}}).isRefused("access code is not valid")
+		public.open("").submit("/queue", url.Values{"code": {"a guess"}}).isRefused("access code is not currently valid")
 		member.open("").submit("/queue", url.Values{"code": {"MEMBER-1"}})
 		wheelchair.open("").submit("/queue", url.Values{"code": {"MEMBER-2"}})
 		w.until("2027-09-14T09:59:30+02:00")
@@ -61,10 +61,10 @@ func TestTheatreSellsByItself(t *testing.T) {
 		w.until("2027-09-14T10:00:00+02:00")
 		member.open("/queue").sees("It's your turn").submit("/queue", nil)
 		// The presale allows at most four tickets, so five are refused.
-		member.submit("/hold", url.Values{"count": {"5"}}).isRefused("more tickets than one order")
+		member.submit("/hold", url.Values{"count": {"5"}}).isRefused("ticket limit per order")
 		member.submit("/hold", two).sees("Stalls, row A, seat 1", "Total €120.00")
 		child := member.find(`name="type-(\d+)"`)
-		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "extra-2": {"1"}}).sees("Total €98.00")
+		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "add-on-2": {"1"}}).sees("Total €98.00")
 		member.pay(url.Values{"answers.guest." + child: {"Little Ben"}}).sees("Little Ben", "Parking", "19:30",
 			"Stadttheater")
 		wheelchair.open("/queue").submit("/queue", nil)
@@ -147,7 +147,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	secret, publishable := w.bank.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: w.bank.Transport()})
 	must(t, err)
-	worker, err := settlement.New(ctx, settlement.Config{
+	worker, err := paymentworker.New(ctx, paymentworker.Config{
 		Client:         c,
 		Provider:       provider,
 		Name:           "shop",
@@ -185,13 +185,13 @@ func (w *theatreWorld) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // The has method checks how many seats are sold and how many are available to the public.
-func (w *theatreWorld) has(sold, free int) {
+func (w *theatreWorld) has(sold, available int) {
 	w.t.Helper()
 	p := w.patron()
-	var got struct{ Sold, Free, Total int }
+	var got struct{ Sold, Available, Total int }
 	must(w.t, json.Unmarshal([]byte(p.read(p.browser.Get("http://shop/api/v1/events/the-keeper")).browser.page), &got))
-	if got.Sold != sold || got.Free != free || got.Total != 1200 {
-		w.t.Errorf("at %v: %+v, want %d sold and %d free of 1200", w.Now(), got, sold, free)
+	if got.Sold != sold || got.Available != available || got.Total != 1200 {
+		w.t.Errorf("at %v: %+v, want %d sold and %d available of 1200", w.Now(), got, sold, available)
 	}
 }
 
@@ -264,7 +264,7 @@ func (p *patron) isRefused(text string) {
 func (p *patron) pay(form url.Values) *patron {
 	p.t.Helper()
 	person := rand.Uint64() // with a mailbox and a card of their own
-	form["mail"] = []string{fmt.Sprintf("ada%d@example.org", person)}
+	form["email"] = []string{fmt.Sprintf("ada%d@example.org", person)}
 	form["name"] = []string{"Ada"}
 	form["answers.terms"] = []string{"yes"}
 	p.submit("/checkout", form)

@@ -47,7 +47,7 @@ func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 			for i := range c.members.Hosts {
 				c.members.Kill(i)
 			}
-			c.client.Close()        // ignore errors: the members were just killed
+			c.client.Close()        // ignore errors: the nodes were just killed
 			time.Sleep(time.Minute) // let pending dials time out, so that no goroutine outlives the test
 		}()
 		c.event = c.openSale("first")
@@ -55,16 +55,16 @@ func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 	})
 }
 
-// indexOf returns the index of a member: 0 for "n1", and so on.
+// indexOf returns the index of a node: 0 for "n1", and so on.
 func indexOf(name string) int { return int(name[1] - '1') }
 
-// start starts a member on its existing disk.
+// start starts a node on its existing disk.
 func (c *virtualCluster) start(name string) {
 	c.t.Helper()
 	must(c.t, c.members.Start(indexOf(name)))
 }
 
-// kill crashes the named members simultaneously, as in a power failure.
+// kill crashes the named nodes simultaneously, as in a power failure.
 func (c *virtualCluster) kill(names ...string) {
 	var members []int
 	for _, name := range names {
@@ -73,7 +73,7 @@ func (c *virtualCluster) kill(names ...string) {
 	c.members.Kill(members...)
 }
 
-// loseDisk replaces a member's disk by an empty one and starts it again.
+// loseDisk replaces a node's disk by an empty one and starts it again.
 func (c *virtualCluster) loseDisk(name string) {
 	c.kill(name)
 	c.members.Disks[indexOf(name)].Wipe()
@@ -135,7 +135,7 @@ func (c *virtualCluster) must(args ...string) {
 }
 
 // awaitHealth runs "cluster health" until it reports the given failure tolerance and, if `all` is true, that every
-// member is ready. It returns the output and the error of the last run.
+// node is ready. It returns the output and the error of the last run.
 func (c *virtualCluster) awaitHealth(tolerance int, all bool) (h clusterstatus.Health, err error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
@@ -154,7 +154,7 @@ func unready(problem string) bool {
 	return strings.HasSuffix(problem, "is not ready") || strings.HasSuffix(problem, "does not answer")
 }
 
-// checkTolerance checks that sales survive as many member failures as "cluster health" reports, and stop after one
+// checkTolerance checks that sales survive as many node failures as "cluster health" reports, and stop after one
 // more.
 func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 	c.t.Helper()
@@ -192,7 +192,7 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 // survive exactly as many failures as "cluster health" reports.
 func TestFailureToleranceIsTrueAtEveryStep(t *testing.T) {
 	inVirtualCluster(t, func(c *virtualCluster) {
-		c.checkTolerance("three members", 1)
+		c.checkTolerance("three nodes", 1)
 		for _, name := range []string{"n2", "n1"} {
 			c.loseDisk(name)
 			c.checkTolerance(name+" has lost its disk", 0)

@@ -115,7 +115,7 @@ func TestExchangeGuide(t *testing.T) {
 	r := newGuideReader(t)
 	r.setUp(newSurfer(t))
 	file := find(t, "(?s)(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md"))
-	writeFile(t, r.home, "hamlet.yaml", file+`extras: [{name: Parking, price: "8.00", stock: 20}]`)
+	writeFile(t, r.home, "hamlet.yaml", file+`add_ons: [{name: Parking, price: "8.00", stock: 20}]`)
 	r.run("holdfast event apply -f hamlet.yaml; holdfast event open hamlet")
 	sold := r.run("holdfast order sell hamlet --general 2 --section Gallery --by cash -o json")
 	r.follow("organizers/exchanges.md", "K7M3QXA", find(t, `"code": ?"(\w+)"`, sold))
@@ -167,7 +167,7 @@ func TestOrganizerGuides(t *testing.T) {
 	r.follow("organizers/callers.md", "K7M3QXA", code)
 	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
 	mustContain(t, r.run("echo ada lovelase | holdfast order search"), "hamlet", code, "~Ada")
-	mustContain(t, r.run("holdfast order history hamlet "+code), "Payment received", "Entered", "Mail address changed",
+	mustContain(t, r.run("holdfast order history hamlet "+code), "Payment received", "Entered", "Email address changed",
 		"to Stalls, row B, seat 3", "Refund granted", "operator/")
 	r.follow("organizers/terminal.md")
 	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")

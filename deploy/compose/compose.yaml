@@ -49,12 +49,12 @@ services:
     <<: *frontend
     hostname: f1
     ports: ["127.0.0.1:8081:8080"]
-    volumes: ["./state/ca/settlement-f1:/identity:ro", "./state/secret:/secret:ro"]
+    volumes: ["./state/ca/payment-f1:/identity:ro", "./state/secret:/secret:ro"]
   f2:
     <<: *frontend
     hostname: f2
     ports: ["127.0.0.1:8082:8080"]
-    volumes: ["./state/ca/settlement-f2:/identity:ro", "./state/secret:/secret:ro"]
+    volumes: ["./state/ca/payment-f2:/identity:ro", "./state/secret:/secret:ro"]
   cli: # docker compose run --rm cli cluster status
     <<: *holdfast
     profiles: [cli]

@@ -78,7 +78,7 @@ groups:
         for: 3m
         labels: {severity: warning}
         annotations:
-          summary: "The clock of {{ $labels.instance }} differs from the other members"
+          summary: "The clock of {{ $labels.instance }} differs from the other nodes"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastclockwrong
       - alert: HoldfastCommandsRejected
         expr: sum by (job, shard) (rate(holdfast_shard_rejected_total{reason="overloaded"}[2m])) > 0
@@ -127,9 +127,9 @@ groups:
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastorganizationdependencyfails
       - alert: HoldfastProviderFails
         expr: |-
-          sum by (job) (rate(holdfast_settlement_provider_calls_total{end=~"unknown|limited|denied"}[5m]))
-          / sum by (job) (rate(holdfast_settlement_provider_calls_total[5m])) > 0.2
-          and sum by (job) (increase(holdfast_settlement_provider_calls_total{end=~"unknown|limited|denied"}[5m])) > 2
+          sum by (job) (rate(holdfast_payment_worker_provider_calls_total{end=~"unknown|limited|denied"}[5m]))
+          / sum by (job) (rate(holdfast_payment_worker_provider_calls_total[5m])) > 0.2
+          and sum by (job) (increase(holdfast_payment_worker_provider_calls_total{end=~"unknown|limited|denied"}[5m])) > 2
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -140,30 +140,30 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Payment work or mails of shard {{ $labels.shard }} have failed for good"
+          summary: "Payment work or emails of shard {{ $labels.shard }} have failed permanently"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfasteffectsdeadlettered
       - alert: HoldfastPaymentsDiffer
-        expr: max by (job) (holdfast_settlement_differences) > 0
+        expr: max by (job) (holdfast_payment_worker_differences) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The payment provider and the cluster disagree about money"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastpaymentsdiffer
       - alert: HoldfastNotReconciled
-        expr: max by (job) (changes(holdfast_settlement_reconciled_seconds[10m])) == 0
+        expr: max by (job) (changes(holdfast_payment_worker_reconciled_seconds[10m])) == 0
         for: 20m
         labels: {severity: warning}
         annotations:
           summary: "Payments have not been reconciled for half an hour"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastnotreconciled
       - alert: HoldfastPaymentKeysRefused
-        expr: sum by (job) (increase(holdfast_settlement_provider_calls_total{end="denied"}[5m])) > 0
+        expr: sum by (job) (increase(holdfast_payment_worker_provider_calls_total{end="denied"}[5m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "The payment provider refuses our keys or the account's settings"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastpaymentkeysrefused
       - alert: HoldfastPaymentHangs
-        expr: max by (job) (holdfast_settlement_waiting_seconds) > 7200
+        expr: max by (job) (holdfast_payment_worker_waiting_seconds) > 7200
         labels: {severity: warning}
         annotations:
           summary: "A payment has waited {{ $value | humanizeDuration }} for the provider"

@@ -30,7 +30,7 @@ sub vcl_recv {
         return (pass);
     }
     # These are the same for all visitors. In a rush, so is the event's page for those without a cookie of holdfast.
-    if (req.url ~ "^/(static/|(e/[^/]+/(queue/shared|picture)|api/v1/events/[^/]+/(queue|seats|map|draw|ballot|ballot/record))(\?|$))" ||
+    if (req.url ~ "^/(static/|(e/[^/]+/(queue/shared|image)|api/v1/events/[^/]+/(queue|seats|map|draw|ballot|ballot/record))(\?|$))" ||
         req.url ~ "^/e/[^/?]+(\?|$)" && req.http.Cookie !~ "hf_") {
         unset req.http.Cookie;
         unset req.http.Authorization;

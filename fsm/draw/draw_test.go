@@ -42,7 +42,7 @@ func leaves(keys []holdfast.QueueKey) (leaves []draw.Hash) {
 	return leaves
 }
 
-// TestHashesAreWhatTheDocumentationSays builds the input of each hash by hand, as the documentation specifies it, and
+// TestHashesAreWhatTheDocumentationSays builds the input of each hash manually, as the documentation specifies it, and
 // compares the result with the package's hash.
 func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	k := key(1)

@@ -103,14 +103,14 @@ func verifyParticipants(r *Record) error {
 	for i := range r.Batches {
 		batch := &r.Batches[i]
 		if uint64(batch.Base) != next || batch.Count == 0 || batch.Count > holdfast.JoinBatchEntriesMax {
-			return recordError("headers", "batch %d has %d places from %d, expected from %d",
+			return recordError("headers", "batch %d has %d queue entries from %d, expected from %d",
 				i, batch.Count, batch.Base, next)
 		}
 		next += uint64(batch.Count)
 		chain = ExtendChain(chain, batch)
 	}
 	if next != uint64(r.Participants) {
-		return recordError("cohort", "%d places in the batches, and %d took part", next, r.Participants)
+		return recordError("cohort", "%d queue entries in the batches, and %d took part", next, r.Participants)
 	}
 	if err := r.Weights.Check(r.Participants); err != nil {
 		return err

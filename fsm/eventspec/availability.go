@@ -30,7 +30,7 @@ func (s *Spec) DayLimits() (l DayLimits) {
 	}
 	l.Days = make([]holdfast.DaySet, len(s.Tiers))
 	for i, t := range s.Tiers {
-		if !t.Extra {
+		if !t.AddOn {
 			l.Days[i] = t.DaysOf(len(s.Days)) & limited
 		}
 	}
@@ -42,9 +42,9 @@ func (l *DayLimits) Any() bool { return len(l.Days) > 0 }
 
 // TierStock counts the units of one tier.
 type TierStock struct {
-	Free     int // on sale to the buyers in question, whether or not their days have room
+	Unsold   int // on sale to the buyers in question, whether or not their days have room
 	Taken    int // held, in payment or sold
-	Returned int // those of Free that wait for their resale. They keep their days, so that the return can be withdrawn.
+	Returned int // those of Unsold that wait for their resale. They keep their days, so that the return can be withdrawn.
 	Withheld int // like Returned, but blocked or not on sale to these buyers
 	Reserved int // unsold in an allocation, which keeps their days for its own buyers
 }
@@ -80,7 +80,7 @@ type Shortage uint8
 // The reasons for an availability of 0.
 const (
 	NoShortage Shortage = iota
-	SoldOut             // no unit is free
+	SoldOut             // no unit is unsold
 	DayFull             // one of its days has no capacity left
 	DayOver             // all its days have ended
 )
@@ -107,7 +107,7 @@ func (s *Spec) Availability(stock []TierStock, nowMs int64) Availability {
 	limits := s.DayLimits()
 	a := limits.Availability(stock, s.EndedTiers(nowMs))
 	for i, t := range s.Tiers {
-		if t.Extra { // it shares no days, so it has taken nothing from other tiers
+		if t.AddOn { // it shares no days, so it has taken nothing from other tiers
 			a.Total.Tickets -= a.Tiers[i].Tickets
 		}
 	}
@@ -116,7 +116,7 @@ func (s *Spec) Availability(stock []TierStock, nowMs int64) Availability {
 	}
 	a.Total.Reason = SoldOut
 	for i, tier := range a.Tiers {
-		if !s.Tiers[i].Extra && stock[i].Free > 0 && a.Total.Reason != DayFull {
+		if !s.Tiers[i].AddOn && stock[i].Unsold > 0 && a.Total.Reason != DayFull {
 			a.Total = tier
 		}
 	}
@@ -133,7 +133,7 @@ func (l *DayLimits) Availability(stock []TierStock, ended holdfast.TierSet) (a A
 	}
 	room := l.Room(stock)
 	available := func(tier int) Available {
-		n := stock[tier].Free
+		n := stock[tier].Unsold
 		switch {
 		case ended.Has(holdfast.TierIndex(tier)):
 			return Available{Reason: DayOver}
@@ -165,12 +165,12 @@ func (l *DayLimits) Availability(stock []TierStock, ended holdfast.TierSet) (a A
 	return a
 }
 
-// InSection returns how many of a section's free units are available.
-func (a *Availability) InSection(section *Section, free int) int {
+// InSection returns how many of a section's unsold units are available.
+func (a *Availability) InSection(section *Section, unsold int) int {
 	if tier := int(section.Tier.Index()); section.General() && tier < len(a.Tiers) {
-		return min(free, a.Tiers[tier].Tickets)
+		return min(unsold, a.Tiers[tier].Tickets)
 	}
-	return min(free, a.Total.Tickets)
+	return min(unsold, a.Total.Tickets)
 }
 
 // DaysCapacity returns the most tickets of a tier that the capacities of its days allow. ok is false if none has one.

@@ -16,7 +16,7 @@ type BallotRules struct {
 	DrawDelayMs uint32 `cbor:"2,keyasint,omitzero"`
 	// Beacon is the public source of randomness. Without one, a frontend chooses the seed.
 	Beacon holdfast.Beacon `cbor:"3,keyasint,omitzero"`
-	// PayWithinMs is how long a winner has to pay, from their mail on; 0 means BallotPayWithinMsDefault.
+	// PayWithinMs is how long a winner has to pay, from their email on; 0 means BallotPayWithinMsDefault.
 	PayWithinMs uint32 `cbor:"4,keyasint,omitzero"`
 }
 
@@ -26,7 +26,7 @@ const (
 	BallotPayWithinMsMax     = 14 * dayMs
 	// BallotDrawDelayMsMax is short, because not even the box office can sell between the close and the result.
 	BallotDrawDelayMsMax = hourMs
-	// BallotUnitsMax limits the seats of a date with a ballot, because one log entry writes its hall into the record.
+	// BallotUnitsMax limits the seats of a date with a ballot, because one log entry writes its seating plan into the record.
 	BallotUnitsMax = 250_000
 )
 
@@ -80,7 +80,7 @@ func (s *Spec) validateBallot(field string, i int) error {
 	end := s.PhaseEndMs(i)
 	switch {
 	case !p.IsBallot() && *b != BallotRules{}:
-		return invalid(field+".closes", "a ballot needs the time at which it takes no more entries")
+		return invalid(field+".closes", "a ballot needs a closing time")
 	case !p.IsBallot():
 		return nil
 	case p.WaitingRoom:
@@ -94,7 +94,7 @@ func (s *Spec) validateBallot(field string, i int) error {
 	case b.PayWithinMs > BallotPayWithinMsMax:
 		return invalid(field+".pay_within", "at most %d days", BallotPayWithinMsMax/dayMs)
 	case b.Beacon.Round != 0:
-		return invalid(field+".beacon", "a ballot uses the first round after its close: name none")
+		return invalid(field+".beacon", "a ballot uses the first round after it closes: do not specify a round")
 	case b.Beacon.Kind == holdfast.BeaconNone && b.Beacon != holdfast.Beacon{}:
 		return invalid(field+".beacon", "no beacon is selected, but it has a key or times")
 	case s.Units() > BallotUnitsMax:

@@ -12,10 +12,10 @@ import (
 // computed amount is rounded once, half up, and the tax once for each rate. If the seats cost nothing after the
 // discount, there is no fee.
 type Quote struct {
-	SeatsMinor          int64 // sum of the prices of the seats and extras
-	ExtrasMinor         int64 // part of SeatsMinor: the prices of the extras
+	SeatsMinor          int64 // sum of the prices of the seats and add-ons
+	AddOnsMinor         int64 // part of SeatsMinor: the prices of the add-ons
 	DiscountMinor       int64 // subtracted from SeatsMinor
-	ExtrasDiscountMinor int64 // part of DiscountMinor: what is taken off the extras
+	AddOnsDiscountMinor int64 // part of DiscountMinor: what is taken off the add-ons
 	FeeMinor            int64
 	SeatFeesMinor       int64 // part of FeeMinor: the sum of the fees per seat
 	OrderFeeMinor       int64 // part of FeeMinor: the fee per order
@@ -27,17 +27,17 @@ type Quote struct {
 
 // Basket is what a quote depends on of the things that are bought.
 type Basket struct {
-	PriceMinor    int64 // sum of the prices of the seats and extras, in minor units such as cents
-	ExtrasMinor   int64 // part of PriceMinor: the prices of the extras
+	PriceMinor    int64 // sum of the prices of the seats and add-ons, in minor units such as cents
+	AddOnsMinor   int64 // part of PriceMinor: the prices of the add-ons
 	PricedTickets int   // tickets above 0, which incur the fee per seat
 	Currency      holdfast.Currency
 }
 
-// Add adds a ticket or an extra.
-func (b *Basket) Add(priceMinor int64, extra bool) {
+// Add adds a ticket or an add-on.
+func (b *Basket) Add(priceMinor int64, addOn bool) {
 	b.PriceMinor += priceMinor
-	if extra {
-		b.ExtrasMinor += priceMinor
+	if addOn {
+		b.AddOnsMinor += priceMinor
 	} else if priceMinor > 0 {
 		b.PricedTickets++
 	}
@@ -45,15 +45,15 @@ func (b *Basket) Add(priceMinor int64, extra bool) {
 
 // Quote computes an order's discount, fees, tax and total. promo may be nil.
 func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
-	q := Quote{SeatsMinor: b.PriceMinor, ExtrasMinor: b.ExtrasMinor, Rates: c.TaxRates()}
+	q := Quote{SeatsMinor: b.PriceMinor, AddOnsMinor: b.AddOnsMinor, Rates: c.TaxRates()}
 	if promo != nil {
 		q.DiscountMinor = min(promo.AmountMinor, q.SeatsMinor)
 		if promo.Bps > 0 {
 			q.DiscountMinor = share(q.SeatsMinor, int64(promo.Bps), BpsMax)
 		}
-		step := stepOf(b.Currency, q.DiscountMinor, q.SeatsMinor, q.ExtrasMinor)
-		ofTickets := share(q.DiscountMinor/step, q.SeatsMinor-q.ExtrasMinor, q.SeatsMinor) * step
-		q.ExtrasDiscountMinor = q.DiscountMinor - ofTickets
+		step := stepOf(b.Currency, q.DiscountMinor, q.SeatsMinor, q.AddOnsMinor)
+		ofTickets := share(q.DiscountMinor/step, q.SeatsMinor-q.AddOnsMinor, q.SeatsMinor) * step
+		q.AddOnsDiscountMinor = q.DiscountMinor - ofTickets
 	}
 	discounted := q.SeatsMinor - q.DiscountMinor
 	if discounted > 0 {
@@ -74,9 +74,9 @@ func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
 
 // taxes returns the tax of each group of classes, and the amount to which its rate applies.
 func (q *Quote) taxes(included bool) (all [TaxClasses]spreader) {
-	extras := q.ExtrasMinor - q.ExtrasDiscountMinor
-	all[TaxOnTickets].whole = q.SeatsMinor - q.DiscountMinor - extras
-	all[q.Rates.Group(TaxOnExtras)].whole += extras
+	addOns := q.AddOnsMinor - q.AddOnsDiscountMinor
+	all[TaxOnTickets].whole = q.SeatsMinor - q.DiscountMinor - addOns
+	all[q.Rates.Group(TaxOnAddOns)].whole += addOns
 	all[q.Rates.Group(TaxOnFees)].whole += q.FeeMinor
 	for c := range TaxClasses {
 		if included {
@@ -118,16 +118,16 @@ type Line struct {
 }
 
 // Split divides the totals among the order's tickets. The caller sets each line's PriceMinor, and Split sets the other
-// fields. Bit i of extras is set if lines[i] is an extra, such as parking. Together with OrderFee, the lines then add
+// fields. Bit i of addOns is set if lines[i] is an add-on, such as parking. Together with OrderFee, the lines then add
 // up to q exactly, provided that their prices are those from which q was computed.
-func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
+func (q *Quote) Split(lines []Line, addOns uint64, currency holdfast.Currency) {
 	if q.DiscountMinor|q.FeeMinor|q.TaxMinor|q.TaxIncludedMinor == 0 {
 		return
 	}
 	// A ticket's total must be an amount that can be refunded, so the discount is divided in the currency's steps.
-	step := stepOf(currency, q.DiscountMinor, q.ExtrasDiscountMinor)
+	step := stepOf(currency, q.DiscountMinor, q.AddOnsDiscountMinor)
 	seatFees := spreader{amount: q.SeatFeesMinor}
-	paysSeatFee := func(i int) bool { return lines[i].PriceMinor > 0 && extras>>i&1 == 0 }
+	paysSeatFee := func(i int) bool { return lines[i].PriceMinor > 0 && addOns>>i&1 == 0 }
 	for i := range lines {
 		if paysSeatFee(i) {
 			seatFees.whole++
@@ -137,8 +137,8 @@ func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
 		}
 	}
 	discounts := [...]spreader{
-		TaxOnTickets: {amount: (q.DiscountMinor - q.ExtrasDiscountMinor) / step, whole: q.SeatsMinor - q.ExtrasMinor},
-		TaxOnExtras:  {amount: q.ExtrasDiscountMinor / step, whole: q.ExtrasMinor},
+		TaxOnTickets: {amount: (q.DiscountMinor - q.AddOnsDiscountMinor) / step, whole: q.SeatsMinor - q.AddOnsMinor},
+		TaxOnAddOns:  {amount: q.AddOnsDiscountMinor / step, whole: q.AddOnsMinor},
 	}
 	percentFee := spreader{
 		amount: q.FeeMinor - q.SeatFeesMinor - q.OrderFeeMinor,
@@ -147,7 +147,7 @@ func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
 	taxes := q.fixedTaxes()
 	for i := range lines {
 		l := &lines[i]
-		class := TaxClassOf(extras>>i&1 != 0)
+		class := TaxClassOf(addOns>>i&1 != 0)
 		l.DiscountMinor = discounts[class].next(l.PriceMinor) * step
 		l.FeeMinor = percentFee.next(l.PriceMinor - l.DiscountMinor)
 		if paysSeatFee(i) {

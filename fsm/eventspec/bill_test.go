@@ -11,17 +11,17 @@ import (
 )
 
 // bill returns the totals and the lines of an order with these prices.
-func bill(rules eventspec.PaymentRules, promo *eventspec.Promo, currency holdfast.Currency, extras uint64,
+func bill(rules eventspec.PaymentRules, promo *eventspec.Promo, currency holdfast.Currency, addOns uint64,
 	prices ...int64,
 ) (eventspec.Quote, []eventspec.Line) {
 	lines := make([]eventspec.Line, len(prices))
 	basket := eventspec.Basket{Currency: currency}
 	for i, price := range prices {
 		lines[i].PriceMinor = price
-		basket.Add(price, extras>>i&1 != 0)
+		basket.Add(price, addOns>>i&1 != 0)
 	}
 	q := rules.Quote(basket, promo)
-	q.Split(lines, extras, currency)
+	q.Split(lines, addOns, currency)
 	return q, lines
 }
 
@@ -48,7 +48,7 @@ func TestADiscountIsDividedAmongTheRates(t *testing.T) {
 	// are at 19 %, which is 6.555, rounded once; in running totals of 3, 6, 33 and 34.50 it is 0.57, 1.14 and 6.27.
 	other := eventspec.OwnRate{Set: true, Bps: 1900}
 	rules := eventspec.PaymentRules{FeePerUnitMinor: 300, FeePerOrderMinor: 150, TaxBps: 700, FeeTax: other,
-		ExtraTax: other}
+		AddOnTax: other}
 	q, lines := bill(rules, &eventspec.Promo{AmountMinor: 1000}, "eur", 0b100, 6000, 1000, 3000)
 	want := []eventspec.Line{
 		{PriceMinor: 6000, DiscountMinor: 600, FeeMinor: 300, TaxMinor: 378 + 57, FeeTaxMinor: 57},
@@ -70,7 +70,7 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 		bps := rapid.Uint16Max(eventspec.BpsMax)
 		rules := eventspec.PaymentRules{FeePerUnitMinor: amount.Draw(t, "per seat"), TaxBps: bps.Draw(t, "tax"),
 			FeePerOrderMinor: amount.Draw(t, "per order"), TaxIncluded: true}
-		for _, rate := range []*eventspec.OwnRate{&rules.FeeTax, &rules.ExtraTax} {
+		for _, rate := range []*eventspec.OwnRate{&rules.FeeTax, &rules.AddOnTax} {
 			if rapid.Bool().Draw(t, "own rate") {
 				*rate = eventspec.OwnRate{Set: true, Bps: bps.Draw(t, "rate")}
 			}
@@ -81,8 +81,8 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 			rules.TaxIncluded = rapid.Bool().Draw(t, "included")
 			promo.Bps = bps.Draw(t, "percent off")
 		}
-		extras := rapid.Uint64().Draw(t, "extras")
-		q, lines := bill(rules, promo, currency, extras,
+		addOns := rapid.Uint64().Draw(t, "add_ons")
+		q, lines := bill(rules, promo, currency, addOns,
 			rapid.SliceOfN(amount, 1, holdfast.UnitsPerHoldMax).Draw(t, "prices")...)
 
 		var sum holdfast.Amounts
@@ -96,7 +96,7 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 				Amounts:     a,
 				FeeTaxMinor: l.FeeTaxMinor,
 			}.Taxed()
-			off := price.TaxMinor - q.Rates.TaxIn(eventspec.TaxClassOf(extras>>i&1 != 0), price.GrossMinor)
+			off := price.TaxMinor - q.Rates.TaxIn(eventspec.TaxClassOf(addOns>>i&1 != 0), price.GrossMinor)
 			feeOff := fees.TaxMinor - q.Rates.TaxIn(eventspec.TaxOnFees, fees.GrossMinor)
 			if negative || a.Total()%rule.ChargeStep != 0 || max(off, -off, feeOff, -feeOff) > 2 {
 				t.Fatalf("line %d is %+v", i, l)

@@ -63,7 +63,7 @@ func (s *Spec) DayEnds() (ends holdfast.DayEnds) {
 // DaysOf returns the days on each of which a tier enters once, for an event with this many days. It is empty if the tier
 // enters once in all.
 func (t Tier) DaysOf(days int) holdfast.DaySet {
-	if t.Days != 0 || t.Extra {
+	if t.Days != 0 || t.AddOn {
 		return t.Days
 	}
 	return holdfast.FirstDays(days)
@@ -185,7 +185,7 @@ func (s *Spec) validateDays() error {
 		}
 		switch {
 		case !day.Starts.IsSet():
-			return invalid(field+".starts", "a day needs its start")
+			return invalid(field+".starts", "a day needs a start time")
 		case day.Ends.UnixMs <= day.Starts.UnixMs:
 			return invalid(field+".ends", "it must be after the day's start; for a day that ends after midnight, give the next date")
 		case i > 0 && day.Starts.UnixMs < s.Days[i-1].Ends.UnixMs:
@@ -220,7 +220,7 @@ func (s *Spec) validateEntrances() error {
 		case name == "" || name != strings.TrimSpace(name) || len(name) > holdfast.DoorBytesMax:
 			return invalid(field, "%q is empty, too long, or has spaces around it", name)
 		case slices.ContainsFunc(s.Entrances[:i], func(other string) bool { return strings.EqualFold(name, other) }):
-			return invalid(field, "%q stands twice", name)
+			return invalid(field, "%q appears twice", name)
 		}
 	}
 	for i, t := range s.Tiers {

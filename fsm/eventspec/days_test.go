@@ -29,17 +29,17 @@ func TestALongEventHasANewDayEveryMorning(t *testing.T) {
 }
 
 func TestAPassIsAsScarceAsItsFullestDay(t *testing.T) {
-	s := Spec{Days: []Day{{Capacity: 5}, {Capacity: 3}}, Tiers: []Tier{{}, {Days: 0b01}, {Days: 0b10}, {Extra: true, Days: 0b11}}}
+	s := Spec{Days: []Day{{Capacity: 5}, {Capacity: 3}}, Tiers: []Tier{{}, {Days: 0b01}, {Days: 0b10}, {AddOn: true, Days: 0b11}}}
 	limits := s.DayLimits()
 	for _, c := range []struct {
 		stock []TierStock
 		want  []int
 	}{
-		{[]TierStock{{Free: 9}, {Free: 4}, {Free: 9}, {Free: 9}}, []int{3, 4, 3, 9}},
-		{[]TierStock{{Free: 9, Taken: 1}, {Free: 9}, {Free: 9, Taken: 2}, {Free: 9, Taken: 9}}, []int{0, 4, 0, 9}},
-		{[]TierStock{{Free: 9, Taken: 2, Returned: 1}, {Free: 9}, {Free: 9}, {}}, []int{1, 2, 0, 0}},
-		{[]TierStock{{Free: 9, Taken: 2, Withheld: 1}, {Free: 9}, {Free: 9}, {}}, []int{0, 2, 0, 0}},
-		{[]TierStock{{Free: 9, Reserved: 1}, {Free: 9, Reserved: 3}, {Free: 9}, {Free: 1, Reserved: 9}}, []int{1, 1, 2, 1}},
+		{[]TierStock{{Unsold: 9}, {Unsold: 4}, {Unsold: 9}, {Unsold: 9}}, []int{3, 4, 3, 9}},
+		{[]TierStock{{Unsold: 9, Taken: 1}, {Unsold: 9}, {Unsold: 9, Taken: 2}, {Unsold: 9, Taken: 9}}, []int{0, 4, 0, 9}},
+		{[]TierStock{{Unsold: 9, Taken: 2, Returned: 1}, {Unsold: 9}, {Unsold: 9}, {}}, []int{1, 2, 0, 0}},
+		{[]TierStock{{Unsold: 9, Taken: 2, Withheld: 1}, {Unsold: 9}, {Unsold: 9}, {}}, []int{0, 2, 0, 0}},
+		{[]TierStock{{Unsold: 9, Reserved: 1}, {Unsold: 9, Reserved: 3}, {Unsold: 9}, {Unsold: 1, Reserved: 9}}, []int{1, 1, 2, 1}},
 	} {
 		var got []int
 		for _, tier := range limits.Availability(c.stock, 0).Tiers {

@@ -9,10 +9,10 @@ import (
 // Details describe the show to buyers.
 type Details struct {
 	// Groups events that are different dates of the same show: see Spec.ShowKey.
-	Show        string  `cbor:"1,keyasint,omitzero"`
-	Description string  `cbor:"2,keyasint,omitzero"` // Markdown
-	Picture     Picture `cbor:"3,keyasint,omitzero"`
-	Venue       Venue   `cbor:"4,keyasint,omitzero"`
+	Show        string `cbor:"1,keyasint,omitzero"`
+	Description string `cbor:"2,keyasint,omitzero"` // Markdown
+	Image       Image  `cbor:"3,keyasint,omitzero"`
+	Venue       Venue  `cbor:"4,keyasint,omitzero"`
 	// Doors (when the doors open), Starts and Ends are in the venue's time zone.
 	Doors      LocalTime `cbor:"5,keyasint,omitzero"`
 	Starts     LocalTime `cbor:"6,keyasint,omitzero"`
@@ -21,9 +21,9 @@ type Details struct {
 	Contact    Contact   `cbor:"9,keyasint,omitzero"` // the organizer's contact details
 }
 
-// Picture identifies the event's picture. The image data is stored separately, to keep the spec small.
-type Picture struct {
-	// SHA-256 of the file; zero means no picture.
+// Image identifies the event's image. The image data is stored separately, to keep the spec small.
+type Image struct {
+	// SHA-256 of the file; zero means no image.
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"`
 	Width  uint16   `cbor:"2,keyasint,omitzero"`
 	Height uint16   `cbor:"3,keyasint,omitzero"`
@@ -38,8 +38,8 @@ type Venue struct {
 
 // Contact is the point of contact for buyers' questions.
 type Contact struct {
-	Name string `cbor:"1,keyasint,omitzero"`
-	Mail string `cbor:"2,keyasint,omitzero"`
+	Name  string `cbor:"1,keyasint,omitzero"`
+	Email string `cbor:"2,keyasint,omitzero"`
 }
 
 // Limits of Details.
@@ -94,7 +94,7 @@ func (d *Details) texts() []detail[string] {
 	return []detail[string]{
 		{"show", &d.Show}, {"venue.name", &d.Venue.Name}, {"venue.address", &d.Venue.Address},
 		{"venue.city", &d.Venue.City},
-		{"contact.name", &d.Contact.Name}, {"contact.mail", &d.Contact.Mail},
+		{"contact.name", &d.Contact.Name}, {"contact.email", &d.Contact.Email},
 	}
 }
 
@@ -133,12 +133,12 @@ func (d *Details) validate() error {
 		}
 		last = max(last, f.value.UnixMs)
 	}
-	if mail := d.Contact.Mail; mail != "" &&
+	if mail := d.Contact.Email; mail != "" &&
 		(strings.Count(mail, "@") != 1 || strings.ContainsAny(mail, " <>,;\"'&?")) {
-		return invalid("contact.mail", "%q is not a mail address", mail)
+		return invalid("contact.email", "%q is not an email address", mail)
 	}
-	if p := d.Picture; (p.Hash == [32]byte{}) != (p.Width == 0) || (p.Width == 0) != (p.Height == 0) {
-		return invalid("picture", "%d × %d pixels", p.Width, p.Height)
+	if p := d.Image; (p.Hash == [32]byte{}) != (p.Width == 0) || (p.Width == 0) != (p.Height == 0) {
+		return invalid("image", "%d × %d pixels", p.Width, p.Height)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ func TestInvalidDetailsNameTheirField(t *testing.T) {
 		field   string
 		details eventspec.Details
 	}{
-		{"", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionMax), Doors: at(1), Starts: at(1), Ends: at(2), Contact: eventspec.Contact{Mail: "a@b.example"}}},
+		{"", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionMax), Doors: at(1), Starts: at(1), Ends: at(2), Contact: eventspec.Contact{Email: "a@b.example"}}},
 		{"description", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionMax+1)}},
 		{"description", eventspec.Details{Description: "a\tb"}},
 		{"venue.address", eventspec.Details{Venue: eventspec.Venue{Address: "two\nlines"}}},
@@ -24,9 +24,9 @@ func TestInvalidDetailsNameTheirField(t *testing.T) {
 		{"starts", eventspec.Details{Starts: at(-1)}},
 		{"starts", eventspec.Details{Doors: at(2), Starts: at(1)}},
 		{"ends", eventspec.Details{Doors: at(2), Ends: at(1)}},
-		{"contact.mail", eventspec.Details{Contact: eventspec.Contact{Mail: "tickets"}}},
-		{"picture", eventspec.Details{Picture: eventspec.Picture{Width: 1, Height: 1}}},
-		{"picture", eventspec.Details{Picture: eventspec.Picture{Hash: [32]byte{1}, Width: 1}}},
+		{"contact.email", eventspec.Details{Contact: eventspec.Contact{Email: "tickets"}}},
+		{"image", eventspec.Details{Image: eventspec.Image{Width: 1, Height: 1}}},
+		{"image", eventspec.Details{Image: eventspec.Image{Hash: [32]byte{1}, Width: 1}}},
 	} {
 		s := eventspec.Spec{
 			Name:     "a",

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Growth records that Count rows were added to a section or, for general admission, Count places. Seats are numbered in
+// Growth records that Count rows were added to a section or, for general admission, Count units. Seats are numbered in
 // the order in which they were added, so an event's list of Growth records determines all seat indexes.
 type Growth struct {
 	Section holdfast.SectionIndex
@@ -21,7 +21,7 @@ type Layout struct {
 	ranges []indexRange // sorted by the index of their first seat
 }
 
-// indexRange is a range of consecutive seat indexes: one row, or general-admission places that were added together.
+// indexRange is a range of consecutive seat indexes: one row, or general-admission tickets that were added together.
 type indexRange struct {
 	first   holdfast.SeatIndex
 	count   uint32
@@ -31,11 +31,11 @@ type indexRange struct {
 }
 
 // NewLayout computes the seat numbering of a validated spec, which must not change afterwards. The argument `grown`
-// lists the rows and places added to the event over time, oldest first. It is an error if they do not add up to the
+// lists the rows and units added to the event over time, oldest first. It is an error if they do not add up to the
 // section sizes in spec.
 func NewLayout(spec *Spec, grown []Growth) (*Layout, error) {
 	l := &Layout{spec: spec}
-	numbered := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far
+	numbered := make([]uint32, len(spec.Sections)) // for each section, how many rows or units are numbered so far
 	unit := uint32(0)
 	for _, g := range grown {
 		if int(g.Section) >= len(spec.Sections) {
@@ -81,7 +81,7 @@ func NewLayout(spec *Spec, grown []Growth) (*Layout, error) {
 // WithNames returns the same numbering for a spec that differs from the layout's only in its texts.
 func (l *Layout) WithNames(spec *Spec) *Layout { return &Layout{spec: spec, ranges: l.ranges} }
 
-// SeatLocation identifies a seat or standing place by section, row and position.
+// SeatLocation identifies a seat or standing ticket by section, row and position.
 type SeatLocation struct {
 	Section holdfast.SectionIndex
 	Row     int    // row of the section, from 0; 0 for general admission
@@ -103,7 +103,7 @@ func (l *Layout) SeatLocation(seat holdfast.SeatIndex) (SeatLocation, bool) {
 	return SeatLocation{r.section, r.row, r.place + uint32(seat-r.first)}, true
 }
 
-// SeatRange is a range of consecutive seat indexes: one row, or standing places that were added together.
+// SeatRange is a range of consecutive seat indexes: one row, or standing tickets that were added together.
 type SeatRange struct {
 	First holdfast.SeatIndex
 	Count uint32
@@ -129,7 +129,7 @@ func (r SeatRange) AppendTo(seats []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return seats
 }
 
-// Unit returns the seat index for a location, or false if there is no such seat. It looks at each row of the hall.
+// Unit returns the seat index for a location, or false if there is no such seat. It looks at each row of the seating plan.
 func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
 	for i := range l.ranges {
 		r := &l.ranges[i]

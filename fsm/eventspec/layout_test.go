@@ -7,7 +7,7 @@ import (
 )
 
 // venueSpec returns an event that was built up in stages, and the order in which its seats were added: first one row
-// and two standing places, then a second row, two more standing places and another section.
+// and two standing tickets, then a second row, two more standing tickets and another section.
 func venueSpec() (*Spec, []Growth) {
 	return &Spec{Sections: []Section{
 		{

@@ -70,7 +70,7 @@ func (s Spec) MergedInto(old *Spec) Spec {
 const ReshapedSeatsMax = 1 << 15
 
 // ReshapedSeats counts the seats that MergedInto and the shard must handle one by one: those of rows that are removed or
-// have changed their length, now or earlier, and the standing places that this update removes or brings back.
+// have changed their length, now or earlier, and the standing tickets that this update removes or brings back.
 func (s *Spec) ReshapedSeats(old *Spec) (seats int) {
 	removedPlaces := map[holdfast.SectionIndex]int{}
 	for _, r := range old.Removed {
@@ -211,13 +211,13 @@ func (p Placement) follows(other Placement) bool {
 // dropped one is treated as the same tier under a new name.
 func (s *Spec) mergeTiers(old *Spec) {
 	tiers := edited(old.Tiers, func(t *Tier) {
-		t.Removed = !t.Extra
+		t.Removed = !t.AddOn
 		t.Days = 0
 		t.Entrances = 0
 	})
 	indexes := make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
-		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
+		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.AddOn && !b.AddOn && !b.Removed })
 		if at < 0 {
 			at = len(tiers)
 			tiers = append(tiers, t)

@@ -10,7 +10,7 @@ func TestMoreTicketsCome(t *testing.T) {
 	const hour = 3_600_000
 	at := func(h int64) LocalTime { return LocalTime{UnixMs: h * hour} }
 	only := func(a holdfast.AllocationIndex) []holdfast.AllocationIndex { return []holdfast.AllocationIndex{a} }
-	free := holdfast.Counts{Free: 1}
+	available := holdfast.Counts{Available: 1}
 	held := holdfast.Counts{Held: 1}
 	gone := holdfast.Counts{Sold: 1, Blocked: 1}
 	waves := []Phase{
@@ -25,17 +25,17 @@ func TestMoreTicketsCome(t *testing.T) {
 		counts        []holdfast.Counts
 		want          int64
 	}{
-		"the next wave":                       {waves, 0, 0, []holdfast.Counts{free, gone, free}, 4},
-		"an empty wave is skipped":            {waves, 0, 0, []holdfast.Counts{free, gone, gone}, 6},
+		"the next wave":                       {waves, 0, 0, []holdfast.Counts{available, gone, available}, 4},
+		"an empty wave is skipped":            {waves, 0, 0, []holdfast.Counts{available, gone, gone}, 6},
 		"held seats may come back":            {waves, 0, 0, []holdfast.Counts{held, gone, gone}, 6},
 		"all waves are sold":                  {waves, 0, 0, []holdfast.Counts{gone, gone, gone}, 0},
-		"seats on sale now are not more":      {waves, 0, 0, []holdfast.Counts{gone, free, gone}, 0},
-		"a release":                           {nil, 5, 0, []holdfast.Counts{gone, free, free}, 5},
-		"seats that are never released":       {nil, 5, 0, []holdfast.Counts{gone, free, gone}, 0},
-		"a release that is past":              {nil, 1, 0, []holdfast.Counts{gone, gone, free}, 0},
-		"a release after the event":           {nil, 5, 4, []holdfast.Counts{gone, gone, free}, 0},
-		"a release between phases":            {withPause, 5, 0, []holdfast.Counts{gone, gone, free}, 7},
-		"a release after the last phase ends": {withPause, 9, 0, []holdfast.Counts{gone, gone, free}, 0},
+		"seats on sale now are not more":      {waves, 0, 0, []holdfast.Counts{gone, available, gone}, 0},
+		"a release":                           {nil, 5, 0, []holdfast.Counts{gone, available, available}, 5},
+		"seats that are never released":       {nil, 5, 0, []holdfast.Counts{gone, available, gone}, 0},
+		"a release that is past":              {nil, 1, 0, []holdfast.Counts{gone, gone, available}, 0},
+		"a release after the event":           {nil, 5, 4, []holdfast.Counts{gone, gone, available}, 0},
+		"a release between phases":            {withPause, 5, 0, []holdfast.Counts{gone, gone, available}, 7},
+		"a release after the last phase ends": {withPause, 9, 0, []holdfast.Counts{gone, gone, available}, 0},
 	} {
 		s := Spec{
 			Phases:      c.phases,

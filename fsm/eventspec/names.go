@@ -19,15 +19,15 @@ import (
 // are compared as FoldName returns them. For an unknown name, and for one that fits several parts, each function returns
 // an error of kind holdfast.Invalid, which names the field and lists the names to choose from.
 
-// FindTier returns the index of the price tier with this name. Extras are not tiers: see FindExtra.
+// FindTier returns the index of the price tier with this name. Add-ons are not tiers: see FindAddOn.
 func (s *Spec) FindTier(name string) (holdfast.TierIndex, error) {
-	i, err := find("tier", name, s.Tiers, func(i int) bool { return !s.Tiers[i].Removed && !s.Tiers[i].Extra })
+	i, err := find("tier", name, s.Tiers, func(i int) bool { return !s.Tiers[i].Removed && !s.Tiers[i].AddOn })
 	return holdfast.TierIndex(i), err
 }
 
 // FindSection returns the index of the section with this name.
 func (s *Spec) FindSection(name string) (holdfast.SectionIndex, error) {
-	i, err := find("section", name, s.Sections, func(i int) bool { return !s.IsExtra(holdfast.SectionIndex(i)) })
+	i, err := find("section", name, s.Sections, func(i int) bool { return !s.IsAddOn(holdfast.SectionIndex(i)) })
 	return holdfast.SectionIndex(i), err
 }
 
@@ -36,28 +36,28 @@ func (s *Spec) FindSection(name string) (holdfast.SectionIndex, error) {
 func (s *Spec) FindGeneral(name string) (holdfast.SectionIndex, error) {
 	var general []int
 	for i := range s.Sections {
-		if s.Sections[i].General() && !s.IsExtra(holdfast.SectionIndex(i)) {
+		if s.Sections[i].General() && !s.IsAddOn(holdfast.SectionIndex(i)) {
 			general = append(general, i)
 		}
 	}
 	if name == "" && len(general) == 1 {
 		return holdfast.SectionIndex(general[0]), nil
 	}
-	i, err := find("general-admission section", name, s.Sections, func(i int) bool {
+	i, err := find("ticket type", name, s.Sections, func(i int) bool {
 		return slices.Contains(general, i)
 	})
 	return holdfast.SectionIndex(i), err
 }
 
-// FindExtra returns the index of the section that holds the stock of the extra with this name. It also fails if count
+// FindAddOn returns the index of the section that holds the stock of the add-on with this name. It also fails if count
 // is more than one order may have.
-func (s *Spec) FindExtra(name string, count int) (holdfast.SectionIndex, error) {
-	i, err := find("extra", name, s.Tiers, func(i int) bool { return s.Tiers[i].Extra })
+func (s *Spec) FindAddOn(name string, count int) (holdfast.SectionIndex, error) {
+	i, err := find("add-on", name, s.Tiers, func(i int) bool { return s.Tiers[i].AddOn })
 	if err != nil {
 		return 0, err
 	}
 	if limit := int(s.Tiers[i].PerOrderMax); count < 0 || count > limit {
-		return 0, badName("extras", "the count of %q is %d, but must be 0 to %d", name, count, limit)
+		return 0, badName("add_ons", "the count of %q is %d, but must be 0 to %d", name, count, limit)
 	}
 	section := slices.IndexFunc(s.Sections, func(sec Section) bool { return int(sec.Tier.Index()) == i })
 	return holdfast.SectionIndex(section), nil
@@ -81,7 +81,7 @@ func (s *Spec) FindPhase(name string) (int, error) { return find("phase", name, 
 
 // fieldsByNoun has the fields in errors that are not spelled like their noun.
 var fieldsByNoun = map[string]string{
-	"general-admission section": "section", "extra": "extras", "price type": "price_type",
+	"ticket type": "section", "add-on": "add_ons", "price type": "price_type",
 }
 
 // namesListedMax is how many valid names an error lists.

@@ -26,7 +26,7 @@ func TestFindByName(t *testing.T) {
 		},
 		Allocations: []eventspec.Allocation{{Name: "press"}, {Name: "Press"}},
 	}
-	s.AddExtra("parking", 800, 40, 1)
+	s.AddAddOn("parking", 800, 40, 1)
 	for i, c := range []struct {
 		got   lookup
 		index int
@@ -42,9 +42,9 @@ func TestFindByName(t *testing.T) {
 		{looked(s.FindSection("floor")), 1, ""},
 		{looked(s.FindSection("parking")), 0, `(it has "stalls", "floor")`},
 		{looked(s.FindGeneral("")), 1, ""},
-		{looked(s.FindGeneral("stalls")), 0, `section: the event has no general-admission section "stalls"`},
-		{looked(s.FindExtra("parking", 1)), 2, ""},
-		{looked(s.FindExtra("parking", 2)), 0, `extras: the count of "parking" is 2, but must be 0 to 1`},
+		{looked(s.FindGeneral("stalls")), 0, `section: the event has no ticket type "stalls"`},
+		{looked(s.FindAddOn("parking", 1)), 2, ""},
+		{looked(s.FindAddOn("parking", 2)), 0, `add_ons: the count of "parking" is 2, but must be 0 to 1`},
 		{looked(s.FindAllocation("public")), 0, ""},
 		{looked(s.FindAllocation("press")), 1, ""},
 		{looked(s.FindAllocation("")), 0, `(it has "public", "press", "Press")`},

@@ -30,9 +30,9 @@ type PaymentRules struct {
 	TaxIncluded bool   `cbor:"9,keyasint,omitzero"` // prices and fees include the tax
 	// TaxFree marks a rate of 0 as the organizer's choice, if no other field shows that: see HasTaxRate.
 	TaxFree bool `cbor:"18,keyasint,omitzero"`
-	// The tax rates of fees and of extras, if they are not that of the tickets.
+	// The tax rates of fees and of add-ons, if they are not that of the tickets.
 	FeeTax   OwnRate `cbor:"16,keyasint,omitzero"`
-	ExtraTax OwnRate `cbor:"17,keyasint,omitzero"`
+	AddOnTax OwnRate `cbor:"17,keyasint,omitzero"`
 
 	MinimumTotalMinor int64 `cbor:"10,keyasint,omitzero"` // smallest total that may be charged
 	// Time to pay again after a failed capture; 0 means PayAgainMsDefault.
@@ -86,7 +86,7 @@ func (c *PaymentRules) Promo(code holdfast.PromoCode) *Promo {
 func (c *PaymentRules) validate() error {
 	if !c.Enabled() {
 		if !Equal(*c, PaymentRules{}) {
-			return invalid("checkout.mode", "rules for payments need a mode, test or live")
+			return invalid("checkout.mode", "payment rules need a mode, test or live")
 		}
 		return nil
 	}
@@ -114,7 +114,7 @@ func (c *PaymentRules) validate() error {
 	if c.PayAgainMs > DurationMsMax || c.AutoCaptureWindowMs > DurationMsMax {
 		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AutoCaptureWindowMs)
 	}
-	return cmp.Or(c.FeeTax.validate("checkout.tax.fees"), c.ExtraTax.validate("checkout.tax.extras"),
+	return cmp.Or(c.FeeTax.validate("checkout.tax.fees"), c.AddOnTax.validate("checkout.tax.add_ons"),
 		c.validatePromos())
 }
 
@@ -129,7 +129,7 @@ func (c *PaymentRules) validatePromos() error {
 		case p.Code == (holdfast.PromoCode{}):
 			return invalid(field, "a promotion has no code")
 		case i > 0 && bytes.Compare(c.Promos[i-1].Code[:], p.Code[:]) >= 0:
-			return invalid(field, "promotion codes must be unique and in rising order")
+			return invalid(field, "promotion codes must be unique and in ascending order")
 		case (p.Bps == 0) == (p.AmountMinor == 0) || p.Bps > BpsMax || p.AmountMinor < 0 || p.AmountMinor > PriceMinorMax:
 			return invalid(field, "either up to %d hundredths of a percent or an amount", BpsMax)
 		}
@@ -146,7 +146,7 @@ func (s *Spec) ValidateNew() error {
 	}
 	switch rule, known := s.Currency.Rule(); {
 	case !known:
-		return invalid("currency", "%q is not the code of a currency in ISO 4217", s.Currency)
+		return invalid("currency", "%q is not an ISO 4217 currency code", s.Currency)
 	case rule.Successor != "":
 		return invalid("currency", "%s is no longer in use: write all prices in %s", s.Currency, rule.Successor)
 	}
@@ -217,7 +217,7 @@ func (s *Spec) validateChargeStep() error {
 		field := fmt.Sprintf("checkout.promos[%d]", i)
 		if c.Promos[i].Bps != 0 {
 			return invalid(field,
-				"a part of a price in %s is often no multiple of %d minor units, which card networks ask for: take an amount off",
+				"a percentage of a price in %s is often not a multiple of %d minor units, which card networks require: use a fixed discount",
 				s.Currency, step)
 		}
 		if err := amount(field, c.Promos[i].AmountMinor); err != nil {
@@ -227,7 +227,7 @@ func (s *Spec) validateChargeStep() error {
 	if c.FeeBps != 0 || c.TaxRates() != (TaxRates{}) && !c.TaxIncluded {
 		return invalid(
 			"checkout.fee",
-			"a part of a price in %s is often no multiple of %d minor units, which card networks ask for: fees as amounts, tax included",
+			"a percentage of a price in %s is often not a multiple of %d minor units, which card networks require: use fixed fees and tax-inclusive prices",
 			s.Currency,
 			step,
 		)

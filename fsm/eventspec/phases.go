@@ -18,7 +18,7 @@ type Phase struct {
 	// never ends.
 	Closes   LocalTime `cbor:"3,keyasint,omitzero"`
 	Audience Audience  `cbor:"4,keyasint,omitzero"`
-	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their mail addresses (see
+	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their email addresses (see
 	// Address.AccessCode in client/email), sorted.
 	Addresses []holdfast.AccessCode `cbor:"5,keyasint,omitempty"`
 	// Allocations lists the pools of seats that this phase sells, in ascending order. Empty means the public seats.
@@ -190,7 +190,7 @@ func (s *Spec) MoreTicketsMs(ms int64, counts []holdfast.Counts) int64 {
 		}
 		then := s.AllocationsAt(at)
 		for i, n := range counts {
-			if n.Free+n.Held+n.Paying > 0 && offered(then, i) && !offered(now, i) {
+			if n.Available+n.Held+n.Paying > 0 && offered(then, i) && !offered(now, i) {
 				return at
 			}
 		}
@@ -221,12 +221,12 @@ func (s *Spec) validatePhases() error {
 		addresses += len(s.Phases[i].Addresses)
 	}
 	if addresses > PhaseAddressesMax {
-		return invalid("phases", "%d mail addresses in all, at most %d: give access codes to longer lists",
+		return invalid("phases", "%d email addresses in all, at most %d: give access codes to longer lists",
 			addresses, PhaseAddressesMax)
 	}
 	if a := s.Accessible.Allocation; a != holdfast.Public && int(a) <= len(s.Allocations) &&
 		s.Allocations[a-1].Release.IsSet() {
-		return invalid("accessible", "these seats are on sale in every phase: they have no time of release")
+		return invalid("accessible", "these seats are on sale in every phase: they cannot have a release time")
 	}
 	for i := range s.Allocations {
 		if !isLabel(s.Allocations[i].Owner) {
@@ -241,7 +241,7 @@ func (s *Spec) validatePhase(field string, i int) error {
 	p := &s.Phases[i]
 	switch {
 	case !p.Opens.IsSet():
-		return invalid(field+".opens", "a phase needs the time at which it opens")
+		return invalid(field+".opens", "a phase needs an opening time")
 	case p.Closes.IsSet() && p.Closes.UnixMs <= p.Opens.UnixMs:
 		return invalid(field+".closes", "phase %q must close after it opens", p.Name)
 	case p.JoinLeadMs > DurationMsMax || p.JoinLeadMs != 0 && !p.WaitingRoom:
@@ -263,9 +263,9 @@ func (s *Spec) validatePhase(field string, i int) error {
 	case p.Audience > ForAddresses:
 		return invalid(field+".audience", "unknown audience %d", p.Audience)
 	case (p.Audience == ForAddresses) != (len(p.Addresses) > 0):
-		return invalid(field+".audience", "%d mail addresses for audience %d", len(p.Addresses), p.Audience)
+		return invalid(field+".audience", "%d email addresses for audience %d", len(p.Addresses), p.Audience)
 	case p.Audience == ForAddresses && s.Queue.Identity != ByLink:
-		return invalid(field+".audience", "buyers must confirm their mail address: set the queue's identity to link")
+		return invalid(field+".audience", "buyers must confirm their email address: set the queue's identity to link")
 	}
 	for j, a := range p.Allocations {
 		if int(a) > len(s.Allocations) || j > 0 && a <= p.Allocations[j-1] {
@@ -278,13 +278,13 @@ func (s *Spec) validatePhase(field string, i int) error {
 	}
 	for j := range p.Addresses {
 		if j > 0 && bytes.Compare(p.Addresses[j-1][:], p.Addresses[j][:]) >= 0 {
-			return invalid(field+".audience", "a mail address is named twice")
+			return invalid(field+".audience", "an email address is named twice")
 		}
 	}
 	return nil
 }
 
-// SellsToEveryone reports whether a buyer without a code can get free seats of an allocation, at the time fromMs or later
+// SellsToEveryone reports whether a buyer without a code can get available seats of an allocation, at the time fromMs or later
 // before the event starts. Wheelchair spaces count, because nobody has to prove the need.
 func (s *Spec) SellsToEveryone(a holdfast.AllocationIndex, fromMs int64) bool {
 	sellsAt := func(ms int64) bool {

@@ -80,10 +80,10 @@ func (a Accessible) Released(house, section, tier holdfast.Counts) bool {
 	case ReleaseTier:
 		scope = tier
 	}
-	if scope.Free+scope.Held+scope.Paying+scope.Sold == 0 {
+	if scope.Available+scope.Held+scope.Paying+scope.Sold == 0 {
 		scope = house
 	}
-	return scope.Sold > 0 && scope.Free+scope.Held+scope.Paying == 0
+	return scope.Sold > 0 && scope.Available+scope.Held+scope.Paying == 0
 }
 
 // ReleaseScope is the part of the venue that must sell out before its accessible seats go on general sale.
@@ -314,7 +314,7 @@ func (row *Row) validateRuns(field string, tiers int) error {
 	seen := make(map[string]bool, seats)
 	for _, s := range row.SeatList() {
 		if seen[s.Label] {
-			return invalid(field, "seat %q stands twice in row %q", s.Label, row.Label)
+			return invalid(field, "seat %q appears twice in row %q", s.Label, row.Label)
 		}
 		seen[s.Label] = true
 	}
@@ -381,7 +381,7 @@ func (s *Spec) validateAccessible() error {
 					}) {
 						return invalid(
 							fmt.Sprintf("sections[%d].rows[%d]", i, j),
-							"seat %s of row %s is for wheelchair users and the people with them, but it is not in the allocation of these seats",
+							"seat %s of row %s is for wheelchair users and their companions, but it is not in the accessible seating allocation",
 							r.label(n),
 							row.Label,
 						)

@@ -19,7 +19,7 @@ type Prices struct {
 	Steps []PriceStep `cbor:"2,keyasint,omitempty"`
 }
 
-// PriceType is a kind of ticket with its own prices, such as adult or child.
+// PriceType is a class of buyer with its own prices, such as adult or child.
 type PriceType struct {
 	Name string `cbor:"1,keyasint,omitzero"`
 	// Most tickets of this type per order; 0 means no limit, and is required for the default type.
@@ -171,11 +171,11 @@ func (s *Spec) validatePrices() error {
 	})
 }
 
-// IsFree reports whether no ticket has a price, in any price type or step. Extras may have one.
+// IsFree reports whether no ticket has a price, in any price type or step. Add-ons may have one.
 func (s *Spec) IsFree() bool {
 	for i, tier := range s.Tiers {
 		for t := range holdfast.PriceTypeIndex(s.PriceTypes()) {
-			if !tier.Extra && !tier.Removed && s.NormalPrice(holdfast.TierIndex(i), t) > 0 {
+			if !tier.AddOn && !tier.Removed && s.NormalPrice(holdfast.TierIndex(i), t) > 0 {
 				return false
 			}
 		}

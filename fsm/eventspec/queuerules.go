@@ -49,7 +49,7 @@ type Identity uint8
 // The ways to identify a visitor.
 const (
 	Anonymous   Identity = 0 // no sign-in; each browser counts as one visitor
-	ByLink      Identity = 1 // an email address, verified by a mailed link
+	ByLink      Identity = 1 // an email address, verified by an emailed link
 	ByAccount   Identity = 2 // an account of an OIDC provider
 	ByAssertion Identity = 3 // an account of the shop that embeds the waiting room
 )
@@ -102,7 +102,7 @@ func (q QueueRules) WithDefaults() QueueRules {
 
 func (q *QueueRules) validate() error {
 	if !q.Enabled && *q != (QueueRules{Challenge: q.Challenge, WorkBits: q.WorkBits}) {
-		return invalid("queue", "the queue is not enabled, but it has other rules than a challenge")
+		return invalid("queue", "the queue is not enabled, but it has rules other than a challenge")
 	}
 	last := int64(0)
 	for _, t := range []struct {

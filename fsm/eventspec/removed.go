@@ -6,13 +6,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// A Removal marks a row or standing places that the organizer deleted during the sale. The deleted seats stay in the
+// A Removal marks a row or standing tickets that the organizer deleted during the sale. The deleted seats stay in the
 // spec, so that seat indexes do not shift. They are blocked from sale, and the organizer cannot unblock them.
 type Removal struct {
 	Section holdfast.SectionIndex `cbor:"1,keyasint,omitzero"`
 	// Index of the removed row; 0 for general admission.
 	Row uint16 `cbor:"2,keyasint,omitzero"`
-	// Number of seats in the row, or of standing places removed.
+	// Number of seats in the row, or of standing tickets removed.
 	Units uint32 `cbor:"3,keyasint,omitzero"`
 }
 
@@ -37,7 +37,7 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 	return uint32(row.Placements[seat].Position), !row.Placements[seat].Removed
 }
 
-// IsSectionRemoved reports whether all places of a section without seats are removed.
+// IsSectionRemoved reports whether all units of a section without seats are removed.
 func (s *Spec) IsSectionRemoved(section holdfast.SectionIndex) bool {
 	left := s.Sections[section].Capacity
 	for _, r := range s.Removed {
@@ -48,8 +48,8 @@ func (s *Spec) IsSectionRemoved(section holdfast.SectionIndex) bool {
 	return left == 0
 }
 
-// RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
-// count 1. Standing places are counted in one entry per section, with Row and Seat 0 in the key.
+// RemovedUnits counts the removed seats and standing tickets by location. Each removed seat has its own entry, with
+// count 1. Standing tickets are counted in one entry per section, with Row and Seat 0 in the key.
 func (s *Spec) RemovedUnits() map[SeatLocation]int {
 	size := 0
 	for _, r := range s.Removed {
@@ -79,7 +79,7 @@ func (s *Spec) RemovedUnits() map[SeatLocation]int {
 	return units
 }
 
-// RemovalKey returns the key for looking up a seat or standing place in the map from Spec.RemovedUnits.
+// RemovalKey returns the key for looking up a seat or standing ticket in the map from Spec.RemovedUnits.
 func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	at, _ := l.SeatLocation(unit)
 	if l.spec.Sections[at.Section].General() {

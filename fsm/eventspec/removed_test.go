@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// venueSpec returns an event with two seated sections and a floor with 100 standing places.
+// venueSpec returns an event with two seated sections and a floor with 100 standing tickets.
 func venueSpec() eventspec.Spec {
 	row := func(label string) eventspec.Row {
 		return eventspec.Row{Label: label, First: 1, Seats: 10}

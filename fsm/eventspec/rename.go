@@ -8,16 +8,16 @@ import (
 // This file tells a corrected name from a removal and an addition. Files and forms have only names, so it goes by the
 // place: a name that is gone, where a new one now stands among the parts of its kind, has been renamed.
 
-// RenamedLike returns the stored spec s with the names that the written spec next gives to its tiers, extras and price
+// RenamedLike returns the stored spec s with the names that the written spec next gives to its tiers, add-ons and price
 // types. Tickets, stock and figures follow a part's index, and so stay with it.
 func (s *Spec) RenamedLike(next *Spec) *Spec {
 	out := *s
-	tiers := renames(s.Tiers, next.Tiers, func(t Tier) bool { return !t.Extra && !t.Removed })
-	extras := renames(s.extrasOnSale(), next.extrasOnSale(), func(Section) bool { return true })
+	tiers := renames(s.Tiers, next.Tiers, func(t Tier) bool { return !t.AddOn && !t.Removed })
+	addOns := renames(s.addOnsOnSale(), next.addOnsOnSale(), func(Section) bool { return true })
 	types := renames(s.Prices.Types, next.Prices.Types, func(t PriceType) bool { return !t.Removed })
-	for old, name := range extras {
+	for old, name := range addOns {
 		if indexOf(s.Tiers, name) >= 0 || indexOf(s.Sections, name) >= 0 { // a removed part comes back
-			delete(extras, old)
+			delete(addOns, old)
 		}
 	}
 	rename := func(name *string, to map[string]string) {
@@ -27,10 +27,10 @@ func (s *Spec) RenamedLike(next *Spec) *Spec {
 	}
 	out.Tiers = edited(s.Tiers, func(t *Tier) {
 		rename(&t.Name, tiers)
-		rename(&t.Name, extras)
+		rename(&t.Name, addOns)
 	})
 	out.Prices.Types = edited(s.Prices.Types, func(t *PriceType) { rename(&t.Name, types) })
-	sections := maps.Collect(maps.All(extras))
+	sections := maps.Collect(maps.All(addOns))
 	for old, name := range tiers { // a ticket type has a section of its name
 		at := indexOf(next.Sections, name)
 		if at >= 0 && next.Sections[at].General() && indexOf(next.Sections, old) < 0 && indexOf(s.Sections, name) < 0 {
@@ -47,9 +47,9 @@ func (s *Spec) RenamedLike(next *Spec) *Spec {
 	return &out
 }
 
-// extrasOnSale returns the sections of the extras, without those that are removed altogether.
-func (s *Spec) extrasOnSale() (sections []Section) {
-	for _, index := range s.Extras() {
+// addOnsOnSale returns the sections of the add-ons, without those that are removed altogether.
+func (s *Spec) addOnsOnSale() (sections []Section) {
+	for _, index := range s.AddOns() {
 		isGone := func(r Removal) bool { return r.Section == index && r.Units == s.Sections[index].Capacity }
 		if !slices.ContainsFunc(s.Removed, isGone) {
 			sections = append(sections, s.Sections[index])

@@ -27,7 +27,7 @@ const PublicName = "public"
 // Plan returns the seating plan of a spec as it is written. It has no name, and shares rows with s.
 func (s *Spec) Plan() (p SeatingPlan) {
 	var indexes []int
-	p.Sections, indexes = without(s.Sections, func(sec Section) bool { return s.Tiers[sec.Tier.Index()].Extra })
+	p.Sections, indexes = without(s.Sections, func(sec Section) bool { return s.Tiers[sec.Tier.Index()].AddOn })
 	p.Shapes = s.Shapes
 	for i, a := range s.Allocations {
 		spans := edited(a.Spans, func(span *Span) { span.Section = holdfast.SectionIndex(indexes[span.Section]) })
@@ -42,8 +42,8 @@ func (s *Spec) Plan() (p SeatingPlan) {
 // WithPlan returns the spec with other seats. It keeps its tiers, its add-ons and the names of its allocations. The
 // result shares memory with s and p.
 func (s Spec) WithPlan(p *SeatingPlan) Spec {
-	extras, _ := without(s.Sections, func(sec Section) bool { return !s.Tiers[sec.Tier.Index()].Extra })
-	s.Sections = slices.Concat(p.Sections, extras)
+	addOns, _ := without(s.Sections, func(sec Section) bool { return !s.Tiers[sec.Tier.Index()].AddOn })
+	s.Sections = slices.Concat(p.Sections, addOns)
 	s.Shapes = p.Shapes
 
 	var allocations []Allocation

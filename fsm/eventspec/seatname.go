@@ -16,7 +16,7 @@ import (
 //	Stalls, row C, seat 12               one seat, as tickets print it, in any language of the pages
 //	Stalls, row C, seat 12 (child)       with its price type
 //	Stalls/C  or  Stalls, row C          a whole row
-//	Floor  or  2 × Floor                 standing places or extras
+//	Floor  or  2 × Floor                 standing tickets or add-ons
 //	Stalls, row C, seat 11, 12; Floor    a list, as reports print it
 //
 // Labels may contain any of the separators, so a text is not split. It is compared with the event's labels, in every
@@ -159,8 +159,8 @@ func (l *Layout) FindSeats(names ...string) (seats []holdfast.SeatIndex, err err
 	return seats, nil
 }
 
-// PickSeats is FindSeat for several names, each of which may also be a list, a standing section or an extra. These have
-// no numbers, so it takes their first places for which fits returns true; priceType is empty unless the name has one.
+// PickSeats is FindSeat for several names, each of which may also be a list, a ticket type or an add-on. These have
+// no numbers, so it takes their first units for which fits returns true; priceType is empty unless the name has one.
 // If fits is nil, only numbered seats can be named.
 func (l *Layout) PickSeats(names []string, fits func(place holdfast.SeatIndex, priceType string) bool) (
 	seats []holdfast.SeatIndex, err error) {
@@ -180,14 +180,14 @@ func (l *Layout) PickSeats(names []string, fits func(place holdfast.SeatIndex, p
 				}
 			}
 			if part.places > 0 {
-				return nil, fmt.Errorf("%q: there are not enough such places in %s", name, part.name.Section)
+				return nil, fmt.Errorf("%q: there are not enough such tickets in %s", name, part.name.Section)
 			}
 		}
 	}
 	return seats, nil
 }
 
-// places returns the indexes of a section's seats or places.
+// places returns the indexes of a section's seats or units.
 func (l *Layout) places(section holdfast.SectionIndex) iter.Seq[holdfast.SeatIndex] {
 	return func(yield func(holdfast.SeatIndex) bool) {
 		for _, r := range l.ranges {
@@ -200,7 +200,7 @@ func (l *Layout) places(section holdfast.SectionIndex) iter.Seq[holdfast.SeatInd
 	}
 }
 
-// A namePart is what a part of a text stands for: one seat, a whole row, or some places of a section without numbers.
+// A namePart is what a part of a text stands for: one seat, a whole row, or some units of a section without numbers.
 type namePart struct {
 	name      SeatName
 	section   holdfast.SectionIndex
@@ -243,7 +243,7 @@ func (p seatParser) parse(text string) ([]namePart, error) {
 	case strings.Count(text, "/")+strings.Count(text, ",") >= 2 || p.rows && strings.ContainsAny(text, "/,"):
 		return nil, fmt.Errorf("%.300q: there is no such seat", text)
 	case p.places:
-		return nil, fmt.Errorf("%.300q is neither a seat like 101/A/12, nor a standing section or an extra", text)
+		return nil, fmt.Errorf("%.300q is neither a seat like 101/A/12, nor a ticket type or an add-on", text)
 	}
 	return nil, fmt.Errorf("%.300q is not a seat like 101/A/12", text)
 }

@@ -77,7 +77,7 @@ func TestSeatsAreFoundByName(t *testing.T) {
 	}
 	for names, want := range map[string]string{
 		"floor|FLOOR": "[10 11]", "104, row A, seat 1; 2 × Floor": "[0 10 11]", "3 x floor": "[10 11 12]",
-		"Floor (child)": "[12]", "4 × Floor": "not enough such places", "0 × Floor": "neither a seat", "104/A": "neither a seat",
+		"Floor (child)": "[12]", "4 × Floor": "not enough such tickets", "0 × Floor": "neither a seat", "104/A": "neither a seat",
 	} {
 		if got := fmt.Sprint(l.PickSeats(strings.Split(names, "|"), fits)); !strings.Contains(got, want) {
 			t.Errorf("%q: %s, want %s", names, got, want)
@@ -85,7 +85,7 @@ func TestSeatsAreFoundByName(t *testing.T) {
 	}
 }
 
-// TestEveryPrintedSeatIsReadBack builds halls whose labels consist of separators and of letters that differ only in
+// TestEveryPrintedSeatIsReadBack builds seating plans whose labels consist of separators and of letters that differ only in
 // case or encoding. It prints all their seats in every form, and compares the parser with a search of these texts.
 func TestEveryPrintedSeatIsReadBack(t *testing.T) {
 	pieces := rapid.SampledFrom(

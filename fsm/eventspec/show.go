@@ -280,7 +280,7 @@ func (s *Show) ValidateParts() error {
 		plan := &s.Plans[i]
 		field := fmt.Sprintf("plans[%d]", i)
 		if shared[plan.Name] != nil {
-			return invalid(field+".name", "%q is empty, or stands twice", plan.Name)
+			return invalid(field+".name", "%q is empty, or appears twice", plan.Name)
 		}
 		if err := plan.ValidateFor(&s.Spec); err != nil {
 			return within(field, err)
@@ -309,7 +309,7 @@ func (d *Date) validateOverrides(shared *Spec) error {
 	priced := map[string]bool{}
 	for _, own := range d.Prices {
 		if indexOf(shared.Tiers, own.Tier) < 0 || priced[own.Tier] || own.PriceMinor < 0 || own.PriceMinor > PriceMinorMax {
-			return invalid("prices", "%q is no tier, stands twice, or has no valid price", own.Tier)
+			return invalid("prices", "%q is not a tier, appears twice, or has no valid price", own.Tier)
 		}
 		priced[own.Tier] = true
 	}
@@ -323,7 +323,7 @@ func (s *Spec) validateSeatsOf(allocations []Allocation) error {
 		index := indexOf(s.Allocations, a.Name) + 1
 		isKnown := a.Name == PublicName || index > 0 && index != int(s.Accessible.Allocation)
 		if !isKnown || indexOf(allocations, a.Name) != i {
-			return invalid(fmt.Sprintf("allocations[%d].name", i), "there is no allocation %q, or it stands twice", a.Name)
+			return invalid(fmt.Sprintf("allocations[%d].name", i), "there is no allocation %q, or it appears twice", a.Name)
 		}
 		if a.Owner != "" || a.Release != (LocalTime{}) {
 			return invalid(fmt.Sprintf("allocations[%d]", i), "only the show's allocation has an owner and a release")

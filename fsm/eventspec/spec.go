@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Spec describes an event: its seats, prices and rules. Units (seats and standing places) are numbered in the
+// Spec describes an event: its seats, prices and rules. Units (seats and standing tickets) are numbered in the
 // order of their section, row and position. Units added by an update are numbered after all existing ones, so that
 // numbers never change.
 type Spec struct {
@@ -42,7 +42,7 @@ type Spec struct {
 	TimeZone     TimeZone `cbor:"16,keyasint,omitzero"` // the venue's time zone
 	Details      Details  `cbor:"17,keyasint"`          // what buyers read about the show
 	Status       Status   `cbor:"18,keyasint,omitzero"`
-	// Rows and places deleted during the sale, sorted by section and row.
+	// Rows and units deleted during the sale, sorted by section and row.
 	Removed []Removal `cbor:"19,keyasint,omitempty"`
 	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
 	WaitlistOfferMs uint32       `cbor:"20,keyasint,omitzero"`
@@ -52,7 +52,7 @@ type Spec struct {
 	Seller           Seller     `cbor:"44,keyasint,omitzero"` // named on receipts; without a name, they show that of the contact
 	// Sites that may show the event's pages in a frame: at most EmbedSitesMax origins, or EmbedAnywhere.
 	Embed []string `cbor:"45,keyasint,omitempty"`
-	// Whether tickets can be passed on, and whether they can be returned for resale.
+	// Whether tickets can be transferred, and whether they can be returned for resale.
 	Transfers Handover `cbor:"30,keyasint,omitzero"`
 	Resale    Handover `cbor:"31,keyasint,omitzero"`
 	// Whether buyers can exchange their tickets themselves. Staff always can.
@@ -104,15 +104,15 @@ const DurationMsMax = 86_400_000
 type Tier struct {
 	Name       string `cbor:"1,keyasint,omitzero"`
 	PriceMinor int64  `cbor:"2,keyasint,omitzero"`
-	// Extra marks a tier that sells an add-on, such as parking, instead of tickets. PerOrderMax limits its quantity per
-	// order. See Spec.AddExtra.
-	Extra       bool  `cbor:"3,keyasint,omitzero"`
+	// AddOn marks a tier that sells an add-on, such as parking, instead of tickets. PerOrderMax limits its quantity per
+	// order. See Spec.AddAddOn.
+	AddOn       bool  `cbor:"3,keyasint,omitzero"`
 	PerOrderMax uint8 `cbor:"4,keyasint,omitzero"`
 	// Removed during the sale, but kept so that tier indexes stay valid.
 	Removed bool `cbor:"5,keyasint,omitzero"`
 	// Description is one line that buyers read in the ticket list, of at most DetailMax characters.
 	Description string `cbor:"6,keyasint,omitzero"`
-	// Days has the days that it is for. Without any, a ticket is for all days, and an extra is used once.
+	// Days has the days that it is for. Without any, a ticket is for all days, and an add-on is used once.
 	Days holdfast.DaySet `cbor:"7,keyasint,omitzero"`
 	// Entrances has bit i set if Spec.Entrances[i] takes it. An entrance that no tier names takes all tickets.
 	Entrances uint32 `cbor:"8,keyasint,omitzero"`
@@ -148,7 +148,7 @@ type Row struct {
 	Tier TierRef `cbor:"4,keyasint,omitzero"`
 	// Custom labels and aisles; empty for a plain row.
 	Runs []SeatRun `cbor:"5,keyasint,omitempty"`
-	// Position of each seat in the drawing of the hall; empty: not known.
+	// Position of each seat in the drawing of the venue; empty: not known.
 	Points Points `cbor:"6,keyasint,omitzero"`
 	// One per seat; set only if the row lost or gained seats during the sale.
 	Placements []Placement `cbor:"7,keyasint,omitempty"`
@@ -164,7 +164,7 @@ type Allocation struct {
 }
 
 // Span is an inclusive range of seats in one row, by zero-based position. In a general-admission section it is a range
-// of places, and Row is 0. The spans of an event must not overlap.
+// of units, and Row is 0. The spans of an event must not overlap.
 type Span struct {
 	Section holdfast.SectionIndex `cbor:"1,keyasint,omitzero"`
 	Row     uint16                `cbor:"2,keyasint,omitzero"`
@@ -189,7 +189,7 @@ const _ = uint64(math.MaxInt64)/holdfast.UnitsPerHoldMax/PriceMinorMax - 1
 // Compile-time check: every tier has a bit in a holdfast.TierSet.
 const _ = uint(64 - TiersMax)
 
-// Units returns the total number of seats and general-admission places.
+// Units returns the total number of seats and general-admission tickets.
 func (s *Spec) Units() int {
 	n := 0
 	for i := range s.Sections {
@@ -292,7 +292,7 @@ func (s *Spec) validateFields() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.validateExtras(), s.validateDays(), s.validateEntrances(), s.validateQuestions(), s.validateChargeStep())
+	return cmp.Or(s.validateAddOns(), s.validateDays(), s.validateEntrances(), s.validateQuestions(), s.validateChargeStep())
 }
 
 func (r *HoldRules) validate() error {
@@ -345,7 +345,7 @@ func (s *Spec) validateSections() error {
 			return err
 		}
 		if sec.General() == (sec.Capacity == 0) {
-			return invalid(field, "%q needs either rows or a number of places", sec.Name)
+			return invalid(field, "%q needs either rows or a capacity", sec.Name)
 		}
 		if sec.Capacity > holdfast.UnitsPerEventMax {
 			return invalid(field+".capacity", "%d, at most %d", sec.Capacity, holdfast.UnitsPerEventMax)
@@ -439,7 +439,7 @@ func validUnique(field, name string, seen map[string]bool) error {
 		return err
 	}
 	if seen[name] {
-		return invalid(field, "%q stands twice", name)
+		return invalid(field, "%q appears twice", name)
 	}
 	seen[name] = true
 	return nil

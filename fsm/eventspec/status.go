@@ -54,7 +54,7 @@ type Postponement struct {
 	RefundUntilMs int64 `cbor:"2,keyasint,omitzero"`
 }
 
-// WaitlistOfferMsDefault is how long seats stay reserved after they are offered by mail to a buyer on the waitlist.
+// WaitlistOfferMsDefault is how long seats stay reserved after they are offered by email to a buyer on the waitlist.
 const WaitlistOfferMsDefault = 2 * 3_600_000
 
 func (s *Spec) validateWaitlistAndPostponement() error {

@@ -10,15 +10,15 @@ type TaxClass uint8
 // The tax classes, and their number.
 const (
 	TaxOnTickets TaxClass = iota
-	TaxOnExtras
+	TaxOnAddOns
 	TaxOnFees
 	TaxClasses
 )
 
-// TaxClassOf returns the class of a ticket's or an extra's price.
-func TaxClassOf(extra bool) TaxClass {
-	if extra {
-		return TaxOnExtras
+// TaxClassOf returns the class of a ticket's or an add-on's price.
+func TaxClassOf(addOn bool) TaxClass {
+	if addOn {
+		return TaxOnAddOns
 	}
 	return TaxOnTickets
 }
@@ -64,12 +64,12 @@ func (r OwnRate) validate(field string) error {
 
 // TaxRates returns the rates that apply now.
 func (c *PaymentRules) TaxRates() TaxRates {
-	return TaxRates{TaxOnTickets: c.TaxBps, TaxOnExtras: c.ExtraTax.or(c.TaxBps), TaxOnFees: c.FeeTax.or(c.TaxBps)}
+	return TaxRates{TaxOnTickets: c.TaxBps, TaxOnAddOns: c.AddOnTax.or(c.TaxBps), TaxOnFees: c.FeeTax.or(c.TaxBps)}
 }
 
 // HasTaxRate reports whether the organizer has stated a rate for tickets, which may be 0.
 func (c *PaymentRules) HasTaxRate() bool {
-	return c.TaxBps > 0 || c.TaxFree || c.TaxIncluded || c.FeeTax.Set || c.ExtraTax.Set
+	return c.TaxBps > 0 || c.TaxFree || c.TaxIncluded || c.FeeTax.Set || c.AddOnTax.Set
 }
 
 // Seller is the business that sells the tickets, as receipts name it.

@@ -29,13 +29,13 @@ func (s *Spec) ForbiddenChange(next *Spec) (field, reason string) {
 		return "sections", fmt.Sprintf("%q is missing", s.Sections[len(next.Sections)].Name)
 	}
 	for i := range s.Tiers {
-		if next.Tiers[i].Name != s.Tiers[i].Name || next.Tiers[i].Extra != s.Tiers[i].Extra {
-			return fmt.Sprintf("tiers[%d].name", i), fmt.Sprintf("%q must keep its place and its name", s.Tiers[i].Name)
+		if next.Tiers[i].Name != s.Tiers[i].Name || next.Tiers[i].AddOn != s.Tiers[i].AddOn {
+			return fmt.Sprintf("tiers[%d].name", i), fmt.Sprintf("%q must keep its position and its name", s.Tiers[i].Name)
 		}
 	}
 	for i, t := range s.Prices.Types {
 		if i >= len(next.Prices.Types) || next.Prices.Types[i].Name != t.Name {
-			return fmt.Sprintf("price_types[%d]", i), fmt.Sprintf("%q must keep its place and its name", t.Name)
+			return fmt.Sprintf("price_types[%d]", i), fmt.Sprintf("%q must keep its position and its name", t.Name)
 		}
 	}
 	for i := range s.Sections {
@@ -49,18 +49,18 @@ func (s *Spec) ForbiddenChange(next *Spec) (field, reason string) {
 func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
-		return "name", fmt.Sprintf("section %q must keep its place and its name", s.Name)
+		return "name", fmt.Sprintf("section %q must keep its position and its name", s.Name)
 	case next.Tier != s.Tier:
 		return "tier", fmt.Sprintf("section %q must keep its tier", s.Name)
 	case next.General() != s.General():
 		return "rows", fmt.Sprintf("section %q needs a new name to change between seats and general admission", s.Name)
 	case next.Capacity < s.Capacity:
-		return "capacity", fmt.Sprintf("section %q has %d places, and their number can only grow", s.Name, s.Capacity)
+		return "capacity", fmt.Sprintf("section %q has a capacity of %d, which can only grow", s.Name, s.Capacity)
 	}
 	for i := range s.Rows {
 		if row := &s.Rows[i]; i >= len(next.Rows) || !row.keepsSeats(&next.Rows[i]) {
 			return fmt.Sprintf("rows[%d]", i), fmt.Sprintf(
-				"row %q of section %q must keep its place, its seats and its tier", row.Label, s.Name)
+				"row %q of section %q must keep its position, its seats and its tier", row.Label, s.Name)
 		}
 	}
 	return "", ""
@@ -93,7 +93,7 @@ func (l *Layout) Conflict(
 	if blockingUnits == nil {
 		return "", "", nil
 	}
-	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", blockingUnits
+	return field, "buyers have seats whose label or tier would change: reseat or refund them first, or keep these seats as they are", blockingUnits
 }
 
 // relabelled returns a copy of s with the tier names, seat labels and seat tiers taken from the spec `next`.

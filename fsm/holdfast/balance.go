@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// This file says how an order's money has moved. Its ledger, in entry.go, says what the organizer has earned.
+// This file says how an order's money has moved. Its ledger, in ledgerentry.go, says what the organizer has earned.
 
 // Balance adds up an order's payments and refunds, in minor units. Only the shard computes it. Unless a bank has taken
 // back more than the order had, this equation holds (the suffix Minor is omitted):
@@ -66,10 +66,10 @@ type PaymentMethod uint8
 
 // The payment methods. The numbers are stored and sent on the wire.
 const (
-	InCash     PaymentMethod = 1
-	ByCard     PaymentMethod = 2 // on the venue's own terminal
-	ByTransfer PaymentMethod = 3
-	Online     PaymentMethod = 4 // through the event's payment provider
+	InCash         PaymentMethod = 1
+	ByCard         PaymentMethod = 2 // on the venue's own terminal
+	ByBankTransfer PaymentMethod = 3
+	Online         PaymentMethod = 4 // through the event's payment provider
 	// External: the sale only said that the order is paid, as that of a shop with its own provider does.
 	External PaymentMethod = 5
 )
@@ -84,16 +84,16 @@ func (m PaymentMethod) String() string {
 func (m PaymentMethod) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
 // IsManual reports whether staff take or pay out the money themselves, so that it counts in their cash report.
-func (m PaymentMethod) IsManual() bool { return m >= InCash && m <= ByTransfer }
+func (m PaymentMethod) IsManual() bool { return m >= InCash && m <= ByBankTransfer }
 
 // ParseManualMethod reads the name of a manual method; the empty name gives 0. Its error is of kind Invalid, for the
 // field "by".
 func ParseManualMethod(name string) (PaymentMethod, error) {
-	if i := slices.Index(paymentMethodNames[:ByTransfer+1], name); i >= 0 {
+	if i := slices.Index(paymentMethodNames[:ByBankTransfer+1], name); i >= 0 {
 		return PaymentMethod(i), nil
 	}
 	return 0, &Error{Kind: Invalid, Field: "by",
-		Message: fmt.Sprintf("%.40q is no payment method: use cash, card or transfer", name)}
+		Message: fmt.Sprintf("%.40q is not a payment method: use cash, card or transfer", name)}
 }
 
 // PaymentsPerOrderMax limits the payments and corrections that staff record for one order. A payment that settles its

@@ -14,12 +14,12 @@ const (
 // BallotState says how far a ballot has come.
 type BallotState uint8
 
-// The states of a ballot, in the order in which it passes through them. From BallotClosed to BallotDrawing its hall is
+// The states of a ballot, in the order in which it passes through them. From BallotClosed to BallotDrawing its seating plan is
 // sealed: seats cannot be taken or changed.
 const (
 	BallotUpcoming BallotState = iota
 	BallotOpen                 // entries can be made, changed and withdrawn
-	BallotClosed               // the shard writes the hall and the entries into the record
+	BallotClosed               // the shard writes the seating plan and the entries into the record
 	BallotSealed               // the record's digest is public, and the draw waits for its time and its beacon
 	BallotDrawing              // the entries get their positions and seats
 	BallotDecided              // every entry has its result
@@ -73,14 +73,14 @@ type BallotWish struct {
 	// Sections lists fewer than WishSectionsMax sections in order of preference; none means any.
 	Sections   []string `cbor:"5,keyasint,omitempty"`
 	OrAnywhere bool     `cbor:"6,keyasint,omitzero"`
-	// Tickets asks for standing places, instead of the fields above.
+	// Tickets asks for standing tickets, instead of the fields above.
 	Tickets []BallotTickets `cbor:"7,keyasint,omitempty"`
 	// Dates lists at most BallotDatesMax dates in order of preference. None, without OrAnyDate, means the event that is asked.
 	Dates     []EventID `cbor:"8,keyasint,omitempty"`
 	OrAnyDate bool      `cbor:"9,keyasint,omitzero"` // also those that are added before the draw
 }
 
-// BallotTickets asks for places in one section without numbered seats.
+// BallotTickets asks for a quantity of one ticket type.
 type BallotTickets struct {
 	Section string `cbor:"1,keyasint,omitzero"`
 	Count   uint8  `cbor:"2,keyasint,omitzero"`
@@ -122,7 +122,7 @@ type BallotEntry struct {
 	// Receipt is one line of JSON, by which the entrant finds the entry in the public record.
 	Receipt  string
 	Position int // in the order of the draw, from 1; 0 until then
-	// Obstacle is 0, or says why the entry gets no seats in the ballot's phase, however many are free: EventClosed if its dates
+	// Obstacle is 0, or says why the entry gets no seats in the ballot's phase, however many are available: EventClosed if its dates
 	// are cancelled, CodeInvalid if its code or address is good for none of them, BuyerOverLimit, or BuyerBanned. For an entry
 	// with an offer it is EventClosed if that date is cancelled.
 	Obstacle Outcome
@@ -130,7 +130,7 @@ type BallotEntry struct {
 	OfferCancelled bool
 
 	// These are set once seats were offered.
-	Offer     HoldID    // the hold, which is a mailed offer: see HoldID.IsMailedOffer
+	Offer     HoldID    // the hold, which is an emailed offer: see HoldID.IsEmailedOffer
 	Date      EventRef  // only Name and ID are set
 	Won       bool      // the seats are those of the record, and not returned ones
 	OfferEnds time.Time // while it is BallotOffered: the deadline on the wall clock, unless the shard has an outage
@@ -171,9 +171,9 @@ func (d *Demand) Add(other Demand) {
 type DemandRow struct {
 	Name       string // of the date or section; empty for those who name none, and for a price
 	PriceMinor int64  // of a price, with fees and tax
-	First      Demand // entries that name it first; for a price, those for which it is the dearest that they accept
+	First      Demand // entries that name it first; for a price, those for which it is the highest that they accept
 	Accepted   Demand // entries that would take it
-	Free       int    // seats on sale in the ballot that are free now
+	Available  int    // seats on sale in the ballot that are available now
 }
 
 // BallotDemand adds up the wishes of a ballot. Sections and Prices count all dates together.
@@ -182,7 +182,7 @@ type BallotDemand struct {
 	Currency                Currency
 	Total                   Demand
 	Wheelchairs             int // spaces that are wished for
-	FreeWheelchairs         int
+	AvailableWheelchairs    int
 	Paid, Unpaid            int         // offers that are sold, and those that are still held
 	Dates, Sections, Prices []DemandRow // prices from the lowest
 }
@@ -194,7 +194,7 @@ func NewBallotEntryID(event EventID, now time.Time, random [6]byte) HoldID {
 	return id
 }
 
-// ballotEntryPrefix is an impossible expiry time, like mailedOfferPrefix.
+// ballotEntryPrefix is an impossible expiry time, like emailedOfferPrefix.
 var ballotEntryPrefix = [2]byte{0xFF, 0xFC}
 
 // IsBallotEntry reports whether id comes from NewBallotEntryID.
@@ -202,7 +202,7 @@ func (id HoldID) IsBallotEntry() bool { return [2]byte(id[:]) == ballotEntryPref
 
 // BallotOffer returns the id of the hold with which the entry with this id is offered seats on a date.
 func (id HoldID) BallotOffer(date EventID) HoldID {
-	copy(id[:], mailedOfferPrefix[:])
+	copy(id[:], emailedOfferPrefix[:])
 	return HoldID(CommandID(id).ForEvent(date))
 }
 

@@ -43,7 +43,7 @@ func (id ScanID) MarshalText() ([]byte, error) { return []byte(id.String()), nil
 // UnmarshalText reads what ParseScanID accepts.
 func (id *ScanID) UnmarshalText(text []byte) error { return unmarshalID(id, text, ParseScanID) }
 
-// TicketRef names a ticket at the door. One from a ticket's code has all fields. If staff choose the ticket by hand,
+// TicketRef names a ticket at the door. One from a ticket's code has all fields. If staff choose the ticket manually,
 // only Order and Number are set, and it stands for the current version.
 type TicketRef struct {
 	Order  OrderCode    `cbor:"1,keyasint,omitzero"`
@@ -54,8 +54,8 @@ type TicketRef struct {
 	Version uint32  `cbor:"5,keyasint,omitzero"`
 }
 
-// ByHand reports whether the ticket was chosen without its code.
-func (r TicketRef) ByHand() bool { return r.Check == 0 }
+// IsManual reports whether the ticket was chosen without its code.
+func (r TicketRef) IsManual() bool { return r.Check == 0 }
 
 // String returns the name that is printed on the ticket, such as K7M3QXA-2.
 func (r TicketRef) String() string { return r.Order.String() + "-" + strconv.Itoa(int(r.Number)) }
@@ -98,12 +98,12 @@ type Scan struct {
 	Undone  bool `cbor:",omitzero"`
 	// Earlier is true if the scan was made for the date from which the event was postponed. It counts for nothing.
 	Earlier bool `cbor:",omitzero"`
-	// GivenUp is true if the ticket entered offline, and was refunded, returned, moved or passed on before the scan arrived.
+	// GivenUp is true if the ticket entered offline, and was refunded, returned, exchanged or transferred before the scan arrived.
 	GivenUp bool `cbor:",omitzero"`
 	// Conflict is true for GivenUp, if an offline door has admitted a ticket that was not valid, or if the ticket has entered
 	// twice without leaving in between. It can change when offline scans arrive or scans are undone.
 	Conflict bool `cbor:",omitzero"`
-	// OtherDoor and OtherAt name the ticket's other entry, for ScanAlreadyIn and for a ticket that has entered twice.
+	// OtherDoor and OtherAt name the ticket's other check-in, for ScanAlreadyIn and for a ticket that has entered twice.
 	OtherDoor string    `cbor:",omitzero"`
 	OtherAt   time.Time `cbor:",omitzero"`
 
@@ -115,10 +115,10 @@ type Scan struct {
 	InvoiceOpen bool           `cbor:",omitzero"`
 }
 
-// Admitted reports whether the scan counts as an entry of its ticket.
+// Admitted reports whether the scan counts as a check-in of its ticket.
 func (s *Scan) Admitted() bool { return s.Verdict == ScanWelcome && !s.Undone && !s.Earlier }
 
-// Attendance counts who is in. It leaves out vouchers, except in Doors, and scans that were undone.
+// Attendance counts who is in. It leaves out add-ons, except in Doors, and scans that were undone.
 type Attendance struct {
 	Tickets   int         // tickets that are valid, or have entered
 	Arrived   int         // tickets that have entered at least once

@@ -56,7 +56,7 @@ func (ends DayEnds) DayAt(ms int64) int {
 	return day
 }
 
-// DayCount counts the guests of one day, without vouchers.
+// DayCount counts the guests of one day, without add-ons.
 type DayCount struct {
 	Tickets int // that are valid for this day, or have entered on it
 	Arrived int // that have entered on it

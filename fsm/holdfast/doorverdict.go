@@ -12,33 +12,33 @@ type Verdict uint8
 
 // The verdicts. The numbers are stored and sent on the wire.
 const (
-	ScanWelcome    Verdict = 1
-	ScanGoodbye    Verdict = 2 // scanned out; the ticket may enter again
-	ScanAlreadyIn  Verdict = 3
-	ScanNotIn      Verdict = 4 // scanned out, but was not inside
-	ScanUnknown    Verdict = 5 // the event has no such ticket
-	ScanWrongEvent Verdict = 6 // the ticket is for another event or date
-	ScanEventOver  Verdict = 7
-	ScanVoucher    Verdict = 8 // a voucher for an extra, at a door for people
-	ScanNotVoucher Verdict = 9 // a ticket, at a door for vouchers
-	ScanPassedOn   Verdict = 10
-	ScanReplaced   Verdict = 11 // the ticket has a newer code, for another seat or mail address
-	ScanRefunded   Verdict = 12
-	ScanUnpaid     Verdict = 13
-	ScanDisputed   Verdict = 14
-	ScanCancelled  Verdict = 15 // the event is cancelled
-	ScanOnResale   Verdict = 16 // the buyer has returned the ticket
+	ScanWelcome     Verdict = 1
+	ScanGoodbye     Verdict = 2 // scanned out; the ticket may enter again
+	ScanAlreadyIn   Verdict = 3
+	ScanNotIn       Verdict = 4 // scanned out, but was not inside
+	ScanUnknown     Verdict = 5 // the event has no such ticket
+	ScanWrongEvent  Verdict = 6 // the ticket is for another event or date
+	ScanEventOver   Verdict = 7
+	ScanAddOn       Verdict = 8 // an add-on, at a door for people
+	ScanNotAddOn    Verdict = 9 // a ticket, at a door for add-ons
+	ScanTransferred Verdict = 10
+	ScanReplaced    Verdict = 11 // the ticket has a newer code, for another seat or email address
+	ScanRefunded    Verdict = 12
+	ScanUnpaid      Verdict = 13
+	ScanDisputed    Verdict = 14
+	ScanCancelled   Verdict = 15 // the event is cancelled
+	ScanOnResale    Verdict = 16 // the buyer has returned the ticket
 	// ScanInvalid: the text is no ticket code, or its signature is wrong. The scanner decides this, not the shard.
 	ScanInvalid   Verdict = 17
 	ScanWrongDay  Verdict = 18 // the ticket is for other days of the event
-	ScanWrongDoor Verdict = 19 // the door is for other tickets or extras
+	ScanWrongDoor Verdict = 19 // the door is for other tickets or add-ons
 	// ScanUnknownDoor: the event has entrances for certain tickets, and the door is none of its entrances, as after a renaming.
 	ScanUnknownDoor Verdict = 20
 	ScanExchanged   Verdict = 21 // the ticket was exchanged for another
 )
 
 var verdictNames = []string{"", "welcome", "goodbye", "already_in", "not_in", "unknown", "wrong_event", "event_over",
-	"voucher", "not_voucher", "passed_on", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
+	"add_on", "not_add_on", "transferred", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
 	"invalid", "wrong_day", "wrong_door", "unknown_door", "exchanged"}
 
 func (v Verdict) String() string { return enumName(verdictNames, "verdict_", uint8(v)) }
@@ -64,13 +64,13 @@ type DoorTicket struct {
 	Ref    TicketRef // what its current code says
 	Seat   SeatIndex
 	Type   PriceTypeIndex `cbor:",omitzero"`
-	Extra  bool           `cbor:",omitzero"`
+	AddOn  bool           `cbor:",omitzero"`
 	Tier   TierIndex      `cbor:",omitzero"` // of its current seat
 	Days   DaySet         `cbor:",omitzero"` // as in Ticket
 	Status TicketStatus
-	// PassedOnVersion is the version that the ticket got when it was last passed on, or 0.
-	PassedOnVersion uint32 `cbor:",omitzero"`
-	InvoiceOpen     bool   `cbor:",omitzero"` // it enters, but is not paid for yet
+	// TransferredVersion is the version that the ticket got when it was last transferred, or 0.
+	TransferredVersion uint32 `cbor:",omitzero"`
+	InvoiceOpen        bool   `cbor:",omitzero"` // it enters, but is not paid for yet
 
 	Inside    bool      `cbor:",omitzero"` // these three are as in Ticket
 	Door      string    `cbor:",omitzero"`
@@ -84,16 +84,16 @@ func (o *Order) AtDoor(t Ticket, tier TierIndex) DoorTicket {
 
 // AtDoor is Order.AtDoor for a caller that has no Order.
 func (t Ticket) AtDoor(ref TicketRef, tier TierIndex, invoiceOpen bool) DoorTicket {
-	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Tier: tier, Days: t.Days, Status: t.Status,
-		InvoiceOpen: invoiceOpen, PassedOnVersion: t.PassedOnVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
+	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, AddOn: t.AddOn, Tier: tier, Days: t.Days, Status: t.Status,
+		InvoiceOpen: invoiceOpen, TransferredVersion: t.TransferredVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
 }
 
 // ScanSetting says where, when and in which direction a ticket is scanned.
 type ScanSetting struct {
-	Out      bool    // the guest leaves
-	Vouchers bool    // the door takes vouchers instead of tickets
-	Admits   TierSet // unless it is empty, the door takes just these tickets and vouchers, whatever Vouchers says
-	Day      int     // see DayEnds.DayAt
+	Out    bool    // the guest leaves
+	AddOns bool    // the door takes add-ons instead of tickets
+	Admits TierSet // unless it is empty, the door takes just these tickets and add-ons, whatever AddOns says
+	Day    int     // see DayEnds.DayAt
 	// UnknownDoor says that it is not known what the door admits: see ScanUnknownDoor.
 	UnknownDoor bool
 }
@@ -102,21 +102,21 @@ type ScanSetting struct {
 // right one and is not over. Shards and offline scanners share this rule.
 func (t *DoorTicket) Verdict(code TicketRef, at ScanSetting) Verdict {
 	switch {
-	case !code.ByHand() && (code.Check != t.Ref.Check || code.Version > t.Ref.Version):
+	case !code.IsManual() && (code.Check != t.Ref.Check || code.Version > t.Ref.Version):
 		return ScanUnknown
 	case at.UnknownDoor && !at.Out:
 		return ScanUnknownDoor
-	case at.Admits == 0 && t.Extra && !at.Vouchers:
-		return ScanVoucher
-	case at.Admits == 0 && !t.Extra && at.Vouchers:
-		return ScanNotVoucher
-	case at.Admits != 0 && !at.Admits.Has(t.Tier) && (!at.Out || t.Extra): // guests may leave by any door
+	case at.Admits == 0 && t.AddOn && !at.AddOns:
+		return ScanAddOn
+	case at.Admits == 0 && !t.AddOn && at.AddOns:
+		return ScanNotAddOn
+	case at.Admits != 0 && !at.Admits.Has(t.Tier) && (!at.Out || t.AddOn): // guests may leave by any door
 		return ScanWrongDoor
 	case !at.Out && t.Days != 0 && !t.Days.Has(at.Day):
 		return ScanWrongDay
-	case !code.ByHand() && code.Version < t.PassedOnVersion:
-		return ScanPassedOn
-	case !code.ByHand() && code.Version < t.Ref.Version:
+	case !code.IsManual() && code.Version < t.TransferredVersion:
+		return ScanTransferred
+	case !code.IsManual() && code.Version < t.Ref.Version:
 		return ScanReplaced
 	case at.Out && t.Inside:
 		return ScanGoodbye

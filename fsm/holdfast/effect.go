@@ -18,9 +18,9 @@ type Effect struct {
 	// was sent again: it is about the whole order.
 	Tickets []TicketNumber `cbor:",omitzero"`
 	Refund  uint16         `cbor:",omitzero"` // the number of the refund that a message is about, or 0
-	// Transfer is set if a mail goes to the friend of this transfer, and not to the buyer.
+	// Transfer is set if an email goes to the friend of this transfer, and not to the buyer.
 	Transfer TransferID `cbor:",omitzero"`
-	// Subject and Text are the organizer's own words in a leased mail. That of a postponement or a cancellation may have
+	// Subject and Text are the organizer's own words in a leased email. That of a postponement or a cancellation may have
 	// a Text. That of NotificationBanned says how to appeal.
 	Subject string `cbor:",omitzero"`
 	Text    string `cbor:",omitzero"`
@@ -50,5 +50,5 @@ type Effect struct {
 // DeadLettered reports whether workers have given up on the effect.
 func (e Effect) DeadLettered() bool { return e.State == EffectDeadLettered }
 
-// Postponed reports whether the effect is an email that waits for a mail server that is down: see EffectPostponed.
+// Postponed reports whether the effect is an email that waits for an email server that is down: see EffectPostponed.
 func (e Effect) Postponed() bool { return e.Kind == EffectReceipt && e.Tries == 0 && e.Code != "" }

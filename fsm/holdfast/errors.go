@@ -21,7 +21,7 @@ const (
 	// NotLeader: the command was not attempted. Send it to the leader that the error names, or look up the leader
 	// again.
 	NotLeader Kind = 4
-	// Unavailable: the command was not attempted, because the shard has no leader or no majority. Retry after
+	// Unavailable: the command was not attempted, because the shard has no leader or no quorum. Retry after
 	// RetryAfter.
 	Unavailable Kind = 5
 	// Overloaded: the command was not attempted, because a queue is full. Retry after RetryAfter, at a lower rate.
@@ -116,15 +116,15 @@ func (e *Error) Is(target error) bool {
 	return ok && k == e.Kind
 }
 
-// MovedError returns the error for a request about an event that has moved or is moving to another shard. nextShard is
+// MigratedError returns the error for a request about an event that has migrated or is migrating to another shard. nextShard is
 // the shard that the client should try next.
-func MovedError(event EventID, nextShard ShardID) *Error {
+func MigratedError(event EventID, nextShard ShardID) *Error {
 	return &Error{Kind: Unavailable, Field: "shard", Shard: nextShard, Message: event.String() +
-		" is moving to another shard; nothing was changed. If this lasts, repeat the command holdfast event move"}
+		" is migrating to another shard; nothing was changed. If this lasts, repeat the command holdfast event migrate"}
 }
 
-// Moved reports whether e was created by MovedError, meaning that the client should try another shard.
-func (e *Error) Moved() bool { return e.Kind == Unavailable && e.Field == "shard" }
+// Migrated reports whether e was created by MigratedError, meaning that the client should try another shard.
+func (e *Error) Migrated() bool { return e.Kind == Unavailable && e.Field == "shard" }
 
 // KindOf returns the kind of the outermost Error in err's chain: 0 for nil, Internal when the chain has no Error.
 func KindOf(err error) Kind {

@@ -2,7 +2,7 @@ package holdfast
 
 import "time"
 
-// HistoryMax limits the stored entries of one order's history. Beyond it the oldest entry about a mail is dropped, or
+// HistoryMax limits the stored entries of one order's history. Beyond it the oldest entry about an email is dropped, or
 // else the oldest of all. The sale and the latest HistoryMax scans come on top.
 const HistoryMax = 200
 
@@ -11,7 +11,7 @@ type HistoryEntry struct {
 	At          time.Time // by the shard's wall clock; an offline scan has the time of its door
 	Kind        HistoryKind
 	Ledger      LedgerEntryKind    `cbor:",omitzero"` // for HistoryBooked
-	Mail        NotificationReason `cbor:",omitzero"` // what a mail was about
+	Email       NotificationReason `cbor:",omitzero"` // what an email was about
 	AmountMinor int64              `cbor:",omitzero"` // in minor units of the order's currency
 	Tickets     []TicketNumber     `cbor:",omitempty"`
 	From, To    SeatIndex          // for HistoryReseated
@@ -26,45 +26,45 @@ type HistoryKind uint8
 
 // The kinds of history entries. The numbers are stored in snapshots and sent on the wire.
 const (
-	HistoryBooked          HistoryKind = 1 // the ledger got an entry, such as the sale or a refund
-	HistoryCaptured        HistoryKind = 2 // the provider has charged the buyer
-	HistoryRefundPaid      HistoryKind = 3 // the money of a refund has left
-	HistoryRefundRetried   HistoryKind = 4
-	HistoryMailRequested   HistoryKind = 5 // the tickets are to be mailed again
-	HistoryMailSent        HistoryKind = 6
-	HistoryMailFailed      HistoryKind = 7
-	HistoryFriendMailed    HistoryKind = 8 // a mail went to someone to whom a ticket was offered or passed on
-	HistoryAddressChanged  HistoryKind = 9
-	HistoryDetailsChanged  HistoryKind = 10 // the buyer's name, address or answers were stored again
-	HistoryErased          HistoryKind = 11 // the buyer's personal data
-	HistoryReseated        HistoryKind = 12
-	HistoryOffered         HistoryKind = 13
-	HistoryOfferWithdrawn  HistoryKind = 14
-	HistoryPassedOn        HistoryKind = 15
-	HistoryRecalled        HistoryKind = 16
-	HistoryReturned        HistoryKind = 17 // for resale
-	HistoryReturnWithdrawn HistoryKind = 18
-	HistoryScannedIn       HistoryKind = 19
-	HistoryScannedOut      HistoryKind = 20
-	HistoryScanRefused     HistoryKind = 21
-	HistoryScanUndone      HistoryKind = 22 // a scan at this time, which was taken back later
-	HistoryExchanged       HistoryKind = 23 // tickets were given in exchange for those of a new order
-	HistoryReplaces        HistoryKind = 24 // the order replaces tickets of an earlier one
-	HistoryGivenOut        HistoryKind = 25 // staff have read or printed the codes
-	HistoryCancelled       HistoryKind = 26 // the buyer has not paid again in time
-	HistoryBanned          HistoryKind = 27 // staff have cancelled it with its group
+	HistoryBooked            HistoryKind = 1 // the ledger got an entry, such as the sale or a refund
+	HistoryCaptured          HistoryKind = 2 // the provider has charged the buyer
+	HistoryRefundPaid        HistoryKind = 3 // the money of a refund has left
+	HistoryRefundRetried     HistoryKind = 4
+	HistoryEmailRequested    HistoryKind = 5 // the tickets are to be emailed again
+	HistoryEmailSent         HistoryKind = 6
+	HistoryEmailFailed       HistoryKind = 7
+	HistoryFriendEmailed     HistoryKind = 8 // an email went to someone to whom a ticket is being or was transferred
+	HistoryAddressChanged    HistoryKind = 9
+	HistoryDetailsChanged    HistoryKind = 10 // the buyer's name, address or answers were stored again
+	HistoryErased            HistoryKind = 11 // the buyer's personal data
+	HistoryReseated          HistoryKind = 12
+	HistoryTransferStarted   HistoryKind = 13
+	HistoryTransferCancelled HistoryKind = 14
+	HistoryTransferred       HistoryKind = 15
+	HistoryRecalled          HistoryKind = 16
+	HistoryReturned          HistoryKind = 17 // for resale
+	HistoryReturnWithdrawn   HistoryKind = 18
+	HistoryScannedIn         HistoryKind = 19
+	HistoryScannedOut        HistoryKind = 20
+	HistoryScanRefused       HistoryKind = 21
+	HistoryScanUndone        HistoryKind = 22 // a scan at this time, which was taken back later
+	HistoryExchanged         HistoryKind = 23 // tickets were given in exchange for those of a new order
+	HistoryReplaces          HistoryKind = 24 // the order replaces tickets of an earlier one
+	HistoryGivenOut          HistoryKind = 25 // staff have read or printed the codes
+	HistoryCancelled         HistoryKind = 26 // the buyer has not paid again in time
+	HistoryBanned            HistoryKind = 27 // staff have cancelled it with its group
 
 	HistoryPaymentRecorded  HistoryKind = 28 // money for an invoice has arrived
 	HistoryPaymentCorrected HistoryKind = 29
 	HistoryAddOnsBought     HistoryKind = 30 // in a linked order
-	HistoryMailBounced      HistoryKind = 31 // an email to the buyer came back after the mail server had accepted it
+	HistoryEmailBounced     HistoryKind = 31 // an email to the buyer came back after the email server had accepted it
 )
 
-var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "mail_requested",
-	"mail_sent", "mail_failed", "friend_mailed", "address_changed", "details_changed", "erased", "reseated", "offered",
-	"offer_withdrawn", "passed_on", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
+var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "email_requested",
+	"email_sent", "email_failed", "friend_emailed", "address_changed", "details_changed", "erased", "reseated", "transfer_started",
+	"transfer_cancelled", "transferred", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
 	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
-	"payment_recorded", "payment_corrected", "add_ons_bought", "mail_bounced"}
+	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

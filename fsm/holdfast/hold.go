@@ -14,7 +14,7 @@ type Hold struct {
 	// TypePrices[i][t] is what Seats[i] costs if it has, or now gets, the price type t: in minor units, with the fees and
 	// tax of an order of that ticket alone. It can differ from the event's current prices, because a ticket keeps its
 	// price, and does not count against its own price step. Only GetHold sets it, and only for an unsold hold of an event
-	// with price types. The entry of an extra is empty.
+	// with price types. The entry of an add-on is empty.
 	TypePrices [][]int64 `cbor:",omitzero"`
 	// Tickets and OrderFee are what a sale would charge for each seat and for the whole order: the bill of the payment
 	// in progress, or else the bill without a promotion code. Once the hold is sold, they are the lines of its order

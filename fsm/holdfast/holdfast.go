@@ -29,7 +29,7 @@ type EventID uint32
 func (id EventID) String() string { return "evt_" + strconv.FormatUint(uint64(id), 10) }
 
 // SeatIndex identifies one unit of an event. A unit is anything that can be sold: a numbered seat, a place in a
-// general-admission section, or an extra such as a parking space. Units are numbered from 0 without gaps, and the seats
+// general-admission section, or an add-on such as a parking space. Units are numbered from 0 without gaps, and the seats
 // of a row have consecutive indexes.
 type SeatIndex uint32
 
@@ -121,7 +121,7 @@ func (id CommandID) ValidUntil() Clock {
 
 // ForShard returns a copy of id whose first random byte is replaced by the number of the destination shard.
 //
-// This keeps a command from running twice when its event moves to another shard. The new shard does not know which
+// This keeps a command from running twice when its event migrates to another shard. The new shard does not know which
 // commands the old one has executed, so it refuses every id that was made for the old one.
 func (id CommandID) ForShard(shard ShardID) CommandID {
 	id[6] = byte(shard)
@@ -187,22 +187,22 @@ func BuyerOf(name string) BuyerID {
 	return BuyerID(sum[:])
 }
 
-// SeatState is the state of one seat or general-admission place.
+// SeatState is the state of one seat or general-admission ticket.
 type SeatState uint8
 
 // The states of a seat. The numbers are stored in snapshots and sent on the wire.
 const (
-	Free    SeatState = 0
-	Held    SeatState = 1
-	Paying  SeatState = 2 // held, and the buyer has started to pay
-	Sold    SeatState = 3
-	Blocked SeatState = 4 // the organizer took it off sale
+	Available SeatState = 0
+	Held      SeatState = 1
+	Paying    SeatState = 2 // held, and the buyer has started to pay
+	Sold      SeatState = 3
+	Blocked   SeatState = 4 // the organizer took it off sale
 )
 
 // SeatStateCount is the number of SeatState values.
 const SeatStateCount = 5
 
-var seatStateNames = [SeatStateCount]string{"free", "held", "paying", "sold", "blocked"}
+var seatStateNames = [SeatStateCount]string{"available", "held", "paying", "sold", "blocked"}
 
 func (s SeatState) String() string { return enumName(seatStateNames[:], "seat_state_", uint8(s)) }
 

@@ -57,11 +57,11 @@ func TestHoldAndOrderIDsNameTheirEvent(t *testing.T) {
 	for _, event := range []holdfast.EventID{1, 0x010203, holdfast.EventsMax} {
 		id := holdfast.NewCommandID(9000, [10]byte{9, 9, 9, 9, 9}).ForShard(3).ForEvent(event)
 		if hold := holdfast.HoldID(id); hold.Event() != event || hold.Order().Event() != event || id.Shard() != 3 ||
-			id.ValidUntil() != 9000 || hold.IsMailedOffer() {
+			id.ValidUntil() != 9000 || hold.IsEmailedOffer() {
 			t.Errorf("%s of %s", id, event)
 		}
 		offer := holdfast.NewOfferID(event, joined, random)
-		if offer.Event() != event || !offer.IsMailedOffer() || !offer.WaitlistJoinTime().Equal(joined) ||
+		if offer.Event() != event || !offer.IsEmailedOffer() || !offer.WaitlistJoinTime().Equal(joined) ||
 			[6]byte(offer[10:]) != random {
 			t.Errorf("the offer %s of %s", offer, event)
 		}

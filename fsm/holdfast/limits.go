@@ -22,7 +22,7 @@ const (
 	// authorised just before the deadline still complete the purchase.
 	PaymentGracePeriod = 15 * time.Second
 
-	// UnitsPerEventMax is the maximum number of units of one event: seats, general-admission places and extras.
+	// UnitsPerEventMax is the maximum number of units of one event: seats, general-admission tickets and add-ons.
 	UnitsPerEventMax = 1 << 21
 
 	// EventsPerShardMax is the number of unfinished events at which a shard is assigned no new one. See

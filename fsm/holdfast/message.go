@@ -16,10 +16,10 @@ const (
 	MessagesPerEventMax    = 20
 )
 
-// Message is a mail in the organizer's own words to the holders of an event's tickets.
+// Message is an email in the organizer's own words to the holders of an event's tickets.
 type Message struct {
 	Subject, Text string
 	SentAt        time.Time // by the shard's wall clock
-	Recipients    int       // the people for whom a mail has been put into the outbox so far
+	Recipients    int       // the people for whom an email has been put into the outbox so far
 	Sending       bool      // some holders are still to be found
 }

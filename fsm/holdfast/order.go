@@ -27,7 +27,7 @@ type Order struct {
 	OrderFee Amounts `cbor:",omitzero"`
 	Amounts  Amounts
 	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
-	// Transfers has every offer of one of the tickets to a friend, oldest first.
+	// Transfers has every transfer of one of the tickets to a friend, oldest first.
 	Transfers []Transfer `cbor:",omitempty"`
 
 	// Links leads to all other orders that changes have linked to this one, oldest first, and then to its pending change.
@@ -62,15 +62,15 @@ type Order struct {
 	// Deadline is the time until which the buyer can retry the payment of an unpaid order.
 	Deadline     Clock     `cbor:",omitzero"`
 	Promo        PromoCode `cbor:",omitzero"`
-	MailHash     MailHash  `cbor:",omitzero"`
+	EmailHash    EmailHash `cbor:",omitzero"`
 	EventVersion uint32    // version of the event's spec
 	// TicketVersion is incremented when the buyer's email address changes. Links and ticket codes with a lower ticket
 	// version are no longer valid.
 	TicketVersion uint16 `cbor:",omitzero"`
-	// MailRound rises when the buyer's address changes or the order is emailed again. MailFailed is true if an email to the
+	// EmailRound rises when the buyer's address changes or the order is emailed again. EmailFailed is true if an email to the
 	// buyer has bounced or was dead-lettered since then.
-	MailRound  uint16 `cbor:",omitzero"`
-	MailFailed bool   `cbor:",omitzero"`
+	EmailRound  uint16 `cbor:",omitzero"`
+	EmailFailed bool   `cbor:",omitzero"`
 
 	LogPosition LogPosition `cbor:"-"`
 }
@@ -102,13 +102,13 @@ func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByExchang
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
 func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }
 
-// ParseStaffSaleKind reads the name of a way in which staff can sell. Its error is of kind Invalid, for the field "by".
+// ParseStaffSaleKind reads the name of a payment method with which staff can sell. Its error is of kind Invalid, for the field "by".
 func ParseStaffSaleKind(name string) (SaleKind, error) {
 	if i := slices.Index(saleKindNames, name); i > 0 && SaleKind(i).ByStaff() {
 		return SaleKind(i), nil
 	}
 	return 0, &Error{Kind: Invalid, Field: "by",
-		Message: fmt.Sprintf("%.40q is no payment method: use cash, card, invoice or complimentary", name)}
+		Message: fmt.Sprintf("%.40q is not a payment method: use cash, card, invoice or complimentary", name)}
 }
 
 // StaffBuyer returns the buyer of a hold that staff have made for a customer. Each such hold has a buyer of its own.

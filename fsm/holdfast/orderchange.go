@@ -71,7 +71,7 @@ type TicketActions uint8
 
 // The actions. All but the last three are those of the ticket's holder.
 const (
-	MayTransfer       TicketActions = 1 << iota // offer it to a friend, until Order.TransferUntil
+	MayTransfer       TicketActions = 1 << iota // transfer it to a friend, until Order.TransferUntil
 	MayResell                                   // return it for resale, until Order.ResaleUntil
 	MayWithdrawResale                           // take it back from resale
 	MayReturn                                   // return it after a postponement, until Order.ReturnUntil

@@ -22,18 +22,18 @@ const (
 )
 
 // Quotas limit an organization's share of what all organizations have in common. A field that is 0 takes its default.
-// The same struct reports how much is used. Finished events, with their seats, pictures and codes, do not count.
+// The same struct reports how much is used. Finished events, with their seats, images and codes, do not count.
 type Quotas struct {
 	Events       int64 `cbor:"1,keyasint,omitzero"` // drafts included
-	Seats        int64 `cbor:"2,keyasint,omitzero"` // seats, standing places and extras of all events
+	Seats        int64 `cbor:"2,keyasint,omitzero"` // seats, standing tickets and add-ons of all events
 	EventBytes   int64 `cbor:"3,keyasint,omitzero"` // encoded size of the descriptions of all events
-	Pictures     int64 `cbor:"4,keyasint,omitzero"` // different pictures
+	Images       int64 `cbor:"4,keyasint,omitzero"` // different images
 	AccessCodes  int64 `cbor:"5,keyasint,omitzero"`
 	Users        int64 `cbor:"6,keyasint,omitzero"` // read-only links of the dashboard included
 	CommandsRate int64 `cbor:"7,keyasint,omitzero"` // commands that its users send to one node in a minute
-	// HallParts counts the sections, rows and runs of seats of the largest hall. A change of an event stops its shard for
+	// SeatingPlanParts counts the sections, rows and runs of seats of the largest seating plan. A change of an event stops its shard for
 	// a time that grows with them.
-	HallParts int64 `cbor:"8,keyasint,omitzero"`
+	SeatingPlanParts int64 `cbor:"8,keyasint,omitzero"`
 	// RehearsalVisitors limits the visitors of one rehearsal. QuotaZero forbids rehearsals.
 	RehearsalVisitors int64 `cbor:"9,keyasint,omitzero"`
 }
@@ -54,9 +54,9 @@ func AllQuotas() []Quota {
 	return []Quota{
 		{"events", 1, 1000, func(q *Quotas) *int64 { return &q.Events }},
 		{"seats", 1, 1_000_000, func(q *Quotas) *int64 { return &q.Seats }},
-		{"hall-parts", 1, 10_000, func(q *Quotas) *int64 { return &q.HallParts }},
+		{"seating-plan-parts", 1, 10_000, func(q *Quotas) *int64 { return &q.SeatingPlanParts }},
 		{"event-bytes", 1, 32 << 20, func(q *Quotas) *int64 { return &q.EventBytes }},
-		{"pictures", 1, 32, func(q *Quotas) *int64 { return &q.Pictures }},
+		{"images", 1, 32, func(q *Quotas) *int64 { return &q.Images }},
 		{"access-codes", 1, 250_000, func(q *Quotas) *int64 { return &q.AccessCodes }},
 		{"users", 1, 500, func(q *Quotas) *int64 { return &q.Users }},
 		{"commands-per-minute", 1, 6000, func(q *Quotas) *int64 { return &q.CommandsRate }},

@@ -55,12 +55,12 @@ const (
 	ConfirmationRequired Outcome = 18
 	// EventsFull: the shard, or the cluster's list of events, has reached its maximum number of events.
 	EventsFull Outcome = 16
-	// EventMoved: the event has moved to another shard, or is moving. Send a new command to the shard that the result
-	// names. During the move, that can be the same shard again.
-	EventMoved Outcome = 180
-	// EventNotMovable: the event's show cannot migrate to another shard, because the sale of a date is open, refunds are
+	// EventMigrated: the event has migrated to another shard, or is migrating. Send a new command to the shard that the result
+	// names. During the migration, that can be the same shard again.
+	EventMigrated Outcome = 180
+	// EventNotMigratable: the event's show cannot migrate to another shard, because the sale of a date is open, refunds are
 	// outstanding, it has more than 250,000 holds and orders, or its ballot has entries that can still get seats.
-	EventNotMovable Outcome = 181
+	EventNotMigratable Outcome = 181
 	// EventOffloaded: the event is finished and has left the nodes' memory. The command was not executed. The leader
 	// now reloads the event, and the Go client repeats the command with the same id.
 	EventOffloaded Outcome = 182
@@ -79,15 +79,15 @@ const (
 	InvitationUnknown Outcome = 172
 	// WebhookUnknown: the organization has no such webhook.
 	WebhookUnknown Outcome = 173
-	// VenueUnknown: the organization has saved no such venue.
+	// VenueUnknown: the organization has no such saved venue.
 	VenueUnknown Outcome = 176
 	// NameTaken: another show has reserved the name of a new event or of its show. Or the organization has another API
-	// key of this name, or another webhook with this address.
+	// key of this name, or another webhook with this URL.
 	NameTaken Outcome = 175
 	// OrganizationFull: there is no room for more of an organization's translations, invitations, webhooks or venues.
 	OrganizationFull Outcome = 174
-	// PicturesFull: the shard stores the maximum number of event pictures.
-	PicturesFull Outcome = 133
+	// ImagesFull: the shard stores the maximum number of event images.
+	ImagesFull Outcome = 133
 	// CodesFull: the event has the maximum number of access codes, which admit buyers to a presale.
 	CodesFull Outcome = 132
 
@@ -172,7 +172,7 @@ const (
 	BuyerOverLimit Outcome = 32
 	// MailboxOverLimit: with the show's other orders for this mailbox, the buyer would exceed the limit per person.
 	MailboxOverLimit Outcome = 33
-	// CardOverLimit: with the show's other orders that this card has paid, the buyer would exceed the limit per person.
+	// CardOverLimit: with the show's other orders paid with this card, the buyer would exceed the limit per person.
 	// The shard voids the payment.
 	CardOverLimit Outcome = 34
 	// BuyerBanned: staff have banned a group to which the buyer belongs: see Banned. The shard voids a payment.
@@ -188,8 +188,8 @@ const (
 	BallotNotOpen Outcome = 87
 	// BallotFull: the ballot has as many entries as it can have.
 	BallotFull Outcome = 88
-	// HallSealed: a ballot is between its close and its result, so its seats and codes cannot be taken or changed.
-	HallSealed Outcome = 89
+	// SeatingPlanSealed: a ballot is between its close and its result, so its seats and codes cannot be taken or changed.
+	SeatingPlanSealed Outcome = 89
 
 	// WaitlistNotNeeded: the visitor cannot join the waitlist for returned tickets, because matching seats are still on
 	// sale. They should wait for their turn in the queue instead.
@@ -201,23 +201,23 @@ const (
 	SeatRestricted Outcome = 40
 	// SeatSold: a selected seat is sold.
 	SeatSold Outcome = 41
-	// SeatInPayment: another buyer is paying for a selected seat; it may become free again.
+	// SeatInPayment: another buyer is paying for a selected seat; it may become available again.
 	SeatInPayment Outcome = 42
-	// SeatHeld: another buyer holds a selected seat; it may become free again.
+	// SeatHeld: another buyer holds a selected seat; it may become available again.
 	SeatHeld Outcome = 43
-	// NotEnough: not enough matching seats are free; some are held or in payment and may become free again.
+	// NotEnough: not enough matching seats are available; some are held or in payment and may become available again.
 	NotEnough Outcome = 44
-	// SoldOut: not enough matching seats are left, and none can become free, because none is held or in payment.
+	// SoldOut: not enough matching seats are left, and none can become available, because none is held or in payment.
 	SoldOut Outcome = 45
-	// WishUnmet: no free seats fit the wish. Refusal.Choices has the nearest things that are available.
+	// WishUnmet: no available seats fit the wish. Refusal.Choices has the nearest things that are available.
 	WishUnmet Outcome = 193
-	// SearchTooLong: the search for seats would take more work than one command may. Only a hall with many thousands of
+	// SearchTooLong: the search for seats would take more work than one command may. Only a seating plan with many thousands of
 	// sections, tiers or aisles gets there. A request for one section, or for specific seats, takes less.
 	SearchTooLong Outcome = 194
 	// SearchDeferred: long searches for seats have used up the organization's share of the log entry. The command was not
 	// executed. The Go client repeats it with the same id.
 	SearchDeferred Outcome = 195
-	// SeatOrphaned: the selection would leave a single free seat between taken ones, although other seats are available
+	// SeatOrphaned: the selection would leave a single available seat between taken ones, although other seats are available
 	// that leave no such gap.
 	SeatOrphaned Outcome = 46
 
@@ -228,8 +228,8 @@ const (
 	WheelchairLimit Outcome = 48
 	// CompanionAlone: the order would have a companion seat without a wheelchair space, or more than three for each.
 	CompanionAlone Outcome = 49
-	// ExtraUnavailable: an extra (an add-on such as parking) is not available in the requested quantity.
-	ExtraUnavailable Outcome = 140
+	// AddOnUnavailable: an add-on (such as parking) is not available in the requested quantity.
+	AddOnUnavailable Outcome = 140
 
 	// AttemptStale: the command is about a payment attempt that is not the hold's current one, or the hold has none.
 	AttemptStale Outcome = 50
@@ -281,8 +281,8 @@ const (
 	// RestoreEpoch).
 	RestoreEpochStale Outcome = 105
 
-	// OrderWithoutMail: the order has no email address to send a message to.
-	OrderWithoutMail Outcome = 106
+	// OrderWithoutEmail: the order has no email address to send a message to.
+	OrderWithoutEmail Outcome = 106
 	// RefundPending: the command must wait for the result of a refund that is still being retried, or that the bank has
 	// not completed yet.
 	RefundPending Outcome = 107
@@ -302,20 +302,20 @@ const (
 	ScanIDReused Outcome = 191
 	// ScansFull: the ticket or the event has too many scans: see ScansPerTicketMax.
 	ScansFull Outcome = 192
-	// TransferEnded: the order has no such offer, or the offer was withdrawn or has expired. For a withdrawal: the friend
+	// TransferEnded: the order has no such transfer, or the transfer was cancelled or has expired. For a withdrawal: the friend
 	// has accepted it.
 	TransferEnded Outcome = 201
 	// TicketChanged: the ticket has another version than the command names, so it may have changed hands.
 	TicketChanged Outcome = 202
-	// TransferNotAllowed: the event does not allow passing tickets on, or its deadline has passed.
+	// TransferNotAllowed: the event does not allow transferring tickets, or its deadline has passed.
 	TransferNotAllowed Outcome = 203
 	// TicketNotValid: the ticket's status is not TicketValid.
 	TicketNotValid Outcome = 204
 	// TicketUsed: the ticket has entered, even if it has left again. Scans that were undone do not count.
 	TicketUsed Outcome = 205
-	// TransferPending: the ticket has an offer that is still open.
-	TransferPending Outcome = 206
-	// TransferLimit: the ticket was offered TransfersPerTicketMax times.
+	// TransferAlreadyPending: the ticket has a transfer that is still pending.
+	TransferAlreadyPending Outcome = 206
+	// TransferLimit: the ticket has had TransfersPerTicketMax transfers.
 	TransferLimit Outcome = 207
 	// ReturnTooEarly: the order's payment is not captured yet, so it could still fail.
 	ReturnTooEarly Outcome = 208
@@ -327,7 +327,7 @@ const (
 	ChangeNotAllowed Outcome = 151
 	// ReseatChangesDays: a new seat is for other days of the festival than the old one. That takes an exchange.
 	ReseatChangesDays Outcome = 152
-	// RefundUnknown: the order has no such refund, or it is settled already.
+	// RefundUnknown: the order has no such refund, or it has already been completed.
 	RefundUnknown Outcome = 153
 	// PaymentFixed: the order has no such manual payment, it was corrected before, or money has gone back since.
 	PaymentFixed Outcome = 154
@@ -337,7 +337,7 @@ const (
 	// records its payout.
 	RefundOwed Outcome = 156
 
-	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
+	// SeatTaken: the command cannot block or unblock a seat, or reseat an order to it, because the seat is held or sold.
 	// The result names the seat.
 	SeatTaken Outcome = 60
 )
@@ -348,24 +348,24 @@ func Outcomes() []Outcome {
 		OK, CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending, EventUnknown,
 		EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventInvalid, ConfirmationRequired,
 		EventsFull, KeysFull, NotAnOwner, ProfileChanged, InvitationUnknown, WebhookUnknown, VenueUnknown, NameTaken,
-		OrganizationFull, UsersFull, PicturesFull, CodesFull, EventMoved, EventNotMovable, EventOffloaded,
+		OrganizationFull, UsersFull, ImagesFull, CodesFull, EventMigrated, EventNotMigratable, EventOffloaded,
 		EventNotFinished, BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
 		QueueFull, BeaconPending, BeaconInvalid,
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnDeferred, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
 		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable, BuyerHasHold,
-		BuyerCoolingDown, BuyerOverLimit, BallotFull, HallSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
+		BuyerCoolingDown, BuyerOverLimit, BallotFull, SeatingPlanSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
 		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
-		ExtraUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
+		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
-		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, AccountDisconnected, RefundPending,
+		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending,
 		RefundTooLarge, LedgerFull, RefundOwed,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
-		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
+		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
 		ReseatChangesDays, SeatTaken,
 	}
 }
@@ -377,7 +377,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	OK: {"ok", "done"},
 	CommandExpired: {
 		"command_expired",
-		"the command arrived after its validity and was not executed this time; an earlier attempt may have been executed: check that before you create a new command",
+		"the command arrived after it expired and was not executed this time; an earlier attempt may have been executed: check that before you create a new command",
 	},
 	CommandIDInFuture: {
 		"command_id_in_future",
@@ -389,15 +389,15 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	DedupTableFull: {
 		"dedup_table_full",
-		"the shard cannot remember more outcomes now; nothing was changed: try again in a moment",
+		"the deduplication table of the shard is full; nothing was changed: try again in a moment",
 	},
 	UpgradePending: {
 		"upgrade_pending",
 		"this needs a newer cluster version; nothing was changed: an operator must run holdfast cluster upgrade finalize",
 	},
 	EventUnknown: {"event_unknown", "the event does not exist on this shard"},
-	EventNotOpen: {"event_not_open", "the event is not on sale yet; no seats were taken"},
-	EventPaused:  {"event_paused", "the sale is paused; no seats were taken: try again when it continues"},
+	EventNotOpen: {"event_not_open", "the event is not on sale yet; no seats were reserved"},
+	EventPaused:  {"event_paused", "the sale is paused; no seats were reserved: try again when it resumes"},
 	EventClosed:  {"event_closed", "the sale has ended"},
 	EventChanged: {
 		"event_changed",
@@ -407,7 +407,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"event_conflict",
 		"the change is not possible now, or seats or payments depend on what it changes; nothing was changed",
 	},
-	EventInvalid: {"event_invalid", "a value does not fit the event; nothing was changed"},
+	EventInvalid: {"event_invalid", "a value is not valid for this event; nothing was changed"},
 	ConfirmationRequired: {
 		"confirmation_required",
 		"the change affects people who have tickets; nothing was changed: repeat it with a confirmation",
@@ -416,12 +416,12 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"events_full",
 		"the shard has no room for another event; nothing was changed: an operator can offload finished events with holdfast event offload, or add a shard with holdfast cluster shards add",
 	},
-	EventMoved: {
-		"event_moved",
-		"the event has moved to another shard, or is moving; nothing was changed: send a new command to the shard in this answer",
+	EventMigrated: {
+		"event_migrated",
+		"the event has migrated to another shard, or is migrating; nothing was changed: send a new command to the shard in this answer",
 	},
-	EventNotMovable: {
-		"event_not_movable",
+	EventNotMigratable: {
+		"event_not_migratable",
 		"a date of the show is on sale, refunds are outstanding, or the show has a ballot with entries or more than 250,000 orders; nothing was changed: pause the sale of each date, and see holdfast payments status",
 	},
 	EventOffloaded: {
@@ -432,9 +432,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"event_not_finished",
 		"the event is not over, has pending work or an open dispute, or has more than 250,000 orders; it stays in memory: see holdfast payments status",
 	},
-	PicturesFull: {
-		"pictures_full",
-		"the unfinished events of the shard have the maximum number of different pictures; the event has none now: use the picture of another event, or ask an operator to move it with holdfast event move",
+	ImagesFull: {
+		"images_full",
+		"the unfinished events of the shard have the maximum number of different images; the event has none now: use the image of another event, or ask an operator to migrate it with holdfast event migrate",
 	},
 	NotAnOwner: {"not_an_owner", "you are no longer an owner of the organization; nothing was changed"},
 	ProfileChanged: {
@@ -447,13 +447,13 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	NameTaken: {
 		"name_taken",
-		"another event, show or API key has this name, or another webhook this address; nothing was changed",
+		"another event, show or API key has this name, or another webhook this URL; nothing was changed",
 	},
 	WebhookUnknown: {"webhook_unknown", "the organization has no such webhook; nothing was changed"},
-	VenueUnknown:   {"venue_unknown", "the organization has saved no such venue; nothing was changed"},
+	VenueUnknown:   {"venue_unknown", "the organization has no such saved venue; nothing was changed"},
 	OrganizationFull: {
 		"organization_full",
-		"the organization has no room for more of these; nothing was changed: remove those that it no longer needs",
+		"the organization has reached its limit for these; nothing was changed: remove those that it no longer needs",
 	},
 	UsersFull: {
 		"users_full",
@@ -469,15 +469,15 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	SelectionInvalid: {
 		"selection_invalid",
-		"the event has no such seat, section, tier or allocation, or a seat was named twice; no seats were taken",
+		"the event has no such seat, section, tier or allocation, or a seat was named twice; no seats were reserved",
 	},
 	HoldTooLarge: {
 		"hold_too_large",
-		"more seats than one hold of this event may have; no seats were taken: choose fewer",
+		"more seats than one hold of this event may have; no seats were reserved: choose fewer",
 	},
 	HoldUnknown:  {"hold_unknown", "the hold does not exist"},
 	HoldExpired:  {"hold_expired", "the hold expired and its seats were released; nothing was charged"},
-	HoldReleased: {"hold_released", "the hold was released, and its seats are free again"},
+	HoldReleased: {"hold_released", "the hold was released, and its seats are available again"},
 	HoldNotYours: {"hold_not_yours", "the hold belongs to another buyer"},
 	HoldInPayment: {
 		"hold_in_payment",
@@ -491,51 +491,51 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	BuyerCoolingDown: {
 		"buyer_cooling_down",
-		"you kept seats for a while and did not buy them: try again at the time in the answer",
+		"your last hold ended without a purchase: try again at the time given in the response",
 	},
 	BuyerOverLimit: {
 		"buyer_over_limit",
-		"more seats than one buyer may have for this event; no seats were taken",
+		"more seats than one buyer may have for this event; no seats were reserved",
 	},
 	MailboxOverLimit: {"mailbox_over_limit",
 		"with the other orders for this email address, these are more tickets than one person may have; nothing was charged"},
 	CardOverLimit: {"card_over_limit",
-		"with the other orders that this card has paid, these are more tickets than one person may have; nothing is charged"},
+		"with the other orders paid with this card, these are more tickets than one person may have; nothing is charged"},
 	BuyerBanned: {"buyer_banned",
 		"the organizer has excluded you from this sale; nothing is charged: if that is a mistake, contact the organizer"},
 	MailboxHasEntry: {"mailbox_has_entry",
-		"another address of this mailbox has entered the ballot; you were not entered: sign in with that address"},
+		"a variant of this email address has entered the ballot; you were not entered: sign in with that address"},
 	DecisionsFull: {"decisions_full",
 		"the event has the maximum number of decisions about groups; nothing was changed: clear one that you no longer need"},
 	TurnDeferred: {"turn_deferred",
 		"many people on your network have had their turn, so others go first; you have a new position and will be called again"},
-	SeatRestricted: {"seat_restricted", "a selected seat is not offered to you; no seats were taken"},
-	SeatSold:       {"seat_sold", "a selected seat is sold; no seats were taken"},
+	SeatRestricted: {"seat_restricted", "a selected seat is not available to you; no seats were reserved"},
+	SeatSold:       {"seat_sold", "a selected seat is sold; no seats were reserved"},
 	SeatInPayment: {
 		"seat_in_payment",
-		"another buyer is paying for a selected seat, which may become free again; no seats were taken",
+		"another buyer is paying for a selected seat, which may become available again; no seats were reserved",
 	},
 	SeatHeld: {
 		"seat_held",
-		"another buyer holds a selected seat, which may become free again; no seats were taken",
+		"another buyer holds a selected seat, which may become available again; no seats were reserved",
 	},
 	NotEnough: {
 		"not_enough",
-		"no matching seats are free now, but some may become free; no seats were taken",
+		"no matching seats are available now, but some may become available; no seats were reserved",
 	},
-	SoldOut: {"sold_out", "no matching seats are left; no seats were taken"},
+	SoldOut: {"sold_out", "no matching seats are left; no seats were reserved"},
 	SearchTooLong: {"search_too_long",
-		"the hall has too many parts for this search; no seats were taken: choose a section, or seats on the map"},
+		"the seating plan has too many parts for this search; no seats were reserved: choose a section, or seats on the map"},
 	SearchDeferred: {"search_deferred",
-		"the shard is busy with other long searches for this organization; no seats were taken: try again in a moment"},
-	WishUnmet: {"wish_unmet", "no free seats fit the wish; no seats were taken: choose other seats"},
+		"the shard is busy with other long searches for this organization; no seats were reserved: try again in a moment"},
+	WishUnmet: {"wish_unmet", "no available seats fit the wish; no seats were reserved: choose other seats"},
 	SeatOrphaned: {
 		"seat_orphaned",
-		"the choice would leave a single seat between taken ones; no seats were taken: take the alternative or choose other seats",
+		"the choice would leave a single seat between taken ones; no seats were reserved: take the alternative or choose other seats",
 	},
-	ExtraUnavailable: {
-		"extra_unavailable",
-		"not enough of this extra is left; nothing was changed: choose fewer, or continue without it",
+	AddOnUnavailable: {
+		"add_on_unavailable",
+		"not enough of this add-on is left; nothing was changed: choose fewer, or continue without it",
 	},
 	PriceTypeLimit: {
 		"price_type_limit",
@@ -543,18 +543,18 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	WheelchairLimit: {
 		"wheelchair_limit",
-		"more wheelchair spaces than one order may have; no seats were taken: choose fewer, or ask the organizer",
+		"more wheelchair spaces than one order may have; no seats were reserved: choose fewer, or ask the organizer",
 	},
 	CompanionAlone: {
 		"companion_alone",
-		"companion seats are sold only with a wheelchair space, at most three for each; no seats were taken",
+		"companion seats are sold only with a wheelchair space, at most three for each; no seats were reserved",
 	},
 	AttemptStale:    {"attempt_stale", "this payment attempt is not the current one; it bought nothing"},
 	AmountMismatch:  {"amount_mismatch", "amount or currency differ from the hold's total; nothing was sold"},
 	PaymentReused:   {"payment_reused", "the payment belongs to another order; nothing was sold"},
 	PaymentRequired: {"payment_required", "the hold has a price and no payment was started; nothing was sold"},
 	QueueNotOpen:    {"queue_not_open", "the event has no open queue now"},
-	QueueEnded:      {"queue_ended", "the queue is closed for good"},
+	QueueEnded:      {"queue_ended", "the queue is permanently closed"},
 	QueueConflict:   {"queue_conflict", "the queue's current state does not allow this; nothing was changed"},
 	QueueNotDrawn: {
 		"queue_not_drawn",
@@ -562,9 +562,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	QueuePaused: {
 		"queue_paused",
-		"the queue is paused; you keep your position: come back when it continues",
+		"the queue is paused; you keep your position: come back when it resumes",
 	},
-	QueueFull: {"queue_full", "the queue accepts no more visitors; you did not join: try again later"},
+	QueueFull: {"queue_full", "the queue is full; you did not join: try again later"},
 	BeaconPending: {
 		"beacon_pending",
 		"the public randomness for the draw is not published yet; nothing was drawn",
@@ -584,19 +584,19 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"sessions_full",
 		"the maximum number of visitors is choosing seats; your turn stays valid: try again in a moment",
 	},
-	SessionRequired: {"session_required", "the event has a queue; no seats were taken: wait for your turn"},
+	SessionRequired: {"session_required", "the event has a queue; no seats were reserved: wait for your turn"},
 	CodeRequired: {
 		"code_required",
-		"only invited buyers can buy at the moment; no seats were taken: enter your access code, or come back when the general sale opens",
+		"only invited buyers can buy at the moment; no seats were reserved: enter your access code, or come back when the general sale opens",
 	},
-	CodeInvalid:       {"code_invalid", "this access code is not valid here now; no seats were taken"},
-	CodeUsedUp:        {"code_used_up", "this access code was used already; no seats were taken"},
-	WaitlistNotNeeded: {"waitlist_not_needed", "matching seats are free: wait for your turn in the queue"},
+	CodeInvalid:       {"code_invalid", "this access code is not currently valid for this event; no seats were reserved"},
+	CodeUsedUp:        {"code_used_up", "this access code has already been used; no seats were reserved"},
+	WaitlistNotNeeded: {"waitlist_not_needed", "matching seats are available: wait for your turn in the queue"},
 	WaitlistFull:      {"waitlist_full", "the waitlist is full; you were not added"},
-	BallotOnly:        {"ballot_only", "these tickets are given out by ballot; no seats were taken"},
+	BallotOnly:        {"ballot_only", "these tickets are allocated by ballot; no seats were reserved"},
 	BallotNotOpen:     {"ballot_not_open", "the ballot is not open for this; nothing was changed"},
 	BallotFull:        {"ballot_full", "the ballot is full; you were not entered"},
-	HallSealed: {"hall_sealed",
+	SeatingPlanSealed: {"seating_plan_sealed",
 		"the ballot is being drawn, so its seats and codes cannot change; nothing was changed: try again after the result"},
 	PaymentsPaused: {
 		"payments_paused",
@@ -628,7 +628,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	InvoiceRefused: {"invoice_refused", "the event does not allow sale by invoice; nothing was sold"},
 	OrderUnknown:   {"order_unknown", "the order does not exist"},
-	OrderNotPaid:   {"order_not_paid", "the order is not paid yet, so no money can go back; nothing was refunded"},
+	OrderNotPaid:   {"order_not_paid", "the order is not paid yet, so there is nothing to refund; nothing was refunded"},
 	DisputesFull: {
 		"disputes_full",
 		"the payment has too many disputes; this one was not recorded: refund the order if the bank takes the money",
@@ -643,40 +643,40 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	EffectNotFound:    {"effect_unknown", "the effect does not exist: it was completed, or replaced by another"},
 	RestoreEpochStale: {"restore_epoch_stale", "the shard has a later restore epoch; nothing was changed"},
-	OrderWithoutMail:  {"order_without_mail", "the order has no mail address; nothing was sent: give an address"},
+	OrderWithoutEmail: {"order_without_email", "the order has no email address; nothing was sent: give an address"},
 	ReturnNotAllowed: {
 		"return_not_allowed",
 		"these tickets cannot be returned here; they stay valid: ask the organizer",
 	},
-	TransferEnded: {"transfer_ended", "this offer of a ticket is no longer open; nothing was changed"},
+	TransferEnded: {"transfer_ended", "this transfer is no longer pending; nothing was changed"},
 	TicketChanged: {"ticket_changed", "the ticket was changed in the meantime; nothing was changed: open it again"},
 	TransferNotAllowed: {
 		"transfer_not_allowed",
-		"tickets of this event cannot be passed on, or the deadline has passed; the ticket stays with its holder",
+		"tickets of this event cannot be transferred, or the deadline has passed; the ticket stays with its holder",
 	},
 	TicketNotValid: {"ticket_not_valid", "the ticket is not valid; nothing was changed"},
 	TicketUsed:     {"ticket_used", "the ticket was already used at the door; nothing was changed"},
-	TransferPending: {
+	TransferAlreadyPending: {
 		"transfer_pending",
-		"the ticket is offered to someone already; nothing was sent: withdraw that offer first",
+		"the ticket already has a pending transfer; nothing was sent: cancel that transfer first",
 	},
-	TransferLimit: {"transfer_limit", "the ticket was offered too often; nothing was sent: ask the organizer"},
+	TransferLimit: {"transfer_limit", "the ticket has reached its transfer limit; nothing was sent: ask the organizer"},
 	ChangeNotAllowed: {
 		"change_not_allowed",
-		"a friend holds one of the tickets, the new tickets are not as many as the old ones, or the event does not allow this change; nothing was changed",
+		"a friend holds one of the tickets, the numbers of old and new tickets differ, or the event does not allow this change; nothing was changed",
 	},
 	ReseatChangesDays: {"reseat_changes_days",
-		"a new seat is for other days than the old one; nothing was changed: exchange the ticket instead"},
+		"a new seat is valid on different days from the old one; nothing was changed: exchange the ticket instead"},
 	RefundOwed: {"refund_owed",
-		"the order is refunded already, and its money is still owed; nothing was recorded: pay out that refund instead"},
-	RefundUnknown: {"refund_unknown", "the order has no such refund, or it is settled already; nothing was recorded"},
+		"the order has already been refunded, and its money is still owed; nothing was recorded: pay out that refund instead"},
+	RefundUnknown: {"refund_unknown", "the order has no such refund, or it has already been completed; nothing was recorded"},
 	PaymentFixed: {"payment_fixed",
-		"staff have not recorded this payment, it is corrected already, or it cannot be taken back because money has left the order since; nothing was changed"},
+		"staff have not recorded this payment, it has already been corrected, or it cannot be reversed because money has since been paid back; nothing was changed"},
 	AccountDisconnected: {"account_disconnected",
 		"the event's payment account is not connected; nothing was sent: connect it again, or pay the refund out yourself"},
 	ReturnUnsellable: {
 		"return_unsellable",
-		"this seat is not sold to the public, so nobody could buy it; the ticket stays valid: ask the organizer",
+		"this seat is not sold to the public, so it cannot be resold; the ticket stays valid: ask the organizer",
 	},
 	ReturnTooEarly: {
 		"return_too_early",
@@ -684,7 +684,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	RefundTooLarge: {
 		"refund_too_large",
-		"the amount is more than what is left of the order; nothing was refunded: look at the order's earlier refunds",
+		"the amount exceeds the refundable balance of the order; nothing was refunded: look at the order's earlier refunds",
 	},
 	LedgerFull: {
 		"ledger_full",

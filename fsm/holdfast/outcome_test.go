@@ -39,10 +39,10 @@ const pinnedOutcomes = `
 175 name_taken
 174 organization_full
 131 users_full
-133 pictures_full
+133 images_full
 132 codes_full
-180 event_moved
-181 event_not_movable
+180 event_migrated
+181 event_not_migratable
 182 event_offloaded
 183 event_not_finished
 86 ballot_only
@@ -78,7 +78,7 @@ const pinnedOutcomes = `
 31 buyer_cooling_down
 32 buyer_over_limit
 88 ballot_full
-89 hall_sealed
+89 seating_plan_sealed
 195 search_deferred
 84 waitlist_not_needed
 85 waitlist_full
@@ -91,7 +91,7 @@ const pinnedOutcomes = `
 45 sold_out
 193 wish_unmet
 46 seat_orphaned
-140 extra_unavailable
+140 add_on_unavailable
 48 wheelchair_limit
 49 companion_alone
 47 price_type_limit
@@ -124,7 +124,7 @@ const pinnedOutcomes = `
 103 seat_not_in_order
 104 effect_unknown
 105 restore_epoch_stale
-106 order_without_mail
+106 order_without_email
 155 account_disconnected
 107 refund_pending
 108 refund_too_large

@@ -25,12 +25,12 @@ type PromoCode [16]byte
 // AccessCode is a hash of a presale access code, or of an invited email address. The zero value means no code.
 type AccessCode [16]byte
 
-// MailHash is a keyed hash of a buyer's email address. The zero value means no address.
-type MailHash [16]byte
+// EmailHash is a keyed hash of a buyer's email address. The zero value means no address.
+type EmailHash [16]byte
 
 func (c PromoCode) String() string  { return "promo_" + hex.EncodeToString(c[:]) }
 func (c AccessCode) String() string { return "code_" + hex.EncodeToString(c[:]) }
-func (c MailHash) String() string   { return "contact_" + hex.EncodeToString(c[:]) }
+func (c EmailHash) String() string  { return "contact_" + hex.EncodeToString(c[:]) }
 
 // ParsePromoCode is the inverse of PromoCode.String.
 func ParsePromoCode(s string) (PromoCode, error) {
@@ -42,9 +42,9 @@ func ParseAccessCode(s string) (AccessCode, error) {
 	return parseHexID[AccessCode]("code_", "access code", s)
 }
 
-// ParseMailHash is the inverse of MailHash.String.
-func ParseMailHash(s string) (MailHash, error) {
-	return parseHexID[MailHash]("contact_", "contact", s)
+// ParseEmailHash is the inverse of EmailHash.String.
+func ParseEmailHash(s string) (EmailHash, error) {
+	return parseHexID[EmailHash]("contact_", "contact", s)
 }
 
 // EffectKind says which background task an effect stands for. A worker in a frontend runs each task at least once.
@@ -88,7 +88,7 @@ const (
 	// EffectInProgress: the provider has accepted a refund or a direct debit, but the buyer's bank has not completed it
 	// yet. Check again later.
 	EffectInProgress EffectResult = 4
-	// EffectPostponed: an email was not tried, because the mail server is down. The shard stores the code, counts no try, and
+	// EffectPostponed: an email was not tried, because the email server is down. The shard stores the code, counts no try, and
 	// keeps the email due. For other kinds it means EffectRetry.
 	EffectPostponed EffectResult = 5
 )
@@ -208,7 +208,7 @@ const (
 	NotificationCancelled NotificationReason = 4 // never paid; the seats were released
 	NotificationDisputed  NotificationReason = 5 // the buyer's bank disputes the payment; the ticket is suspended
 
-	NotificationMoved          NotificationReason = 6 // the order was moved to different seats
+	NotificationReseated       NotificationReason = 6 // the order was given other seats
 	NotificationEventCancelled NotificationReason = 7 // the event does not take place; the order is being refunded
 	NotificationPostponed      NotificationReason = 8 // the event has a new date
 	NotificationOffered        NotificationReason = 9 // seats are held for a waitlisted buyer; no order yet
@@ -216,12 +216,12 @@ const (
 	NotificationVenueChanged NotificationReason = 10 // the event takes place somewhere else
 	NotificationEventChanged NotificationReason = 11 // its doors, its end or its performers have changed
 
-	NotificationAddressChanged NotificationReason = 12 // the order has another mail address; sent to the previous one
+	NotificationAddressChanged NotificationReason = 12 // the order has another email address; sent to the previous one
 
-	NotificationTransferOffered NotificationReason = 13 // a ticket is offered; sent to the friend
+	NotificationTransferStarted NotificationReason = 13 // a transfer was started; sent to the friend
 	NotificationTicketReceived  NotificationReason = 14 // the friend has accepted; sent to the friend
-	NotificationPassedOn        NotificationReason = 15 // the friend has accepted; sent to the previous holder
-	NotificationRecalled        NotificationReason = 16 // a ticket that was passed on is back with the buyer
+	NotificationTransferred     NotificationReason = 15 // the friend has accepted; sent to the previous holder
+	NotificationRecalled        NotificationReason = 16 // a ticket that was transferred is back with the buyer
 	NotificationReturned        NotificationReason = 17 // a ticket is returned for resale
 	NotificationReturnWithdrawn NotificationReason = 18 // a returned ticket is valid again
 
@@ -233,14 +233,14 @@ const (
 	NotificationDisputeLost NotificationReason = 23 // the bank has taken the money back; the tickets stay invalid
 
 	// Only webhooks get the following.
-	NotificationCaptured       NotificationReason = 24 // the provider has charged the buyer
-	NotificationRefundGranted  NotificationReason = 26 // its tickets are invalid; NotificationRefunded follows
-	NotificationRefundFailed   NotificationReason = 27
-	NotificationRefundRetried  NotificationReason = 28
-	NotificationDetailsChanged NotificationReason = 29 // the buyer's name, address or answers
-	NotificationErased         NotificationReason = 30 // the buyer's personal data
-	NotificationOfferWithdrawn NotificationReason = 31 // a ticket is no longer offered to a friend
-	NotificationInquiry        NotificationReason = 32 // the bank asks about the payment; the tickets stay valid
+	NotificationCaptured          NotificationReason = 24 // the provider has charged the buyer
+	NotificationRefundGranted     NotificationReason = 26 // its tickets are invalid; NotificationRefunded follows
+	NotificationRefundFailed      NotificationReason = 27
+	NotificationRefundRetried     NotificationReason = 28
+	NotificationDetailsChanged    NotificationReason = 29 // the buyer's name, address or answers
+	NotificationErased            NotificationReason = 30 // the buyer's personal data
+	NotificationTransferCancelled NotificationReason = 31 // a pending transfer was cancelled
+	NotificationInquiry           NotificationReason = 32 // the bank asks about the payment; the tickets stay valid
 
 	// Only entrants of a ballot get the following. Effect.Hold is the id of their entry.
 	NotificationBallotOffer    NotificationReason = 33 // seats are held for the entry
@@ -256,10 +256,10 @@ const (
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
-	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
-	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "exchanged",
+	"reseated", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
+	"transfer_started", "ticket_received", "transferred", "recalled", "returned", "return_withdrawn", "exchanged",
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
-	"refund_retried", "details_changed", "erased", "offer_withdrawn", "dispute_inquiry", "ballot_offer", "ballot_lost",
+	"refund_retried", "details_changed", "erased", "transfer_cancelled", "dispute_inquiry", "ballot_offer", "ballot_lost",
 	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought"}
 
 func (t NotificationReason) String() string {
@@ -269,13 +269,13 @@ func (t NotificationReason) String() string {
 // Affected says whom a message, a postponement, a new venue or a cancellation of an event would concern now.
 type Affected struct {
 	Orders  int64   // orders with a ticket that is not refunded
-	Mails   int64   // those of them that have a mail address
+	Emails  int64   // those of them that have an email address
 	Holders int64   // the addresses of buyers and friends who hold a ticket; those of erased people do not count
 	Entered int64   // tickets of those orders that have entered
 	Example OrderID // one of the orders, with an address if any has one; zero if there are none
 	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
 	// hand. Both are in minor units of the event's currency.
-	RefundMinor, ByHandMinor int64
+	RefundMinor, ManualMinor int64
 }
 
 // RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
@@ -297,14 +297,14 @@ type RefundProgress struct {
 	// PaidElsewhere counts orders that were paid without the provider, such as by invoice, and that the organizer still
 	// has to refund.
 	PaidElsewhere int64 `json:"outside"`
-	// MailsPending counts mails that are still to be sent.
-	MailsPending int64 `json:"mails_pending"`
-	// MailsFailed counts mails that the mail server has refused.
-	MailsFailed int64 `json:"mails_failed"`
+	// EmailsPending counts emails that are still to be sent.
+	EmailsPending int64 `json:"emails_pending"`
+	// EmailsFailed counts emails that the email server has refused.
+	EmailsFailed int64 `json:"emails_failed"`
 	// RefundedMinor is the sum of the completed refunds, in minor units of the event's currency.
 	RefundedMinor int64 `json:"refunded_minor"`
 }
 
 // Done reports whether holdfast has no more refunds or emails to send. Some refunds may still be waiting for a bank or
 // the organizer.
-func (p RefundProgress) Done() bool { return p.Unprocessed+p.RefundsPending+p.MailsPending == 0 }
+func (p RefundProgress) Done() bool { return p.Unprocessed+p.RefundsPending+p.EmailsPending == 0 }

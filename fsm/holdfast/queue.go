@@ -59,16 +59,16 @@ type QueueEntryState uint8
 
 // The states of a queue entry. The numbers are stored in snapshots and sent on the wire.
 const (
-	EntryWaiting        QueueEntryState = 0 // the visitor's turn has not come yet
-	EntryCalled         QueueEntryState = 1 // it is the visitor's turn
-	EntryNoShow         QueueEntryState = 2 // missed the turn; gets a new position on the next visit
-	EntryAdmitted       QueueEntryState = 3 // has a shopping session
-	EntryRequeued       QueueEntryState = 4 // missed a turn, came back and waits at a new position
-	EntrySessionExpired QueueEntryState = 5 // the session ended without a purchase; sent to the back of the queue
-	EntryOffered        QueueEntryState = 6 // seats that became free are held for this waitlisted visitor
-	EntryFinished       QueueEntryState = 7 // the visitor has bought tickets
-	EntryLeft           QueueEntryState = 8 // left the queue
-	EntryPurged         QueueEntryState = 9 // deleted a day after the sale closed; appears only in statistics
+	QueueEntryWaiting        QueueEntryState = 0 // the visitor's turn has not come yet
+	QueueEntryCalled         QueueEntryState = 1 // it is the visitor's turn
+	QueueEntryNoShow         QueueEntryState = 2 // missed the turn; gets a new position on the next visit
+	QueueEntryAdmitted       QueueEntryState = 3 // has a shopping session
+	QueueEntryRequeued       QueueEntryState = 4 // missed a turn, came back and waits at a new position
+	QueueEntrySessionExpired QueueEntryState = 5 // the session ended without a purchase; sent to the back of the queue
+	QueueEntryOffered        QueueEntryState = 6 // seats that became available are held for this waitlisted visitor
+	QueueEntryFinished       QueueEntryState = 7 // the visitor has bought tickets
+	QueueEntryLeft           QueueEntryState = 8 // left the queue
+	QueueEntryPurged         QueueEntryState = 9 // deleted a day after the sale closed; appears only in statistics
 )
 
 // QueueEntryStateCount is the number of QueueEntryState values.
@@ -95,7 +95,7 @@ const (
 	LimitedByCeiling    LimitedBy = 3 // the organizer's limit on visitors shopping at the same time
 	LimitedByRate       LimitedBy = 4 // the organizer's limit on visitors admitted per second
 	LimitedByProvider   LimitedBy = 5 // the payment provider's rate limit
-	LimitedByStock      LimitedBy = 6 // there are too few free seats for more visitors
+	LimitedByStock      LimitedBy = 6 // there are too few available seats for more visitors
 	LimitedByEmptyQueue LimitedBy = 7 // the queue is empty
 	LimitedByPause      LimitedBy = 8 // paused, or not on sale
 )
@@ -198,23 +198,23 @@ const (
 	_ = uint(1<<MerklePathMax - JoinBatchEntriesMax)
 )
 
-// NewOfferID creates a hold id for a buyer who joins the waitlist. If seats become free later, they are offered to the
+// NewOfferID creates a hold id for a buyer who joins the waitlist. If seats become available later, they are offered to the
 // buyer as a hold with this id. The id is needed in advance because the buyer's email address is encrypted for a
 // specific hold id. Calls within the same second must pass different random bytes.
 func NewOfferID(event EventID, now time.Time, random [6]byte) (id HoldID) {
-	copy(id[:], mailedOfferPrefix[:])
+	copy(id[:], emailedOfferPrefix[:])
 	binary.BigEndian.PutUint32(id[2:], uint32(now.Unix()))
 	copy(id[10:], random[:])
 	return HoldID(CommandID(id).ForEvent(event))
 }
 
-// mailedOfferPrefix starts the id of every hold that is offered to a waitlisted buyer by email. All other hold ids
+// emailedOfferPrefix starts the id of every hold that is offered to a waitlisted buyer by email. All other hold ids
 // start with an expiry time (see CommandID). As a time, this prefix is thousands of years away, so the ids cannot
 // collide.
-var mailedOfferPrefix = [2]byte{0xFF, 0xFE}
+var emailedOfferPrefix = [2]byte{0xFF, 0xFE}
 
-// IsMailedOffer reports whether id belongs to a hold that is offered by email to a buyer on the waitlist.
-func (id HoldID) IsMailedOffer() bool { return [2]byte(id[:]) == mailedOfferPrefix }
+// IsEmailedOffer reports whether id belongs to a hold that is offered by email to a buyer on the waitlist.
+func (id HoldID) IsEmailedOffer() bool { return [2]byte(id[:]) == emailedOfferPrefix }
 
 // WaitlistJoinTime returns when the buyer joined the waitlist. id must come from NewOfferID, which stores that time in
 // it.
@@ -222,8 +222,8 @@ func (id HoldID) WaitlistJoinTime() time.Time {
 	return time.Unix(int64(binary.BigEndian.Uint32(id[2:])), 0)
 }
 
-// EntryStatus is a visitor's position in the queue, and the time that they have left to start or finish shopping.
-type EntryStatus struct {
+// QueueEntryStatus is a visitor's position in the queue, and the time that they have left to start or finish shopping.
+type QueueEntryStatus struct {
 	Number     QueueNumber
 	Position   QueuePosition
 	CalledUpTo QueuePosition // every visitor before this position has been given a turn

@@ -54,9 +54,9 @@ func (r *Receipt) Taxes() (all Taxes) {
 // ReceiptLine is the sum of things of one kind, name and rate, after any discount.
 type ReceiptLine struct {
 	Kind LedgerPartKind // for a ticket's fees, PartOrderFee
-	// Name is a ticket's tier and price type, an extra, or what the organizer calls the fees. It may be empty.
+	// Name is a ticket's tier and price type, an add-on, or what the organizer calls the fees. It may be empty.
 	Name  string `cbor:",omitzero"`
-	Count int    `cbor:",omitzero"` // of tickets or extras
+	Count int    `cbor:",omitzero"` // of tickets or add-ons
 	Taxed
 }
 

@@ -10,15 +10,15 @@ type Refusal struct {
 	Command     CommandID // the command that was refused
 	LogPosition LogPosition
 
-	Hold           HoldID        // for BuyerHasHold: the buyer's open hold
-	Unavailable    []SeatIndex   // requested seats that are not available
-	Alternatives   []SeatIndex   // free seats near the requested ones, as many as were requested
-	Choices        []WishChoice  // for a wish in a new hold: the nearest things that are available
-	RemainingLimit int           // how many more tickets the buyer may hold or buy
-	RetryAfter     time.Duration // how long to wait before trying again
-	Version        uint32        // for a refused change to an event: the current version of its spec
-	Field, Reason  string        // for a refused change to an event: the field, and why
-	Entry          EntryStatus   // for a refused waiting room command: the visitor's status
+	Hold           HoldID           // for BuyerHasHold: the buyer's open hold
+	Unavailable    []SeatIndex      // requested seats that are not available
+	Alternatives   []SeatIndex      // available seats near the requested ones, as many as were requested
+	Choices        []WishChoice     // for a wish in a new hold: the nearest things that are available
+	RemainingLimit int              // how many more tickets the buyer may hold or buy
+	RetryAfter     time.Duration    // how long to wait before trying again
+	Version        uint32           // for a refused change to an event: the current version of its spec
+	Field, Reason  string           // for a refused change to an event: the field, and why
+	Entry          QueueEntryStatus // for a refused waiting room command: the visitor's status
 }
 
 func (r *Refusal) Error() string {

@@ -1,10 +1,10 @@
 package holdfast
 
 // Counts is the number of seats in each state. The fields add up to the total number of seats.
-type Counts struct{ Free, Held, Paying, Sold, Blocked int }
+type Counts struct{ Available, Held, Paying, Sold, Blocked int }
 
 // Capacity returns the number of seats in all states.
-func (n Counts) Capacity() int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
+func (n Counts) Capacity() int { return n.Available + n.Held + n.Paying + n.Sold + n.Blocked }
 
 // SeatMap is the state of every seat of an event, as of one revision of that event.
 type SeatMap struct {
@@ -33,5 +33,5 @@ type Changes struct {
 
 // Taken reports whether seat u is held by a buyer or sold.
 func (m *SeatMap) Taken(u SeatIndex) bool {
-	return int(u) < len(m.States) && m.States[u] != Free && m.States[u] != Blocked
+	return int(u) < len(m.States) && m.States[u] != Available && m.States[u] != Blocked
 }

@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// Ticket is one seat, general-admission place or extra of an order. Its price type, tier and amounts are fixed at the
+// Ticket is one seat, general-admission ticket or add-on of an order. Its price type, tier and amounts are fixed at the
 // sale. It stays in its order when it is refunded, and when its seat goes back on sale.
 //
 // A hold and a quote list the tickets that a sale would create. Their Status is 0.
 type Ticket struct {
 	Number TicketNumber
 	Seat   SeatIndex      // the current seat or, if SeatReturned, the last one
-	Extra  bool           `cbor:",omitzero"` // an add-on such as parking, which admits nobody
-	Tier   TierIndex      `cbor:",omitzero"` // the tier in which it was sold; a move does not change it
+	AddOn  bool           `cbor:",omitzero"` // an add-on such as parking, which admits nobody
+	Tier   TierIndex      `cbor:",omitzero"` // the tier in which it was sold; reseating does not change it
 	Type   PriceTypeIndex `cbor:",omitzero"`
 	// Amounts.Total() is what the ticket cost, and what a refund of it gives back.
 	Amounts Amounts
 	TaxBps  uint16        `cbor:",omitzero"` // tax rate of its price, in basis points; a LedgerPart has that of its fees
 	Status  TicketStatus  `cbor:",omitzero"`
 	Actions TicketActions `cbor:",omitzero"` // see Order.Allows
-	// Version starts at 0, and rises when the ticket moves to another seat, when it changes hands, and when the mail
+	// Version starts at 0, and rises when the ticket is reseated, when it changes hands, and when the email
 	// address of a buyer who has it is corrected. A ticket code of a lower version is no longer valid.
 	Version      uint32 `cbor:",omitzero"`
 	Refunded     bool   `cbor:",omitzero"` // also true if Status is TicketEventCancelled and the refund is recorded
@@ -39,8 +39,8 @@ type Ticket struct {
 	ScannedAt time.Time `cbor:",omitzero"`
 	// Holder is the transfer by which a friend has the ticket; zero if the buyer has it. Only the holder may see its code.
 	Holder TransferID `cbor:",omitzero"`
-	// PassedOnVersion is the version that the ticket got when it was last passed on; 0 if it never was.
-	PassedOnVersion uint32 `cbor:",omitzero"`
+	// TransferredVersion is the version that the ticket got when it was last transferred; 0 if it never was.
+	TransferredVersion uint32 `cbor:",omitzero"`
 }
 
 // Used reports whether the ticket has entered, even if it has left again.

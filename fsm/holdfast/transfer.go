@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// Limits of passing tickets on and of returning them. Each offer and each return sends a mail.
+// Limits of transferring tickets and of returning them. Each transfer and each return sends an email.
 const (
-	// TransfersPerTicketMax is how often one ticket can be offered, by all of its holders together.
+	// TransfersPerTicketMax is how often one ticket can be transferred, by all of its holders together.
 	TransfersPerTicketMax = 8
 	// ReturnsPerTicketMax is how often one ticket can be returned for resale.
 	ReturnsPerTicketMax = 5
-	// TransferOfferLife is how long an offer can be accepted, by the wall clock.
-	TransferOfferLife = 7 * 24 * time.Hour
+	// PendingTransferLife is how long a transfer can be accepted, by the wall clock.
+	PendingTransferLife = 7 * 24 * time.Hour
 )
 
-// TransferID identifies an offer of a ticket to a friend and, once that is accepted, the friend as the ticket's holder.
+// TransferID identifies a transfer of a ticket to a friend and, once that is accepted, the friend as the ticket's holder.
 // The zero value stands for the order's buyer. String prints it as tr_ and 32 hex digits.
 type TransferID [16]byte
 
-// transferPrefix starts every TransferID. Like mailedOfferPrefix, it starts the id of no other hold.
+// transferPrefix starts every TransferID. Like emailedOfferPrefix, it starts the id of no other hold.
 var transferPrefix = [2]byte{0xFF, 0xFD}
 
-// NewTransferID creates the id of an offer. Calls within the same second must pass different random bytes.
+// NewTransferID creates the id of a transfer. Calls within the same second must pass different random bytes.
 func NewTransferID(event EventID, now time.Time, random [6]byte) TransferID {
 	id := TransferID(NewOfferID(event, now, random))
 	copy(id[:], transferPrefix[:])
@@ -51,37 +51,37 @@ func (id TransferID) CreatedAt() time.Time {
 // IsTransfer reports whether id comes from TransferID.Hold.
 func (id HoldID) IsTransfer() bool { return [2]byte(id[:]) == transferPrefix }
 
-// Transfer is an offer of one ticket to a friend, and what became of it.
+// Transfer records that one ticket was sent to a friend, and what became of it.
 type Transfer struct {
 	ID        TransferID
 	Ticket    TicketNumber
 	State     TransferState
-	MailHash  MailHash  `cbor:",omitzero"` // of the friend's address; zero if the friend gets no mails
-	OfferedAt time.Time // by the shard's wall clock, like AcceptedAt
-	// AcceptedAt is zero if the offer was never accepted.
+	EmailHash EmailHash `cbor:",omitzero"` // of the friend's address; zero if the friend gets no emails
+	StartedAt time.Time // by the shard's wall clock, like AcceptedAt
+	// AcceptedAt is zero if the transfer was never accepted.
 	AcceptedAt time.Time `cbor:",omitzero"`
 }
 
-// ExpiresAt returns the time from which the offer can no longer be accepted.
-func (t Transfer) ExpiresAt() time.Time { return t.OfferedAt.Add(TransferOfferLife) }
+// ExpiresAt returns the time from which the transfer can no longer be accepted.
+func (t Transfer) ExpiresAt() time.Time { return t.StartedAt.Add(PendingTransferLife) }
 
-// IsOpen reports whether the offer waits for the friend at the given time.
+// IsOpen reports whether the transfer waits for the friend at the given time.
 func (t Transfer) IsOpen(now time.Time) bool {
-	return t.State == TransferOffered && now.Before(t.ExpiresAt())
+	return t.State == TransferPending && now.Before(t.ExpiresAt())
 }
 
-// TransferState says what became of an offer.
+// TransferState says what became of a transfer.
 type TransferState uint8
 
 // The states of a transfer. The numbers are stored in snapshots and sent on the wire.
 const (
-	TransferOffered   TransferState = 1 // not accepted yet; it may have expired: see Transfer.IsOpen
-	TransferWithdrawn TransferState = 2 // ended without being accepted
+	TransferPending   TransferState = 1 // not accepted yet; it may have expired: see Transfer.IsOpen
+	TransferCancelled TransferState = 2 // ended without being accepted
 	TransferAccepted  TransferState = 3 // the friend holds the ticket
 	TransferPast      TransferState = 4 // was accepted, and the ticket has gone on, or back to the buyer
 )
 
-var transferStateNames = []string{"", "offered", "withdrawn", "accepted", "past"}
+var transferStateNames = []string{"", "pending", "cancelled", "accepted", "past"}
 
 func (s TransferState) String() string {
 	return enumName(transferStateNames, "transfer_state_", uint8(s))
@@ -97,9 +97,9 @@ func (o *Order) Transfer(id TransferID) (Transfer, bool) {
 	return Transfer{}, false
 }
 
-// OpenOffer returns the offer of a ticket that waits for a friend at the given time, and false if there is none. It was
+// PendingTransfer returns the transfer of a ticket that waits for a friend at the given time, and false if there is none. It was
 // made by the ticket's present holder.
-func (o *Order) OpenOffer(ticket TicketNumber, now time.Time) (Transfer, bool) {
+func (o *Order) PendingTransfer(ticket TicketNumber, now time.Time) (Transfer, bool) {
 	for _, t := range o.Transfers {
 		if t.Ticket == ticket && t.IsOpen(now) {
 			return t, true

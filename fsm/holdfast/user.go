@@ -9,7 +9,7 @@ import (
 // User is a staff member of an organization, as opposed to a buyer.
 type User struct {
 	Organization string   `cbor:"1,keyasint,omitzero" json:"organization"` // the organization's name, made of a-z, 0-9 and -
-	Mail         string   `cbor:"2,keyasint,omitzero" json:"mail"`         // email address in lower case; identifies the user
+	Email        string   `cbor:"2,keyasint,omitzero" json:"email"`        // email address in lower case; identifies the user
 	Role         UserRole `cbor:"3,keyasint,omitzero" json:"role"`
 }
 
@@ -51,6 +51,6 @@ func (r *UserRole) UnmarshalText(text []byte) (err error) {
 const (
 	// UsersMax limits the number of staff users across all organizations.
 	UsersMax = 10_000
-	// MailBytesMax is the maximum length of an email address, from RFC 5321.
-	MailBytesMax = 254
+	// EmailBytesMax is the maximum length of an email address, from RFC 5321.
+	EmailBytesMax = 254
 )

@@ -13,10 +13,10 @@ type WishChoice struct {
 	Wheelchairs uint8        // wheelchair spaces
 	Adjacent    bool         // the seats are side by side; if false, they may not be
 	Section     SectionIndex // AnySection if the seats are in several sections
-	PriceMinor  int64        // of the dearest ticket, with fees and tax, in the currency's minor unit
+	PriceMinor  int64        // of the most expensive ticket, with fees and tax, in the currency's minor unit
 }
 
-// PriceMaxMinor returns the highest price of a wish for this choice. It is never 0, which would mean no limit.
+// PriceMaxMinor returns the maximum price of a wish for this choice. It is never 0, which would mean no limit.
 func (c WishChoice) PriceMaxMinor() int64 { return max(c.PriceMinor, 1) }
 
 // HasChoices reports whether a wish that was refused with this outcome may have choices.

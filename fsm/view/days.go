@@ -15,7 +15,7 @@ type DayTotal struct {
 	Currency holdfast.Currency `json:"currency"`
 
 	Orders      int `json:"orders"`
-	Tickets     int `json:"tickets"`      // sold, without extras
+	Tickets     int `json:"tickets"`      // sold, without add-ons
 	TicketsBack int `json:"tickets_back"` // refunded or never paid, whenever they were sold
 
 	SalesMinor   int64 `json:"sales_minor"`

@@ -40,11 +40,11 @@ type Event struct {
 	// GrowthSteps, the order in which units were added.
 	Layout      *eventspec.Layout `cbor:"-"`
 	GrowthSteps []eventspec.Growth
-	Total       holdfast.Counts // tickets only; extras such as parking appear in Sections and Tiers
+	Total       holdfast.Counts // tickets only; add-ons such as parking appear in Sections and Tiers
 	// Seat counts for each section, tier and allocation (pool of reserved seats), in the same order as in Spec.
 	// Allocations has an additional first element for the seats on public sale. No count includes removed seats.
 	Sections, Tiers, Allocations []holdfast.Counts
-	// Available says how many tickets can still be sold, allocations included. At a festival that can be fewer than the free
+	// Available says how many tickets can still be sold, allocations included. At a festival that can be fewer than the unsold
 	// units of the counts, which always add up to the capacity. AvailableByAllocation is ordered like Allocations.
 	Available             eventspec.Availability
 	AvailableByAllocation []int
@@ -102,5 +102,5 @@ func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex)
 
 // AvailableIn returns how many tickets of a section can still be sold.
 func (e *Event) AvailableIn(section holdfast.SectionIndex) int {
-	return e.Available.InSection(&e.Spec.Sections[section], e.Sections[section].Free)
+	return e.Available.InSection(&e.Spec.Sections[section], e.Sections[section].Available)
 }

@@ -20,9 +20,9 @@ type Figures struct {
 
 	// Total is the sum of all ledger entries. Phases and Days each split it into groups, except that Days omits held
 	// seats. Tiers and PriceTypes do so together with Other, which has the money that belongs to no ticket: groups
-	// named like holdfast.LedgerPartKind, each only if it was booked. Extras such as parking are not tickets:
+	// named like holdfast.LedgerPartKind, each only if it was booked. Add-ons such as parking are not tickets:
 	// their revenue is included in all these fields, but their quantities only in Tiers. In PriceTypes, their revenue is
-	// in a last element named "extras".
+	// in a last element named "add-ons".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
@@ -31,7 +31,7 @@ type Figures struct {
 	// Days has one group for each day with ledger entries (venue's time zone), named like 2027-03-12. A refund belongs
 	// to its own day, so amounts can be negative.
 	Days []Group `json:"days,omitempty"`
-	// SaleKinds has one group for each way of payment that was used, named like holdfast.SaleKind. Like Days, it has
+	// SaleKinds has one group for each payment method that was used, named like holdfast.SaleKind. Like Days, it has
 	// only what the ledgers have booked.
 	SaleKinds []Group `json:"sale_kinds,omitempty"`
 	// OpenInvoices lists the orders whose invoices are not paid yet, and OpenInvoicesMinor is their part of the revenue.
@@ -84,11 +84,11 @@ func (g *Group) add(other Group) {
 // Balance explains the difference between an event's revenue and the money at the payment provider, before the
 // provider's own fees. Its fields satisfy this equation, in which their suffix "Minor" is omitted:
 //
-//	revenue + Pending + ByHand + Exchanged − Outside − Capturing − Overdrawn = Provider
+//	revenue + Pending + Manual + Exchanged − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
 	KeptMinor      int64 `json:"kept_minor"`      // kept of refunded tickets; part of the revenue
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
-	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made outside the provider
+	ManualMinor    int64 `json:"manual_minor"`    // refunds that the organizer made outside the provider
 	ExchangedMinor int64 `json:"exchanged_minor"` // payments that exchanges have taken to other dates, less those that they have brought
 	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices
 	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
@@ -96,14 +96,14 @@ type Balance struct {
 	ProviderMinor  int64 `json:"provider_minor"`  // captures less the provider's refunds and chargebacks
 }
 
-// Problems counts issues that may need the organizer's attention. A payment, refund, mail or webhook counts as stuck if
+// Problems counts issues that may need the organizer's attention. A payment, refund, email or webhook counts as stuck if
 // it has failed several times or is no longer retried.
 type Problems struct {
 	RecentPaid    int     `json:"recent_paid"`   // payments begun in the last 30 minutes that succeeded
 	RecentUnpaid  int     `json:"recent_unpaid"` // those that ended unpaid, or are unfinished after two minutes
 	StuckPayments Problem `json:"stuck_payments"`
 	StuckRefunds  Problem `json:"stuck_refunds"`
-	StuckMails    Problem `json:"stuck_mails"`
+	StuckEmails   Problem `json:"stuck_emails"`
 	StuckWebhooks Problem `json:"stuck_webhooks"`
 	UnpaidOrders  Problem `json:"unpaid_orders"`
 	Disputes      Problem `json:"disputes"` // open disputes
@@ -210,7 +210,7 @@ func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, now
 		Sold:   make([]int, 60),
 	}
 	for unit, state := range states {
-		if holdfast.SeatState(state) == holdfast.Sold && !layout.IsExtra(holdfast.SeatIndex(unit)) {
+		if holdfast.SeatState(state) == holdfast.Sold && !layout.IsAddOn(holdfast.SeatIndex(unit)) {
 			t.ticketsTotal++
 		}
 	}
@@ -220,8 +220,8 @@ func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, now
 	for _, priceType := range spec.Prices.Types {
 		t.PriceTypes = append(t.PriceTypes, Group{Name: priceType.Name})
 	}
-	if len(t.PriceTypes) > 0 && len(spec.Extras()) > 0 {
-		t.PriceTypes = append(t.PriceTypes, Group{Name: "extras"})
+	if len(t.PriceTypes) > 0 && len(spec.AddOns()) > 0 {
+		t.PriceTypes = append(t.PriceTypes, Group{Name: "add-ons"})
 	}
 	for _, phase := range spec.Phases {
 		t.Phases = append(t.Phases, Group{Name: phase.Name})
@@ -277,7 +277,7 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		}
 		t.Seats[ticket.Seat] = FirstSold + Heat(
 			t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1))
-		if !ticket.Extra {
+		if !ticket.AddOn {
 			t.ticketsSeen = t.ticketsSeen + 1
 			sold = sold + 1
 		}
@@ -312,7 +312,7 @@ func (t *Tally) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part h
 	default:
 		count.Refunded = 1
 	}
-	// The money stays in the tier in which the ticket was sold. The count follows the seat, like the free seats that
+	// The money stays in the tier in which the ticket was sold. The count follows the seat, like the available seats that
 	// are shown next to it.
 	ticket := o.Tickets[part.Ticket-1]
 	added := t.addToTier(ticket.Tier, ticket.Type, soldAtMs, money)
@@ -350,10 +350,10 @@ func (f *Figures) KeptMinor() (minor int64) {
 }
 
 // addToTier adds the counts and money of one unit, given in g, to the tally, and returns what it added to Total. For an
-// extra such as parking, Total gets only the money. ms is the time that decides the phase.
+// add-on such as parking, Total gets only the money. ms is the time that decides the phase.
 func (t *Tally) addToTier(tier holdfast.TierIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
 	t.Tiers[tier].add(g)
-	if t.spec.Tiers[tier].Extra {
+	if t.spec.Tiers[tier].AddOn {
 		g = Group{RevenueMinor: g.RevenueMinor, FeesMinor: g.FeesMinor, TaxMinor: g.TaxMinor}
 		priceType = holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
 	}

@@ -9,12 +9,12 @@ import (
 
 // This file adds up receipts and credit notes by month. docs/concepts/money.md has the rules in words.
 
-// LedgerTotal is the sum of one month's documents for one currency, way of payment and tax rate, in minor units.
+// LedgerTotal is the sum of one month's documents for one currency, payment method and tax rate, in minor units.
 type LedgerTotal struct {
 	Month    holdfast.Period   `json:"month"` // such as 2027-03, in the time zone of each venue
 	Test     bool              `json:"test"`  // of events whose payments are in test mode
 	Currency holdfast.Currency `json:"currency"`
-	By       string            `json:"by"`      // the way of payment: payment (online), cash, card or invoice
+	By       string            `json:"by"`      // the payment method: payment (online), cash, card or invoice
 	TaxBps   uint16            `json:"tax_bps"` // the rate, in hundredths of a percent
 
 	SalesMinor   int64 `json:"sales_minor"`   // the receipts, with tax
@@ -33,10 +33,10 @@ func (t *LedgerTotal) AddAmounts(other LedgerTotal) {
 	t.GrossMinor += other.GrossMinor
 }
 
-// LedgerTotals is sorted by month, real money first, and then by currency, way of payment and rate.
+// LedgerTotals is sorted by month, real money first, and then by currency, payment method and rate.
 type LedgerTotals []LedgerTotal
 
-// Add adds t to the total of its month, mode, currency, way of payment and rate.
+// Add adds t to the total of its month, mode, currency, payment method and rate.
 func (all *LedgerTotals) Add(t LedgerTotal) {
 	at, found := slices.BinarySearchFunc(*all, t, func(a, b LedgerTotal) int {
 		return cmp.Or(cmp.Compare(a.Month, b.Month), compareModes(a.Test, b.Test), cmp.Compare(a.Currency, b.Currency),

@@ -23,7 +23,7 @@ type Plan struct {
 	// LostBlocks lists the blocked seats that the change would remove. They are blocked again if they return.
 	LostBlocks []holdfast.SeatIndex
 	// StayAllocated counts the seats that a command has allocated, and that stay so although the description has them
-	// on public sale. Unallocated counts such seats whose allocation goes; they are blocked if they are free.
+	// on public sale. Unallocated counts such seats whose allocation goes; they are blocked if they are available.
 	StayAllocated, Unallocated int
 }
 
@@ -31,7 +31,7 @@ type Plan struct {
 type Impact struct {
 	Field  string                      // name in the event file
 	Text   string                      // what changes, for the organizer
-	Notice holdfast.NotificationReason // the mail and webhook that each order gets; 0: none
+	Notice holdfast.NotificationReason // the email and webhook that each order gets; 0: none
 }
 
 // IsNew reports whether the change would create the event.

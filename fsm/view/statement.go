@@ -88,7 +88,7 @@ func (s *Statement) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, pa
 	amounts := part.Amounts
 	s.TaxMinor -= amounts.Tax()
 	s.BookingFeesMinor -= part.NetFeesMinor()
-	isTicket := part.Kind == holdfast.PartTicket && !o.Tickets[part.Ticket-1].Extra
+	isTicket := part.Kind == holdfast.PartTicket && !o.Tickets[part.Ticket-1].AddOn
 	switch kind {
 	case holdfast.LedgerSale:
 		s.addSale(o, part, +1, spec)
@@ -123,8 +123,8 @@ func (s *Statement) addSale(o *holdfast.Order, part holdfast.LedgerPart, count i
 		return
 	}
 	t := o.Tickets[part.Ticket-1]
-	line := PriceLine{AddOn: t.Extra, Tier: spec.Tiers[t.Tier].Name, Count: count}
-	if !t.Extra && int(t.Type) < len(spec.Prices.Types) {
+	line := PriceLine{AddOn: t.AddOn, Tier: spec.Tiers[t.Tier].Name, Count: count}
+	if !t.AddOn && int(t.Type) < len(spec.Prices.Types) {
 		line.PriceType = spec.Prices.Types[t.Type].Name
 	}
 	isComp := t.Amounts.Total() == 0
@@ -135,7 +135,7 @@ func (s *Statement) addSale(o *holdfast.Order, part holdfast.LedgerPart, count i
 	}
 	s.addLine(line)
 	switch {
-	case t.Extra:
+	case t.AddOn:
 	case isComp:
 		s.Comps += count
 	default:

@@ -70,19 +70,19 @@ var methodRules = map[string]methodRule{
 	"nz_bank_account": directDebit("nzd"),
 	"sepa_debit":      directDebit("eur"),
 
-	"acss_debit":       neverOffered,
-	"boleto":           neverOffered,
-	"customer_balance": neverOffered,
-	"konbini":          neverOffered,
-	"multibanco":       neverOffered,
-	"oxxo":             neverOffered,
-	"payto":            neverOffered,
-	"us_bank_account":  neverOffered,
+	"acss_debit":       unsupported,
+	"boleto":           unsupported,
+	"customer_balance": unsupported,
+	"konbini":          unsupported,
+	"multibanco":       unsupported,
+	"oxxo":             unsupported,
+	"payto":            unsupported,
+	"us_bank_account":  unsupported,
 }
 
-// neverOffered marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
+// unsupported marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
 // pays would block the seats for all that time.
-var neverOffered = methodRule{capturesImmediately: true, takesDays: true}
+var unsupported = methodRule{capturesImmediately: true, takesDays: true}
 
 // directDebit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit. The
 // method can be offered nevertheless, because it needs no further action from the buyer after checkout.
@@ -106,11 +106,11 @@ func ParseMethods(names []string) (Methods, error) {
 	for i, name := range names {
 		rule, known := methodRules[name]
 		switch {
-		case rule == neverOffered:
+		case rule == unsupported:
 			return refused(
 				"with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
 		case !known:
-			return refused("%.40q is not one of %s", name, strings.Join(offerableMethods(), ", "))
+			return refused("%.40q is not one of %s", name, strings.Join(supportedMethods(), ", "))
 		case slices.Contains(names[:i], name):
 			return refused("%s is listed twice", name)
 		}
@@ -118,10 +118,10 @@ func ParseMethods(names []string) (Methods, error) {
 	return Methods(names), nil
 }
 
-// offerableMethods returns the sorted names of all methods that a shop can offer.
-func offerableMethods() []string {
+// supportedMethods returns the sorted names of all methods that a shop can offer.
+func supportedMethods() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool {
-		return methodRules[name] == neverOffered
+		return methodRules[name] == unsupported
 	})
 }
 

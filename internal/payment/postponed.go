@@ -1,6 +1,6 @@
 package payment
 
-// Postponed is the error of an email that was not sent because the whole mail server is busy or down. That is no failure of
+// Postponed is the error of an email that was not sent because the whole email server is busy or down. That is no failure of
 // the email, so the worker counts no try.
 type Postponed struct {
 	Outage error // why the server is down; nil if it is only busy
@@ -8,7 +8,7 @@ type Postponed struct {
 
 func (p *Postponed) Error() string {
 	if p.Outage == nil {
-		return "the mail server is at its rate limit"
+		return "the email server is at its rate limit"
 	}
 	return p.Outage.Error()
 }

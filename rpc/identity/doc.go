@@ -2,10 +2,10 @@
 //
 // A certificate names its program in SPIFFE form: spiffe://CLUSTER/ROLE/INSTANCE, for example
 // spiffe://tickets.example.org/member/n1. It is signed by the cluster's own certificate authority; the operating
-// system's root certificates are never trusted. Any tool that issues such certificates will do: package authority,
+// system's root certificates are never trusted. Any tool that issues such certificates will do: package ca,
 // step-ca, cert-manager or SPIRE.
 //
 // An Identity holds the certificate of this program. It reads its files again when they change. New connections use the
 // new files at once. Open connections are closed when their peer's certificate has been revoked, its member has been
-// removed, or its authority is no longer trusted.
+// removed, or its CA is no longer trusted.
 package identity

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -18,14 +18,14 @@ func ExampleIdentity_ClientCredentials() {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	// Create an authority and a certificate. An operator normally does this once, with "holdfast ca init" and "holdfast
+	// Create a CA and a certificate. An operator normally does this once, with "holdfast ca init" and "holdfast
 	// ca issue edge shop".
-	ca, err := authority.Create(dir, "tickets.example.org")
+	issuer, err := ca.Create(dir, "tickets.example.org")
 	if err != nil {
 		panic(err)
 	}
 	folder := filepath.Join(dir, "edge-shop")
-	if _, err := ca.Issue(identity.Edge, "shop", folder, time.Hour); err != nil {
+	if _, err := issuer.Issue(identity.Edge, "shop", folder, time.Hour); err != nil {
 		panic(err)
 	}
 

@@ -34,7 +34,7 @@ type files struct {
 	raw     [4][]byte // raw contents of the four files, to detect changes
 	name    Name
 	svid    *x509svid.SVID     // the program's certificate and key, which SPIFFE calls an SVID
-	bundle  *x509bundle.Bundle // the trusted authorities
+	bundle  *x509bundle.Bundle // the trusted CAs
 	revoked []*x509.RevocationList
 }
 
@@ -93,7 +93,7 @@ func (f *files) parse() (err error) {
 		return fmt.Errorf("%s contains no list in PEM form", RevokedFile)
 	}
 	if _, err := f.verify(f.svid.Certificates, time.Now()); err != nil {
-		return fmt.Errorf("%s is not valid with the authorities of %s: %w", CertFile, CAFile, err)
+		return fmt.Errorf("%s is not valid with the CAs of %s: %w", CertFile, CAFile, err)
 	}
 	return nil
 }

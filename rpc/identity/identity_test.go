@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -25,7 +25,7 @@ func must(t *testing.T, err error) {
 
 // site is a test certificate authority, with a folder for the certificates that it issues.
 type site struct {
-	*authority.Authority
+	*ca.CA
 	t   *testing.T
 	dir string
 }
@@ -33,7 +33,7 @@ type site struct {
 func newSite(t *testing.T, cluster string) site {
 	t.Helper()
 	dir := t.TempDir()
-	a, err := authority.Create(dir, cluster)
+	a, err := ca.Create(dir, cluster)
 	must(t, err)
 	return site{a, t, dir}
 }
@@ -109,7 +109,7 @@ func TestOnlyMembersOfTheClusterConnect(t *testing.T) {
 	}
 	stranger, _ := other.issue(identity.Member, "n2", time.Hour)
 	if err := visit(load(t, stranger), address); err == nil {
-		t.Error("a member with another authority connected")
+		t.Error("a member with another CA connected")
 	}
 	plain, err := net.Dial("tcp", address)
 	must(t, err)
@@ -161,7 +161,7 @@ func TestRenewAndRevoke(t *testing.T) {
 
 // During a CA key rotation, programs receive their new files one at a time. Every pair of programs must still be able
 // to connect after each step.
-func TestRotateAuthority(t *testing.T) {
+func TestRotateCA(t *testing.T) {
 	site := newSite(t, "tickets.example.org")
 	var dirs []string
 	for _, name := range []string{"n1", "n2"} {
@@ -177,15 +177,15 @@ func TestRotateAuthority(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []authority.RotationStep{authority.NewKeyTrusted, authority.NewKeySigns, authority.OldKeyDeleted} {
-		a, err := authority.Open(site.dir) // reopen the authority for each step, as the CLI does
+	for _, want := range []ca.RotationStep{ca.NewKeyTrusted, ca.NewKeySigns, ca.OldKeyDeleted} {
+		a, err := ca.Open(site.dir) // reopen the CA for each step, as the CLI does
 		must(t, err)
 		step, err := a.Rotate()
 		if err != nil || step != want {
 			t.Fatalf("step %d, %v", step, err)
 		}
 		for i, name := range []string{"n1", "n2"} {
-			if step == authority.NewKeySigns {
+			if step == ca.NewKeySigns {
 				if _, err := a.Issue(identity.Member, name, dirs[i], time.Hour); err != nil {
 					t.Fatal(err)
 				}
@@ -198,7 +198,7 @@ func TestRotateAuthority(t *testing.T) {
 	last := read(t, filepath.Join(site.dir, identity.CAFile))
 	if strings.Contains(last, first) ||
 		strings.Count(last, "BEGIN") != 1 {
-		t.Error("the old authority is still trusted")
+		t.Error("the old CA is still trusted")
 	}
 }
 
@@ -216,7 +216,7 @@ func TestWrongFiles(t *testing.T) {
 	for name, c := range map[string]struct{ file, text, says string }{
 		"no certificate":      {identity.CertFile, "", "certificate"},
 		"another key":         {identity.KeyFile, read(t, filepath.Join(n2, identity.KeyFile)), "key"},
-		"another authority":   {identity.CAFile, read(t, filepath.Join(stranger, identity.CAFile)), "not valid with the authorities"},
+		"another CA":          {identity.CAFile, read(t, filepath.Join(stranger, identity.CAFile)), "not valid with the CAs"},
 		"no revocation list":  {identity.RevokedFile, "nothing", "no list"},
 		"a certificate as it": {identity.RevokedFile, read(t, filepath.Join(n2, identity.CertFile)), identity.RevokedFile},
 	} {
@@ -242,19 +242,19 @@ func await(t *testing.T, what string, condition func() bool) {
 	}
 }
 
-func TestOnlySettlementFrontendsAndOperatorsSignStaffTokens(t *testing.T) {
+func TestOnlyPaymentFrontendsAndOperatorsSignStaffTokens(t *testing.T) {
 	own := newSite(t, "tickets")
 	other := newSite(t, "tickets")
-	dir, _ := own.issue(identity.Settlement, "verifier", time.Hour)
+	dir, _ := own.issue(identity.Payment, "verifier", time.Hour)
 	verifier := load(t, dir)
 	for _, s := range []site{own, other} {
 		for _, role := range identity.Roles() {
 			dir, _ := s.issue(role, "signer", time.Hour)
 			signed, err := load(t, dir).SignStaffToken([]byte("anna"))
 			text, ok := verifier.VerifyStaffToken(signed)
-			want := s == own && (role == identity.Settlement || role == identity.Operator)
+			want := s == own && (role == identity.Payment || role == identity.Operator)
 			if err != nil || ok != want || ok && string(text) != "anna" {
-				t.Errorf("%s, own authority %t: %q, %t, %v", role, s == own, text, ok, err)
+				t.Errorf("%s, own CA %t: %q, %t, %v", role, s == own, text, ok, err)
 			}
 			if _, ok := verifier.VerifyStaffToken(bytes.Replace(signed, []byte("anna"), []byte("otto"), 1)); ok {
 				t.Errorf("%s: a changed text is accepted", role)

@@ -14,19 +14,19 @@ import (
 type Role string
 
 const (
-	Member     Role = "member"     // a node of the Raft cluster
-	Edge       Role = "edge"       // a frontend for buyers, without the payment provider's secret key
-	Settlement Role = "settlement" // a frontend that moves money and sends mail
-	Operator   Role = "operator"   // the command line and automation
-	Monitor    Role = "monitor"    // a metrics scraper such as Prometheus; cannot use the cluster's API
+	Member   Role = "member"   // a node of the Raft cluster
+	Edge     Role = "edge"     // a frontend for buyers, without the payment provider's secret key
+	Payment  Role = "payment"  // a frontend that moves money and sends email
+	Operator Role = "operator" // the command line and automation
+	Monitor  Role = "monitor"  // a metrics scraper such as Prometheus; cannot use the cluster's API
 )
 
-// ServerName is a host name that package authority adds to every certificate, so that a single Prometheus job can
+// ServerName is a host name that package ca adds to every certificate, so that a single Prometheus job can
 // verify them all.
 const ServerName = "holdfast"
 
 // Roles lists the roles that can connect to a member.
-func Roles() []Role { return []Role{Member, Edge, Settlement, Operator} }
+func Roles() []Role { return []Role{Member, Edge, Payment, Operator} }
 
 // Name identifies a program, such as a node or a frontend. It is stored in the program's TLS certificate.
 type Name struct {
@@ -47,7 +47,7 @@ func NewName(cluster string, role Role, instance string) (Name, error) {
 			cluster)
 	}
 	if !slices.Contains(Roles(), role) && role != Monitor {
-		return Name{}, fmt.Errorf("%q is not a role: use member, edge, settlement, operator or monitor", role)
+		return Name{}, fmt.Errorf("%q is not a role: use member, edge, payment, operator or monitor", role)
 	}
 	if err := spiffeid.ValidatePathSegment(instance); err != nil {
 		return Name{}, fmt.Errorf("%q cannot name an instance: use letters, digits, - . and _", instance)

@@ -39,7 +39,7 @@ func (i *Identity) DialMember(ctx context.Context, address string) (net.Conn, er
 // DialAdmin connects to the admin port of a node or a frontend, and verifies its certificate. The connection uses
 // HTTP/2.
 func (i *Identity) DialAdmin(ctx context.Context, address string) (net.Conn, error) {
-	return i.dial(ctx, address, Member, Edge, Settlement)
+	return i.dial(ctx, address, Member, Edge, Payment)
 }
 
 func (i *Identity) dial(ctx context.Context, address string, roles ...Role) (net.Conn, error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file ends the certificates of removed members. It needs no revocation list, so it works without the authority,
+// This file ends the certificates of removed members. It needs no revocation list, so it works without the CA,
 // which may have been on the removed machine.
 
 // machineUnit is the organizational unit of the certificates that a machine has besides, or as, that of its member.

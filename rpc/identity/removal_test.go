@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -29,13 +29,13 @@ func TestARemovalEndsAMembersCertificateAndItsRenewals(t *testing.T) {
 	}
 
 	time.Sleep(2 * time.Millisecond)
-	old, err := authority.Installed(other)
+	old, err := ca.Installed(other)
 	must(t, err)
 	renewed, err := s.Renew(identity.Member, "n2", old, time.Hour)
 	must(t, err)
 	trust, err := s.Trust()
 	must(t, err)
-	must(t, authority.Install(other, trust, nil, renewed.Raw))
+	must(t, ca.Install(other, trust, nil, renewed.Raw))
 	if visit(load(t, other), address) == nil {
 		t.Error("a renewal lets the removed member in")
 	}
@@ -47,14 +47,14 @@ func TestARemovalEndsWhatTheMachinesFrontendHasSigned(t *testing.T) {
 	s := newSite(t, "shop")
 	own, _ := s.issue(identity.Member, "n1", time.Hour)
 	server := load(t, own)
-	namesake, _ := s.issue(identity.Settlement, "n2", time.Hour)
+	namesake, _ := s.issue(identity.Payment, "n2", time.Hour)
 	ofMachine := filepath.Join(t.TempDir(), "frontend")
-	_, err := s.ForMachine().Issue(identity.Settlement, "n2", ofMachine, time.Hour)
+	_, err := s.ForMachine().Issue(identity.Payment, "n2", ofMachine, time.Hour)
 	must(t, err)
 	server.AddRemovals([]holdfast.Removal{{Name: "n2", AtMs: time.Now().UnixMilli()}})
 	for dir, works := range map[string]bool{namesake: true, ofMachine: false} {
 		signer := load(t, dir)
-		token, _, err := signer.SignUser(holdfast.User{Organization: "acme", Mail: "anna@example.org"})
+		token, _, err := signer.SignUser(holdfast.User{Organization: "acme", Email: "anna@example.org"})
 		must(t, err)
 		session, err := signer.SignStaffToken([]byte("anna"))
 		must(t, err)

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// Before a rotation and after each of its steps, one settlement frontend of each key is revoked. From then on a node must
+// Before a rotation and after each of its steps, one payment frontend of each key is revoked. From then on a node must
 // refuse its connections, its user tokens and its sessions, in whichever order the node gets the later files.
 func TestRevocationAtEachStepOfARotation(t *testing.T) {
 	site := newSite(t, "tickets.example.org")
@@ -28,11 +28,11 @@ func TestRevocationAtEachStepOfARotation(t *testing.T) {
 	issue := func(count int, oldKey bool) {
 		for range count {
 			p := &program{name: fmt.Sprint("f", len(programs)), oldKey: oldKey}
-			dir, serial := site.issue(identity.Settlement, p.name, time.Hour)
+			dir, serial := site.issue(identity.Payment, p.name, time.Hour)
 			p.Identity = load(t, dir)
 			p.serial = serial
 			var err error
-			p.token, _, err = p.SignUser(holdfast.User{Organization: "acme", Mail: "anna@example.org"})
+			p.token, _, err = p.SignUser(holdfast.User{Organization: "acme", Email: "anna@example.org"})
 			must(t, err)
 			p.session, err = p.SignStaffToken([]byte("anna"))
 			must(t, err)
@@ -52,7 +52,7 @@ func TestRevocationAtEachStepOfARotation(t *testing.T) {
 					when, p.name, p.oldKey, p.revoked, tokenErr, sessionOK)
 			}
 		}
-		if dir, _ := site.issue(identity.Settlement, "honest", time.Hour); !accepts(t, verifier, load(t, dir)) {
+		if dir, _ := site.issue(identity.Payment, "honest", time.Hour); !accepts(t, verifier, load(t, dir)) {
 			t.Errorf("%s: a program with a new certificate cannot connect", when)
 		}
 	}
@@ -60,19 +60,19 @@ func TestRevocationAtEachStepOfARotation(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(node, file), []byte(read(t, filepath.Join(site.dir, file))), 0o644))
 	}
 	issue(5, true)
-	for step := range authority.OldKeyDeleted + 1 {
+	for step := range ca.OldKeyDeleted + 1 {
 		if step > 0 {
 			_, err := site.Rotate()
 			must(t, err)
 			give(identity.RevokedFile)
-			check(fmt.Sprintf("step %d, with the new list and the previous authorities", step))
+			check(fmt.Sprintf("step %d, with the new list and the previous CAs", step))
 			give(identity.CAFile)
 		}
-		if step == authority.NewKeySigns {
+		if step == ca.NewKeySigns {
 			site.issue(identity.Member, "n1", time.Hour)
 			issue(3, false)
 		}
-		trustsOldKey = step < authority.OldKeyDeleted
+		trustsOldKey = step < ca.OldKeyDeleted
 		check(fmt.Sprintf("step %d", step))
 		done := map[bool]bool{}
 		for _, p := range programs {

@@ -45,7 +45,7 @@ func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
 }
 
 // VerifyStaffToken checks a token created by SignStaffToken and returns its payload. The token must be no older than
-// StaffTokenLife. The signer's certificate must belong to an operator or a dashboard frontend (role Settlement), must
+// StaffTokenLife. The signer's certificate must belong to an operator or a dashboard frontend (role Payment), must
 // have been valid at the time of signing, and must not be revoked.
 func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 	var s staffToken
@@ -57,7 +57,7 @@ func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 		return nil, false
 	}
 	signer, err := i.Verify(certs, time.Unix(s.At, 0))
-	if err != nil || signer.Role != Settlement && signer.Role != Operator {
+	if err != nil || signer.Role != Payment && signer.Role != Operator {
 		return nil, false
 	}
 	if method, err := signingMethodOf(certs[0]); err != nil ||

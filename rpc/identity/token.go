@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// A user token is a JWT that identifies a member of an organizer's staff. A frontend with the Settlement role signs it,
+// A user token is a JWT that identifies a member of an organizer's staff. A frontend with the Payment role signs it,
 // and puts its own certificate in the x5c header (RFC 7515). Nodes therefore need no additional keys to verify the
 // token, and revoking the certificate invalidates all tokens signed with it.
 
@@ -32,12 +32,12 @@ type userClaims struct {
 }
 
 // SignUser returns a signed token that names the organization and the address of u. It fails unless this program has
-// the certificate of a settlement frontend (one that has the payment provider's secret key).
+// the certificate of a payment frontend (one that has the payment provider's secret key).
 func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
 	now := time.Now()
 	own := i.current.Load()
-	if own.name.Role != Settlement {
-		return "", expires, fmt.Errorf("%s may not sign in users: only settlement frontends may", own.name)
+	if own.name.Role != Payment {
+		return "", expires, fmt.Errorf("%s may not sign in users: only payment frontends may", own.name)
 	}
 	method, err := signingMethodOf(own.svid.Certificates[0])
 	if err != nil {
@@ -46,7 +46,7 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	expires = now.Add(UserTokenLife)
 	t := jwt.NewWithClaims(method, userClaims{Organization: u.Organization, RegisteredClaims: jwt.RegisteredClaims{
 		Issuer:    own.name.String(),
-		Subject:   u.Mail,
+		Subject:   u.Email,
 		Audience:  jwt.ClaimStrings{own.name.Cluster},
 		IssuedAt:  jwt.NewNumericDate(now),
 		ExpiresAt: jwt.NewNumericDate(expires),
@@ -62,11 +62,11 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 
 // UserToken is the content of a valid user token.
 type UserToken struct {
-	Organization, Mail string
+	Organization, Email string
 }
 
 // VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must be one of this
-// cluster's settlement frontends (those that have the payment provider's secret key).
+// cluster's payment frontends (those that have the payment provider's secret key).
 //
 // Checking the signatures is slow, so a valid token is remembered until it or a certificate expires, or until the
 // certificate files or the removals change.
@@ -95,7 +95,7 @@ func (i *Identity) verifyUser(token string) (_ UserToken, until time.Time, err e
 		if signer, err = i.Verify(certs, time.Now()); err != nil {
 			return nil, err
 		}
-		if signer.Role != Settlement {
+		if signer.Role != Payment {
 			return nil, fmt.Errorf("%s may not sign in users", signer)
 		}
 		return certs[0].PublicKey, nil
@@ -154,7 +154,7 @@ func (v *verifiedTokens) put(token string, user UserToken, until time.Time) {
 // that sends it gives up all rights but those of the user. Nodes with certificates refuse it.
 func UnsignedUserToken(u holdfast.User) string {
 	claims := userClaims{Organization: u.Organization}
-	claims.Subject = u.Mail
+	claims.Subject = u.Email
 	claims.IssuedAt = jwt.NewNumericDate(time.Now())
 	token, _ := jwt.NewWithClaims(jwt.SigningMethodNone, claims).SignedString(jwt.UnsafeAllowNoneSignatureType) // cannot fail
 	return token
@@ -176,7 +176,7 @@ func (c *userClaims) user() (UserToken, error) {
 	if c.IssuedAt == nil || c.Organization == "" || c.Subject == "" {
 		return UserToken{}, errIncomplete
 	}
-	return UserToken{Organization: c.Organization, Mail: c.Subject}, nil
+	return UserToken{Organization: c.Organization, Email: c.Subject}, nil
 }
 
 // signingMethodOf returns the JWT signing method for a certificate's key type.

@@ -42,13 +42,13 @@ func TestAVerifiedTokenStillEnds(t *testing.T) {
 				w.serverDir, _ = w.issue(identity.Member, "n1", time.Hour)
 				w.server = load(t, w.serverDir)
 				signerDir := t.TempDir()
-				cert, err := w.ForMachine().Issue(identity.Settlement, "n2", signerDir, c.signerLife)
+				cert, err := w.ForMachine().Issue(identity.Payment, "n2", signerDir, c.signerLife)
 				must(t, err)
 				w.signerSerialHex = cert.SerialNumber.Text(16)
-				token, _, err := load(t, signerDir).SignUser(holdfast.User{Organization: "acme", Mail: "anna@example.org"})
+				token, _, err := load(t, signerDir).SignUser(holdfast.User{Organization: "acme", Email: "anna@example.org"})
 				must(t, err)
 				for range 2 {
-					if user, err := w.server.VerifyUser(token); err != nil || user.Mail != "anna@example.org" {
+					if user, err := w.server.VerifyUser(token); err != nil || user.Email != "anna@example.org" {
 						t.Fatalf("the new token is that of %+v: %v", user, err)
 					}
 				}

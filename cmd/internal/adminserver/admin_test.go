@@ -13,13 +13,13 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 func TestMetricsNeedAnOperator(t *testing.T) {
-	a, err := authority.Create(t.TempDir(), "tickets.example.org")
+	a, err := ca.Create(t.TempDir(), "tickets.example.org")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has the command "bench ballot", its hall and its report. ballotrun.go runs the ballot.
+// This file has the command "bench ballot", its seating plan and its report. ballotrun.go runs the ballot.
 
 type ballotFlags struct {
 	entries, seats  int

@@ -99,7 +99,7 @@ the review, or got returned seats; or a fan was refused or not served; or the ca
 	flags.IntVar(&f.seats, "seats", 400, "number of seats")
 	flags.IntVar(&f.fans, "fans", 200, "number of fans")
 	flags.IntVar(&f.entries, "entries", 0, "entries of the script; 0: 500 for idle-farm and hoard-farm, and 1000 for the others")
-	flags.IntVar(&f.speed, "speed", 40, "how many times faster than in life the sale runs")
+	flags.IntVar(&f.speed, "speed", 40, "how many times faster than real time the sale runs")
 	flags.Uint8Var(&f.workBits, "work-bits", 0, "give the event a puzzle of this difficulty; 0: none, as by default")
 	flags.DurationVar(&f.timeLimit, "time-limit", time.Hour, "end a sale after this long")
 	flags.StringVar(&f.dir, "data-dir", "", dataDirUsage)

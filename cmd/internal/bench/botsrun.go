@@ -77,14 +77,14 @@ func (r *botsRun) run(ctx context.Context) (err error) {
 	connections := &http.Transport{MaxIdleConnsPerHost: 1024}
 	defer connections.CloseIdleConnections()
 	r.sale = &bots.Sale{HTTP: &http.Client{Transport: connections}, Spec: &r.event.Spec, Speed: r.speed}
-	mail := localcluster.MailServer{OnMail: r.sale.Deliver}
+	mail := localcluster.EmailServer{OnEmail: r.sale.Deliver}
 	defer mail.Close()
-	mailConfig := filepath.Join(dir, "mail.yaml")
-	if err := mail.Start(mailConfig); err != nil {
+	emailConfig := filepath.Join(dir, "email.yaml")
+	if err := mail.Start(emailConfig); err != nil {
 		return err
 	}
 	shop, err := cluster.StartShop(localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(1, 0),
-		Flags: []string{"--mail-config", mailConfig}})
+		Flags: []string{"--email-config", emailConfig}})
 	if err != nil {
 		return err
 	}
@@ -237,7 +237,7 @@ func (r *botsRun) awaitEnd(ctx context.Context, deadline time.Time) error {
 		if err != nil {
 			return err
 		}
-		if e.Total.Free >= bots.FanTickets || e.Total.Held+e.Total.Paying > 0 {
+		if e.Total.Available >= bots.FanTickets || e.Total.Held+e.Total.Paying > 0 {
 			busyAt = time.Now()
 		} else if time.Since(busyAt) > botsQuietTime {
 			break

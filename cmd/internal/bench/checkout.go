@@ -86,7 +86,7 @@ times need Linux.`,
 				return console.Usage(cmd, "--event and --listen-provider need --url")
 			case f.url == "":
 			case err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https":
-				return console.Usage(cmd, "--url must be an address like http://127.0.0.1:8080")
+				return console.Usage(cmd, "--url must be a URL like http://127.0.0.1:8080")
 			case os.Getenv(payments.StripeKeyEnv) == "":
 				return console.Usage(cmd, "--url needs the shop's test key in %s", payments.StripeKeyEnv)
 			}
@@ -97,10 +97,10 @@ times need Linux.`,
 	flags := c.Flags()
 	flags.IntVar(&f.buyers, "buyers", 128, "number of concurrent buyers; each waits for its answers")
 	flags.DurationVar(&f.duration, "duration", 10*time.Second, "how long buyers start new orders")
-	flags.StringVar(&f.url, "url", "", "address of a running shop to measure instead")
+	flags.StringVar(&f.url, "url", "", "URL of a running shop to measure instead")
 	flags.StringVar(&f.event, "event", checkoutEvent, "with --url: the name of an open event without a waiting room")
 	flags.StringVar(&f.listenProvider, "listen-provider", "127.0.0.1:12111",
-		"with --url: the address at which the shop expects the payment provider")
+		"with --url: the URL at which the shop expects the payment provider")
 	flags.BoolVar(&f.noCeiling, "no-ceiling", false, "do not measure the shop that stores nothing")
 	flags.Float64Var(&f.ratioMin, "min-ratio", 0, "fail if orders per second are below this share of the ceiling")
 	return c
@@ -187,7 +187,7 @@ func (r *checkoutReport) problem(ratioMin float64) string {
 	case r.Orders != r.Confirmed:
 		return fmt.Sprintf("%d orders were confirmed, but %d captured", r.Confirmed, r.Orders)
 	case r.CeilingRatio < ratioMin:
-		return fmt.Sprintf("%.0f orders a second are %.2f of the ceiling; --min-ratio is %.2f",
+		return fmt.Sprintf("%.0f orders per second are %.2f of the ceiling; --min-ratio is %.2f",
 			r.OrdersPerS, r.CeilingRatio, ratioMin)
 	}
 	return ""
@@ -235,7 +235,7 @@ func checkoutProvider() sandbox.Config {
 	return cfg
 }
 
-// checkoutEventFile returns an event with fees and tax that has seats for 5,000 orders a second, or as many as a large
+// checkoutEventFile returns an event with fees and tax that has seats for 5,000 orders per second, or as many as a large
 // stadium.
 func checkoutEventFile(duration time.Duration) []byte {
 	const (

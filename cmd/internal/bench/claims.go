@@ -96,7 +96,7 @@ that is the ceiling.`,
 	c.Flags().IntVar(&f.batchSize, "batch", 4000, "claims per call")
 	c.Flags().IntVar(&f.buyersPerSeat, "contend", 2, "how many buyers want each seat")
 	c.Flags().BoolVar(&f.pay, "pay", false, "sell with payments, which takes two operations, instead of by invoice")
-	c.Flags().BoolVar(&f.tls, "tls", false, "encrypt and authenticate all connections, and authorize every command")
+	c.Flags().BoolVar(&f.tls, "tls", false, "use mTLS on all connections, and authorize every command")
 	c.Flags().BoolVar(&f.monitored, "monitored", false,
 		"follow each event's change feed, and have the nodes export traces of 1 % of the calls")
 	c.Flags().BoolVar(&f.noPlainRaft, "no-ceiling", false, "do not measure plain Raft")
@@ -130,7 +130,7 @@ type claimsReport struct {
 	// CPUClientUs is the CPU time of the load generator and client library, in microseconds per operation. It is 0 if
 	// it could not be measured.
 	CPUClientUs       float64 `json:"cpu_client_us_per_op"`
-	CPUMembersUs      float64 `json:"cpu_members_us_per_op"`
+	CPUNodesUs        float64 `json:"cpu_nodes_us_per_op"`
 	PlainRaftOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
 	PlainRaftRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / PlainRaftOps
 	PlainRaftEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
@@ -233,11 +233,11 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	out.IdleMs = idleMs
 	ops := out.OpsPerS * out.Seconds
 	out.CPUClientUs = float64((after.client - before.client).Microseconds()) / ops
-	out.CPUMembersUs = float64((after.members - before.members).Microseconds()) / ops
+	out.CPUNodesUs = float64((after.members - before.members).Microseconds()) / ops
 	out.LogSyncs = after.syncs - before.syncs
 	out.Entries = after.entries - before.entries
 	out.CommandsPerEntry = float64(after.commands-before.commands) / float64(max(out.Entries, 1))
-	out.BytesPerEntry = command.EntryOverheadBytes + int(out.CommandsPerEntry*b.bytesPerCommand())
+	out.BytesPerEntry = command.LogEntryOverheadBytes + int(out.CommandsPerEntry*b.bytesPerCommand())
 	return out, b.check(ctx, &out)
 }
 

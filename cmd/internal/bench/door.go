@@ -47,7 +47,7 @@ func doorCommand(out *console.Console) *cobra.Command {
 		Use:   "door",
 		Short: "Measure scans per second at the doors, beside whole orders per second",
 		Long: `Measure how fast a sold-out stadium gets in. Each door sends one ticket's code at a time over HTTP, as a scanner does. A
-frontend checks the session and the code's signature, and answers when a majority of the nodes has the scan on disk.
+frontend checks the session and the code's signature, and answers when a quorum of the nodes has the scan on disk.
 
 The shop is that of "bench checkout", whose load runs first: the ratio is scans per second to orders per second. Afterwards
 the benchmark checks that each ticket has entered once, tries some again, and downloads a scanner's offline list.
@@ -73,7 +73,7 @@ Exit code 3: an order or a check failed, or --min-ratio or --max-p99 was missed.
 	flags.IntVar(&f.checkout.buyers, "buyers", 128, "number of concurrent buyers, for the rate of orders")
 	flags.DurationVar(&f.checkout.duration, "duration", 10*time.Second, "how long buyers start new orders")
 	flags.Float64Var(&f.ratioMin, "min-ratio", 0, "fail if there are fewer scans than this for each order")
-	flags.DurationVar(&f.p99Max, "max-p99", 0, "fail if the 99th percentile of scans takes longer")
+	flags.DurationVar(&f.p99Max, "max-p99", 0, "fail if the p99 scan latency exceeds this")
 	return c
 }
 
@@ -119,7 +119,7 @@ func (r *doorReport) problem(f doorFlags) string {
 	case r.Ratio < f.ratioMin:
 		return fmt.Sprintf("%.2f scans for each order; --min-ratio is %.2f", r.Ratio, f.ratioMin)
 	case f.p99Max > 0 && r.ScanP99Ms > f.p99Max.Seconds()*1000:
-		return fmt.Sprintf("the 99th percentile is %.1f ms; --max-p99 is %v", r.ScanP99Ms, f.p99Max)
+		return fmt.Sprintf("p99 is %.1f ms; --max-p99 is %v", r.ScanP99Ms, f.p99Max)
 	}
 	return ""
 }

@@ -78,7 +78,7 @@ func (f claimsFlags) plainRaft(ctx context.Context, dir string, run claimsReport
 	return out, fmt.Errorf("plain Raft did not finish: %w\n%s", ctx.Err(), cluster.Members[0].LogTail())
 }
 
-// measureIdle returns the CPU time that all members together use without requests, in milliseconds per second.
+// measureIdle returns the CPU time that all nodes together use without requests, in milliseconds per second.
 func measureIdle(ctx context.Context, cluster *localcluster.Cluster) float64 {
 	timing.Sleep(ctx, 500*time.Millisecond) // give the followers time to catch up and become idle
 	before := localcluster.TotalCPUTime(cluster.Members)
@@ -113,7 +113,7 @@ func plainRaftMemberCommand() *cobra.Command {
 	return c
 }
 
-// run runs one member of the Raft group. The member that becomes leader takes the measurement.
+// run runs one node of the Raft group. The node that becomes leader takes the measurement.
 func (m raftMember) run(ctx context.Context) error {
 	r, closeAll, err := m.open()
 	if err != nil {

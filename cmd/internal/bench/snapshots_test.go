@@ -170,7 +170,7 @@ func measureHolds(
 type restartBenchmark struct {
 	cluster *localcluster.Cluster
 	event   holdfast.EventRef
-	seat    uint32 // a free seat; holding it shows that the cluster works again after a restart
+	seat    uint32 // an available seat; holding it shows that the cluster works again after a restart
 }
 
 // restartFollower kills and restarts a node that is not the leader.

@@ -102,13 +102,13 @@ func (s *steadyLoad) hold(ctx context.Context, seats []uint32) error {
 // run starts several goroutines that hold and release seats, and waits until the benchmark's time is up.
 func (s *steadyLoad) run(ctx context.Context) {
 	began := time.Now()
-	free := s.seats[s.holds:]
-	share := len(free) / s.callers
+	available := s.seats[s.holds:]
+	share := len(available) / s.callers
 	var wg sync.WaitGroup
 	for i := range s.callers {
 		// Stagger the callers' start times, so that their requests are evenly spaced.
 		first := began.Add(time.Duration(i) * s.pace / time.Duration(s.callers))
-		wg.Go(func() { s.call(ctx, free[i*share:(i+1)*share], first, began.Add(s.duration)) })
+		wg.Go(func() { s.call(ctx, available[i*share:(i+1)*share], first, began.Add(s.duration)) })
 	}
 	wg.Wait()
 }

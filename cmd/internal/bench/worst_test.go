@@ -9,38 +9,38 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-func TestTheSlowHallsFitTheDefaultQuotas(t *testing.T) {
+func TestTheSlowVenuesFitTheDefaultQuotas(t *testing.T) {
 	var seats, bytes int64
 	quotas := holdfast.Quotas{}.WithDefaults()
-	for _, h := range append(slowHalls(), largestHall(), largestBallotHall()) {
+	for _, h := range append(slowVenues(), largestVenue(), largestBallotVenue()) {
 		if err := h.spec.Validate(); err != nil {
 			t.Errorf("%s: %v", h.spec.Name, err)
 		}
-		if parts := int64(h.spec.Parts()); parts > quotas.HallParts != h.oversized {
+		if parts := int64(h.spec.Parts()); parts > quotas.SeatingPlanParts != h.oversized {
 			t.Errorf("%s has %d parts", h.spec.Name, parts)
 		}
 	}
-	for _, h := range withinQuotas(slowHalls()) {
+	for _, h := range withinQuotas(slowVenues()) {
 		seats += int64(h.spec.Units())
 		bytes += int64(len(h.spec.Append(nil)))
 	}
-	if seats > quotas.Seats || bytes > quotas.EventBytes || int64(largestHall().spec.Units()) != quotas.Seats {
-		t.Errorf("the halls have %d seats and %d bytes; the quotas are %+v", seats, bytes, quotas)
+	if seats > quotas.Seats || bytes > quotas.EventBytes || int64(largestVenue().spec.Units()) != quotas.Seats {
+		t.Errorf("the venues have %d seats and %d bytes; the quotas are %+v", seats, bytes, quotas)
 	}
 }
 
 func TestTheSearchReachesEveryKindOfCommand(t *testing.T) {
 	var search commandSearch
-	hall := slowHalls()[0]
-	for _, err := range []error{search.tryHall(hall), search.tryLargeEvent(hall, 10), search.tryFullShard(40),
-		search.tryBallot(hall, 500)} {
+	venue := slowVenues()[0]
+	for _, err := range []error{search.tryVenue(venue), search.tryLargeEvent(venue, 10), search.tryFullShard(40),
+		search.tryBallot(venue, 500)} {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	found := search.dearest()
+	found := search.mostExpensive()
 	for _, want := range []string{"wish", "choices", "swap", "release, with a full waitlist", "allocate", "remove rows",
-		"bring removed rows back", "offload", "reload", "import", "store a picture", "enter a ballot",
+		"bring removed rows back", "offload", "reload", "import", "store an image", "enter a ballot",
 		"a step of a ballot's seal", "a step of a ballot's draw"} {
 		at := slices.IndexFunc(found, func(c cost) bool { return strings.HasPrefix(c.What, want) })
 		switch {

@@ -18,21 +18,21 @@ const (
 	worstBallotCloseMs = 1000
 )
 
-// largestBallotHall has as many seats as an event with a ballot can have.
-func largestBallotHall() *slowHall {
+// largestBallotVenue has as many seats as an event with a ballot can have.
+func largestBallotVenue() *slowVenue {
 	const sections, rowSeats = 100, 125
-	return newSlowHall("the-largest-ballot", sections, func(int) []eventspec.Row {
+	return newSlowVenue("the-largest-ballot", sections, func(int) []eventspec.Row {
 		return plainRows(eventspec.BallotUnitsMax/sections/rowSeats, rowSeats)
 	})
 }
 
-// tryBallot runs a ballot in a hall, with this many entries. Every tenth has the dearest wish that tryHall has found there.
-// It skips a hall that is too large for a ballot.
-func (s *commandSearch) tryBallot(hall *slowHall, entries int) error {
-	if hall.spec.Units() > eventspec.BallotUnitsMax {
+// tryBallot runs a ballot in a venue, with this many entries. Every tenth has the most expensive wish that tryVenue has found there.
+// It skips a venue that is too large for a ballot.
+func (s *commandSearch) tryBallot(venue *slowVenue, entries int) error {
+	if venue.spec.Units() > eventspec.BallotUnitsMax {
 		return nil
 	}
-	h := *hall
+	h := *venue
 	h.spec.Phases = []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: 1},
 		Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: worstBallotCloseMs}}}}
 	s.open(&h)
@@ -40,9 +40,9 @@ func (s *commandSearch) tryBallot(hall *slowHall, entries int) error {
 		c := &command.EnterBallot{Buyer: s.newBuyer(), Wish: holdfast.BallotWish{Count: uint8(1 + i%4)},
 			Person: make([]byte, holdfast.BallotPersonBytesMax)}
 		c.Entry = holdfast.NewBallotEntryID(s.event, time.UnixMilli(1), [6]byte(c.Buyer[2:8]))
-		if dearest := &h.dearestWish; dearest.Wish != nil && i%10 == 0 {
-			c.Wish = holdfast.BallotWish{Count: dearest.Count, AllowSplit: !dearest.Adjacent,
-				PriceMaxMinor: dearest.Wish.PriceMaxMinor}
+		if mostExpensive := &h.worstWish; mostExpensive.Wish != nil && i%10 == 0 {
+			c.Wish = holdfast.BallotWish{Count: mostExpensive.Count, AllowSplit: !mostExpensive.Adjacent,
+				PriceMaxMinor: mostExpensive.Wish.PriceMaxMinor}
 		}
 		if i < 10 || i == entries-1 {
 			s.need(byVisitor, "enter a ballot", c)
@@ -70,10 +70,10 @@ func (s *commandSearch) stepBallot(what string, until holdfast.BallotState, entr
 			return
 		}
 		if steps > entries+1 {
-			s.err = fmt.Errorf("the ballot in the hall %s stays %s", s.hall.spec.Name, state)
+			s.err = fmt.Errorf("the ballot in the venue %s stays %s", s.venue.spec.Name, state)
 		}
-		entry := command.FinishEntry(command.BeginEntry(nil), 1, s.wallMs, 0)
-		kind := fmt.Sprint(what, s.hall.oversized) // an oversized hall must not hide what every organization can cause
+		entry := command.FinishLogEntry(command.BeginLogEntry(nil), 1, s.wallMs, 0)
+		kind := fmt.Sprint(what, s.venue.oversized) // an oversized venue must not hide what every organization can cause
 		s.measure(byCluster, kind, what, func() string {
 			s.machine.Apply(s.machine.Index()+1, entry, &command.Output{})
 			return "ok"

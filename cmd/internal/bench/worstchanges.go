@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
-// This file tries the commands of organizations: changes of a hall, and what grows with the rest of a shard.
+// This file tries the commands of organizations: changes of a venue, and what grows with the rest of a shard.
 
 // change returns the command that gives the event a description.
 func (s *commandSearch) change(spec eventspec.Spec) *command.PutEvent {
@@ -20,16 +20,16 @@ func (s *commandSearch) change(spec eventspec.Spec) *command.PutEvent {
 	return &command.PutEvent{ExpectedVersion: e.Version, Spec: spec, Confirm: true}
 }
 
-// repriced returns the hall with a price that it has not had yet.
+// repriced returns the venue with a price that it has not had yet.
 func (s *commandSearch) repriced() eventspec.Spec {
-	next := s.hall.spec
+	next := s.venue.spec
 	next.Tiers = slices.Clone(next.Tiers)
 	next.Tiers[0].PriceMinor += int64(s.serial)
 	return next
 }
 
 func (s *commandSearch) tryChanges() {
-	h := s.hall
+	h := s.venue
 	next := s.repriced()
 	s.measure(byOrganization, "plan", "plan a new price", func() string {
 		s.machine.Plan(s.event, &next)
@@ -61,8 +61,8 @@ func (s *commandSearch) tryChanges() {
 // allocatedSeats is how many single seats are allocated at most. Many more do not fit into a description.
 const allocatedSeats = 20_000
 
-// tryLargeEvent sells orders in a hall, and then takes the event out of memory and to another shard.
-func (s *commandSearch) tryLargeEvent(h *slowHall, orders int) error {
+// tryLargeEvent sells orders in a venue, and then takes the event out of memory and to another shard.
+func (s *commandSearch) tryLargeEvent(h *slowVenue, orders int) error {
 	s.open(h)
 	for i := 0; i < orders && s.err == nil; i++ {
 		seat := command.SeatSelection{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}
@@ -82,40 +82,40 @@ func (s *commandSearch) tryLargeEvent(h *slowHall, orders int) error {
 	s.need(byCluster, "reload"+with, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(cold.Bytes)})
 
 	const target = 2
-	s.need(byCluster, "export for a move"+with, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: target})
-	exported := s.machine.Moves().Of(s.event).Data
+	s.need(byCluster, "export for a migration"+with, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: target})
+	exported := s.machine.Migrations().Of(s.event).Data
 	s.machine = fsm.New(fsm.Config{Shard: target})
 	offset := 0
-	for part := range slices.Chunk(exported, command.MovePartBytesMax) {
+	for part := range slices.Chunk(exported, command.MigrationPartBytesMax) {
 		s.arrange(byCluster,
-			&command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: target, Offset: uint32(offset), Data: part})
+			&command.MigrateEvent{Step: command.MigrationReceive, MigrationNumber: 1, To: target, Offset: uint32(offset), Data: part})
 		offset += len(part)
 	}
-	s.need(byCluster, "import"+with, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: target})
+	s.need(byCluster, "import"+with, &command.MigrateEvent{Step: command.MigrationImport, MigrationNumber: 1, To: target})
 	return s.err
 }
 
-// tryFullShard fills a shard with small events that have pictures, and its audit log with one kind of command.
+// tryFullShard fills a shard with small events that have images, and its audit log with one kind of command.
 func (s *commandSearch) tryFullShard(events int) error {
-	h := newSlowHall("small", 1, func(int) []eventspec.Row { return plainRows(1, 1) })
+	h := newSlowVenue("small", 1, func(int) []eventspec.Row { return plainRows(1, 1) })
 	s.open(h)
 	beside := fmt.Sprintf(", beside %d events", events)
 	for i := range events {
-		picture := []byte{byte(i % 30)}
+		image := []byte{byte(i % 30)}
 		if i == events-1 {
-			picture = []byte("new")
+			image = []byte("new")
 		}
 		spec := h.spec
 		spec.Name = fmt.Sprint("small-", i)
-		spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1, Height: 1}
+		spec.Details.Image = eventspec.Image{Hash: sha256.Sum256(image), Width: 1, Height: 1}
 		s.event++
 		if i < events-1 {
 			s.arrange(byOrganization, &command.PutEvent{Spec: spec})
-			s.arrange(byOrganization, &command.PutPicture{Data: picture})
+			s.arrange(byOrganization, &command.PutImage{Data: image})
 			continue
 		}
 		s.need(byOrganization, "create an event"+beside, &command.PutEvent{Spec: spec})
-		s.need(byOrganization, "store a picture"+beside, &command.PutPicture{Data: picture})
+		s.need(byOrganization, "store an image"+beside, &command.PutImage{Data: image})
 	}
 
 	// The log first gets different commands, and then repeats of one, each of which it compares with all.

@@ -18,14 +18,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// This file tries commands on a state machine of its own, and keeps the dearest of each kind.
+// This file tries commands on a state machine of its own, and keeps the most expensive of each kind.
 
-// commandSearch tries one hall after another. The zero value is ready.
+// commandSearch tries one venue after another. The zero value is ready.
 type commandSearch struct {
 	tried  int
 	byKind map[string]cost
 
-	hall    *slowHall
+	venue   *slowVenue
 	machine *fsm.Machine
 	event   holdfast.EventID // that commands are about
 	wallMs  int64            // of the next log entry
@@ -33,13 +33,13 @@ type commandSearch struct {
 	err     error            // the first command that was invalid, or that was needed and refused
 }
 
-func (s *commandSearch) dearest() []cost {
-	return slices.SortedFunc(maps.Values(s.byKind), dearestFirst)
+func (s *commandSearch) mostExpensive() []cost {
+	return slices.SortedFunc(maps.Values(s.byKind), mostExpensiveFirst)
 }
 
-// open puts a hall on sale, in a new shard.
-func (s *commandSearch) open(h *slowHall) {
-	s.hall = h
+// open puts a venue on sale, in a new shard.
+func (s *commandSearch) open(h *slowVenue) {
+	s.venue = h
 	s.machine = fsm.New(fsm.Config{Shard: 1})
 	s.event = 1
 	s.wallMs = 1
@@ -51,7 +51,7 @@ func (s *commandSearch) open(h *slowHall) {
 	s.need(byOrganization, "open the sale", &command.SetSale{State: holdfast.SaleOpen})
 }
 
-func (s *commandSearch) tryHall(h *slowHall) error {
+func (s *commandSearch) tryVenue(h *slowVenue) error {
 	s.open(h)
 	if s.err != nil {
 		return s.err
@@ -72,7 +72,7 @@ func (s *commandSearch) measure(by, kind, what string, f func() string) (ms floa
 	ms = milliseconds(localcluster.CPUTime(os.Getpid()) - began)
 	runtime.ReadMemStats(&after)
 	s.tried++
-	if by == byOrganization && s.hall.oversized {
+	if by == byOrganization && s.venue.oversized {
 		by = byOversized
 		kind = byOversized + kind
 	}
@@ -80,7 +80,7 @@ func (s *commandSearch) measure(by, kind, what string, f func() string) (ms floa
 		s.byKind = map[string]cost{}
 	}
 	if known, ok := s.byKind[kind]; !ok || ms > known.CPUMs {
-		s.byKind[kind] = cost{By: by, What: what, Hall: s.hall.spec.Name, Answer: answer, CPUMs: ms,
+		s.byKind[kind] = cost{By: by, What: what, Venue: s.venue.spec.Name, Answer: answer, CPUMs: ms,
 			MemoryMB: megabytes(after.TotalAlloc - before.TotalAlloc)}
 	}
 	return ms
@@ -97,11 +97,11 @@ func (s *commandSearch) prepare(by string, c command.Command) func() holdfast.Ou
 		s.fail(c, err)
 		return func() holdfast.Outcome { return 0 }
 	}
-	entry := command.Append(command.BeginEntry(nil), c)
+	entry := command.Append(command.BeginLogEntry(nil), c)
 	if by == byOrganization {
 		entry = command.AppendAuthors(entry, []command.AuthorRange{{Author: slowOrganization + "/" + slowOwner}})
 	}
-	entry = command.FinishEntry(entry, 1, s.wallMs, 1)
+	entry = command.FinishLogEntry(entry, 1, s.wallMs, 1)
 	return func() holdfast.Outcome {
 		out := command.Output{WantResults: true}
 		s.machine.Apply(s.machine.Index()+1, entry, &out)
@@ -115,7 +115,7 @@ func (s *commandSearch) prepare(by string, c command.Command) func() holdfast.Ou
 
 func (s *commandSearch) fail(c command.Command, err error) {
 	if s.err == nil {
-		s.err = fmt.Errorf("%s in the hall %s: %w", command.KindOfCommand(c), s.hall.spec.Name, err)
+		s.err = fmt.Errorf("%s in the venue %s: %w", command.KindOfCommand(c), s.venue.spec.Name, err)
 	}
 }
 
@@ -172,7 +172,7 @@ func (s *commandSearch) tryHold(kind, what string, allocation holdfast.Allocatio
 }
 
 func (s *commandSearch) tryHolds() {
-	spec := &s.hall.spec
+	spec := &s.venue.spec
 	for _, count := range []uint8{1, 3, 8, holdfast.UnitsPerHoldMax} {
 		for _, adjacent := range []bool{true, false} {
 			seats := fmt.Sprintf("%d %s", count, map[bool]string{true: "together", false: "apart"}[adjacent])
@@ -184,7 +184,7 @@ func (s *commandSearch) tryHolds() {
 			s.tryWishes(seats, command.SeatSelection{Kind: command.SelectWish, Count: count, Adjacent: adjacent})
 		}
 	}
-	// In long rows, each of these seats leaves a single one free, so the picker looks for others in its row.
+	// In long rows, each of these seats leaves a single one available, so the picker looks for others in its row.
 	named := command.SeatSelection{Kind: command.SelectSeats}
 	for row := 0; row < holdfast.UnitsPerHoldMax && (row+1)*eventspec.RowSeatsMax <= spec.Units(); row++ {
 		named.Seats = append(named.Seats, holdfast.SeatIndex(row*eventspec.RowSeatsMax+1))
@@ -194,7 +194,7 @@ func (s *commandSearch) tryHolds() {
 }
 
 func (s *commandSearch) tryWishes(seats string, selection command.SeatSelection) {
-	accessible := s.hall.spec.Accessible.Allocation
+	accessible := s.venue.spec.Accessible.Allocation
 	wheelchairs := []uint8{0}
 	if accessible != holdfast.Public {
 		wheelchairs = []uint8{0, 1, selection.Count}
@@ -210,22 +210,22 @@ func (s *commandSearch) tryWishes(seats string, selection command.SeatSelection)
 				}
 				what := fmt.Sprintf("wish %s, up to %d, %d wheelchairs", seats, priceMax, spaces)
 				ms := s.tryHold("wish", what, allocation, selection)
-				if sections == nil && ms >= s.hall.dearestMs { // HTTP has no way to repeat "any section"
-					s.hall.dearestMs = ms
-					s.hall.dearestWish = selection
+				if sections == nil && ms >= s.venue.worstMs { // HTTP has no way to repeat "any section"
+					s.venue.worstMs = ms
+					s.venue.worstWish = selection
 				}
 			}
 		}
 	}
 }
 
-// tryWaitlist fills the waitlist with requests that cannot be met, and then frees seats.
+// tryWaitlist fills the waitlist with requests that cannot be met, and then releases seats.
 func (s *commandSearch) tryWaitlist() {
 	holder := &command.Hold{Buyer: s.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1,
 		Seats: []holdfast.SeatIndex{2}}}}
 	s.arrange(byVisitor, holder)
 	for i := range holdfast.WaitlistMax {
-		c := &command.JoinWaitlist{WithoutEntry: true, Section: holdfast.SectionIndex(i % 48), Tier: holdfast.AnyTier,
+		c := &command.JoinWaitlist{WithoutQueueEntry: true, Section: holdfast.SectionIndex(i % 48), Tier: holdfast.AnyTier,
 			Count: 4, Person: []byte{1}}
 		binary.BigEndian.PutUint64(c.Key[:], s.serial)
 		c.Offer = holdfast.NewOfferID(s.event, time.UnixMilli(1), [6]byte(c.Key[2:8]))

@@ -33,18 +33,18 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
-// This file sends dear requests to one frontend: each alone, and then the dearest in a flood.
+// This file sends expensive requests to one frontend: each alone, and then the most expensive in a flood.
 
-// dearRequest is a request that can be repeated. send returns the answer in a word.
-type dearRequest struct {
-	by, what, hall string
-	send           func(context.Context) string
+// expensiveRequest is a request that can be repeated. send returns the answer in a word.
+type expensiveRequest struct {
+	by, what, venue string
+	send            func(context.Context) string
 	// shardMs is the time for which its commands stop a shard, if that is known. It can hurt more than time in a frontend.
 	shardMs float64
 	cost    cost // set by worstSite.measure
 }
 
-// worstSite is a running shop with the slow halls, and an event of another organization on each of their shards.
+// worstSite is a running shop with the slow venues, and an event of another organization on each of their shards.
 type worstSite struct {
 	cluster    *localcluster.Cluster
 	shop       *localcluster.Shop
@@ -54,61 +54,61 @@ type worstSite struct {
 	visitors   atomic.Int64
 }
 
-func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, halls []*slowHall, r *worstReport) error {
+func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, venues []*slowVenue, r *worstReport) error {
 	shop := checkoutFlags{event: checkoutEvent, duration: time.Second}
 	return shop.withShop(ctx, func(cluster *localcluster.Cluster, c *client.Client, shop *localcluster.Shop) error {
 		s := &worstSite{cluster: cluster, shop: shop,
 			http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: worstSendersMax}}}
 		defer s.http.CloseIdleConnections()
-		out.Progress("3 nodes and 2 frontends, with the slow halls")
-		if err := s.open(ctx, c, halls); err != nil {
+		out.Progress("3 nodes and 2 frontends, with the slow venues")
+		if err := s.open(ctx, c, venues); err != nil {
 			return err
 		}
-		requests, err := s.ownerRequests(ctx, withinQuotas(halls))
+		requests, err := s.ownerRequests(ctx, withinQuotas(venues))
 		if err != nil {
 			return err
 		}
-		requests = append(s.visitorRequests(halls), requests...)
-		dearest := map[string]cost{}
+		requests = append(s.visitorRequests(venues), requests...)
+		mostExpensive := map[string]cost{}
 		for i := range requests {
 			s.measure(ctx, &requests[i])
-			if c := requests[i].cost; c.CPUMs >= dearest[c.What].CPUMs {
-				dearest[c.What] = c
+			if c := requests[i].cost; c.CPUMs >= mostExpensive[c.What].CPUMs {
+				mostExpensive[c.What] = c
 			}
 		}
-		r.Requests = slices.SortedFunc(maps.Values(dearest), dearestFirst)
-		for _, request := range dearestRequests(requests) {
-			out.Progress("%d senders: %s %s", f.senders, request.what, request.hall)
+		r.Requests = slices.SortedFunc(maps.Values(mostExpensive), mostExpensiveFirst)
+		for _, request := range mostExpensiveRequests(requests) {
+			out.Progress("%d senders: %s %s", f.senders, request.what, request.venue)
 			r.Floods = append(r.Floods, s.flood(ctx, request, f))
 		}
 		return cmp.Or(ctx.Err(), cluster.CheckRunning())
 	})
 }
 
-func withinQuotas(halls []*slowHall) []*slowHall {
-	return slices.DeleteFunc(slices.Clone(halls), func(h *slowHall) bool { return h.oversized })
+func withinQuotas(venues []*slowVenue) []*slowVenue {
+	return slices.DeleteFunc(slices.Clone(venues), func(h *slowVenue) bool { return h.oversized })
 }
 
-// dearestRequests returns, for a visitor and for an organization, the request that stops a shard the longest, and the one
+// mostExpensiveRequests returns, for a visitor and for an organization, the request that stops a shard the longest, and the one
 // that takes the most CPU time. It adds the one that allocates the most.
-func dearestRequests(requests []dearRequest) (chosen []dearRequest) {
-	add := func(among []dearRequest, measure func(dearRequest) float64) {
-		dearest := slices.MaxFunc(among, func(a, b dearRequest) int { return cmp.Compare(measure(a), measure(b)) })
-		if !slices.ContainsFunc(chosen, func(r dearRequest) bool { return r.cost == dearest.cost }) {
-			chosen = append(chosen, dearest)
+func mostExpensiveRequests(requests []expensiveRequest) (chosen []expensiveRequest) {
+	add := func(among []expensiveRequest, measure func(expensiveRequest) float64) {
+		mostExpensive := slices.MaxFunc(among, func(a, b expensiveRequest) int { return cmp.Compare(measure(a), measure(b)) })
+		if !slices.ContainsFunc(chosen, func(r expensiveRequest) bool { return r.cost == mostExpensive.cost }) {
+			chosen = append(chosen, mostExpensive)
 		}
 	}
 	for _, by := range []string{byVisitor, byOrganization} {
-		own := slices.DeleteFunc(slices.Clone(requests), func(r dearRequest) bool { return r.by != by })
-		add(own, func(r dearRequest) float64 { return r.shardMs })
-		add(own, func(r dearRequest) float64 { return r.cost.CPUMs })
+		own := slices.DeleteFunc(slices.Clone(requests), func(r expensiveRequest) bool { return r.by != by })
+		add(own, func(r expensiveRequest) float64 { return r.shardMs })
+		add(own, func(r expensiveRequest) float64 { return r.cost.CPUMs })
 	}
-	add(requests, func(r dearRequest) float64 { return r.cost.MemoryMB })
+	add(requests, func(r expensiveRequest) float64 { return r.cost.MemoryMB })
 	return chosen
 }
 
-func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHall) error {
-	put := func(h *slowHall) (holdfast.ShardID, error) {
+func (s *worstSite) open(ctx context.Context, c *client.Client, venues []*slowVenue) error {
+	put := func(h *slowVenue) (holdfast.ShardID, error) {
 		e, err := eventplan.Put(ctx, c, h.spec)
 		for _, cmd := range append(h.blocks(), &command.SetSale{State: holdfast.SaleOpen}) {
 			if err == nil {
@@ -117,13 +117,13 @@ func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHal
 		}
 		return e.Shard, err
 	}
-	// The owner's requests do not use what this allows: they are only about the halls within the default quotas.
-	raised := holdfast.Organization{Name: slowOrganization, Quotas: holdfast.Quotas{HallParts: 1 << 20, Seats: 1 << 22}}
+	// The owner's requests do not use what this allows: they are only about the venues within the default quotas.
+	raised := holdfast.Organization{Name: slowOrganization, Quotas: holdfast.Quotas{SeatingPlanParts: 1 << 20, Seats: 1 << 22}}
 	if err := admin.Of(c).PutOrganization(ctx, raised); err != nil {
 		return err
 	}
-	lonely := map[holdfast.ShardID]bool{} // shards with a slow hall and no neighbour
-	for _, h := range halls {
+	lonely := map[holdfast.ShardID]bool{} // shards with a slow venue and no neighbour
+	for _, h := range venues {
 		shard, err := put(h)
 		if err != nil {
 			return err
@@ -132,9 +132,9 @@ func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHal
 	}
 	for i := 0; len(lonely) > 0; i++ {
 		if i == 4*holdfast.ShardsMax {
-			return errors.New("no event of another organization gets onto the shard of a slow hall")
+			return errors.New("no event of another organization gets onto the shard of a slow venue")
 		}
-		h := newSlowHall(fmt.Sprint("neighbour-", i), 1, func(int) []eventspec.Row { return plainRows(50, 40) })
+		h := newSlowVenue(fmt.Sprint("neighbour-", i), 1, func(int) []eventspec.Row { return plainRows(50, 40) })
 		h.spec.Organization = "neighbour"
 		shard, err := put(h)
 		if err != nil {
@@ -146,12 +146,12 @@ func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHal
 		}
 	}
 	session, err := s.shop.SignIn(ctx, c,
-		holdfast.User{Organization: slowOrganization, Mail: slowOwner, Role: holdfast.RoleOwner})
+		holdfast.User{Organization: slowOrganization, Email: slowOwner, Role: holdfast.RoleOwner})
 	s.owner = &organizer.Client{URL: s.shop.Addresses[0], Token: session, HTTP: s.http}
 	for _, name := range s.neighbours {
 		err = cmp.Or(err, s.shop.Ready(ctx, name))
 	}
-	for _, h := range halls {
+	for _, h := range venues {
 		err = cmp.Or(err, s.shop.Ready(ctx, h.spec.Name))
 	}
 	return err
@@ -188,13 +188,13 @@ func answerOf(err error) string {
 	return "ok"
 }
 
-func (s *worstSite) visitorRequests(halls []*slowHall) (all []dearRequest) {
-	for _, h := range halls {
+func (s *worstSite) visitorRequests(venues []*slowVenue) (all []expensiveRequest) {
+	for _, h := range venues {
 		name := h.spec.Name
-		w := h.dearestWish
+		w := h.worstWish
 		wish := &visitor.Wish{Count: int(w.Count), AllowSplit: !w.Adjacent, Wheelchairs: int(w.Wish.Wheelchairs),
 			PriceMaxMinor: w.Wish.PriceMaxMinor}
-		all = append(all, dearRequest{by: byVisitor, what: "the dearest wish", hall: name, shardMs: h.dearestMs,
+		all = append(all, expensiveRequest{by: byVisitor, what: "the most expensive wish", venue: name, shardMs: h.worstMs,
 			send: func(ctx context.Context) string {
 				_, err := s.hold(ctx, name, visitor.SeatSelection{Wish: wish})
 				return answerOf(err)
@@ -202,7 +202,7 @@ func (s *worstSite) visitorRequests(halls []*slowHall) (all []dearRequest) {
 		for _, path := range []string{"/e/%s", "/e/%s/seats", "/e/%s/seats?section=0", "/e/%s/waitlist",
 			"/api/v1/events/%s",
 			"/api/v1/events/%s/map", "/api/v1/events/%s/seats"} {
-			all = append(all, dearRequest{by: byVisitor, what: "GET " + fmt.Sprintf(path, "EVENT"), hall: name,
+			all = append(all, expensiveRequest{by: byVisitor, what: "GET " + fmt.Sprintf(path, "EVENT"), venue: name,
 				send: func(ctx context.Context) string {
 					_, err := s.newVisitor(name, strings.HasPrefix(path, "/e/")).Get(ctx, fmt.Sprintf(path, name))
 					return answerOf(err)
@@ -212,9 +212,9 @@ func (s *worstSite) visitorRequests(halls []*slowHall) (all []dearRequest) {
 	return all
 }
 
-// ownerRequest returns an operation of the slow halls' owner. It reads a file to its end.
-func ownerRequest[In, Out any](s *worstSite, what, hall string, op organizer.Operation[In, Out], in In) dearRequest {
-	return dearRequest{by: byOrganization, what: what, hall: hall,
+// ownerRequest returns an operation of the slow venues' owner. It reads a file to its end.
+func ownerRequest[In, Out any](s *worstSite, what, venue string, op organizer.Operation[In, Out], in In) expensiveRequest {
+	return expensiveRequest{by: byOrganization, what: what, venue: venue,
 		send: func(ctx context.Context) string {
 			out, err := op.Call(ctx, s.owner, in)
 			if file, ok := any(out).(organizer.File); ok && err == nil {
@@ -224,12 +224,12 @@ func ownerRequest[In, Out any](s *worstSite, what, hall string, op organizer.Ope
 		}}
 }
 
-func byParts(a, b *slowHall) int { return cmp.Compare(a.spec.Parts(), b.spec.Parts()) }
+func byParts(a, b *slowVenue) int { return cmp.Compare(a.spec.Parts(), b.spec.Parts()) }
 
-// changeRequest gives a hall a new title each time. Its senders take turns, because each needs the latest version.
-func (s *worstSite) changeRequest(h *slowHall, exported organizer.ExportedEvent) dearRequest {
+// changeRequest gives a venue a new title each time. Its senders take turns, because each needs the latest version.
+func (s *worstSite) changeRequest(h *slowVenue, exported organizer.ExportedEvent) expensiveRequest {
 	var mu sync.Mutex
-	return dearRequest{by: byOrganization, what: "apply a change", hall: h.spec.Name, shardMs: h.changeMs,
+	return expensiveRequest{by: byOrganization, what: "apply a change", venue: h.spec.Name, shardMs: h.changeMs,
 		send: func(ctx context.Context) string {
 			mu.Lock()
 			defer mu.Unlock()
@@ -247,8 +247,8 @@ func (s *worstSite) changeRequest(h *slowHall, exported organizer.ExportedEvent)
 		}}
 }
 
-func (s *worstSite) ownerRequests(ctx context.Context, halls []*slowHall) (all []dearRequest, _ error) {
-	for _, h := range halls {
+func (s *worstSite) ownerRequests(ctx context.Context, venues []*slowVenue) (all []expensiveRequest, _ error) {
+	for _, h := range venues {
 		event := organizer.EventRef{Event: h.spec.Name}
 		exported, err := organizer.ExportEvent.Call(ctx, s.owner, event)
 		if err != nil {
@@ -261,25 +261,25 @@ func (s *worstSite) ownerRequests(ctx context.Context, halls []*slowHall) (all [
 			s.changeRequest(h, exported),
 			ownerRequest(s, "report of sales", event.Event, organizer.GetReport,
 				organizer.ReportRequest{EventRef: event, Report: "sales", Format: "xlsx"}))
-		if h.spec.Parts() == slices.MaxFunc(halls, byParts).spec.Parts() {
+		if h.spec.Parts() == slices.MaxFunc(venues, byParts).spec.Parts() {
 			all = append(all,
 				ownerRequest(s, "export the file", event.Event, organizer.ExportEvent, event),
 				ownerRequest(s, "list the audit log", event.Event, organizer.ListEventAudit,
 					organizer.EventListRequest{EventRef: event}))
 		}
 	}
-	var picture, logo bytes.Buffer
+	var img, logo bytes.Buffer
 	encoder := png.Encoder{CompressionLevel: png.BestSpeed}
-	if err := cmp.Or(png.Encode(&picture, image.NewNRGBA64(image.Rect(0, 0, 6000, 6000))),
+	if err := cmp.Or(png.Encode(&img, image.NewNRGBA64(image.Rect(0, 0, 6000, 6000))),
 		encoder.Encode(&logo, image.NewNRGBA(image.Rect(0, 0, 5000, 5000)))); err != nil {
 		return nil, err
 	}
 	const head = "name: plan\ntitle: Plan\ncurrency: eur\ntiers: [{name: all, price: '1.00'}]\n"
-	withPicture := organizer.EventFile{File: head + "sections: [{name: Floor, tier: all, capacity: 1}]\npicture: a.png\n",
-		Files: map[string][]byte{"a.png": picture.Bytes()}}
+	withImage := organizer.EventFile{File: head + "sections: [{name: Floor, tier: all, capacity: 1}]\nimage: a.png\n",
+		Files: map[string][]byte{"a.png": img.Bytes()}}
 	emptyRows := "  - {name: A, rows: [" + strings.Repeat("{},", eventspec.RowsMax) + "]}\n"
 	return append(all,
-		ownerRequest(s, "plan with a blank picture of 36 megapixels", "", organizer.PlanEvent, withPicture),
+		ownerRequest(s, "plan with a blank image of 36 megapixels", "", organizer.PlanEvent, withImage),
 		ownerRequest(s, "a blank logo of 25 megapixels", "", organizer.UpdateProfile,
 			organizer.ProfileUpdate{Logo: logo.Bytes()}),
 		ownerRequest(s, "plan with 260,000 wrong rows", "", organizer.PlanEvent,
@@ -324,7 +324,7 @@ func (s *worstSite) allocated(ctx context.Context) (bytes float64) {
 
 func (s *worstSite) cpuTime() time.Duration { return localcluster.TotalCPUTime(s.cluster.Processes()) }
 
-// awaitQuiet waits until the site has done what earlier requests have left, such as drawing a changed hall.
+// awaitQuiet waits until the site has done what earlier requests have left, such as drawing a changed venue.
 func (s *worstSite) awaitQuiet(ctx context.Context) {
 	const (
 		window  = 100 * time.Millisecond
@@ -340,14 +340,14 @@ func (s *worstSite) awaitQuiet(ctx context.Context) {
 }
 
 // measure sets the cost of a request.
-func (s *worstSite) measure(ctx context.Context, r *dearRequest) {
+func (s *worstSite) measure(ctx context.Context, r *expensiveRequest) {
 	if r.by == byVisitor { // the first visitor fills caches, which no visitor can empty
 		r.send(ctx)
 	}
 	s.awaitQuiet(ctx)
 	allocated := s.allocated(ctx)
 	began := s.cpuTime()
-	r.cost = cost{By: r.by, What: r.what, Hall: r.hall, Answer: r.send(ctx)}
+	r.cost = cost{By: r.by, What: r.what, Venue: r.venue, Answer: r.send(ctx)}
 	r.cost.CPUMs = milliseconds(s.cpuTime() - began)
 	r.cost.MemoryMB = megabytes(uint64(max(s.allocated(ctx)-allocated, 0)))
 }
@@ -357,8 +357,8 @@ const floodMax = 30 * time.Second
 
 // flood sends a request from all senders, while buyers of the other organization begin a hold every 10 ms. They do not
 // wait for each other, so a pause counts against every hold that it delays.
-func (s *worstSite) flood(ctx context.Context, r dearRequest, f worstFlags) floodCosts {
-	costs := floodCosts{By: r.by, What: r.what, Hall: r.hall}
+func (s *worstSite) flood(ctx context.Context, r expensiveRequest, f worstFlags) floodCosts {
+	costs := floodCosts{By: r.by, What: r.what, Venue: r.venue}
 	s.awaitQuiet(ctx)
 	peak := s.watchMemory()
 	sending, stop := context.WithCancel(ctx)

@@ -293,7 +293,7 @@ func (s *yearSite) measure(ctx context.Context, call yearCall) (cost callCost, e
 	return cost, nil
 }
 
-// round makes up to count calls, and returns the CPU time of each in milliseconds. It includes the mails that they cause.
+// round makes up to count calls, and returns the CPU time of each in milliseconds. It includes the emails that they cause.
 func (s *yearSite) round(ctx context.Context, call yearCall, count int) (cpuMs float64, answer int, err error) {
 	before := s.cpuTime()
 	done := 0
@@ -302,7 +302,7 @@ func (s *yearSite) round(ctx context.Context, call yearCall, count int) (cpuMs f
 			return 0, 0, err
 		}
 	}
-	if err := s.awaitMails(ctx); err != nil {
+	if err := s.awaitEmails(ctx); err != nil {
 		return 0, 0, err
 	}
 	units := float64(done)
@@ -335,5 +335,5 @@ func (s *yearSite) profile(ctx context.Context, call yearCall, prefix string) er
 		_, err = call.do(s, ctx)
 	}
 	downloads.Wait()
-	return errors.Join(append(errs, err, s.awaitMails(ctx))...)
+	return errors.Join(append(errs, err, s.awaitEmails(ctx))...)
 }

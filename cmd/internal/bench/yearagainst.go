@@ -42,13 +42,13 @@ func (s *yearSite) openFilled(ctx context.Context, f *yearFlags, events int, bui
 	if err := s.openShop(ctx); err != nil {
 		return err
 	}
-	places := 2 * f.orders
+	capacity := 2 * f.orders
 	_, err = s.operate(ctx, "organization", "set", company.Theatre, "--payment-accounts", localcluster.ShopAccount,
-		"--events", fmt.Sprint(events), "--seats", fmt.Sprint(events*places), "--commands-per-minute", "10000000")
+		"--events", fmt.Sprint(events), "--seats", fmt.Sprint(events*capacity), "--commands-per-minute", "10000000")
 	if err != nil {
 		return err
 	}
-	s.regulars = []person.Person{{Name: "Ottilie Zwirnemann", Mail: email.MustParse("ottilie.zwirnemann@example.net")}}
+	s.regulars = []person.Person{{Name: "Ottilie Zwirnemann", Email: email.MustParse("ottilie.zwirnemann@example.net")}}
 	year, month, _ := time.Now().Date()
 	s.quietMonth = time.Date(year, month-6, 1, 0, 0, 0, 0, time.UTC)
 
@@ -78,10 +78,10 @@ func (s *yearSite) sellEvent(ctx context.Context, c organizer.Caller, number, or
 	for i := range orders {
 		buyer := visitor.NumberedBuyer(number*orders + i)
 		if i == 0 && number <= regularsEvents {
-			buyer = visitor.Buyer{Name: s.regulars[0].Name, Mail: s.regulars[0].Mail.String()}
+			buyer = visitor.Buyer{Name: s.regulars[0].Name, Email: s.regulars[0].Email.String()}
 		}
 		sale := organizer.SellRequest{EventAction: organizer.EventAction{Event: name},
-			Selection: organizer.Selection{General: 2}, By: "cash", Name: buyer.Name, Mail: buyer.Mail}
+			Selection: organizer.Selection{General: 2}, By: "cash", Name: buyer.Name, Email: buyer.Email}
 		if err := c.Do(ctx, organizer.Sell.Row, &sale, new(anyOrder)); err != nil {
 			return err
 		}

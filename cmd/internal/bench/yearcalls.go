@@ -45,11 +45,11 @@ const comparedCalls = 3
 // yearCalls has the calls that change the site after those that only read it.
 var yearCalls = []yearCall{
 	{name: "ledger", do: (*yearSite).ledger, perRound: 10, profiledMax: 2000},
-	{name: "takings", do: (*yearSite).takings, perRound: 10, profiledMax: 2000},
-	{name: "search-mail", do: (*yearSite).searchMail, perRound: 10, profiledMax: 2000},
+	{name: "cash-report", do: (*yearSite).cashReport, perRound: 10, profiledMax: 2000},
+	{name: "search-email", do: (*yearSite).searchEmail, perRound: 10, profiledMax: 2000},
 	{name: searchByName, do: (*yearSite).searchName, perRound: 10, profiledMax: 2000},
 	{name: "attendance", do: (*yearSite).attendance, perRound: 10, profiledMax: 2000},
-	// Each call takes another of the 20 regulars, because an address gets few such mails.
+	// Each call takes another of the 20 regulars, because an address gets few such emails.
 	{name: "find-orders", do: (*yearSite).findMyOrders, perRound: 2, profiledMax: 6},
 	{name: "programme", do: (*yearSite).programme, perRound: 10, profiledMax: 2000},
 	{name: "feed", do: (*yearSite).feed, perRound: 10, profiledMax: 2000},
@@ -68,14 +68,14 @@ func (s *yearSite) ledger(ctx context.Context) (totals int, _ error) {
 	return totals, err
 }
 
-func (s *yearSite) takings(ctx context.Context) (int, error) {
+func (s *yearSite) cashReport(ctx context.Context) (int, error) {
 	day := s.quietMonth.AddDate(0, 0, 14).Format(time.DateOnly)
-	takings, err := organizer.GetTakings.Call(ctx, s.staff(), organizer.TakingsRequest{Day: day})
-	return len(takings.Totals), err
+	cashReport, err := organizer.GetCashReport.Call(ctx, s.staff(), organizer.CashReportRequest{Day: day})
+	return len(cashReport.Totals), err
 }
 
-func (s *yearSite) searchMail(ctx context.Context) (int, error) {
-	return s.search(ctx, s.regulars[0].Mail.String())
+func (s *yearSite) searchEmail(ctx context.Context) (int, error) {
+	return s.search(ctx, s.regulars[0].Email.String())
 }
 
 // searchName searches for the first six letters of a last name.
@@ -106,7 +106,7 @@ func (s *yearSite) attendance(ctx context.Context) (int, error) {
 
 var csrfField = regexp.MustCompile(`name="csrf" value="([^"]+)"`)
 
-// findMyOrders opens the page /find, and sends its form. Its answer is one mail.
+// findMyOrders opens the page /find, and sends its form. Its answer is one email.
 func (s *yearSite) findMyOrders(ctx context.Context) (int, error) {
 	jar, _ := cookiejar.New(nil) // it never fails
 	browser := &http.Client{Jar: jar}
@@ -118,13 +118,13 @@ func (s *yearSite) findMyOrders(ctx context.Context) (int, error) {
 	if token == nil {
 		return 0, errors.New("the page has no form")
 	}
-	s.mailsDue++
-	mail := s.regulars[s.mailsDue%int64(len(s.regulars))].Mail.String()
-	_, err = fetch(ctx, browser, http.MethodPost, s.url()+"/find", url.Values{"csrf": {string(token[1])}, "mail": {mail}})
+	s.emailsDue++
+	mail := s.regulars[s.emailsDue%int64(len(s.regulars))].Email.String()
+	_, err = fetch(ctx, browser, http.MethodPost, s.url()+"/find", url.Values{"csrf": {string(token[1])}, "email": {mail}})
 	if err != nil {
 		return 0, err
 	}
-	return 1, s.awaitMails(ctx)
+	return 1, s.awaitEmails(ctx)
 }
 
 func (s *yearSite) programme(ctx context.Context) (int, error) {
@@ -147,7 +147,7 @@ func (s *yearSite) sellForFeed(ctx context.Context) error {
 		return err
 	}
 	s.awaitRest(ctx)
-	s.mailsDue = s.mail.Received.Load()
+	s.emailsDue = s.mail.Received.Load()
 	return nil
 }
 
@@ -171,10 +171,10 @@ func (s *yearSite) openPurchases(ctx context.Context) error {
 	return s.shop.Ready(ctx, purchasesEvent)
 }
 
-// purchase buys two tickets, which are mailed.
+// purchase buys two tickets, which are emailed.
 func (s *yearSite) purchase(ctx context.Context) (int, error) {
-	s.mailsDue++
-	number := int(s.mailsDue)
+	s.emailsDue++
+	number := int(s.emailsDue)
 	v := visitor.New(visitor.Config{Frontends: []string{s.url()}, Event: purchasesEvent,
 		Address: visitor.NumberedAddress(number), Patience: localcluster.StartTimeout})
 	_, err := v.Buy(ctx, visitor.Purchase{Seats: visitor.SeatSelection{General: &visitor.General{Count: 2}},
@@ -187,8 +187,8 @@ func (s *yearSite) newEvent(ctx context.Context) (int, error) {
 	return 1, openEvent(ctx, s.staff(), fmt.Sprint("new-", s.newEvents), 100)
 }
 
-// openEvent creates an event with standing places, and opens its sale. Older builds can read its file.
-func openEvent(ctx context.Context, c organizer.Caller, name string, places int) error {
+// openEvent creates an event with standing tickets, and opens its sale. Older builds can read its file.
+func openEvent(ctx context.Context, c organizer.Caller, name string, capacity int) error {
 	file := fmt.Sprintf(`name: %s
 title: Concert %[1]s
 venue: {name: Dock 4, address: Hamburg, time_zone: Europe/Berlin}
@@ -197,7 +197,7 @@ currency: eur
 tiers: [{name: all, price: 24}]
 sections: [{name: Floor, tier: all, capacity: %d}]
 checkout: {mode: test, account: %s}
-`, name, time.Now().AddDate(0, 2, 0).Format(time.DateOnly), places, localcluster.ShopAccount)
+`, name, time.Now().AddDate(0, 2, 0).Format(time.DateOnly), capacity, localcluster.ShopAccount)
 	if _, err := organizer.CreateEvent.Call(ctx, c, organizer.EventFile{File: file}); err != nil {
 		return err
 	}

@@ -31,12 +31,12 @@ const (
 	yearPatience = 3 * time.Minute
 )
 
-// yearSite is one node with two frontends, a payment sandbox and a mail server.
+// yearSite is one node with two frontends, a payment sandbox and an email server.
 type yearSite struct {
 	dir     string
 	cluster *localcluster.Cluster
 	shop    *localcluster.Shop
-	mail    localcluster.MailServer
+	mail    localcluster.EmailServer
 	keys    []*organizer.Client // of owners of company.Theatre
 	nextKey atomic.Int64
 
@@ -45,7 +45,7 @@ type yearSite struct {
 	quietMonth time.Time
 	feedSince  time.Time
 	idle       time.Duration
-	mailsDue   int64 // how many mails the calls have caused
+	emailsDue  int64 // how many emails the calls have caused
 	newEvents  int
 }
 
@@ -61,11 +61,11 @@ func (s *yearSite) openCompany(ctx context.Context, size company.Size) (err erro
 	}
 	s.regulars = s.company.Regulars
 	s.quietMonth = s.company.QuietMonth
-	mailConfig := filepath.Join(s.dir, "mail.yaml")
-	if err := s.mail.Start(mailConfig); err != nil {
+	emailConfig := filepath.Join(s.dir, "email.yaml")
+	if err := s.mail.Start(emailConfig); err != nil {
 		return err
 	}
-	return s.openShop(ctx, "--mail-config", mailConfig)
+	return s.openShop(ctx, "--email-config", emailConfig)
 }
 
 // openShop starts the frontends with these flags, and makes the API keys.
@@ -129,7 +129,7 @@ func (s *yearSite) awaitNode(ctx context.Context) error {
 	return s.await(ctx, "http://"+s.cluster.Members[0].AdminAddress+"/readyz")
 }
 
-// await waits until an address answers with status 200.
+// await waits until a URL answers with status 200.
 func (s *yearSite) await(ctx context.Context, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, yearPatience)
 	defer cancel()
@@ -144,13 +144,13 @@ func (s *yearSite) await(ctx context.Context, url string) error {
 	return nil
 }
 
-// awaitMails waits until the mails of all calls so far have arrived.
-func (s *yearSite) awaitMails(ctx context.Context) error {
+// awaitEmails waits until the emails of all calls so far have arrived.
+func (s *yearSite) awaitEmails(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, yearPatience)
 	defer cancel()
-	for s.mail.Received.Load() < s.mailsDue {
+	for s.mail.Received.Load() < s.emailsDue {
 		if !timing.Sleep(ctx, time.Millisecond) {
-			return fmt.Errorf("%d of %d mails have arrived: %w", s.mail.Received.Load(), s.mailsDue, ctx.Err())
+			return fmt.Errorf("%d of %d emails have arrived: %w", s.mail.Received.Load(), s.emailsDue, ctx.Err())
 		}
 	}
 	return nil

@@ -95,8 +95,8 @@ func (a *agent) queue(ctx context.Context) {
 		case entry.Position == nil, *entry.Position < status.CalledUpTo && !a.onWaitlist:
 			return true
 		case a.onWaitlist:
-			return status.HeldSeats+status.FreeSeats > 0 && time.Since(polledAt) > a.sale.scale(waitlistPoll) ||
-				*entry.Position < status.CalledUpTo && status.FreeSeats > 0
+			return status.HeldSeats+status.AvailableSeats > 0 && time.Since(polledAt) > a.sale.scale(waitlistPoll) ||
+				*entry.Position < status.CalledUpTo && status.AvailableSeats > 0
 		}
 		return status.Screen == "sold_out"
 	}
@@ -106,13 +106,13 @@ func (a *agent) queue(ctx context.Context) {
 			continue
 		}
 		switch {
-		case entry.State == holdfast.EntryFinished.String(), entry.State == holdfast.EntryLeft.String():
+		case entry.State == holdfast.QueueEntryFinished.String(), entry.State == holdfast.QueueEntryLeft.String():
 			return
 		case entry.Hold != "": // an offer
 			a.onWaitlist = false
 			hold, err := a.GetHold(ctx, entry.Hold)
 			done = err == nil && a.conduct.settle(ctx, a, hold)
-		case entry.State == holdfast.EntryAdmitted.String():
+		case entry.State == holdfast.QueueEntryAdmitted.String():
 			a.onWaitlist = false // an offer may have come and gone; joining again does no harm
 			done = a.conduct.shop(ctx, a)
 		}
@@ -153,7 +153,7 @@ func (a *agent) hold(ctx context.Context, count int) (visitor.Hold, error) {
 // stayActive reports activity, and whether the session goes on while seats may still come back.
 func (a *agent) stayActive(ctx context.Context) bool {
 	entry, err := a.ReportActivity(ctx)
-	return err == nil && entry.State == holdfast.EntryAdmitted.String() && entry.Hold == "" && !a.isSoldOut()
+	return err == nil && entry.State == holdfast.QueueEntryAdmitted.String() && entry.Hold == "" && !a.isSoldOut()
 }
 
 // pay pays for a hold. If the shop refuses the buyer, reason says why.
@@ -169,7 +169,7 @@ func (a *agent) pay(ctx context.Context, hold visitor.Hold, card string) (reason
 
 func (a *agent) enterBallot(ctx context.Context) {
 	inbox := make(chan []byte, 1)
-	a.sale.inboxes.Store(a.buyer.Mail, inbox)
+	a.sale.inboxes.Store(a.buyer.Email, inbox)
 	nextEmail := func() []byte {
 		select {
 		case raw := <-inbox:
@@ -180,7 +180,7 @@ func (a *agent) enterBallot(ctx context.Context) {
 	}
 	var confirmation string
 	if !a.insist(ctx, func() (err error) {
-		confirmation, err = a.RequestCode(ctx, a.buyer.Mail)
+		confirmation, err = a.RequestCode(ctx, a.buyer.Email)
 		return err
 	}) {
 		return

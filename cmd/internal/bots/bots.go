@@ -24,7 +24,7 @@ type Sale struct {
 	Provider  string   // base URL of the payment sandbox
 	HTTP      *http.Client
 	Spec      *eventspec.Spec
-	Speed     int // how many times faster than in life people act
+	Speed     int // how many times faster than real time people act
 
 	inboxes sync.Map // a chan []byte for each address
 

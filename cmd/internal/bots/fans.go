@@ -66,7 +66,7 @@ func (f *Fans) Run(ctx context.Context, window time.Duration) {
 			network = f.first
 		}
 		a := &agent{Visitor: f.sale.newVisitor(network), sale: f.sale, tickets: FanTickets,
-			buyer:   visitor.Buyer{Mail: fmt.Sprintf("fan%d@gmail.com", n), Name: fmt.Sprint("Fan ", n)},
+			buyer:   visitor.Buyer{Email: fmt.Sprintf("fan%d@gmail.com", n), Name: fmt.Sprint("Fan ", n)},
 			conduct: &fan{Fans: f, abandons: i%abandonEvery == 0}}
 		running.Go(func() {
 			if timing.Sleep(ctx, window*time.Duration(i)/time.Duration(f.count)) {

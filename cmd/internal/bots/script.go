@@ -114,7 +114,7 @@ func (s *Script) newBuyer() visitor.Buyer {
 	if s.disguised {
 		domain = "gmail.com"
 	}
-	return visitor.Buyer{Mail: fmt.Sprintf("guest%d@%s", s.identities, domain), Name: fmt.Sprint("Guest ", s.identities)}
+	return visitor.Buyer{Email: fmt.Sprintf("guest%d@%s", s.identities, domain), Name: fmt.Sprint("Guest ", s.identities)}
 }
 
 // Regroup is the script's answer to a cancellation: it tries all its cards again, with mailboxes at a public provider.

@@ -70,7 +70,7 @@ const (
 	paidShare         = 0.9 // share of the payments begun that become orders
 	orderShare        = 0.8 // share of admitted visitors who buy
 	leaderShare       = 0.5 // the leader's share of the nodes' CPU time per order
-	filesPerVisit     = 10  // shared pages, scripts and pictures that a new visitor loads
+	filesPerVisit     = 10  // shared pages, scripts and images that a new visitor loads
 	inFlightMin       = 2048
 	inFlightJoinShare = 0.5 // share of in-flight requests that may be requests to join the queue
 	endpointsPerTotal = payment.TotalLimitDefault / payment.EndpointLimitDefault
@@ -115,7 +115,7 @@ func New(s Sale, c Costs) Plan {
 	p.Nodes = nodesMin
 	p.Shards = min(ceil(leaderMs/1000), s.Shows, holdfast.ShardsMax)
 	if cores := leaderMs / 1000 / float64(s.Shows); cores > 1 {
-		p.warn("one shard is too little, and all dates of a show share one: it needs %v to sell them. "+
+		p.warn("one shard is not enough, and all dates of a show share one: it needs %v to sell them. "+
 			"Allow that time, or split the dates into at least %d shows",
 			time.Duration(cores*float64(s.SellWithin)).Round(time.Second), ceil(cores))
 	}

@@ -105,7 +105,7 @@ queue: {}
 		{dates, "", []string{"40.0 orders", "a ceiling of at least 12000", "the provider's rate limit is 100"}},
 		{"", "--dates 3", []string{"40.0 orders", "a ceiling of at least 12000"}},
 		{dates, "--tickets 100", []string{"for 300 tickets"}},
-		{dates, "--sell-within 2m", []string{"--shards 1", "one shard is too little", "at least 3 shows"}},
+		{dates, "--sell-within 2m", []string{"--shards 1", "one shard is not enough", "at least 3 shows"}},
 		{"", "--shows 3 --sell-within 2m", []string{"--shards 3", "a ceiling of at least 60000"}},
 		{dates + ownOnSales, "", []string{"for 60000 tickets", "1 of 3 dates"}},
 		{strings.Replace(dates, "2090", "2020", 1), "", []string{"for 120000 tickets", "2 of 3 dates"}},

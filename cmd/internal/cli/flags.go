@@ -24,8 +24,8 @@ func (a *App) AddFlags(root *cobra.Command) {
 	flags.StringSliceVar(&a.Endpoints, "endpoints", endpointsFromEnv(),
 		"client addresses of the cluster's nodes; also from "+console.EndpointsEnv)
 	flags.StringVar(&a.IdentityDir, "identity", os.Getenv(IdentityEnv),
-		"folder with this program's certificate: see holdfast ca; also from "+IdentityEnv)
-	flags.DurationVar(&a.Timeout, "timeout", client.TimeoutDefault, "timeout of one call")
+		"directory with the mTLS certificate: see holdfast ca; also from "+IdentityEnv)
+	flags.DurationVar(&a.Timeout, "timeout", client.TimeoutDefault, "timeout per request")
 }
 
 func endpointsFromEnv() []string {

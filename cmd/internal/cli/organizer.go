@@ -42,7 +42,7 @@ func AddSecretFlags(c *cobra.Command) (secretFile, publicURL *string) {
 	secretFile = c.Flags().String("secret-file", "",
 		"file with the secrets of the frontends; without it they come from "+clustersecret.Env)
 	return secretFile, c.Flags().String("public-url", "",
-		"address of the frontends, for the link; without it only the path is printed")
+		"URL of the frontends, for the link; without it only the path is printed")
 }
 
 // Organizer returns the caller of organizers' operations. After "holdfast login" it sends them to the site, which has

@@ -66,7 +66,7 @@ func (a *App) Session() (*SavedSession, error) {
 		organization, _, ok := apikey.Parse(key)
 		if !ok || site == "" {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "login", Field: APIKeyEnv,
-				Message: "it must be a key of \"holdfast api-key create\", and " + SiteEnv + " the address of its site"}
+				Message: "it must be a key of \"holdfast api-key create\", and " + SiteEnv + " the URL of its site"}
 		}
 		return &SavedSession{Session: login.Session{Site: site, Session: key}, Organization: organization}, nil
 	}

@@ -20,7 +20,7 @@ type frontendOutput struct {
 	Leaderless []holdfast.ShardID `json:"cannot_sell_shards,omitempty"`
 }
 
-// addFrontends takes the newest report of each frontend. Call it when the members and shards are complete.
+// addFrontends takes the newest report of each frontend. Call it when the nodes and shards are complete.
 func (s *Status) addFrontends(members []memberStatus) {
 	newest := map[string]*api.Reachability{}
 	for _, m := range members {
@@ -32,7 +32,7 @@ func (s *Status) addFrontends(members []memberStatus) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(newest)) {
 		one := frontendOutput{Name: name}
-		for _, m := range s.Members {
+		for _, m := range s.Nodes {
 			if m.UptimeMs > reconnectTime.Milliseconds() && slices.Contains(newest[name].GetCutOff(), m.ID) {
 				one.CutOff = append(one.CutOff, m.Name)
 			}

@@ -12,7 +12,7 @@ func TestHealthNamesWhatFrontendsDoNotReach(t *testing.T) {
 		return memberStatus{Status: &api.StatusResponse{Frontends: reports}}
 	}
 	s := Status{
-		Members: []memberOutput{{ID: "a", Name: "n1", UptimeMs: 60_000, Reachable: true, Ready: true},
+		Nodes: []nodeOutput{{ID: "a", Name: "n1", UptimeMs: 60_000, Reachable: true, Ready: true},
 			{ID: "b", Name: "n2", UptimeMs: 1000, Reachable: true, Ready: true}},
 		Shards: []shardOutput{{Shard: 1, Leader: "n1", Voters: 3, HealthyVoters: []string{"a", "b", "c"}}},
 	}

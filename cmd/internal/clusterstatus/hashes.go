@@ -22,16 +22,16 @@ type Hashes struct {
 }
 
 type shardHashes struct {
-	Shard   holdfast.ShardID `json:"shard"`
-	Index   uint64           `json:"index"`
-	Equal   bool             `json:"equal"`
-	Members []memberHash     `json:"members"`
+	Shard holdfast.ShardID `json:"shard"`
+	Index uint64           `json:"index"`
+	Equal bool             `json:"equal"`
+	Nodes []nodeHash       `json:"nodes"`
 }
 
-type memberHash struct {
-	Member string `json:"member"`
-	Hash   string `json:"hash,omitempty"`
-	Error  string `json:"error,omitempty"`
+type nodeHash struct {
+	Node  string `json:"node"`
+	Hash  string `json:"hash,omitempty"`
+	Error string `json:"error,omitempty"`
 }
 
 // CompareStates checks that the replicas of each shard have identical state. It appends a command to the shard's log
@@ -46,18 +46,18 @@ func CompareStates(ctx context.Context, c *client.Client, status Status, timeout
 			return Hashes{}, err
 		}
 		one := shardHashes{
-			Shard:   shard.Shard,
-			Index:   logPosition.Index,
-			Equal:   true,
-			Members: make([]memberHash, len(status.Members)),
+			Shard: shard.Shard,
+			Index: logPosition.Index,
+			Equal: true,
+			Nodes: make([]nodeHash, len(status.Nodes)),
 		}
 		var wg sync.WaitGroup
-		for i, m := range status.Members {
-			wg.Go(func() { one.Members[i] = fetchHash(ctx, c, m, logPosition) })
+		for i, m := range status.Nodes {
+			wg.Go(func() { one.Nodes[i] = fetchHash(ctx, c, m, logPosition) })
 		}
 		wg.Wait()
-		for _, m := range one.Members {
-			one.Equal = one.Equal && m.Hash != "" && m.Hash == one.Members[0].Hash
+		for _, m := range one.Nodes {
+			one.Equal = one.Equal && m.Hash != "" && m.Hash == one.Nodes[0].Hash
 		}
 		out.Equal = out.Equal && one.Equal
 		out.Shards = append(out.Shards, one)
@@ -68,8 +68,8 @@ func CompareStates(ctx context.Context, c *client.Client, status Status, timeout
 // hashRetryInterval is the time between two requests to a node that has not computed the hash yet.
 const hashRetryInterval = 50 * time.Millisecond
 
-func fetchHash(ctx context.Context, c *client.Client, m memberOutput, at holdfast.LogPosition) memberHash {
-	out := memberHash{Member: m.Name}
+func fetchHash(ctx context.Context, c *client.Client, m nodeOutput, at holdfast.LogPosition) nodeHash {
+	out := nodeHash{Node: m.Name}
 	if !m.Reachable {
 		out.Error = "it does not answer"
 		return out
@@ -93,7 +93,7 @@ func fetchHash(ctx context.Context, c *client.Client, m memberOutput, at holdfas
 // differ reports whether two nodes have different hashes. Nodes without an answer do not count.
 func (s shardHashes) differ() bool {
 	first := ""
-	for _, m := range s.Members {
+	for _, m := range s.Nodes {
 		if m.Hash != "" && first != "" && m.Hash != first {
 			return true
 		}
@@ -103,10 +103,10 @@ func (s shardHashes) differ() bool {
 }
 
 func (o Hashes) Table(w io.Writer) {
-	console.Row(w, "SHARD", "INDEX", "MEMBER", "STATE HASH", "RESULT")
+	console.Row(w, "SHARD", "INDEX", "NODE", "STATE HASH", "RESULT")
 	for _, s := range o.Shards {
 		differ := s.differ()
-		for _, m := range s.Members {
+		for _, m := range s.Nodes {
 			result := "equal"
 			switch {
 			case m.Hash == "":
@@ -116,7 +116,7 @@ func (o Hashes) Table(w io.Writer) {
 			case !s.Equal:
 				result = "equal to the others that answered"
 			}
-			console.Row(w, s.Shard, s.Index, m.Member, m.Hash[:min(16, len(m.Hash))], result)
+			console.Row(w, s.Shard, s.Index, m.Node, m.Hash[:min(16, len(m.Hash))], result)
 		}
 	}
 }

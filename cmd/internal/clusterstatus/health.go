@@ -33,7 +33,7 @@ type Health struct {
 	DiskFull bool `json:"disk_full,omitempty"`
 	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
 	FailureTolerance int              `json:"failure_tolerance"`
-	Members          int              `json:"members"`
+	Nodes            int              `json:"nodes"`
 	Reachable        int              `json:"reachable"`
 	Shards           []shardHealth    `json:"shards"`
 	Frontends        []frontendOutput `json:"frontends,omitempty"` // those that reach a node
@@ -50,9 +50,9 @@ type shardHealth struct {
 
 // NewHealth evaluates the status of a cluster.
 func NewHealth(s Status) Health {
-	out := Health{Serving: len(s.Shards) > 0, Members: len(s.Members), Shards: []shardHealth{}, Problems: []string{}}
+	out := Health{Serving: len(s.Shards) > 0, Nodes: len(s.Nodes), Shards: []shardHealth{}, Problems: []string{}}
 	problem := func(format string, args ...any) { out.Problems = append(out.Problems, fmt.Sprintf(format, args...)) }
-	for _, m := range s.Members {
+	for _, m := range s.Nodes {
 		name := cmp.Or(m.Name, m.ClientAddress)
 		if !m.Reachable {
 			problem("%s does not answer%s", name, m.tlsProblem())
@@ -62,7 +62,7 @@ func NewHealth(s Status) Health {
 			problem("%s is not ready", name)
 		}
 		if m.DiskLow {
-			problem("%s has little free disk space", name)
+			problem("%s is low on disk space", name)
 		}
 		if m.lastAppend() > appendDurationMax {
 			problem("%s has a slow disk: its last write to the log took %v",
@@ -91,10 +91,10 @@ func NewHealth(s Status) Health {
 		for _, r := range shard.Replicas {
 			switch {
 			case r.Halted != "":
-				problem("shard %s is halted on %s: %s", shard.Shard, r.Member, r.Halted)
+				problem("shard %s is halted on %s: %s", shard.Shard, r.Node, r.Halted)
 				one.HealthyVoters--
 			case r.Behind > lagEntriesMax:
-				problem("shard %s on %s is %d entries behind", shard.Shard, r.Member, r.Behind)
+				problem("shard %s on %s is %d entries behind", shard.Shard, r.Node, r.Behind)
 			}
 		}
 		if shard.Leader == "" {
@@ -105,13 +105,13 @@ func NewHealth(s Status) Health {
 			out.Suspended = true
 			problem("shard %s: %s", shard.Shard, holdfast.SuspendedAdvice)
 		}
-		leadsWithFullDisk := func(m memberOutput) bool { return m.DiskLow && m.Name == shard.Leader }
-		out.DiskFull = out.DiskFull || slices.ContainsFunc(s.Members, leadsWithFullDisk)
+		leadsWithFullDisk := func(m nodeOutput) bool { return m.DiskLow && m.Name == shard.Leader }
+		out.DiskFull = out.DiskFull || slices.ContainsFunc(s.Nodes, leadsWithFullDisk)
 		one.FailureTolerance = max(one.HealthyVoters-(shard.Voters/2+1), 0)
 		if one.FailureTolerance == 0 && shard.Leader != "" {
 			atLimit++
 		}
-		for _, zone := range s.zonesWithMajority(shard) {
+		for _, zone := range s.zonesWithQuorum(shard) {
 			if one.FailureTolerance > 0 {
 				zones[zone]++
 			}
@@ -121,9 +121,9 @@ func NewHealth(s Status) Health {
 		}
 		out.Shards = append(out.Shards, one)
 	}
-	out.Standalone = len(s.Members) <= 2 &&
-		slices.ContainsFunc(s.Members, func(m memberOutput) bool {
-			return m.Standalone && (len(s.Members) == 1 || s.Votes(m.ID))
+	out.Standalone = len(s.Nodes) <= 2 &&
+		slices.ContainsFunc(s.Nodes, func(m nodeOutput) bool {
+			return m.Standalone && (len(s.Nodes) == 1 || s.Votes(m.ID))
 		}) &&
 		!slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return shard.Voters > 1 })
 	if atLimit > 0 && !out.Standalone {
@@ -142,10 +142,10 @@ func NewHealth(s Status) Health {
 	return out
 }
 
-// zonesWithMajority returns the zones whose loss would leave a shard without a quorum of healthy voters.
-func (s Status) zonesWithMajority(shard shardOutput) (zones []string) {
+// zonesWithQuorum returns the zones whose loss would leave a shard without a quorum of healthy voters.
+func (s Status) zonesWithQuorum(shard shardOutput) (zones []string) {
 	inZone := map[string]int{}
-	for _, m := range s.Members {
+	for _, m := range s.Nodes {
 		if m.Zone != "" && slices.Contains(shard.HealthyVoters, m.ID) {
 			inZone[m.Zone]++
 		}
@@ -191,7 +191,7 @@ func advice(s Status) (steps []string) {
 	return steps
 }
 
-// nameOf extracts the name from a member id of the form NAME-RANDOM.
+// nameOf extracts the name from a node id of the form NAME-RANDOM.
 func nameOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '-'))] }
 
 // ToError returns nil if the cluster is healthy. Otherwise it returns an error that determines the CLI's exit code.
@@ -208,21 +208,21 @@ func (o Health) ToError() error {
 	case o.DiskFull:
 		return &console.CheckFailed{Message: "a shard takes no holds, because its leader is short of disk space"}
 	case !o.Healthy:
-		return &console.CheckFailed{Message: "the cluster sells, but has problems"}
+		return &console.CheckFailed{Message: "the cluster is selling, but degraded"}
 	}
 	return nil
 }
 
 func (o Health) Table(w io.Writer) {
 	console.Row(w, "Healthy:", console.YesNo(o.Healthy))
-	if o.Standalone && o.Members > 1 {
+	if o.Standalone && o.Nodes > 1 {
 		console.Row(w, "Failure tolerance:", "one voter, no redundancy; the learner waits for a third node")
 	} else if o.Standalone {
 		console.Row(w, "Failure tolerance:", "one node, no redundancy")
 	} else {
-		console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d members", o.FailureTolerance, o.Members))
+		console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d nodes", o.FailureTolerance, o.Nodes))
 	}
-	console.Row(w, "Answering:", fmt.Sprintf("%d of %d members", o.Reachable, o.Members))
+	console.Row(w, "Reachable:", fmt.Sprintf("%d of %d nodes", o.Reachable, o.Nodes))
 	if len(o.Frontends) > 0 {
 		var names []string
 		for _, f := range o.Frontends {

@@ -37,7 +37,7 @@ func MembersOf(s Status) MemberList {
 		}
 		return byID[m.ID]
 	}
-	for _, m := range s.Members {
+	for _, m := range s.Nodes {
 		if m.ID != "" {
 			add(Member{
 				ID:            m.ID,
@@ -114,7 +114,7 @@ func sameName(members []Member) string {
 }
 
 func (l MemberList) Table(w io.Writer) {
-	console.Row(w, "MEMBER", "ID", "CLIENT ADDRESS", "ZONE", "ANSWERS", "PART", "CAUGHT UP")
+	console.Row(w, "MEMBER", "ID", "CLIENT ADDRESS", "ZONE", "REACHABLE", "ROLE", "CAUGHT UP")
 	for _, m := range l.Items {
 		part := "learner"
 		caughtUp := "-"

@@ -20,8 +20,8 @@ func TestOneVoterBecomesThreeButNeverTwo(t *testing.T) {
 		shard := shardOutput{voterIDs: strings.Fields(c.voters), learnerIDs: strings.Fields(c.learners)}
 		var s Status
 		for id := range strings.FieldsSeq(c.voters + " " + c.learners) {
-			s.Members = append(s.Members, memberOutput{ID: id, Name: id, Reachable: id != c.dead, Ready: true})
-			replica := replicaOutput{Member: id, Applied: 1}
+			s.Nodes = append(s.Nodes, nodeOutput{ID: id, Name: id, Reachable: id != c.dead, Ready: true})
+			replica := replicaOutput{Node: id, Applied: 1}
 			if id == c.behind {
 				replica.Behind = lagEntriesMax + 1
 			}

@@ -99,7 +99,7 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 			seen[m.id] = true
 		}
 	}
-	// Drop endpoints that do not answer and that no member knows: they are outdated addresses.
+	// Drop endpoints that do not answer and that no node knows: they are outdated addresses.
 	members = slices.DeleteFunc(members, func(m memberStatus) bool {
 		return m.Status == nil && m.id == "" && len(known) > 0
 	})
@@ -125,12 +125,12 @@ var errNoAddress = &holdfast.Error{Kind: holdfast.Unavailable, Message: "its cli
 // Status is the output of "cluster status": the answers of all nodes, combined.
 type Status struct {
 	Cluster   string           `json:"cluster"`
-	Members   []memberOutput   `json:"members"`
+	Nodes     []nodeOutput     `json:"nodes"`
 	Shards    []shardOutput    `json:"shards"`
 	Frontends []frontendOutput `json:"frontends,omitempty"`
 }
 
-type memberOutput struct {
+type nodeOutput struct {
 	ID            string `json:"id"`
 	Name          string `json:"name"`
 	ClientAddress string `json:"client_address"`
@@ -150,7 +150,7 @@ type memberOutput struct {
 	Error        string `json:"error,omitempty"`
 }
 
-func (m memberOutput) lastAppend() time.Duration {
+func (m nodeOutput) lastAppend() time.Duration {
 	return time.Duration(m.LastAppendUs) * time.Microsecond
 }
 
@@ -170,7 +170,7 @@ type shardOutput struct {
 }
 
 type replicaOutput struct {
-	Member        string `json:"member"`
+	Node          string `json:"node"`
 	Role          string `json:"role"`
 	Voter         bool   `json:"voter"`
 	Applied       uint64 `json:"applied_index"`
@@ -182,12 +182,12 @@ type replicaOutput struct {
 	Halted        string `json:"halted,omitempty"`
 }
 
-// New builds the cluster's status from the members' answers, which Survey collects.
+// New builds the cluster's status from the nodes' answers, which Survey collects.
 func New(members []memberStatus) Status {
-	out := Status{Members: []memberOutput{}, Shards: []shardOutput{}}
+	out := Status{Nodes: []nodeOutput{}, Shards: []shardOutput{}}
 	median := medianWall(members)
 	for _, m := range members {
-		one := memberOutput{ID: m.id, Name: m.name, ClientAddress: m.address}
+		one := nodeOutput{ID: m.id, Name: m.name, ClientAddress: m.address}
 		if s := m.Status; s != nil {
 			out.Cluster = s.GetCluster()
 			one.Reachable = true
@@ -206,7 +206,7 @@ func New(members []memberStatus) Status {
 		for _, known := range m.Status.GetMembers() {
 			one.Draining = one.Draining || known.GetId() == m.id && known.GetDraining()
 		}
-		// Look up this member's zone in the reports of all members, since an unreachable member cannot report its own
+		// Look up this node's zone in the reports of all nodes, since an unreachable node cannot report its own
 		// zone.
 		for _, other := range members {
 			for _, known := range other.Status.GetMembers() {
@@ -215,7 +215,7 @@ func New(members []memberStatus) Status {
 				}
 			}
 		}
-		out.Members = append(out.Members, one)
+		out.Nodes = append(out.Nodes, one)
 		for _, s := range m.Status.GetShards() {
 			out.addReplica(m, s)
 		}
@@ -258,7 +258,7 @@ func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	shard.Voters = max(shard.Voters, len(s.GetVoters()))
 	shard.Learners = max(shard.Learners, len(s.GetLearners()))
 	shard.Replicas = append(shard.Replicas, replicaOutput{
-		Member:        m.name,
+		Node:          m.name,
 		Role:          s.GetRole(),
 		Voter:         slices.Contains(s.GetVoters(), m.id),
 		Applied:       s.GetAppliedIndex(),
@@ -288,7 +288,7 @@ func medianWall(members []memberStatus) int64 {
 // CheckReachable returns an error when no node answered.
 func (o Status) CheckReachable() error {
 	problem := ""
-	for _, m := range o.Members {
+	for _, m := range o.Nodes {
 		if m.Reachable {
 			return nil
 		}
@@ -297,8 +297,8 @@ func (o Status) CheckReachable() error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster", Message: "no node answers" + problem}
 }
 
-// tlsProblem returns the end of a sentence that says why the member does not answer, if a certificate is the cause.
-func (m memberOutput) tlsProblem() string {
+// tlsProblem returns the end of a sentence that says why the node does not answer, if a certificate is the cause.
+func (m nodeOutput) tlsProblem() string {
 	if !strings.Contains(m.Error, "TLS") {
 		return ""
 	}
@@ -306,9 +306,9 @@ func (m memberOutput) tlsProblem() string {
 }
 
 func (o Status) Table(w io.Writer) {
-	console.Row(w, "MEMBER", "CLIENT ADDRESS", "READY", "LEADS", "UPTIME", "DISK FREE", "DISK WRITE", "CLOCK",
+	console.Row(w, "NODE", "CLIENT ADDRESS", "READY", "LEADS", "UPTIME", "DISK FREE", "DISK WRITE", "CLOCK",
 		"ZONE DATA", "VERSION")
-	for _, m := range o.Members {
+	for _, m := range o.Nodes {
 		if !m.Reachable {
 			console.Row(w, m.Name, m.ClientAddress, "does not answer")
 			continue
@@ -328,7 +328,7 @@ func (o Status) Table(w io.Writer) {
 			m.lastAppend().Round(10*time.Microsecond), fmt.Sprintf("%+dms", m.WallOffsetMs), m.ZoneData, m.Version)
 	}
 	console.Row(w)
-	console.Row(w, "SHARD", "MEMBER", "ROLE", "VOTER", "TERM", "APPLIED", "BEHIND", "LAST CONTACT", "QUEUED")
+	console.Row(w, "SHARD", "NODE", "ROLE", "VOTER", "TERM", "APPLIED", "BEHIND", "LAST CONTACT", "QUEUED")
 	for _, s := range o.Shards {
 		for _, r := range s.Replicas {
 			contact := fmt.Sprintf("%dms", r.LastContactMs)
@@ -341,7 +341,7 @@ func (o Status) Table(w io.Writer) {
 			if r.Halted != "" {
 				role = "HALTED: " + r.Halted
 			}
-			console.Row(w, s.Shard, r.Member, role, console.YesNo(r.Voter), s.Term, r.Applied, r.Behind,
+			console.Row(w, s.Shard, r.Node, role, console.YesNo(r.Voter), s.Term, r.Applied, r.Behind,
 				contact, r.Queued)
 		}
 	}

@@ -98,7 +98,7 @@ func TestStatusOfClusterWithProblems(t *testing.T) {
 	}
 }
 
-func TestLossOfAZoneThatHasTheMajorityIsAProblem(t *testing.T) {
+func TestLossOfAZoneThatHasTheQuorumIsAProblem(t *testing.T) {
 	for zones, want := range map[[3]string]int{{"a", "b", "c"}: 0, {"a", "b", "b"}: 1, {"", "", ""}: 0, {"a", "a", "a"}: 1} {
 		members := threeMembers()
 		for i, zone := range zones {
@@ -141,17 +141,17 @@ func TestHashesOfEqualSilentAndDifferentNodes(t *testing.T) {
 	a := strings.Repeat("ab", 32)
 	b := strings.Repeat("cd", 32)
 	goldenAnswer(t, "hashes", Hashes{Shards: []shardHashes{
-		{Shard: 0, Index: 5, Equal: true, Members: []memberHash{{Member: "n1", Hash: a}, {Member: "n2", Hash: a}}},
+		{Shard: 0, Index: 5, Equal: true, Nodes: []nodeHash{{Node: "n1", Hash: a}, {Node: "n2", Hash: a}}},
 		{
 			Shard: 1,
 			Index: 9,
-			Members: []memberHash{
-				{Member: "n1", Error: "it does not answer"},
-				{Member: "n2", Hash: a},
-				{Member: "n3", Hash: a},
+			Nodes: []nodeHash{
+				{Node: "n1", Error: "it does not answer"},
+				{Node: "n2", Hash: a},
+				{Node: "n3", Hash: a},
 			},
 		},
-		{Shard: 2, Index: 7, Members: []memberHash{{Member: "n1", Hash: b}, {Member: "n2", Hash: a}}},
+		{Shard: 2, Index: 7, Nodes: []nodeHash{{Node: "n1", Hash: b}, {Node: "n2", Hash: a}}},
 	}})
 }
 
@@ -172,7 +172,7 @@ func goldenAnswer(t *testing.T, name string, v console.Answer) {
 func TestAddressesWithoutAnAnswerAreNoMembers(t *testing.T) {
 	members := threeMembers()
 	members[0].Status.Members = append(members[0].Status.Members[:3:3], &api.Member{RaftAddress: "127.0.0.1:7309"})
-	if health := NewHealth(New(mergeMembers(members))); health.Members != 3 || len(health.Problems) > 0 {
+	if health := NewHealth(New(mergeMembers(members))); health.Nodes != 3 || len(health.Problems) > 0 {
 		t.Errorf("%+v", health)
 	}
 }
@@ -189,7 +189,7 @@ func TestOnlyVoterStaysHealthyWhileItsLearnerWaits(t *testing.T) {
 		{true, true, []string{"a", "b"}, false},
 	} {
 		health := NewHealth(Status{
-			Members: []memberOutput{
+			Nodes: []nodeOutput{
 				{ID: "a", Name: "a", Reachable: true, Ready: true, Standalone: c.standalone},
 				{ID: "b", Name: "b", Reachable: c.learnerAnswers, Ready: true},
 			},

@@ -28,7 +28,7 @@ type shardActivity struct {
 	Behind   uint64           `json:"behind"` // entries that the slowest replica has not applied
 }
 
-// NewTop computes each shard's activity from two samples of the members' status. It ignores the counters of members
+// NewTop computes each shard's activity from two samples of the nodes' status. It ignores the counters of nodes
 // that restarted in between.
 func NewTop(before, now []memberStatus) Top {
 	status := New(now)

@@ -10,22 +10,22 @@ import (
 
 // Upgrade reports the progress of an upgrade.
 type Upgrade struct {
-	ClusterVersion uint32          `json:"cluster_version"`
-	Members        []memberUpgrade `json:"members"`
-	NextStep       string          `json:"next"` // the suggested next step for the operator
+	ClusterVersion uint32        `json:"cluster_version"`
+	Nodes          []nodeUpgrade `json:"nodes"`
+	NextStep       string        `json:"next"` // the suggested next step for the operator
 }
 
-type memberUpgrade struct {
+type nodeUpgrade struct {
 	Name              string `json:"name"`
 	Build             string `json:"build"`
-	ClusterVersionMax uint32 `json:"cluster_version_max"` // 0 if the member does not respond
+	ClusterVersionMax uint32 `json:"cluster_version_max"` // 0 if the node does not respond
 }
 
-// NewUpgrade derives the state of an upgrade from the versions that the members report.
+// NewUpgrade derives the state of an upgrade from the versions that the nodes report.
 func NewUpgrade(members []memberStatus) (u Upgrade) {
-	var oldest, newest memberUpgrade
+	var oldest, newest nodeUpgrade
 	for i, m := range members {
-		one := memberUpgrade{Name: cmp.Or(m.name, m.address), Build: m.Status.GetVersion()}
+		one := nodeUpgrade{Name: cmp.Or(m.name, m.address), Build: m.Status.GetVersion()}
 		if m.Status != nil {
 			one.ClusterVersionMax = m.Status.GetClusterVersionMax()
 			u.ClusterVersion = max(u.ClusterVersion, m.Status.GetClusterVersion())
@@ -36,7 +36,7 @@ func NewUpgrade(members []memberStatus) (u Upgrade) {
 		if one.ClusterVersionMax > newest.ClusterVersionMax {
 			newest = one
 		}
-		u.Members = append(u.Members, one)
+		u.Nodes = append(u.Nodes, one)
 	}
 	switch {
 	case oldest.ClusterVersionMax == 0:
@@ -52,8 +52,8 @@ func NewUpgrade(members []memberStatus) (u Upgrade) {
 }
 
 func (u Upgrade) Table(w io.Writer) {
-	console.Row(w, "MEMBER", "BUILD", "KNOWS UP TO")
-	for _, m := range u.Members {
+	console.Row(w, "NODE", "BUILD", "MAX VERSION")
+	for _, m := range u.Nodes {
 		console.Row(w, m.Name, cmp.Or(m.Build, "does not answer"), m.ClusterVersionMax)
 	}
 	fmt.Fprintf(w, "\nCluster version %d: %s.\n", u.ClusterVersion, u.NextStep)

@@ -32,7 +32,7 @@ func init() {
 	onSite["order link"] = orderLink
 	onSite[`link of "Find my order"`] = foundLink
 	onSite["confirmation code"] = confirmationCode
-	onSite["friend's offer link"] = friendsOffer
+	onSite["friend's transfer link"] = friendsTransfer
 	onSite["friend's ticket link"] = friendsTicket
 	onSite["ticket code"] = ticketCode
 	onSite["bounce token"] = bounceToken
@@ -63,7 +63,7 @@ func (b *browser) buyAt(event string) *purchase { return b.pay(event, b.hold(eve
 func (b *browser) pay(event, hold string) *purchase {
 	b.Helper()
 	p := &purchase{browser: b, event: event, address: b.newAddress()}
-	sold := b.post("/holds/"+hold+"/checkout", object{"mail": p.address, "name": "Ann"}).must()
+	sold := b.post("/holds/"+hold+"/checkout", object{"email": p.address, "name": "Ann"}).must()
 	var err error
 	p.id, err = holdfast.ParseOrderID(sold["order"].(string))
 	must(b, err)
@@ -95,7 +95,7 @@ func (p *purchase) read() holdfast.Order {
 }
 
 func (p *purchase) changeAddress() {
-	do(p.site, p.operator(""), organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: p.action(), Mail: p.newAddress()})
+	do(p.site, p.operator(""), organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: p.action(), Email: p.newAddress()})
 }
 
 // getsTickets reports whether a stranger gets a valid ticket with a link.
@@ -116,14 +116,14 @@ func (p *purchase) changes(attempts ...func()) bool {
 	return count() != before
 }
 
-// passesOn reports whether a browser with a link can offer the ticket with this number, by the API or by the form.
-func (p *purchase) passesOn(b *browser, l link, number string) bool {
+// canTransfer reports whether a browser with a link can transfer the ticket with this number, by the API or by the form.
+func (p *purchase) canTransfer(b *browser, l link, number string) bool {
 	return p.changes(
-		func() { b.post(l.api("/tickets/"+number+"/offer"), object{"mail": p.newAddress()}) },
-		func() { b.press("/find", l.page("/tickets/"+number), "action", "offer", "mail", p.newAddress()) })
+		func() { b.post(l.api("/tickets/"+number+"/transfer"), object{"email": p.newAddress()}) },
+		func() { b.press("/find", l.page("/tickets/"+number), "action", "transfer", "email", p.newAddress()) })
 }
 
-// returns is like passesOn, for the first ticket and for the whole order.
+// returns is like canTransfer, for the first ticket and for the whole order.
 func (p *purchase) returns(b *browser, l link) bool {
 	// The shard would refuse the whole order too, because the event is not postponed. That leads back to the order.
 	return b.press("/find", l.page("/return")).location == l.page("") || p.changes(
@@ -132,7 +132,7 @@ func (p *purchase) returns(b *browser, l link) bool {
 }
 
 func (p *purchase) readdresses(b *browser, l link) bool {
-	return p.changes(func() { b.press("/find", l.page("/mail"), "mail", p.newAddress()) })
+	return p.changes(func() { b.press("/find", l.page("/email"), "email", p.newAddress()) })
 }
 
 // onlyShowing returns what no link of an order allows by itself. The buyer can do the same afterwards, which shows
@@ -148,7 +148,7 @@ func (p *purchase) onlyShowing(token string) map[string]func() bool {
 		}
 	}
 	return map[string]func() bool{
-		"passing on":           needsBuyer(func(b *browser, l link) bool { return p.passesOn(b, l, "1") }),
+		"transferring":         needsBuyer(func(b *browser, l link) bool { return p.canTransfer(b, l, "1") }),
 		"returning":            needsBuyer(p.returns),
 		"changing the address": needsBuyer(p.readdresses),
 		"another order":        func() bool { return p.newBrowser().get(p.buy().link(token).page("")).ok() },
@@ -160,7 +160,7 @@ func (p *purchase) leaksLink(token string) bool {
 	b := p.newBrowser()
 	l := p.link(token)
 	answers := []response{b.get(l.page("")), b.get("/api/v1" + l.api("")), b.get("/api/v1" + l.api("/tickets")),
-		b.get(l.page("/verify")), b.get(l.page("/tickets/1")), b.get(l.page("/pay")), b.press("/find", l.page("/mail")),
+		b.get(l.page("/verify")), b.get(l.page("/tickets/1")), b.get(l.page("/pay")), b.press("/find", l.page("/email")),
 		b.press("/find", l.page("/return"))}
 	return strings.Contains(fmt.Sprint(answers), p.token)
 }
@@ -188,8 +188,8 @@ func visitorsSecret(s *site) credential {
 // askToSignIn returns a buyer's sign-in link.
 func (b *browser) askToSignIn() string {
 	address := b.newAddress()
-	b.press("/find", "/signin/link", "mail", address, "to", "/e/club/queue")
-	return b.mailedLink(address)
+	b.press("/find", "/signin/link", "email", address, "to", "/e/club/queue")
+	return b.emailedLink(address)
 }
 
 func (b *browser) joins(event string) bool { return b.post("/events/"+event+"/queue", object{}).ok() }
@@ -338,8 +338,8 @@ func (s *site) newSoldOut() soldOut {
 	hold := first.hold(e.event.Name, 1)
 	e.release = func() { first.send("DELETE", "/api/v1/holds/"+hold, "", nil).must() }
 	address := s.newAddress()
-	s.newBrowser().post("/events/"+e.event.Name+"/waitlist", object{"count": 1, "mail": address}).must()
-	e.confirmation = s.find(s.mailedLink(address), `confirm=(.+)`)
+	s.newBrowser().post("/events/"+e.event.Name+"/waitlist", object{"count": 1, "email": address}).must()
+	e.confirmation = s.find(s.emailedLink(address), `confirm=(.+)`)
 	return e
 }
 
@@ -347,7 +347,7 @@ func (e soldOut) confirms(secret string) bool {
 	b := e.newBrowser()
 	page := "/e/" + e.event.Name + "/waitlist"
 	b.press("/find", page, "confirm", secret)
-	return strings.Contains(b.get(page).body, "on the waitlist. We email you when")
+	return strings.Contains(b.get(page).body, "on the waitlist. We will email you when")
 }
 
 func waitlistConfirmation(s *site) credential {
@@ -414,8 +414,8 @@ func orderLink(s *site) credential {
 
 func foundLink(s *site) credential {
 	p := s.buy()
-	s.newBrowser().press("/find", "/find", "mail", p.address)
-	token := s.tokenOf(s.mailedLink(p.address))
+	s.newBrowser().press("/find", "/find", "email", p.address)
+	token := s.tokenOf(s.emailedLink(p.address))
 	c := credential{
 		secret:       token,
 		works:        func(secret string) bool { return s.getsTickets(p.link(secret)) },
@@ -430,8 +430,8 @@ func foundLink(s *site) credential {
 // verified returns a new browser that has confirmed the address of a link, and its code.
 func (s *site) verified(l link, address string) (*browser, string) {
 	b := s.newBrowser()
-	b.post(l.api("/verification"), object{"mail": address}).must()
-	code := s.mailedCode(address)
+	b.post(l.api("/verification"), object{"email": address}).must()
+	code := s.emailedCode(address)
 	b.press("/find", l.page("/verify"), "action", "code", "code", code)
 	return b, code
 }
@@ -439,11 +439,11 @@ func (s *site) verified(l link, address string) (*browser, string) {
 func confirmationCode(s *site) credential {
 	p := s.buy()
 	phone, code := s.verified(p.link(p.token), p.address)
-	// Withdrawing no offer changes nothing. The link is the newest, so that only the code can be too old.
+	// Cancelling no transfer changes nothing. The link is the newest, so that only the code can be too old.
 	allows := func(b *browser, p *purchase, code string) bool {
 		l := p.link(s.secrets.OrderToken(s.gala.ID, p.id, p.read().TicketVersion))
 		b = s.with(server.CookieVisitor, b.cookies[server.CookieVisitor])
-		return b.send("DELETE", "/api/v1"+l.api("/tickets/4/offer")+"&code="+url.QueryEscape(code), "", nil).ok()
+		return b.send("DELETE", "/api/v1"+l.api("/tickets/4/transfer")+"&code="+url.QueryEscape(code), "", nil).ok()
 	}
 	return credential{
 		secret: code,
@@ -457,12 +457,12 @@ func confirmationCode(s *site) credential {
 	}
 }
 
-// offer has a browser offer a ticket to a friend, and returns the token of the link in the friend's mail.
-func (p *purchase) offer(b *browser, l link, number int, friend string) string {
+// startTransfer has a browser transfer a ticket to a friend, and returns the token of the link in the friend's email.
+func (p *purchase) startTransfer(b *browser, l link, number int, friend string) string {
 	p.Helper()
-	b.post(l.api(fmt.Sprintf("/tickets/%d/offer", number)), object{"mail": friend}).must()
+	b.post(l.api(fmt.Sprintf("/tickets/%d/transfer", number)), object{"email": friend}).must()
 	order := p.read()
-	transfer, _ := order.OpenOffer(holdfast.TicketNumber(number), p.now())
+	transfer, _ := order.PendingTransfer(holdfast.TicketNumber(number), p.now())
 	return p.tokenOf(p.secrets.AcceptPath(p.id, transfer.ID, email.MustParse(friend)))
 }
 
@@ -473,10 +473,10 @@ func (p *purchase) accept(token string) link {
 	return link{p.find(address, `/o/([^?]+)`), p.tokenOf(address)}
 }
 
-func friendsOffer(s *site) credential {
+func friendsTransfer(s *site) credential {
 	p := s.buy()
 	s.cluster.SetWall(time.Now())
-	token := p.offer(p.browser, p.link(p.token), 3, s.newAddress())
+	token := p.startTransfer(p.browser, p.link(p.token), 3, s.newAddress())
 	c := credential{
 		secret: token,
 		works:  func(secret string) bool { return s.newBrowser().get(p.link(secret).page("/accept")).status < 400 },
@@ -485,7 +485,7 @@ func friendsOffer(s *site) credential {
 		},
 		endings: p.linkEndings(),
 	}
-	c.endings["withdrawal"] = func() { p.send("DELETE", "/api/v1"+p.link(p.token).api("/tickets/3/offer"), "", nil).must() }
+	c.endings["withdrawal"] = func() { p.send("DELETE", "/api/v1"+p.link(p.token).api("/tickets/3/transfer"), "", nil).must() }
 	c.endings["acceptance"] = func() {
 		p.accept(token)
 		s.wait(11 * time.Minute)
@@ -496,22 +496,22 @@ func friendsOffer(s *site) credential {
 func friendsTicket(s *site) credential {
 	p := s.buy()
 	friend := s.newAddress()
-	held := p.accept(p.offer(p.browser, p.link(p.token), 2, friend))
+	held := p.accept(p.startTransfer(p.browser, p.link(p.token), 2, friend))
 	return credential{
 		secret: held.token,
 		works:  func(secret string) bool { return s.getsTickets(link{held.id, secret}) },
 		never: map[string]func() bool{
 			"the order": func() bool { return s.newBrowser().get(p.link(held.token).page("")).ok() },
 			// The buyer has given the ticket away, and so counts as a stranger.
-			"passing on": func() bool { return p.passesOn(s.newBrowser(), held, "2") || p.passesOn(p.browser, held, "2") },
+			"transferring": func() bool { return p.canTransfer(s.newBrowser(), held, "2") || p.canTransfer(p.browser, held, "2") },
 		},
 		endings: map[string]func(){
 			"a recall": func() {
 				do(s, s.operator(""), organizer.RecallTicket, organizer.RecallRequest{OrderAction: p.action(), Ticket: 2})
 			},
-			"passing on": func() {
+			"transferring": func() {
 				b, _ := s.verified(held, friend)
-				p.accept(p.offer(b, held, 2, s.newAddress()))
+				p.accept(p.startTransfer(b, held, 2, s.newAddress()))
 			},
 			"a new secret": s.replaceSecret,
 		},
@@ -549,7 +549,7 @@ func ticketCode(s *site) credential {
 				do(s, s.operator(""), organizer.Refund, organizer.RefundRequest{OrderAction: p.action(), All: true})
 			},
 			"a return":                 func() { p.post(p.link(p.token).api("/tickets/1/return"), nil).must() },
-			"passing on":               func() { p.accept(p.offer(p.browser, p.link(p.token), 1, s.newAddress())) },
+			"transferring":             func() { p.accept(p.startTransfer(p.browser, p.link(p.token), 1, s.newAddress())) },
 			"a new address from staff": p.changeAddress,
 			"a new secret": func() {
 				s.replaceSecret()

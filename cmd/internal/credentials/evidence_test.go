@@ -55,7 +55,7 @@ func TestACorrectedNameHasItsAuthor(t *testing.T) {
 	change.OrderAction = organizer.OrderAction{Event: order.Event, Order: order.Order}
 	do(s, c.caller(), organizer.ChangeBuyer, change)
 	history := do(s, s.operator(""), organizer.GetOrderHistory, order).Items
-	isCorrection := func(x organizer.HistoryEntry) bool { return x.Kind == "details_changed" && x.Author == "acme/"+c.Mail }
+	isCorrection := func(x organizer.HistoryEntry) bool { return x.Kind == "details_changed" && x.Author == "acme/"+c.Email }
 	if !slices.ContainsFunc(history, isCorrection) {
 		t.Errorf("the history: %+v", history)
 	}
@@ -75,7 +75,7 @@ func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 			}
 		}
 		if slices.Contains(organizer.OrderEditors, role) {
-			want = append(want, "acme/"+c.Mail+" 4")
+			want = append(want, "acme/"+c.Email+" 4")
 		}
 	}
 	var got []string
@@ -96,7 +96,7 @@ func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 func TestAStaffLinkShowsOnlyTheCodesThatWereGivenOut(t *testing.T) {
 	s := newSite(t)
 	p := s.buy()
-	p.accept(p.offer(p.browser, p.link(p.token), 2, s.newAddress()))
+	p.accept(p.startTransfer(p.browser, p.link(p.token), 2, s.newAddress()))
 	support := s.addUser("acme", holdfast.RoleSupport).caller()
 	order := organizer.OrderRef{Event: "gala", Order: p.id.String()}
 	given := do(s, support, organizer.GetTickets, order)
@@ -119,7 +119,7 @@ func TestAFirstAddressFromStaffGivesTheTicketsOut(t *testing.T) {
 		organizer.SellRequest{EventAction: gala, Selection: organizer.Selection{General: 1}, By: "cash"})
 	support := s.addUser("acme", holdfast.RoleSupport)
 	order := organizer.OrderRef{Event: "gala", Order: sold.Order}
-	change := organizer.BuyerChange{OrderAction: organizer.OrderAction{Event: "gala", Order: sold.Order}, Mail: support.Mail}
+	change := organizer.BuyerChange{OrderAction: organizer.OrderAction{Event: "gala", Order: sold.Order}, Email: support.Email}
 	do(s, support.caller(), organizer.ChangeBuyer, change)
 	var authors []string
 	for _, entry := range do(s, s.operator(""), organizer.GetOrderHistory, order).Items {
@@ -127,7 +127,7 @@ func TestAFirstAddressFromStaffGivesTheTicketsOut(t *testing.T) {
 			authors = append(authors, entry.Author)
 		}
 	}
-	if !slices.Contains(authors, "acme/"+support.Mail) {
+	if !slices.Contains(authors, "acme/"+support.Email) {
 		t.Errorf("the history says that tickets were given to %q", authors)
 	}
 }
@@ -139,9 +139,9 @@ func TestWhoIsNoPersonCanOnlyBeAReadOnlyLink(t *testing.T) {
 		organization string
 		organizer.UserRequest
 	}{
-		{"acme", organizer.UserRequest{Mail: "nobody@example.invalid", Role: holdfast.RoleOwner}},
-		{"acme", organizer.UserRequest{Mail: link, Role: holdfast.RoleOwner}},
-		{"rival", organizer.UserRequest{Mail: link, Role: holdfast.RoleViewer}},
+		{"acme", organizer.UserRequest{Email: "nobody@example.invalid", Role: holdfast.RoleOwner}},
+		{"acme", organizer.UserRequest{Email: link, Role: holdfast.RoleOwner}},
+		{"rival", organizer.UserRequest{Email: link, Role: holdfast.RoleViewer}},
 	} {
 		owner := s.addUser(c.organization, holdfast.RoleOwner).caller()
 		if _, err := organizer.PutUser.Call(t.Context(), owner, c.UserRequest); err == nil {
@@ -160,7 +160,7 @@ func TestAScanNamesWhoHasScanned(t *testing.T) {
 	listed := do(s, s.operator(""), organizer.ListScans, organizer.ScansRequest{EventRef: gala}).Items
 	history := do(s, s.operator(""), organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: p.id.String()}).Items
 	for _, author := range []string{answer.Author, listed[0].Author, history[len(history)-1].Author} {
-		if author != "acme/"+door.Mail {
+		if author != "acme/"+door.Email {
 			t.Errorf("the scan is by %q", author)
 		}
 	}
@@ -168,11 +168,11 @@ func TestAScanNamesWhoHasScanned(t *testing.T) {
 
 func TestDoorStaffGetNoPrices(t *testing.T) {
 	s := newSite(t)
-	s.load("dear", func(e *eventspec.Spec) { e.Tiers[0].PriceMinor = 76543 })
-	sold := do(s, s.operator(""), organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "dear"},
+	s.load("expensive", func(e *eventspec.Spec) { e.Tiers[0].PriceMinor = 76543 })
+	sold := do(s, s.operator(""), organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "expensive"},
 		Selection: organizer.Selection{General: 1}, By: "cash"})
 	pricedPaths := func(role holdfast.UserRole) (paths []string) {
-		for path, body := range s.addUser("acme", role).signIn().getEverything("dear", sold.Order) {
+		for path, body := range s.addUser("acme", role).signIn().getEverything("expensive", sold.Order) {
 			if strings.Contains(body, "76543") || strings.Contains(body, "765.43") {
 				paths = append(paths, path)
 			}
@@ -189,16 +189,16 @@ func TestAnOwnerCannotAddAPersonOrChooseTheirDefault(t *testing.T) {
 	stranger := s.addUser("zenith", holdfast.RoleOwner)
 	owner := s.addUser("acme", holdfast.RoleOwner).caller()
 	roles := func() string {
-		all, err := conn.AskDirectory(t.Context(), s.client, query.Users, query.UsersRequest{Mail: stranger.Mail})
+		all, err := conn.AskDirectory(t.Context(), s.client, query.Users, query.UsersRequest{Email: stranger.Email})
 		must(t, err)
-		return strings.ReplaceAll(fmt.Sprint(all), stranger.Mail+" ", "")
+		return strings.ReplaceAll(fmt.Sprint(all), stranger.Email+" ", "")
 	}
-	change := do(s, owner, organizer.PutUser, organizer.UserRequest{Mail: stranger.Mail, Role: holdfast.RoleViewer})
+	change := do(s, owner, organizer.PutUser, organizer.UserRequest{Email: stranger.Email, Role: holdfast.RoleViewer})
 	if change.Invitation == nil || roles() != "[{zenith owner}]" {
 		t.Fatalf("without accepting, the person has %s", roles())
 	}
-	s.newBrowser().submit(s.mailedLink(stranger.Mail), "accept", "yes")
-	do(s, owner, organizer.PutUser, organizer.UserRequest{Mail: stranger.Mail, Role: holdfast.RoleOwner})
+	s.newBrowser().submit(s.emailedLink(stranger.Email), "accept", "yes")
+	do(s, owner, organizer.PutUser, organizer.UserRequest{Email: stranger.Email, Role: holdfast.RoleOwner})
 	if roles() != "[{zenith owner} {acme owner}]" {
 		t.Errorf("after accepting, the person has %s", roles())
 	}
@@ -236,12 +236,12 @@ func TestKeysAndWebhooksShowTheirMakerAndEndWithThem(t *testing.T) {
 		return do(s, stays.caller(), organizer.ListAPIKeys, organizer.ListRequest{}).Items
 	}
 	for _, k := range keys() {
-		if k.MadeBy == "" || k.MadeAt.IsZero() || k.LastUsedAt.IsZero() != (k.MadeBy == stays.Mail) {
+		if k.MadeBy == "" || k.MadeAt.IsZero() || k.LastUsedAt.IsZero() != (k.MadeBy == stays.Email) {
 			t.Errorf("the key is %+v", k)
 		}
 	}
 	page := stays.signIn().get("/dashboard/organization/people").body
-	if warning := s.find(page, `(?s)`+leaves.Mail+`</b>(.*?)</p>`); !strings.Contains(warning, "by-key") {
+	if warning := s.find(page, `(?s)`+leaves.Email+`</b>(.*?)</p>`); !strings.Contains(warning, "by-key") {
 		t.Errorf("the page does not say what ends with the person: %s", warning)
 	}
 
@@ -253,9 +253,9 @@ func TestKeysAndWebhooksShowTheirMakerAndEndWithThem(t *testing.T) {
 		t.Errorf("after a key was replaced, the webhooks are %+v", hooks)
 	}
 
-	do(s, stays.caller(), organizer.RemoveUser, organizer.UserRef{Mail: leaves.Mail})
+	do(s, stays.caller(), organizer.RemoveUser, organizer.UserRef{Email: leaves.Email})
 	hooks := do(s, stays.caller(), organizer.ListWebhooks, organizer.None{}).Items
-	if len(keys()) != 1 || s.opensAPI(second, "/events/gala") || len(hooks) != 1 || hooks[0].MadeBy != stays.Mail {
+	if len(keys()) != 1 || s.opensAPI(second, "/events/gala") || len(hooks) != 1 || hooks[0].MadeBy != stays.Email {
 		t.Errorf("after the removal there are %+v and %+v", keys(), hooks)
 	}
 	audit := stays.signIn().get("/dashboard/api/audit?limit=200").body

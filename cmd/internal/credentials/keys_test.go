@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
@@ -42,10 +42,10 @@ func frontendsSecret(s *site) credential {
 	}
 	signsStaffIn := func() bool {
 		link := s.addUser("acme", holdfast.RoleOwner).link() // made with the secret alone
-		ca, err := authority.Create(s.TempDir(), "tickets.example.org")
+		issuer, err := ca.Create(s.TempDir(), "tickets.example.org")
 		must(s, err)
 		dir := s.TempDir()
-		_, err = ca.Issue(identity.Settlement, "f1", dir, day)
+		_, err = issuer.Issue(identity.Payment, "f1", dir, day)
 		must(s, err)
 		cfg := staff.Config{Client: s.client, AddMAC: s.secrets.AddMAC, Now: s.now}
 		cfg.CheckMAC = func(purpose string, signed []byte) ([]byte, bool) { return s.secrets.CookieKeys().Cut(signed, purpose) }
@@ -72,7 +72,7 @@ func masterKey(s *site) credential {
 		}
 		vault := person.NewVault(person.NewMasterKeys(func() *secretfile.Set { return set }), store)
 		buyer, _, err := vault.Lookup(s.Context(), store, s.gala, p.id.Hold())
-		return err == nil && buyer.Mail.String() == p.address
+		return err == nil && buyer.Email.String() == p.address
 	}
 	key := newest(s.masterKeys.Load())
 	p := s.buy()

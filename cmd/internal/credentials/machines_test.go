@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -38,17 +38,17 @@ func init() {
 	inVirtualTime["join token"] = joinToken
 	inVirtualTime["member's certificate"] = membersCertificate
 	inVirtualTime["edge certificate"] = edgeCertificate
-	inVirtualTime["settlement certificate"] = settlementCertificate
+	inVirtualTime["payment certificate"] = paymentCertificate
 	inVirtualTime["operator's certificate"] = operatorsCertificate
 	inVirtualTime["monitor's certificate"] = monitorsCertificate
-	inVirtualTime["authority's key"] = authoritysKey
+	inVirtualTime["CA's key"] = caKey
 }
 
 // secured is a cluster with certificates, and with an event of acme.
 type secured struct {
 	*testcluster.Cluster
 	t                *testing.T
-	ca               *authority.Authority
+	ca               *ca.CA
 	caDir, memberDir string
 	member, operator *identity.Identity
 	event            holdfast.EventRef
@@ -57,7 +57,7 @@ type secured struct {
 func newSecured(t *testing.T) *secured {
 	s := &secured{t: t, caDir: t.TempDir()}
 	var err error
-	s.ca, err = authority.Create(s.caDir, "tickets.example.org")
+	s.ca, err = ca.Create(s.caDir, "tickets.example.org")
 	must(t, err)
 	s.memberDir = s.issue(s.ca, identity.Member, "n1", day)
 	s.member = load(t, s.memberDir)
@@ -68,9 +68,9 @@ func newSecured(t *testing.T) *secured {
 }
 
 // issue returns the folder of a new certificate.
-func (s *secured) issue(ca *authority.Authority, role identity.Role, instance string, life time.Duration) string {
+func (s *secured) issue(issuer *ca.CA, role identity.Role, instance string, life time.Duration) string {
 	dir := s.t.TempDir()
-	_, err := ca.Issue(role, instance, dir, life)
+	_, err := issuer.Issue(role, instance, dir, life)
 	must(s.t, err)
 	return dir
 }
@@ -94,17 +94,17 @@ func (s *secured) loadEvent(organization string) holdfast.EventRef {
 	return s.LoadEvent(spec, client.WithCredentials(s.operator.ClientCredentials()))
 }
 
-// distribute copies the authority's present files to programs, and waits until they have read them.
+// distribute copies the CA's present files to programs, and waits until they have read them.
 func (s *secured) distribute(dirs ...string) {
 	trust, err := s.ca.Trust()
 	must(s.t, err)
 	for _, dir := range dirs {
-		must(s.t, authority.Install(dir, trust, nil, nil))
+		must(s.t, ca.Install(dir, trust, nil, nil))
 	}
 	time.Sleep(5 * time.Second)
 }
 
-// rotate replaces the authority's key. The program with the given folder trusts both keys afterwards, so that it is the
+// rotate replaces the CA's key. The program with the given folder trusts both keys afterwards, so that it is the
 // node that refuses.
 func (s *secured) rotate(dir string) {
 	step := func() {
@@ -158,7 +158,7 @@ var (
 )
 
 func signsUserToken(s *secured, self *identity.Identity) bool {
-	token, _, err := self.SignUser(holdfast.User{Organization: "acme", Mail: "eve@example.org", Role: holdfast.RoleOwner})
+	token, _, err := self.SignUser(holdfast.User{Organization: "acme", Email: "eve@example.org", Role: holdfast.RoleOwner})
 	if err == nil {
 		_, err = s.member.VerifyUser(token)
 	}
@@ -189,15 +189,15 @@ func getsFromAdminPort(path string) attempt {
 	}
 }
 
-// worksElsewhere makes an attempt at a cluster of the same name that has another authority. The program trusts both.
+// worksElsewhere makes an attempt at a cluster of the same name that has another CA. The program trusts both.
 func (s *secured) worksElsewhere(dir string, works attempt) bool {
 	other := newSecured(s.t)
 	own, err := s.ca.Trust()
 	must(s.t, err)
 	foreign, err := other.ca.Trust()
 	must(s.t, err)
-	own.Authorities = append(own.Authorities, foreign.Authorities...)
-	must(s.t, authority.Install(dir, own, nil, nil))
+	own.CAs = append(own.CAs, foreign.CAs...)
+	must(s.t, ca.Install(dir, own, nil, nil))
 	return works(other, load(s.t, dir))
 }
 
@@ -211,10 +211,10 @@ func certificate(t *testing.T, role identity.Role, works attempt, never map[stri
 		works: func(string) bool { return works(s, self) },
 		never: map[string]func() bool{"another cluster": func() bool { return s.worksElsewhere(dir, works) }},
 		endings: map[string]func(){
-			"its expiry":                 func() { time.Sleep(life + time.Second) },
-			"a new key of the authority": func() { s.rotate(dir) },
+			"its expiry":          func() { time.Sleep(life + time.Second) },
+			"a new key of the CA": func() { s.rotate(dir) },
 			"revocation": func() {
-				cert, err := authority.Installed(dir)
+				cert, err := ca.Installed(dir)
 				must(t, err)
 				renewed, err := s.ca.Renew(role, "n2", cert, life)
 				must(t, err)
@@ -232,7 +232,7 @@ func certificate(t *testing.T, role identity.Role, works attempt, never map[stri
 	}
 	for name, try := range never {
 		c.never[name] = func() bool {
-			if !try(s, s.operator) && !try(s, load(t, s.issue(s.ca, identity.Settlement, "f1", life))) {
+			if !try(s, s.operator) && !try(s, load(t, s.issue(s.ca, identity.Payment, "f1", life))) {
 				t.Error("no other role can do it either")
 			}
 			return try(s, self)
@@ -252,9 +252,9 @@ func edgeCertificate(t *testing.T) credential {
 		"a backup": makesBackup})
 }
 
-func settlementCertificate(t *testing.T) credential {
+func paymentCertificate(t *testing.T) credential {
 	works := func(s *secured, self *identity.Identity) bool { return readsUsers(s, self) || signsUserToken(s, self) }
-	return certificate(t, identity.Settlement, works,
+	return certificate(t, identity.Payment, works,
 		map[string]attempt{"removing a member": removesMember, "a backup": makesBackup})
 }
 
@@ -267,21 +267,21 @@ func monitorsCertificate(t *testing.T) credential {
 		map[string]attempt{"profiles": getsFromAdminPort("/debug/pprof/cmdline"), "reading events": readsEvents})
 }
 
-func authoritysKey(t *testing.T) credential {
+func caKey(t *testing.T) credential {
 	s := newSecured(t)
 	copied := t.TempDir()
 	must(t, os.CopyFS(copied, os.DirFS(s.caDir)))
-	stolen, err := authority.Open(copied)
+	stolen, err := ca.Open(copied)
 	must(t, err)
 	dir := s.issue(stolen, identity.Operator, "eve", day)
 	return credential{
 		works:   func(string) bool { return changesEvents(s, load(t, dir)) },
 		never:   map[string]func() bool{"another cluster": func() bool { return s.worksElsewhere(dir, changesEvents) }},
-		endings: map[string]func(){"a new key of the authority": func() { s.rotate(dir) }},
+		endings: map[string]func(){"a new key of the CA": func() { s.rotate(dir) }},
 	}
 }
 
-// A firstMachine is the folder of "holdfast serve" that has the authority.
+// A firstMachine is the folder of "holdfast serve" that has the CA.
 type firstMachine struct {
 	servedir.Dir
 	t       *testing.T

@@ -61,8 +61,8 @@ type running struct {
 	ahead  atomic.Int64 // of the frontends' clock
 	serial atomic.Int64
 
-	mu    sync.Mutex
-	mails []mail.Message
+	mu     sync.Mutex
+	emails []mail.Message
 }
 
 const (
@@ -144,7 +144,7 @@ func (s *site) start(change func(*frontend.Config)) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(s, err)
 	cfg := frontend.Config{Name: s.unique("f"), Client: s.client, Listener: listener, Secret: s.secrets,
-		PublicURL: publicURL, Persons: s.vault, Mail: s.running, Now: s.now, LeaderTimeout: time.Hour,
+		PublicURL: publicURL, Persons: s.vault, Email: s.running, Now: s.now, LeaderTimeout: time.Hour,
 		Shops: []signin.ShopConfig{{Issuer: shopIssuer, HMAC: s.shopKey}}, Webhooks: webhook.Config{AllowPrivate: true}}
 	if change != nil {
 		change(&cfg)
@@ -159,24 +159,24 @@ func (s *site) start(change func(*frontend.Config)) {
 	s.url = "http://" + listener.Addr().String()
 }
 
-// Deliver receives a mail.
+// Deliver receives an email.
 func (r *running) Deliver(_ context.Context, m mail.Message) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.mails = append(r.mails, m)
+	r.emails = append(r.emails, m)
 	return nil
 }
 
-// takeMail waits for a mail to an address.
-func (s *site) takeMail(address string) (m mail.Message) {
+// takeEmail waits for an email to an address.
+func (s *site) takeEmail(address string) (m mail.Message) {
 	s.Helper()
-	s.until("a mail reaches "+address, func() bool {
+	s.until("an email reaches "+address, func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		at := slices.IndexFunc(s.mails, func(m mail.Message) bool { return strings.EqualFold(m.To.Mail.String(), address) })
+		at := slices.IndexFunc(s.emails, func(m mail.Message) bool { return strings.EqualFold(m.To.Email.String(), address) })
 		if at >= 0 {
-			m = s.mails[at]
-			s.mails = slices.Delete(s.mails, at, at+1)
+			m = s.emails[at]
+			s.emails = slices.Delete(s.emails, at, at+1)
 		}
 		return at >= 0
 	})
@@ -186,13 +186,13 @@ func (s *site) takeMail(address string) (m mail.Message) {
 	return m
 }
 
-// mailedLink returns the path and the query of the first link in the next mail to an address.
-func (s *site) mailedLink(address string) string {
-	return s.find(s.takeMail(address).Text, publicURL+`(\S+)`)
+// emailedLink returns the path and the query of the first link in the next email to an address.
+func (s *site) emailedLink(address string) string {
+	return s.find(s.takeEmail(address).Text, publicURL+`(\S+)`)
 }
 
-func (s *site) mailedCode(address string) string {
-	return s.find(s.takeMail(address).Text, `([A-Z2-7]{5}-[A-Z2-7]{5})`)
+func (s *site) emailedCode(address string) string {
+	return s.find(s.takeEmail(address).Text, `([A-Z2-7]{5}-[A-Z2-7]{5})`)
 }
 
 func (s *site) until(what string, ok func() bool) {

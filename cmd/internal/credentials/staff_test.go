@@ -47,22 +47,22 @@ type colleague struct {
 }
 
 func (s *site) addUser(organization string, role holdfast.UserRole) colleague {
-	c := colleague{s, holdfast.User{Organization: organization, Mail: s.newAddress()}}
+	c := colleague{s, holdfast.User{Organization: organization, Email: s.newAddress()}}
 	c.setRole(role)
 	return c
 }
 
 func (c colleague) setRole(role holdfast.UserRole) {
-	do(c.site, c.operator(c.Organization), organizer.PutUser, organizer.UserRequest{Mail: c.Mail, Role: role})
+	do(c.site, c.operator(c.Organization), organizer.PutUser, organizer.UserRequest{Email: c.Email, Role: role})
 }
 
 func (c colleague) remove() {
-	do(c.site, c.operator(c.Organization), organizer.RemoveUser, organizer.UserRef{Mail: c.Mail})
+	do(c.site, c.operator(c.Organization), organizer.RemoveUser, organizer.UserRef{Email: c.Email})
 }
 
 // link returns the token of a sign-in link.
 func (c colleague) link() string {
-	address, err := officehttp.DashboardLink(c.secrets, nil, "", c.Mail, staff.LinkLife)
+	address, err := officehttp.DashboardLink(c.secrets, nil, "", c.Email, staff.LinkLife)
 	must(c, err)
 	return strings.TrimPrefix(address, "/dashboard/signin/")
 }
@@ -129,8 +129,8 @@ func staffsOrderLink(s *site) credential {
 func staffsSignInCode(s *site) credential {
 	c := s.addUser("acme", holdfast.RoleViewer)
 	begin := func() (state, code string) {
-		page := s.newBrowser().submit("/dashboard/signin", "mail", c.Mail)
-		return s.find(page.body, `name="state" value="([^"]+)"`), s.mailedCode(c.Mail)
+		page := s.newBrowser().submit("/dashboard/signin", "email", c.Email)
+		return s.find(page.body, `name="state" value="([^"]+)"`), s.emailedCode(c.Email)
 	}
 	signsIn := func(state, code string) bool {
 		b := s.newBrowser()
@@ -209,11 +209,11 @@ func invitationLink(s *site) credential {
 	inviter := s.addUser("acme", holdfast.RoleOwner)
 	guest := s.addUser("rival", holdfast.RoleOwner)
 	invite := func(by colleague, days int) string {
-		do(s, by.caller(), organizer.Invite, organizer.InvitationRequest{Mail: guest.Mail, Role: holdfast.RoleViewer, Days: days})
-		return strings.TrimPrefix(s.mailedLink(guest.Mail), "/dashboard/invitations/")
+		do(s, by.caller(), organizer.Invite, organizer.InvitationRequest{Email: guest.Email, Role: holdfast.RoleViewer, Days: days})
+		return strings.TrimPrefix(s.emailedLink(guest.Email), "/dashboard/invitations/")
 	}
-	contact := "office@acme.example.org" // where replies to the organization's mails go
-	do(s, inviter.caller(), organizer.UpdateProfile, organizer.ProfileUpdate{Mail: &contact})
+	contact := "office@acme.example.org" // where replies to the organization's emails go
+	do(s, inviter.caller(), organizer.UpdateProfile, organizer.ProfileUpdate{Email: &contact})
 	link := invite(inviter, 7)
 	page := "/dashboard/invitations/" + link
 	return credential{
@@ -243,7 +243,7 @@ func invitationLink(s *site) credential {
 				}
 			},
 			"declining":           func() { s.newBrowser().submit(page) },
-			"withdrawal":          func() { do(s, inviter.caller(), organizer.RevokeInvitation, organizer.UserRef{Mail: guest.Mail}) },
+			"withdrawal":          func() { do(s, inviter.caller(), organizer.RevokeInvitation, organizer.UserRef{Email: guest.Email}) },
 			"a new invitation":    func() { invite(inviter, 8) },
 			"its maker's removal": inviter.remove,
 			"a new secret":        s.replaceSecret,
@@ -279,8 +279,8 @@ func readOnlyLink(s *site) credential {
 		name := s.unique("sponsor")
 		b.press(controls, "/dashboard/events/gala/links", "name", name, "revenue", revenue)
 		users := do(s, s.operator("acme"), organizer.ListUsers, organizer.ListRequest{Limit: 200}).Items
-		at := slices.IndexFunc(users, func(u holdfast.User) bool { return strings.HasPrefix(u.Mail, name+".") })
-		return s.find(b.get(controls).body, `(?s)`+name+`\b.*?/dashboard/shared/([^"]+)"`), users[at].Mail
+		at := slices.IndexFunc(users, func(u holdfast.User) bool { return strings.HasPrefix(u.Email, name+".") })
+		return s.find(b.get(controls).body, `(?s)`+name+`\b.*?/dashboard/shared/([^"]+)"`), users[at].Email
 	}
 	open := func(link string) response { return s.newBrowser().get("/dashboard/shared/" + url.PathEscape(link)) }
 	link, address := create("")
@@ -366,7 +366,7 @@ func setupLink(shared *site) credential {
 		},
 		endings: map[string]func(){
 			"its use": func() {
-				s.newBrowser().submit("/dashboard/setup/"+link, "organization", "Acme", "mail", s.newAddress())
+				s.newBrowser().submit("/dashboard/setup/"+link, "organization", "Acme", "email", s.newAddress())
 			},
 			"a restart": func() { start() },
 		},
@@ -377,13 +377,13 @@ func userToken(t *testing.T) credential {
 	cluster := newSecured(t)
 	own := cluster.event
 	operator := conn.Of(cluster.as(cluster.operator))
-	user := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleViewer}
+	user := holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleViewer}
 	must(t, operator.SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
-	settlement := load(t, cluster.issue(cluster.ca, identity.Settlement, "f1", day))
-	token, _, err := settlement.SignUser(user)
+	paymentFrontend := load(t, cluster.issue(cluster.ca, identity.Payment, "f1", day))
+	token, _, err := paymentFrontend.SignUser(user)
 	must(t, err)
 	as := func(token string) *client.Client {
-		return cluster.Client(client.WithCredentials(settlement.ClientCredentials()),
+		return cluster.Client(client.WithCredentials(paymentFrontend.ClientCredentials()),
 			client.WithUserToken(func(context.Context) (string, error) { return token, nil }))
 	}
 	reads := func(token string, event holdfast.EventRef) bool {

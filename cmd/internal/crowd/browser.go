@@ -83,10 +83,10 @@ func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 	return r, err
 }
 
-// isRead reports whether buyers look into a response. They only download static files, pictures and seat maps.
+// isRead reports whether buyers look into a response. They only download static files, images and seat maps.
 func isRead(path string) bool {
 	return strings.HasSuffix(path, "/queue") || strings.HasPrefix(path, "/o/") ||
-		strings.HasPrefix(path, "/e/") && !strings.Contains(path, "/picture")
+		strings.HasPrefix(path, "/e/") && !strings.Contains(path, "/image")
 }
 
 func gunzip(packed []byte) ([]byte, error) {
@@ -116,7 +116,7 @@ func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 // These patterns find the assets of a page. Buyers load all assets of their first page, but only the scripts of later
 // pages, because a browser would have cached the rest.
 var (
-	allFiles = regexp.MustCompile(`(?:src|href)="(/static/[^"]+|/e/[^"]+/picture[^"]*)"`)
+	allFiles = regexp.MustCompile(`(?:src|href)="(/static/[^"]+|/e/[^"]+/image[^"]*)"`)
 	scripts  = regexp.MustCompile(`src="(/static/[^"]+)"`)
 )
 

@@ -230,7 +230,7 @@ func (b *buyer) searchDates(ctx context.Context) (hold buyerHold, result outcome
 	}
 	for _, date := range b.preferredDates() {
 		b.chooseDate(date)
-		if sale, err := b.fetchAvailability(ctx); err == nil && sale.Free+sale.Held+sale.Paying == 0 { // as the list shows
+		if sale, err := b.fetchAvailability(ctx); err == nil && sale.Available+sale.Held+sale.Paying == 0 { // as the list shows
 			continue
 		}
 		if hold, result = b.searchMap(ctx); result != soldOut {

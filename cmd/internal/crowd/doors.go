@@ -33,7 +33,7 @@ func OpenDoors(
 	ctx context.Context, shop *localcluster.Shop, c *client.Client, e *view.Event, count int,
 ) (*Doors, error) {
 	session, err := shop.SignIn(ctx, c,
-		holdfast.User{Organization: e.Spec.Organization, Mail: "door@example.org", Role: holdfast.RoleCheckIn})
+		holdfast.User{Organization: e.Spec.Organization, Email: "door@example.org", Role: holdfast.RoleCheckIn})
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (d *Doors) Close() {
 	}
 }
 
-// TicketCodes returns the codes of the valid tickets of orders, without those of extras.
+// TicketCodes returns the codes of the valid tickets of orders, without those of add-ons.
 func TicketCodes(ctx context.Context, shop *localcluster.Shop, c *client.Client, orders []holdfast.Order) (
 	codes []string, _ error) {
 	secrets, err := shop.Secrets()
@@ -68,7 +68,7 @@ func TicketCodes(ctx context.Context, shop *localcluster.Shop, c *client.Client,
 	}
 	for i := range orders {
 		for _, t := range orders[i].Tickets {
-			if t.Valid() && !t.Extra {
+			if t.Valid() && !t.AddOn {
 				codes = append(codes, ticket.Code(signer, &orders[i], t))
 			}
 		}
@@ -85,7 +85,7 @@ type Scans struct {
 // Count returns how often the doors got a verdict.
 func (s Scans) Count(v holdfast.Verdict) int { return s.Verdicts[v.String()] }
 
-// Scan lets guests show their codes, each at the next free door. If limit is above 0, no scan starts after that time. A
+// Scan lets guests show their codes, each at the next available door. If limit is above 0, no scan starts after that time. A
 // door whose scan fails stops.
 func (d *Doors) Scan(ctx context.Context, codes []string, limit time.Duration) (Scans, error) {
 	var next atomic.Int64

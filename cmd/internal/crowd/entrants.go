@@ -102,17 +102,17 @@ func (e *Entrants) enter(ctx context.Context, n int) error {
 	var random [6]byte
 	rand.Read(random[:])
 	id := holdfast.NewBallotEntryID(e.event.ID, time.Now(), random)
-	address := email.MustParse(visitor.NumberedBuyer(n).Mail)
-	encrypted, err := e.vault.Encrypt(ctx, e.event.ID, id, person.Person{Mail: address, Language: "en"})
+	address := email.MustParse(visitor.NumberedBuyer(n).Email)
+	encrypted, err := e.vault.Encrypt(ctx, e.event.ID, id, person.Person{Email: address, Language: "en"})
 	if err != nil {
 		return err
 	}
 	err = conn.Of(e.client).Send(ctx, e.event.EventRef, &command.EnterBallot{
-		Buyer:    e.key(n).Buyer(),
-		Wish:     e.wish(n),
-		Entry:    id,
-		Person:   encrypted,
-		MailHash: e.vault.MailHash(e.event.Spec.Organization, address),
+		Buyer:     e.key(n).Buyer(),
+		Wish:      e.wish(n),
+		Entry:     id,
+		Person:    encrypted,
+		EmailHash: e.vault.EmailHash(e.event.Spec.Organization, address),
 	})
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (e *Entrants) Entry(ctx context.Context, n int) (*holdfast.BallotEntry, err
 	return status.Entry, err
 }
 
-// Number returns the number of the entrant who has a mail address. ok is false for anyone else's.
+// Number returns the number of the entrant who has an email address. ok is false for anyone else's.
 func (e *Entrants) Number(address string) (n int, ok bool) {
 	n, ok = visitor.BuyerNumber(address)
 	return n, ok && n < len(e.ids)

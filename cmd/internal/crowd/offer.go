@@ -18,7 +18,7 @@ const (
 	ignoreOfferShare  = 6
 )
 
-// AnswerOffer lets entrant n, who has got a mail, look at their entry. If seats are held for it, the entrant pays for them
+// AnswerOffer lets entrant n, who has got an email, look at their entry. If seats are held for it, the entrant pays for them
 // at a frontend, declines them, or lets them expire. It reports whether there was an offer, and returns when the entrant
 // has left. Do not call it twice at once for one entrant.
 func (crowd *Crowd) AnswerOffer(ctx context.Context, entrants *Entrants, n int) (offered bool, _ error) {

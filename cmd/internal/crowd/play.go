@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
-// This file sends one machine's buyers, in step with the director of the sale.
+// This file sends one load generator's buyers, in step with the coordinator of the sale.
 
 const (
-	// progressInterval is how often the crowd talks to the director, and phaseInterval how often while it waits for it.
+	// progressInterval is how often the crowd talks to the coordinator, and phaseInterval how often while it waits for it.
 	progressInterval = 500 * time.Millisecond
 	phaseInterval    = 50 * time.Millisecond
 )
@@ -65,10 +65,10 @@ type player struct {
 	stage atomic.Uint32 // a rehearsal.Stage
 }
 
-// startScript lets the plan's attacker loose, on the first machine. stop returns what it got, or nil if there is none.
+// startScript lets the plan's attacker loose, on the first load generator. stop returns what it got, or nil if there is none.
 func (p *player) startScript(ctx context.Context) (stop func() *organizer.AttackResults) {
 	attacker, isKnown := bots.AttackerNamed(p.brief.Plan.Attacker)
-	if !isKnown || p.brief.Machine > 0 {
+	if !isKnown || p.brief.Generator > 0 {
 		return func() *organizer.AttackResults { return nil }
 	}
 	sale := &bots.Sale{Frontends: p.cfg.Frontends, Provider: p.cfg.Provider, HTTP: p.http, Spec: &p.event.Spec, Speed: scriptSpeed}
@@ -89,9 +89,9 @@ func (p *player) startScript(ctx context.Context) (stop func() *organizer.Attack
 // scriptSpeed is about how much shorter the times of a rehearsal are than the default ones.
 const scriptSpeed = 50
 
-// ask tells the site how far this machine is. It stops the crowd if the site does not answer.
+// ask tells the site how far this load generator is. It stops the crowd if the site does not answer.
 func (p *player) ask(ctx context.Context) (_ rehearsal.Progress, ok bool) {
-	request := rehearsal.ProgressRequest{Machine: p.brief.Machine, Stage: rehearsal.Stage(p.stage.Load())}
+	request := rehearsal.ProgressRequest{Generator: p.brief.Generator, Stage: rehearsal.Stage(p.stage.Load())}
 	progress, err := p.site.Progress(ctx, request)
 	if err != nil && ctx.Err() == nil {
 		p.stop(err)
@@ -141,7 +141,7 @@ func (p *player) deliver(ctx context.Context, strain string, attack *organizer.A
 	}
 	parts := record.Parts()
 	for i, part := range parts {
-		delivery := rehearsal.Delivery{Machine: p.brief.Machine, Part: i, Told: part}
+		delivery := rehearsal.Delivery{Generator: p.brief.Generator, Part: i, Told: part}
 		if i == len(parts)-1 {
 			delivery.Results = &results
 		}

@@ -16,7 +16,7 @@ import (
 
 // This file simulates how buyers look for seats.
 
-// findSeats tries to hold the buyer's first choice, and then any seats that the event's page shows as free. It retries
+// findSeats tries to hold the buyer's first choice, and then any seats that the event's page shows as available. It retries
 // a few times while other buyers' holds might still be released.
 func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	if b.answer != nil {
@@ -43,7 +43,7 @@ func (b *buyer) searchSeats(ctx context.Context, count int, selections []visitor
 		switch {
 		case err != nil:
 			return buyerHold{}, b.outcomeOfError(err, gaveUp)
-		case sale.Free+sale.Held+sale.Paying == 0:
+		case sale.Available+sale.Held+sale.Paying == 0:
 			return buyerHold{}, soldOut
 		case round == searchRoundsMax:
 			return buyerHold{}, gaveUp
@@ -54,13 +54,13 @@ func (b *buyer) searchSeats(ctx context.Context, count int, selections []visitor
 
 // availability holds the seat counts that the HTTP API reports for an event.
 type availability struct {
-	Free     int `json:"free"`
-	Held     int `json:"held"`
-	Paying   int `json:"paying"`
-	Sections []struct {
-		Index   int  `json:"index"`
-		General bool `json:"general"`
-		Free    int  `json:"free"`
+	Available int `json:"available"`
+	Held      int `json:"held"`
+	Paying    int `json:"paying"`
+	Sections  []struct {
+		Index     int  `json:"index"`
+		General   bool `json:"general"`
+		Available int  `json:"available"`
 	} `json:"sections"`
 }
 
@@ -72,21 +72,21 @@ func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err e
 	}); err == nil {
 		err = json.Unmarshal(doc, &sale)
 	}
-	for _, extra := range b.plan().spec.Extras() {
-		if int(extra) < len(sale.Sections) {
-			sale.Sections[extra].Free = 0
+	for _, addOn := range b.plan().spec.AddOns() {
+		if int(addOn) < len(sale.Sections) {
+			sale.Sections[addOn].Available = 0
 		}
 	}
 	return sale, err
 }
 
 // selections returns the seat requests to try, in order: adjacent seats, separate seats, and general admission. They
-// ask for fewer than count tickets if not enough are free.
+// ask for fewer than count tickets if not enough are available.
 func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 	seats := 0
 	for _, sec := range s.Sections {
 		if !sec.General {
-			seats += sec.Free
+			seats += sec.Available
 		}
 	}
 	if count > 1 && seats >= count {
@@ -96,7 +96,7 @@ func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 		wants = append(wants, visitor.SeatSelection{Best: &visitor.Best{Count: n, AllowSplit: true}})
 	}
 	for _, sec := range s.Sections {
-		if n := min(count, sec.Free); sec.General && n > 0 {
+		if n := min(count, sec.Available); sec.General && n > 0 {
 			wants = append(wants, visitor.SeatSelection{General: &visitor.General{Section: sec.Index, Count: n}})
 		}
 	}
@@ -180,7 +180,7 @@ func newSeatingPlan(event *view.Event) *seatingPlan {
 	for i := range event.Spec.Sections {
 		sec := &event.Spec.Sections[i]
 		index := holdfast.SectionIndex(i)
-		if event.Spec.IsExtra(index) {
+		if event.Spec.IsAddOn(index) {
 			continue
 		}
 		if sec.General() {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// strainMeter finds out whether the crowd's own machine is too weak for it. Its buyers then click late, and the time for
+// strainMeter finds out whether the load generator is overloaded. Its buyers then click late, and the time for
 // which they wait for a core counts as the site's.
 type strainMeter struct {
 	ticks, lateTicks, busyTicks int
@@ -22,7 +22,7 @@ const (
 	// A tick is late if its timer fires this much after its time, and busy if the process has used this share of its cores.
 	lateBy    = 100 * time.Millisecond
 	busyShare = 0.85
-	// The machine is the limit if this share of the ticks is late, or busy.
+	// The load generator is the limit if this share of the ticks is late, or busy.
 	strainedShare = 0.15
 )
 
@@ -49,7 +49,7 @@ func (m *strainMeter) add(took, cpu time.Duration) {
 	}
 }
 
-// verdict says why the machine could not keep up, or returns "". Call it after run has returned.
+// verdict says why the load generator could not keep up, or returns "". Call it after run has returned.
 func (m *strainMeter) verdict() string {
 	busy := float64(m.busyTicks) / float64(max(m.ticks, 1))
 	late := float64(m.lateTicks) / float64(max(m.ticks, 1))

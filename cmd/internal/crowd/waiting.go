@@ -254,7 +254,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		b.hasPosition = true
 	}
 	b.admitted = b.admitted || !visitor.IsWaiting(entry.State)
-	if entry.State == holdfast.EntryAdmitted.String() && b.wishes() && b.sendWish(ctx) {
+	if entry.State == holdfast.QueueEntryAdmitted.String() && b.wishes() && b.sendWish(ctx) {
 		return queue.Outlook{TurnHasCome: true}, nil
 	}
 	if now := newScreen(entry.Page, entry.Sale, false, false); now != b.screen {

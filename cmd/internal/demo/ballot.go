@@ -38,7 +38,7 @@ type ballotDemo struct {
 	beacon   *crowd.Beacon
 	entrants atomic.Pointer[crowd.Entrants] // nil until the ballot is open
 	mailbox  mailbox
-	mailed   chan int // numbers of entrants who have got a mail and not yet read it
+	emailed  chan int // numbers of entrants who have got an email and not yet read it
 }
 
 // ballotReport says what became of the ballot.
@@ -47,7 +47,7 @@ type ballotReport struct {
 	Winners       int    `json:"winners"`
 	SeatsWon      int    `json:"seats_won"`
 	LaterOffers   int    `json:"later_offers"` // of seats that were not paid for
-	Mails         int64  `json:"mails"`
+	Emails        int64  `json:"emails"`
 	Digest        string `json:"digest"`
 	Record        string `json:"record"` // a file in the data folder
 	Verified      bool   `json:"verified"`
@@ -56,25 +56,25 @@ type ballotReport struct {
 	HoldsCompared int    `json:"holds_compared"`
 }
 
-// prepareBallot starts the mailbox, through which the frontends then send all mail. It publishes the event with a ballot,
+// prepareBallot starts the mailbox, through which the frontends then send all email. It publishes the event with a ballot,
 // whose close openBallot sets.
 func (d *demonstration) prepareBallot(ctx context.Context) (err error) {
-	const mailsPerEntrant = 3 // the result, an offer and a receipt
-	d.ballot = &ballotDemo{beacon: crowd.NewBeacon(), mailed: make(chan int, mailsPerEntrant*d.buyers)}
-	if d.mailConfig, err = d.ballot.mailbox.open(d.dir, d.receiveMail); err != nil {
+	const emailsPerEntrant = 3 // the result, an offer and a receipt
+	d.ballot = &ballotDemo{beacon: crowd.NewBeacon(), emailed: make(chan int, emailsPerEntrant*d.buyers)}
+	if d.emailConfig, err = d.ballot.mailbox.open(d.dir, d.receiveEmail); err != nil {
 		return err
 	}
 	d.event.Spec.HoldRules.PayWindowMs = uint32(d.entryTime.Milliseconds())
 	return d.ballot.beacon.OpenBallot(ctx, d.client, &d.event, time.Hour, eventspec.BallotRules{})
 }
 
-// receiveMail hands a mail to its simulated entrant, or else shows it to the user.
-func (d *demonstration) receiveMail(to string, raw []byte) {
+// receiveEmail hands an email to its simulated entrant, or else shows it to the user.
+func (d *demonstration) receiveEmail(to string, raw []byte) {
 	if entrants := d.ballot.entrants.Load(); entrants != nil {
 		if n, ok := entrants.Number(to); ok {
 			select {
-			case d.ballot.mailed <- n:
-			default: // the sale is over, and the entrants read no more mail
+			case d.ballot.emailed <- n:
+			default: // the sale is over, and the entrants read no more email
 			}
 			return
 		}
@@ -83,7 +83,7 @@ func (d *demonstration) receiveMail(to string, raw []byte) {
 	if err != nil {
 		subject = "it cannot be read: " + err.Error()
 	}
-	d.screen.log("mail for %s: %s", to, subject)
+	d.screen.log("email for %s: %s", to, subject)
 }
 
 // runBallot is like runSale.
@@ -143,12 +143,12 @@ func (d *demonstration) openBallot(ctx context.Context) (*crowd.Entrants, error)
 	for _, line := range d.invitation() {
 		d.screen.log("%s", line)
 	}
-	return entrants, d.gather(ctx, d.directorConfig(), d.crowdConfig())
+	return entrants, d.gather(ctx, d.coordinatorConfig(), d.crowdConfig())
 }
 
 // draw sends the beacon's round, and waits for the result.
 func (d *demonstration) draw(ctx context.Context, sealed *holdfast.Ballot) error {
-	// The shard sends the winners' mails at half of the provider's rate. This rate spreads them over the arrival window.
+	// The shard sends the winners' emails at half of the provider's rate. This rate spreads them over the arrival window.
 	const ticketsPerWinner = 2.5
 	winners := min(float64(d.units())/ticketsPerWinner, float64(sealed.Entries))
 	ordersPerMinute := 2 * winners / max(d.arrivalWindow, time.Second).Minutes()
@@ -162,15 +162,15 @@ func (d *demonstration) draw(ctx context.Context, sealed *holdfast.Ballot) error
 		return err
 	}
 	d.saleOpenedAt = time.Now()
-	d.screen.log("the draw took %v: %d entries have won %d seats, and have %v from their mail to pay",
+	d.screen.log("the draw took %v: %d entries have won %d seats, and have %v from their email to pay",
 		time.Since(began).Round(time.Millisecond), decided.Winners, decided.Seats, d.entryTime)
 	return nil
 }
 
-// sellOffers lets the entrants answer their mails and kills the leader meanwhile, until no seat is held any more.
+// sellOffers lets the entrants answer their emails and kills the leader meanwhile, until no seat is held any more.
 func (d *demonstration) sellOffers(ctx context.Context) error {
 	close(d.saleOpened)
-	return d.withFaults(ctx, d.killLeader, d.readMails, func(ctx context.Context) error {
+	return d.withFaults(ctx, d.killLeader, d.readEmails, func(ctx context.Context) error {
 		for heldAt := time.Now(); time.Since(heldAt) < quietTime; timing.Sleep(ctx, frameInterval) {
 			e, err := d.client.Event(ctx, d.event.EventRef)
 			if err != nil {
@@ -186,11 +186,11 @@ func (d *demonstration) sellOffers(ctx context.Context) error {
 	})
 }
 
-// readMails lets each entrant who gets a mail answer their offer, until ctx ends.
-func (d *demonstration) readMails(ctx context.Context) error {
+// readEmails lets each entrant who gets an email answer their offer, until ctx ends.
+func (d *demonstration) readEmails(ctx context.Context) error {
 	type entrant struct {
-		sync.Mutex      // is held while the entrant reads a mail
-		answered   bool // a mail can come twice, and a receipt follows it
+		sync.Mutex      // is held while the entrant reads an email
+		answered   bool // an email can come twice, and a receipt follows it
 	}
 	entrants := make([]entrant, d.buyers)
 	ctx, stop := context.WithCancelCause(ctx)
@@ -201,7 +201,7 @@ func (d *demonstration) readMails(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case n := <-d.ballot.mailed:
+		case n := <-d.ballot.emailed:
 			reading.Go(func() {
 				e := &entrants[n]
 				e.Lock()
@@ -230,7 +230,7 @@ func (d *demonstration) verifyBallot(ctx context.Context, witness *crowd.Witness
 		Winners:     decided.Winners,
 		SeatsWon:    decided.Seats,
 		LaterOffers: decided.Offers - decided.Winners,
-		Mails:       d.ballot.mailbox.server.Received.Load(),
+		Emails:      d.ballot.mailbox.server.Received.Load(),
 		Digest:      hex.EncodeToString(digest[:]),
 		Record:      filepath.Join(d.dir, "ballot.jsonl"),
 	}
@@ -263,7 +263,7 @@ func (d *demonstration) auditBallot(ctx context.Context) error {
 	}
 	record.Unconfirmed = slices.Concat(record.Unconfirmed, byPeople)
 	answered, dropped := record.Answered()
-	result, err := d.director.Conclude(ctx, &record.Told, answered+dropped, answered)
+	result, err := d.coordinator.Conclude(ctx, &record.Told, answered+dropped, answered)
 	if err != nil {
 		return err
 	}
@@ -282,7 +282,7 @@ func (d *demonstration) ordersOfPeople(ctx context.Context) (holds []holdfast.Ho
 		if err != nil || len(holds) >= people {
 			return holds, err
 		}
-		if hold := order.ID.Hold(); hold.IsMailedOffer() && !d.ballot.entrants.Load().IsTheirs(hold) {
+		if hold := order.ID.Hold(); hold.IsEmailedOffer() && !d.ballot.entrants.Load().IsTheirs(hold) {
 			holds = append(holds, hold)
 		}
 	}

@@ -22,7 +22,7 @@ const demandSections = 3
 func (d *demonstration) invitation() []string {
 	return []string{
 		fmt.Sprintf("enter yourself, with any address: %s/e/%s/ballot", d.shop.Addresses[0], d.spec.Name),
-		"your mails arrive here: " + d.ballot.mailbox.page.URL,
+		"your emails arrive here: " + d.ballot.mailbox.page.URL,
 	}
 }
 
@@ -53,7 +53,7 @@ func (d *demonstration) logDemand(ctx context.Context) error {
 	slices.SortStableFunc(sections, func(a, b holdfast.DemandRow) int { return b.First.Tickets - a.First.Tickets })
 	var wanted, prices []string
 	for _, row := range sections[:min(len(sections), demandSections)] {
-		wanted = append(wanted, fmt.Sprintf("%s %d for %d", row.Name, row.First.Tickets, row.Free))
+		wanted = append(wanted, fmt.Sprintf("%s %d for %d", row.Name, row.First.Tickets, row.Available))
 	}
 	for _, row := range demand.Prices {
 		prices = append(prices, fmt.Sprintf("%d at %s", row.Accepted.Tickets, console.Minor(row.PriceMinor, demand.Currency)))

@@ -15,7 +15,7 @@ func TestEachCheckCanFail(t *testing.T) {
 		"all replicas have the same state": func(r *MinuteReport) { r.StateHashEqual = false },
 		WriteGapCheckName:                  func(r *MinuteReport) { r.Faults[0].WriteGapMs = writeGapMax.Milliseconds() + 1 },
 		"the ballot can be verified":       func(r *MinuteReport) { r.Ballot.Verified = false },
-		"the winners got their mails":      func(r *MinuteReport) { r.BuyersAnswered = 0 },
+		"the winners got their emails":     func(r *MinuteReport) { r.BuyersAnswered = 0 },
 		"the event sold out":               func(r *MinuteReport) { r.Sold-- },
 		"no hold expired under the provider's rate limit": func(r *MinuteReport) { r.HoldsExpiredPaying++ },
 		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },

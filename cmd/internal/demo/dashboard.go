@@ -19,7 +19,7 @@ func (d *demonstration) openDashboard(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	owner := holdfast.User{Organization: d.spec.Organization, Mail: "owner@example.org", Role: holdfast.RoleOwner}
+	owner := holdfast.User{Organization: d.spec.Organization, Email: "owner@example.org", Role: holdfast.RoleOwner}
 	d.dashboardLink, err = d.shop.SignInLink(ctx, d.client, owner)
 	d.screen.log("dashboard: %s", d.dashboardLink)
 	return err

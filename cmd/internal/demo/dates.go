@@ -35,14 +35,14 @@ func (d *demonstration) storeShow(ctx context.Context) error {
 	return err
 }
 
-// create creates one date, with its picture.
+// create creates one date, with its image.
 func (d *demonstration) create(ctx context.Context, spec eventspec.Spec) (view.Event, error) {
 	applied, err := eventplan.Put(ctx, d.client, spec)
 	if err != nil {
 		return view.Event{}, err
 	}
-	if file, err := d.readEvent(); err == nil && file.Picture != nil && spec.Details.Picture.Width > 0 {
-		if err := conn.Of(d.client).Send(ctx, applied.EventRef, &command.PutPicture{Data: file.Picture}); err != nil {
+	if file, err := d.readEvent(); err == nil && file.Image != nil && spec.Details.Image.Width > 0 {
+		if err := conn.Of(d.client).Send(ctx, applied.EventRef, &command.PutImage{Data: file.Image}); err != nil {
 			return view.Event{}, err
 		}
 	}

@@ -73,7 +73,7 @@ type demoFlags struct {
 
 	noCrowd               bool
 	prequeue              time.Duration
-	mailConfig            string
+	emailConfig           string
 	prometheusTargetsFile string
 
 	program       string // the holdfast binary of the nodes and frontends; empty means this one
@@ -97,11 +97,11 @@ audit found an error, or no claim was possible for more than 2 s after the leade
 
 On a terminal the cluster keeps running after the sale until you press q or Ctrl-C. Its data is deleted at the end.
 
-With --no-crowd there are no simulated buyers: open the printed address in a browser and buy tickets yourself. Processes
+With --no-crowd there are no simulated buyers: open the printed URL in a browser and buy tickets yourself. Processes
 that you kill are restarted.
 
 With --ballot there is a ballot instead of the waiting room. Simulated people enter it, and so can you: the demo prints
-the page, and a mailbox for your mails. It seals the entries, signs the beacon's round itself so that it needs no network,
+the page, and a mailbox for your emails. It seals the entries, signs the beacon's round itself so that it needs no network,
 and draws. Winners pay, and unpaid seats go to the next entries. Before the audit it saves the record and verifies it.
 
 With --company there is no crowd either. The site has a year behind it: three organizations, past and coming events,
@@ -134,8 +134,8 @@ orders in every state, and staff in every role, each with a link that signs in t
 			return runDemo(cmd.Context(), out, f)
 		},
 	}
-	c.Flags().BoolVar(&f.exit, "exit", false, "exit after the audit, also on a terminal")
-	c.Flags().BoolVar(&f.stay, "stay", false, "keep the shop and the dashboard running, also without a terminal")
+	c.Flags().BoolVar(&f.exit, "exit", false, "exit after the audit, even on a terminal")
+	c.Flags().BoolVar(&f.stay, "stay", false, "keep the shop and the dashboard running, even without a terminal")
 	c.MarkFlagsMutuallyExclusive("exit", "stay")
 	c.Flags().StringVar(&f.eventFile, "event", "", "sell the example festival or tour, or the event of this file, instead of the example arena")
 	c.Flags().IntVar(&f.buyers, "buyers", 0, "number of buyers; 0: one for each seat")
@@ -153,14 +153,14 @@ orders in every state, and staff in every role, each with a link that signs in t
 		"how long buyers can join the queue before the draw")
 	c.Flags().StringVar(&f.prometheusTargetsFile, "targets", "",
 		"write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
-	c.Flags().StringVar(&f.mailConfig, "mail-config", "",
-		"file with the mail server that the frontends use; see frontend run")
+	c.Flags().StringVar(&f.emailConfig, "email-config", "",
+		"file with the email server that the frontends use; see frontend run")
 	c.Flags().BoolVar(&f.asCompany, "company", false, "serve a company with a year behind it, until Ctrl-C")
 	c.Flags().IntVar(&f.companyEvents, "events", companyEventsDefault, "with --company: number of its events")
 	c.Flags().BoolVar(&f.withBallot, "ballot", false, "give the seats away in a ballot, instead of through a waiting room")
 	c.Flags().DurationVar(&f.entryTime, "entry-time", 0,
 		"with --ballot: how long it takes entries, and winners have to pay; 0: a minute if the demo stays open, or else 6s")
-	for _, other := range []string{"company", "event", "no-crowd", "prequeue", "mail-config"} {
+	for _, other := range []string{"company", "event", "no-crowd", "prequeue", "email-config"} {
 		c.MarkFlagsMutuallyExclusive("ballot", other)
 	}
 	for _, ofSale := range []string{"event", "buyers", "seats", "arrival-window", "no-kill", "no-crowd", "prequeue"} {
@@ -172,7 +172,7 @@ orders in every state, and staff in every role, each with a link that signs in t
 // faultReport describes one injected fault.
 type faultReport struct {
 	Kind        string `json:"kind"`
-	Member      string `json:"member"`
+	Node        string `json:"node"`
 	AtMs        int64  `json:"at_ms"`        // time of the fault, counted from the opening of the sale
 	WriteGapMs  int64  `json:"write_gap_ms"` // how long no write was acknowledged
 	RestartedMs int64  `json:"restarted_at_ms,omitempty"`
@@ -221,7 +221,7 @@ type demonstration struct {
 	show         eventfile.File
 	otherSpecs   []eventspec.Spec
 	otherDates   []view.Event
-	director     *rehearsal.Director
+	coordinator  *rehearsal.Coordinator
 	crowd        *crowd.Crowd
 	doors        atomic.Pointer[crowd.Doors] // nil until they open
 	ballot       *ballotDemo                 // nil with a waiting room
@@ -420,8 +420,8 @@ func (d *demonstration) prepareAdmission(ctx context.Context) error {
 
 func (f demoFlags) shopConfig() localcluster.ShopConfig {
 	shop := localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(f.seed, f.providerLimit)}
-	if f.mailConfig != "" {
-		shop.Flags = []string{"--mail-config", f.mailConfig}
+	if f.emailConfig != "" {
+		shop.Flags = []string{"--email-config", f.emailConfig}
 	}
 	return shop
 }
@@ -451,11 +451,11 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 }
 
 func (o demoReport) Table(w io.Writer) {
-	heads := []any{"SOLD", "FREE", "HELD", "BLOCKED", "CAPACITY", "ORDERS"}
-	values := []any{o.Sold, o.Free, o.Held, o.Blocked, o.Capacity, o.Orders}
+	heads := []any{"SOLD", "AVAILABLE", "HELD", "BLOCKED", "CAPACITY", "ORDERS"}
+	values := []any{o.Sold, o.Available, o.Held, o.Blocked, o.Capacity, o.Orders}
 	if b := o.Ballot; b != nil {
 		heads = append(heads, "ENTRIES", "WINNERS", "SEATS WON", "LATER OFFERS", "MAILS")
-		values = append(values, b.Entries, b.Winners, b.SeatsWon, b.LaterOffers, b.Mails)
+		values = append(values, b.Entries, b.Winners, b.SeatsWon, b.LaterOffers, b.Emails)
 	} else {
 		heads = append(heads, "BUYERS", "JOINED", "ADMITTED", "HOLD P50", "HOLD P99", "CLAIMS/S")
 		values = append(values, o.Buyers, o.Joined, o.Admitted,

@@ -38,7 +38,7 @@ type doorReport struct {
 // admitGuests refunds one ticket of the orders, and sends all their tickets to the doors. It does nothing if they have
 // no valid ticket.
 func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order) error {
-	admits := func(t holdfast.Ticket) bool { return t.Valid() && !t.Extra }
+	admits := func(t holdfast.Ticket) bool { return t.Valid() && !t.AddOn }
 	isForLater := func(t holdfast.Ticket) bool { return t.Days != 0 && !t.Days.Has(0) }
 	orders = slices.Clone(orders)
 	for i := range orders { // it is the first day of a festival

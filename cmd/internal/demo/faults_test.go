@@ -82,11 +82,11 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 }
 
 // The during method runs the sale while the given callback injects faults. Afterwards it checks that abandoned seats
-// are freed in time, that all payment work finishes within timeout, and that the audit passes.
+// are released in time, that all payment work finishes within timeout, and that the audit passes.
 func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()
-	sale := s.directorConfig()
+	sale := s.coordinatorConfig()
 	afterCrowd := sale.AfterCrowd
 	sale.AfterCrowd = func(ctx context.Context) error {
 		defer s.awaitEnd(ctx, timeout)
@@ -105,17 +105,17 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 func (s *faultySale) awaitEnd(ctx context.Context, timeout time.Duration) {
 	s.t.Helper()
 	gone := time.Now()
-	// All buyers have left, so every unsold seat must be free once the time to pay and its grace period have passed.
+	// All buyers have left, so every unsold seat must be available once the time to pay and its grace period have passed.
 	// Allow some slack, because the hold clock stops during elections, and more when other tests run too.
 	slack := soak.Pick(time.Minute, 5*time.Second)
-	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.PaymentGracePeriod+slack)),
+	s.await("abandoned seats are available again", time.Until(gone.Add(demoPayWindow+holdfast.PaymentGracePeriod+slack)),
 		func() (string, error) {
 			e, err := s.client.Event(ctx, s.event.EventRef)
 			return fmt.Sprintf("%d held, %d in payment", e.Total.Held, e.Total.Paying), errors.Join(err,
 				wrongIf(e.Total.Held+e.Total.Paying > 0))
 		})
 	s.await("all payment work is finished", timeout, func() (string, error) {
-		pending, err := s.director.PendingPayments(ctx)
+		pending, err := s.coordinator.PendingPayments(ctx)
 		return fmt.Sprintf("%d effects are pending", pending), errors.Join(err, wrongIf(pending > 0))
 	})
 }
@@ -242,7 +242,7 @@ func (s *faultySale) killing(ctx context.Context, between time.Duration, victims
 
 func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 	s := newFaultySale(t, 100, time.Minute)
-	if err := s.gather(t.Context(), s.directorConfig(), s.crowdConfig()); err != nil {
+	if err := s.gather(t.Context(), s.coordinatorConfig(), s.crowdConfig()); err != nil {
 		t.Fatal(err)
 	}
 	_, err := s.sell(t.Context(), func(context.Context) error {

@@ -19,19 +19,19 @@ import (
 )
 
 // This file has the mailbox of "demo --ballot", in which a person reads the code that confirms their address, and their
-// result. The frontends are processes of their own, so the mails come over SMTP.
+// result. The frontends are processes of their own, so the emails come over SMTP.
 
 type mailbox struct {
-	server localcluster.MailServer
+	server localcluster.EmailServer
 	kept   mail.Mailbox
 	page   *httptest.Server
 }
 
-// open starts the mail server and the page, both on loopback, and returns the file for --mail-config. onMail gets each mail.
-func (m *mailbox) open(dir string, onMail func(to string, raw []byte)) (configFile string, _ error) {
+// open starts the email server and the page, both on loopback, and returns the file for --email-config. onEmail gets each email.
+func (m *mailbox) open(dir string, onEmail func(to string, raw []byte)) (configFile string, _ error) {
 	m.page = httptest.NewServer(http.HandlerFunc(m.show))
-	m.server.OnMail = onMail
-	configFile = filepath.Join(dir, "mail.yaml")
+	m.server.OnEmail = onEmail
+	configFile = filepath.Join(dir, "email.yaml")
 	return configFile, m.server.Start(configFile)
 }
 
@@ -42,7 +42,7 @@ func (m *mailbox) close() {
 	}
 }
 
-// keep puts a mail on the page, and returns its subject.
+// keep puts an email on the page, and returns its subject.
 func (m *mailbox) keep(to string, raw []byte) (subject string, _ error) {
 	parsed, err := gomail.EMLToMsgFromReader(bytes.NewReader(raw))
 	if err != nil {
@@ -52,7 +52,7 @@ func (m *mailbox) keep(to string, raw []byte) (subject string, _ error) {
 	if err != nil {
 		return "", err
 	}
-	message := mail.Message{To: person.Person{Mail: address}}
+	message := mail.Message{To: person.Person{Email: address}}
 	for _, encoded := range parsed.GetGenHeader(gomail.HeaderSubject) {
 		if message.Subject, err = new(mime.WordDecoder).DecodeHeader(encoded); err != nil {
 			return "", err
@@ -68,7 +68,7 @@ func (m *mailbox) keep(to string, raw []byte) (subject string, _ error) {
 
 var linkInText = regexp.MustCompile(`https?://\S+`)
 
-// withLinks escapes a text, and makes its addresses links.
+// withLinks escapes a text, and makes its URLs links.
 func withLinks(text string) template.HTML {
 	return template.HTML(linkInText.ReplaceAllString(template.HTMLEscapeString(text), `<a href="$0">$0</a>`))
 }
@@ -77,8 +77,8 @@ var mailboxPage = template.Must(template.New("").Funcs(template.FuncMap{"withLin
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>Mailbox</title>
 <body style="font-family: system-ui; max-width: 44em; margin: 2em auto; padding: 0 1em; overflow-wrap: anywhere">
 <h1>Mailbox</h1>
-<p>The demo sends no mail. What it would send to you is here, the newest first. <a href="/">Look again</a></p>
-{{range .}}<hr><h2>{{.Subject}}</h2><p>To {{.To.Mail}}, at {{.At.Format "15:04:05"}}</p>
+<p>The demo sends no email. What it would send to you is here, the newest first. <a href="/">Look again</a></p>
+{{range .}}<hr><h2>{{.Subject}}</h2><p>To {{.To.Email}}, at {{.At.Format "15:04:05"}}</p>
 <p style="white-space: pre-wrap">{{withLinks .Text}}</p>
 {{end}}`))
 

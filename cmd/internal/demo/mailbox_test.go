@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-func TestTheMailboxShowsAMailWithItsLinks(t *testing.T) {
+func TestTheMailboxShowsAnEmailWithItsLinks(t *testing.T) {
 	var box mailbox
 	defer box.close()
 	configFile, err := box.open(t.TempDir(), func(to string, raw []byte) {
@@ -31,13 +31,13 @@ func TestTheMailboxShowsAMailWithItsLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	link := "http://127.0.0.1:1/e/a/offer?t=" + strings.Repeat("x", 100)
-	err = sender.Deliver(t.Context(), mail.Message{To: person.Person{Mail: email.MustParse("ada@example.org")}, Subject: "Glück gehabt",
+	err = sender.Deliver(t.Context(), mail.Message{To: person.Person{Email: email.MustParse("ada@example.org")}, Subject: "Verlosung gewonnen",
 		Text: "Schön: <b>\n" + link + "\n", HTML: "<p>other</p>"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	page, err := localcluster.Download(t.Context(), box.page.URL)
-	for _, want := range []string{"Glück gehabt", "ada@example.org", "Schön: &lt;b&gt;", `<a href="` + link + `">`} {
+	for _, want := range []string{"Verlosung gewonnen", "ada@example.org", "Schön: &lt;b&gt;", `<a href="` + link + `">`} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %s: %v\n%s", want, err, page)
 		}

@@ -102,7 +102,7 @@ func (d *demonstration) stateBytes(ctx context.Context) (int64, error) {
 // archiveDir returns the folder with the log archive of the event's shard, on a node that the demo did not kill.
 func (d *demonstration) archiveDir() string {
 	node := d.cluster.Members[0]
-	if faults := d.report.Faults; len(faults) > 0 && faults[0].Member == node.Name {
+	if faults := d.report.Faults; len(faults) > 0 && faults[0].Node == node.Name {
 		node = d.cluster.Members[1]
 	}
 	return filepath.Join(node.Dir, disk.ShardDir(d.event.Shard), archive.DirName)
@@ -112,7 +112,7 @@ func (d *demonstration) archiveDir() string {
 func (d *demonstration) readLog() (entries int, commands map[string]int, err error) {
 	commands = map[string]int{}
 	_, err = archive.Read(d.archiveDir(), 0, func(r archive.Record) error {
-		entry, err := command.OpenEntry(r.Entry)
+		entry, err := command.OpenLogEntry(r.Entry)
 		if err != nil || entry.WallMs < d.saleOpenedAt.UnixMilli() {
 			return err
 		}

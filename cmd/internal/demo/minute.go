@@ -172,7 +172,7 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 	return out.PrintCheck(report, report.OK, "checks failed: %s", report.Failures())
 }
 
-// minuteSpec returns the benchmark's event: a hall with sections of 500 seats, plus standing room. It avoids recent
+// minuteSpec returns the benchmark's event: a seating plan with sections of 500 seats, plus standing room. It avoids recent
 // features, so that older builds of holdfast can be benchmarked too.
 func minuteSpec(seats int) (eventspec.Spec, error) {
 	text := `name: minute
@@ -228,7 +228,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 		return nil, err
 	}
 	var m measurements
-	sale := d.directorConfig()
+	sale := d.coordinatorConfig()
 	sale.Plan.SellAll = !f.short
 	sale.Plan.WishPercent = f.wishPercent
 	meter := &saleMeter{demonstration: d, measurements: &m, profileDir: f.profileDir}
@@ -335,7 +335,7 @@ func (m *saleMeter) beforeOpening(ctx context.Context) (err error) {
 // would inflate the measured cost per order.
 func (m *saleMeter) whenMostlySold(ctx context.Context) error {
 	m.atMostlySold = m.readMeters()
-	m.mostlySoldAfter, m.mostlySoldOrders = m.director.MostlySold()
+	m.mostlySoldAfter, m.mostlySoldOrders = m.coordinator.MostlySold()
 	m.stopProbing()
 	if m.noKill {
 		m.callsAtMostlySold = m.countCalls(ctx)

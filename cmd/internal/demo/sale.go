@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -24,7 +24,7 @@ func (d *demonstration) runSale(ctx context.Context) error {
 	if d.withBallot {
 		return d.runBallot(ctx)
 	}
-	if err := d.gather(ctx, d.directorConfig(), d.crowdConfig()); err != nil {
+	if err := d.gather(ctx, d.coordinatorConfig(), d.crowdConfig()); err != nil {
 		return err
 	}
 	d.screen.watch(ctx, d)
@@ -36,14 +36,14 @@ func (d *demonstration) runSale(ctx context.Context) error {
 	return d.completeAudit(ctx, &result)
 }
 
-func (d *demonstration) directorConfig() rehearsal.Config {
+func (d *demonstration) coordinatorConfig() rehearsal.Config {
 	return rehearsal.Config{
 		Client:  d.client,
 		Dates:   d.dates(),
 		Blocked: d.blockedSeats,
-		Plan: rehearsal.Plan{Visitors: d.buyers, Machines: 1, Prequeue: d.prequeue, Window: d.arrivalWindow,
+		Plan: rehearsal.Plan{Visitors: d.buyers, Generators: 1, Prequeue: d.prequeue, Window: d.arrivalWindow,
 			SellAll: true, ProviderLimit: d.providerLimit, Seed: d.seed},
-		Reconcile: func(ctx context.Context, event holdfast.EventRef) (settlement.Report, error) {
+		Reconcile: func(ctx context.Context, event holdfast.EventRef) (paymentworker.Report, error) {
 			return d.shop.Reconcile(ctx, d.client, event)
 		},
 		AfterOpening: func(context.Context) error {
@@ -77,19 +77,19 @@ func (d *demonstration) crowdConfig() crowd.Config {
 	}
 }
 
-// gather makes the director and its crowd.
+// gather makes the coordinator and its crowd.
 func (d *demonstration) gather(ctx context.Context, sale rehearsal.Config, buyers crowd.Config) (err error) {
 	d.saleOpened = make(chan struct{})
-	d.director = rehearsal.NewDirector(sale)
-	d.crowd, err = crowd.Join(ctx, d.director, buyers)
+	d.coordinator = rehearsal.NewCoordinator(sale)
+	d.crowd, err = crowd.Join(ctx, d.coordinator, buyers)
 	return err
 }
 
-// sell runs the director and its crowd, and from the opening on the callback `faults`.
+// sell runs the coordinator and its crowd, and from the opening on the callback `faults`.
 func (d *demonstration) sell(ctx context.Context, faults func(context.Context) error) (result rehearsal.Result, _ error) {
-	play := func(ctx context.Context) error { return d.crowd.Play(ctx, d.director, nil) }
+	play := func(ctx context.Context) error { return d.crowd.Play(ctx, d.coordinator, nil) }
 	err := d.withFaults(ctx, faults, play, func(ctx context.Context) (err error) {
-		result, err = d.director.Run(ctx)
+		result, err = d.coordinator.Run(ctx)
 		return err
 	})
 	return result, err
@@ -148,10 +148,10 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	}
 	d.screen.log("killed the leader %s with SIGKILL", leader.Name)
 	d.report.Faults = append(d.report.Faults, faultReport{
-		Kind:   "kill_leader",
-		Member: leader.Name,
-		AtMs:   at.Sub(d.saleOpenedAt).Milliseconds(),
-		at:     at,
+		Kind: "kill_leader",
+		Node: leader.Name,
+		AtMs: at.Sub(d.saleOpenedAt).Milliseconds(),
+		at:   at,
 	})
 	if !timing.Sleep(ctx, restartDelay) {
 		return nil
@@ -167,7 +167,7 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	return leader.Start()
 }
 
-// completeAudit adds to the director's audit what only a cluster of our own allows: the doors, and the replicas' states.
+// completeAudit adds to the coordinator's audit what only a cluster of our own allows: the doors, and the replicas' states.
 func (d *demonstration) completeAudit(ctx context.Context, result *rehearsal.Result) error {
 	status := clusterstatus.New(clusterstatus.Survey(ctx, d.client, d.cluster.Endpoints()))
 	record := d.crowd.Record()
@@ -213,11 +213,11 @@ func (o *demoReport) checkRun() {
 	for _, f := range o.Faults {
 		o.Check(WriteGapCheckName, f.WriteGapMs > 0 && f.WriteGapMs <= writeGapMax.Milliseconds(),
 			"%d ms without an acknowledged claim after %s was killed; the limit is %d ms",
-			f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
+			f.WriteGapMs, f.Node, writeGapMax.Milliseconds())
 	}
 	if o.Ballot != nil {
 		o.Check("the ballot can be verified", o.Ballot.Verified, "%s", o.Ballot.verdict())
-		o.Check("the winners got their mails", o.BuyersAnswered > 0 || o.Ballot.Winners == 0,
+		o.Check("the winners got their emails", o.BuyersAnswered > 0 || o.Ballot.Winners == 0,
 			"%d of %d offers were read in time by simulated entrants", o.BuyersAnswered, o.Admitted)
 	}
 	if o.Door != nil {

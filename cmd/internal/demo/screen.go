@@ -141,7 +141,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 			} else if d.doors.Load() != nil {
 				s.log("%s", d.doorLine())
 			} else if d.ballot != nil {
-				s.log("sold %5d  held %5d  free %5d of %d | %s paid | %s",
+				s.log("sold %5d  held %5d  available %5d of %d | %s paid | %s",
 					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Available.Total.Tickets, d.units(), d.paid(), d.ballotLine(ctx))
 			} else {
 				live := &d.crowd.Live
@@ -150,7 +150,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 					limit = e.Queue.LimitedBy
 				}
 				s.log(
-					"sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s | limit: %s",
+					"sold %5d  held %5d  available %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s | limit: %s",
 					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Available.Total.Tickets, d.units(), live.InQueue.Load(),
 					live.Shopping.Load(), d.paid(), rate, limit)
 			}
@@ -177,12 +177,12 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	}
 	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n",
 		live.Orders.Load(), d.paid(), soldValue(e))
-	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n",
+	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d available  %4d blocked  of %d\n\n",
 		e.Total.Sold, e.Total.Held+e.Total.Paying, e.Available.Total.Tickets, e.Total.Blocked, d.units())
 	for i, n := range e.Tiers {
 		fmt.Fprintf(
 			&b,
-			"%-12.12s %12s  %s %6d sold  %6d free\n",
+			"%-12.12s %12s  %s %6d sold  %6d available\n",
 			e.Spec.Tiers[i].Name,
 			holdfast.Money{
 				AmountMinor: e.Spec.Tiers[i].PriceMinor,
@@ -190,14 +190,14 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 			}.Decimal(),
 			bar(n),
 			n.Sold,
-			n.Free,
+			n.Available,
 		)
 	}
 	if d.doors.Load() != nil {
 		fmt.Fprintf(&b, "\n%s\n", d.doorLine())
 	}
 	b.WriteString("\n")
-	for _, m := range memberLines(ctx, d) {
+	for _, m := range nodeLines(ctx, d) {
 		fmt.Fprintln(&b, m)
 	}
 	b.WriteString("\n")
@@ -248,7 +248,7 @@ func soldValue(e view.Event) string {
 	return console.Minor(total, e.Spec.Currency)
 }
 
-// bar draws the shares of sold, held and free seats.
+// bar draws the shares of sold, held and available seats.
 func bar(n holdfast.Counts) string {
 	c := organizer.CountsOf(n, eventspec.Available{})
 	if c.Capacity == 0 {
@@ -259,8 +259,8 @@ func bar(n holdfast.Counts) string {
 	return strings.Repeat("█", sold) + strings.Repeat("▒", held) + strings.Repeat("·", barCells-sold-held)
 }
 
-// memberLines describes the state of each node in one line.
-func memberLines(ctx context.Context, d *demonstration) (lines []string) {
+// nodeLines describes the state of each node in one line.
+func nodeLines(ctx context.Context, d *demonstration) (lines []string) {
 	ctx, cancel := context.WithTimeout(ctx, frameInterval)
 	defer cancel()
 	status := clusterstatus.New(clusterstatus.Survey(ctx, d.client, d.cluster.Endpoints()))
@@ -268,7 +268,7 @@ func memberLines(ctx context.Context, d *demonstration) (lines []string) {
 		role := "down"
 		for _, s := range status.Shards {
 			for _, r := range s.Replicas {
-				if s.Shard == d.event.Shard && r.Member == m.Name {
+				if s.Shard == d.event.Shard && r.Node == m.Name {
 					role = fmt.Sprintf("%-9s  applied %8d", r.Role, r.Applied)
 				}
 			}

@@ -28,7 +28,7 @@ const (
 	// full load, or 20 s at half load.
 	requestsPerSeat = 20
 	seatsMin        = 300
-	// ballotCostFactor makes the venue of a ballot smaller: its mails are sent, and its winners have only seconds to pay.
+	// ballotCostFactor makes the venue of a ballot smaller: its emails are sent, and its winners have only seconds to pay.
 	ballotCostFactor = 3
 
 	// By default, the admission rate is chosen to admit all buyers within saleSeconds, but is at least demoRateMin per

@@ -23,6 +23,6 @@ func TestDefaultSizeFollowsTheMachine(t *testing.T) {
 		}
 	}
 	if rate, err := measureMachine(t.Context()); err != nil || rate <= 0 {
-		t.Errorf("the machine serves %v requests a second, %v", rate, err)
+		t.Errorf("the machine serves %v requests per second, %v", rate, err)
 	}
 }

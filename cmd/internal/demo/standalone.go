@@ -30,7 +30,7 @@ type shopOutput struct {
 
 type processOutput struct {
 	Name    string `json:"name"`
-	Role    string `json:"role"` // "member" or "frontend"
+	Role    string `json:"role"` // "node" or "frontend"
 	Address string `json:"address"`
 	PID     int    `json:"pid"`
 }
@@ -116,7 +116,7 @@ func (d *demonstration) describeShop() shopOutput {
 }
 
 func (d *demonstration) describeProcess(m *localcluster.Process) processOutput {
-	p := processOutput{Name: m.Name, Role: "member", Address: m.ClientAddress, PID: m.PID()}
+	p := processOutput{Name: m.Name, Role: "node", Address: m.ClientAddress, PID: m.PID()}
 	for i, f := range d.shop.Frontends {
 		if f == m {
 			p.Role = "frontend"

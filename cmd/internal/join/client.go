@@ -19,14 +19,14 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // Done reports whether Join has filled the folder.
 func Done(dir servedir.Dir) bool {
-	_, err := authority.Installed(dir.Identity(identity.Member))
+	_, err := ca.Installed(dir.Identity(identity.Member))
 	return dir.Has(servedir.Joined) && (err == nil || dir.Has(servedir.Node))
 }
 
@@ -36,7 +36,7 @@ var errImpostor = errors.New("its TLS certificate is not the one that the token 
 // Join uses up the token, and fills dir with what "holdfast serve" needs to become part of the shop. An empty name lets
 // the other side choose. It refuses a folder that has a shop or settings of its own.
 func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
-	for _, own := range []string{servedir.Node, servedir.Authority, servedir.Settings, servedir.Secrets} {
+	for _, own := range []string{servedir.Node, servedir.CA, servedir.Settings, servedir.Secrets} {
 		if dir.Has(own) && !dir.Has(servedir.Joined) {
 			return refuse(holdfast.Invalid, "%s exists, but a machine joins with an empty folder; nothing was changed",
 				dir.Path(own))
@@ -48,7 +48,7 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 	request := joinRequest{Secret: t.secret, Name: name, Keys: map[identity.Role][]byte{}}
 	keys := map[identity.Role]*ecdsa.PrivateKey{}
 	for _, role := range servedir.Roles(false) {
-		key, err := authority.NewKey()
+		key, err := ca.NewKey()
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 	}
 	// The membership comes first and the member's certificate last: after a crash in between, the folder neither starts
 	// nor founds a shop of its own, and can join again.
-	answer.Membership.Authority = t.Address
+	answer.Membership.CAAddress = t.Address
 	if err := dir.SaveMembership(answer.Membership); err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 		}
 	}
 	for _, role := range servedir.Roles(answer.Membership.NodeOnly) {
-		err := authority.Install(dir.Identity(role), answer.Trust, keys[role], answer.Certificates[role])
+		err := ca.Install(dir.Identity(role), answer.Trust, keys[role], answer.Certificates[role])
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 // Client is the side of a machine that has joined.
 type Client struct {
 	Dir      servedir.Dir
-	Address  string             // of the machine with the authority
+	Address  string             // of the machine with the CA
 	Self     *identity.Identity // this machine's certificate: as a member for Renew, and as an operator for Sandbox
 	NodeOnly bool
 }
@@ -114,12 +114,12 @@ func (c Client) transport() *http.Transport {
 		}}
 }
 
-// Renew fetches the authority's certificates and its list of revoked ones, and renews this machine's certificates that
+// Renew fetches the CA's certificates and its list of revoked ones, and renews this machine's certificates that
 // are due. The keys stay the same, so each renewal replaces one file, and a crash cannot lock the machine out.
 func (c Client) Renew(ctx context.Context) error {
 	installed := map[identity.Role]*x509.Certificate{}
 	for _, role := range servedir.Roles(c.NodeOnly) {
-		cert, err := authority.Installed(c.Dir.Identity(role))
+		cert, err := ca.Installed(c.Dir.Identity(role))
 		if err != nil {
 			return err
 		}
@@ -131,7 +131,7 @@ func (c Client) Renew(ctx context.Context) error {
 		return err
 	}
 	for role, cert := range installed {
-		if err := authority.Install(c.Dir.Identity(role), answer.Trust, nil, nil); err != nil {
+		if err := ca.Install(c.Dir.Identity(role), answer.Trust, nil, nil); err != nil {
 			return err
 		}
 		if answer.Trust.IsDue(cert) {
@@ -145,7 +145,7 @@ func (c Client) Renew(ctx context.Context) error {
 		return err
 	}
 	for role := range request.Due {
-		if err := authority.Install(c.Dir.Identity(role), answer.Trust, nil, answer.Certificates[role]); err != nil {
+		if err := ca.Install(c.Dir.Identity(role), answer.Trust, nil, answer.Certificates[role]); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func post(ctx context.Context, over *http.Transport, address, path string, reque
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+path, bytes.NewReader(body))
 	if err != nil {
-		return answer, refuse(holdfast.Invalid, "the address of the machine with the authority is malformed")
+		return answer, refuse(holdfast.Invalid, "the address of the machine with the CA is malformed")
 	}
 	res, err := over.RoundTrip(r)
 	if errors.Is(err, errImpostor) {

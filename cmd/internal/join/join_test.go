@@ -16,7 +16,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -44,7 +44,7 @@ func load(t *testing.T, dir string) *identity.Identity {
 
 func newDir(t *testing.T) servedir.Dir { return servedir.Dir(t.TempDir()) }
 
-// firstMachine serves a new authority, and returns its folder.
+// firstMachine serves a new CA, and returns its folder.
 func firstMachine(t *testing.T) servedir.Dir {
 	dir := newDir(t)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -117,7 +117,7 @@ func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
 	}
 }
 
-func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
+func TestJoinedMachinesFollowTheCA(t *testing.T) {
 	first := firstMachine(t)
 	dir := newDir(t)
 	ctx := t.Context()
@@ -131,15 +131,15 @@ func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
 	must(t, os.Chmod(filepath.Join(earliest, identity.KeyFile), 0o600))
 	c := Client{Dir: dir, Address: token.Address, Self: load(t, earliest), NodeOnly: true}
 	serial := func(role identity.Role) string {
-		cert, err := authority.Installed(dir.Identity(role))
+		cert, err := ca.Installed(dir.Identity(role))
 		must(t, err)
 		return cert.SerialNumber.Text(16)
 	}
-	ca, err := authority.Open(first.Path(servedir.Authority))
+	issuer, err := ca.Open(first.Path(servedir.CA))
 	must(t, err)
 	for step, due := range []bool{false, false, true} { // before a rotation, and after its first two steps
 		if step > 0 {
-			_, err = ca.Rotate()
+			_, err = issuer.Rotate()
 			must(t, err)
 		}
 		before := serial(identity.Member)
@@ -150,18 +150,18 @@ func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
 		load(t, dir.Identity(identity.Member))
 	}
 
-	member, err := authority.Installed(dir.Identity(identity.Member))
+	member, err := ca.Installed(dir.Identity(identity.Member))
 	must(t, err)
 	_, err = post(ctx, c.transport(), c.Address, "/renew",
-		renewRequest{Due: map[identity.Role][]byte{identity.Settlement: member.Raw}})
+		renewRequest{Due: map[identity.Role][]byte{identity.Payment: member.Raw}})
 	refused(t, err, holdfast.Denied, "has not issued")
 
 	// Revoking the renewed certificate also ends the earlier one, which has the same key.
-	must(t, ca.Revoke(serial(identity.Member)))
+	must(t, issuer.Revoke(serial(identity.Member)))
 	refused(t, c.Renew(ctx), holdfast.Denied, "revoked")
 }
 
-func TestATokenDoesNotWorkWithACopyOfTheAuthority(t *testing.T) {
+func TestATokenDoesNotWorkWithACopyOfTheCA(t *testing.T) {
 	first := firstMachine(t)
 	second := firstMachine(t)
 	token := newToken(t, second, time.Hour, false)

@@ -22,7 +22,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -34,14 +34,14 @@ type joinRequest struct {
 	Keys   map[identity.Role][]byte // public keys in PKIX form
 }
 
-// renewRequest is the body of POST /renew. Without Due, it only fetches the authority's files.
+// renewRequest is the body of POST /renew. Without Due, it only fetches the CA's files.
 type renewRequest struct {
 	Due map[identity.Role][]byte // certificates to renew
 }
 
 // response answers both requests. Certificates are in DER form.
 type response struct {
-	Trust        authority.Trust
+	Trust        ca.Trust
 	Certificates map[identity.Role][]byte
 	Membership   servedir.Membership // only for /join
 	Files        map[string][]byte   // only for /join; by their paths in the folder
@@ -52,11 +52,11 @@ const (
 	responseBytesMax = 32 << 20
 	connsMax         = 256
 	timeout          = 30 * time.Second
-	// certificatesMax limits the valid certificates of one machine, each of which is a file of the authority.
+	// certificatesMax limits the valid certificates of one machine, each of which is a file of the CA.
 	certificatesMax = 48
 )
 
-// Server is the side of the machine that has the authority. Fill in the exported fields, then call Serve.
+// Server is the side of the machine that has the CA. Fill in the exported fields, then call Serve.
 type Server struct {
 	Dir  servedir.Dir
 	Self *identity.Identity // the certificate of the machine's node, which knows the removed members
@@ -67,7 +67,7 @@ type Server struct {
 	Sandbox http.Handler // the payment sandbox of test mode, which all frontends share; may be nil
 	Log     *slog.Logger
 
-	mu sync.Mutex // one request at a time uses tokens and the authority
+	mu sync.Mutex // one request at a time uses tokens and the CA
 }
 
 // Serve answers on the listener until ctx ends, and closes it.
@@ -102,7 +102,7 @@ func (s *Server) only(role identity.Role, next http.Handler) http.Handler {
 	})
 }
 
-func handle[Q any](s *Server, answer func(*http.Request, *authority.Authority, Q) (response, error)) http.Handler {
+func handle[Q any](s *Server, answer func(*http.Request, *ca.CA, Q) (response, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var request Q
 		if json.NewDecoder(http.MaxBytesReader(w, r.Body, requestBytesMax)).Decode(&request) != nil {
@@ -112,12 +112,12 @@ func handle[Q any](s *Server, answer func(*http.Request, *authority.Authority, Q
 		out, err := func() (out response, err error) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			ca, err := authority.Open(s.Dir.Path(servedir.Authority))
+			issuer, err := ca.Open(s.Dir.Path(servedir.CA))
 			if err != nil {
 				return out, err
 			}
-			if out, err = answer(r, ca, request); err == nil {
-				out.Trust, err = ca.Trust()
+			if out, err = answer(r, issuer, request); err == nil {
+				out.Trust, err = issuer.Trust()
 			}
 			return out, err
 		}()
@@ -131,15 +131,15 @@ func handle[Q any](s *Server, answer func(*http.Request, *authority.Authority, Q
 			http.Error(w, refusal.Message, http.StatusBadRequest)
 		default:
 			s.Log.Error("a machine could not join or renew its certificates", "remote", r.RemoteAddr, "error", err)
-			http.Error(w, "the machine with the authority has failed: see its log", http.StatusInternalServerError)
+			http.Error(w, "the machine with the CA has failed: see its log", http.StatusInternalServerError)
 		}
 	})
 }
 
-func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (out response, err error) {
+func (s *Server) join(r *http.Request, issuer *ca.CA, q joinRequest) (out response, err error) {
 	file := grantPath(s.Dir, q.Secret)
 	g, ok := readGrant(file)
-	own, err := authority.Installed(s.Dir.Identity(identity.Member))
+	own, err := ca.Installed(s.Dir.Identity(identity.Member))
 	if err != nil {
 		return out, err
 	}
@@ -159,7 +159,7 @@ func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (
 	if err != nil {
 		return out, err
 	}
-	if m.Name, err = chooseName(ca, members, q.Name); err != nil {
+	if m.Name, err = chooseName(issuer, members, q.Name); err != nil {
 		return out, err
 	}
 	if out.Files, err = s.Files(g.NodeOnly); err != nil {
@@ -172,7 +172,7 @@ func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (
 	m.NodeOnly = g.NodeOnly
 	out.Certificates = map[identity.Role][]byte{}
 	for role, key := range keys {
-		cert, err := ca.ForMachine().Sign(role, m.Name, key, servedir.CertificateLife)
+		cert, err := issuer.ForMachine().Sign(role, m.Name, key, servedir.CertificateLife)
 		if err != nil {
 			return out, err
 		}
@@ -186,14 +186,14 @@ func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (
 var nodeName = regexp.MustCompile(fmt.Sprintf(`^[a-z0-9][a-z0-9.-]{0,%d}$`, holdfast.NameBytesMax-1))
 
 // chooseName returns the wanted name if no member and no certificate has it, or without a wish the first such of n2, n3…
-func chooseName(ca *authority.Authority, members []string, wanted string) (string, error) {
-	issued, err := ca.List()
+func chooseName(issuer *ca.CA, members []string, wanted string) (string, error) {
+	issued, err := issuer.List()
 	if err != nil {
 		return "", err
 	}
 	taken := func(name string) bool {
 		return slices.Contains(members, name) ||
-			slices.ContainsFunc(issued, func(c authority.Issued) bool { return path.Base(c.Name) == name })
+			slices.ContainsFunc(issued, func(c ca.Issued) bool { return path.Base(c.Name) == name })
 	}
 	for i := 2; wanted == ""; i++ {
 		if name := fmt.Sprint("n", i); !taken(name) {
@@ -209,21 +209,21 @@ func chooseName(ca *authority.Authority, members []string, wanted string) (strin
 	return wanted, nil
 }
 
-func (s *Server) renew(r *http.Request, ca *authority.Authority, q renewRequest) (out response, err error) {
+func (s *Server) renew(r *http.Request, issuer *ca.CA, q renewRequest) (out response, err error) {
 	caller := r.TLS.PeerCertificates[0]
 	name := path.Base(caller.URIs[0].Path)
 	// The handshake's list of revoked certificates can be a minute old, so check the caller again.
-	if err := ca.Check(identity.Member, name, caller); err != nil {
+	if err := issuer.Check(identity.Member, name, caller); err != nil {
 		return out, refuse(holdfast.Denied, "%v", err)
 	}
 	if len(q.Due) == 0 {
 		return out, nil
 	}
-	issued, err := ca.List()
+	issued, err := issuer.List()
 	if err != nil {
 		return out, err
 	}
-	if len(slices.DeleteFunc(issued, func(c authority.Issued) bool {
+	if len(slices.DeleteFunc(issued, func(c ca.Issued) bool {
 		return !strings.HasSuffix(c.Name, "/"+name) || time.Now().After(c.Expires)
 	})) >= certificatesMax {
 		return out, refuse(holdfast.Denied, "%s has renewed too often: check its clock", name)
@@ -232,7 +232,7 @@ func (s *Server) renew(r *http.Request, ca *authority.Authority, q renewRequest)
 	for role, der := range q.Due {
 		cert, err := x509.ParseCertificate(der)
 		if err == nil {
-			cert, err = ca.Renew(role, name, cert, servedir.CertificateLife)
+			cert, err = issuer.Renew(role, name, cert, servedir.CertificateLife)
 		}
 		if err != nil {
 			return out, refuse(holdfast.Denied, "%v", err)

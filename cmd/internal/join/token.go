@@ -1,6 +1,6 @@
 // Package join lets machines join the shop of "holdfast serve", and renews their certificates.
 //
-// The machine that has the authority serves HTTP over TLS on a port of its own. As with kubeadm, a token authenticates
+// The machine that has the CA serves HTTP over TLS on a port of its own. As with kubeadm, a token authenticates
 // both sides: it has a digest of that machine's public key, which the new machine checks before it sends anything, and a
 // secret that is accepted once. The answer has certificates for keys that the new machine has made, and the shop's
 // settings and secrets. From then on, the machine authenticates with its certificates.
@@ -24,7 +24,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -42,7 +42,7 @@ const (
 
 // Token lets one machine join.
 type Token struct {
-	Address string // of the machine with the authority
+	Address string // of the machine with the CA
 	digest  string // of that machine's public key
 	secret  string
 }
@@ -75,11 +75,11 @@ func digestOf(cert *x509.Certificate) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// grant is what the authority's machine keeps of a token, in a file that is named by the secret's digest.
+// grant is what the CA's machine keeps of a token, in a file that is named by the secret's digest.
 type grant struct {
 	Expires  time.Time `json:"expires_at"`
 	NodeOnly bool      `json:"node_only"`
-	// Machine is the digest of the key of the machine that printed the token. A copy of the authority's folder may have
+	// Machine is the digest of the key of the machine that printed the token. A copy of the CA's folder may have
 	// tokens that were used since, and they must not work again on the machine that takes over.
 	Machine string `json:"machine"`
 }
@@ -96,18 +96,18 @@ func readGrant(path string) (g grant, ok bool) {
 	return g, ok
 }
 
-// NewToken creates a token for the shop in dir, which must have the authority. A machine that joins with a nodeOnly
+// NewToken creates a token for the shop in dir, which must have the CA. A machine that joins with a nodeOnly
 // token runs no frontend, and gets none of the shop's secrets.
 func NewToken(dir servedir.Dir, expires time.Time, nodeOnly bool) (Token, error) {
 	state, err := dir.State()
 	if err != nil {
 		return Token{}, err
 	}
-	if !dir.Has(servedir.Authority) || state.JoinAddress == "" {
+	if !dir.Has(servedir.CA) || state.JoinAddress == "" {
 		return Token{}, refuse(holdfast.Invalid,
-			`%s has no authority: run this on the machine where "holdfast serve" was started first`, dir)
+			`%s has no CA: run this on the machine where "holdfast serve" was started first`, dir)
 	}
-	own, err := authority.Installed(dir.Identity(identity.Member))
+	own, err := ca.Installed(dir.Identity(identity.Member))
 	if err != nil {
 		return Token{}, err
 	}

@@ -27,8 +27,8 @@ import (
 func (a *app) backupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Copy the cluster to a folder or to S3, and restore it",
-		Long: `Copy the cluster to a folder or to S3, and restore it. LOCATION is a path, or s3://BUCKET/PREFIX with the parameters
+		Short: "Back up the cluster to a directory or S3, and restore it for disaster recovery",
+		Long: `Back up the cluster to a directory or S3, and restore it for disaster recovery. LOCATION is a path, or s3://BUCKET/PREFIX with the parameters
 ?endpoint=HOST:PORT&region=REGION, which default to AWS_ENDPOINT_URL and AWS_REGION. The keys for S3 come from AWS_ACCESS_KEY_ID and
 AWS_SECRET_ACCESS_KEY, or from the machine's role.`,
 	}
@@ -83,8 +83,8 @@ func (a *app) backupCreate() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create LOCATION --recipient RECIPIENT",
 		Short: "Back up the running cluster",
-		Long: `Back up the running cluster. The backup has everything that was acknowledged before, and the log since the backup before, so
-that "backup restore" can go back to any moment. It is read back and compared before the command reports success.
+		Long: `Back up the running cluster. The backup has everything that was acknowledged before, and the log since the previous backup, so
+that "backup restore" can restore to any point in time. It is read back and compared before the command reports success.
 
 With --every the command continues to run. Between the backups it copies the new log entries, keys and erasures every few
 seconds, so that a restore loses only those seconds. It names each old backup before it deletes it.`,
@@ -137,14 +137,14 @@ seconds, so that a restore loses only those seconds. It names each old backup be
 			return a.Print(backupsOutput{[]backup.Manifest{m}})
 		},
 	}
-	c.Flags().StringVar(&recipient, "recipient", "", "who can read the backup: printed by holdfast backup key")
+	c.Flags().StringVar(&recipient, "recipient", "", "public key that encrypts the backup, as printed by holdfast backup key")
 	c.Flags().StringVar(&personalRecipient, "personal-recipient", "",
-		"who can read the keys to names and addresses; without it they are not in the backup")
-	c.Flags().IntVar(&days, "personal-days", 7, "days after which the keys to names and addresses are deleted")
+		"public key that encrypts the personal data keys; without it they are not in the backup")
+	c.Flags().IntVar(&days, "personal-days", 7, "days after which personal data keys are deleted")
 	c.Flags().IntVar(&opts.KeepCount, "keep", 0, "number of backups to keep; 0: all")
-	c.Flags().DurationVar(&every, "every", 0, "continue to run, and repeat after this time")
+	c.Flags().DurationVar(&every, "every", 0, "keep running, and back up at this interval")
 	c.Flags().DurationVar(&copyEvery, "copy-every", backup.CopyEveryDefault,
-		"with --every: time between two copies of the new log entries")
+		"with --every: log shipping interval")
 	return c
 }
 
@@ -183,7 +183,7 @@ type backupsOutput struct {
 }
 
 func (o backupsOutput) Table(w io.Writer) {
-	console.Row(w, "BACKUP", "CLUSTER", "RESTORES TO ANY MOMENT FROM", "TO", "BYTES")
+	console.Row(w, "BACKUP", "CLUSTER", "EARLIEST RESTORE POINT", "TO", "BYTES")
 	for _, m := range o.Backups {
 		console.Row(w, m.Name, m.Cluster, m.Since.Format(time.DateTime), m.Until.Format(time.DateTime), m.Bytes())
 	}
@@ -229,7 +229,7 @@ func (a *app) verifyBackup(ctx context.Context, args []string, key string) error
 		out.Archives = append(out.Archives, one)
 	}
 	if secret == nil {
-		a.Progress("%s: the checksums are right; with --key the content is checked too", m.Name)
+		a.Progress("%s: the checksums match; with --key the content is checked too", m.Name)
 	}
 	return a.PrintCheck(out, out.OK, "the backup is damaged or violates an invariant")
 }
@@ -252,8 +252,8 @@ func (a *app) backupRestore() *cobra.Command {
 	var keyFile, personalKeyFile, at string
 	c := &cobra.Command{
 		Use:   "restore LOCATION [BACKUP] --key FILE --name NAME --data-dir DIR --listen-raft ADDRESS",
-		Short: "Create the data of a node from a backup",
-		Long: `Create the data of a node from the latest backup, the given one, or the one that has the moment --at, and from the log that
+		Short: "Restore a node's data from a backup",
+		Long: `Restore a node's data from the latest backup, the given one, or the one that has the moment --at, and from the log that
 was copied after it. DIR must be empty. The node continues the cluster as its only member.
 
 Run the command on the machine that has the keys, and copy DIR to the node: --name and --listen-raft are those of the node.
@@ -308,6 +308,6 @@ backup stay erased.`,
 	c.Flags().StringVar(&personalKeyFile, "personal-key", "",
 		"file with the key for names and addresses; without it they cannot be read after the restore")
 	c.Flags().StringVar(&at, "at", "",
-		"go back to this moment, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
+		"restore to this point in time, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
 	return c
 }

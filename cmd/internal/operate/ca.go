@@ -12,32 +12,32 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 func (a *app) caCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ca",
-		Short: "Issue certificates to nodes, frontends and operators",
-		Long: `Issue certificates to nodes, frontends and operators, from an authority in a folder: for development and small sites.
+		Short: "Issue mTLS certificates to nodes, frontends and operators",
+		Long: `Issue mTLS certificates to nodes, frontends and operators, from a CA in a folder: for development and small sites.
 Certificates of step-ca, cert-manager or SPIRE work as well; see docs/operating/security.md.`,
 	}
 	var dir string
 	c.PersistentFlags().StringVar(&dir, "dir", "ca",
-		"folder of the authority; keep it off the servers; with holdfast serve, that of its data folder")
+		"CA directory; keep it off the servers; with holdfast serve, that of its data folder")
 	c.AddCommand(a.caInit(&dir), a.caIssue(&dir), a.caList(&dir), a.caRevoke(&dir), a.caRotate(&dir))
 	for _, sub := range c.Commands() {
 		if sub.Name() != "init" {
-			sub.PreRun = func(cmd *cobra.Command, _ []string) { dir = a.authorityDir(cmd, dir) }
+			sub.PreRun = func(cmd *cobra.Command, _ []string) { dir = a.caDir(cmd, dir) }
 		}
 	}
 	return c
 }
 
-// authorityDir returns dir, the value of --dir, unless the command works on the data folder of "holdfast serve". A data folder
-// that the user has not named does not replace an authority in dir.
-func (a *app) authorityDir(cmd *cobra.Command, dir string) string {
+// caDir returns dir, the value of --dir, unless the command works on the data folder of "holdfast serve". A data folder
+// that the user has not named does not replace a CA in dir.
+func (a *app) caDir(cmd *cobra.Command, dir string) string {
 	if a.Served == nil || cmd.Flags().Changed("dir") {
 		return dir
 	}
@@ -45,17 +45,17 @@ func (a *app) authorityDir(cmd *cobra.Command, dir string) string {
 	if _, err := os.Stat(dir); err == nil && named == "" {
 		return dir
 	}
-	return cmp.Or(named, servedir.Default).Path(servedir.Authority)
+	return cmp.Or(named, servedir.Default).Path(servedir.CA)
 }
 
 // certificateOutput is one certificate, as "ca issue" and "ca list" print it.
 type certificateOutput struct {
-	Serial  string               `json:"serial"`
-	Name    string               `json:"name"`
-	Expires time.Time            `json:"expires_at"`
-	Revoked bool                 `json:"revoked"`
-	Key     authority.SigningKey `json:"signing_key"`
-	Dir     string               `json:"dir,omitempty"`
+	Serial  string        `json:"serial"`
+	Name    string        `json:"name"`
+	Expires time.Time     `json:"expires_at"`
+	Revoked bool          `json:"revoked"`
+	Key     ca.SigningKey `json:"signing_key"`
+	Dir     string        `json:"dir,omitempty"`
 }
 
 type certificateList struct {
@@ -73,11 +73,11 @@ func (a *app) caInit(dir *string) *cobra.Command {
 	var cluster string
 	c := &cobra.Command{
 		Use:     "init --cluster NAME",
-		Short:   "Create the authority of a cluster",
+		Short:   "Create a cluster's certificate authority (CA)",
 		Example: "  holdfast ca init --cluster tickets.example.org",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := authority.Create(*dir, cluster); err != nil {
+			if _, err := ca.Create(*dir, cluster); err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
 			a.Progress("created %s; next: holdfast ca issue member NAME", filepath.Join(*dir, identity.CAFile))
@@ -99,20 +99,20 @@ func (a *app) caIssue(dir *string) *cobra.Command {
 
   member      a node; NAME is the node's --name
   edge        a frontend for buyers, which delegates payments
-  settlement  a frontend with the payment provider's secret key
-  operator    the command line and automation: may do everything
+  payment     a frontend with the payment provider's secret key
+  operator    the command line and automation: full access
   monitor     Prometheus: may only read metrics
 
 Running programs read their folder again when it changes: to renew a certificate, issue it again and replace the files.`,
 		Example: "  holdfast ca issue member n1\n  holdfast ca issue operator anna --days 7",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ca, err := authority.Open(*dir)
+			issuer, err := ca.Open(*dir)
 			if err != nil {
 				return err
 			}
 			out = cmp.Or(out, filepath.Join(*dir, args[0]+"-"+args[1]))
-			cert, err := ca.Issue(identity.Role(args[0]), args[1], out, time.Duration(days)*24*time.Hour)
+			cert, err := issuer.Issue(identity.Role(args[0]), args[1], out, time.Duration(days)*24*time.Hour)
 			if err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
@@ -122,14 +122,14 @@ Running programs read their folder again when it changes: to renew a certificate
 						Serial:  cert.SerialNumber.Text(16),
 						Name:    cert.URIs[0].String(),
 						Expires: cert.NotAfter.UTC(),
-						Key:     authority.CurrentKey,
+						Key:     ca.CurrentKey,
 						Dir:     out,
 					},
 				},
 			})
 		},
 	}
-	c.Flags().StringVar(&out, "out", "", "folder to write; default: ROLE-NAME in the folder of the authority")
+	c.Flags().StringVar(&out, "out", "", "folder to write; default: ROLE-NAME in the CA directory")
 	c.Flags().IntVar(&days, "days", 90, "how long the certificate is valid")
 	return c
 }
@@ -140,11 +140,11 @@ func (a *app) caList(dir *string) *cobra.Command {
 		Short: "List the issued certificates",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			authority, err := authority.Open(*dir)
+			issuer, err := ca.Open(*dir)
 			if err != nil {
 				return err
 			}
-			issued, err := authority.List()
+			issued, err := issuer.List()
 			if err != nil {
 				return err
 			}
@@ -167,16 +167,16 @@ func (a *app) caRevoke(dir *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke SERIAL",
 		Short: "Revoke a certificate",
-		Long: `Revoke a certificate, and all others for the same key. Copy the file revoked.crl from the folder of the authority into
+		Long: `Revoke a certificate, and all others for the same key. Copy the file revoked.crl from the CA directory into
 the --identity folder of every program: within two seconds, each closes the connections of the revoked program and accepts
 no new ones.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			authority, err := authority.Open(*dir)
+			issuer, err := ca.Open(*dir)
 			if err != nil {
 				return err
 			}
-			issued, err := authority.List()
+			issued, err := issuer.List()
 			if err != nil {
 				return err
 			}
@@ -186,7 +186,7 @@ no new ones.`,
 						c.Name, c.Expires.Format(time.DateOnly))
 				}
 			}
-			if err := authority.Revoke(args[0]); err != nil {
+			if err := issuer.Revoke(args[0]); err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
 			a.Progress("revoked; now copy %s to the --identity folder of every program",
@@ -200,17 +200,17 @@ func (a *app) caRotate(dir *string) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use:   "rotate",
-		Short: "Replace the key of the authority, in three steps",
-		Long: `Replace the key of the authority, in three steps. Each call does the next step, and says what every program needs before
-the call after it. Sales go on meanwhile. The third step deletes the old key, and is refused while a program has a valid
+		Short: "Rotate the CA key in three steps",
+		Long: `Rotate the CA key in three steps. Each call does the next step, and says what every program needs before
+the call after it. Sales are not interrupted. The third step deletes the old key, and is refused while a program has a valid
 certificate of that key only.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			authority, err := authority.Open(*dir)
+			issuer, err := ca.Open(*dir)
 			if err != nil {
 				return err
 			}
-			stranded, err := authority.Stranded()
+			stranded, err := issuer.Stranded()
 			if err != nil {
 				return err
 			}
@@ -220,7 +220,7 @@ certificate of that key only.`,
 			} else if names != "" {
 				a.Progress("locking out %s", names)
 			}
-			step, err := authority.Rotate()
+			step, err := issuer.Rotate()
 			if err != nil {
 				return err
 			}
@@ -233,6 +233,6 @@ certificate of that key only.`,
 			return nil
 		},
 	}
-	c.Flags().BoolVar(&yes, "yes", false, "delete the old key although programs have no certificate of the new one")
+	c.Flags().BoolVar(&yes, "yes", false, "delete the old key even if some certificates have not been reissued")
 	return c
 }

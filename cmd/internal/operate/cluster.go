@@ -17,9 +17,9 @@ import (
 func (a *app) clusterCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cluster",
-		Short: "Show the state of a cluster, change its members, move leadership, add shards",
+		Short: "Show the state of a cluster, change its members, transfer leadership, add shards",
 	}
-	c.AddCommand(a.clusterStatus(), a.clusterHealth(), a.clusterVerify(), a.clusterTransfer(), a.clusterMembers(),
+	c.AddCommand(a.clusterStatus(), a.clusterHealth(), a.clusterVerify(), a.clusterTransferLeadership(), a.clusterMembers(),
 		a.clusterShards())
 	c.AddCommand(a.clusterToken(), a.clusterTop(), a.clusterUpgrade())
 	return c
@@ -52,7 +52,7 @@ func (a *app) clusterHealth() *cobra.Command {
 		Use:   "health",
 		Short: "Check whether the cluster is healthy, and how many nodes can fail",
 		Long: `Check whether the cluster is healthy, and how many nodes can fail before it stops selling. Exit code 0: healthy; 3: it
-sells, but has problems; 6: a shard has no leader, so it does not sell. One node is healthy if it was started to be
+is selling, but degraded; 6: a shard has no leader, so it does not sell. One node is healthy if it was started to be
 alone: by "holdfast serve", or with --bootstrap-expect 1.`,
 		Example: `  holdfast cluster health -o json`,
 		Args:    cobra.NoArgs,
@@ -92,17 +92,17 @@ hashes differ, or a node did not answer.`,
 	}
 }
 
-func (a *app) clusterTransfer() *cobra.Command {
+func (a *app) clusterTransferLeadership() *cobra.Command {
 	var shard uint16
 	var to string
 	c := &cobra.Command{
-		Use:   "transfer --shard N --to NAME",
+		Use:   "transfer-leadership --shard N --to NAME",
 		Short: "Transfer leadership of a shard to another node",
-		Long: `Transfer leadership of a shard to another node, which must be a voter and reachable. Claims wait for some milliseconds.
+		Long: `Transfer leadership of a shard to another node, which must be a voter and reachable. Claims wait for a few milliseconds.
 Each shard has a preferred node and moves back to it after ten seconds if that node is healthy: to keep a node from
 leading, stop it. Shard 0 is the event directory.`,
-		Example: `  holdfast cluster transfer --shard 1 --to n2
-  holdfast cluster transfer --shard 0 --to n3 -o json`,
+		Example: `  holdfast cluster transfer-leadership --shard 1 --to n2
+  holdfast cluster transfer-leadership --shard 0 --to n3 -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, flag := range []string{"shard", "to"} {
@@ -118,7 +118,7 @@ leading, stop it. Shard 0 is the event directory.`,
 			if err := admin.Of(c).TransferLeadership(cmd.Context(), holdfast.ShardID(shard), to); err != nil {
 				return err
 			}
-			return a.Print(transferOutput{
+			return a.Print(leadershipTransferOutput{
 				Shard:  holdfast.ShardID(shard),
 				Leader: to,
 				TookMs: time.Since(began).Milliseconds(),
@@ -130,24 +130,24 @@ leading, stop it. Shard 0 is the event directory.`,
 	return c
 }
 
-type transferOutput struct {
+type leadershipTransferOutput struct {
 	Shard  holdfast.ShardID `json:"shard"`
 	Leader string           `json:"leader"`
 	TookMs int64            `json:"took_ms"`
 }
 
-func (o transferOutput) Table(w io.Writer) {
-	fmt.Fprintf(w, "%s leads shard %s; the transfer took %d ms\n", o.Leader, o.Shard, o.TookMs)
+func (o leadershipTransferOutput) Table(w io.Writer) {
+	fmt.Fprintf(w, "%s leads shard %s; the leadership transfer took %d ms\n", o.Leader, o.Shard, o.TookMs)
 }
 
 func (a *app) clusterShards() *cobra.Command {
 	c := &cobra.Command{Use: "shards", Short: "Add shards to a running cluster"}
 	c.AddCommand(&cobra.Command{
 		Use:   "add",
-		Short: "Add a shard to the cluster, also during a sale",
-		Long: `Add a shard to the cluster, also during a sale. Each shard sells its events independently of the others, with a leader of its
-own. New events are created on the shard with the fewest events; event move moves an existing one. A shard cannot be
-removed. All members must run the same version.`,
+		Short: "Add a shard to the cluster, even during a sale",
+		Long: `Add a shard to the cluster, even during a sale. Each shard sells its events independently of the others, with a leader of its
+own. New events are created on the shard with the fewest events; event migrate migrates an existing one. A shard cannot be
+removed. All nodes must run the same version.`,
 		Example: `  holdfast cluster shards add -o json`,
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {

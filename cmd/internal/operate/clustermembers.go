@@ -17,9 +17,9 @@ import (
 func (a *app) clusterMembers() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members",
-		Short: "Show and change the members of a cluster, also during a sale",
-		Long: `Show and change the members of a cluster, also during a sale. A member is a voter or a learner in every shard. Learners
-receive everything, but do not count for the majority. A change after which a shard could not sell is refused.
+		Short: "Show and change the members of a cluster, even during a sale",
+		Long: `Show and change the members of a cluster, even during a sale. A member is a voter or a learner in every shard. Learners
+receive everything, but do not count for the quorum. A change after which a shard could not sell is refused.
 
 NAME is a member's name, or its id from "members list". A name that fits two members is refused.`,
 	}
@@ -31,7 +31,7 @@ NAME is a member's name, or its id from "members list". A name that fits two mem
 func (a *app) membersList() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "List the members, with their part in the shards",
+		Short: "List the members, with their Raft role in each shard",
 		Args:  cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 			return a.Print(clusterstatus.MembersOf(a.status(cmd, c)))
@@ -62,7 +62,7 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 		err = nil
 		if len(status.Shards) == 0 {
 			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members",
-				Message: "no member answers; nothing was changed: try again"}
+				Message: "no node answers; nothing was changed: try again"}
 			if unreachable := status.CheckReachable(); unreachable != nil {
 				err = unreachable
 			}
@@ -87,7 +87,7 @@ func (a *app) membersPromote() *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
 		Use:   "promote NAME",
-		Short: "Wait until a learner has caught up, and make it a voter",
+		Short: "Wait until a learner has caught up, and promote it to voter",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			m, err := a.findMember(cmd, c, args[0], answers) // unlike "add", this does not wait for an unknown name
@@ -104,7 +104,7 @@ func (a *app) membersPromote() *cobra.Command {
 func (a *app) membersDemote() *cobra.Command {
 	return &cobra.Command{
 		Use:   "demote NAME",
-		Short: "Make a voter a learner",
+		Short: "Demote a voter to learner",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			m, err := a.findMember(cmd, c, args[0], votes)
@@ -124,8 +124,8 @@ func (a *app) membersAdd() *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Wait until a new node has caught up, and make it a voter",
-		Long: `Wait until a new node has caught up, and make it a voter. First start the node with an empty data folder, with the addresses
+		Short: "Wait until a new node has caught up, and promote it to voter",
+		Long: `Wait until a new node has caught up, and promote it to voter. First start the node with an empty data folder, with the addresses
 of the other nodes in --peers, and without --bootstrap-expect.`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
@@ -173,8 +173,8 @@ func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID 
 func (a *app) membersRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove NAME",
-		Short: "Remove a member, which can be dead",
-		Long: `Remove a member, which can be dead. Its certificate ends, and with "holdfast serve" all those of its machine, unless another
+		Short: "Remove a member, even a dead one",
+		Long: `Remove a member, even a dead one. Its certificate is revoked, and with "holdfast serve" all those of its machine, unless another
 member has the same name; then give the id from "members list". A running member is told to stay out: then stop it. In a
 cluster without certificates, a dead one must not come back with its data folder, or it is a learner again.`,
 		Args: cobra.ExactArgs(1),
@@ -202,7 +202,7 @@ func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus
 	removal := holdfast.Removal{Name: m.Name, AtMs: time.Now().UnixMilli()}
 	if endsCertificates && a.Identity.EndsWith(removal) {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "cluster members", Field: "name",
-			Message: "this command uses a certificate of " + m.Name + ", which the removal ends; nothing was changed: " +
+			Message: "this command uses a certificate of " + m.Name + ", which the removal revokes; nothing was changed: " +
 				"run it on another machine"}
 	}
 	a.Progress("removing %s", m)
@@ -221,7 +221,7 @@ func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus
 		if err := admin.Of(c).EndCertificates(ctx, removal); err != nil {
 			return err
 		}
-		a.Progress("the certificates of %s have ended", m.Name)
+		a.Progress("the certificates of %s are revoked", m.Name)
 	}
 	if err := admin.Of(c).ChangeMember(ctx, admin.Remove, m.ID); err != nil {
 		return err
@@ -234,7 +234,7 @@ func (a *app) membersReplace() *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
 		Use:   "replace NAME [NEW]",
-		Short: "Replace a dead member by a new node, or by itself with an empty disk",
+		Short: "Replace a dead member with a new or wiped node",
 		Long: `Replace a dead member by the node NEW, or without NEW by the node that was started in its place with the same name and an
 empty data folder. The command waits until the new node has caught up, makes it a voter, and removes the dead member.`,
 		Example: `  holdfast cluster members replace n2
@@ -250,7 +250,7 @@ empty data folder. The command waits until the new node has caught up, makes it 
 					Kind:    holdfast.Invalid,
 					Op:      "replace",
 					Field:   "name",
-					Message: dead.Name + " is no dead voter; nothing was changed: see holdfast cluster members list",
+					Message: dead.Name + " is not a dead voter; nothing was changed: see holdfast cluster members list",
 				}
 			}
 			if err := a.awaitPromotion(cmd, c, args[len(args)-1], dead.ID, timeout); err != nil {

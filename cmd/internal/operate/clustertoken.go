@@ -26,9 +26,9 @@ func (a *app) clusterToken() *cobra.Command {
 	var nodeOnly bool
 	c := &cobra.Command{
 		Use:   "token",
-		Short: "Print a token with which one more machine joins holdfast serve",
-		Long: `Print a token with which one more machine joins "holdfast serve". Run it on the first machine. The token works once, and
-gives its holder the shop's secrets: pass it on like a password. See docs/operating/growing.md.`,
+		Short: "Print a join token that adds a machine to holdfast serve",
+		Long: `Print a join token that adds a machine to "holdfast serve". Run it on the first machine. The token works once, and
+gives its holder the shop's secrets: treat it like a password. See docs/operating/growing.md.`,
 		Example: `  holdfast cluster token
   holdfast cluster token --node-only --valid 1h`,
 		Args: cobra.NoArgs,

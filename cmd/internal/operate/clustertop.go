@@ -16,12 +16,12 @@ func (a *app) clusterTop() *cobra.Command {
 	var count uint
 	c := &cobra.Command{
 		Use:     "top",
-		Short:   "Show what each shard does, every second",
+		Short:   "Show live activity per shard",
 		Example: "  holdfast cluster top\n  holdfast cluster top --count 1 -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if interval < 100*time.Millisecond {
-				return console.Usage(cmd, "--interval is at least 100ms, not %v", interval)
+				return console.Usage(cmd, "--interval must be at least 100ms, not %v", interval)
 			}
 			c, err := a.Connect()
 			if err != nil {
@@ -44,7 +44,7 @@ func (a *app) clusterTop() *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().DurationVar(&interval, "interval", time.Second, "time between two updates")
+	c.Flags().DurationVar(&interval, "interval", time.Second, "refresh interval")
 	c.Flags().UintVar(&count, "count", 0, "number of updates; 0: until Ctrl-C")
 	return c
 }

@@ -16,16 +16,16 @@ func (a *app) clusterUpgrade() *cobra.Command {
 		}
 		return a.Print(clusterstatus.NewUpgrade(members))
 	}
-	c := &cobra.Command{Use: "upgrade", Short: "Follow and finish an upgrade to a new build"}
+	c := &cobra.Command{Use: "upgrade", Short: "Monitor and finalize a rolling upgrade"}
 	c.AddCommand(&cobra.Command{
 		Use:   "status",
-		Short: "Show the members' builds, the cluster version, and the next step",
+		Short: "Show the nodes' builds, the cluster version, and the next step",
 		Args:  cobra.NoArgs,
 		RunE:  a.WithClient(show),
 	}, &cobra.Command{
 		Use:   "finalize",
-		Short: "Turn on what the new build adds; afterwards there is no rollback",
-		Long: `Turn on what the new build adds, by raising the cluster version. It is refused unless all members answer and run the new
+		Short: "Enable the new build's features; afterwards there is no rollback",
+		Long: `Enable the new build's features, by raising the cluster version. It is refused unless all nodes answer and run the new
 build. Upgrade the frontends first. Afterwards earlier builds cannot use the data; see docs/operating/upgrades.md.`,
 		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {

@@ -15,13 +15,13 @@ func (a *app) debugCommand() *cobra.Command {
 		Use:   "bundle FILE",
 		Short: "Save status, metrics, logs and profiles of all processes in a zip file",
 		Long: `Save status, metrics, recent logs and profiles of all processes in a new zip file, for a bug report. It works without a
-leader. Nodes are found by themselves, and need --listen-admin. The file has no keys, no environment, no data folder and
+leader. Nodes are discovered automatically, and need --listen-admin. The file has no keys, no environment, no data folder and
 no buyers' names; it has host names and the ids of events, holds and payments.`,
 		Example: `  holdfast debug bundle incident.zip --frontends 10.0.0.7:7500,10.0.0.8:7500`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if cfg.CPUSeconds < 0 || cfg.CPUSeconds > 60 {
-				return console.Usage(cmd, "--cpu-seconds is between 0 and 60, not %d", cfg.CPUSeconds)
+				return console.Usage(cmd, "--cpu-seconds must be between 0 and 60, not %d", cfg.CPUSeconds)
 			}
 			if cfg.Client, err = a.Connect(); err != nil {
 				return err
@@ -41,7 +41,7 @@ no buyers' names; it has host names and the ids of events, holds and payments.`,
 	}
 	c.Flags().StringSliceVar(&cfg.Frontends, "frontends", nil, "the --listen-admin addresses of the frontends")
 	c.Flags().IntVar(&cfg.CPUSeconds, "cpu-seconds", 5, "length of the CPU profiles; 0: none")
-	debug := &cobra.Command{Use: "debug", Short: "Collect what is needed to understand a fault"}
+	debug := &cobra.Command{Use: "debug", Short: "Collect diagnostics"}
 	debug.AddCommand(c)
 	return debug
 }

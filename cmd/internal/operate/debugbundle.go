@@ -62,7 +62,7 @@ func writeBundle(ctx context.Context, w io.Writer, cfg bundleConfig) (r bundleRe
 	status := clusterstatus.New(members)
 	targets := map[string]string{}
 	for i, m := range members {
-		name := "node-" + status.Members[i].Name
+		name := "node-" + status.Nodes[i].Name
 		address := m.Status.GetAdminAddress()
 		if address != "" {
 			targets[name] = address

@@ -16,10 +16,10 @@ func (a *app) eventOffload() *cobra.Command {
 		Use:     "offload EVENT",
 		Aliases: []string{"archive"},
 		Short:   "Move a finished event from the nodes' memory to their disks now",
-		Long: `Move a finished event from the nodes' memory to their disks now. Nodes do this by themselves some time after the
+		Long: `Move a finished event from the nodes' memory to their disks now. Nodes do this automatically some time after the
 event's end: see --offload-after of "node run". Its orders can still be found, reported, refunded and erased.
 
-The event must be over or cancelled, or have no date and a closed sale. It must have no pending capture, refund or mail,
+The event must be over or cancelled, or have no date and a closed sale. It must have no pending capture, refund or email,
 and no open dispute. Other events of its shard pause for a moment, so do not run this during a large sale.`,
 		Example: "  holdfast event offload hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),

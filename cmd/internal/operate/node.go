@@ -21,7 +21,7 @@ func (a *app) nodeDrain() *cobra.Command {
 	var end bool
 	c := &cobra.Command{
 		Use:   "drain NAME",
-		Short: "Make a node lead no shard, so that it can be stopped without a pause in sales",
+		Short: "Transfer all leadership away from a node, so that it can stop without downtime",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			m, err := a.findMember(cmd, c, args[0], answers)
@@ -40,8 +40,8 @@ func (a *app) nodeRecover() *cobra.Command {
 	var acceptLoss bool
 	c := &cobra.Command{
 		Use:   "recover --name NAME --data-dir DIR --listen-raft ADDRESS --peers LIST --accept-loss",
-		Short: "Continue with one node after the majority was lost for good",
-		Long: `Continue with one node after the majority was lost for good: this node becomes the only member of its cluster.
+		Short: "Disaster recovery from one node after permanent loss of quorum",
+		Long: `Disaster recovery from one node after permanent loss of quorum: this node becomes the only member of its cluster.
 
 Every hold, sale and refund that the lost nodes acknowledged and this node had not received is lost. Stop all other nodes
 first, and choose the one with the highest log index: without --accept-loss the command prints it and changes nothing.
@@ -70,7 +70,7 @@ add" for each.`,
 	addOfflineFlags(c, &cfg)
 	c.Flags().IntVar(&cfg.Shards, "shards", 1, "number of shards with which the cluster was created")
 	c.Flags().BoolVar(&acceptLoss, "accept-loss", false,
-		"do it; without this flag the command only shows what this node has")
+		"accept the data loss and recover; without this flag it is a dry run")
 	return c
 }
 
@@ -79,7 +79,7 @@ func addOfflineFlags(c *cobra.Command, f *node.Config) {
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	c.Flags().StringVar(&f.Name, "name", host, "name of the node")
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
-	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
+	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "Raft address; must be reachable by the other nodes")
 	c.Flags().StringSliceVar(&f.Peers, "peers", nil,
 		"Raft addresses of all nodes; the command changes nothing while one of them answers")
 }

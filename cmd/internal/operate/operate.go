@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 )
 
-// app builds each command with a method, such as eventMove.
+// app builds each command with a method, such as eventMigrate.
 type app struct{ *cli.App }
 
 // AddCommands adds the operators' commands to root. Some join a group of the servers' or the organizers' commands,
@@ -21,7 +21,7 @@ func AddCommands(root *cobra.Command, shared *cli.App) {
 		a.personCommand())
 	organize.Group(root, "node").AddCommand(a.nodeDrain(), a.nodeRecover())
 	organize.Group(root, "payments").AddCommand(payments.Commands(shared)...)
-	organize.Group(root, "event").AddCommand(a.eventMove(), a.eventOffload())
+	organize.Group(root, "event").AddCommand(a.eventMigrate(), a.eventOffload())
 	organize.Group(root, "organization").AddCommand(a.organizationSet())
 	organize.Group(root, "queue").AddCommand(a.queueDraw())
 	organize.Group(root, "user").AddCommand(a.userLink())

@@ -19,7 +19,7 @@ func (a *app) organizationSet() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "set ORGANIZATION",
 		Short: "Change quotas, or the payment accounts that the organization's users may name",
-		Long: `Change quotas, or the payment accounts that the organization's users may name in an event. What no flag names stays as
+		Long: `Change quotas, or the payment accounts that the organization's users may name in an event. Anything omitted stays as
 it is. A quota below what is used takes nothing away: it only refuses more. --rehearsal-visitors 0 forbids
 rehearsals. See docs/operating/security.md.`,
 		Example: "  holdfast organization set acme --payment-accounts acct_1Abc --seats 5000000",

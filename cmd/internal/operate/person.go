@@ -28,7 +28,7 @@ func (a *app) personCommand() *cobra.Command {
 	return c
 }
 
-// eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
+// eraseFlags select whose data to erase. Exactly one of email, abandoned, all or a list of orders must be given.
 type eraseFlags struct {
 	mail, abandoned, all, yes    bool
 	organization, masterKeysFile string
@@ -39,18 +39,18 @@ func (a *app) personErase() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase [EVENT] [ORDER...]",
 		Short: "Erase buyers' names and addresses for good",
-		Long: `Erase buyers' names and addresses for good, by destroying the keys that decrypt them on all nodes. The data is then
+		Long: `Erase buyers' names and addresses permanently, by destroying the keys that decrypt them on all nodes. The data is then
 unreadable in logs, snapshots and backups too. Orders, seats and payments do not change. An ORDER stands also for the orders
 that exchanges and add-ons have linked to it.
 
-With --mail and without EVENT, it erases the address in all events: in orders, tickets that were passed on to it, open
+With --email and without EVENT, it erases the address in all events: in orders, tickets that were transferred to it, open
 holds, waitlists and ballots. Of the offloaded events, it opens only those that have the address.
 
 Exit code 3: not all nodes have confirmed yet; the output names them. They receive the erasure from the other nodes when
 they are back. Run the same command again to check.`,
 		Example: `  holdfast person erase concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
-  echo anna@example.org | holdfast person erase concert --mail --master-keys-file keys
-  echo anna@example.org | holdfast person erase --mail --organization acme --master-keys-file keys
+  echo anna@example.org | holdfast person erase concert --email --master-keys-file keys
+  echo anna@example.org | holdfast person erase --email --organization acme --master-keys-file keys
   holdfast person erase concert --abandoned`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -75,7 +75,7 @@ they are back. Run the same command again to check.`,
 					return err
 				}
 				if !e.Over {
-					return console.Usage(cmd, "the event is not over, and its buyers would get no more mails; this "+
+					return console.Usage(cmd, "the event is not over, and its buyers would get no more emails; this "+
 						"destroys %s and cannot be undone: add --yes", what)
 				}
 			}
@@ -83,13 +83,13 @@ they are back. Run the same command again to check.`,
 			return a.erase(cmd.Context(), c, f, holds)
 		},
 	}
-	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
-	c.Flags().StringVar(&f.organization, "organization", "", "with --mail and no event: only in the events of this organization")
+	c.Flags().BoolVar(&f.mail, "email", false, "all orders of the email address on standard input")
+	c.Flags().StringVar(&f.organization, "organization", "", "with --email and no event: only in the events of this organization")
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
-	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: although the event is not over")
+	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: even if the event is not over")
 	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
-		"file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+		"file with the master keys, for --email; also from "+cli.MasterKeysEnv)
 	return c
 }
 
@@ -110,7 +110,7 @@ func (f eraseFlags) readAddress(cmd *cobra.Command, c *client.Client) (*person.V
 // eraseEverywhere erases an address in all events.
 func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 	if !f.mail || f.abandoned || f.all {
-		return console.Usage(cmd, "name an event; only --mail works without one")
+		return console.Usage(cmd, "name an event; only --email works without one")
 	}
 	return a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 		ctx := cmd.Context()
@@ -141,13 +141,13 @@ func (f eraseFlags) find(
 	ctx := cmd.Context()
 	switch {
 	case selectors != 1:
-		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --mail, --abandoned, --all")
+		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --email, --abandoned, --all")
 	case f.mail:
 		vault, mail, err := f.readAddress(cmd, c)
 		if err != nil {
 			return nil, err
 		}
-		if holds, err = vault.FindByMail(ctx, c, event, mail); err != nil {
+		if holds, err = vault.FindByEmail(ctx, c, event, mail); err != nil {
 			return nil, err
 		}
 	case f.abandoned:
@@ -198,7 +198,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found p
 		Holds:    len(holds),
 		Orders:   []string{},
 		Complete: true,
-		Members:  []erasedMember{},
+		Nodes:    []erasedNode{},
 	}
 	for batch := range slices.Chunk(holds, person.ErasuresPerCallMax) {
 		erasure, err := person.StoreOf(c).ErasePersons(ctx, batch)
@@ -253,13 +253,13 @@ type erasedOutput struct {
 	Holds int    `json:"holds"`
 	// Orders has one order id for each hold whose personal data was erased. Holds that were never sold are included,
 	// under the id that their order would have had.
-	Orders   []string       `json:"orders"`
-	Complete bool           `json:"complete"`
-	Members  []erasedMember `json:"members"`
+	Orders   []string     `json:"orders"`
+	Complete bool         `json:"complete"`
+	Nodes    []erasedNode `json:"nodes"`
 }
 
-type erasedMember struct {
-	Member    string `json:"member"`
+type erasedNode struct {
+	Node      string `json:"node"`
 	Address   string `json:"address"`
 	Confirmed bool   `json:"confirmed"`
 	Error     string `json:"error,omitempty"`
@@ -269,12 +269,12 @@ type erasedMember struct {
 // the erasure of every batch.
 func (o *erasedOutput) addBatch(erasure person.Erasure) {
 	for i, m := range erasure.Members {
-		if i == len(o.Members) {
-			o.Members = append(o.Members, erasedMember{Member: m.Name, Address: m.Address, Confirmed: true})
+		if i == len(o.Nodes) {
+			o.Nodes = append(o.Nodes, erasedNode{Node: m.Name, Address: m.Address, Confirmed: true})
 		}
 		if m.Err != nil {
-			o.Members[i].Confirmed = false
-			o.Members[i].Error = m.Err.Error()
+			o.Nodes[i].Confirmed = false
+			o.Nodes[i].Error = m.Err.Error()
 		}
 	}
 }
@@ -283,8 +283,8 @@ func (o erasedOutput) Table(w io.Writer) {
 	console.Row(w, "event", o.Event)
 	console.Row(w, "holds", o.Holds)
 	console.Row(w, "complete", console.YesNo(o.Complete))
-	for _, m := range o.Members {
-		console.Row(w, "member "+m.Member, m.Address, erasureStatus(m.Confirmed, m.Error))
+	for _, m := range o.Nodes {
+		console.Row(w, "node "+m.Node, m.Address, erasureStatus(m.Confirmed, m.Error))
 	}
 }
 
@@ -307,10 +307,10 @@ a node that still differs after that is not reachable for the others. Exit code 
 			if err != nil {
 				return err
 			}
-			out := personKeysOutput{Agree: true, Members: []personKeysMember{}}
+			out := personKeysOutput{Agree: true, Nodes: []personKeysNode{}}
 			for _, m := range all {
-				one := personKeysMember{
-					Member:  m.Name,
+				one := personKeysNode{
+					Node:    m.Name,
 					Address: m.Address,
 					Keys:    m.Keys,
 					Erased:  m.Erased,
@@ -320,7 +320,7 @@ a node that still differs after that is not reachable for the others. Exit code 
 					one.Error = m.Err.Error()
 					one.Digest = ""
 				}
-				out.Members = append(out.Members, one)
+				out.Nodes = append(out.Nodes, one)
 				out.Agree = out.Agree && m.Err == nil && m.Digest == all[0].Digest
 			}
 			return a.PrintCheck(out, out.Agree, "the nodes do not have the same keys")
@@ -329,12 +329,12 @@ a node that still differs after that is not reachable for the others. Exit code 
 }
 
 type personKeysOutput struct {
-	Agree   bool               `json:"agree"`
-	Members []personKeysMember `json:"members"`
+	Agree bool             `json:"agree"`
+	Nodes []personKeysNode `json:"nodes"`
 }
 
-type personKeysMember struct {
-	Member  string `json:"member"`
+type personKeysNode struct {
+	Node    string `json:"node"`
 	Address string `json:"address"`
 	Keys    int    `json:"keys"`
 	Erased  int    `json:"erased"`
@@ -343,13 +343,13 @@ type personKeysMember struct {
 }
 
 func (o personKeysOutput) Table(w io.Writer) {
-	console.Row(w, "MEMBER", "ADDRESS", "KEYS", "ERASED", "DIGEST")
-	for _, m := range o.Members {
+	console.Row(w, "NODE", "ADDRESS", "KEYS", "ERASED", "DIGEST")
+	for _, m := range o.Nodes {
 		if m.Error != "" {
-			console.Row(w, m.Member, m.Address, "", "", m.Error)
+			console.Row(w, m.Node, m.Address, "", "", m.Error)
 			continue
 		}
-		console.Row(w, m.Member, m.Address, m.Keys, m.Erased, m.Digest)
+		console.Row(w, m.Node, m.Address, m.Keys, m.Erased, m.Digest)
 	}
 	console.Row(w, "agree", console.YesNo(o.Agree))
 }

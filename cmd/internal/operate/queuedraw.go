@@ -16,7 +16,7 @@ func (a *app) queueDraw() *cobra.Command {
 		Use:   "draw EVENT",
 		Short: "Draw the order of a queue without a draw time in its event file",
 		Long: `Draw the order of a queue without a draw time in its event file. All buyers who have joined take part. When the event
-file has a draw time, the draw happens by itself. When it has a random beacon, a frontend submits the beacon's value, and
+file has a draw time, the draw runs automatically. When it has a random beacon, a frontend submits the beacon's value, and
 this command works only after the fallback time.`,
 		Example: "  holdfast queue draw harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),

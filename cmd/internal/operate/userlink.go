@@ -24,12 +24,12 @@ func (a *app) userLink() *cobra.Command {
 	var secretFile string
 	var life time.Duration
 	c := &cobra.Command{
-		Use:   "link [URL] [MAIL]",
+		Use:   "link [URL] [EMAIL]",
 		Short: "Print a link that signs a user in to the dashboard",
-		Long: `Print a link that signs a user in to the dashboard of the frontend at URL. Use it on a site that has neither a mail
+		Long: `Print a link that signs a user in to the dashboard of the frontend at URL. Use it on a site that has neither an email
 server nor a sign-in provider. Until it expires, the link is as good as a password. The user needs a role: see user set.
 In a cluster with certificates, --identity must be that of an operator. With the folder of "holdfast serve", URL is
-not needed, and MAIL only if there are several owners.`,
+not needed, and EMAIL only if there are several owners.`,
 		Example: "  holdfast user link\n  holdfast user link https://tickets.example.org anna@example.org --secret-file /etc/holdfast/secret",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -61,13 +61,13 @@ not needed, and MAIL only if there are several owners.`,
 	return c
 }
 
-// linkTarget returns the site and the mail address for "user link".
+// linkTarget returns the site and the email address for "user link".
 func (a *app) linkTarget(cmd *cobra.Command, args []string) (site, address string, err error) {
 	switch {
 	case len(args) == 2:
 		return args[0], args[1], nil
 	case a.Served == nil:
-		return "", "", console.Usage(cmd, "give URL and MAIL, or the folder of holdfast serve with --data-dir")
+		return "", "", console.Usage(cmd, "give URL and EMAIL, or the folder of holdfast serve with --data-dir")
 	case len(args) == 1 && !strings.Contains(args[0], "://"):
 		return a.Served.PublicURL, args[0], nil
 	}
@@ -81,20 +81,20 @@ func (a *app) linkTarget(cmd *cobra.Command, args []string) (site, address strin
 	}
 	if address = OnlyOwner(users); address == "" {
 		return "", "", console.Usage(cmd,
-			`the shop does not have exactly one owner: give a MAIL of "holdfast user list"`)
+			`the shop does not have exactly one owner: give an EMAIL from "holdfast user list"`)
 	}
 	return cmp.Or(strings.Join(args, ""), a.Served.PublicURL), address, nil
 }
 
-// OnlyOwner returns the mail address of the owner among users, or "" if there is none or several, or if
+// OnlyOwner returns the email address of the owner among users, or "" if there is none or several, or if
 // that address cannot sign in.
 func OnlyOwner(users []holdfast.User) (address string) {
 	for _, u := range users {
-		if u.Role == holdfast.RoleOwner && !apikey.Is(u.Mail) {
-			if address != "" && address != u.Mail {
+		if u.Role == holdfast.RoleOwner && !apikey.Is(u.Email) {
+			if address != "" && address != u.Email {
 				return ""
 			}
-			address = u.Mail
+			address = u.Email
 		}
 	}
 	if parsed, _ := email.Parse(address); parsed.String() != address {

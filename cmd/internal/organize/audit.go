@@ -29,7 +29,7 @@ and quotas. A shard keeps up to 10,000 changes of each organization; "holdfast a
 func auditExport(a *cli.App) *command {
 	c := newCommand(a, &cobra.Command{
 		Use:     "[EVENT]",
-		Short:   "Print the latest changes as JSON, one per line, with everything before and after",
+		Short:   "Print the latest changes as JSON, one per line, with old and new values",
 		Example: "  holdfast audit export hamlet > audit.jsonl",
 		Args:    cobra.MaximumNArgs(1),
 	})

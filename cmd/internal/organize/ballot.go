@@ -50,22 +50,22 @@ func drawBallot(w io.Writer, b organizer.Ballot) {
 func drawDemand(w io.Writer, d organizer.BallotDemand) {
 	drawBallotState(w, &d.Ballot)
 	console.Row(w)
-	console.Row(w, "", "WANTED", "FREE")
-	console.Row(w, "tickets", d.Total.Tickets, d.Free)
-	console.Row(w, "wheelchair spaces", d.Wheelchairs, d.FreeWheelchairs)
+	console.Row(w, "", "WANTED", "AVAILABLE")
+	console.Row(w, "tickets", d.Total.Tickets, d.Available)
+	console.Row(w, "wheelchair spaces", d.Wheelchairs, d.AvailableWheelchairs)
 	table := func(by string, rows []organizer.DemandRow) {
 		console.Row(w)
-		console.Row(w, by, "TICKETS FIRST", "TICKETS ACCEPTED", "FREE")
+		console.Row(w, by, "TICKETS FIRST", "TICKETS ACCEPTED", "AVAILABLE")
 		for _, row := range rows {
 			name := row.Name
 			if row.Price != nil {
 				name = console.Money(*row.Price)
 			}
-			free := ""
+			available := ""
 			if name != "" {
-				free = fmt.Sprint(row.Free)
+				available = fmt.Sprint(row.Available)
 			}
-			console.Row(w, cmp.Or(name, "any"), row.First.Tickets, row.Accepted.Tickets, free)
+			console.Row(w, cmp.Or(name, "any"), row.First.Tickets, row.Accepted.Tickets, available)
 		}
 	}
 	table("DATE", d.Dates)

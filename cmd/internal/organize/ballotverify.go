@@ -187,7 +187,7 @@ func printBallotResult(w io.Writer, r ballot.Result) {
 		console.Row(w, "", "its code or address was not good for "+untrusted(date))
 	}
 	for _, s := range r.Seats {
-		where := fmt.Sprintf("row %s, place %d in the row", untrusted(s.Row), s.Place)
+		where := fmt.Sprintf("row %s, position %d in the row", untrusted(s.Row), s.Place)
 		if s.Standing {
 			where = "standing"
 		}

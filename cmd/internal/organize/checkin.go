@@ -46,7 +46,7 @@ func checkinScan(a *cli.App) *command {
 
 func checkinExport(a *cli.App) *command {
 	c, in := fromRow(a, organizer.GetDoorList)
-	c.Short = "Print the public keys and the tickets that a scanner needs without a network"
+	c.Short = "Print the public keys and the tickets that a scanner needs to work offline"
 	c.run = func() error {
 		file, err := call(c, organizer.GetDoorList, *in)
 		if err != nil {

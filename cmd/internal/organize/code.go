@@ -182,7 +182,7 @@ func codeRevoke(a *cli.App) *command {
 func codeExport(a *cli.App) *command {
 	c, in := fromRow(a, organizer.ExportCodes)
 	c.Short = "Write every access code with its state and uses as CSV"
-	c.Long = `Write every access code with its state and uses as CSV. The cluster knows only hashes: the column code is filled for the
+	c.Long = `Write every access code with its state and uses as CSV. The cluster knows only hashes: "Access code" is filled for the
 codes in the file that --codes names, for example the one from "code create --file".`
 	c.Example = indent("holdfast code export hamlet --codes codes.txt > uses.csv")
 	known := c.Flags().String("codes", "", "file with the codes themselves; - reads standard input")
@@ -203,7 +203,7 @@ codes in the file that --codes names, for example the one from "code create --fi
 		}
 		w := csv.NewWriter(a.Out)
 		// A write error is reported by w.Error after the Flush below.
-		_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"})
+		_ = w.Write([]string{"ID", "Access code", "Status", "Uses", "Maximum uses", "Phase", "Allocation", "Seats", "Price type"})
 		err = eachLine(file, func(o organizer.Code) error {
 			return w.Write([]string{o.ID, codeByHash[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax),
 				o.Phase, o.Allocation, o.Seats, o.PriceType})

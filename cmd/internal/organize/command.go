@@ -62,7 +62,7 @@ func newCommand(a *cli.App, description *cobra.Command) *command {
 func generate(a *cli.App, row *organizer.Row) *command {
 	c := buildFromRow(a, row)
 	if row.Response == reflect.TypeFor[organizer.File]() {
-		c.Flags().String(fileFlag, "", "write into this file instead of standard output")
+		c.Flags().String(fileFlag, "", "write to this file instead of standard output")
 	}
 	return c
 }

@@ -50,8 +50,8 @@ func eventPublish(a *cli.App) *command {
 		for _, check := range checks.Checks {
 			if check.Problem != "" {
 				a.Progress("! %s: %s", check.Check, check.Problem)
-			} else if check.Advice != "" && (check.Check == organizer.TaxCheck || check.Check == organizer.BallotCheck) {
-				a.Progress("! %s: %s", check.Check, check.Advice)
+			} else if check.Warning != "" && (check.Check == organizer.TaxCheck || check.Check == organizer.BallotCheck) {
+				a.Progress("! %s: %s", check.Check, check.Warning)
 			}
 		}
 		if e.Name != in.Event && e.Event != in.Event { // the argument names a show
@@ -82,11 +82,11 @@ func eventOpen(a *cli.App) *command {
 
 func eventCheck(a *cli.App) *command {
 	c, in := fromRow(a, organizer.CheckEvent)
-	mailConfig := c.Flags().String("mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")
+	emailConfig := c.Flags().String("email-config", "", "the frontends' email settings, to test that the email server accepts them")
 	c.run = func() error {
 		checks, err := call(c, organizer.CheckEvent, *in)
-		if err == nil && *mailConfig != "" {
-			err = checkMailServer(c.Context(), *mailConfig, checks.Checks)
+		if err == nil && *emailConfig != "" {
+			err = checkEmailServer(c.Context(), *emailConfig, checks.Checks)
 		}
 		if err != nil {
 			return err
@@ -102,8 +102,8 @@ func eventCheck(a *cli.App) *command {
 	return c
 }
 
-// checkMailServer signs in to the mail server from this machine, and replaces the result of that check.
-func checkMailServer(ctx context.Context, configFile string, checks []organizer.Check) error {
+// checkEmailServer signs in to the email server from this machine, and replaces the result of that check.
+func checkEmailServer(ctx context.Context, configFile string, checks []organizer.Check) error {
 	server, err := mail.ReadConfig(configFile)
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func checkMailServer(ctx context.Context, configFile string, checks []organizer.
 	if err != nil {
 		return err
 	}
-	result := organizer.Check(eventcheck.MailServer(ctx, sender))
+	result := organizer.Check(eventcheck.EmailServer(ctx, sender))
 	for i := range checks {
 		if checks[i].Check == result.Check {
 			checks[i] = result
@@ -124,7 +124,7 @@ func checkMailServer(ctx context.Context, configFile string, checks []organizer.
 func drawChecks(w io.Writer, o organizer.Checks) {
 	console.Row(w, "CHECK", "RESULT")
 	for _, c := range o.Checks {
-		console.Row(w, c.Check, cmp.Or(c.Problem, c.Advice, "ok"))
+		console.Row(w, c.Check, cmp.Or(c.Problem, c.Warning, "ok"))
 	}
 }
 
@@ -150,7 +150,7 @@ func drawEvent(w io.Writer, o organizer.Event) {
 	}
 	head := func(noun, note string) {
 		console.Row(w)
-		console.Row(w, noun, note, "CAPACITY", "FREE", "HELD", "PAYING", "SOLD", "BLOCKED")
+		console.Row(w, noun, note, "CAPACITY", "AVAILABLE", "HELD", "PAYING", "SOLD", "BLOCKED")
 	}
 	drawPhases(w, o.Phases, o.TimeZone)
 	head("TIER", "PRICE")
@@ -158,10 +158,10 @@ func drawEvent(w io.Writer, o organizer.Event) {
 		line(t.Name, formatPrice(t.Price), t.Counts)
 	}
 	line("all", "", o.Total)
-	if len(o.Extras) > 0 {
-		head("EXTRA", "PRICE")
+	if len(o.AddOns) > 0 {
+		head("ADD-ON", "PRICE")
 	}
-	for _, t := range o.Extras {
+	for _, t := range o.AddOns {
 		line(t.Name, formatPrice(t.Price), t.Counts)
 	}
 	head("ALLOCATION", "")
@@ -198,7 +198,7 @@ func drawPhases(w io.Writer, phases []organizer.Phase, zone string) {
 }
 
 func drawDates(w io.Writer, o organizer.DateList) {
-	console.Row(w, "DATE", "STARTS", "STATUS", "SALE", "CAPACITY", "FREE", "SOLD")
+	console.Row(w, "DATE", "STARTS", "STATUS", "SALE", "CAPACITY", "AVAILABLE", "SOLD")
 	for _, e := range o.Items {
 		starts := ""
 		if e.StartsAt != nil {

@@ -186,7 +186,7 @@ be applied, none is.
 The file of a show has a list of dates, and each becomes an event. A draft that is no longer in the list is deleted.
 
 A new event is a draft: visitors do not see it, and its schedule does not start, until "event publish", or until its
-sale or queue is opened by hand. A draft can change completely, except for its name. Its blocked seats and access codes
+sale or queue is opened manually. A draft can change completely, except for its name. Its blocked seats and access codes
 follow by name.
 
 During the sale an update can change texts, rules, phases, allocations and the prices of new holds. It can add and
@@ -195,13 +195,13 @@ fixed, and so is the payment account after the first payment. After the first or
 date. "event plan" shows the changes first.
 
 A change for people who have tickets, such as another venue or a removed question, needs a confirmation: answer the
-question at a terminal, or give --yes. If it concerns their visit, every buyer gets a mail.`,
+prompt, or pass --yes. If it concerns their visit, every buyer gets an email.`,
 		Example: `  holdfast event example > event.yaml
   holdfast event apply -f event.yaml`,
 		Args: cobra.NoArgs,
 	})
 	paths := filesFlag(c)
-	yes := c.Flags().Bool("yes", false, "confirm a change for people who have tickets, without a question")
+	yes := c.Flags().Bool("yes", false, "confirm a change for people who have tickets, without prompting")
 	c.run = func() error {
 		files, err := planFiles(c, *paths)
 		if err != nil {

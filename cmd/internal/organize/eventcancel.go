@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
-// This file has the commands that mail all buyers: cancel, postpone, venue and mail. Each shows what buyers would get,
-// asks for a confirmation, and then follows the progress of refunds and mails.
+// This file has the commands that email all buyers: cancel, postpone, venue and email. Each shows what buyers would get,
+// asks for a confirmation, and then follows the progress of refunds and emails.
 
 func init() {
 	screen(func(w io.Writer, news organizer.Announcement) { fmt.Fprint(w, describeAnnouncement(news)) })
@@ -41,7 +41,7 @@ func eventCancel(a *cli.App) *command {
 func eventPostpone(a *cli.App) *command {
 	c, in := fromRow(a, organizer.PostponeEvent)
 	return announced(c, organizer.PreviewPostponement, in, func(e *organizer.Event, news organizer.Announcement) error {
-		question := fmt.Sprintf("%s\nPostpone %s, and mail its buyers?", describeAnnouncement(news), e.Name)
+		question := fmt.Sprintf("%s\nPostpone %s, and email its buyers?", describeAnnouncement(news), e.Name)
 		if err := callConfirmed(c, organizer.PostponeEvent, in, &in.Confirm, question); err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func eventPostpone(a *cli.App) *command {
 func eventVenue(a *cli.App) *command {
 	c, in := fromRow(a, organizer.ChangeVenue)
 	return announced(c, organizer.PreviewVenueChange, in, func(e *organizer.Event, news organizer.Announcement) error {
-		question := fmt.Sprintf("%s\nMove %s, and mail its buyers?", describeAnnouncement(news), e.Name)
+		question := fmt.Sprintf("%s\nPostpone %s, and email its buyers?", describeAnnouncement(news), e.Name)
 		if err := callConfirmed(c, organizer.ChangeVenue, in, &in.Confirm, question); err != nil {
 			return err
 		}
@@ -63,11 +63,11 @@ func eventVenue(a *cli.App) *command {
 	})
 }
 
-func eventMail(a *cli.App) *command {
-	c, in := fromRow(a, organizer.MailHolders)
-	return announced(c, organizer.PreviewHolderMail, in, func(_ *organizer.Event, news organizer.Announcement) error {
-		question := describeAnnouncement(news) + "\nSend this mail?"
-		return callConfirmed(c, organizer.MailHolders, in, &in.Confirm, question)
+func eventEmail(a *cli.App) *command {
+	c, in := fromRow(a, organizer.EmailHolders)
+	return announced(c, organizer.PreviewHolderEmail, in, func(_ *organizer.Event, news organizer.Announcement) error {
+		question := describeAnnouncement(news) + "\nSend this email?"
+		return callConfirmed(c, organizer.EmailHolders, in, &in.Confirm, question)
 	})
 }
 
@@ -86,11 +86,11 @@ func eventProgress(a *cli.App) *command {
 
 func waitFlag(c *command) *bool {
 	c.allowSheets()
-	return c.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
+	return c.Flags().Bool("wait", false, "wait until all refunds and emails are sent; fail if some were refused")
 }
 
 // announced makes c read what buyers would get, and print that with --preview. Otherwise c makes the change, and prints
-// the progress of its refunds and mails.
+// the progress of its refunds and emails.
 func announced[In organizer.EventRequest](c *command, preview organizer.Operation[In, organizer.Announcement], in *In,
 	change func(*organizer.Event, organizer.Announcement) error) *command {
 	onlyPreview := c.Flags().Bool("preview", false, "show what buyers would get, and change nothing")
@@ -120,10 +120,10 @@ func describeAnnouncement(o organizer.Announcement) string {
 	if o.Text != "" {
 		text = "Subject: " + o.Subject + "\n\n" + strings.TrimSpace(o.Text) + "\n\n"
 	}
-	text += fmt.Sprintf("%s\nOrders with tickets: %d. Buyers who get a mail: %d.\n", o.Change, o.Orders, o.Mails)
+	text += fmt.Sprintf("%s\nOrders with tickets: %d. Buyers who get an email: %d.\n", o.Change, o.Orders, o.Emails)
 	if o.Refund != nil {
-		text += fmt.Sprintf("To be refunded through the payment provider: %s. For you to return by hand: %s.\n",
-			console.Money(*o.Refund), console.Money(*o.ByHand))
+		text += fmt.Sprintf("To be refunded through the payment provider: %s. For you to refund manually: %s.\n",
+			console.Money(*o.Refund), console.Money(*o.Manual))
 	}
 	return text
 }
@@ -134,8 +134,8 @@ func printProgress(c *command, e *organizer.Event, wait bool) error {
 	p, err := call(c, organizer.GetProgress, event)
 	for wait && err == nil && !p.Done() {
 		if p != last {
-			c.app.Progress("%d of %d orders begun; %d refunds and %d mails are being sent",
-				p.Orders-p.Unprocessed, p.Orders, p.RefundsPending, p.MailsPending)
+			c.app.Progress("%d of %d orders begun; %d refunds and %d emails are being sent",
+				p.Orders-p.Unprocessed, p.Orders, p.RefundsPending, p.EmailsPending)
 		}
 		last = p
 		timing.Sleep(c.Context(), time.Second)
@@ -151,9 +151,9 @@ func printProgress(c *command, e *organizer.Event, wait bool) error {
 	} else {
 		err = c.print(out)
 	}
-	if err == nil && wait && p.RefundsFailed+p.MailsFailed > 0 {
+	if err == nil && wait && p.RefundsFailed+p.EmailsFailed > 0 {
 		return &console.CheckFailed{
-			Message: `some refunds or mails failed: see "order list --state refund_failed" and "payments effects --dead-lettered"`,
+			Message: `some refunds or emails failed: see "order list --state refund_failed" and "payments effects --dead-lettered"`,
 		}
 	}
 	return err
@@ -170,7 +170,7 @@ func (o progress) rows(yield func([]any, error) bool) {
 		{"refunds at the bank", int(o.RefundsAtBank)}, {"refunded", int(o.Refunded)},
 		{"refunds failed", int(o.RefundsFailed)}, {"waiting for a dispute", int(o.Disputed)},
 		{"not paid through the provider", int(o.PaidElsewhere)},
-		{"mails being sent", int(o.MailsPending)}, {"mails refused", int(o.MailsFailed)},
+		{"emails being sent", int(o.EmailsPending)}, {"emails refused", int(o.EmailsFailed)},
 		{"refunded in " + string(o.Currency), holdfast.Money{AmountMinor: o.RefundedMinor, Currency: o.Currency}},
 	} {
 		if !yield(row, nil) {

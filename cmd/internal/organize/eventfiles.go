@@ -36,7 +36,7 @@ func eventExample(a *cli.App) *command {
 
 func eventSchema(a *cli.App) *command {
 	c := newCommand(a, &cobra.Command{
-		Short:   "Print the JSON schema of event files, with which editors complete and check them",
+		Short:   "Print the JSON schema of event files, for completion and validation in editors",
 		Example: `  holdfast event schema > event.schema.json`,
 		Args:    cobra.NoArgs,
 	})

@@ -27,7 +27,7 @@ them one time, also as JSON.
 Otherwise -o json and --from print the change feed. As JSON each line is one message with the changed seats and their
 new states; as a table there is one line per second in which something changed.`
 	c.Example = indent("holdfast event watch hamlet\nholdfast event watch evt_1 -o json --from 4711")
-	once := c.Flags().Bool("once", false, "print the figures one time")
+	once := c.Flags().Bool("once", false, "print the figures once")
 	c.run = func() (err error) {
 		if *once || a.Format == console.FormatTable && !c.Flags().Changed("from") {
 			err = watchFigures(c, in.EventRef, *once)
@@ -101,12 +101,12 @@ func (p *seatPrinter) print(c organizer.SeatChanges) error {
 	p.changed += len(c.Seats)
 	if len(p.states) > 0 {
 		line.Counts = new(organizer.CountsOf(holdfast.Counts{
-			Free:    p.counts[holdfast.Free.String()],
-			Held:    p.counts[holdfast.Held.String()],
-			Paying:  p.counts[holdfast.Paying.String()],
-			Sold:    p.counts[holdfast.Sold.String()],
-			Blocked: p.counts[holdfast.Blocked.String()],
-		}, eventspec.Available{Tickets: p.counts[holdfast.Free.String()]}))
+			Available: p.counts[holdfast.Available.String()],
+			Held:      p.counts[holdfast.Held.String()],
+			Paying:    p.counts[holdfast.Paying.String()],
+			Sold:      p.counts[holdfast.Sold.String()],
+			Blocked:   p.counts[holdfast.Blocked.String()],
+		}, eventspec.Available{Tickets: p.counts[holdfast.Available.String()]}))
 	}
 	if p.app.Format == console.FormatJSON {
 		return console.PrintLine(p.app.Out, line)
@@ -123,7 +123,7 @@ func (p *seatPrinter) printText(line seatChangesLine) error {
 	text := fmt.Sprintf("%s  revision %d  sale %s  changed %d",
 		time.Now().Format(time.TimeOnly), line.Revision, line.Sale, p.changed)
 	if n := line.Counts; n != nil {
-		text += fmt.Sprintf("  free %d  held %d  paying %d  sold %d  blocked %d", n.Free, n.Held, n.Paying, n.Sold, n.Blocked)
+		text += fmt.Sprintf("  available %d  held %d  paying %d  sold %d  blocked %d", n.Unsold, n.Held, n.Paying, n.Sold, n.Blocked)
 	}
 	p.changed = 0
 	p.lastPrintAt = time.Now()
@@ -171,16 +171,16 @@ func drawOverview(w io.Writer, o organizer.Overview) {
 	if o.Total.OffSale > 0 {
 		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.OffSale)
 	}
-	fmt.Fprintf(w, "%d held, %d free; revenue %s\n\n", o.Total.Held, o.Free,
+	fmt.Fprintf(w, "%d held, %d available; revenue %s\n\n", o.Total.Held, o.Available,
 		console.Minor(o.Total.RevenueMinor, o.Currency))
 	for _, b := range o.Breakdowns {
-		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "FREE", "REVENUE")
+		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "AVAILABLE", "REVENUE")
 		for _, r := range b.Rows {
 			if r.MoneyOnly {
 				console.Row(w, r.Name, "", "", "", console.Minor(r.RevenueMinor, o.Currency))
 				continue
 			}
-			console.Row(w, r.Name, r.NetSold(), r.Held, r.Free, console.Minor(r.RevenueMinor, o.Currency))
+			console.Row(w, r.Name, r.NetSold(), r.Held, r.Available, console.Minor(r.RevenueMinor, o.Currency))
 		}
 		console.Row(w)
 	}

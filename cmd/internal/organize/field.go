@@ -34,7 +34,7 @@ type field struct {
 
 // commonHelp describes the flags that many requests have.
 var commonHelp = map[string]string{
-	"key":      "any text; a repeat with the same one within 24 hours changes nothing",
+	"key":      "idempotency key: a retry with the same key within 24 hours has no effect",
 	cursorName: "the cursor that the last call has printed",
 	limitName:  "the number of items: 50 by default, and at most 200",
 }

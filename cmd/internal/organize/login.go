@@ -24,13 +24,13 @@ func loginCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login SITE",
 		Short: "Sign in as a user of an organization",
-		Long: `Sign in as a user of an organization: in a browser, or with --mail by a code that is mailed to you. For 12 hours, the
+		Long: `Sign in as a user of an organization: in a browser, or with --email by a code that is emailed to you. For 12 hours, the
 organizers' commands then go to the site, with the rights of your role, unless --endpoints or --identity is given. The
 operators' commands, such as cluster and backup, always need a certificate.
 
 The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.SessionFileEnv + ` says. "holdfast logout" ends it.`,
 		Example: `  holdfast login https://tickets.example.org
-  holdfast login https://tickets.example.org --mail anna@example.org`,
+  holdfast login https://tickets.example.org --email anna@example.org`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			site := login.Site{URL: strings.TrimSuffix(args[0], "/")}
@@ -57,7 +57,7 @@ The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.
 			return a.Print(userList{session.Roles})
 		},
 	}
-	c.Flags().StringVar(&mail, "mail", "", "your mail address, to get a code instead of using a browser")
+	c.Flags().StringVar(&mail, "email", "", "your email address, to get a code instead of using a browser")
 	c.Flags().StringVar(&organization, "organization", "", "the organization to work for, if there are several")
 	return c
 }
@@ -67,9 +67,9 @@ type userList struct {
 }
 
 func (l userList) Table(w io.Writer) {
-	console.Row(w, "ORGANIZATION", "MAIL", "ROLE")
+	console.Row(w, "ORGANIZATION", "EMAIL", "ROLE")
 	for _, u := range l.Items {
-		console.Row(w, u.Organization, u.Mail, u.Role)
+		console.Row(w, u.Organization, u.Email, u.Role)
 	}
 }
 
@@ -93,7 +93,7 @@ func signInError(err error) error {
 func signIn(a *cli.App, cmd *cobra.Command, site login.Site, mail string) (login.Session, error) {
 	ctx := cmd.Context()
 	if mail != "" {
-		state, err := site.BeginMail(ctx, mail)
+		state, err := site.BeginEmail(ctx, mail)
 		if err != nil {
 			return login.Session{}, err
 		}
@@ -102,7 +102,7 @@ func signIn(a *cli.App, cmd *cobra.Command, site login.Site, mail string) (login
 		if err != nil {
 			return login.Session{}, err
 		}
-		return site.FinishMail(ctx, state, code)
+		return site.FinishEmail(ctx, state, code)
 	}
 	device, err := site.BeginDevice(ctx)
 	if err != nil {

@@ -80,7 +80,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	if o.EmailFailed {
 		console.Row(w, "warning", "an email to the buyer was not delivered")
 	}
-	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.URL}, {"cashier", o.Cashier}} {
+	for _, row := range [][2]string{{"name", o.Name}, {"email", o.Email}, {"page", o.URL}, {"cashier", o.Cashier}} {
 		if row[1] != "" {
 			console.Row(w, row[0], row[1])
 		}
@@ -115,8 +115,8 @@ func drawOrder(w io.Writer, o organizer.Order) {
 		console.Row(w, "ticket "+t.Name,
 			fmt.Sprintf("%s, %s, %s", t.Seat, console.Minor(t.Amounts.TotalMinor, o.Amount.Currency),
 				strings.ReplaceAll(t.Status, "_", " ")))
-		if t.PassedOn {
-			console.Row(w, "  passed on to", cmp.Or(strings.Trim(t.HolderName+", "+t.HolderMail, ", "), "a friend"))
+		if t.Transferred {
+			console.Row(w, "  transferred to", cmp.Or(strings.Trim(t.HolderName+", "+t.HolderEmail, ", "), "a friend"))
 		}
 	}
 	if o.OrderFee != nil {

@@ -12,12 +12,12 @@ import (
 // input, because other users of the machine can see arguments.
 
 func orderResend(a *cli.App) *command {
-	c, in := fromRow(a, organizer.MailOrder)
-	c.Aliases = []string{"mail"}
-	c.Long = longHelp(c.Short, `With --mail, the address on standard input replaces the buyer's: buyers mistype theirs.
-"payments effects --kind receipt" shows mails that were not accepted.`)
-	c.Example = indent("echo anna@example.org | holdfast order resend hamlet K7M3QXA --mail")
-	mail := c.Flags().Bool("mail", false, "replace the mail address by the one on standard input")
+	c, in := fromRow(a, organizer.EmailOrder)
+	c.Aliases = []string{"email"}
+	c.Long = longHelp(c.Short, `With --email, the address on standard input replaces the buyer's: buyers mistype theirs.
+"payments effects --kind receipt" shows emails that were not accepted.`)
+	c.Example = indent("echo anna@example.org | holdfast order resend hamlet K7M3QXA --email")
+	mail := c.Flags().Bool("email", false, "replace the email address by the one on standard input")
 	c.run = func() (err error) {
 		if *mail {
 			err = changeBuyer(c, *in, true, false, "")
@@ -25,7 +25,7 @@ func orderResend(a *cli.App) *command {
 			err = c.callAndPrint()
 		}
 		if err == nil {
-			a.Progress("The mail is sent within a few seconds.")
+			a.Progress("The email is sent within a few seconds.")
 		}
 		return err
 	}
@@ -34,25 +34,25 @@ func orderResend(a *cli.App) *command {
 
 func orderChange(a *cli.App) *command {
 	c, in := fromRow(a, organizer.Reseat)
-	c.Use += " --mail | --name | --billing FILE | --seat OLD --to NEW"
-	c.Short = "Correct the address, the name or the invoice of an order, or move it to other seats"
-	c.Long = `Correct the buyer, or move tickets to free seats. The buyer gets a mail with the tickets.
+	c.Use += " --email | --name | --billing FILE | --seat OLD --to NEW"
+	c.Short = "Correct the address, the name or the invoice of an order, or reseat it"
+	c.Long = `Correct the buyer, or move tickets to available seats. The buyer gets an email with the tickets.
 
-Address and name are read from standard input, one on each line, the address first. A move changes all of its seats or
+Address and name are read from standard input, one on each line, the address first. Reseating changes all of its seats or
 none. Tickets keep their prices, also in another tier. For general admission, name only the section.
 
 --billing issues or corrects the invoice. It names a file like that of "order sell".`
 	c.Example = indent(`echo Anna Müller | holdfast order change hamlet K7M3QXA --name
 holdfast order change hamlet K7M3QXA --seat 105/A/2 --to 105/C/7`)
-	mail := c.Flags().Bool("mail", false, "replace the mail address")
+	mail := c.Flags().Bool("email", false, "replace the email address")
 	name := c.Flags().Bool("name", false, "replace the name")
 	billing := c.Flags().String("billing", "", "file with the addressee of the invoice")
 	c.run = func() error {
-		moved := len(in.From) + len(in.Tickets)
+		reseated := len(in.From) + len(in.Tickets)
 		changesBuyer := *mail || *name || *billing != ""
 		switch {
-		case moved != len(in.To) || changesBuyer == (moved > 0):
-			return c.usage("give either any of --mail, --name and --billing, or one --to for each --seat")
+		case reseated != len(in.To) || changesBuyer == (reseated > 0):
+			return c.usage("give either any of --email, --name and --billing, or one --to for each --seat")
 		case changesBuyer:
 			return changeBuyer(c, in.OrderAction, *mail, *name, *billing)
 		}
@@ -73,7 +73,7 @@ func changeBuyer(c *command, order organizer.OrderAction, mail, name bool, billi
 	change := organizer.BuyerChange{OrderAction: order}
 	change.Billing, err = readBilling(c, billingFile)
 	if mail && err == nil {
-		change.Mail, err = read("mail")
+		change.Email, err = read("email")
 	}
 	if name && err == nil {
 		change.Name, err = read("name")

@@ -42,7 +42,7 @@ holdfast order list hamlet -o xlsx > tickets.xlsx`)
 
 func orderFind(a *cli.App) *command {
 	c, in := fromRow(a, organizer.ExportOrders)
-	c.Use += " TEXT | --name | --mail"
+	c.Use += " TEXT | --name | --email"
 	c.Args = cobra.RangeArgs(1, 2)
 	c.arguments = append(c.arguments, argument{word: "TEXT"})
 	c.Short = "Find orders by name, address, seat, code, payment reference or id"
@@ -50,14 +50,14 @@ func orderFind(a *cli.App) *command {
 code, a payment reference, the link to an order, six or more digits of its id, or any id that belongs to it: hold_, cmd_,
 buyer_, contact_, eff_.
 
-Names and addresses are read from standard input, so that the list of processes does not show them.
+Names and addresses are read from standard input, so that the process list does not show them.
 ` + orderFormats
 	c.Example = indent(`holdfast order find hamlet 105/A/2
 holdfast order find hamlet pi_3Mt1abc -o json
 echo anna muller | holdfast order find hamlet --name`)
 	name := c.Flags().Bool("name", false, "by parts of the name or address on standard input; case and accents do not matter")
-	mail := c.Flags().Bool("mail", false, "by the mail address on standard input")
-	contact := c.Flags().String("contact", "", "by the keyed hash of a mail address")
+	mail := c.Flags().Bool("email", false, "by the email address on standard input")
+	contact := c.Flags().String("contact", "", "by the keyed hash of an email address")
 	payment := c.Flags().String("payment", "", "by the payment provider's reference")
 	buyer := c.Flags().String("buyer", "", "by the buyer, as for hold create")
 	c.run = func() error {
@@ -77,7 +77,7 @@ echo anna muller | holdfast order find hamlet --name`)
 		}
 		texts = slices.DeleteFunc(texts, func(s string) bool { return strings.TrimSpace(s) == "" })
 		if len(texts) != 1 {
-			return c.usage("give one of TEXT, --name, --mail, --contact, --payment and --buyer")
+			return c.usage("give one of TEXT, --name, --email, --contact, --payment and --buyer")
 		}
 		in.Query = texts[0]
 		return c.printOrders(*in)
@@ -85,8 +85,8 @@ echo anna muller | holdfast order find hamlet --name`)
 	return c
 }
 
-// readPersonalQuery reads the name or the mail address to search for from standard input.
-func readPersonalQuery(c *command, isMail bool) (string, error) {
+// readPersonalQuery reads the name or the email address to search for from standard input.
+func readPersonalQuery(c *command, isEmail bool) (string, error) {
 	if !c.seesBuyers() {
 		return "", c.usage("names and addresses need --master-keys-file, or holdfast login")
 	}
@@ -94,13 +94,13 @@ func readPersonalQuery(c *command, isMail bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if _, invalid := email.Parse(text); isMail && invalid != nil {
-		return "", c.usage("--mail: standard input does not begin with a mail address")
+	if _, invalid := email.Parse(text); isEmail && invalid != nil {
+		return "", c.usage("--email: standard input does not begin with an email address")
 	}
 	return text, nil
 }
 
-// exactAddress returns the search text for a mail address. For an operator it is the address's keyed hash, which also finds
+// exactAddress returns the search text for an email address. For an operator it is the address's keyed hash, which also finds
 // orders whose buyer is not stored. The site looks up an address by itself.
 func exactAddress(c *command, event organizer.EventRef, typed string) (string, error) {
 	session, err := c.app.Session()
@@ -119,7 +119,7 @@ func exactAddress(c *command, event organizer.EventRef, typed string) (string, e
 	if err != nil {
 		return "", err
 	}
-	return person.NewVault(masters, nil).MailHash(e.Organization, address).String(), nil
+	return person.NewVault(masters, nil).EmailHash(e.Organization, address).String(), nil
 }
 
 // seesBuyers reports whether operations can decrypt names and addresses: at the site, or with the operator's master keys.
@@ -203,13 +203,13 @@ func drawDailySales(w io.Writer, o organizer.DailySales) {
 }
 
 func drawFoundOrders(w io.Writer, o organizer.FoundOrders) {
-	console.Row(w, "EVENT", "CODE", "STATE", "AMOUNT", "SEATS", "NAME", "MAIL")
+	console.Row(w, "EVENT", "CODE", "STATE", "AMOUNT", "SEATS", "NAME", "EMAIL")
 	for _, item := range o.Items {
 		if item.Similar {
 			item.Name = "~" + item.Name
 		}
 		console.Row(w, item.EventName, item.Code, item.Status, console.Money(item.Amount), console.SeatList(item.Seats),
-			item.Name, item.Mail)
+			item.Name, item.Email)
 	}
 	if o.Truncated {
 		console.Row(w, "More orders are similar: narrow the search, or raise --limit.")

@@ -17,8 +17,8 @@ func orderRefund(a *cli.App) *command {
 	c, in := fromRow(a, organizer.Refund)
 	preview := c.Flags().Bool("preview", false, "show what the buyer would get, and change nothing")
 	c.run = func() error {
-		if c.Flags().Changed("by-hand") && in.ManualReference == "" { // the provider would refund the money again
-			return c.usage("--by-hand needs a reference")
+		if c.Flags().Changed("manual") && in.ManualReference == "" { // the provider would refund the money again
+			return c.usage("--manual needs a reference")
 		}
 		if len(in.Seats)+len(in.Tickets) == 0 && in.AmountMinor == nil {
 			in.All = true
@@ -45,7 +45,7 @@ func drawRefundPreview(w io.Writer, o organizer.RefundPreview) {
 	if len(o.Used) > 0 {
 		console.Row(w, "have entered", strings.Join(o.Used, " ")+"; this needs --even-if-used")
 	}
-	if len(o.PassedOn) > 0 {
-		console.Row(w, "held by friends", strings.Join(o.PassedOn, " "))
+	if len(o.Transferred) > 0 {
+		console.Row(w, "held by friends", strings.Join(o.Transferred, " "))
 	}
 }

@@ -22,9 +22,9 @@ import (
 
 // This file has the commands of the box office.
 
-func init() { screen(drawTakings) }
+func init() { screen(drawCashReport) }
 
-const customerHelp = `With --mail the first line of standard input is the customer's address, which gets the tickets, and the second the name.
+const customerHelp = `With --email the first line of standard input is the customer's address, which gets the tickets, and the second the name.
 With --name the only line is the name. --answers names a YAML file with the answers to the event's questions, such as
 {terms: yes, guest: [Ann, Bob]}; a question per ticket has a list. If a required answer is missing, the command lists
 the questions and sells nothing. --billing names a YAML file with the addressee of the invoice, such as
@@ -66,7 +66,7 @@ holdfast order invoice hamlet hold_0000018b0a5e4f1c9d2a6b3c8e7f0011 --reference 
 // an argument, because other users of the machine can see arguments.
 func saleCommand(a *cli.App) (*command, *organizer.SellRequest) {
 	c, in := fromRow(a, organizer.Sell)
-	mail := c.Flags().Bool("mail", false, "send the tickets to the address on standard input")
+	mail := c.Flags().Bool("email", false, "send the tickets to the address on standard input")
 	name := c.Flags().Bool("name", false, "read only the customer's name from standard input")
 	answers := c.Flags().String("answers", "", "file with the answers to the event's questions")
 	billing := c.Flags().String("billing", "", "file with the addressee of the invoice")
@@ -103,16 +103,16 @@ func saleCommand(a *cli.App) (*command, *organizer.SellRequest) {
 	return c, in
 }
 
-// readCustomer reads the name from standard input, after a line with the address if withMail is true.
-func readCustomer(c *command, sale *organizer.SellRequest, withMail bool) error {
+// readCustomer reads the name from standard input, after a line with the address if withEmail is true.
+func readCustomer(c *command, sale *organizer.SellRequest, withEmail bool) error {
 	text, err := io.ReadAll(io.LimitReader(c.InOrStdin(), 1<<10))
 	sale.Name = string(text)
-	if err != nil || !withMail {
+	if err != nil || !withEmail {
 		return err
 	}
-	sale.Mail, sale.Name, _ = strings.Cut(sale.Name, "\n")
-	if strings.TrimSpace(sale.Mail) == "" {
-		return c.usage("--mail: standard input has no address")
+	sale.Email, sale.Name, _ = strings.Cut(sale.Name, "\n")
+	if strings.TrimSpace(sale.Email) == "" {
+		return c.usage("--email: standard input has no address")
 	}
 	return nil
 }
@@ -157,8 +157,8 @@ func (l *answerList) UnmarshalYAML(decode func(any) error) error {
 	return decode((*[]string)(l))
 }
 
-func orderTakings(a *cli.App) *command {
-	c, in := fromRow(a, organizer.GetTakings)
+func orderCashReport(a *cli.App) *command {
+	c, in := fromRow(a, organizer.GetCashReport)
 	c.Flags().Lookup("day").Usage += "; by default today on this machine"
 	return c.before(func() error {
 		in.Day = cmp.Or(in.Day, time.Now().Format(time.DateOnly))
@@ -166,7 +166,7 @@ func orderTakings(a *cli.App) *command {
 	})
 }
 
-func drawTakings(w io.Writer, o organizer.Takings) {
+func drawCashReport(w io.Writer, o organizer.CashReport) {
 	console.Row(w, "CASHIER", "BY", "ORDERS", "TICKETS", "SOLD", "COLLECTED", "PAID OUT", "NET")
 	for _, t := range o.Totals {
 		console.Row(w, t.Cashier, t.By, t.Orders, t.Tickets, console.Minor(t.SoldMinor, t.Currency),

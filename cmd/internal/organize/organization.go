@@ -40,7 +40,7 @@ func userSet(a *cli.App) *command {
 			return err
 		}
 		if change.Invitation != nil {
-			a.Progress("%s is invited, and has the role after accepting.", change.Mail)
+			a.Progress("%s is invited, and has the role after accepting.", change.Email)
 			return c.printAs(organizer.Invite.Row, *change.Invitation)
 		}
 		return printResult(c, organizer.ListUsers, organizer.ListRequest{})
@@ -63,8 +63,8 @@ func translationSet(a *cli.App) *command {
 
 func drawInvitation(w io.Writer, i organizer.Invitation) {
 	drawTable(w, columnsOf(organizer.ListInvitations.Row), reflect.ValueOf([]organizer.Invitation{i}))
-	if i.NotMailed != "" {
-		console.Row(w, "No mail was sent: "+i.NotMailed+". Ask the person to sign in to the dashboard.")
+	if i.NotEmailed != "" {
+		console.Row(w, "No email was sent: "+i.NotEmailed+". Ask the person to sign in to the dashboard.")
 	}
 }
 

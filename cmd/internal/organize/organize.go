@@ -28,7 +28,7 @@ The cluster stores only hashes: a code is printed once, when it is created, and 
 	"defaults":   "Show and change the seller, tax rates, fees and terms that new events get",
 	"event":      "Create, open and watch events",
 	"hold":       "Hold seats for a buyer, show and release holds",
-	"invitation": "Invite colleagues by mail",
+	"invitation": "Invite colleagues by email",
 	"order": `Sell tickets, and find, change and refund orders
 ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"organization": "Show and change the quotas and payment accounts of organizations",
@@ -41,11 +41,11 @@ ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"translation":  "Translate an organization's own texts",
 	"user":         "Manage the people who work for an organization",
 	"venue":        "Save venues with their seating plans, and convert plans from and to the formats of other programs",
-	"webhook":      "Manage the addresses that are told of an organization's orders",
+	"webhook":      "Manage the endpoints that are notified of an organization's orders",
 }
 
-// byHand has the commands that need code. Each takes the place of what the rows with that Command would give.
-var byHand = map[string]func(*cli.App) *command{
+// handwritten has the commands that need code. Each takes the place of what the rows with that Command would give.
+var handwritten = map[string]func(*cli.App) *command{
 	"audit export":      auditExport,
 	"audit list":        auditList,
 	"ballot verify":     ballotVerify,
@@ -59,7 +59,7 @@ var byHand = map[string]func(*cli.App) *command{
 	"event cancel":      eventCancel,
 	"event check":       eventCheck,
 	"event example":     eventExample,
-	"event mail":        eventMail,
+	"event email":       eventEmail,
 	"event open":        eventOpen,
 	"event plan":        eventPlan,
 	"event postpone":    eventPostpone,
@@ -78,7 +78,7 @@ var byHand = map[string]func(*cli.App) *command{
 	"order resend":      orderResend,
 	"order search":      orderSearch,
 	"order sell":        orderSell,
-	"order takings":     orderTakings,
+	"order cash-report": orderCashReport,
 	"order tickets":     orderTickets,
 	"payments connect":  paymentsConnect,
 	"payments selftest": paymentsSelftest,
@@ -99,11 +99,11 @@ var byHand = map[string]func(*cli.App) *command{
 // a column that its types lack, or shares its command with another row although that is not written by hand.
 func AddCommands(root *cobra.Command, a *cli.App) {
 	commands := map[string]*command{}
-	for name, build := range byHand {
+	for name, build := range handwritten {
 		commands[name] = build(a)
 	}
 	for _, row := range organizer.All() {
-		if byHand[row.Command] != nil {
+		if handwritten[row.Command] != nil {
 			continue
 		}
 		if commands[row.Command] != nil {

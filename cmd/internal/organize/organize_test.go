@@ -64,7 +64,7 @@ var notCalled = map[string]string{
 	"getLedger":    "the command prints the same totals from ExportLedger",
 }
 
-func TestCommandsByHandCallTheirOperationsAndNothingElse(t *testing.T) {
+func TestHandwrittenCommandsCallTheirOperationsAndNothingElse(t *testing.T) {
 	sources := func(pattern string) (text string) {
 		files, _ := filepath.Glob(pattern) // the patterns are valid
 		for _, file := range files {
@@ -90,7 +90,7 @@ func TestCommandsByHandCallTheirOperationsAndNothingElse(t *testing.T) {
 	used := regexp.MustCompile(`organizer\.\w+`).FindAllString(own, -1)
 	for _, row := range organizer.All() {
 		called := slices.Contains(used, "organizer."+variables[row.Name])
-		if byHand[row.Command] != nil && !called && notCalled[row.Name] == "" {
+		if handwritten[row.Command] != nil && !called && notCalled[row.Name] == "" {
 			t.Errorf("%q does not call organizer.%s", row.Command, variables[row.Name])
 		}
 	}

@@ -20,7 +20,7 @@ func init() {
 
 // useProvider lets the operations of an operator's command reach the payment provider. After a login, the site does that.
 func useProvider(c *command, provider *payments.ProviderFlags) {
-	publicURL := c.Flags().String("public-url", "", "address of the site, such as https://tickets.example.org")
+	publicURL := c.Flags().String("public-url", "", "URL of the site, such as https://tickets.example.org")
 	c.before(func() error {
 		c.app.CompleteOperations = func(cfg *operation.Config) (err error) {
 			if *publicURL == "" && c.app.Served != nil {

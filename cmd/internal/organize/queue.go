@@ -19,8 +19,8 @@ func drawQueue(w io.Writer, o organizer.Queue) {
 	}
 	console.Row(w, o.Event, "queue "+state, fmt.Sprintf("%d entries", o.Joined), fmt.Sprintf("%d called", o.CalledUpTo))
 	console.Row(w)
-	console.Row(w, "SESSIONS", "CEILING", "BROWSING", "CALLED", "FREE", "HELD", "PAYING", "SOLD", "WAITLIST")
-	console.Row(w, o.Sessions, o.Ceiling, o.Browsing, o.Called, o.Units.Free, o.Units.Held, o.Units.Paying,
+	console.Row(w, "SESSIONS", "CEILING", "BROWSING", "CALLED", "AVAILABLE", "HELD", "PAYING", "SOLD", "WAITLIST")
+	console.Row(w, o.Sessions, o.Ceiling, o.Browsing, o.Called, o.Units.Available, o.Units.Held, o.Units.Paying,
 		o.Units.Sold, o.Waitlisted)
 	console.Row(w)
 	console.Row(w, "ENTRIES", "")

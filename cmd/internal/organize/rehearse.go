@@ -37,21 +37,21 @@ type rehearsing struct {
 func rehearse(a *cli.App) *command {
 	c, in := fromRow(a, organizer.StartRehearsal)
 	r := &rehearsing{command: c, in: in}
-	c.Long = `Rehearse an on-sale on your own site. The site makes a hidden copy of the event with test payments. This machine then
-sends simulated visitors through the site's public address: they open pages, wait in the waiting room, choose seats and pay.
-No mail or money leaves, and no real seat or figure changes. The site removes the copy afterwards, also if this command is
+	c.Long = `Load test an on-sale on your own site. The site makes a hidden copy of the event with test payments. This machine then
+sends simulated visitors through the site's public URL: they open pages, wait in the waiting room, choose seats and pay.
+No email or money leaves, and no real seat or figure changes. The site removes the copy afterwards, even if this command is
 killed. Ctrl-C stops the rehearsal.
 
 Only an owner or an operator can start one. The load is real, and other events share the site with it.
 
-The report is written as an HTML file, and kept in the dashboard; -o json prints its figures. With --machines 3, run the
+The report is written as an HTML file, and kept in the dashboard; -o json prints its figures. With --generators 3, run the
 command with --join on two more machines within five minutes. Exit code 3: the audit found an error.`
 	c.Example = indent(`holdfast rehearse hamlet --url https://tickets.example.org --visitors 20000
 holdfast rehearse hamlet --visitors 20000 --provider-limit 1000 --lose-leader
-holdfast rehearse hamlet --visitors 300000 --machines 3
+holdfast rehearse hamlet --visitors 300000 --generators 3
 holdfast rehearse hamlet --join`)
-	c.Flags().StringVar(&r.url, "url", "", "the site's public address; default: the one at which you are signed in")
-	c.Flags().BoolVar(&r.joins, "join", false, "send a part of the crowd of a rehearsal that another machine has started")
+	c.Flags().StringVar(&r.url, "url", "", "the site's public URL; default: the one at which you are signed in")
+	c.Flags().BoolVar(&r.joins, "join", false, "join a running rehearsal as an additional load generator")
 	c.Flags().StringVar(&r.reportFile, "report", "", "file for the report; default: rehearsal-EVENT-TIME.html")
 	c.MarkFlagsOneRequired("visitors", "join")
 	c.MarkFlagsMutuallyExclusive("visitors", "join")
@@ -103,7 +103,7 @@ func (r *rehearsing) findSite() error {
 	r.url = strings.TrimSuffix(r.url, "/")
 	site, err := url.Parse(r.url)
 	if err != nil || site.Host == "" || site.Path != "" || site.Scheme != "https" && site.Scheme != "http" {
-		return r.usage("--url must be the site's public address, like https://tickets.example.org")
+		return r.usage("--url must be the site's public URL, like https://tickets.example.org")
 	}
 	return nil
 }
@@ -118,19 +118,19 @@ func (r *rehearsing) startOrFind() (organizer.Rehearsal, error) {
 	}
 	if len(list.Items) == 0 || list.Items[0].State != organizer.RehearsalRunning || list.Items[0].Key == "" {
 		return organizer.Rehearsal{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "rehearse", Field: "join",
-			Message: "no rehearsal of this event is running that you may join: an owner starts one with --machines"}
+			Message: "no rehearsal of this event is running that you may join: an owner starts one with --generators"}
 	}
 	return list.Items[0], nil
 }
 
-// errCannotJoin marks a failure to join, which must not stop the rehearsal of the other machines.
-var errCannotJoin = errors.New("this machine cannot join")
+// errCannotJoin marks a failure to join, which must not stop the rehearsal of the other load generators.
+var errCannotJoin = errors.New("this load generator cannot join")
 
 // sendCrowd sends nothing but a question to --url until the site there has confirmed the rehearsal.
 func (r *rehearsing) sendCrowd(started organizer.Rehearsal) error {
 	resources.Read().LimitHeap(slog.Default())
 	resources.ReduceGCFrequency()
-	r.app.Progress("Rehearsal %s is allowed. The site makes a hidden copy of %s.", started.ID, started.Event)
+	r.app.Progress("Rehearsal %s has started. The site is making a hidden copy of %s.", started.ID, started.Event)
 	site := &rehearsal.Remote{URL: r.url, Key: started.Key, HasEnded: func() bool { return r.hasFailed(&started) }}
 	cfg := crowd.Config{Frontends: []string{r.url}, Provider: site.ProviderURL(), RehearsalKey: started.Key}
 	buyers, err := crowd.Join(r.Context(), site, cfg.Realistic())
@@ -140,11 +140,11 @@ func (r *rehearsing) sendCrowd(started organizer.Rehearsal) error {
 	case errors.Is(err, rehearsal.ErrUnknown) && r.hasFailed(&started):
 		return err
 	case errors.Is(err, rehearsal.ErrUnknown):
-		return fmt.Errorf("%s has not confirmed the rehearsal, so no visitor was sent: is it this site's address?", r.url)
+		return fmt.Errorf("%s has not confirmed the rehearsal, so no visitor was sent: is it this site's URL?", r.url)
 	case err != nil:
 		return err
 	}
-	return buyers.Play(r.Context(), site, func(p rehearsal.Progress) { r.show(p, buyers, started.Plan.Machines) })
+	return buyers.Play(r.Context(), site, func(p rehearsal.Progress) { r.show(p, buyers, started.Plan.Generators) })
 }
 
 func (r *rehearsing) hasFailed(started *organizer.Rehearsal) bool {
@@ -159,17 +159,17 @@ func refOf(r *organizer.Rehearsal) organizer.RehearsalRef {
 // showInterval is the time between two lines of progress.
 const showInterval = 2 * time.Second
 
-func (r *rehearsing) show(p rehearsal.Progress, buyers *crowd.Crowd, machines uint32) {
+func (r *rehearsing) show(p rehearsal.Progress, buyers *crowd.Crowd, generators uint32) {
 	if time.Since(r.shownAt) < showInterval {
 		return
 	}
 	r.shownAt = time.Now()
 	switch p.Phase {
 	case rehearsal.Gathering:
-		r.app.Progress("%d of %d machines are ready; on the others run: holdfast rehearse %s --join",
-			p.Machines, machines, r.in.Event)
+		r.app.Progress("%d of %d load generators are ready; on the others run: holdfast rehearse %s --join",
+			p.Generators, generators, r.in.Event)
 	case rehearsal.Prequeue:
-		r.app.Progress("before the draw: %d visitors of this machine wait", buyers.Live.InQueue.Load())
+		r.app.Progress("before the draw: %d visitors from this load generator are waiting", buyers.Live.InQueue.Load())
 	default:
 		r.app.Progress("%4d s  sold %d of %d | %d waiting, %d shopping | limit: %s",
 			p.AtMs/1000, p.Sold, p.Seats, p.Waiting, p.Shopping, p.LimitedBy)
@@ -223,7 +223,7 @@ func drawRehearsal(w io.Writer, r organizer.Rehearsal) {
 	}
 	report := r.Report
 	fmt.Fprintln(w)
-	console.Row(w, "orders a second", report.OrdersPerS)
+	console.Row(w, "orders per second", report.OrdersPerS)
 	for _, row := range []struct {
 		name string
 		took organizer.Percentiles

@@ -15,7 +15,7 @@ func eventReport(name string) func(*cli.App) *command {
 		kind := report.Kinds[slices.IndexFunc(report.Kinds, func(k report.Kind) bool { return k.Name == name })]
 		c, in := fromRow(a, organizer.GetReport)
 		c.Short = kind.Summary
-		c.Long = longHelp(c.Short, `The report shows one consistent state. -o is table, csv, xlsx, or json with one object a line.
+		c.Long = longHelp(c.Short, `The report shows one consistent state. -o is table, csv, xlsx, or json with one object per line.
 docs/organizers/reports.md explains the columns.`)
 		c.Example = indent("holdfast report " + name + " hamlet -o xlsx > " + name + ".xlsx")
 		allDates := c.Flags().Bool("all-dates", false, "report on all dates of the event's show")
@@ -33,15 +33,15 @@ docs/organizers/reports.md explains the columns.`)
 }
 
 func reportLedger(a *cli.App) *command {
-	c, in := ledgerCommand(a, "ledger", "Net and tax by month, way of payment and tax rate, across events",
-		"-o is table, csv, xlsx, or json with one object a line.")
+	c, in := ledgerCommand(a, "ledger", "Net and tax by month, payment method and tax rate, across events",
+		"-o is table, csv, xlsx, or json with one object per line.")
 	in.Report = "totals"
 	return c
 }
 
 func reportReceipts(a *cli.App) *command {
 	c, in := ledgerCommand(a, "receipts", "One line for each receipt or credit note and tax rate, across events",
-		"-o is csv, which is the default, xlsx, or json with one object a line.")
+		"-o is csv, which is the default, xlsx, or json with one object per line.")
 	in.Report = "receipts"
 	return c.before(func() error {
 		if in.Format == sheet.Plain {

@@ -31,6 +31,6 @@ func drawGroupDetails(w io.Writer, g organizer.GroupDetails) {
 	console.Row(w)
 	console.Row(w, "ORDER", "TICKETS", "EMAIL", "NAME", "MAILBOX GROUP")
 	for _, m := range g.Members {
-		console.Row(w, cmp.Or(m.Order, "(entry)"), m.Tickets, m.Mail, untrusted(m.Name), m.MailboxGroup)
+		console.Row(w, cmp.Or(m.Order, "(entry)"), m.Tickets, m.Email, untrusted(m.Name), m.MailboxGroup)
 	}
 }

@@ -60,7 +60,7 @@ other means, and then be completed with "payments mark-refunded".`,
 			for _, e := range out.Effects {
 				if e.DeadLettered > 0 {
 					return &console.CheckFailed{
-						Message: `some payment work is dead-lettered: see "payments effects --dead-lettered", remove the cause, then run "payments retry"; "payments mark-refunded" completes a refund whose money you returned by other means; "order mail" sends a receipt to another address`,
+						Message: `some payment work is dead-lettered: see "payments effects --dead-lettered", remove the cause, then run "payments retry"; "payments mark-refunded" completes a refund whose money you returned by other means; "order email" sends a receipt to another address`,
 					}
 				}
 			}
@@ -269,7 +269,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 			return a.Print(out)
 		}),
 	}
-	c.Flags().BoolVar(&deadLettered, "dead-lettered", false, "only work that failed for good")
+	c.Flags().BoolVar(&deadLettered, "dead-lettered", false, "only work that failed permanently")
 	c.Flags().StringVar(&kind, "kind", "", "only this kind: check_status, capture, void, refund, receipt or notify")
 	return c
 }

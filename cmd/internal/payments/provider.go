@@ -51,7 +51,7 @@ const (
 // AddProvider adds the flags that say where the provider is.
 func (f *ProviderFlags) AddProvider(c *cobra.Command) {
 	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
-	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: address of the sandbox")
+	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: URL of the sandbox")
 }
 
 // Add adds those of AddProvider, and the flags of the site's own account.
@@ -65,11 +65,11 @@ func (f *ProviderFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "",
 		"file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
 	c.Flags().Uint32Var(&f.limits.ReadsPerSecond, "payments-reads", payment.EndpointLimitDefault,
-		"requests per second that the provider allows the account for each endpoint that reads")
+		"requests per second that the provider allows the account per read endpoint")
 	c.Flags().Uint32Var(&f.limits.WritesPerSecond, "payments-writes", payment.EndpointLimitDefault,
-		"requests per second that the provider allows the account for each endpoint that writes")
+		"requests per second that the provider allows the account per write endpoint")
 	c.Flags().Uint32Var(&f.limits.TotalPerSecond, "payments-total", 0,
-		"requests per second that the provider allows the account in all; 0: twice the sum of --payments-reads and --payments-writes, or 25 with a test key of Stripe")
+		"requests per second that the provider allows the account in total; 0: twice the sum of --payments-reads and --payments-writes, or 25 with a test key of Stripe")
 }
 
 // AddMethods adds the --payment-methods flag, for commands that create payments.
@@ -105,7 +105,7 @@ func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	case f.keyFile != "" || os.Getenv(StripeKeyEnv) != "":
 		return console.Usage(
 			cmd,
-			"--settlement: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s",
+			"--payment-frontends: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s",
 			StripeKeyEnv,
 		)
 	}

@@ -15,13 +15,13 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 func (a *app) paymentsReconcile() *cobra.Command {
 	var provider ProviderFlags
-	var span settlement.ReconcileOptions
+	var span paymentworker.ReconcileOptions
 	c := &cobra.Command{
 		Use:   "reconcile EVENT --payments stripe|sandbox",
 		Short: "Compare the payment provider's records with the cluster's",
@@ -70,13 +70,13 @@ counted separately. Exit code 3: there are differences.`,
 }
 
 // newWorker returns a worker that only compares records, and executes no effects. Close it after use.
-func newWorker(ctx context.Context, store *accounts.Store, account *accounts.Account) (*settlement.Worker, error) {
+func newWorker(ctx context.Context, store *accounts.Store, account *accounts.Account) (*paymentworker.Worker, error) {
 	host, _ := os.Hostname()
 	var hasher traits.Hasher
 	if store.Vault != nil {
 		hasher = store.Vault.AccountKey
 	}
-	return settlement.New(ctx, settlement.Config{
+	return paymentworker.New(ctx, paymentworker.Config{
 		Traits:     hasher,
 		Client:     store.Client,
 		Provider:   account.Provider,
@@ -117,7 +117,7 @@ type differenceOutput struct {
 	Repaired      bool              `json:"repaired"`
 }
 
-func newReconcileOutput(r settlement.Report) reconcileOutput {
+func newReconcileOutput(r paymentworker.Report) reconcileOutput {
 	out := reconcileOutput{
 		Event:                 r.Event.ID.String(),
 		Name:                  r.Event.Name,

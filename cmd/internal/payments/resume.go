@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 )
 
 func (a *app) paymentsResume() *cobra.Command {
@@ -30,7 +30,7 @@ func (a *app) paymentsResume() *cobra.Command {
 		Use:   "resume --payments stripe|sandbox",
 		Short: "After a restore, give buyers the seats that they paid for, and resume all sales",
 		Long: `After a restore, give buyers the seats that they paid for, and resume all sales. The command asks the payment provider for
-payments that the restored data lacks. Their buyers get their orders back if the seats are free, and otherwise their money.
+payments that the restored data lacks. Their buyers get their orders back if the seats are available, and otherwise their money.
 It prints each such payment, then resumes every shard. It can be repeated. --payments is needed if any event takes payments.
 
 Exit code 3: sales have resumed, but some payments need your attention.`,
@@ -42,7 +42,7 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 			if err != nil {
 				return err
 			}
-			var recovery settlement.Recovery
+			var recovery paymentworker.Recovery
 			if len(suspended) > 0 {
 				recovery, err = a.recoverPayments(cmd, c, &provider, lookBack)
 			}
@@ -82,10 +82,10 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 	return c
 }
 
-// recoverPayments calls settlement.Worker.RecoverPayments for each account, also after one has failed. Without a provider, it skips all events that take payments.
+// recoverPayments calls paymentworker.Worker.RecoverPayments for each account, also after one has failed. Without a provider, it skips all events that take payments.
 func (a *app) recoverPayments(
 	cmd *cobra.Command, c *client.Client, provider *ProviderFlags, lookBack time.Duration,
-) (r settlement.Recovery, err error) {
+) (r paymentworker.Recovery, err error) {
 	events, err := readEvents(cmd.Context(), c)
 	if err != nil {
 		return r, err
@@ -130,7 +130,7 @@ var errNoKeys = errors.New("the keys of the account were not given")
 // recoverAccount recovers the payments of one account. store may be nil.
 func recoverAccount(
 	ctx context.Context, store *accounts.Store, id string, events []view.Event, lookBack time.Duration,
-) (none settlement.Recovery, _ error) {
+) (none paymentworker.Recovery, _ error) {
 	if store == nil {
 		return none, errNoKeys
 	}
@@ -175,14 +175,14 @@ type resumedOutput struct {
 }
 
 type recoveredOutput struct {
-	Event   string                    `json:"event"`
-	Order   string                    `json:"order"`
-	Payment string                    `json:"payment"`
-	Amount  holdfast.Money            `json:"amount"`
-	Result  settlement.RecoveryResult `json:"result"`
+	Event   string                       `json:"event"`
+	Order   string                       `json:"order"`
+	Payment string                       `json:"payment"`
+	Amount  holdfast.Money               `json:"amount"`
+	Result  paymentworker.RecoveryResult `json:"result"`
 }
 
-func newResumedOutput(r settlement.Recovery) resumedOutput {
+func newResumedOutput(r paymentworker.Recovery) resumedOutput {
 	out := resumedOutput{Shards: []holdfast.ShardID{}, Payments: []recoveredOutput{}, Differences: []reconcileOutput{}}
 	for _, p := range r.Payments {
 		event := cmp.Or(p.Event.Name, p.Event.ID.String())
@@ -199,7 +199,7 @@ func newResumedOutput(r settlement.Recovery) resumedOutput {
 
 func (o resumedOutput) needAttention() (n int) {
 	for _, p := range o.Payments {
-		if p.Result == settlement.WillBeRefunded || p.Result == settlement.EventLost {
+		if p.Result == paymentworker.WillBeRefunded || p.Result == paymentworker.EventLost {
 			n++
 		}
 	}
@@ -209,11 +209,11 @@ func (o resumedOutput) needAttention() (n int) {
 	return n
 }
 
-var recoveryTexts = map[settlement.RecoveryResult]string{
-	settlement.OrderRestored:  "the buyer has the order again",
-	settlement.WillBeRefunded: "the seats are gone or unknown: it is refunded, and the order's link says so",
-	settlement.WillBeVoided:   "never charged: it is cancelled",
-	settlement.EventLost:      "the event is lost: refund it at the provider",
+var recoveryTexts = map[paymentworker.RecoveryResult]string{
+	paymentworker.OrderRestored:  "the buyer has the order again",
+	paymentworker.WillBeRefunded: "the seats are gone or unknown: it is refunded, and the order's link says so",
+	paymentworker.WillBeVoided:   "never charged: it is cancelled",
+	paymentworker.EventLost:      "the event is lost: refund it at the provider",
 }
 
 func (o resumedOutput) Table(w io.Writer) {

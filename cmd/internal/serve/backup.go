@@ -34,11 +34,11 @@ func (b *backupFlags) addFlags(flags *pflag.FlagSet) {
 	flags.DurationVar(&b.every, "backup-every", time.Hour, "time between backups")
 	flags.IntVar(&b.keep, "backup-keep", 48, "number of backups to keep; 0: all")
 	flags.IntVar(&b.personalDays, "backup-personal-days", 7,
-		"days after which the keys to names and addresses are deleted from backups")
+		"days after which personal data keys are deleted from backups")
 	flags.StringVar(&b.recipient, "backup-recipient", "",
-		"who can read the backups, as printed by holdfast backup key; default: "+servedir.BackupKey+" in the data folder")
+		"public key that encrypts backups, as printed by holdfast backup key; default: "+servedir.BackupKey+" in the data folder")
 	flags.StringVar(&b.personalRecipient, "backup-personal-recipient", "",
-		"who can read the keys to names and addresses in backups; default: "+servedir.BackupPersonalKey)
+		"public key that encrypts the personal data keys in backups; default: "+servedir.BackupPersonalKey)
 }
 
 // describe says where the backups are.

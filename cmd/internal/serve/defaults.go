@@ -26,14 +26,14 @@ import (
 // describeServeDefaults adapts the help of the flags whose defaults serve chooses.
 func describeServeDefaults(flags *pflag.FlagSet) {
 	for name, usage := range map[string]string{
-		"name":             "name of this machine in the cluster; default: as at the last start, at first n1",
-		"listen":           "address for browsers; default: :443 with --domain, else 127.0.0.1 and the last port, at first 8080",
-		"listen-raft":      "address for other nodes; default: see --advertise, else as at the last start, at first a free local port",
+		"name":             "name of this machine in the cluster; default: the previous value, initially n1",
+		"listen":           "address for browsers; default: :443 with --domain, else 127.0.0.1 and the previous port, initially 8080",
+		"listen-raft":      "address for other nodes; default: see --advertise, else the previous value, initially a free local port",
 		"listen-client":    "address for frontends and commands; default: like --listen-raft",
 		"listen-admin":     "address for monitoring, over HTTPS; for metrics, get a certificate with: holdfast ca issue monitor NAME",
 		"payments":         "payment provider: stripe, none (only free tickets) or sandbox; default: sandbox",
-		"sandbox":          "address of a payment sandbox to use instead of the built-in one",
-		"mail":             "how to send mails: smtp, log or none; default: smtp if a mail server is set, else in test mode the dashboard shows them",
+		"sandbox":          "URL of a payment sandbox to use instead of the built-in one",
+		"email":            "how to send emails: smtp, log or none; default: smtp if an email server is set, else in test mode the dashboard shows them",
 		"secret-file":      "file with the secrets that all frontends share; default: one that serve creates",
 		"master-keys-file": "file with the keys that encrypt names and addresses; default: one that serve creates",
 		settingsFlag:       "settings file; default: " + servedir.Settings + " in the data folder",
@@ -71,7 +71,7 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 		const byJoining = "from joining"
 		s.Default("name", f.membership.Name, byJoining)
 		s.Default("peers", strings.Join(f.membership.Peers, ","), byJoining)
-		s.Default("authority", f.membership.Authority, byJoining)
+		s.Default("ca-address", f.membership.CAAddress, byJoining)
 		s.Default("backup-to", settings.None, byJoining)
 	}
 	const (
@@ -122,9 +122,9 @@ func (f *serveFlags) paymentMode() holdfast.PaymentMode {
 	return 0
 }
 
-// keepsMail reports whether mails are shown in the dashboard instead of being sent.
-func (f *serveFlags) keepsMail() bool {
-	return f.inTestMode() && f.frontend.sections.SMTP == nil && f.frontend.mailMode == ""
+// keepsEmail reports whether emails are shown in the dashboard instead of being sent.
+func (f *serveFlags) keepsEmail() bool {
+	return f.inTestMode() && f.frontend.sections.SMTP == nil && f.frontend.emailMode == ""
 }
 
 // checkCombinations refuses settings with which the shop would start, but not do what its operator expects.
@@ -135,13 +135,13 @@ func (f *serveFlags) checkCombinations(cmd *cobra.Command) error {
 	case front.provider.Name == payments.ProviderStripe && front.provider.SiteAccount && front.provider.PublishableKey == "":
 		return console.Usage(cmd,
 			"publishable_key is missing, so buyers could not pay; Stripe shows it beside the secret key")
-	case !f.inTestMode() && front.sections.SMTP == nil && front.mailMode == "":
+	case !f.inTestMode() && front.sections.SMTP == nil && front.emailMode == "":
 		return console.Usage(
 			cmd,
-			`buyers would get no mail with their tickets: add the section smtp to %s, or "mail: none"`,
+			`buyers would get no email with their tickets: add the section smtp to %s, or "email: none"`,
 			f.dir.Path(servedir.Settings),
 		)
-	case f.membership.NodeOnly && f.backups.to != settings.None && !f.dir.Has(servedir.Authority):
+	case f.membership.NodeOnly && f.backups.to != settings.None && !f.dir.Has(servedir.CA):
 		return console.Usage(cmd, "--backup-to: this machine runs only a node, and may not read the cluster's data: "+
 			"make the backups on a full machine")
 	case f.domain.name != "" && front.tlsCert != "":
@@ -163,7 +163,7 @@ func (f *serveFlags) chooseAddresses(s *settings.Settings) error {
 		s.Default("listen-raft", free[0], "")
 		s.Default("listen-client", free[1], "")
 	}
-	if f.join.listen == "" && (f.dir.Has(servedir.Authority) || !f.joined()) {
+	if f.join.listen == "" && (f.dir.Has(servedir.CA) || !f.joined()) {
 		if err := f.chooseJoinAddress(); err != nil {
 			return err
 		}

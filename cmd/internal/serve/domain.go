@@ -25,7 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// domainFlags configure HTTPS with certificates from an ACME authority (RFC 8555). autocert renews a certificate when a
+// domainFlags configure HTTPS with certificates from an ACME CA (RFC 8555). autocert renews a certificate when a
 // third of its life is left.
 type domainFlags struct {
 	name       string
@@ -39,9 +39,9 @@ type domainFlags struct {
 
 func (d *domainFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&d.name, "domain", "",
-		"serve HTTPS for this name, with certificates from --acme-directory; this accepts that authority's terms")
-	flags.StringVar(&d.directory, "acme-directory", autocert.DefaultACMEDirectory, "with --domain: the ACME authority")
-	flags.StringVar(&d.mail, "acme-mail", "", "with --domain: mail address for the authority's notices")
+		"serve HTTPS for this name, with certificates from --acme-directory; this accepts that CA's terms")
+	flags.StringVar(&d.directory, "acme-directory", autocert.DefaultACMEDirectory, "with --domain: the ACME CA")
+	flags.StringVar(&d.mail, "acme-email", "", "with --domain: email address for the CA's notices")
 	flags.StringVar(&d.caFile, "acme-ca-file", "",
 		"with --domain: certificates to trust for a private --acme-directory")
 	flags.StringVar(&d.listenHTTP, "listen-http", ":80", "with --domain: address that redirects to HTTPS; empty: none")
@@ -88,13 +88,13 @@ func (d *domainFlags) start(
 	front.TLS.MinVersion = tls.VersionTLS12
 	d.redirectToHTTPS(ctx, running, manager, front)
 
-	// Ask as a browser would. Otherwise the first visitor would wait for the authority, and a failure would be in no log.
+	// Ask as a browser would. Otherwise the first visitor would wait for the CA, and a failure would be in no log.
 	hello := &tls.ClientHelloInfo{
 		ServerName:   d.name,
 		CipherSuites: []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256},
 	}
 	log := front.monitoring.log.With("domain", d.name)
-	go func() { // not in running: autocert cannot be interrupted, and may wait five minutes for the authority
+	go func() { // not in running: autocert cannot be interrupted, and may wait five minutes for the CA
 		for ok := true; ok; ok = timing.Sleep(ctx, certificateRetry) {
 			cert, err := manager.GetCertificate(hello)
 			if err != nil {
@@ -112,8 +112,8 @@ func (d *domainFlags) start(
 	return nil
 }
 
-// redirectToHTTPS serves plain HTTP until ctx ends: redirects, and the authority's HTTP-01 challenge. The shop works
-// without it, because the authority can also validate on the HTTPS port (TLS-ALPN-01).
+// redirectToHTTPS serves plain HTTP until ctx ends: redirects, and the CA's HTTP-01 challenge. The shop works
+// without it, because the CA can also validate on the HTTPS port (TLS-ALPN-01).
 func (d *domainFlags) redirectToHTTPS(
 	ctx context.Context, running *sync.WaitGroup, manager *autocert.Manager, front *frontendFlags,
 ) {

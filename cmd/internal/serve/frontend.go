@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -36,22 +36,22 @@ type frontendFlags struct {
 	frontend.Config
 	provider payments.ProviderFlags
 
-	endpoints      []string // addresses of the cluster's nodes
-	listen         string
-	secretFile     string
-	masterKeysFile string // file with the keys that protect buyers' personal data
-	trustedProxies []string
-	tlsCert        string
-	tlsKey         string
-	mailMode       string
-	settlementURLs []string
-	mailConfig     string
-	notifyConfig   string
-	sections       sections // of the settings file
-	reconcileEvery time.Duration
-	drainDelay     time.Duration
-	drainTimeout   time.Duration
-	monitoring     monitoring
+	endpoints           []string // addresses of the cluster's nodes
+	listen              string
+	secretFile          string
+	masterKeysFile      string // file with the keys that protect buyers' personal data
+	trustedProxies      []string
+	tlsCert             string
+	tlsKey              string
+	emailMode           string
+	paymentFrontendURLs []string
+	emailConfig         string
+	notifyConfig        string
+	sections            sections // of the settings file
+	reconcileEvery      time.Duration
+	drainDelay          time.Duration
+	drainTimeout        time.Duration
+	monitoring          monitoring
 
 	// "serve" sets these.
 	plainHTTP bool                         // allows HTTP beyond loopback, for a trial
@@ -65,13 +65,13 @@ func (a *app) frontendRun(f *frontendFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run --listen ADDRESS --secret-file FILE --payments stripe|sandbox|none",
 		Short: "Run a frontend until SIGTERM or SIGINT",
-		Long: `Run a frontend until SIGTERM or SIGINT. A frontend has no state: run any number of them with the same secret file, and
+		Long: `Run a frontend until SIGTERM or SIGINT. Frontends are stateless: run any number of them with the same secret file, and
 restart them at any time. When it stops, /readyz fails first, so that load balancers send no new requests, and requests in
 progress are finished.
 
 Create the secret once and copy it to all frontends: openssl rand -hex 32 > FILE; chmod 600 FILE. To replace it, add a new one as
 the last line and keep the others. Changed secrets and certificates are used without a restart; see docs/operating/frontend.md.
-The file of --settings takes every flag, and also configures mail, sign-in, limits and theme; see docs/reference/settings.md.`,
+The file of --settings takes every flag, and also configures email, sign-in, limits and theme; see docs/reference/settings.md.`,
 		Example: `  holdfast frontend run --listen 127.0.0.1:8080 --secret-file /etc/holdfast/secret --payments sandbox --payments-key-file sk \
       --payments-webhook-file whsec --publishable-key pk_test_1 --endpoints 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403`,
 		Args: cobra.NoArgs,
@@ -93,42 +93,42 @@ The file of --settings takes every flag, and also configures mail, sign-in, limi
 	flags := c.Flags()
 	flags.StringVar(&f.Name, "name", host, "name of the frontend, unique in the cluster")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080",
-		"address to listen on; without --tls-cert use loopback or a proxy that encrypts")
+		"address to listen on; without --tls-cert use loopback or a TLS-terminating proxy")
 	flags.StringVar(&f.PublicURL, "public-url", "",
 		"URL by which browsers reach the site, such as https://tickets.example.org")
 	flags.StringVar(&f.secretFile, "secret-file", "",
-		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+clustersecret.Env)
+		"file with the secrets that all frontends share, one per line, the newest last; without it they come from "+clustersecret.Env)
 	flags.StringVar(&f.masterKeysFile, "master-keys-file", "",
 		"file with the keys that encrypt names and addresses; default: the secrets of --secret-file")
 	flags.StringSliceVar(&f.trustedProxies, "trusted-proxies", nil,
 		"networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8")
 	flags.StringSliceVar(&f.Origins, "origins", nil,
-		"sites that may use the API from a browser and show the pages in a frame")
+		"origins that may call the API (CORS) and embed the pages in an iframe")
 	flags.StringSliceVar(&f.ReturnTo, "return-to", nil, "sites to which visitors may be redirected")
 	flags.StringSliceVar(&f.DrandRelays, "drand-relays", queue.DefaultDrandRelays,
 		"URLs that serve drand's public randomness for draws")
 	flags.StringVar(&f.tlsCert, "tls-cert", "", "certificate file")
-	flags.StringVar(&f.tlsKey, "tls-key", "", "its key")
+	flags.StringVar(&f.tlsKey, "tls-key", "", "private key file for --tls-cert")
 	f.provider.Add(c)
 	f.provider.AddMethods(c)
-	flags.StringSliceVar(&f.settlementURLs, "settlement", nil,
-		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://settle-1.internal:8443")
-	flags.StringVar(&f.mailMode, "mail", "",
-		"how to send mails: smtp, log (only a log message) or none; default: smtp if a mail server is set, else none")
-	flags.StringVar(&f.mailConfig, "mail-config", "",
-		"file with the mail server, instead of the section smtp of the settings")
+	flags.StringSliceVar(&f.paymentFrontendURLs, "payment-frontends", nil,
+		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://payment-1.internal:8443")
+	flags.StringVar(&f.emailMode, "email", "",
+		"how to send emails: smtp, log (only a log message) or none; default: smtp if an email server is set, else none")
+	flags.StringVar(&f.emailConfig, "email-config", "",
+		"file with the email server, instead of the section smtp of the settings")
 	flags.StringVar(&f.notifyConfig, "notify-config", "",
 		"file with the organizers' webhooks, instead of the section notify of the settings")
 	addSettingsFlag(c)
-	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settlement.ReconcileEveryDefault,
-		"how often payments are compared with the provider's; negative: never")
+	flags.DurationVar(&f.reconcileEvery, "reconcile-every", paymentworker.ReconcileEveryDefault,
+		"how often payments are reconciled with the provider; negative: never")
 	flags.DurationVar(&f.drainTimeout, "drain", 20*time.Second,
-		"how long requests in progress may take when the frontend stops")
+		"grace period for in-flight requests at shutdown")
 	flags.DurationVar(&f.drainDelay, "drain-delay", 5*time.Second,
 		"how long /readyz fails before the port closes, if a load balancer checks it")
 	f.monitoring.addFlags(c)
 	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01,
-		"share of requests that are traced, with --otlp-endpoint")
+		"trace sampling ratio, with --otlp-endpoint")
 	return c
 }
 
@@ -273,8 +273,8 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 
 // readSectionFiles replaces the sections of the settings for which a flag names a file.
 func (f *frontendFlags) readSectionFiles() error {
-	if f.mailConfig != "" {
-		smtp, err := mail.ReadConfig(f.mailConfig)
+	if f.emailConfig != "" {
+		smtp, err := mail.ReadConfig(f.emailConfig)
 		if err != nil {
 			return err
 		}

@@ -46,7 +46,7 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 		)
 	}
 	f.PublicURL = cmp.Or(strings.TrimSuffix(f.PublicURL, "/"), scheme+"://"+f.listen)
-	if !frontend.IsOrigin(f.PublicURL) { // checked here too, because the worker mails links before the server exists
+	if !frontend.IsOrigin(f.PublicURL) { // checked here too, because the worker emails links before the server exists
 		return console.Usage(cmd, "--public-url is a host name without a path, such as https://tickets.example.org")
 	}
 	if u, err := url.Parse(f.PublicURL); err == nil && u.Scheme == "http" && !cli.IsLocal(u.Host) {

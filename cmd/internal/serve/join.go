@@ -43,7 +43,7 @@ const joinTokenEnv = "HOLDFAST_JOIN_TOKEN"
 type joinFlags struct {
 	tokenFile string
 	listen    string
-	authority string
+	caAddress string
 }
 
 func (j *joinFlags) addFlags(flags *pflag.FlagSet) {
@@ -51,8 +51,8 @@ func (j *joinFlags) addFlags(flags *pflag.FlagSet) {
 		"join a shop with the token in this file, or with - on standard input; also from "+joinTokenEnv)
 	flags.StringVar(&j.listen, "listen-join", "",
 		"address at which other machines join and renew their certificates; default: port 7500 beside --listen-raft")
-	flags.StringVar(&j.authority, "authority", "",
-		"the --listen-join of the machine that has the authority; default: as at the last start, at first where it has joined")
+	flags.StringVar(&j.caAddress, "ca-address", "",
+		"the --listen-join of the machine that has the CA; default: the previous value, initially where it has joined")
 }
 
 // joinShop fills the folder if a token is given. It runs before the settings are read, because it brings them. A folder
@@ -125,7 +125,7 @@ func (a *app) readJoinToken(cmd *cobra.Command, file string) (join.Token, error)
 }
 
 // ownSettings are the flags that a new machine does not take over, besides those that begin with listen or backup.
-var ownSettings = []string{"name", "zone", "data-dir", "advertise", "bind", "peers", "join-token-file", "authority"}
+var ownSettings = []string{"name", "zone", "data-dir", "advertise", "bind", "peers", "join-token-file", "ca-address"}
 
 // sharedFiles returns a function for join.Server.Files. It has the settings of this moment, and reads the files that
 // they name when a machine joins.
@@ -185,11 +185,11 @@ func (f *serveFlags) sharedFiles(s *settings.Settings) (func(nodeOnly bool) (map
 	}, nil
 }
 
-// admitMachines serves --listen-join until ctx ends, if this machine has the authority.
+// admitMachines serves --listen-join until ctx ends, if this machine has the CA.
 func (f *serveFlags) admitMachines(
 	ctx context.Context, running *sync.WaitGroup, server *join.Server, c *client.Client,
 ) error {
-	if !f.dir.Has(servedir.Authority) {
+	if !f.dir.Has(servedir.CA) {
 		return nil
 	}
 	host, port, _ := net.SplitHostPort(f.join.listen)
@@ -214,9 +214,9 @@ func (f *serveFlags) admitMachines(
 	return nil
 }
 
-// firstMachine returns the way to the machine that has the authority.
+// firstMachine returns the way to the machine that has the CA.
 func (f *serveFlags) firstMachine(self *identity.Identity) join.Client {
-	return join.Client{Dir: f.dir, Address: f.join.authority, Self: self, NodeOnly: f.membership.NodeOnly}
+	return join.Client{Dir: f.dir, Address: f.join.caAddress, Self: self, NodeOnly: f.membership.NodeOnly}
 }
 
 // renewEvery is also how long a revocation, or a step of "ca rotate", takes to reach this machine.
@@ -227,7 +227,7 @@ func (f *serveFlags) renewCertificates(ctx context.Context) {
 	var loggedAt time.Time
 	for pause, retry := time.Duration(0), time.Second; timing.Sleep(ctx, pause); {
 		err := f.dir.RenewCertificates(f.frontend.Name)
-		if f.joined() && !f.dir.Has(servedir.Authority) {
+		if f.joined() && !f.dir.Has(servedir.CA) {
 			err = f.firstMachine(f.member).Renew(ctx)
 		}
 		if err == nil {
@@ -303,7 +303,7 @@ func (f *serveFlags) keepMembership(ctx context.Context, c *client.Client) {
 
 func (f *serveFlags) joined() bool { return f.membership.Name != "" }
 
-// onlyNodes is for a machine that has been given the authority, but lacks the secrets that a frontend needs.
+// onlyNodes is for a machine that has been given the CA, but lacks the secrets that a frontend needs.
 func onlyNodes(files func(bool) (map[string][]byte, error)) func(bool) (map[string][]byte, error) {
 	return func(nodeOnly bool) (map[string][]byte, error) {
 		if !nodeOnly {

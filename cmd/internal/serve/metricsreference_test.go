@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/testkit/golden"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -40,7 +40,7 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	must(t, err)
 	defer shop.Close()
 	all := shop.Metrics()
-	all.MustRegister(append((&settlement.Stats{}).Collectors(), nodeCollector{}, server.Metrics())...)
+	all.MustRegister(append((&paymentworker.Stats{}).Collectors(), nodeCollector{}, server.Metrics())...)
 	(&monitoring{}).register(all, nil)
 
 	described := make(chan *prometheus.Desc, 1000)

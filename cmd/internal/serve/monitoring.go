@@ -99,7 +99,7 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, version, role, n
 	return nil
 }
 
-// tracesURL returns the address to which spans are sent, or "" for none. Without the flag, it follows the variables of
+// tracesURL returns the URL to which spans are sent, or "" for none. Without the flag, it follows the variables of
 // the OpenTelemetry specification ("OTLP Exporter Configuration").
 func (m *monitoring) tracesURL(cmd *cobra.Command) (string, error) {
 	source := "--otlp-endpoint"
@@ -141,7 +141,7 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 	}
 	gauge("build_info", "Always 1.", prometheus.Labels{"version": m.version, "role": m.role},
 		func() float64 { return 1 })
-	gauge("memory_limit_bytes", "Memory of the control group or the machine at the start; 0: not known.", nil,
+	gauge("memory_limit_bytes", "Memory limit of the cgroup or host at startup; 0 if unknown.", nil,
 		func() float64 { return float64(m.limits.MemoryBytes) })
 	gauge("certificate_expires_seconds", "When the certificate of --identity expires, in Unix time; +Inf without one.",
 		nil, func() float64 {
@@ -157,7 +157,7 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 			}
 			return float64(m.publicCertificate().Leaf.NotAfter.Unix())
 		})
-	gauge("certificate_lifetime_seconds", "From the start to the end of the certificate of --identity; 0 without one.",
+	gauge("certificate_lifetime_seconds", "Validity period of the certificate of --identity; 0 without one.",
 		nil, func() float64 {
 			if self == nil {
 				return 0
@@ -165,7 +165,7 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 			return self.Lifetime().Seconds()
 		})
 	gauge("public_certificate_lifetime_seconds",
-		"From the start to the end of the certificate of --tls-cert or --domain; 0 without one.", nil, func() float64 {
+		"Validity period of the certificate of --tls-cert or --domain; 0 without one.", nil, func() float64 {
 			if m.publicCertificate == nil || m.publicCertificate() == nil {
 				return 0
 			}

@@ -41,7 +41,7 @@ func (a *app) nodeRun(f *nodeFlags) *cobra.Command {
 cluster when all have answered and none has data. A node that restarts with its data folder continues where it was; a
 node with an empty folder is a new member.
 
-Without --identity all addresses must be on loopback, because nothing is encrypted and everybody may do everything.`,
+Without --identity all addresses must be on loopback, because without mTLS there is no encryption or access control.`,
 		Example: `  holdfast node run --name n1 --data-dir /var/lib/holdfast --listen-raft 127.0.0.1:7301 --listen-client 127.0.0.1:7401 \
       --peers 127.0.0.1:7301,127.0.0.1:7302,127.0.0.1:7303 --bootstrap-expect 3`,
 		Args: cobra.NoArgs,
@@ -65,21 +65,21 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	c.Flags().StringVar(&f.Name, "name", host, "name of the node: a-z, 0-9, - and .")
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
-	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
+	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "Raft address; must be reachable by the other nodes")
 	c.Flags().StringVar(&f.listenClient, "listen-client", cli.EndpointDefault, "address for clients")
 	c.Flags().StringVar(&f.bind, "bind", "",
-		"IP address to listen on, such as 0.0.0.0 in a container; the hosts of --listen-raft and --listen-client are then only announced")
+		"IP address to listen on, such as 0.0.0.0 in a container; the hosts of --listen-raft and --listen-client are then only advertised")
 	c.Flags().StringSliceVar(&f.Peers, "peers", nil, "Raft addresses of all nodes")
 	c.Flags().IntVar(&f.BootstrapExpect, "bootstrap-expect", 0,
 		"number of nodes that form a new cluster; 0: join an existing one")
 	c.Flags().StringVar(&f.Zone, "zone", "",
-		"what fails together with this node, such as a data centre; leaders are spread over zones")
+		"the node's failure domain, such as an availability zone; leaders are spread over zones")
 	c.Flags().BoolVar(&f.AutoReplace, "auto-replace", false,
-		"a node that returns with an empty disk votes again when it has caught up")
+		"a node that returns with an empty disk is promoted to voter once it has caught up")
 	c.Flags().StringVar((*string)(&f.LogStore), "log-store", "",
-		"store of the Raft logs: wal (the default) or bolt; converted at the start")
+		"store of the Raft logs: wal (the default) or bolt; converted at startup")
 	c.Flags().IntVar(&f.Shards, "shards", 1,
-		"number of shards of a new cluster; the same on all nodes, also if shards were added later")
+		"number of shards of a new cluster; the same on all nodes, even if shards were added later")
 	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", 0,
 		"orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
 	c.Flags().DurationVar(&f.OffloadAfter, "offload-after", node.OffloadAfterDefault,
@@ -102,7 +102,7 @@ func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, err
 	}
 	if self != nil {
 		if name := self.Name(); name.Role != identity.Member || name.Instance != f.Name {
-			return refuse("identity", fmt.Sprintf("the certificate is for %s, but this is the member %s", name, f.Name))
+			return refuse("identity", fmt.Sprintf("the certificate is for %s, but this is node %s", name, f.Name))
 		}
 		f.Network = identity.Network{Identity: self, Bind: f.bind}
 		f.OnRemovals = self.AddRemovals

@@ -48,14 +48,14 @@ var (
 	lastSync = define("holdfast_node_last_sync_seconds", "",
 		"Duration of the last append to a log, or of one that hangs.")
 	clock = define("holdfast_node_clock_offset_seconds", "",
-		"The wall clock minus the median of the members' clocks.")
+		"Clock skew: the wall clock minus the median of the nodes' clocks.")
 	version    = define("holdfast_node_cluster_version", "", "The cluster version.")
-	versionMax = define("holdfast_node_cluster_version_max", "", "The newest cluster version that this build knows.")
+	versionMax = define("holdfast_node_cluster_version_max", "", "The newest cluster version that this build supports.")
 
 	backupAge = define("holdfast_backup_age_seconds", "",
 		"Age of the newest complete backup. +Inf if none was reported since the node started.")
 	backupLag = define("holdfast_backup_lag_seconds", "",
-		"The time that a restore would lose now: age of the newest backup or copy of the log. +Inf as above.")
+		"Current data loss window (RPO): age of the newest backup or copy of the log. +Inf as above.")
 
 	leader    = define("holdfast_shard_leader", "shard", "1 if this node leads the shard.")
 	elected   = define("holdfast_shard_leader_changes_total", "shard", "Times that this node became the leader.")
@@ -65,15 +65,15 @@ var (
 	applied = define("holdfast_shard_applied_index", "shard", "Index of the last entry that this replica applied.")
 	lag     = define("holdfast_shard_apply_lag_entries", "shard",
 		"Committed entries that this replica has not applied.")
-	queued   = define("holdfast_shard_queued_commands", "shard", "Commands that wait for a log entry.")
+	queued   = define("holdfast_shard_queued_commands", "shard", "Commands waiting to be proposed.")
 	commands = define("holdfast_shard_commands_total", "shard kind outcome",
 		"Commands that this node answered as leader.")
-	rejected = define("holdfast_shard_rejected_total", "shard reason", "Commands that this node did not queue.")
+	rejected = define("holdfast_shard_rejected_total", "shard reason", "Commands rejected before queueing.")
 	commit   = define("holdfast_shard_commit_seconds", "shard",
-		"Histogram: time of a command from the queue to its answer.")
+		"Histogram: command latency, from enqueue to response.")
 	batch  = define("holdfast_shard_batch_commands", "shard", "Histogram: commands in a log entry.")
 	synced = define("holdfast_shard_sync_seconds", "shard",
-		"Histogram: duration of an append to the log, with its syncs.")
+		"Histogram: log append latency, including fsync.")
 
 	holds       = define("holdfast_shard_holds", "shard", "Holds that are open or in payment.")
 	expired     = define("holdfast_shard_expired_holds_total", "shard", "Holds that expired. Every replica counts them.")
@@ -85,13 +85,13 @@ var (
 		"Offloaded events whose file this node lacks, or has found damaged.")
 
 	limitUsed = define("holdfast_limit_used", "limit of",
-		"How much of a limit or quota is used. That of an organization, a show or an event appears from a half.")
+		"How much of a limit or quota is used. Reported for an organization, show or event once half is used.")
 	limitMax = define("holdfast_limit_max", "limit of", "The size of that limit or quota.")
 
 	seats    = define("holdfast_event_seats", "event state", "Seats by state. Leader only.")
 	entries  = define("holdfast_queue_entries", "event state", "Queue entries by state. Leader only.")
 	sessions = define("holdfast_queue_sessions", "event", "Visitors who are shopping. Leader only.")
-	target   = define("holdfast_queue_target_rate", "event", "Arrivals a second that latency allows. Leader only.")
+	target   = define("holdfast_queue_target_rate", "event", "Target admissions per second, based on latency. Leader only.")
 	admitted = define("holdfast_queue_admitted_total", "event", "Sessions that were started. Leader only.")
 	limited  = define("holdfast_queue_limited_by", "event reason", "1 for what limits admission now. Leader only.")
 )
@@ -126,7 +126,7 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	backup, copied := c.Node.LastBackup()
 	out.add(backupAge, ageSeconds(backup))
 	out.add(backupLag, ageSeconds(copied))
-	// An event that is being moved between shards can appear on both. Remember the names, so that each event is
+	// An event that is being migrated between shards can appear on both. Remember the names, so that each event is
 	// exported only once.
 	seen := map[string]bool{}
 	for _, s := range status.Shards {
@@ -155,7 +155,7 @@ func (c nodeCollector) usage(shards []node.ShardStatus) []holdfast.Usage {
 }
 
 func (out scrape) addLimits(all []holdfast.Usage) {
-	seen := map[[2]string]bool{} // an event that is being moved can appear on two shards
+	seen := map[[2]string]bool{} // an event that is being migrated can appear on two shards
 	for _, u := range all {
 		if labels := [2]string{u.Limit, strings.ToValidUTF8(u.Of, "?")}; !seen[labels] {
 			seen[labels] = true
@@ -270,7 +270,7 @@ func (out scrape) addStateMachine(shard string, s node.ShardStatus, n *node.Node
 func (out scrape) addEvent(e event) {
 	name := e.Spec.Name
 	t := e.Total
-	for state, n := range []int{holdfast.Free: t.Free, holdfast.Held: t.Held, holdfast.Paying: t.Paying,
+	for state, n := range []int{holdfast.Available: t.Available, holdfast.Held: t.Held, holdfast.Paying: t.Paying,
 		holdfast.Sold: t.Sold, holdfast.Blocked: t.Blocked} {
 		out.add(seats, float64(n), name, holdfast.SeatState(state).String())
 	}

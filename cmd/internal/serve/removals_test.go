@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -16,22 +16,22 @@ import (
 // The directory's other settings are in TestAChangedSettingReachesRunningFrontends, in package frontend.
 func TestARemovalReachesARunningFrontend(t *testing.T) {
 	testcluster.InBubble(t, func(t *testing.T) {
-		ca, err := authority.Create(t.TempDir(), "tickets.example.org")
+		issuer, err := ca.Create(t.TempDir(), "tickets.example.org")
 		must(t, err)
 		issue := func(role identity.Role, name string) (dir string) {
 			dir = t.TempDir()
-			_, err := ca.Issue(role, name, dir, time.Hour)
+			_, err := issuer.Issue(role, name, dir, time.Hour)
 			must(t, err)
 			return dir
 		}
-		self, err := identity.Load(issue(identity.Settlement, "f1"), nil)
+		self, err := identity.Load(issue(identity.Payment, "f1"), nil)
 		must(t, err)
 		defer self.Close()
 		c := testcluster.New(t, testcluster.Config{}).Client()
 		defer followRemovals(t.Context(), c, self)()
 
 		for _, name := range []string{"n2", "n3"} {
-			certificate, err := authority.Installed(issue(identity.Member, name))
+			certificate, err := ca.Installed(issue(identity.Member, name))
 			must(t, err)
 			time.Sleep(removalsEvery)
 			_, err = self.Verify([]*x509.Certificate{certificate}, time.Now())

@@ -17,11 +17,11 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// offeredCards are the test cards that the checkout of serve offers. The sandbox's others imitate rare faults.
-var offeredCards = []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_authenticationRequired"}
+// checkoutCards are the test cards that the checkout of serve offers. The sandbox's others imitate rare faults.
+var checkoutCards = []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_authenticationRequired"}
 
 // startSandbox runs the payment sandbox until ctx ends, and points the frontend's flags at it. The workers reach it on
-// loopback, and browsers under the shop's own address. A machine that has joined passes both on to the first machine.
+// loopback, and browsers under the shop's own URL. A machine that has joined forwards both to the first machine.
 func (f *serveFlags) startSandbox(
 	ctx context.Context, running *sync.WaitGroup, s *settings.Settings, webhooks http.Handler,
 	operator *identity.Identity,
@@ -41,7 +41,7 @@ func (f *serveFlags) startSandbox(
 	front.provider.SandboxURL = "http://" + listener.Addr().String()
 	s.Default("payments-key-file", f.dir.Path(servedir.SandboxKey), "")
 	s.Default("payments-webhook-file", f.dir.Path(servedir.SandboxWebhook), "")
-	if f.joined() && !f.dir.Has(servedir.Authority) {
+	if f.joined() && !f.dir.Has(servedir.CA) {
 		front.Sandbox = f.firstMachine(operator).Sandbox(front.monitoring.log)
 		server := &http.Server{Handler: front.Sandbox, ReadHeaderTimeout: 10 * time.Second}
 		context.AfterFunc(ctx, func() { server.Close() })

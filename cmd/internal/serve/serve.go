@@ -68,8 +68,8 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if err := f.dir.RenewCertificates(front.Name); err != nil {
 		return err
 	}
-	if f.joined() && f.join.authority != f.membership.Authority {
-		f.membership.Authority = f.join.authority
+	if f.joined() && f.join.caAddress != f.membership.CAAddress {
+		f.membership.CAAddress = f.join.caAddress
 		if err := f.dir.SaveMembership(f.membership); err != nil {
 			return err
 		}
@@ -94,9 +94,9 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	}
 	defer func() { err = errors.Join(ignoreCancelled(err), stopNode()) }()
 	operator := a.as(f, f.dir.CommandRole())
-	settlement := a.as(f, identity.Settlement)
+	paymentFrontend := a.as(f, identity.Payment)
 	defer operator.close()
-	defer settlement.close()
+	defer paymentFrontend.close()
 	c, err := operator.Connect()
 	if err != nil {
 		return err
@@ -156,8 +156,8 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	}
 	front.Logger = log
 	front.Tracer = m.tracer
-	settlement.Tracer = m.tracer
-	if f.keepsMail() {
+	paymentFrontend.Tracer = m.tracer
+	if f.keepsEmail() {
 		front.Mailbox = &mail.Mailbox{}
 	}
 	if len(users) == 0 && !f.joined() {
@@ -168,7 +168,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		return a.announce(f, operator.Identity, users)
 	}
 	m.join = admin.add
-	return settlement.runFrontend(cmd, front)
+	return paymentFrontend.runFrontend(cmd, front)
 }
 
 // ignoreCancelled drops the error with which a start ends when it is interrupted, or when the node has failed.
@@ -307,8 +307,8 @@ type servingOutput struct {
 	DataDir   string `json:"data_dir"`
 	Backups   string `json:"backups"`
 
-	keepsMail, local bool
-	signIn           string // secret; only on a terminal
+	keepsEmail, local bool
+	signIn            string // secret; only on a terminal
 }
 
 // announce prints where the shop is, and how its owner gets in.
@@ -316,7 +316,7 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 	front := &f.frontend
 	out := servingOutput{Shop: front.PublicURL + "/", Dashboard: front.PublicURL + dashboard.Path + "/",
 		TestMode: f.inTestMode(), DataDir: f.dataDir, Backups: f.backups.describe(f.dir),
-		keepsMail: f.keepsMail(), local: cli.IsLocal(front.listen) && len(front.trustedProxies) == 0}
+		keepsEmail: f.keepsEmail(), local: cli.IsLocal(front.listen) && len(front.trustedProxies) == 0}
 	if f.joined() && f.backups.to == settings.None {
 		out.Backups = "not on this machine, which has joined as " + front.Name
 	}
@@ -324,7 +324,7 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 	owner := operate.OnlyOwner(users)
 	if front.Setup != nil {
 		out.Setup = front.PublicURL + dashboard.SetupPath(front.Setup)
-	} else if owner != "" && out.keepsMail && isFile && term.IsTerminal(int(file.Fd())) {
+	} else if owner != "" && out.keepsEmail && isFile && term.IsTerminal(int(file.Fd())) {
 		// Unlike the setup link, this one signs in to a shop with data, so it stays out of logs.
 		if out.signIn, err = officehttp.DashboardLink(front.Secret, operator, front.PublicURL, owner, time.Hour); err != nil {
 			return err
@@ -338,8 +338,8 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 
 func (o servingOutput) Table(w io.Writer) {
 	mode := "holdfast is running."
-	if o.TestMode && o.keepsMail {
-		mode = "holdfast is running in TEST MODE: no money moves, and no mail is sent."
+	if o.TestMode && o.keepsEmail {
+		mode = "holdfast is running in TEST MODE: no money moves, and no email is sent."
 	} else if o.TestMode {
 		mode = "holdfast is running in TEST MODE: no money moves."
 	}
@@ -356,7 +356,7 @@ func (o servingOutput) Table(w io.Writer) {
 		fmt.Fprintf(w, "\nOpen this link to name your organization and become its owner:\n\n  %s\n", o.Setup)
 	case o.signIn != "":
 		fmt.Fprintf(w, "\nThis link signs you in for the next hour:\n\n  %s\n", o.signIn)
-	case o.keepsMail:
+	case o.keepsEmail:
 		fmt.Fprintf(w, "\nFor a link that signs you in, run: holdfast user link --data-dir %s\n", o.DataDir)
 	}
 	fmt.Fprintln(w)

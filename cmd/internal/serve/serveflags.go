@@ -35,7 +35,7 @@ func (a *app) serveCommand(f *serveFlags) *cobra.Command {
 		Long: `Run a whole ticket shop in one process and one folder, until SIGTERM or SIGINT: a node, a frontend and the workers. It
 creates its secrets and certificates, makes backups, and prints a link at which the first owner names the organization.
 
-Without settings the shop runs in test mode: buyers pay with test cards, and mails are shown in the dashboard. The
+Without settings the shop runs in test mode: buyers pay with test cards, and emails are shown in the dashboard. The
 settings are in holdfast.yaml in the folder; docs/start.md leads from here to real tickets.
 More machines join with a token from "holdfast cluster token": see docs/operating/growing.md.
 
@@ -67,7 +67,7 @@ Other commands find the shop by its folder: run them in the same place, or give 
 	// Where both have a flag, the frontend's is used: its name and its monitoring are those of the process.
 	for _, part := range []*cobra.Command{a.frontendRun(&f.frontend), a.nodeRun(&f.node)} {
 		part.Flags().VisitAll(func(flag *pflag.Flag) {
-			if flags.Lookup(flag.Name) == nil && flag.Name != "bootstrap-expect" && flag.Name != "settlement" {
+			if flags.Lookup(flag.Name) == nil && flag.Name != "bootstrap-expect" && flag.Name != "payment-frontends" {
 				flags.AddFlag(flag)
 			}
 		})

@@ -28,15 +28,15 @@ import (
 func (a *app) settingsCheck() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check [serve|frontend] [FLAGS]",
-		Short: "Try the settings against Stripe, the mail server, drand and the place of backups",
-		Long: `Try the settings of "serve" or "frontend run" against the real services: ask Stripe whether the account and its key work,
-sign in to the mail server, fetch a round from each relay of drand, and list the backups. It moves no money, and the shop need
+		Short: "Try the settings against Stripe, the email server, drand and the place of backups",
+		Long: `Test the settings of "serve" or "frontend run" against the real services: ask Stripe whether the account and its key work,
+sign in to the email server, fetch a round from each relay of drand, and list the backups. It moves no money, and the shop need
 not run. FLAGS are those of that command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
 		Example: `  holdfast settings check --send-to me@example.org
   holdfast settings check frontend --settings /etc/holdfast/holdfast.yaml`,
 		DisableFlagParsing: true,
 	}
-	sendTo := c.Flags().String("send-to", "", "also send a test mail to this address")
+	sendTo := c.Flags().String("send-to", "", "also send a test email to this address")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		s, err := a.loadServer(cmd, args)
 		if s == nil || err != nil {
@@ -63,7 +63,7 @@ not run. FLAGS are those of that command. The exit code is 2 if the file has mis
 		}
 		try("settings", s.checkFiles)
 		try("payments", s.checkPayments)
-		try("mail", func(ctx context.Context) (string, error) { return s.checkMail(ctx, *sendTo) })
+		try("email", func(ctx context.Context) (string, error) { return s.checkEmail(ctx, *sendTo) })
 		try("drand", s.checkDrand)
 		if s.name == "serve" {
 			try("backups", s.checkBackups)
@@ -105,8 +105,8 @@ func (s *server) checkPayments(ctx context.Context) (string, error) {
 		return "test mode with the built-in sandbox; events need: checkout: {mode: test, account: acct_sandbox}", nil
 	case f.provider.Name == paymentsNone:
 		return "none: only free tickets", nil
-	case len(f.settlementURLs) > 0:
-		return "not checked: the settlement frontends have the keys", f.provider.CheckNoSecretKey(s.cmd)
+	case len(f.paymentFrontendURLs) > 0:
+		return "not checked: the payment frontends have the keys", f.provider.CheckNoSecretKey(s.cmd)
 	}
 	if err := f.provider.ParseMethods(s.cmd); err != nil {
 		return "", err
@@ -147,19 +147,19 @@ func checkAccount(ctx context.Context, provider *stripe.Client) (string, error) 
 	return account, nil
 }
 
-func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {
+func (s *server) checkEmail(ctx context.Context, sendTo string) (string, error) {
 	f := &s.frontend
-	if f.sections.SMTP == nil || cmp.Or(f.mailMode, mail.ModeSMTP) != mail.ModeSMTP {
-		if sendTo != "" || f.mailMode == mail.ModeSMTP {
-			return "", errors.New("no mail server is set: add the section smtp")
+	if f.sections.SMTP == nil || cmp.Or(f.emailMode, mail.ModeSMTP) != mail.ModeSMTP {
+		if sendTo != "" || f.emailMode == mail.ModeSMTP {
+			return "", errors.New("no email server is set: add the section smtp")
 		}
-		return "no mail server is set, so no mail is sent", nil
+		return "no email server is set, so no email is sent", nil
 	}
 	smtp, err := mail.NewSMTP(*f.sections.SMTP)
 	if err != nil {
 		return "", err
 	}
-	result := f.sections.SMTP.Host + " accepts the connection; --send-to also sends a mail"
+	result := f.sections.SMTP.Host + " accepts the connection; --send-to also sends an email"
 	if sendTo == "" {
 		err = smtp.Probe(ctx)
 	} else {
@@ -167,8 +167,8 @@ func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {
 		if invalid != nil {
 			return "", errors.New("--send-to is not an email address")
 		}
-		result = f.sections.SMTP.Host + " has accepted a mail; look for it, also among the spam"
-		err = smtp.Deliver(ctx, mail.Message{To: person.Person{Mail: to}, Subject: "Your ticket shop can send mail",
+		result = f.sections.SMTP.Host + " has accepted an email; look for it, also among the spam"
+		err = smtp.Deliver(ctx, mail.Message{To: person.Person{Email: to}, Subject: "Your ticket shop can send email",
 			Text: "This is a test by \"holdfast settings check\". Buyers get their tickets from the same sender.\n"})
 	}
 	if failure, ok := errors.AsType[*payment.Error](err); ok {

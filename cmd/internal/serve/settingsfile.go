@@ -40,7 +40,7 @@ type sections struct {
 // choices lets the settings file report a wrong word together with its other mistakes.
 var choices = map[string][]string{
 	"payments":   {payments.ProviderStripe, payments.ProviderSandbox, paymentsNone},
-	"mail":       {mail.ModeSMTP, mail.ModeLog, mail.ModeNone},
+	"email":      {mail.ModeSMTP, mail.ModeLog, mail.ModeNone},
 	"log-format": {"text", "json"},
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-store":  {string(disk.WAL), string(disk.Bolt)},
@@ -50,7 +50,7 @@ var choices = map[string][]string{
 var formats = map[string]settings.Format{
 	"listen": listenFormat, "listen_raft": listenFormat, "listen_client": listenFormat,
 	"listen_admin": listenFormat, "listen_http": listenFormat, "listen_join": listenFormat,
-	"smtp.from": mailFormat, "smtp.reply_to": mailFormat,
+	"smtp.from": emailFormat, "smtp.reply_to": emailFormat,
 	"backup_to": {Description: "a folder, s3://BUCKET/PREFIX or none", Matches: func(value string) bool {
 		if rest, isS3 := strings.CutPrefix(value, "s3://"); isS3 {
 			return rest != "" && rest[0] != '/'
@@ -67,7 +67,7 @@ var listenFormat = settings.Format{Description: "an address like 127.0.0.1:8080"
 	return err == nil
 }}
 
-var mailFormat = settings.Format{
+var emailFormat = settings.Format{
 	Description: "an address like Tickets <tickets@example.org>",
 	Matches: func(value string) bool {
 		_, err := envelope.ParseParty(value)

@@ -5,7 +5,7 @@
 //	joined.json       on a machine that has joined: its name, and where the others are
 //	node/             the data of the node
 //	secrets/          what all machines of the shop share, one secret in each file
-//	ca/               the built-in authority (package authority), and the join tokens; only on the first machine
+//	ca/               the built-in CA (package ca), and the join tokens; only on the first machine
 //	identity/ROLE/    the certificates of the node, the frontend and the command line
 //	backups/          the default place of backups
 //	acme/             the HTTPS certificates of --domain
@@ -28,7 +28,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -43,11 +43,11 @@ const Default Dir = "holdfast-data"
 const (
 	Settings       = "holdfast.yaml"
 	Node           = "node"
-	Authority      = "ca"
+	CA             = "ca"
 	Backups        = "backups"
 	ACME           = "acme"
 	SandboxJournal = "sandbox.journal"
-	Tokens         = Authority + "/tokens"
+	Tokens         = CA + "/tokens"
 	Joined         = "joined.json"
 	stateFile      = "serve.json"
 
@@ -107,8 +107,8 @@ func (d Dir) Save(s State) error { return d.write(stateFile, s) }
 // Membership is what a machine that has joined knows about its place in the shop. It has no secrets.
 type Membership struct {
 	Name      string   `json:"name"`
-	Authority string   `json:"authority"` // the address at which it renews its certificates
-	Peers     []string `json:"peers"`     // Raft addresses; never empty
+	CAAddress string   `json:"ca_address"` // the address at which it renews its certificates
+	Peers     []string `json:"peers"`      // Raft addresses; never empty
 	NodeOnly  bool     `json:"node_only"`
 	Voted     bool     `json:"voted"` // it has been a voter, so it stays a learner if an operator demotes it
 }
@@ -142,7 +142,7 @@ func (d Dir) write(name string, v any) error {
 	return atomicfile.Write(d.Path(name), 0o600, bytes.NewReader(append(text, '\n')))
 }
 
-// Prepare creates what the folder lacks: secrets, the authority, and a settings file with only comments. It changes
+// Prepare creates what the folder lacks: secrets, the CA, and a settings file with only comments. It changes
 // nothing that exists, so it also completes a first start that was interrupted.
 func (d Dir) Prepare() error {
 	refuse := func(format string, args ...any) error {
@@ -184,7 +184,7 @@ func (d Dir) Prepare() error {
 			}
 		}
 	}
-	return d.createAuthority()
+	return d.createCA()
 }
 
 func random(prefix string) func() string {
@@ -203,20 +203,20 @@ func newBackupKey() string {
 	return fmt.Sprintf("# recipient: %s\n%s\n", key.Recipient(), key)
 }
 
-// createAuthority creates the authority beside its place and then renames it, so that a crash leaves none or a whole
-// one. A folder that has certificates but no authority gets none, because they are of an authority elsewhere.
-func (d Dir) createAuthority() error {
-	if d.Has(Authority) || d.Has("identity") {
+// createCA creates the CA beside its place and then renames it, so that a crash leaves none or a whole
+// one. A folder that has certificates but no CA gets none, because they are of a CA elsewhere.
+func (d Dir) createCA() error {
+	if d.Has(CA) || d.Has("identity") {
 		return nil
 	}
-	temporary := d.Path(Authority + atomicfile.TempSuffix)
+	temporary := d.Path(CA + atomicfile.TempSuffix)
 	if err := os.RemoveAll(temporary); err != nil {
 		return err
 	}
-	if _, err := authority.Create(temporary, "holdfast-"+strings.ToLower(rand.Text()[:10])); err != nil {
+	if _, err := ca.Create(temporary, "holdfast-"+strings.ToLower(rand.Text()[:10])); err != nil {
 		return err
 	}
-	if err := os.Rename(temporary, d.Path(Authority)); err != nil {
+	if err := os.Rename(temporary, d.Path(CA)); err != nil {
 		return err
 	}
 	return atomicfile.SyncFolder(string(d))
@@ -230,36 +230,36 @@ func Roles(nodeOnly bool) []identity.Role {
 	if nodeOnly {
 		return []identity.Role{identity.Member}
 	}
-	return []identity.Role{identity.Settlement, identity.Operator, identity.Member}
+	return []identity.Role{identity.Payment, identity.Operator, identity.Member}
 }
 
 // RenewCertificates issues each of this machine's certificates that is missing, unusable or due, and gives them the
-// authority's current files. name is the name of the node. Running programs pick up the new files by themselves. Without
-// an authority in the folder it does nothing.
+// CA's current files. name is the name of the node. Running programs pick up the new files by themselves. Without
+// a CA in the folder it does nothing.
 func (d Dir) RenewCertificates(name string) error {
-	if !d.Has(Authority) {
+	if !d.Has(CA) {
 		return nil
 	}
-	ca, err := authority.Open(d.Path(Authority))
+	issuer, err := ca.Open(d.Path(CA))
 	if err != nil {
 		return err
 	}
-	trust, err := ca.Trust()
+	trust, err := issuer.Trust()
 	if err != nil {
 		return err
 	}
 	for _, role := range Roles(false) {
-		if err := authority.Install(d.Identity(role), trust, nil, nil); err != nil {
+		if err := ca.Install(d.Identity(role), trust, nil, nil); err != nil {
 			return err
 		}
 		// A renewal ends with the certificate that it renews, so a removed machine does not let itself back in.
-		old, err := authority.Installed(d.Identity(role))
-		if err == nil && trust.IsDue(old) && ca.Check(role, name, old) == nil {
-			cert, err := ca.Renew(role, name, old, CertificateLife)
+		old, err := ca.Installed(d.Identity(role))
+		if err == nil && trust.IsDue(old) && issuer.Check(role, name, old) == nil {
+			cert, err := issuer.Renew(role, name, old, CertificateLife)
 			if err != nil {
 				return err
 			}
-			if err := authority.Install(d.Identity(role), trust, nil, cert.Raw); err != nil {
+			if err := ca.Install(d.Identity(role), trust, nil, cert.Raw); err != nil {
 				return err
 			}
 		}
@@ -269,7 +269,7 @@ func (d Dir) RenewCertificates(name string) error {
 				continue
 			}
 		}
-		if _, err := ca.ForMachine().Issue(role, name, d.Identity(role), CertificateLife); err != nil {
+		if _, err := issuer.ForMachine().Issue(role, name, d.Identity(role), CertificateLife); err != nil {
 			return err
 		}
 	}
@@ -277,7 +277,7 @@ func (d Dir) RenewCertificates(name string) error {
 }
 
 const settingsTemplate = `# Settings of "holdfast serve". Without any, the shop runs in test mode. Changes need a restart.
-# "holdfast settings show" lists all keys, and "holdfast settings check" tries Stripe and the mail server.
+# "holdfast settings show" lists all keys, and "holdfast settings check" tries Stripe and the email server.
 # Secrets go into files of their own, which only you can read. Paths start at this folder.
 
 #theme: {name: City Theatre}

@@ -30,7 +30,7 @@ frontend:
   nodeSelector: {}
   tolerations: []
   affinity: {}
-  extraArgs: [] # such as --mail-config=/secrets/mail.yaml
+  extraArgs: [] # such as --email-config=/secrets/email.yaml
   ingress:
     className: "" # such as nginx; empty: no Ingress
     annotations: # other controllers need their own, if they limit requests: see docs/operating/proxies.md

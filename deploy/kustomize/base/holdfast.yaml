@@ -20,7 +20,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
-  policyTypes: [Ingress] # egress is open: frontends call the payment provider, the mail server and organizers' webhooks
+  policyTypes: [Ingress] # egress is open: frontends call the payment provider, the email server and organizers' webhooks
   ingress:
     - ports: [{port: http}]
       from:
@@ -122,7 +122,7 @@ metadata:
   labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # members must find each other before they are ready
+  publishNotReadyAddresses: true # nodes must find each other before they are ready
   selector: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
   ports: [{name: raft, port: 7300}, {name: client, port: 7400}]
 ---
@@ -261,7 +261,7 @@ spec:
             httpGet: {path: /startedz, port: admin, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
-          startupProbe: # needs one answer from any member, so that a wrong certificate stops a rollout
+          startupProbe: # needs one answer from any node, so that a wrong certificate stops a rollout
             httpGet: {path: "/readyz?exclude=sales", port: admin, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 2
@@ -292,7 +292,7 @@ metadata:
 spec:
   serviceName: holdfast-node
   replicas: 3
-  podManagementPolicy: Parallel # a new cluster needs all members at once; updates still go one by one
+  podManagementPolicy: Parallel # a new cluster needs all nodes at once; updates still go one by one
   minReadySeconds: 15
   selector:
     matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}

@@ -428,7 +428,7 @@ func (t *Table) Read(f *frame.Reader) {
 }
 
 // Validate checks the references in a table that was read from a snapshot. The units callback returns an event's number
-// of seats and standing places, or 0 if the event does not exist.
+// of seats and standing tickets, or 0 if the event does not exist.
 func (t *Table) Validate(units func(event uint16) int) error {
 	for slot, r := range t.codes.All() {
 		size := units(r.Event)

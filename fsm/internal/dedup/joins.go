@@ -120,8 +120,8 @@ func (j *Joins) batchAt(slot uint32) []draw.Hash {
 
 // Entries returns the queue entry of each visitor, given the hashes (leaves) that identify them. For the i-th
 // visitor, if not in the table, it calls refusal; if that gives OK, Entries returns nil.
-func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome) []command.JoinedEntry {
-	entries := make([]command.JoinedEntry, len(leaves))
+func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome) []command.JoinedQueueEntry {
+	entries := make([]command.JoinedQueueEntry, len(leaves))
 	trees := map[uint32]*draw.Tree{}
 	for i, leaf := range leaves {
 		slot, known := j.slotByLeaf[leaf]
@@ -137,7 +137,7 @@ func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome
 		if trees[first] == nil {
 			trees[first] = draw.NewTree(j.batchAt(first))
 		}
-		entries[i] = command.JoinedEntry{
+		entries[i] = command.JoinedQueueEntry{
 			QueueNumber: v.queueNumber,
 			Index:       v.indexInBatch,
 			Network:     v.network,

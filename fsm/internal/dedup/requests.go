@@ -133,7 +133,7 @@ func (t *Requests) all(yield func(uint32, *Request) bool) {
 	}
 }
 
-// CopyEvents copies the requests of the given events from another table, when an event moves between shards. fromClock
+// CopyEvents copies the requests of the given events from another table, when an event migrates between shards. fromClock
 // is the other table's current hold clock, and clock is this table's.
 //
 // The copies keep their arrival times only if the clocks are equal and this table is empty. Otherwise they count as

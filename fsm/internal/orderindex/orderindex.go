@@ -25,16 +25,16 @@ type Index struct {
 	organizations, zones names
 
 	events    container.Sorted // organization, inverted event; only events that have orders
-	addresses container.Sorted // the beginning of a mail hash, event, position
+	addresses container.Sorted // the beginning of an email hash, event, position
 	codes     container.Sorted // order code, event
 	changes   container.Sorted // organization, change number, event, position
 	sums      container.Sorted // see sums.go
-	// departed has the changes of events that have moved to another shard, with the keys that they had: see Depart.
+	// departed has the changes of events that have migrated to another shard, with the keys that they had: see Depart.
 	departed container.Sorted
 }
 
 // Order names an order by its event and its position in the order of sale, from 0. Unlike a slot, that stays the same
-// when the event moves, is offloaded or is reloaded.
+// when the event migrates, is offloaded or is reloaded.
 type Order struct {
 	Event    holdfast.EventID
 	Position uint32
@@ -120,7 +120,7 @@ func (x *Index) Events(organization string, from holdfast.EventID) iter.Seq[hold
 	}
 }
 
-func addressKey(mail holdfast.MailHash, o Order) (key [12]byte) {
+func addressKey(mail holdfast.EmailHash, o Order) (key [12]byte) {
 	copy(key[:4], mail[:])
 	bigEndian.PutUint32(key[4:], uint32(o.Event))
 	bigEndian.PutUint32(key[8:], o.Position)
@@ -128,21 +128,21 @@ func addressKey(mail holdfast.MailHash, o Order) (key [12]byte) {
 }
 
 // AddAddress records that an order has an address. It ignores the zero hash.
-func (x *Index) AddAddress(mail holdfast.MailHash, o Order) {
-	if mail != (holdfast.MailHash{}) {
+func (x *Index) AddAddress(mail holdfast.EmailHash, o Order) {
+	if mail != (holdfast.EmailHash{}) {
 		key := addressKey(mail, o)
 		x.addresses.Put(key[:])
 	}
 }
 
 // RemoveAddress undoes AddAddress, also for any other hash of the order that begins with the same four bytes.
-func (x *Index) RemoveAddress(mail holdfast.MailHash, o Order) {
+func (x *Index) RemoveAddress(mail holdfast.EmailHash, o Order) {
 	key := addressKey(mail, o)
 	x.addresses.Remove(key[:])
 }
 
 // OrdersWithAddress yields the positions of an event's orders that may have an address, in the order of sale.
-func (x *Index) OrdersWithAddress(mail holdfast.MailHash, event holdfast.EventID) iter.Seq[uint32] {
+func (x *Index) OrdersWithAddress(mail holdfast.EmailHash, event holdfast.EventID) iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		key := addressKey(mail, Order{Event: event})
 		for record := range within(&x.addresses, key[:], 8) {
@@ -155,7 +155,7 @@ func (x *Index) OrdersWithAddress(mail holdfast.MailHash, event holdfast.EventID
 
 // EventsWithAddress returns the events that may have an address, of any organization. An event with n addresses is
 // returned by mistake for n of 2³² others.
-func (x *Index) EventsWithAddress(mail holdfast.MailHash) (events []holdfast.EventID) {
+func (x *Index) EventsWithAddress(mail holdfast.EmailHash) (events []holdfast.EventID) {
 	for from, found := holdfast.EventID(1), true; found && from != 0; from++ {
 		found = false
 		key := addressKey(mail, Order{Event: from})
@@ -210,7 +210,7 @@ func changeIn(record []byte) Change {
 	return Change{bigEndian.Uint64(record[4:]), order}
 }
 
-// Depart removes the records of an event that moves to another shard, but keeps its changes in the feed. The other shard
+// Depart removes the records of an event that migrates to another shard, but keeps its changes in the feed. The other shard
 // lists only later ones. So a reader gets each change once, however far they have come on either shard.
 func (x *Index) Depart(event *Index) {
 	x.eachRecordOf(event, func(t *container.Sorted, key, _ []byte) {

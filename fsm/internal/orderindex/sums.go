@@ -12,7 +12,7 @@ import (
 
 const quarterMs = 15 * 60 * 1000
 
-// Sum is what one event has booked in one quarter of an hour, in one way of payment and at one tax rate.
+// Sum is what one event has booked in one quarter of an hour, with one payment method and at one tax rate.
 type Sum struct {
 	AtMs   int64 // the beginning of the quarter, in Unix milliseconds
 	Event  holdfast.EventID

@@ -1,6 +1,6 @@
 // Package admission decides, once a second, how many visitors to call from an event's waiting room to its shop: as
 // many as the servers and the payment provider can serve. The state machine then applies the limits that follow from
-// its own data: the free seats, and the organizer's ceiling and rate (fsm/queue_advance.go).
+// its own data: the available seats, and the organizer's ceiling and rate (fsm/queue_advance.go).
 //
 // A visitor goes through these stages:
 //

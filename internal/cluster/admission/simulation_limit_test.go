@@ -29,7 +29,7 @@ func (r *run) limitCalls(n int, by holdfast.LimitedBy) (int, holdfast.LimitedBy)
 	}
 	show := max(limit.showRate, 1./16)
 	expected := int(show * float64(r.calledRecently()))
-	if calls := int(float64(max(r.buyersForFreeSeats()-r.browsing-expected, 0)) / show); calls < n {
+	if calls := int(float64(max(r.buyersForAvailableSeats()-r.browsing-expected, 0)) / show); calls < n {
 		n = calls
 		by = holdfast.LimitedByStock
 	}
@@ -37,23 +37,23 @@ func (r *run) limitCalls(n int, by holdfast.LimitedBy) (int, holdfast.LimitedBy)
 		n = calls
 		by = holdfast.LimitedByCeiling
 	}
-	if n == 0 && r.free > 0 && r.browsing+expected == 0 && r.active < r.Ceiling {
+	if n == 0 && r.available > 0 && r.browsing+expected == 0 && r.active < r.Ceiling {
 		n = 1
 	}
 	return n, by
 }
 
-func (r *run) buyersForFreeSeats() int {
-	stock := float64(r.free) / max(r.limit.unitsPerOrder, 1)
-	// While more than 1% of the tickets are free, admit 20% more visitors, because not all of them buy.
-	if r.free*100 > r.Units {
+func (r *run) buyersForAvailableSeats() int {
+	stock := float64(r.available) / max(r.limit.unitsPerOrder, 1)
+	// While more than 1% of the tickets are available, admit 20% more visitors, because not all of them buy.
+	if r.available*100 > r.Units {
 		stock *= 1.2
 	}
 	return int(stock)
 }
 
 func (r *run) vacancies() (int, holdfast.LimitedBy) {
-	forSeats := r.buyersForFreeSeats() - r.browsing
+	forSeats := r.buyersForAvailableSeats() - r.browsing
 	if forSessions := r.Ceiling - r.active; forSessions < forSeats {
 		return max(forSessions-r.called, 0), holdfast.LimitedByCeiling
 	}

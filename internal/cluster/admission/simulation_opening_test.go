@@ -79,7 +79,7 @@ func TestOpeningLeavesNoBacklogAtTheProvider(t *testing.T) {
 			slowSeconds = max(slowSeconds, slow)
 			ordersPerSecond = min(ordersPerSecond, float64(orders)/float64(len(samples)))
 		}
-		t.Logf("%d visitors: slow checkouts for up to %d s; at least %.1f orders a second", crowd, slowSeconds, ordersPerSecond)
+		t.Logf("%d visitors: slow checkouts for up to %d s; at least %.1f orders per second", crowd, slowSeconds, ordersPerSecond)
 		if slowSeconds > 10 || ordersPerSecond < 0.9*sc.ProviderCapacity {
 			t.Errorf("%d visitors: the sale is not steady", crowd)
 		}

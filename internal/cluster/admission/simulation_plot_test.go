@@ -48,7 +48,7 @@ var panels = []panel{
 		{"without a hold", "#3b9a57", false, func(s Sample) float64 { return float64(s.Browsing) }},
 	}},
 	{"stock, units", 0, []curve{
-		{"free", "#3b9a57", false, func(s Sample) float64 { return float64(s.Free) }},
+		{"available", "#3b9a57", false, func(s Sample) float64 { return float64(s.Available) }},
 		{"held and in payment", "#d09a2a", false, func(s Sample) float64 { return float64(s.Held) }},
 		{"sold", "#2a6fb5", false, func(s Sample) float64 { return float64(s.Sold) }},
 	}},

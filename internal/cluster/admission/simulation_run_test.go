@@ -67,7 +67,7 @@ type Sample struct {
 	Active       int     // open sessions
 	Browsing     int     // open sessions without a hold
 	Waiting      int
-	Free         int // Free, Held and Sold count tickets
+	Available    int // Available, Held and Sold count tickets
 	Held         int
 	Sold         int
 	Orders       int // orders in this second
@@ -122,7 +122,7 @@ type run struct {
 	// outstanding[s] is the number of visitors admitted in second s who may still open a session.
 	outstanding               []int
 	handover                  admission.Handover // as saved for the next leader
-	free, held, sold          int
+	available, held, sold     int
 	calledTotal, arrivedTotal uint64
 	arrivedBefore             uint64 // arrivedTotal at the previous sample
 	soldTotal                 uint64
@@ -148,7 +148,7 @@ const requeueAfter = 200
 
 // Run simulates a scenario until everything is sold, no visitor is left, or SecondsMax is reached.
 func Run(sc Scenario) Report {
-	r := &run{Scenario: sc, rng: rand.New(rand.NewPCG(sc.Seed, 0x51)), free: sc.Units}
+	r := &run{Scenario: sc, rng: rand.New(rand.NewPCG(sc.Seed, 0x51)), available: sc.Units}
 	r.limit = newMachineLimit()
 	r.shard = shard{run: r}
 	for range sc.WaitingAtStart {
@@ -177,7 +177,7 @@ func (r *run) isOver() bool {
 		last = max(last, f.To)
 	}
 	quiet := r.active == 0 && r.called == 0
-	return quiet && (r.free == 0 && r.held == 0 || r.now > last && len(r.queue) == 0 && len(r.requeued) == 0)
+	return quiet && (r.available == 0 && r.held == 0 || r.now > last && len(r.queue) == 0 && len(r.requeued) == 0)
 }
 
 func (r *run) at(when float64, do func()) {
@@ -260,7 +260,7 @@ func (r *run) calledRecently() (n int) {
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
 	inputs := r.inputs()
-	s := Sample{Second: int(r.now), couldAdmit: len(r.queue)+len(r.requeued) > 0 && r.free > 0}
+	s := Sample{Second: int(r.now), couldAdmit: len(r.queue)+len(r.requeued) > 0 && r.available > 0}
 	if f, ok := r.currentFault(); ok {
 		s.DuringFault = true
 		if f.LatencyFactor == 0 {
@@ -289,7 +289,7 @@ func (r *run) tick() {
 	s.Active = r.active
 	s.Browsing = r.browsing
 	s.Waiting = len(r.queue) + len(r.requeued)
-	s.Free = r.free
+	s.Available = r.available
 	s.Held = r.held
 	s.Sold = r.sold
 	s.Arrived = int(r.arrivedTotal - r.arrivedBefore)

@@ -76,7 +76,7 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 		}{
 			{"swing", f.Swing, swingMax},
 			{"p99 of holds, ms", f.HoldP99, holdMsMax},
-			{"seconds with free units while no visitor looks for seats", float64(f.IdleS), idleMax},
+			{"seconds with available units while no visitor looks for seats", float64(f.IdleS), idleMax},
 			{"seconds to recover", float64(f.RecoveryS), recoveryMax},
 			{"burst after the fault", f.Burst, burstMax},
 			{"sessions", float64(f.ActiveMax), float64(sc.Ceiling)},
@@ -94,7 +94,7 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 			t.Errorf("seed %d: the flow did not recover after the fault", sc.Seed)
 		}
 		if f.FoundNothing > f.Arrived/50 {
-			t.Errorf("seed %d: %d of %d admitted visitors found no free seats", sc.Seed, f.FoundNothing, f.Arrived)
+			t.Errorf("seed %d: %d of %d admitted visitors found no available seats", sc.Seed, f.FoundNothing, f.Arrived)
 		}
 	})
 }

@@ -90,12 +90,12 @@ func (r *run) requestHold(units, tries int) {
 		r.latenciesThisSecond = append(r.latenciesThisSecond, ms)
 		r.holds = append(r.holds, timedHold{r.now, ms})
 		switch {
-		case r.free >= units:
+		case r.available >= units:
 			r.hold(units)
 		case tries < 2 && r.rng.Float64() < 0.7:
 			// Most refused visitors try again, asking for fewer tickets if only a few are left.
-			if r.free > 0 {
-				units = min(units, r.free)
+			if r.available > 0 {
+				units = min(units, r.available)
 			}
 			r.after(2+6*r.rng.Float64(), func() { r.requestHold(units, tries+1) })
 		default:
@@ -108,12 +108,12 @@ func (r *run) requestHold(units, tries int) {
 
 // hold simulates a visitor who has a hold and may or may not pay for it.
 func (r *run) hold(units int) {
-	r.free -= units
+	r.available -= units
 	r.held += units
 	r.browsing--
 	returnTickets := func() {
 		r.held -= units
-		r.free += units
+		r.available += units
 		r.active--
 	}
 	pay := r.PayTime.Seconds()/12 + r.logNormal(r.PayTime)

@@ -132,7 +132,7 @@ func (c *Catalog) readShard(shard holdfast.ShardID, m *fsm.Machine, changed map[
 		}
 		listing, found := m.Listing(id)
 		if !found {
-			continue // it is being created or moved
+			continue // it is being created or migrated
 		}
 		e.setListing(listing)
 		e.setSpec(m.Spec(id))

@@ -24,7 +24,7 @@ func (s *Stopwatch) Start(now time.Duration) { s.countedUntil = now }
 // NextDelta returns by how many microseconds the next log entry advances the hold clock, and marks that time as
 // counted. Any fraction of a microsecond is carried over to the following entry.
 func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
-	micros := s.SinceLastEntry(now) / time.Microsecond
+	micros := s.SinceLastLogEntry(now) / time.Microsecond
 	if micros > holdfast.ClockDeltaMax/time.Microsecond {
 		// Limit how far one entry advances the clock, so that a long pause of the leader does not expire holds.
 		micros = holdfast.ClockDeltaMax / time.Microsecond
@@ -35,8 +35,8 @@ func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
 	return uint32(micros)
 }
 
-// SinceLastEntry returns the time since the last log entry, which has not been added to the hold clock yet.
-func (s *Stopwatch) SinceLastEntry(now time.Duration) time.Duration {
+// SinceLastLogEntry returns the time since the last log entry, which has not been added to the hold clock yet.
+func (s *Stopwatch) SinceLastLogEntry(now time.Duration) time.Duration {
 	return max(now-s.countedUntil, 0)
 }
 

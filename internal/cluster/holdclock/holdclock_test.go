@@ -30,7 +30,7 @@ func TestASilencePauses(t *testing.T) {
 	if step := s.NextDelta(time.Minute + time.Millisecond); step != 1000 {
 		t.Errorf("the millisecond after it gives %d µs", step)
 	}
-	if step := s.NextDelta(time.Second); step != 0 || s.SinceLastEntry(time.Second) != 0 {
+	if step := s.NextDelta(time.Second); step != 0 || s.SinceLastLogEntry(time.Second) != 0 {
 		t.Errorf("a clock that went back gives %d µs", step)
 	}
 }

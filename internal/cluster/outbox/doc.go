@@ -1,5 +1,5 @@
 // Package outbox coordinates the workers that execute effects. An effect is a job outside the cluster, such as
-// capturing a payment, refunding it, or sending a mail. A shard's state machine keeps the pending effects in its
+// capturing a payment, refunding it, or sending an email. A shard's state machine keeps the pending effects in its
 // outbox, and workers in the frontends ask the shard's leader for them.
 //
 // Leases assigns each effect to one worker. Budgets divides the payment provider's rate limit among the workers. Both

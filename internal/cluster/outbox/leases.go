@@ -148,11 +148,11 @@ func (l *Leases) LeaseDueEffects(
 	if slices.ContainsFunc(request.Kinds, func(kind holdfast.EffectKind) bool { return !isMessage(kind) }) {
 		m.DuePayments(holdfast.PaymentAccount{Name: request.Account, Mode: request.Mode}, searchMax, visit)
 	}
-	for _, kind := range request.Kinds { // tickets are mailed however many captures are waiting, and by any worker
-		if kind == holdfast.EffectReceipt && len(request.Mails) > 0 {
-			for _, priority := range request.Mails {
+	for _, kind := range request.Kinds { // tickets are emailed however many captures are waiting, and by any worker
+		if kind == holdfast.EffectReceipt && len(request.Emails) > 0 {
+			for _, priority := range request.Emails {
 				if len(leased) < room {
-					m.DueMails(priority, searchMax, visit)
+					m.DueEmails(priority, searchMax, visit)
 				}
 			}
 		} else if isMessage(kind) && len(leased) < room {

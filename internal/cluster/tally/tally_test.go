@@ -14,7 +14,7 @@ import (
 // entry returns a log entry and its results. The entry repeats three commands n times: a successful hold, a refused
 // hold and a release.
 func entry(n int) ([]byte, *command.Output) {
-	b := command.BeginEntry(nil)
+	b := command.BeginLogEntry(nil)
 	out := &command.Output{}
 	for range n {
 		b = command.Append(command.Append(command.Append(b, &command.Hold{}), &command.Hold{}), &command.Release{})
@@ -22,7 +22,7 @@ func entry(n int) ([]byte, *command.Output) {
 		out.Add(&command.Result{Outcome: holdfast.SeatHeld})
 		out.Add(&command.Result{Outcome: holdfast.OK})
 	}
-	return command.FinishEntry(b, 0, 0, 3*n), out
+	return command.FinishLogEntry(b, 0, 0, 3*n), out
 }
 
 func TestCountsByKindAndOutcomeWithoutAllocating(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 )
 
 // FollowerAcks records, for each follower, how quickly it acknowledged log appends and up to which index. A leader uses
-// it to find members that could take over leadership. The zero value is ready to use; it is safe for concurrent use.
+// it to find nodes that could take over leadership. The zero value is ready to use; it is safe for concurrent use.
 type FollowerAcks struct {
 	mu   sync.Mutex
 	last map[raft.ServerID]FollowerAck

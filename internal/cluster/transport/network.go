@@ -1,4 +1,4 @@
-// Package transport connects the members of a cluster. Each node has one listener, the Mux, for three kinds of traffic:
+// Package transport connects the nodes of a cluster. Each node has one listener, the Mux, for three kinds of traffic:
 // the Raft messages of all shards, status polls (see Peers), and the exchange of the keys that encrypt buyers' personal
 // data. Start with transport.go.
 //

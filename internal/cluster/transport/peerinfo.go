@@ -20,7 +20,7 @@ type PeerInfo struct {
 	BuildVersion    string   `json:"version"`
 	Zone            string   `json:"zone,omitempty"`
 	Shards          int      `json:"shards"`             // the cluster's initial number of shards
-	BootstrapExpect int      `json:"expect"`             // number of members that create the cluster
+	BootstrapExpect int      `json:"expect"`             // number of nodes that create the cluster
 	ConfiguredPeers []string `json:"peers"`              // addresses in the node's configuration
 	ReachablePeers  []string `json:"members,omitempty"`  // addresses of peers that recently answered
 	WallMicros      int64    `json:"wall_us"`            // the node's wall clock when it answered

@@ -129,7 +129,7 @@ func (p *Peers) poll(address string) {
 			refusals++
 			if refusals == 3 { // a peer that is stopping can look the same once
 				p.log.Warn("a peer is running but TLS fails: both nodes need a valid member certificate of the same "+
-					"authority in --identity", "address", address, "error", err)
+					"CA in --identity", "address", address, "error", err)
 			}
 		}
 		if err != nil {
@@ -190,7 +190,7 @@ func (p *Peers) update(address string, info PeerInfo, sent time.Time, rtt time.D
 		Peer:       Peer{PeerInfo: info, HasAnswered: true, ClockOffset: info.wall().Sub(sent.Add(rtt / 2))},
 	}
 	if info.Cluster != "" && info.Cluster == p.self().Cluster {
-		// Also poll the members that this peer knows, so that nodes that joined later discover each other.
+		// Also poll the nodes that this peer knows, so that nodes that joined later discover each other.
 		for _, other := range info.ReachablePeers {
 			p.add(other, true)
 		}
@@ -281,8 +281,8 @@ func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	return found
 }
 
-// ClockSkew returns how far the local wall clock is ahead of the median clock of all reachable members, this node
-// included. It is 0 with fewer than three members, because with two it is unknown whose clock is wrong.
+// ClockSkew returns how far the local wall clock is ahead of the median clock of all reachable nodes, this node
+// included. It is 0 with fewer than three nodes, because with two it is unknown whose clock is wrong.
 func (p *Peers) ClockSkew() time.Duration {
 	var offsets []time.Duration
 	for _, peer := range p.All() { // includes this node, with an offset of 0
@@ -297,12 +297,12 @@ func (p *Peers) ClockSkew() time.Duration {
 	return -(offsets[(len(offsets)-1)/2] + offsets[len(offsets)/2]) / 2
 }
 
-// ClockSkewError returns an error if the local wall clock is too far from the other members' clocks. A node with a
+// ClockSkewError returns an error if the local wall clock is too far from the other nodes' clocks. A node with a
 // wrong clock must not lead, because it would open sales early or late.
 func (p *Peers) ClockSkewError() error {
 	if skew := p.ClockSkew(); skew.Abs() > p.timing.SkewMax {
 		return fmt.Errorf(
-			"this node's wall clock differs by %v from the other members' clocks, so it does not become leader: check its time synchronization",
+			"this node's wall clock differs by %v from the other nodes' clocks, so it does not become leader: check its time synchronization",
 			skew.Round(time.Millisecond))
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 // readIndexIdleTimeout is how long a leader keeps a connection without requests.
 const readIndexIdleTimeout = time.Minute
 
-var errNoReadIndex = errors.New("the member cannot confirm that it leads")
+var errNoReadIndex = errors.New("the node cannot confirm that it leads")
 
 // ReadIndexClient asks for the read index of one shard. It keeps its connection, like PeerInfoClient. It is not safe for
 // concurrent use.

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Limits on the number of connections. In normal operation, each pair of members uses about four per shard.
+// Limits on the number of connections. In normal operation, each pair of nodes uses about four per shard.
 const (
 	muxConnsMax      = 4096 // incoming connections, across all shards
 	muxConnsPerPeer  = 1024 // incoming connections from one address, so that one peer cannot use them all
@@ -32,7 +32,7 @@ type Timing struct {
 	ElectionTimeout time.Duration // how long a candidate waits for votes
 	Heartbeat       time.Duration // interval between a leader's heartbeats to one follower
 	IdleAppend      time.Duration // interval at which an idle leader repeats its last append
-	SkewMax         time.Duration // how far the local wall clock may be from the median of the members
+	SkewMax         time.Duration // how far the local wall clock may be from the median of the nodes
 }
 
 // Clock is the local clock, used to measure the peers' clock offsets and response times.
@@ -338,7 +338,7 @@ func (l *streamLayer) Accept() (net.Conn, error) {
 func (l *streamLayer) Addr() net.Addr { return nodeAddr(l.mux.cfg.Address) }
 
 // AddressSeparator joins an address and a node id, as in "host:port/id". Raft requires unique addresses, and the suffix
-// lets a new node use the same host and port as the member that it replaces.
+// lets a new node use the same host and port as the node that it replaces.
 const AddressSeparator = "/"
 
 // Dial opens a connection to a server. The address has the form id@host:port, as built by dialAddress. A suffix after

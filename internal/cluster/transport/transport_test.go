@@ -25,14 +25,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 )
 
-// member is a test node that runs Raft groups on a simulated disk and network.
+// node is a test node that runs Raft groups on a simulated disk and network.
 type member struct {
 	t           *testing.T
 	name        string
 	disk        *memcluster.Disk
 	network     *memcluster.Network
 	log         *logBook
-	clockSkewed atomic.Bool // when set, the member cannot stand for election
+	clockSkewed atomic.Bool // when set, the node cannot stand for election
 
 	storage *storage.Store
 	mux     *transport.Mux
@@ -80,8 +80,8 @@ func newMember(t *testing.T, network *memcluster.Network, name string) *member {
 	}
 }
 
-// newCluster starts three members, each with a Raft group for every given shard. The first member bootstraps the
-// groups. The members must be running at the end of the test, which stops them.
+// newCluster starts three nodes, each with a Raft group for every given shard. The first node bootstraps the
+// groups. The nodes must be running at the end of the test, which stops them.
 func newCluster(t *testing.T, shards ...holdfast.ShardID) (*memcluster.Network, []*member) {
 	network := memcluster.NewNetwork(1)
 	var members []*member
@@ -102,7 +102,7 @@ func newCluster(t *testing.T, shards ...holdfast.ShardID) (*memcluster.Network, 
 func (m *member) address() string   { return m.name + ":7000" }
 func (m *member) id() raft.ServerID { return raft.ServerID(m.storage.Identity().ID) }
 
-// start opens the member's storage and listener, and starts a Raft group for each given shard.
+// start opens the node's storage and listener, and starts a Raft group for each given shard.
 func (m *member) start(shards ...holdfast.ShardID) {
 	m.t.Helper()
 	var err error
@@ -224,7 +224,7 @@ func TestGroupsShareOneListener(t *testing.T) {
 	})
 }
 
-// A node that was cut off must not depose the leader when it returns. Without pre-votes it would, because it would have
+// A partitioned node must not depose the leader when it returns. Without pre-votes it would, because it would have
 // raised its term in the meantime.
 func TestPreVotePreventsNeedlessElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -307,7 +307,7 @@ func TestNodeThatLostItsDataDoesNotVoteAsTheOldOne(t *testing.T) {
 		leader(t, members, 1)
 		time.Sleep(time.Second)
 		if n := behind.groups[1].fsm.applied(); n != 1 {
-			t.Errorf("%d entries after the return of the member that has the entry, want 1", n)
+			t.Errorf("%d entries after the return of the node that has the entry, want 1", n)
 		}
 	})
 }
@@ -336,7 +336,7 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, members := newCluster(t, 1)
 		l := leader(t, members, 1)
-		time.Sleep(time.Second) // let the leader's first entry reach all members, so that any of them can be elected
+		time.Sleep(time.Second) // let the leader's first entry reach all nodes, so that any of them can be elected
 		skewed := members[0]
 		if skewed == l {
 			skewed = members[1]
@@ -348,7 +348,7 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 				healthy = m
 			}
 		}
-		// Wait until the healthy member has the leader's first log entry. Without that entry, it could not win an
+		// Wait until the healthy node has the leader's first log entry. Without that entry, it could not win an
 		// election.
 		for healthy.groups[1].LastIndex() < l.groups[1].LastIndex() {
 			time.Sleep(10 * time.Millisecond)
@@ -363,7 +363,7 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 	})
 }
 
-// A vote request must succeed even if all pooled connections are broken. A candidate asks each member only once per
+// A vote request must succeed even if all pooled connections are broken. A candidate asks each node only once per
 // election, so one lost request could make it lose.
 func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

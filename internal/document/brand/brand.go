@@ -1,4 +1,4 @@
-// Package brand turns an organization's profile and translations into what a buyer sees on pages, in mails and on
+// Package brand turns an organization's profile and translations into what a buyer sees on pages, in emails and on
 // tickets.
 package brand
 
@@ -23,7 +23,7 @@ type Theme struct {
 	Links  []Link
 }
 
-// Link is a link below pages and mails.
+// Link is a link below pages and emails.
 type Link struct{ Text, URL string }
 
 // Check returns an error that names the field if the theme is invalid.
@@ -44,7 +44,7 @@ func (t Theme) Check() error {
 type Look struct {
 	Name     string
 	Named    bool   // someone has chosen Name; otherwise it is that of this program
-	Mail     string // for replies
+	Email    string // for replies
 	Colour   string
 	StyleURL string // a style sheet that sets the colours: see StyleSheet
 	LogoURL  string // a path on this site
@@ -83,13 +83,13 @@ func (b *Brand) newLook(theme Theme, l *locale.Locale) *Look {
 	for _, text := range ProfileTexts(&p) {
 		*text.Value = b.Text(l, *text.Value)
 	}
-	look := &Look{Name: cmp.Or(p.Name, theme.Name, "holdfast"), Named: p.Name+theme.Name != "", Mail: p.Mail,
+	look := &Look{Name: cmp.Or(p.Name, theme.Name, "holdfast"), Named: p.Name+theme.Name != "", Email: p.Email,
 		Colour: cmp.Or(p.Colour, theme.Colour), LogoURL: LogoPath(b.Organization, p.Logo), Logo: p.Logo,
 		Welcome: p.Welcome, OrderNote: p.OrderNote, Signature: p.Signature, Footer: cmp.Or(p.Footer, theme.Footer)}
 	look.TermsURL = p.TermsURL
 	look.StyleURL = stylePath(look.Colour, p.Logo.Ink)
 	for _, link := range []Link{
-		{l.Text("Imprint"), p.ImprintURL}, {l.Text("Privacy policy"), p.PrivacyURL}, {l.Text("Terms"), p.TermsURL},
+		{l.Text("Legal notice"), p.LegalNoticeURL}, {l.Text("Privacy policy"), p.PrivacyURL}, {l.Text("Terms"), p.TermsURL},
 	} {
 		if link.URL != "" {
 			look.Links = append(look.Links, link)

@@ -23,7 +23,7 @@ var (
 	// Text in an accent colour is readable on grounds that are at least as light, or as dark, as these.
 	lightGround = Colour{0xe6, 0xe6, 0xe6}
 	darkGround  = Colour{0x30, 0x34, 0x3e}
-	// DefaultColour is for mails without a brand colour. It is that of the pages' style sheet.
+	// DefaultColour is for emails without a brand colour. It is that of the pages' style sheet.
 	DefaultColour = Colour{0x4f, 0x46, 0xe5}
 )
 

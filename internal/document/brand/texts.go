@@ -20,7 +20,7 @@ type Text struct {
 // ProfileTexts returns the texts of a profile. Its addresses are among them, so that each language can have its own terms.
 func ProfileTexts(p *organization.Profile) []Text {
 	return []Text{{"Name", &p.Name}, {"Welcome", &p.Welcome}, {"Note with the tickets", &p.OrderNote},
-		{"Signature", &p.Signature}, {"Footer", &p.Footer}, {"Link to the imprint", &p.ImprintURL},
+		{"Signature", &p.Signature}, {"Footer", &p.Footer}, {"Link to the legal notice", &p.LegalNoticeURL},
 		{"Link to the privacy policy", &p.PrivacyURL}, {"Link to the terms", &p.TermsURL}}
 }
 
@@ -66,7 +66,7 @@ func (b *Brand) PrintedTexts(spec *eventspec.Spec) []string {
 		return !q.PerTicket || q.Kind == eventspec.AskConsent
 	})
 	seller := &spec.Seller
-	texts := []string{seller.Name, seller.Address, seller.TaxID, seller.PayTo, spec.Details.Contact.Mail}
+	texts := []string{seller.Name, seller.Address, seller.TaxID, seller.PayTo, spec.Details.Contact.Email}
 	for _, l := range locale.All {
 		texts = append(texts, b.Organizer(l, spec))
 	}

@@ -18,8 +18,8 @@ import (
 // CalendarType is the media type of a calendar entry.
 const CalendarType = "text/calendar; charset=utf-8"
 
-// MailedCalendarType returns the media type of a result of Calendar in a mail, which must name its method (RFC 6047).
-func MailedCalendarType(file []byte) string {
+// EmailedCalendarType returns the media type of a result of Calendar in an email, which must name its method (RFC 6047).
+func EmailedCalendarType(file []byte) string {
 	if bytes.Contains(file, []byte("\r\nMETHOD:CANCEL\r\n")) {
 		return CalendarType + "; method=CANCEL"
 	}
@@ -116,8 +116,8 @@ func Calendar(entries []CalendarEntry, site string, now time.Time, l *locale.Loc
 		if e.Withdrawn {
 			line("STATUS", "CANCELLED")
 		}
-		if d.Contact.Mail != "" { // RFC 5546: calendars accept a change only from the entry's organizer
-			line("ORGANIZER", "mailto:"+d.Contact.Mail)
+		if d.Contact.Email != "" { // RFC 5546: calendars accept a change only from the entry's organizer
+			line("ORGANIZER", "mailto:"+d.Contact.Email)
 		}
 		text("SUMMARY", strings.TrimSuffix(Title(e.spec)+": "+e.day.Name, ": "))
 		text("LOCATION", Where(e.spec))

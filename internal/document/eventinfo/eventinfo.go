@@ -108,8 +108,8 @@ func Date(unixMs int64, spec *eventspec.Spec, l *locale.Locale) string {
 	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
 }
 
-// PicturePath returns the URL path of an event's picture. It includes the picture's hash, so browsers can cache it
+// ImagePath returns the URL path of an event's image. It includes the image's hash, so browsers can cache it
 // forever.
-func PicturePath(spec *eventspec.Spec) string {
-	return fmt.Sprintf("/e/%s/picture?v=%x", spec.Name, spec.Details.Picture.Hash[:12])
+func ImagePath(spec *eventspec.Spec) string {
+	return fmt.Sprintf("/e/%s/image?v=%x", spec.Name, spec.Details.Image.Hash[:12])
 }

@@ -27,8 +27,8 @@ const (
 )
 
 // StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
-// or a venue, since both are required. picture is a URL and may be empty.
-func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) map[string]any {
+// or a venue, since both are required. image is a URL and may be empty.
+func StructuredData(spec *eventspec.Spec, url, image string, offers []Offer) map[string]any {
 	d := &spec.Details
 	if !d.Starts.IsSet() || d.Venue.Name == "" {
 		return nil
@@ -53,8 +53,8 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		event["eventStatus"] = "https://schema.org/EventRescheduled"
 		event["previousStartDate"] = VenueTime(from, spec.TimeZone.Name).Format(time.RFC3339)
 	}
-	if picture != "" {
-		event["image"] = []string{picture}
+	if image != "" {
+		event["image"] = []string{image}
 	}
 	if d.Description != "" {
 		event["description"] = PlainText(d.Description)
@@ -92,14 +92,14 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 	return event
 }
 
-// Reservation returns a ticket as schema.org's EventReservation, from which mail programs make a card and a reminder. It
+// Reservation returns a ticket as schema.org's EventReservation, from which email programs make a card and a reminder. It
 // has neither the ticket's code nor a link to it. It is nil if StructuredData is. holder may be empty.
 func Reservation(spec *eventspec.Spec, eventURL, ticketName string, seat eventspec.SeatName, holder string) map[string]any {
 	event := StructuredData(spec, eventURL, "", nil)
 	if event == nil {
 		return nil
 	}
-	for _, name := range []string{"@context", "description", "performer", "offers"} { // a mail may have many tickets
+	for _, name := range []string{"@context", "description", "performer", "offers"} { // an email may have many tickets
 		delete(event, name)
 	}
 	place := map[string]any{"@type": "Seat", "seatSection": seat.Section}

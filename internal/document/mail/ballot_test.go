@@ -17,7 +17,7 @@ import (
 )
 
 // Two people enter on the first date of a tour, for the only seat of the second.
-func TestEntrantsAreMailedTheirResult(t *testing.T) {
+func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	ctx := t.Context()
@@ -52,7 +52,7 @@ func TestEntrantsAreMailedTheirResult(t *testing.T) {
 		},
 	})
 	must(t, err)
-	expectMails := func(texts ...string) {
+	expectEmails := func(texts ...string) {
 		t.Helper()
 		cluster.Advance(time.Second)
 		outbox, err := conn.AskShard(ctx, c, first.Shard, query.Effects, query.EffectsRequest{})
@@ -67,15 +67,15 @@ func TestEntrantsAreMailedTheirResult(t *testing.T) {
 		}
 		for _, want := range texts {
 			if !strings.Contains(all, want) {
-				t.Fatalf("the mails should say %q:\n%s", want, all)
+				t.Fatalf("the emails should say %q:\n%s", want, all)
 			}
 		}
 	}
-	expectMails("Your entry in the ballot has won.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer", "position 2 of 2",
+	expectEmails("You have won tickets in the ballot.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer", "position 2 of 2",
 		"https://tickets.example/e/tour/ballot")
 	if count := len(box.Messages()); count != 2 {
-		t.Fatalf("there are %d mails, want 2", count)
+		t.Fatalf("there are %d emails, want 2", count)
 	}
 	must(t, conn.Of(c).Send(ctx, second, &command.CancelEvent{}))
-	expectMails("kept for you was cancelled", "your entry cannot get any tickets")
+	expectEmails("tickets reserved was cancelled", "entry is not currently eligible for tickets")
 }

@@ -22,13 +22,13 @@ import (
 const (
 	bounceHeader = "X-Holdfast-Ref"
 	tokenPurpose = "bounce"
-	tokenLife    = 14 * 24 * time.Hour // mail servers usually give up after five days
+	tokenLife    = 14 * 24 * time.Hour // email servers usually give up after five days
 )
 
 // Origin identifies an email to the buyer of an order.
 type Origin struct {
 	Order    holdfast.OrderID
-	Round    uint16 // see holdfast.Order.MailRound
+	Round    uint16 // see holdfast.Order.EmailRound
 	Reason   holdfast.NotificationReason
 	SentUnix uint32
 }

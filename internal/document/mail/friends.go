@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file writes the mails to friends: people to whom a ticket is offered or was passed on. They name that one ticket,
+// This file writes the emails to friends: people to whom a ticket is being transferred or was transferred. They name that one ticket,
 // and nothing else of the order.
 
 // FriendLinks makes the paths that friends open. *clustersecret.Secrets implements it.
@@ -31,7 +31,7 @@ var (
 	notValidNow = friendText{
 		locale.Message("Your ticket for {title} is not valid at present"),
 		locale.Message(
-			"There is a problem with the payment of the order that your ticket belongs to. Please ask the person who bought it."),
+			"There is a problem with the payment for your ticket. Please ask the person who bought it."),
 	}
 	notValid = friendText{locale.Message("Your ticket for {title} is no longer valid"),
 		locale.Message("The ticket was refunded to its buyer, or its order was cancelled.")}
@@ -40,12 +40,12 @@ var (
 
 // friendTexts has the wording for each reason.
 var friendTexts = map[holdfast.NotificationReason]friendText{
-	holdfast.NotificationTransferOffered: {locale.Message("A ticket for {title} is offered to you"),
-		locale.Message("It costs you nothing. If you do not want it, ignore this email.")},
+	holdfast.NotificationTransferStarted: {locale.Message("A ticket for {title} is being transferred to you"),
+		locale.Message("There is no charge. If you do not want it, ignore this email.")},
 	holdfast.NotificationTicketReceived: received,
 	holdfast.NotificationPaid:           received,
 	holdfast.NotificationMessage:        {}, // it has only the organizer's words
-	holdfast.NotificationPassedOn: {locale.Message("Your ticket for {title} was passed on"),
+	holdfast.NotificationTransferred: {locale.Message("Your ticket for {title} was transferred"),
 		locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid.")},
 	holdfast.NotificationRecalled: {notValid.subject,
 		locale.Message("The organizer has given the ticket back to its buyer.")},
@@ -55,23 +55,23 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 	holdfast.NotificationDisputed:    notValidNow,
 	holdfast.NotificationDisputeLost: notValid,
 	holdfast.NotificationDisputeWon: {locale.Message("Your ticket for {title} is valid again"),
-		locale.Message("The question about its payment is settled. You can use the ticket that you have.")},
-	holdfast.NotificationMoved: {locale.Message("Your new seat for {title}"),
+		locale.Message("The payment issue has been resolved. You can use your existing ticket.")},
+	holdfast.NotificationReseated: {locale.Message("Your new seat for {title}"),
 		locale.Message("We have changed your seat. Please use your new ticket: the old one is no longer valid.")},
 	holdfast.NotificationEventCancelled: {
 		locale.Message("{title} is cancelled"),
 		locale.Message(
-			"We are sorry: the event does not take place. Any refund goes to the person who bought your ticket."),
+			"Unfortunately, the event has been cancelled. Any refund goes to the person who bought your ticket."),
 	},
 	holdfast.NotificationPostponed: {locale.Message("New date for {title}"),
 		locale.Message("The event has a new date. Your ticket stays valid.")},
 	holdfast.NotificationVenueChanged: {locale.Message("New venue for {title}"),
-		locale.Message("The event takes place at another venue. Your ticket stays valid.")},
+		locale.Message("The event has a new venue. Your ticket stays valid.")},
 	holdfast.NotificationEventChanged: {locale.Message("Changes to {title}"),
-		locale.Message("The times or the performers of the event have changed. Your ticket stays valid.")},
+		locale.Message("The event times or line-up have changed. Your ticket stays valid.")},
 }
 
-// composeForFriend renders the mail to the friend of a transfer. ok is false if it is no longer due: the offer has ended,
+// composeForFriend renders the email to the friend of a transfer. ok is false if it is no longer due: the transfer has ended,
 // or the ticket has changed hands since.
 func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, tr *locale.Locale) (message Message, ok bool, err error) {
@@ -88,22 +88,22 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 		v.days = t.Days
 		v.Paragraphs = []string{tr.Text(texts.paragraph)}
 	}
-	v.Footnote = tr.Text("You receive this email because a ticket was passed on to this address.")
+	v.Footnote = tr.Text("You are receiving this email because a ticket was transferred to this address.")
 	button := func(text, path string) { v.Buttons = []brand.Link{{Text: text, URL: r.cfg.PublicURL + path}} }
 	holds := t.Holder == n.Transfer
 	switch {
-	case n.Reason == holdfast.NotificationTransferOffered && transfer.IsOpen(time.Now()):
-		// The sender's name is no reason to delay the offer.
+	case n.Reason == holdfast.NotificationTransferStarted && transfer.IsOpen(time.Now()):
+		// The sender's name is no reason to delay the transfer.
 		from, _, _ := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, n.Event, cmp.Or(t.Holder.Hold(), n.Order.Hold()))
 		until := eventinfo.Date(ordersummary.AcceptUntil(transfer, data.Spec).UnixMilli(), data.Spec, tr)
 		v.Paragraphs = slices.Insert(v.Paragraphs, 0,
-			tr.Text("{name} wants to pass a ticket on to you. You can accept it until {time}.",
+			tr.Text("{name} wants to transfer a ticket to you. You can accept it until {time}.",
 				"name", cmp.Or(from.Name, tr.Text("Someone")), "time", until))
-		button(tr.Text("Accept the ticket"), r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Mail))
+		button(tr.Text("Accept the ticket"), r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Email))
 		v.Footnote = tr.Text(
-			"You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.")
-	case n.Reason == holdfast.NotificationPassedOn || n.Reason == holdfast.NotificationRecalled:
-	case holds && n.Reason != holdfast.NotificationTransferOffered:
+			"You are receiving this email because the ticket's holder entered this address. If you do not accept, we will delete your address.")
+	case n.Reason == holdfast.NotificationTransferred || n.Reason == holdfast.NotificationRecalled:
+	case holds && n.Reason != holdfast.NotificationTransferStarted:
 		v.tickets = []ordersummary.Ticket{t}
 		id := holdfast.TicketID{Order: n.Order, Number: t.Number}
 		button(tr.Text("View my ticket"), r.cfg.FriendLinks.HolderPath(id, n.Transfer))

@@ -16,26 +16,26 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file gives every mail the organizer's look, as HTML and as text.
+// This file gives every email the organizer's look, as HTML and as text.
 
-// Letter is the content of a mail, in the reader's language. Only Subject is required.
+// Letter is the content of an email, in the reader's language. Only Subject is required.
 type Letter struct {
 	Brand  *brand.Brand
 	Locale *locale.Locale // nil means English
-	Site   string         // the address of this site, for the logo
+	Site   string         // the URL of this site, for the logo
 	// Organization owns the event that the letter is about. It is empty if there is no such event.
 	Organization string
 
 	Subject       string
 	Heading       string // default: Subject
-	Greeting      string // if it is set, the mail ends with the organizer's signature
+	Greeting      string // if it is set, the email ends with the organizer's signature
 	Paragraphs    []string
 	Code          string       // to be typed elsewhere; shown large
 	Note          string       // set apart, below the buttons
 	Buttons       []brand.Link // the text form prints their addresses
-	Footnote      string       // why the reader gets this mail
+	Footnote      string       // why the reader gets this email
 	BallotReceipt []byte       // see Message
-	// HasSecret keeps replies from the organizer, because a reply quotes the link or the code in the mail.
+	// HasSecret keeps replies from the organizer, because a reply quotes the link or the code in the email.
 	HasSecret bool
 }
 
@@ -73,7 +73,7 @@ var formsByLanguage = sync.OnceValue(func() map[*locale.Locale]forms {
 	return all
 })
 
-// style returns the rules for narrow and dark screens, which cannot be inline. Some mail programs ignore them.
+// style returns the rules for narrow and dark screens, which cannot be inline. Some email programs ignore them.
 func style(dark brand.Palette) html.HTML {
 	return html.HTML(fmt.Sprintf(`<style>
 .ink p a,.ink li a{color:inherit}
@@ -89,7 +89,7 @@ func style(dark brand.Palette) html.HTML {
 type lookView struct {
 	*brand.Look
 	Light, Dark   brand.Palette
-	Image, Plate  string // the logo's address, and the colour behind it
+	Image, Plate  string // the logo's URL, and the colour behind it
 	Width, Height int    // of the logo, in CSS pixels
 }
 
@@ -101,11 +101,11 @@ const (
 
 func newLookView(look *brand.Look, site string) lookView {
 	v := lookView{Look: look, Light: look.Palette(false), Dark: look.Palette(true)}
-	// An SVG logo has no size. Most mail programs would not show it.
+	// An SVG logo has no size. Most email programs would not show it.
 	if w, h := int(look.Logo.Width), int(look.Logo.Height); look.LogoURL != "" && site != "" && w > 0 && h > 0 {
 		v.Image = site + look.LogoURL
 		v.Height = max(1, min(h, logoHeightMax, logoWidthMax*h/w))
-		// Mail programs darken pages in ways that a mail cannot control, so the plate is always there.
+		// Email programs darken pages in ways that an email cannot control, so the plate is always there.
 		v.Width = max(1, w*v.Height/h)
 		v.Plate = brand.Plate(look.Logo.Ink, false) + brand.Plate(look.Logo.Ink, true)
 	}
@@ -129,7 +129,7 @@ func render(v messageView) (Message, error) {
 		subject = strings.ToValidUTF8(subject[:subjectBytesMax-len("…")], "") + "…"
 	}
 	message := Message{Subject: subject, Text: strings.TrimSpace(plain.String()) + "\n", HTML: rich.String()}
-	message.ReplyTo, _ = email.Parse(cmp.Or(v.ContactMail, v.Look.Mail)) // a bad one is no reason to withhold the email
+	message.ReplyTo, _ = email.Parse(cmp.Or(v.ContactEmail, v.Look.Email)) // a bad one is no reason to withhold the email
 	if v.Brand != nil && v.Brand.Profile.Name != "" {
 		message.FromName = oneLine(v.Look.Name)
 	}

@@ -22,14 +22,14 @@ func contains(t *testing.T, text string, parts ...string) {
 	}
 }
 
-func TestMailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
+func TestEmailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
 	buyer := anna
 	buyer.Language = "de"
 	s := newShop(t, buyer)
 	for _, c := range []command.Command{
 		&command.PutProfile{Organization: "acme", Logo: []byte("png"), Profile: organization.Profile{
-			Name: "Théâtre <Acme>", Colour: "#ffdd00", Mail: "help@acme.example", Footer: "1 Market Street\nTown",
-			OrderNote: "Come early.", Signature: "Your team", ImprintURL: "https://acme.example/imprint",
+			Name: "Théâtre <Acme>", Colour: "#ffdd00", Email: "help@acme.example", Footer: "1 Market Street\nTown",
+			OrderNote: "Come early.", Signature: "Your team", LegalNoticeURL: "https://acme.example/legal-notice",
 			PrivacyURL: "https://acme.example/privacy", TermsURL: "javascript:void(0)",
 			Logo: organization.Logo{Hash: "ab", Width: 400, Height: 100}}},
 		&command.PutTranslations{Organization: "acme", Translations: []organization.Translation{
@@ -43,16 +43,16 @@ func TestMailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
 		must(t, conn.Of(s.client).SubmitToDirectory(t.Context(), c))
 	}
 	must(t, s.receipts.Send(t.Context(), s.cause))
-	header := s.server.Mails()[0].Message(t).Header
+	header := s.server.Emails()[0].Message(t).Header
 	from, err := header.AddressList("From")
 	must(t, err)
 	subject, _ := new(mime.WordDecoder).DecodeHeader(header.Get("Subject"))
 	contains(t, from[0].Name+"|"+header.Get("Reply-To")+"|"+subject,
 		"Théâtre <Acme>|<help@acme.example>|Ihre Tickets für Frühlingskonzert")
-	plain, rich := parts(t, s.server.Mails()[0])
+	plain, rich := parts(t, s.server.Emails()[0])
 	for _, text := range []string{plain, rich} {
 		contains(t, text, "Parkett, Reihe A", "Kommen Sie früh.", "Your team", "1 Market Street", "Impressum",
-			"https://acme.example/imprint", "https://acme.example/privacy")
+			"https://acme.example/legal-notice", "https://acme.example/privacy")
 	}
 	contains(t, rich, `<img src="https://tickets.example/static/logos/acme/ab" width="192" height="48" `+
 		`alt="Théâtre &lt;Acme&gt;"`, `bgcolor="#ffdd00"`, "color:#000000")
@@ -61,7 +61,7 @@ func TestMailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
 	}
 }
 
-func TestRefundMailNamesWhatWasRefunded(t *testing.T) {
+func TestRefundEmailNamesWhatWasRefunded(t *testing.T) {
 	s := newShop(t, anna)
 	_, err := conn.Of(s.client).Submit(t.Context(), s.cause.Event, &command.Refund{Order: s.cause.Order, Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{3}, ManualReference: "cash"})
 	must(t, err)
@@ -72,22 +72,22 @@ func TestRefundMailNamesWhatWasRefunded(t *testing.T) {
 	}{
 		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(4950)}, "Stalls, row A, seat 4: €49.50"},
 		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(5050)},
-			"Stalls, row A, seat 4: €49.50\n  Fees and other amounts of the order: €1.00"},
+			"Stalls, row A, seat 4: €49.50\n  Fees and other charges: €1.00"},
 		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(1000)}, "Stalls, row A, seat 4"},
-		{ordersummary.Notification{Amount: eur(500)}, "A part of what you paid: €5.00"},
+		{ordersummary.Notification{Amount: eur(500)}, "Partial refund: €5.00"},
 		{ordersummary.Notification{}, "Stalls, row A, seat 4: €49.50"}, // sent again
 	} {
 		c.Event = s.cause.Event
 		c.Order = s.cause.Order
 		c.Reason = holdfast.NotificationRefunded
 		must(t, s.receipts.Send(t.Context(), c.Notification))
-		plain, rich := parts(t, s.server.Mails()[i])
+		plain, rich := parts(t, s.server.Emails()[i])
 		contains(t, strings.ReplaceAll(plain, "\r", ""), "What was refunded\n  "+c.want+"\n\n")
 		contains(t, rich, "What was refunded")
 	}
 }
 
-func TestALongTitleDoesNotStopAMail(t *testing.T) {
+func TestALongTitleDoesNotStopAnEmail(t *testing.T) {
 	message, err := mail.Letter{Subject: strings.Repeat("ü", 300)}.To(anna)
 	must(t, err)
 	must(t, new(mail.Mailbox).Deliver(t.Context(), message))

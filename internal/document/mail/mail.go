@@ -1,10 +1,10 @@
 // Package mail sends emails to buyers: receipts with a link to their tickets, and links that verify an email address.
 //
 // The shard queues each receipt as a task in its outbox (holdfast.EffectReceipt), and the Receipts type sends it at
-// least once. Retries reuse the same Message-ID, so most mail programs hide duplicates.
-// A Pacer keeps all emails of a process within the mail server's rate, and ReadBounce reads those that come back.
+// least once. Retries reuse the same Message-ID, so most email programs hide duplicates.
+// A Pacer keeps all emails of a process within the email server's rate, and ReadBounce reads those that come back.
 //
-// Addresses are personal data. They are decrypted only to send a message, and appear in no log, error or metric. Mail
+// Addresses are personal data. They are decrypted only to send a message, and appear in no log, error or metric. Email
 // servers often repeat the address in their responses, so errors contain the response's code but not its text.
 package mail
 
@@ -54,7 +54,7 @@ func (Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)")
 func (Message) LogValue() slog.Value { return slog.StringValue("(email)") }
 
 // Sender sends email messages. Its errors are of type *payment.Error, because the worker that retries payments (package
-// settlement) also retries emails. For a permanent failure, such as an unknown mailbox, Deliver must return the kind
+// paymentworker) also retries emails. For a permanent failure, such as an unknown mailbox, Deliver must return the kind
 // payment.Invalid, which tells the worker not to retry.
 type Sender interface {
 	Deliver(ctx context.Context, message Message) error
@@ -97,12 +97,12 @@ func invalidInMessageID(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' |
 
 // permanentError returns an error that is not retried.
 func permanentError(code, message string) error {
-	return &payment.Error{Kind: payment.Invalid, Op: "mail", Code: code, Message: message}
+	return &payment.Error{Kind: payment.Invalid, Op: "email", Code: code, Message: message}
 }
 
 // temporaryError returns an error that causes the message to be retried.
 func temporaryError(code, message string) error {
-	return &payment.Error{Kind: payment.ResultUnknown, Op: "mail", Code: code, Message: message}
+	return &payment.Error{Kind: payment.ResultUnknown, Op: "email", Code: code, Message: message}
 }
 
 // LogSender is a Sender for demos and tests that logs messages, without the recipient, instead of sending them.
@@ -113,19 +113,19 @@ func (o LogSender) Deliver(_ context.Context, message Message) error {
 	if err := message.check(); err != nil {
 		return err
 	}
-	o.Logger.Info("mail not sent: this frontend is configured to log mails only", "message", message.ID, "text_bytes",
+	o.Logger.Info("email not sent: this frontend is configured to log emails only", "message", message.ID, "text_bytes",
 		len(message.Text), "html_bytes", len(message.HTML))
 	return nil
 }
 
-// The values of the flag --mail.
+// The values of the flag --email.
 const (
 	ModeSMTP = "smtp" // send through the server of the configuration file
 	ModeLog  = "log"  // log each message, without the recipient, instead of sending it
 	ModeNone = "none" // send nothing
 )
 
-// Open returns the Sender for a value of the --mail flag. The values "log" and "none" send no email, but receipts still
+// Open returns the Sender for a value of the --email flag. The values "log" and "none" send no email, but receipts still
 // count as sent, so that they do not accumulate in the shard's outbox. server is needed only for "smtp".
 func Open(mode string, server *Config, log *slog.Logger) (Sender, error) {
 	switch mode {
@@ -136,7 +136,7 @@ func Open(mode string, server *Config, log *slog.Logger) (Sender, error) {
 	case ModeNone:
 		return noSender{}, nil
 	}
-	return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail", Field: "mail", Message: "must be smtp, log or none"}
+	return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "email", Field: "email", Message: "must be smtp, log or none"}
 }
 
 // noSender is the Sender of ModeNone.

@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-var anna = person.Person{Mail: email.MustParse("anna@example.org"), Name: "Anna Ångström"}
+var anna = person.Person{Email: email.MustParse("anna@example.org"), Name: "Anna Ångström"}
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -60,7 +60,7 @@ func sampleMessage() mail.Message {
 }
 
 // parts returns the plain text and the HTML of a message.
-func parts(t *testing.T, m mailtest.Mail) (plain, rich string) {
+func parts(t *testing.T, m mailtest.Email) (plain, rich string) {
 	t.Helper()
 	parsed := m.Message(t)
 	_, params, err := mime.ParseMediaType(parsed.Header.Get("Content-Type"))
@@ -86,14 +86,14 @@ func TestSMTPDeliversMessage(t *testing.T) {
 	server := mailtest.New(t)
 	o := outbox(t, server, func(c *mail.Config) { c.ReplyTo = "Help <help@shop.example>" })
 	must(t, o.Deliver(t.Context(), sampleMessage()))
-	mails := server.Mails()
-	if len(mails) != 1 || !mails[0].TLS || mails[0].From != "tickets@shop.example" || len(mails[0].To) != 1 ||
-		mails[0].To[0] != "anna@example.org" {
-		t.Fatalf("the server got %d mails: %+v", len(mails), mails)
+	emails := server.Emails()
+	if len(emails) != 1 || !emails[0].TLS || emails[0].From != "tickets@shop.example" || len(emails[0].To) != 1 ||
+		emails[0].To[0] != "anna@example.org" {
+		t.Fatalf("the server got %d emails: %+v", len(emails), emails)
 	}
-	h := mails[0].Message(t).Header
+	h := emails[0].Message(t).Header
 	to, err := h.AddressList("To")
-	if err != nil || to[0].Name != anna.Name || to[0].Address != anna.Mail.String() {
+	if err != nil || to[0].Name != anna.Name || to[0].Address != anna.Email.String() {
 		t.Errorf("the recipient is %v, %v", to, err)
 	}
 	subject, _ := new(mime.WordDecoder).DecodeHeader(h.Get("Subject"))
@@ -105,7 +105,7 @@ func TestSMTPDeliversMessage(t *testing.T) {
 			t.Errorf("%s is %q, want %q", field, pair[0], pair[1])
 		}
 	}
-	plain, rich := parts(t, mails[0])
+	plain, rich := parts(t, emails[0])
 	if strings.ReplaceAll(plain, "\r\n", "\n") != "Hello,\n.\nfine" || !strings.Contains(rich, "<p>Hello</p>") {
 		t.Errorf("the parts are %q and %q", plain, rich)
 	}
@@ -120,10 +120,10 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 		c.ReplyTo = "hilfe@büro.example"
 	})
 	l := sampleMessage()
-	l.To = person.Person{Mail: email.MustParse("anna@Müller.example"), Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
+	l.To = person.Person{Email: email.MustParse("anna@Müller.example"), Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
 	l.Subject = "Your tickets for Sigur\u00a0Rós \u2013 \u96ea\u3000\U0001F469\u200d\U0001F3A4"
 	must(t, o.Deliver(t.Context(), l))
-	got := server.Mails()[0]
+	got := server.Emails()[0]
 	h := got.Message(t).Header
 	if subject, err := new(mime.WordDecoder).DecodeHeader(h.Get("Subject")); err != nil || subject != l.Subject {
 		t.Errorf("the subject is %q, %v", subject, err)
@@ -151,7 +151,7 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 		"subject long": func(l *mail.Message) { l.Subject = strings.Repeat("x", holdfast.MessageSubjectBytesMax+1) },
 		"no subject":   func(l *mail.Message) { l.Subject = "" },
 		"name":         func(l *mail.Message) { l.To.Name = "Anna\r\nBcc: everybody@example.org" },
-		"no address":   func(l *mail.Message) { l.To.Mail = email.Address{} },
+		"no address":   func(l *mail.Message) { l.To.Email = email.Address{} },
 		"id":           func(l *mail.Message) { l.ID = "x>\r\nBcc: everybody@example.org" },
 		"no text":      func(l *mail.Message) { l.Text = "" },
 		"a book":       func(l *mail.Message) { l.Text = strings.Repeat("x", 1<<20) },
@@ -164,12 +164,12 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 			}
 		}
 	}
-	if n := len(server.Mails()); n != 0 {
-		t.Errorf("%d mails were sent", n)
+	if n := len(server.Emails()); n != 0 {
+		t.Errorf("%d emails were sent", n)
 	}
 }
 
-// The SMTP status code decides whether a mail is retried. The error must not include the response text, which often
+// The SMTP status code decides whether an email is retried. The error must not include the response text, which often
 // contains the recipient's address.
 func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 	for _, c := range []struct {
@@ -179,7 +179,7 @@ func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 	}{
 		{"RCPT", "550 5.1.1 <anna@example.org> is unknown", false, "550 5.1.1"},
 		{"RCPT", "450 4.2.1 <anna@example.org> is busy", true, "450 4.2.1"},
-		// If the server rejects the sender's address, the mail is retried, because the operator can fix the
+		// If the server rejects the sender's address, the email is retried, because the operator can fix the
 		// configuration.
 		{"MAIL", "550 5.7.1 tickets@shop.example may not send", true, "550 5.7.1"},
 		{"RCPT", "504 5.5.2 <web1>: Helo command rejected: need fully-qualified hostname", true, "504 5.5.2"},
@@ -288,7 +288,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
-	file := filepath.Join(t.TempDir(), "mail.yaml")
+	file := filepath.Join(t.TempDir(), "email.yaml")
 	write := func(text string) {
 		must(t, os.WriteFile(file, []byte(text), 0o600))
 	}
@@ -328,7 +328,7 @@ func TestGreetingHasAFullName(t *testing.T) {
 	for helo, want := range map[string]string{"": "shop.example", "out.shop.example": "out.shop.example"} {
 		server := mailtest.New(t)
 		must(t, outbox(t, server, func(c *mail.Config) { c.Helo = helo }).Deliver(t.Context(), sampleMessage()))
-		if got := server.Mails()[0].Helo; got != want {
+		if got := server.Emails()[0].Helo; got != want {
 			t.Errorf("greeted as %q, want %q", got, want)
 		}
 	}

@@ -17,43 +17,43 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 )
 
-// messageView is the data passed to the mail templates.
+// messageView is the data passed to the email templates.
 type messageView struct {
 	Letter
-	Look        lookView
-	Signature   string
-	Refund      []lineItemView // what was refunded
-	Title       string         // the event's title
-	When        string         // When, Doors and Where may be empty
-	Doors       string
-	Where       string
-	Picture     string // URL of the event's picture; may be empty
-	Performers  string
-	About       string // the event's description in Markdown; only receipts have it
-	AboutHTML   html.HTML
-	Contact     string // the organizer's name and mail address
-	Order       string // the order's code; empty for an offer
-	ContactMail string
-	Seats       []seatView
-	LineItems   []lineItemView
-	Total       string
-	TaxIncluded string         // empty means none
-	Changes     []lineItemView // refunds and the like; with Total they add up to NewTotal
-	NewTotal    string
+	Look         lookView
+	Signature    string
+	Refund       []lineItemView // what was refunded
+	Title        string         // the event's title
+	When         string         // When, Doors and Where may be empty
+	Doors        string
+	Where        string
+	Image        string // URL of the event's image; may be empty
+	Performers   string
+	About        string // the event's description in Markdown; only receipts have it
+	AboutHTML    html.HTML
+	Contact      string // the organizer's name and email address
+	Order        string // the order's code; empty for an offer
+	ContactEmail string
+	Seats        []seatView
+	LineItems    []lineItemView
+	Total        string
+	TaxIncluded  string         // empty means none
+	Changes      []lineItemView // refunds and the like; with Total they add up to NewTotal
+	NewTotal     string
 
 	FeeName, FeesIncluded string
 
 	Reservations []map[string]any      // see eventinfo.Reservation
 	tickets      []ordersummary.Ticket // the reader's
 	holder       string
-	days         holdfast.DaySet // of the tickets that the mail is about
+	days         holdfast.DaySet // of the tickets that the email is about
 }
 
-// Words are what an organizer has written, as plain text. A mail with a subject of its own has nothing else to say; in
+// Words are what an organizer has written, as plain text. An email with a subject of its own has nothing else to say; in
 // others the text follows the first paragraph.
 type Words struct{ Subject, Text string }
 
-// addWords adds the organizer's words to a mail that has its subject and its paragraphs.
+// addWords adds the organizer's words to an email that has its subject and its paragraphs.
 func (v *messageView) addWords(words Words) {
 	var own []string
 	for paragraph := range strings.SplitSeq(words.Text, "\n\n") {
@@ -70,7 +70,7 @@ type lineItemView struct{ What, Amount string }
 // seatView is a ticket. Status says why it is not valid for the reader. All but Label may be empty.
 type seatView struct{ Label, Name, Price, Status string }
 
-// messageTexts holds the wording of the mail for each notification reason. Reasons that are not listed send no mail.
+// messageTexts holds the wording of the email for each notification reason. Reasons that are not listed send no email.
 var messageTexts = map[holdfast.NotificationReason]struct {
 	subject, linkText string
 	paragraphs        []string
@@ -91,14 +91,14 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("Your tickets for {title} are no longer on hold"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
-			locale.Message("The dispute about your payment has ended, and the payment stands. Tickets that were on hold are valid again."),
+			locale.Message("The payment dispute has been resolved, and the payment stands. Tickets that were on hold are valid again."),
 		},
 	},
 	holdfast.NotificationDisputeLost: {
 		subject:  locale.Message("Your tickets for {title} are no longer valid"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
-			locale.Message("Your bank has taken the payment back, so your tickets are no longer valid."),
+			locale.Message("Your bank has reversed the payment, so your tickets are no longer valid."),
 		},
 	},
 	holdfast.NotificationRefunded: {
@@ -114,8 +114,8 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("Pay again"),
 		paragraphs: []string{
 			locale.Message(
-				"Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid."),
-			locale.Message("If you do not pay in time, your order is cancelled and you are not charged."),
+				"Your bank did not complete the payment. We will hold your seats for a short time. Your tickets are not valid until you have paid."),
+			locale.Message("If you do not pay in time, your order will be cancelled and you will not be charged."),
 		},
 	},
 	holdfast.NotificationCancelled: {
@@ -133,12 +133,12 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 				"Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank."),
 		},
 	},
-	holdfast.NotificationMoved: {
+	holdfast.NotificationReseated: {
 		subject:  locale.Message("Your new seats for {title}"),
 		linkText: locale.Message("View my tickets"),
 		paragraphs: []string{
 			locale.Message(
-				"We have changed your seats. Please use your new tickets: those for the old seats are no longer valid."),
+				"We have changed your seats. Please use your new tickets: the old ones are no longer valid."),
 		},
 	},
 	holdfast.NotificationExchanged: {
@@ -157,7 +157,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("{title} is cancelled"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
-			locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid."),
+			locale.Message("Unfortunately, the event has been cancelled. Your tickets are no longer valid."),
 		},
 	},
 	holdfast.NotificationPostponed: {
@@ -167,16 +167,16 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 	},
 	holdfast.NotificationVenueChanged: {subject: locale.Message("New venue for {title}"),
 		linkText:   locale.Message("View my tickets"),
-		paragraphs: []string{locale.Message("The event takes place at another venue. Your tickets stay valid.")}},
+		paragraphs: []string{locale.Message("The event has a new venue. Your tickets stay valid.")}},
 	holdfast.NotificationEventChanged: {
 		subject:  locale.Message("Changes to {title}"),
 		linkText: locale.Message("View my tickets"),
 		paragraphs: []string{
-			locale.Message("The times or the performers of the event have changed. Your tickets stay valid."),
+			locale.Message("The event times or line-up have changed. Your tickets stay valid."),
 		},
 	},
-	holdfast.NotificationPassedOn: {
-		subject:  locale.Message("Your ticket for {title} was passed on"),
+	holdfast.NotificationTransferred: {
+		subject:  locale.Message("Your ticket for {title} was transferred"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
 			locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid."),
@@ -185,15 +185,15 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 	holdfast.NotificationRecalled: {
 		subject:    locale.Message("Your ticket for {title} is back"),
 		linkText:   locale.Message("View my tickets"),
-		paragraphs: []string{locale.Message("A ticket that you had passed on is yours again. It has a new code.")},
+		paragraphs: []string{locale.Message("A ticket that you had transferred is yours again. It has a new code.")},
 	},
 	holdfast.NotificationReturned: {
 		subject:  locale.Message("You have returned a ticket for {title}"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
-			locale.Message("Your seat is on sale again. We refund you when it is sold."),
+			locale.Message("Your seat is on sale again. We will refund you when it is sold."),
 			locale.Message(
-				"If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat."),
+				"If nobody buys it, there is no refund. You can take the ticket back unless someone is already buying it."),
 		},
 	},
 	holdfast.NotificationReturnWithdrawn: {
@@ -224,7 +224,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 	},
 }
 
-// compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
+// compose renders the email that notifies a buyer about an order. ok is false if this kind of notification has no email.
 func compose(
 	data *messageData, reason holdfast.NotificationReason, name string, tr *locale.Locale,
 ) (message Message, ok bool, err error) {
@@ -243,7 +243,7 @@ func compose(
 	v := newMessageView(data, name, tr)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
 	v.Footnote = tr.Text(
-		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")
+		"You are receiving this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
@@ -281,15 +281,15 @@ func newMessageView(data *messageData, name string, tr *locale.Locale) messageVi
 		v.Site = u.Scheme + "://" + u.Host
 	}
 	contact := data.Spec.Details.Contact
-	v.Contact = strings.Trim(contact.Name+", "+contact.Mail, ", ")
-	v.ContactMail = contact.Mail
+	v.Contact = strings.Trim(contact.Name+", "+contact.Email, ", ")
+	v.ContactEmail = contact.Email
 	if name != "" {
 		v.Greeting = tr.Text("Hello {name},", "name", name)
 	}
 	return v
 }
 
-// finish adds the event's details to a mail, and renders it.
+// finish adds the event's details to an email, and renders it.
 func finish(v messageView, data *messageData, reason holdfast.NotificationReason,
 	subject string) (message Message, err error) {
 	tr := v.Locale
@@ -301,14 +301,14 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 			"day", tr.Day(eventinfo.VenueTime(starts, data.Spec.TimeZone.Name)))
 	}
 	if reason == holdfast.NotificationEventChanged && len(data.Spec.Days) > 0 {
-		v.Paragraphs[0] = tr.Text("The days, the times or the performers have changed. Please check below on which days you can come.")
+		v.Paragraphs[0] = tr.Text("The days, times or line-up have changed. Please check below which days your tickets are valid for.")
 	}
 	v.addWords(data.words)
 	if isCancellation || slices.Contains(reasonsWithTickets, reason) {
 		v.addReservations(data)
 	}
 	if atMs := data.Spec.CodesWithheldUntilMs(time.Now().UnixMilli()); atMs != 0 && slices.Contains(reasonsWithTickets, reason) {
-		v.Paragraphs = append(v.Paragraphs, tr.Text("The codes for entry appear on {time}. Open the link below then.",
+		v.Paragraphs = append(v.Paragraphs, tr.Text("Your QR codes will be available on {time}. Open the link below then.",
 			"time", eventinfo.Date(atMs, data.Spec, tr)))
 	}
 	visit := eventinfo.OnDays(data.Spec, v.days)
@@ -324,10 +324,10 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		v.AboutHTML = eventinfo.HTML(d.Description)
 		v.Note = data.brand.Look(tr).OrderNote
 	}
-	if d.Picture.Width > 0 && site != "" &&
+	if d.Image.Width > 0 && site != "" &&
 		(slices.Contains(reasonsWithTickets, reason) || !data.offerEnds.IsZero() ||
-			reason == holdfast.NotificationTransferOffered) { // bad news has no picture
-		v.Picture = site + eventinfo.PicturePath(data.Spec)
+			reason == holdfast.NotificationTransferStarted) { // bad news has no image
+		v.Image = site + eventinfo.ImagePath(data.Spec)
 	}
 	if message, err = render(v); err != nil {
 		return message, err
@@ -344,10 +344,10 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	return message, nil
 }
 
-// addReservations describes the reader's tickets to mail programs.
+// addReservations describes the reader's tickets to email programs.
 func (v *messageView) addReservations(data *messageData) {
 	for _, t := range v.tickets {
-		if t.Extra || !t.Valid() && t.Status != holdfast.TicketEventCancelled {
+		if t.AddOn || !t.Valid() && t.Status != holdfast.TicketEventCancelled {
 			continue
 		}
 		if r := eventinfo.Reservation(eventinfo.OnDays(data.Spec, t.Days), v.Site+"/e/"+data.EventName, t.Name, t.SeatName, v.holder); r != nil {
@@ -401,7 +401,7 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 			seat.Status = tr.Text("returned for resale")
 		default:
 			if !t.Holder.IsZero() {
-				seat.Status = tr.Text("passed on")
+				seat.Status = tr.Text("transferred")
 			}
 		}
 		v.Seats = append(v.Seats, seat)
@@ -430,7 +430,7 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 	v.NewTotal = tr.Money(newTotal)
 }
 
-// addDetails adds to a mail the paragraphs that depend on the particular order or event, such as deadlines.
+// addDetails adds to an email the paragraphs that depend on the particular order or event, such as deadlines.
 func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
@@ -438,17 +438,17 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	switch reason {
 	case holdfast.NotificationRefunded:
 		v.addRefund(data)
-	case holdfast.NotificationPassedOn, holdfast.NotificationRecalled, holdfast.NotificationReturned,
+	case holdfast.NotificationTransferred, holdfast.NotificationRecalled, holdfast.NotificationReturned,
 		holdfast.NotificationReturnWithdrawn:
 		for _, number := range data.about {
 			add(tr.Text("This is about your ticket for {seat}.", "seat", data.Tickets[number-1].LabelIn(tr)))
 		}
 	case holdfast.NotificationOffered:
-		add(tr.Text("Tickets have become available. We keep them for you until {time}.", "time",
+		add(tr.Text("Tickets have become available. They are reserved for you until {time}.", "time",
 			date(data.offerEnds.UnixMilli())))
 		v.Order = ""
 		v.Footnote = tr.Text(
-			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
+			"You are receiving this email because this address was on the waitlist. If you do not buy, we will delete your address.")
 	case holdfast.NotificationBanned:
 		v.addRefundNotes(data, data.Refunds)
 	case holdfast.NotificationRefundFailed:
@@ -466,10 +466,10 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
 			date(data.Spec.Postponed.FromMs)))
 		if order, _ := data.Source(); order.AllowsAny(holdfast.MayReturn, time.Now()) {
-			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time",
+			add(tr.Text("If you cannot attend, you can return your tickets for a full refund until {time}.", "time",
 				date(data.ReturnUntil.UnixMilli())))
 		} else {
-			add(tr.Text("If you cannot come, please contact the organizer."))
+			add(tr.Text("If you cannot attend, please contact the organizer."))
 		}
 	case holdfast.NotificationEventCancelled:
 		if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {
@@ -489,10 +489,10 @@ func (v *messageView) addExchange(data *messageData) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	if data.State == holdfast.OrderExchanged { // the email was asked for again
-		add(tr.Text("The tickets of this order were exchanged, and are no longer valid. The order's page leads to your new ones."))
+		add(tr.Text("The tickets of this order were exchanged, and are no longer valid. You can find your new tickets on the order page."))
 		return
 	}
-	add(tr.Text("We have exchanged your tickets. Please use these new tickets: the ones that they replace are no longer valid."))
+	add(tr.Text("We have exchanged your tickets. Please use these new tickets: the old ones are no longer valid."))
 	if paid := data.Balance.PaidMinor; paid > 0 {
 		add(tr.Text("You have paid the difference of {amount}.", "amount", tr.Money(data.Money(paid))))
 	} else if len(data.Refunds) == 0 {

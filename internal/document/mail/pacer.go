@@ -33,15 +33,15 @@ const (
 	interactiveWaitMax = time.Minute
 )
 
-// Pacer hands a process's emails to the mail server by priority, and as fast as the server takes them. It is safe for
+// Pacer hands a process's emails to the email server by priority, and as fast as the server takes them. It is safe for
 // concurrent use.
 type Pacer struct {
 	Server
 	monitor *dependency.Monitor
 
 	mu        sync.Mutex
-	waiting   [holdfast.MailBulk + 1][]chan turn // by priority, oldest first
-	timer     *time.Timer                        // calls dispatch; nil until an email has had to wait
+	waiting   [holdfast.EmailBulk + 1][]chan turn // by priority, oldest first
+	timer     *time.Timer                         // calls dispatch; nil until an email has had to wait
 	running   int
 	window    int       // limits running; it falls to 1 with a failure, and each success adds 1
 	startedAt time.Time // of the latest turn
@@ -81,14 +81,14 @@ func (p *Pacer) Watch(ctx context.Context) {
 
 // Deliver sends an email for which a person waits, before all others. It waits for a rate limit, but not for an outage.
 func (p *Pacer) Deliver(ctx context.Context, message Message) error {
-	return p.send(ctx, holdfast.MailInteractive, func() (*Message, error) { return &message, nil })
+	return p.send(ctx, holdfast.EmailInteractive, func() (*Message, error) { return &message, nil })
 }
 
 // send waits for a turn, and only then calls compose, at most once. compose returns nil if there is nothing to send. If the
 // server stays busy or down, the error is a *payment.Postponed.
-func (p *Pacer) send(ctx context.Context, priority holdfast.MailPriority, compose func() (*Message, error)) error {
+func (p *Pacer) send(ctx context.Context, priority holdfast.EmailPriority, compose func() (*Message, error)) error {
 	waitMax := queuedWaitMax
-	if priority == holdfast.MailInteractive {
+	if priority == holdfast.EmailInteractive {
 		waitMax = interactiveWaitMax
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, waitMax)
@@ -104,7 +104,7 @@ func (p *Pacer) send(ctx context.Context, priority holdfast.MailPriority, compos
 		if scope != ofRateLimit && scope != ofOutage {
 			return err
 		}
-		if priority == holdfast.MailInteractive && (scope == ofOutage || t.outage != nil) {
+		if priority == holdfast.EmailInteractive && (scope == ofOutage || t.outage != nil) {
 			return err
 		}
 	}
@@ -126,12 +126,12 @@ func (p *Pacer) useTurn(ctx context.Context, t turn, compose func() (*Message, e
 		return err
 	}
 	err = p.Server.Deliver(ctx, *message)
-	p.record(ctx, t, message.To.Mail, err)
+	p.record(ctx, t, message.To.Email, err)
 	return err
 }
 
 // awaitTurn returns a turn, which the caller must end, or a *payment.Postponed.
-func (p *Pacer) awaitTurn(ctx context.Context, priority holdfast.MailPriority) (turn, error) {
+func (p *Pacer) awaitTurn(ctx context.Context, priority holdfast.EmailPriority) (turn, error) {
 	granted := make(chan turn, 1)
 	p.mu.Lock()
 	if ctx.Err() == nil {
@@ -164,7 +164,7 @@ func (p *Pacer) endTurn() {
 func (p *Pacer) dispatch() {
 	for priority := range p.waiting {
 		for len(p.waiting[priority]) > 0 {
-			if !p.skipsQueue(holdfast.MailPriority(priority)) && !p.mayStart() {
+			if !p.skipsQueue(holdfast.EmailPriority(priority)) && !p.mayStart() {
 				return
 			}
 			p.running++
@@ -176,12 +176,12 @@ func (p *Pacer) dispatch() {
 }
 
 // skipsQueue reports whether emails of a priority are tried at once. Their callers limit how many run at a time.
-func (p *Pacer) skipsQueue(priority holdfast.MailPriority) bool {
+func (p *Pacer) skipsQueue(priority holdfast.EmailPriority) bool {
 	if p.pause > 0 && p.pausedBy == ofEither { // anyone can order with addresses that the server refuses
-		return priority <= holdfast.MailTransactional
+		return priority <= holdfast.EmailTransactional
 	}
 	isLimited := p.pause > 0 && p.outage == nil
-	return priority == holdfast.MailInteractive && !isLimited
+	return priority == holdfast.EmailInteractive && !isLimited
 }
 
 // mayStart reports whether a turn may begin now. If it is too early, it sets the timer.

@@ -44,7 +44,7 @@ func (s *limitedServer) Deliver(ctx context.Context, m Message) error {
 	if err := s.Probe(ctx); err != nil {
 		return err
 	}
-	if strings.HasPrefix(m.To.Mail.String(), "grey") {
+	if strings.HasPrefix(m.To.Email.String(), "grey") {
 		return scopedError{temporaryError("450", ""), ofEither}
 	}
 	s.mu.Lock()
@@ -62,11 +62,11 @@ func (s *limitedServer) Deliver(ctx context.Context, m Message) error {
 }
 
 func messageTo(name string) Message {
-	return Message{To: person.Person{Mail: email.MustParse(name + "@example.org")}, Subject: "News", Text: "News"}
+	return Message{To: person.Person{Email: email.MustParse(name + "@example.org")}, Subject: "News", Text: "News"}
 }
 
 // drain sends emails as a worker does, and returns how long that took.
-func (s *limitedServer) drain(t *testing.T, p *Pacer, priority holdfast.MailPriority, count int64) time.Duration {
+func (s *limitedServer) drain(t *testing.T, p *Pacer, priority holdfast.EmailPriority, count int64) time.Duration {
 	began := time.Now()
 	compose := func() (*Message, error) {
 		s.composed.Add(1)
@@ -106,13 +106,13 @@ func TestEmailsLeaveAtTheServersRateAndUrgentOnesFirst(t *testing.T) {
 			for range c.frontends {
 				p := NewPacer(s, nil)
 				pacers = append(pacers, p)
-				bulk.Go(func() { s.drain(t, p, holdfast.MailBulk, c.limit*c.periods/c.frontends) })
+				bulk.Go(func() { s.drain(t, p, holdfast.EmailBulk, c.limit*c.periods/c.frontends) })
 			}
 			time.Sleep(c.period)
 			var longest [2]time.Duration
 			for n := 0; time.Since(began) < ideal-time.Minute; n++ {
 				time.Sleep(23 * time.Second)
-				longest[n%2] = max(longest[n%2], s.drain(t, pacers[0], holdfast.MailPriority(n%2), 1))
+				longest[n%2] = max(longest[n%2], s.drain(t, pacers[0], holdfast.EmailPriority(n%2), 1))
 			}
 			bulk.Wait()
 			took := time.Since(began)
@@ -121,7 +121,7 @@ func TestEmailsLeaveAtTheServersRateAndUrgentOnesFirst(t *testing.T) {
 				t.Error("that is too slow")
 			}
 			s.limit.Store(0)
-			if took := s.drain(t, pacers[0], holdfast.MailBulk, 40*c.limit); took > 20*c.period {
+			if took := s.drain(t, pacers[0], holdfast.EmailBulk, 40*c.limit); took > 20*c.period {
 				t.Errorf("without the limit, the emails of 40 periods took %v", took)
 			}
 		})
@@ -139,7 +139,7 @@ func TestTheBacklogLeavesAtOnceAfterAnOutage(t *testing.T) {
 			t.Errorf("a sign-in code got %v after %v", err, time.Since(began))
 		}
 		time.AfterFunc(10*time.Minute, func() { s.down.Store(false) })
-		if took := s.drain(t, p, holdfast.MailTransactional, 566); took > 10*time.Minute+3*time.Second {
+		if took := s.drain(t, p, holdfast.EmailTransactional, 566); took > 10*time.Minute+3*time.Second {
 			t.Errorf("the last email left after %v", took)
 		}
 		if n := s.composed.Load(); n != 566 {
@@ -161,7 +161,7 @@ func TestOnlySeveralRefusedRecipientsSlowOthersDown(t *testing.T) {
 					t.Errorf("a refused recipient got %v", err)
 				}
 			}
-			if took := s.drain(t, p, holdfast.MailBulk, 1); (took >= pauseMin) != wantPause {
+			if took := s.drain(t, p, holdfast.EmailBulk, 1); (took >= pauseMin) != wantPause {
 				t.Errorf("after %d refused recipients, another email took %v", recipients, took)
 			}
 		})
@@ -170,7 +170,7 @@ func TestOnlySeveralRefusedRecipientsSlowOthersDown(t *testing.T) {
 
 func TestTheScopeOfARefusal(t *testing.T) {
 	for reply, want := range map[string]scope{
-		"MAIL 450 4.7.1 too much mail":       ofRateLimit,
+		"MAIL 450 4.7.1 too much email":      ofRateLimit,
 		"MAIL 452 4.3.1 no space":            ofOutage,
 		"MAIL 550 5.7.1 not you":             ofOutage,
 		"RCPT 450 4.2.0 greylisted":          ofMessage,
@@ -220,7 +220,7 @@ func TestRefusedRecipientsDoNotDelayTickets(t *testing.T) {
 		for n := range 10 {
 			_ = p.Deliver(t.Context(), messageTo(fmt.Sprint("grey", n)))
 		}
-		if took := s.drain(t, p, holdfast.MailTransactional, 1); took >= pauseMin {
+		if took := s.drain(t, p, holdfast.EmailTransactional, 1); took >= pauseMin {
 			t.Errorf("a ticket took %v", took)
 		}
 	})

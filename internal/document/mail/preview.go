@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 )
 
-// Preview returns the mail that an order's buyer would get for a reason, without their name and their tickets' codes.
+// Preview returns the email that an order's buyer would get for a reason, without their name and their tickets' codes.
 // link stands in for the order's link.
 func Preview(order ordersummary.Summary, reason holdfast.NotificationReason, words Words, link string,
 	b *brand.Brand, l *locale.Locale) (Message, error) {

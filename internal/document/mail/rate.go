@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// rateEstimate learns a mail server's rate limit from its refusals. Pausing after each would be as fast. But a server that
+// rateEstimate learns an email server's rate limit from its refusals. Pausing after each would be as fast. But a server that
 // counts by the minute would then get its minute's emails in one second, and refuse sign-in codes for the other 59.
 //
 // Like TCP CUBIC, it stays near the measured rate for a while, and then speeds up faster and faster until the next refusal.

@@ -29,9 +29,9 @@ type ReceiptsConfig struct {
 	// OrderLink returns the link to an order. The link gives access to the tickets.
 	OrderLink func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
 	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
-	// mailed.
+	// emailed.
 	OfferLink func(event holdfast.EventRef, offer holdfast.HoldID) string
-	// FriendLinks makes the links for people to whom tickets are passed on, below PublicURL. If nil, they get no mails.
+	// FriendLinks makes the links for people to whom tickets are transferred, below PublicURL. If nil, they get no emails.
 	FriendLinks FriendLinks
 	PublicURL   string
 	// BounceKeys sign the Origin of each email to a buyer. If nil, bounces cannot be traced to their orders.
@@ -44,7 +44,7 @@ type ReceiptsConfig struct {
 	Logger  *slog.Logger    // nil means no logs
 }
 
-// Receipts mails buyers about their orders. It is safe for concurrent use.
+// Receipts emails buyers about their orders. It is safe for concurrent use.
 type Receipts struct{ cfg ReceiptsConfig }
 
 // NewReceipts returns a Receipts. It fails if a required field of cfg is missing.
@@ -60,12 +60,12 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	return &Receipts{cfg: cfg}, nil
 }
 
-// Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
+// Handle sends the email requested by e, a task from the shard's outbox. It is a paymentworker.EffectHandler.
 func (r *Receipts) Handle(ctx context.Context, e holdfast.Effect) error {
 	return r.Send(ctx, ordersummary.NotificationFor(e))
 }
 
-// Send mails a notification to an order's buyer, or to a friend of theirs. It does nothing if they gave no address or their personal data
+// Send emails a notification to an order's buyer, or to a friend of theirs. It does nothing if they gave no address or their personal data
 // was erased.
 func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notification) error {
 	if r.cfg.Sender == (noSender{}) {
@@ -73,7 +73,7 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	}
 	compose := func() (*Message, error) { return r.message(ctx, notification) }
 	if pacer, ok := r.cfg.Sender.(*Pacer); ok {
-		return pacer.send(ctx, notification.Reason.MailPriority(), compose)
+		return pacer.send(ctx, notification.Reason.EmailPriority(), compose)
 	}
 	message, err := compose()
 	if message == nil {
@@ -95,10 +95,10 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	recipient := cmp.Or(notification.Transfer.Hold(), notification.Order.Hold())
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, recipient)
 	if notification.Reason == holdfast.NotificationAddressChanged {
-		to = person.Person{Mail: to.PreviousMail, Language: to.Language}
+		to = person.Person{Email: to.PreviousEmail, Language: to.Language}
 	}
 	switch {
-	case err == nil && (!found || to.Mail.IsZero()):
+	case err == nil && (!found || to.Email.IsZero()):
 		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order",
 			notification.Order.String())
 		return nil, nil
@@ -133,14 +133,14 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 func (r *Receipts) bounceToken(n ordersummary.Notification, data *messageData) string {
 	order, _ := data.Source()
 	toOthers := !n.Transfer.IsZero() || n.Reason == holdfast.NotificationAddressChanged
-	if r.cfg.BounceKeys == nil || toOthers || order.MailHash == (holdfast.MailHash{}) {
+	if r.cfg.BounceKeys == nil || toOthers || order.EmailHash == (holdfast.EmailHash{}) {
 		return ""
 	}
-	origin := Origin{Order: n.Order, Round: order.MailRound, Reason: n.Reason, SentUnix: uint32(time.Now().Unix())}
+	origin := Origin{Order: n.Order, Round: order.EmailRound, Reason: n.Reason, SentUnix: uint32(time.Now().Unix())}
 	return origin.Token(r.cfg.BounceKeys())
 }
 
-// composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.
+// composeForBuyer renders the email to an order's buyer. ok is false if this kind of notification has no email.
 func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
 	order, _ := data.Source()
@@ -181,7 +181,7 @@ func (r *Receipts) withdrawnEntries(ctx context.Context, n ordersummary.Notifica
 		return nil, nil
 	}
 	entriesOf := func(t holdfast.Ticket) []eventinfo.CalendarEntry {
-		if t.Extra {
+		if t.AddOn {
 			return nil
 		}
 		return eventinfo.CalendarEntries(eventinfo.OnDays(ended.Spec, t.Days))
@@ -211,14 +211,14 @@ var reasonsThatEndTickets = []holdfast.NotificationReason{
 	holdfast.NotificationRefunded, holdfast.NotificationCancelled, holdfast.NotificationBanned, holdfast.NotificationDisputeLost,
 }
 
-// reasonsWithTickets are the mails that have the tickets as a PDF, because what is printed on them is new.
+// reasonsWithTickets are the emails that have the tickets as a PDF, because what is printed on them is new.
 var reasonsWithTickets = []holdfast.NotificationReason{
-	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationMoved, holdfast.NotificationPostponed,
+	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
 	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationExchanged,
 }
 
-// reasonsWithInvoice are the mails that have an order's invoice with its credit notes, because what is owed has changed.
+// reasonsWithInvoice are the emails that have an order's invoice with its credit notes, because what is owed has changed.
 var reasonsWithInvoice = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationRefunded,
 	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled, holdfast.NotificationBanned,
@@ -243,7 +243,7 @@ func (r *Receipts) attachTickets(ctx context.Context, message *Message, event ho
 		return nil
 	}
 	set.Brand = data.brand
-	set.Picture = func() ([]byte, error) { return r.cfg.Orders.Picture(ctx, event) }
+	set.Image = func() ([]byte, error) { return r.cfg.Orders.Image(ctx, event) }
 	var err error
 	message.TicketsName = set.FileName()
 	message.Tickets, err = r.cfg.Printer.PDF(set, ticket.A4, l)
@@ -265,7 +265,7 @@ type messageData struct {
 	withdrawn []eventinfo.CalendarEntry // those for which the buyer has no ticket any more
 }
 
-// readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
+// readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no email should be
 // sent any more, for example because the offer has ended.
 func (r *Receipts) readMessageData(ctx context.Context, notification ordersummary.Notification) (*messageData, error) {
 	switch notification.Reason {

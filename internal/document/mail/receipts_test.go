@@ -31,7 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
-// shop is a test fixture: a cluster with one order, and the service that mails receipts.
+// shop is a test fixture: a cluster with one order, and the service that emails receipts.
 type shop struct {
 	client   *client.Client
 	vault    *person.Vault
@@ -100,20 +100,20 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 
 func TestReceiptIsIdempotent(t *testing.T) {
 	s := newShop(t, anna)
-	// Send the same receipt twice, as a worker does if its report that the first mail was sent gets lost.
+	// Send the same receipt twice, as a worker does if its report that the first email was sent gets lost.
 	for range 2 {
 		must(t, s.receipts.Send(t.Context(), s.cause))
 	}
-	mails := s.server.Mails()
-	if len(mails) != 2 || mails[0].To[0] != anna.Mail.String() {
-		t.Fatalf("%d mails", len(mails))
+	emails := s.server.Emails()
+	if len(emails) != 2 || emails[0].To[0] != anna.Email.String() {
+		t.Fatalf("%d emails", len(emails))
 	}
-	first := mails[0].Message(t).Header.Get("Message-ID")
-	again := mails[1].Message(t).Header.Get("Message-ID")
+	first := emails[0].Message(t).Header.Get("Message-ID")
+	again := emails[1].Message(t).Header.Get("Message-ID")
 	if first != again || !strings.HasPrefix(first, "<receipt.") {
 		t.Errorf("the repeated receipt has the ID %s, the first had %s", again, first)
 	}
-	plain, rich := parts(t, mails[0])
+	plain, rich := parts(t, emails[0])
 	for _, want := range []string{"Hello Anna Ångström,", "Spring <Concert>", s.cause.Order.String(), "Stalls, row A, seat 3", "Stalls, row A, seat 4", "Total: €99.00",
 		"https://tickets.example/o/" + s.cause.Order.String() + "?event=evt_1&t=1"} {
 		if !strings.Contains(plain, want) {
@@ -127,12 +127,12 @@ func TestReceiptIsIdempotent(t *testing.T) {
 	}
 	s.cause.Effect++
 	must(t, s.receipts.Send(t.Context(), s.cause))
-	if other := s.server.Mails()[2].Message(t).Header.Get("Message-ID"); other == first {
+	if other := s.server.Emails()[2].Message(t).Header.Get("Message-ID"); other == first {
 		t.Error("another receipt has the same ID")
 	}
 }
 
-// The mail shows date and venue, and attaches a calendar entry that omits the secret order link.
+// The email shows date and venue, and attaches a calendar entry that omits the secret order link.
 func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	s := newShop(t, anna)
 	event, err := s.client.Event(t.Context(), s.cause.Event)
@@ -147,12 +147,12 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
 	}
 	event.Spec.Details.Description = "One interval."
-	event.Spec.Details.Picture = eventspec.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
+	event.Spec.Details.Image = eventspec.Image{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
 	if _, err := eventplan.Put(t.Context(), s.client, event.Spec); err != nil {
 		t.Fatal(err)
 	}
 	must(t, s.receipts.Send(t.Context(), s.cause))
-	m := s.server.Mails()[0].Message(t)
+	m := s.server.Emails()[0].Message(t)
 	_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
 	must(t, err)
 	mixed := multipart.NewReader(m.Body, params["boundary"])
@@ -165,8 +165,8 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 			t.Errorf("the text and the HTML part must have %q:\n%s", want, body)
 		}
 	}
-	if want := `<img src=3D"https://tickets.example/e/concert/picture?v=3Dab00`; !strings.Contains(string(body), want) {
-		t.Errorf("the HTML part lacks the picture:\n%s", body)
+	if want := `<img src=3D"https://tickets.example/e/concert/image?v=3Dab00`; !strings.Contains(string(body), want) {
+		t.Errorf("the HTML part lacks the image:\n%s", body)
 	}
 	attached, err := mixed.NextPart()
 	must(t, err)
@@ -178,15 +178,15 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	}
 }
 
-func TestMailsHaveTheCurrentTickets(t *testing.T) {
+func TestEmailsHaveTheCurrentTickets(t *testing.T) {
 	signer, err := ticketcode.NewSigner(make([]byte, 32))
 	must(t, err)
 	s := newSigningShop(t, anna, signer)
 	attached := func(reason holdfast.NotificationReason) string {
 		s.cause.Reason = reason
 		must(t, s.receipts.Send(t.Context(), s.cause))
-		mails := s.server.Mails()
-		m := mails[len(mails)-1].Message(t)
+		emails := s.server.Emails()
+		m := emails[len(emails)-1].Message(t)
 		_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
 		must(t, err)
 		for parts := multipart.NewReader(m.Body, params["boundary"]); ; {
@@ -205,16 +205,16 @@ func TestMailsHaveTheCurrentTickets(t *testing.T) {
 	if !strings.HasPrefix(first, "%PDF-") || !strings.Contains(first, "/Count 2") || len(first) > 50_000 {
 		t.Fatalf("the receipt has %d bytes: %.20q", len(first), first)
 	}
-	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationMoved, holdfast.NotificationPostponed} {
+	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationReseated, holdfast.NotificationPostponed} {
 		if attached(reason) != first {
 			t.Errorf("%v: other tickets", reason)
 		}
 	}
 	must(t,
-		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash("acme", anna.Mail)))
-	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, email.MustParse("new@example.org"))
+		s.client.EmailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.EmailHash("acme", anna.Email)))
+	contact, err := s.vault.ChangeEmail(t.Context(), s.client, s.cause.Event, s.cause.Order, email.MustParse("new@example.org"))
 	must(t, err)
-	must(t, s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))
+	must(t, s.client.EmailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))
 	if again := attached(holdfast.NotificationPaid); again == "" || again == first {
 		t.Error("the new address did not get new codes")
 	}
@@ -223,13 +223,13 @@ func TestMailsHaveTheCurrentTickets(t *testing.T) {
 	}
 }
 
-// A buyer who ordered in German gets German mails.
+// A buyer who ordered in German gets German emails.
 func TestReceiptSpeaksLanguageOfOrder(t *testing.T) {
 	buyer := anna
 	buyer.Language = "de"
 	s := newShop(t, buyer)
 	must(t, s.receipts.Send(t.Context(), s.cause))
-	m := s.server.Mails()[0]
+	m := s.server.Emails()[0]
 	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Message(t).Header.Get("Subject"))
 	plain, rich := parts(t, m)
 	if !strings.Contains(plain, ", Reihe ") || strings.Contains(plain, ", row ") {
@@ -248,14 +248,14 @@ func TestEveryReasonHasMessage(t *testing.T) {
 	for _, topic := range []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed} {
 		s.cause.Reason = topic
 		must(t, s.receipts.Send(t.Context(), s.cause))
-		mails := s.server.Mails()
-		subjects[mails[len(mails)-1].Message(t).Header.Get("Subject")] = true
+		emails := s.server.Emails()
+		subjects[emails[len(emails)-1].Message(t).Header.Get("Subject")] = true
 	}
 	if len(subjects) != 5 {
 		t.Errorf("the subjects are %v", subjects)
 	}
 	s.cause.Reason = 99
-	if err := s.receipts.Send(t.Context(), s.cause); err != nil || len(s.server.Mails()) != 5 {
+	if err := s.receipts.Send(t.Context(), s.cause); err != nil || len(s.server.Emails()) != 5 {
 		t.Errorf("an unknown reason returned %v", err)
 	}
 }
@@ -273,8 +273,8 @@ func TestNoReceiptWithoutAddress(t *testing.T) {
 	if err := s.receipts.Send(t.Context(), s.cause); err != nil {
 		t.Errorf("an order with erased personal data returned %v", err)
 	}
-	if n := len(s.server.Mails()); n != 0 {
-		t.Errorf("%d mails", n)
+	if n := len(s.server.Emails()); n != 0 {
+		t.Errorf("%d emails", n)
 	}
 }
 
@@ -307,7 +307,7 @@ func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
 	must(t, conn.Of(s.client).Send(t.Context(), s.cause.Event, &command.CancelEvent{Confirm: true}))
 	s.cause.Reason = holdfast.NotificationRefunded
 	must(t, s.receipts.Send(t.Context(), s.cause))
-	if plain, _ := parts(t, s.server.Mails()[0]); strings.Count(plain, "(cancelled)") != 2 {
+	if plain, _ := parts(t, s.server.Emails()[0]); strings.Count(plain, "(cancelled)") != 2 {
 		t.Error(plain)
 	}
 }
@@ -315,18 +315,18 @@ func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
 func TestPreviousAddressGetsANoticeWithoutLink(t *testing.T) {
 	s := newShop(t, anna)
 	for range 2 { // a retry keeps the previous address
-		_, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, email.MustParse("new@example.org"))
+		_, err := s.vault.ChangeEmail(t.Context(), s.client, s.cause.Event, s.cause.Order, email.MustParse("new@example.org"))
 		must(t, err)
 	}
 	s.cause.Reason = holdfast.NotificationAddressChanged
 	must(t, s.receipts.Send(t.Context(), s.cause))
-	mails := s.server.Mails()
-	if len(mails) != 1 || mails[0].To[0] != anna.Mail.String() || !strings.Contains(string(mails[0].Raw), "new email address") {
-		t.Fatalf("%+v", mails)
+	emails := s.server.Emails()
+	if len(emails) != 1 || emails[0].To[0] != anna.Email.String() || !strings.Contains(string(emails[0].Raw), "new email address") {
+		t.Fatalf("%+v", emails)
 	}
 	for _, secret := range []string{"tickets.example/o/", "new@example.org", "Anna", "Stalls"} {
-		if strings.Contains(string(mails[0].Raw), secret) {
-			t.Errorf("the notice has %q:\n%s", secret, mails[0].Raw)
+		if strings.Contains(string(emails[0].Raw), secret) {
+			t.Errorf("the notice has %q:\n%s", secret, emails[0].Raw)
 		}
 	}
 }
@@ -345,7 +345,7 @@ func (s *shop) keep(t *testing.T) (*mail.Receipts, *mail.Mailbox) {
 	return receipts, box
 }
 
-func TestTheMailOfAnInvoiceAsksForTheMoney(t *testing.T) {
+func TestTheEmailOfAnInvoiceAsksForTheMoney(t *testing.T) {
 	school := anna
 	school.Billing = person.Billing{Name: "Hill School", Address: "1 Hill Road"}
 	s := newShop(t, school)
@@ -353,7 +353,7 @@ func TestTheMailOfAnInvoiceAsksForTheMoney(t *testing.T) {
 	s.cause.Reason = holdfast.NotificationInvoiced
 	must(t, receipts.Send(t.Context(), s.cause))
 	m := box.Messages()[0]
-	demand := regexp.MustCompile(`(?s)Please pay €99.00 by \d+ \w+ \d+, and give the reference E1-000001\..*Pay to: IBAN DE02`)
+	demand := regexp.MustCompile(`(?s)Please pay €99.00 by \d+ \w+ \d+, quoting the reference E1-000001\..*Pay to: IBAN DE02`)
 	if !demand.MatchString(m.Text) || m.InvoiceName != "E1-000001.pdf" || !strings.HasPrefix(string(m.Invoice), "%PDF") {
 		t.Errorf("attached: %q\n%s", m.InvoiceName, m.Text)
 	}
@@ -371,7 +371,7 @@ func TestTheMailOfAnInvoiceAsksForTheMoney(t *testing.T) {
 	}
 }
 
-func TestACancellationRemovesWhatTheTicketsMailHasAdded(t *testing.T) {
+func TestACancellationRemovesWhatTheTicketsEmailHasAdded(t *testing.T) {
 	s := newShop(t, anna)
 	event, err := s.client.Event(t.Context(), s.cause.Event)
 	must(t, err)

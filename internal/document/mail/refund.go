@@ -12,7 +12,7 @@ func (v *messageView) addRefund(data *messageData) {
 	tr := v.Locale
 	about := data.about
 	amount := data.amount
-	if amount.AmountMinor == 0 && len(about) == 0 { // a mail that is sent again is about the whole order
+	if amount.AmountMinor == 0 && len(about) == 0 { // an email that is sent again is about the whole order
 		amount = data.Money(data.Balance.RefundedMinor)
 		for _, t := range data.Tickets {
 			if t.Refunded {
@@ -23,10 +23,10 @@ func (v *messageView) addRefund(data *messageData) {
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	v.addRefundNotes(data, data.refundsOfMessage())
 	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 && !data.InvoiceOpen {
-		add(tr.Text("A part of what you paid is not refunded: fees, or what a returned seat has sold for less."))
+		add(tr.Text("Part of your payment is not refunded: fees, or the difference if a returned ticket was resold for less."))
 	}
 	if data.InvoiceOpen {
-		add(tr.Text("Your invoice is reduced. Please pay only its new total."))
+		add(tr.Text("Your invoice has been reduced. Please pay only the new total."))
 	}
 	if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {
 		add(tr.Text("Your invoice is cancelled. You owe nothing."))
@@ -60,9 +60,9 @@ func (v *messageView) addRefund(data *messageData) {
 		v.Refund[i].Amount = money(part)
 	}
 	if rest > 0 && len(about) == 0 {
-		v.Refund = append(v.Refund, lineItemView{tr.Text("A part of what you paid"), money(rest)})
+		v.Refund = append(v.Refund, lineItemView{tr.Text("Partial refund"), money(rest)})
 	} else if rest > 0 {
-		v.Refund = append(v.Refund, lineItemView{tr.Text("Fees and other amounts of the order"), money(rest)})
+		v.Refund = append(v.Refund, lineItemView{tr.Text("Fees and other charges"), money(rest)})
 	}
 }
 

@@ -26,12 +26,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 )
 
-// Config is the configuration of the mail server. ReadConfig reads it from a file.
+// Config is the configuration of the email server. ReadConfig reads it from a file.
 type Config struct {
 	Host string `yaml:"host"`
 	Port int    `yaml:"port"` // default 587, or 465 with implicit TLS
 
-	// TLS is "starttls" (the default), "implicit" or "none". With "starttls", no mail is sent to a server that lacks
+	// TLS is "starttls" (the default), "implicit" or "none". With "starttls", no email is sent to a server that lacks
 	// STARTTLS. "none" is allowed only for a server on this machine.
 	TLS    string `yaml:"tls"`
 	CAFile string `yaml:"ca_file"` // certificates to trust in addition to the system's
@@ -64,15 +64,15 @@ func ReadConfig(path string) (c Config, err error) {
 	if err := yamlfile.Read(path, configBytesMax, &c); err != nil {
 		return Config{}, &holdfast.Error{
 			Kind:  holdfast.Invalid,
-			Op:    "read mail config",
-			Field: "mail-config",
+			Op:    "read email config",
+			Field: "email-config",
 			Err:   err,
 		}
 	}
 	return c, nil
 }
 
-// SMTP sends messages through a mail server. It is safe for concurrent use, and opens a connection for each message.
+// SMTP sends messages through an email server. It is safe for concurrent use, and opens a connection for each message.
 type SMTP struct {
 	client     *gomail.Client
 	from       envelope.Party
@@ -111,7 +111,7 @@ func NewSMTP(c Config) (*SMTP, error) {
 }
 
 func badConfig(field, message string) error {
-	return &holdfast.Error{Kind: holdfast.Invalid, Op: "mail config", Field: field, Message: message}
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "email config", Field: field, Message: message}
 }
 
 func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
@@ -155,9 +155,9 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 	if err != nil {
 		return nil, &holdfast.Error{
 			Kind:    holdfast.Invalid,
-			Op:      "mail config",
+			Op:      "email config",
 			Field:   "password_file",
-			Message: "the mail server needs a password",
+			Message: "the email server needs a password",
 			Err:     err,
 		}
 	}
@@ -165,7 +165,7 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 		gomail.WithPassword(password.Reveal())), nil
 }
 
-// Probe connects to the mail server and signs in, but sends nothing.
+// Probe connects to the email server and signs in, but sends nothing.
 func (s *SMTP) Probe(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
@@ -181,7 +181,7 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 		return err
 	}
 	from := envelope.Party{Name: cmp.Or(oneLine(message.FromName), s.from.Name), Address: s.from.Address}
-	to := envelope.Party{Name: message.To.Name, Address: message.To.Mail}
+	to := envelope.Party{Name: message.To.Name, Address: message.To.Email}
 	m := envelope.New(from, to, cmp.Or(envelope.Party{Address: message.ReplyTo}, s.replyTo))
 	envelope.SetReturnPath(m, s.returnPath.Address)
 	if message.BounceToken != "" {
@@ -212,7 +212,7 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	}
 	if message.Calendar != nil {
 		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar),
-			gomail.WithFileContentType(gomail.ContentType(eventinfo.MailedCalendarType(message.Calendar))))
+			gomail.WithFileContentType(gomail.ContentType(eventinfo.EmailedCalendarType(message.Calendar))))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
@@ -239,7 +239,7 @@ func isPermanent(code int, enhanced string) bool {
 		return detail != "2" && detail != "4"
 	case "6": // errors in the content
 		return true
-	case "3": // of the mail system errors, only 5.3.4 (message too large) is final
+	case "3": // of the email system errors, only 5.3.4 (message too large) is final
 		return detail == "4"
 	case "2": // of the mailbox errors, only 5.2.1 (disabled) and 5.2.3 (message too large) are final
 		return detail == "1" || detail == "3"
@@ -282,19 +282,19 @@ func classifyError(err error) error {
 	case errors.As(err, &failure):
 		return classifyRefusal(failure)
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout():
-		return scopedError{temporaryError("timeout", "the mail server did not respond in time"), ofOutage}
+		return scopedError{temporaryError("timeout", "the email server did not respond in time"), ofOutage}
 	case errors.As(err, &netErr):
-		return scopedError{temporaryError("unreachable", "the mail server is unreachable"), ofOutage}
+		return scopedError{temporaryError("unreachable", "the email server is unreachable"), ofOutage}
 	case errors.As(err, &reply) && reply.Code == 421:
-		return scopedError{temporaryError("421", "the mail server takes no more connections now"), ofRateLimit}
+		return scopedError{temporaryError("421", "the email server takes no more connections now"), ofRateLimit}
 	}
-	return scopedError{temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password"), ofOutage}
+	return scopedError{temporaryError("greeting", "the email server refused the connection: check TLS, user name and password"), ofOutage}
 }
 
 func classifyRefusal(failure *gomail.SendError) error {
 	enhanced := failure.EnhancedStatusCode()
 	code := strings.TrimSpace(strconv.Itoa(failure.ErrorCode()) + " " + enhanced)
-	later := temporaryError(code, "the mail server did not accept the message")
+	later := temporaryError(code, "the email server did not accept the message")
 	switch failure.Reason {
 	case gomail.ErrGetRcpts, gomail.ErrGetSender:
 		return permanentError("address", "the sender or recipient is not a valid address")
@@ -305,7 +305,7 @@ func classifyRefusal(failure *gomail.SendError) error {
 		return scopedError{later, ofOutage}
 	case gomail.ErrSMTPRcptTo, gomail.ErrSMTPData, gomail.ErrSMTPDataClose:
 		if isPermanent(failure.ErrorCode(), enhanced) && (enhanced != "" || !aboutSender.MatchString(failure.Error())) {
-			return permanentError(code, "the mail server rejected the message for good: check the address")
+			return permanentError(code, "the email server rejected the message for good: check the address")
 		}
 	}
 	if aboutRecipient.MatchString(enhanced) {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 )
 
-// TestMessageIDsAreStable checks that the Message-ID of a receipt is the same as in earlier versions. Mail programs use
+// TestMessageIDsAreStable checks that the Message-ID of a receipt is the same as in earlier versions. Email programs use
 // it to detect duplicates, even after an upgrade.
 func TestMessageIDsAreStable(t *testing.T) {
 	const want = "receipt.32cca1f495c5560f63bd25f7"

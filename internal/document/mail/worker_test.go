@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -40,20 +40,20 @@ func TestBulkEmailTakesNoSlotOfTicketsAndAnOutageNoTry(t *testing.T) {
 			t.Fatalf("the worker has not got the email %s", reason)
 		}
 	}
-	worker, err := settlement.New(ctx, settlement.Config{Client: s.client, Name: "web", ConcurrentEffectsMax: 1,
-		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: handle}})
+	worker, err := paymentworker.New(ctx, paymentworker.Config{Client: s.client, Name: "web", ConcurrentEffectsMax: 1,
+		Handlers: map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectReceipt: handle}})
 	must(t, err)
 	t.Cleanup(worker.Close)
 	running.Go(func() { _ = worker.Run(ctx) })
-	mailTickets := func() {
-		must(t, s.client.MailOrder(ctx, s.cause.Event, s.cause.Order, holdfast.MailHash{1}))
+	emailTickets := func() {
+		must(t, s.client.EmailOrder(ctx, s.cause.Event, s.cause.Order, holdfast.EmailHash{1}))
 		expect(holdfast.NotificationPaid, "")
 		expect(holdfast.NotificationPaid, "unreachable")
 	}
-	mailTickets()
-	must(t, conn.Of(s.client).Send(ctx, s.cause.Event, &command.MailHolders{Subject: "News", Text: "News", Confirm: true}))
+	emailTickets()
+	must(t, conn.Of(s.client).Send(ctx, s.cause.Event, &command.EmailHolders{Subject: "News", Text: "News", Confirm: true}))
 	expect(holdfast.NotificationMessage, "")
-	mailTickets()
+	emailTickets()
 }
 
 func TestAnotherFrontendSendsWhatOneCannot(t *testing.T) {
@@ -62,7 +62,7 @@ func TestAnotherFrontendSendsWhatOneCannot(t *testing.T) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
-	must(t, s.client.MailOrder(ctx, s.cause.Event, s.cause.Order, holdfast.MailHash{1}))
+	must(t, s.client.EmailOrder(ctx, s.cause.Event, s.cause.Order, holdfast.EmailHash{1}))
 	start := func(name string, result error) {
 		waiting, handled := context.WithCancel(ctx)
 		defer handled()
@@ -70,8 +70,8 @@ func TestAnotherFrontendSendsWhatOneCannot(t *testing.T) {
 			handled()
 			return result
 		}
-		worker, err := settlement.New(ctx, settlement.Config{Client: s.client, Name: name,
-			Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: handle}})
+		worker, err := paymentworker.New(ctx, paymentworker.Config{Client: s.client, Name: name,
+			Handlers: map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectReceipt: handle}})
 		must(t, err)
 		t.Cleanup(worker.Close)
 		running.Go(func() { _ = worker.Run(ctx) })

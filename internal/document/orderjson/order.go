@@ -66,9 +66,9 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 		OrderBasics:   Basics(o, spec, layout),
 		Buyer:         o.Buyer.String(),
 		Name:          buyer.Name,
-		Mail:          buyer.Mail.String(),
+		Email:         buyer.Email.String(),
 		Kind:          saleKindNames[o.SoldAs()],
-		EmailFailed:   o.MailFailed,
+		EmailFailed:   o.EmailFailed,
 		Cashier:       apikey.AuthorLabel(o.Cashier),
 		Payment:       o.Payment,
 		Attempt:       o.Attempt,
@@ -93,8 +93,8 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 	if buyer.Billing != (person.Billing{}) {
 		out.Billing = new(organizer.Billing(buyer.Billing))
 	}
-	if o.MailHash != (holdfast.MailHash{}) {
-		out.Contact = o.MailHash.String()
+	if o.EmailHash != (holdfast.EmailHash{}) {
+		out.Contact = o.EmailHash.String()
 	}
 	if o.Promo != (holdfast.PromoCode{}) {
 		out.Promo = o.Promo.String()

@@ -15,10 +15,10 @@ import (
 func Seat(t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) organizer.TicketSeat {
 	out := organizer.TicketSeat{
 		Seat:       organizer.Seat{Index: t.Seat, Label: layout.Label(t.Seat)},
-		Extra:      t.Extra,
+		AddOn:      t.AddOn,
 		PriceMinor: t.Amounts.Total(),
 	}
-	if !t.Extra {
+	if !t.AddOn {
 		out.PriceType = layout.PriceType(t.Type)
 	}
 	// The seat or the tier may have been added so recently that this frontend has not heard of it.
@@ -68,13 +68,13 @@ func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Pers
 	all := make([]organizer.OrderTicket, len(o.Tickets))
 	for i, t := range o.Tickets {
 		all[i] = organizer.OrderTicket{
-			Ticket:     Ticket(o, t, spec, layout),
-			Refunded:   t.Refunded,
-			PassedOn:   !t.Holder.IsZero(),
-			HolderName: holders[t.Holder].Name,
-			HolderMail: holders[t.Holder].Mail.String(),
-			TaxBps:     t.TaxBps,
-			Amounts:    amounts(t.Amounts),
+			Ticket:      Ticket(o, t, spec, layout),
+			Refunded:    t.Refunded,
+			Transferred: !t.Holder.IsZero(),
+			HolderName:  holders[t.Holder].Name,
+			HolderEmail: holders[t.Holder].Email.String(),
+			TaxBps:      t.TaxBps,
+			Amounts:     amounts(t.Amounts),
 		}
 	}
 	return all

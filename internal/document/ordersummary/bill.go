@@ -68,7 +68,7 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 	orderFeeText := locale.Message("Order fee")
 	restText := locale.Message("Rounding")
 	if orderFeeLeft < 0 {
-		orderFeeText = locale.Message("Order fee due only once")
+		orderFeeText = locale.Message("Order fee already charged")
 	}
 	if all.DiscountMinor != 0 {
 		restText = locale.Message("Discount") // with the fees and the tax that it saves
@@ -94,7 +94,7 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 
 // totalAlone returns what a ticket cost, with the fee per order if its advertised price contains that.
 func totalAlone(t holdfast.Ticket, orderFee holdfast.Amounts) int64 {
-	if t.Extra || t.Amounts.PriceMinor == 0 {
+	if t.AddOn || t.Amounts.PriceMinor == 0 {
 		return t.Amounts.Total()
 	}
 	return t.Amounts.Total() + orderFee.Total()
@@ -106,20 +106,20 @@ func soldWithFeesOf(spec *eventspec.Spec, tickets []holdfast.Ticket, orderFee ho
 	basket := eventspec.Basket{Currency: spec.Currency}
 	lines := make([]eventspec.Line, len(tickets))
 	var discount eventspec.Promo
-	var extras uint64
+	var addOns uint64
 	for i, t := range tickets {
 		if int(t.Tier) >= len(spec.Tiers) {
 			return false
 		}
-		basket.Add(t.Amounts.PriceMinor, t.Extra)
+		basket.Add(t.Amounts.PriceMinor, t.AddOn)
 		lines[i].PriceMinor = t.Amounts.PriceMinor
 		discount.AmountMinor -= t.Amounts.DiscountMinor
-		if t.Extra {
-			extras |= 1 << i
+		if t.AddOn {
+			addOns |= 1 << i
 		}
 	}
 	quote := spec.PaymentRules.Quote(basket, &discount)
-	quote.Split(lines, extras, spec.Currency)
+	quote.Split(lines, addOns, spec.Currency)
 	return quote.AmountsOf(quote.OrderFee()) == orderFee &&
 		slices.EqualFunc(lines, tickets, func(l eventspec.Line, t holdfast.Ticket) bool {
 			return quote.AmountsOf(l) == t.Amounts
@@ -133,7 +133,7 @@ func TicketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string)
 	case int(tier) >= len(spec.Tiers),
 		len(spec.Tiers) == 1 && priceType == "": // the caller may not know a new tier yet
 		return locale.Message("Tickets")
-	case spec.Tiers[tier].Extra || priceType == "":
+	case spec.Tiers[tier].AddOn || priceType == "":
 		return spec.Tiers[tier].Name
 	case len(spec.Tiers) == 1:
 		return priceType

@@ -71,10 +71,10 @@ func (s Summary) Days() holdfast.DaySet {
 	var valid, tickets, all holdfast.DaySet
 	for _, t := range s.Tickets {
 		all |= t.Days
-		if !t.Extra {
+		if !t.AddOn {
 			tickets |= t.Days
 		}
-		if !t.Extra && t.Valid() {
+		if !t.AddOn && t.Valid() {
 			valid |= t.Days
 		}
 	}
@@ -130,8 +130,8 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 // ValidTicketsOfBuyer reads the valid tickets of an order, and of the event's other orders with its email address.
 func (reader *OrderReader) ValidTicketsOfBuyer(ctx context.Context, order *holdfast.Order) ([]holdfast.Ticket, error) {
 	tickets := slices.Clone(order.Tickets)
-	if order.MailHash != (holdfast.MailHash{}) {
-		for other, err := range reader.client.OrdersOf(ctx, holdfast.EventRef{ID: order.ID.Event()}, order.MailHash) {
+	if order.EmailHash != (holdfast.EmailHash{}) {
+		for other, err := range reader.client.OrdersOf(ctx, holdfast.EventRef{ID: order.ID.Event()}, order.EmailHash) {
 			if err != nil {
 				return nil, err
 			}
@@ -148,9 +148,9 @@ func (reader *OrderReader) Receipts(
 	return reader.client.OrderReceipts(ctx, ref, id)
 }
 
-// Picture reads an event's picture.
-func (reader *OrderReader) Picture(ctx context.Context, ref holdfast.EventRef) ([]byte, error) {
-	return reader.client.Picture(ctx, ref)
+// Image reads an event's image.
+func (reader *OrderReader) Image(ctx context.Context, ref holdfast.EventRef) ([]byte, error) {
+	return reader.client.Image(ctx, ref)
 }
 
 // Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
@@ -252,12 +252,12 @@ type Notification struct {
 	Event  holdfast.EventRef // Event.ID and Event.Shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
-	// Tickets are those that were refunded, reseated, exchanged, passed on or returned. Amount is that of the refund or the
+	// Tickets are those that were refunded, reseated, exchanged, transferred or returned. Amount is that of the refund or the
 	// payment. A refund may have no tickets. Both are zero if the notification is about the whole order.
 	Tickets []holdfast.TicketNumber
 	Amount  holdfast.Money
 	Refund  uint16 // the number of the refund that it is about, or 0
-	// Transfer is set if the notification is a mail to the friend of that transfer.
+	// Transfer is set if the notification is an email to the friend of that transfer.
 	Transfer holdfast.TransferID
 	// Subject and Text are the organizer's own words: see holdfast.Effect.
 	Subject, Text string

@@ -30,7 +30,7 @@ func TestBillAddsUp(t *testing.T) {
 	}
 	bill := ordersummary.NewBill(&spec, event.Layout, tickets, holdfast.Amounts{FeesMinor: 70, TaxMinor: 7},
 		holdfast.Money{AmountMinor: 1900})
-	const want = "[{A 2 1176} {B 1 588} {A 1 388} {Order fee due only once 0 -231} {Credit 0 -21}]"
+	const want = "[{A 2 1176} {B 1 588} {A 1 388} {Order fee already charged 0 -231} {Credit 0 -21}]"
 	if got := fmt.Sprint(bill.LineItems); got != want {
 		t.Errorf("the rows are %s, want %s", got, want)
 	}
@@ -144,7 +144,7 @@ func TestSummary(t *testing.T) {
 		s.LogIndex == 0 ||
 		s.SoldAt.IsZero() ||
 		s.Total.AmountMinor != 10_000 ||
-		fmt.Sprint(s.Bill.LineItems) != "[{Tickets 2 10100} {Order fee due only once 0 -100}]" {
+		fmt.Sprint(s.Bill.LineItems) != "[{Tickets 2 10100} {Order fee already charged 0 -100}]" {
 		t.Errorf("the summary is %+v", s)
 	}
 	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" ||

@@ -15,14 +15,14 @@ type RefundNote struct {
 
 var (
 	paidOutText = locale.Message("The organizer has paid {amount} back to you.")
-	pendingText = locale.Message("We are refunding {amount} in the way you paid. You do not need to do anything.")
+	pendingText = locale.Message("We are refunding {amount} to your original payment method. You do not need to do anything.")
 
 	refundTexts = map[holdfast.RefundState]string{
-		holdfast.RefundIsPaid:    locale.Message("We have refunded {amount}. It can take a few days until your bank shows the refund."),
+		holdfast.RefundIsPaid:    locale.Message("We have refunded {amount}. It can take a few days for the refund to appear on your statement."),
 		holdfast.RefundIsPending: pendingText,
 		holdfast.RefundIsAtBank:  pendingText,
-		holdfast.RefundIsDue:     locale.Message("The organizer owes you {amount}. Please ask them how you will get it."),
-		holdfast.RefundIsOnHold:  locale.Message("A refund of {amount} waits until your bank has decided the dispute."),
+		holdfast.RefundIsDue:     locale.Message("The organizer owes you {amount}. Please contact them to arrange your refund."),
+		holdfast.RefundIsOnHold:  locale.Message("A refund of {amount} is on hold until your bank has resolved the dispute."),
 		holdfast.RefundHasFailed: locale.Message(
 			"Your refund of {amount} could not be sent. The organizer still owes it to you: please contact them."),
 	}

@@ -16,7 +16,7 @@ type Ticket struct {
 	holdfast.Ticket
 	Name                                 string // see TicketName
 	Label                                string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
-	PriceType                            string // empty for an extra, and if the event has no price types
+	PriceType                            string // empty for an add-on, and if the event has no price types
 	SeatName                             eventspec.SeatName
 	IsWheelchairSpace, HasRestrictedView bool
 	location                             eventspec.SeatLocation
@@ -25,7 +25,7 @@ type Ticket struct {
 // NewTicket names a ticket of the order with the given code.
 func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Ticket) Ticket {
 	out := Ticket{Ticket: t, Name: TicketName(code, t.Number)}
-	if !t.Extra {
+	if !t.AddOn {
 		out.PriceType = layout.PriceType(t.Type)
 	}
 	out.SeatName, _ = layout.SeatName(t.Seat)
@@ -36,10 +36,10 @@ func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Tic
 	return out
 }
 
-// Compare orders tickets as people read them: by section and row as in the plan, then by seat number, and extras last.
+// Compare orders tickets as people read them: by section and row as in the plan, then by seat number, and add-ons last.
 func (t Ticket) Compare(other Ticket) int {
-	if t.Extra != other.Extra {
-		if t.Extra {
+	if t.AddOn != other.AddOn {
+		if t.AddOn {
 			return 1
 		}
 		return -1
@@ -93,10 +93,10 @@ func (t Ticket) suffix(l *locale.Locale) (text string) {
 	return text
 }
 
-// AcceptUntil returns when an offer of a ticket expires, or the event's deadline for transfers if that comes first.
-func AcceptUntil(offer holdfast.Transfer, spec *eventspec.Spec) time.Time {
-	if ms, dated := spec.Transfers.DeadlineMs(spec); dated && ms < offer.ExpiresAt().UnixMilli() {
+// AcceptUntil returns when a transfer of a ticket expires, or the event's deadline for transfers if that comes first.
+func AcceptUntil(pending holdfast.Transfer, spec *eventspec.Spec) time.Time {
+	if ms, dated := spec.Transfers.DeadlineMs(spec); dated && ms < pending.ExpiresAt().UnixMilli() {
 		return time.UnixMilli(ms)
 	}
-	return offer.ExpiresAt()
+	return pending.ExpiresAt()
 }

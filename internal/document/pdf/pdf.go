@@ -1,4 +1,4 @@
-// Package pdf writes simple PDF documents (ISO 32000-1): filled shapes, lines, pictures, and text in Latin, Greek,
+// Package pdf writes simple PDF documents (ISO 32000-1): filled shapes, lines, images, and text in Latin, Greek,
 // Cyrillic, Hebrew and Arabic. The same calls give the same bytes.
 //
 // go-text/typesetting shapes the text. The outlines of the glyphs that a document uses become a Type 3 font, so no font

@@ -104,7 +104,7 @@ func (s *sheet) draw() {
 	}
 	s.y = s.Text(margin, s.y+36, width, pdf.Style{Size: 20, Colour: ink, Bold: true}, s.heading()) + gap
 	if r.Test {
-		s.y = s.Text(margin, s.y, width, bold, l.Text("From a shop in test mode. Not valid for tax.")) + gap
+		s.y = s.Text(margin, s.y, width, bold, l.Text("Issued in test mode. Not valid for tax purposes.")) + gap
 	}
 	s.y += gap
 	s.fact(l.Text("Issued"), l.Time(IssuedAt(r)))
@@ -117,7 +117,7 @@ func (s *sheet) draw() {
 	}
 	s.fact(l.Text("Event"), r.Title)
 	if !r.Starts.IsZero() {
-		s.fact(l.Text("Date of the event"), l.Date(timezone.In(r.Starts.UnixMilli(), r.TimeZone)))
+		s.fact(l.Text("Event date"), l.Date(timezone.In(r.Starts.UnixMilli(), r.TimeZone)))
 	}
 	s.fact(l.Text("Order code"), r.Code.String())
 	s.fact(l.Text("Payment method"), l.Text(methodText(r)))

@@ -94,15 +94,15 @@ func TestTheWordsOfDocuments(t *testing.T) {
 	withoutBank := r
 	withoutBank.PayTo = ""
 	for want, got := range map[string]any{
-		"Invoice 1":          Heading(holdfast.LedgerSale, "1", IsInvoice(holdfast.SoldByInvoice, person.Person{}), en),
-		"Invoice 2":          Heading(holdfast.LedgerSale, "2", IsInvoice(holdfast.SoldByPayment, buyer), en),
-		"Receipt 3":          Heading(holdfast.LedgerSale, "3", IsInvoice(holdfast.SoldForCash, person.Person{Name: "Ann"}), en),
-		"Credit note 4":      Heading(holdfast.LedgerRefund, "4", true, en),
-		"Already given back": LineText(holdfast.LedgerRefund, credit(1), en),
-		"Price reduction":    LineText(holdfast.LedgerRefund, credit(-1), en),
-		"receipt":            Kind(&r),
+		"Invoice 1":        Heading(holdfast.LedgerSale, "1", IsInvoice(holdfast.SoldByInvoice, person.Person{}), en),
+		"Invoice 2":        Heading(holdfast.LedgerSale, "2", IsInvoice(holdfast.SoldByPayment, buyer), en),
+		"Receipt 3":        Heading(holdfast.LedgerSale, "3", IsInvoice(holdfast.SoldForCash, person.Person{Name: "Ann"}), en),
+		"Credit note 4":    Heading(holdfast.LedgerRefund, "4", true, en),
+		"Already refunded": LineText(holdfast.LedgerRefund, credit(1), en),
+		"Price reduction":  LineText(holdfast.LedgerRefund, credit(-1), en),
+		"receipt":          Kind(&r),
 		// The day is the venue's: in UTC it is still the 29th.
-		"[Please pay €1.00 by 30 January 2027, and give the reference E7-000012.]": demand(&withoutBank,
+		"[Please pay €1.00 by 30 January 2027, quoting the reference E7-000012.]": demand(&withoutBank,
 			holdfast.Money{AmountMinor: 100, Currency: "eur"}, en),
 	} {
 		if fmt.Sprint(got) != want {
@@ -145,7 +145,7 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 	}{
 		"open": {open, school, []string{"Stadttheater GmbH Theaterplatz 1, 12345 Neustadt Tax ID: DE123456789 Billed to " +
 			"Hill School 1 Hill Road, Portside Tax ID: GB987654321 Invoice E7-000012", "Due on 30 January 2027",
-			"Date of the event Friday, 12 March 2027, 19:30", "Please pay €340.00 by 30 January 2027", "Pay to: IBAN DE02",
+			"Event date Friday, 12 March 2027, 19:30", "Please pay €340.00 by 30 January 2027", "Pay to: IBAN DE02",
 			"28 × Stalls, Pupil 7% €314.02 €21.98 €336.00 Fees 19% €3.36 €0.64 €4.00 Total €317.38 €22.62 €340.00 By tax rate"},
 			[]string{"Steffi", "is paid", "test mode", "Corrects"}},
 		"partly":  {partly, school, []string{"We have received €100.00 so far.", "Please pay €240.00"}, []string{"is paid"}},

@@ -41,7 +41,7 @@ func Reminder(o *holdfast.Order, all []holdfast.Receipt, l *locale.Locale) []str
 
 // demand returns the sentences that ask for the payment of an invoice. r.Due must be set.
 func demand(r *holdfast.Receipt, due holdfast.Money, l *locale.Locale) []string {
-	sentences := []string{l.Text("Please pay {amount} by {day}, and give the reference {number}.",
+	sentences := []string{l.Text("Please pay {amount} by {day}, quoting the reference {number}.",
 		"amount", l.Money(due), "day", l.Day(DueAt(r)), "number", r.Number)}
 	if r.PayTo != "" {
 		sentences = append(sentences, l.Text("Pay to: {value}", "value", r.PayTo))
@@ -69,10 +69,10 @@ func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *local
 	case holdfast.PartOrderFee:
 		return cmp.Or(line.Name, l.Text("Fees"))
 	case holdfast.PartKeptFees, holdfast.PartKeptPrice:
-		return l.Text("Kept by the organizer")
+		return l.Text("Retained by the organizer")
 	case holdfast.PartCredit, holdfast.PartChargeback:
 		if line.GrossMinor > 0 {
-			return l.Text("Already given back")
+			return l.Text("Already refunded")
 		}
 		if line.Kind == holdfast.PartChargeback {
 			return l.Text("Chargeback")
@@ -104,7 +104,7 @@ func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (senten
 	money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: r.Currency} }
 	add := func(text string) { sentences = append(sentences, text) }
 	if r.CreditMinor > 0 {
-		add(l.Text("Your exchanged tickets count towards this with {amount}.", "amount", l.Money(money(r.CreditMinor))))
+		add(l.Text("Credit for your exchanged tickets: {amount}.", "amount", l.Money(money(r.CreditMinor))))
 	}
 	switch {
 	case r.DueMinor > 0 && r.PaidMinor > 0:
@@ -127,9 +127,9 @@ func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (senten
 }
 
 var methodTexts = map[holdfast.PaymentMethod]string{
-	holdfast.InCash:     locale.Message("Cash"),
-	holdfast.ByCard:     locale.Message("Card at the box office"),
-	holdfast.ByTransfer: locale.Message("Bank transfer"),
+	holdfast.InCash:         locale.Message("Cash"),
+	holdfast.ByCard:         locale.Message("Card at the box office"),
+	holdfast.ByBankTransfer: locale.Message("Bank transfer"),
 }
 
 var saleKindTexts = map[holdfast.SaleKind]string{

@@ -36,7 +36,7 @@ var ContentTypes = map[string]string{
 // Table is the input of Write. Its rows are streamed, and iterated only once.
 type Table struct {
 	Name    string   // worksheet name; at most 28 characters
-	Columns []string // column names, in snake_case
+	Columns []string // column names, in snake_case; CSV and XLSX show the Heading of each
 	// Rows yields the rows, each with one cell per column. A cell is a string, an int, a float64 with up to two
 	// decimals, a holdfast.Money, a time.Time or nil. A time is shown in its own time zone.
 	Rows iter.Seq2[[]any, error]
@@ -101,7 +101,7 @@ func writeCSV(w io.Writer, t Table) error {
 	}
 	out := csv.NewWriter(w)
 	out.UseCRLF = true
-	if err := out.Write(t.Columns); err != nil {
+	if err := out.Write(t.headings()); err != nil {
 		return err
 	}
 	record := make([]string, len(t.Columns))
@@ -150,7 +150,7 @@ func escapeCSVText(text string) string {
 	// A short integer without a leading zero is displayed unchanged even if it is read as a number, so leave it alone.
 	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "":
 	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"),
-		// The ContainsAny checks avoid running the slow regular expression on names, ids and mail addresses.
+		// The ContainsAny checks avoid running the slow regular expression on names, ids and email addresses.
 		strings.ContainsAny(text, "0123456789") && !strings.ContainsAny(text, "_@") && looksLikeNumber.MatchString(text):
 		return `="` + text + `"`
 	}

@@ -55,7 +55,7 @@ func same(t *testing.T, got, want string) {
 }
 
 func TestTextFormats(t *testing.T) {
-	same(t, written(t, CSV, example).String(), "\ufeff"+`name,seat,count,price,at
+	same(t, written(t, CSV, example).String(), "\ufeff"+`Name,Seat,Quantity,Price,At
 "Jürgen ""Jo"" Groß, Jr.","=""1E5""",2,1234.50,2027-07-01 19:30:00
 '=1+1,"=""0012""",0,1500,
 ,12,,-1.250,
@@ -69,7 +69,7 @@ func TestTextFormats(t *testing.T) {
 
 // A spreadsheet with German settings splits a line at semicolons.
 func TestTextAfterAnotherSeparatorIsNoFormula(t *testing.T) {
-	same(t, written(t, CSV, tableOf("name", []any{"Ann;=1+1"}, []any{"Ann; Bob"})).String(), "\ufeffname\nAnn;'=1+1\nAnn; Bob\n")
+	same(t, written(t, CSV, tableOf("name", []any{"Ann;=1+1"}, []any{"Ann; Bob"})).String(), "\ufeffName\nAnn;'=1+1\nAnn; Bob\n")
 }
 
 func TestLongTablesContinueOnAnotherWorksheet(t *testing.T) {
@@ -89,11 +89,11 @@ func TestLongTablesContinueOnAnotherWorksheet(t *testing.T) {
 		}
 	}
 	same(t, got, `Tickets A1:E3
-name|seat|count|price|at
+Name|Seat|Quantity|Price|At
 Jürgen "Jo" Groß, Jr.|1E5|2|1,234.50|2027-07-01 19:30:00
 =1+1|0012|0|1,500
 Tickets 2 A1:E2
-name|seat|count|price|at
+Name|Seat|Quantity|Price|At
 |12||-1.250
 `)
 }
@@ -132,7 +132,7 @@ func TestReadersOfOtherMakers(t *testing.T) {
 		return string(out)
 	}
 	same(t, read(XLSX, example, `/usr/bin/python3 testdata/read.py "$0"`), `Tickets A1:E4
-'name' 'seat' 'count' 'price' 'at'
+'Name' 'Seat' 'Quantity' 'Price' 'At'
 'Jürgen "Jo" Groß, Jr.' '1E5' 2 1234.5 datetime.datetime(2027, 7, 1, 19, 30)
 '=1+1' '0012' 0 1500 None
 None '12' None -1.25 None
@@ -140,7 +140,7 @@ None '12' None -1.25 None
 
 	// Check with Gnumeric, a real spreadsheet program that converts values and evaluates formulas on load.
 	rows := [][]any{}
-	want := "text|n\n"
+	want := "Text|N\n"
 	for _, text := range []string{"1E5", "0012", "12", "12A", "3-4", "1/2", "1.10", "MAR1", "1 May", "true", "(5)", "7:30",
 		"50%", "12345678901234567890", "=1+1", "+49 40 123", "-5", "@A1", `1"&A1&"`, "Jürgen Groß", "山田"} {
 		rows = append(rows, []any{text, 1})

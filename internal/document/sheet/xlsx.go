@@ -78,7 +78,7 @@ func writeXLSX(w io.Writer, t Table) (err error) {
 	if os.Remove(spool.Name()) != nil { // unlink it now if the OS allows, so that a crash leaves no file behind
 		defer os.Remove(spool.Name())
 	}
-	b := workbook{file: excelize.NewFile(), columns: t.Columns, styles: map[string]int{}}
+	b := workbook{file: excelize.NewFile(), columns: t.headings(), styles: map[string]int{}}
 	defer func() { err = errors.Join(err, b.file.Close(), spool.Close()) }()
 	count, err := b.measure(t, spool)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"image"
 	"image/color"
-	_ "image/jpeg" // the formats of pictures and logos
+	_ "image/jpeg" // the formats of images and logos
 	_ "image/png"
 	"time"
 
@@ -18,13 +18,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
 )
 
-// This file prepares logos and pictures for tickets. That takes longer than a ticket, so each is prepared once. A
-// picture that cannot be read is left out: the ticket is good without it.
+// This file prepares logos and images for tickets. That takes longer than a ticket, so each is prepared once. A
+// image that cannot be read is left out: the ticket is good without it.
 
 const (
 	imagesKeptFor = time.Hour
 	imagesMax     = 256 // of at most about 100 KB
-	// imagePixelsMax bounds the memory for decoding. The dashboard stores no larger picture.
+	// imagePixelsMax bounds the memory for decoding. The dashboard stores no larger image.
 	imagePixelsMax = 1600 * 1600
 	bannerScale    = 2 // pixels for a point
 )
@@ -50,26 +50,26 @@ func (p *Printer) logo(b *brand.Brand) *pdf.Image {
 	})
 }
 
-// banner returns the middle of the event's picture in the shape of a ticket's head, or nil.
+// banner returns the middle of the event's image in the shape of a ticket's head, or nil.
 func (p *Printer) banner(set Set) *pdf.Image {
-	described := set.Spec.Details.Picture
-	if set.Picture == nil || described.Width == 0 {
+	described := set.Spec.Details.Image
+	if set.Image == nil || described.Width == 0 {
 		return nil
 	}
 	read := func() ([]byte, error) {
-		file, err := set.Picture()
+		file, err := set.Image()
 		if err == nil && sha256.Sum256(file) != described.Hash {
-			err = errors.New("the picture is being replaced")
+			err = errors.New("the image is being replaced")
 		}
 		return file, err
 	}
-	return p.image("picture "+string(described.Hash[:]), read, func(picture image.Image) *pdf.Image {
-		all := picture.Bounds()
+	return p.image("image "+string(described.Hash[:]), read, func(img image.Image) *pdf.Image {
+		all := img.Bounds()
 		size := image.Pt(min(all.Dx(), all.Dy()*cardWidth/bannerHeight), min(all.Dy(), all.Dx()*bannerHeight/cardWidth+1))
 		middle := image.Rectangle{Max: size}.Add(all.Min).Add(all.Size().Sub(size).Div(2))
 		small := image.NewRGBA(image.Rect(0, 0, bannerScale*cardWidth, bannerScale*bannerHeight))
 		draw.Draw(small, small.Rect, image.White, image.Point{}, draw.Src)
-		draw.BiLinear.Scale(small, small.Rect, picture, middle, draw.Over, nil)
+		draw.BiLinear.Scale(small, small.Rect, img, middle, draw.Over, nil)
 		return pdf.NewPhoto(small)
 	})
 }

@@ -155,7 +155,7 @@ var (
 
 func rgba(c brand.Colour) color.RGBA { return color.RGBA{R: c[0], G: c[1], B: c[2], A: 0xff} }
 
-// drawHead draws the organizer's logo and name and the event's picture, and returns the y below them.
+// drawHead draws the organizer's logo and name and the event's image, and returns the y below them.
 func (s *sheet) drawHead() (y float64) {
 	const top = margin + 8 // below the bar in the organizer's colour
 	name := pdf.Style{Size: 13, Bold: true, Colour: ink}
@@ -163,14 +163,14 @@ func (s *sheet) drawHead() (y float64) {
 	if s.logo != nil {
 		shape := float64(s.logo.Size.X) / float64(s.logo.Size.Y)
 		height := min(logoHeight, logoWidthMax/shape)
-		s.Image(x, top+(headHeight-height)/2, height*shape, height, s.logo)
+		s.Document.Image(x, top+(headHeight-height)/2, height*shape, height, s.logo)
 		x += height*shape + gap
 		name.Right = true
 	}
 	s.Text(x, top+headHeight/2-9, left+width-x, name, s.Organizer(s.l))
 	y = top + headHeight
 	if s.banner != nil {
-		s.Image(margin, y, cardWidth, bannerHeight, s.banner)
+		s.Document.Image(margin, y, cardWidth, bannerHeight, s.banner)
 		y += bannerHeight + padding - 4
 	}
 	if s.IsTest() {
@@ -233,12 +233,12 @@ func (s *sheet) drawA4(t Printable) error {
 	y = max(y-gap, below) + padding - 4
 	d.Frame(margin, margin, cardWidth, y-margin, border)
 	d.Fill(margin-0.5, margin-0.5, cardWidth+1, 8, rgba(palette.Brand))
-	note := l.Text("Show this code on paper or on your phone. It works once, so do not share it or post it online.")
+	note := l.Text("Show this code on paper or on your phone. It can be used only once, so do not share it or post it online.")
 	if t.Days.Len() > 1 {
-		note = l.Text("Show this code on paper or on your phone. It works once on each day, so do not share it or post it online.")
+		note = l.Text("Show this code on paper or on your phone. It is valid for one entry per day, so do not share it or post it online.")
 	}
 	y = d.Text(left, y+gap, width, noteStyle, note)
-	if contact := strings.Trim(details.Contact.Name+", "+details.Contact.Mail, ", "); contact != "" {
+	if contact := strings.Trim(details.Contact.Name+", "+details.Contact.Email, ", "); contact != "" {
 		d.Text(left, y+4, width, noteStyle, l.Text("Organizer: {value}", "value", contact))
 	}
 	return nil

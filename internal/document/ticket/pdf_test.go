@@ -30,7 +30,7 @@ import (
 
 var (
 	readers = flag.Bool("readers", false, "also read the PDFs with Debian's poppler-utils and zbar-tools")
-	keep    = flag.String("keep", "", "with -readers: write the PDF and its pictures into this folder")
+	keep    = flag.String("keep", "", "with -readers: write the PDF and its images into this folder")
 )
 
 // names are in Latin, Greek, Cyrillic, Hebrew and Arabic.
@@ -47,7 +47,7 @@ func order(n int) ordersummary.Summary {
 	spec := &eventspec.Spec{Title: "The Last Night of the Harbour Season", Details: eventspec.Details{
 		Performers: []string{"City Philharmonic", "Maria Ruiz"},
 		Venue:      eventspec.Venue{Name: "Harbour Arena", Address: "1 Quay Street, Hamburg"},
-		Contact:    eventspec.Contact{Name: "Harbour Concerts", Mail: "help@example.org"},
+		Contact:    eventspec.Contact{Name: "Harbour Concerts", Email: "help@example.org"},
 		Doors:      eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
 		Starts:     eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
 	}, Questions: []eventspec.Question{{Name: "meal", Label: "Meal", PerTicket: true}}}
@@ -74,7 +74,7 @@ func setOf(t testing.TB, o ordersummary.Summary, holder ticket.Holder) ticket.Se
 func TestHoldersSeeTheirTickets(t *testing.T) {
 	o := order(4)
 	o.Tickets[1].Status = holdfast.TicketRefunded
-	o.Tickets[3].Extra = true
+	o.Tickets[3].AddOn = true
 	answers, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 2, Value: "Fish"},
 		{Question: "meal", Seat: person.WholeOrder, Value: "For all"}})
 	for holder, want := range map[*ticket.Holder]string{
@@ -119,7 +119,7 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 	}
 	largest, _ := printer.PDF(setOf(t, order(holdfast.UnitsPerHoldMax), ticket.Holder{}), ticket.A4, locale.English)
 	if len(first) > 50_000 || len(largest) > 400_000 {
-		t.Errorf("too large for a mail: %d bytes for two tickets, %d for the largest order", len(first), len(largest))
+		t.Errorf("too large for an email: %d bytes for two tickets, %d for the largest order", len(first), len(largest))
 	}
 }
 
@@ -137,15 +137,15 @@ func TestMissingGlyphsAreReportedWithoutTheName(t *testing.T) {
 	}
 }
 
-// inOwnLook gives a set an organizer with a colour and a logo, and a picture. reads counts the reads of the picture.
+// inOwnLook gives a set an organizer with a colour and a logo, and an image. reads counts the reads of the image.
 func inOwnLook(t *testing.T, set *ticket.Set) (reads *int) {
 	encode := func(width, height int, at func(x, y int) color.Color) []byte {
-		picture := image.NewNRGBA(image.Rect(0, 0, width, height))
+		img := image.NewNRGBA(image.Rect(0, 0, width, height))
 		for i := range width * height {
-			picture.Set(i%width, i/width, at(i%width, i/width))
+			img.Set(i%width, i/width, at(i%width, i/width))
 		}
 		var file bytes.Buffer
-		if err := png.Encode(&file, picture); err != nil {
+		if err := png.Encode(&file, img); err != nil {
 			t.Fatal(err)
 		}
 		return file.Bytes()
@@ -156,21 +156,21 @@ func inOwnLook(t *testing.T, set *ticket.Set) (reads *int) {
 		}
 		return color.Transparent
 	})
-	picture := encode(800, 450, func(x, y int) color.Color { return color.NRGBA{R: uint8(x / 4), G: uint8(y / 3), B: 140, A: 0xff} })
+	img := encode(800, 450, func(x, y int) color.Color { return color.NRGBA{R: uint8(x / 4), G: uint8(y / 3), B: 140, A: 0xff} })
 	profile := organization.Profile{Name: "Harbour Live", Colour: "#b02030",
 		Logo: organization.Logo{Hash: "1", Width: 180, Height: 90}}
 	set.Brand = brand.New(brand.Theme{}, organization.Public{Organization: "harbour", Profile: profile, Logo: logo})
-	set.Spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 800, Height: 450}
+	set.Spec.Details.Image = eventspec.Image{Hash: sha256.Sum256(img), Width: 800, Height: 450}
 	set.Spec.PaymentRules.Mode = holdfast.ModeTest
 	reads = new(int)
-	set.Picture = func() ([]byte, error) {
+	set.Image = func() ([]byte, error) {
 		*reads++
-		return picture, nil
+		return img, nil
 	}
 	return reads
 }
 
-func TestLogoAndPictureArePreparedOnceAndAreNotNeeded(t *testing.T) {
+func TestLogoAndImageArePreparedOnceAndAreNotNeeded(t *testing.T) {
 	set := setOf(t, order(3), ticket.Holder{})
 	reads := inOwnLook(t, &set)
 	images := func(printer *ticket.Printer, paper ticket.Paper) int {
@@ -183,17 +183,17 @@ func TestLogoAndPictureArePreparedOnceAndAreNotNeeded(t *testing.T) {
 	var printer ticket.Printer
 	got := fmt.Sprint(images(&printer, ticket.A4), images(&printer, ticket.A4), images(&printer, ticket.Stock), *reads)
 	if got != "2 2 0 1" {
-		t.Errorf("images on A4, again, on stock, and reads of the picture: %s", got)
+		t.Errorf("images on A4, again, on stock, and reads of the image: %s", got)
 	}
 	answered := set
 	answered.Tickets = slices.Clone(set.Tickets)
 	answered.Tickets[1].Answers = make([]ticket.Field, 2)
 	if file, _ := printer.PDF(answered, ticket.A4, locale.English); bytes.Contains(file, []byte("DCTDecode")) {
-		t.Error("the picture takes the room of the answers")
+		t.Error("the image takes the room of the answers")
 	}
-	set.Picture = func() ([]byte, error) { return nil, holdfast.Unavailable }
+	set.Image = func() ([]byte, error) { return nil, holdfast.Unavailable }
 	if got := images(new(ticket.Printer), ticket.A4); got != 1 {
-		t.Errorf("%d images without the picture", got)
+		t.Errorf("%d images without the image", got)
 	}
 }
 

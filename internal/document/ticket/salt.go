@@ -11,7 +11,7 @@ import (
 )
 
 // Salt returns the cluster's part of the key that signs tickets, and creates it if there is none yet. Only
-// settlement frontends and operators may call it.
+// payment frontends and operators may call it.
 func Salt(ctx context.Context, c *client.Client) ([32]byte, error) {
 	read := func() ([32]byte, error) {
 		return conn.AskDirectory(ctx, c, query.TicketSalt, query.None{})

@@ -32,7 +32,7 @@ type Holder struct {
 	IsStaff bool
 }
 
-// Set is what one holder sees of an order. Pages, PDFs, wallet passes and mails show nothing else.
+// Set is what one holder sees of an order. Pages, PDFs, wallet passes and emails show nothing else.
 type Set struct {
 	Spec    *eventspec.Spec
 	Order   holdfast.OrderID
@@ -41,9 +41,9 @@ type Set struct {
 	// CodesAtMs is when the holder gets the codes that are withheld, in Unix milliseconds; 0 if none is.
 	CodesAtMs int64
 
-	// For leaves these empty, which gives the default look without a picture.
-	Brand   *brand.Brand
-	Picture func() ([]byte, error) // reads the event's picture; called only if the printer does not have it
+	// For leaves these empty, which gives the default look without an image.
+	Brand *brand.Brand
+	Image func() ([]byte, error) // reads the event's image; called only if the printer does not have it
 }
 
 // Organizer returns the name under which the organizer is shown.
@@ -59,7 +59,7 @@ type Printable struct {
 	DayNames string         // the days that it is for, if the event lists any
 	Answers  []Field        // to the checkout's questions for each ticket
 	Price    holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
-	// The ticket is number Position of Count. Extras are counted apart, and a refund changes neither number.
+	// The ticket is number Position of Count. Add-ons are counted apart, and a refund changes neither number.
 	Position, Count int
 	// Exactly one of these three is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
 	Code, Reason string
@@ -77,10 +77,10 @@ var reasons = map[holdfast.TicketStatus]string{
 }
 
 // For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code
-// for a ticket that was passed on. codes has an element for each of order.Tickets: see Codes.
+// for a ticket that was transferred. codes has an element for each of order.Tickets: see Codes.
 func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 	set := Set{Spec: order.Spec, Order: order.Order, Code: order.Code}
-	count := map[bool]int{} // of extras and of admissions
+	count := map[bool]int{} // of add-ons and of admissions
 	for i, t := range order.Tickets {
 		if holder.Only != 0 && holder.Only != t.Number {
 			continue
@@ -95,7 +95,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		}
 		if holder.Only == 0 && !t.Holder.IsZero() {
 			p.Code = ""
-			p.Reason = cmp.Or(p.Reason, locale.Message("passed on"))
+			p.Reason = cmp.Or(p.Reason, locale.Message("transferred"))
 			p.Holder = ""
 			p.Answers = nil
 		}
@@ -108,11 +108,11 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 	}
 	slices.SortStableFunc(set.Tickets, func(a, b Printable) int { return a.Compare(b.Ticket) })
 	for i, t := range set.Tickets {
-		count[t.Extra]++
-		set.Tickets[i].Position = count[t.Extra]
+		count[t.AddOn]++
+		set.Tickets[i].Position = count[t.AddOn]
 	}
 	for i := range set.Tickets {
-		set.Tickets[i].Count = count[set.Tickets[i].Extra]
+		set.Tickets[i].Count = count[set.Tickets[i].AddOn]
 	}
 	return set
 }
@@ -182,8 +182,8 @@ type Field struct{ Key, Label, Value string }
 // sentence would be reordered around a name that is written from right to left.
 func (t Printable) SeatFields(l *locale.Locale) []Field {
 	section := l.Text("Section")
-	if t.Extra {
-		section = l.Text("Voucher, no admission")
+	if t.AddOn {
+		section = l.Text("Add-on, not valid for entry")
 	}
 	row := l.Text("Row")
 	if t.SeatName.RowNamesItself() {
@@ -213,7 +213,7 @@ func (t Printable) HolderFields(l *locale.Locale) []Field {
 		{"holder", l.Text("Name"), t.Holder},
 		{"price", l.Text("Price"), price},
 		{"type", l.Text("Ticket type"), t.PriceType},
-		{"place", l.Text("Kind of seat"), strings.Join(place, ", ")},
+		{"place", l.Text("Seat type"), strings.Join(place, ", ")},
 	})
 }
 

@@ -11,5 +11,5 @@ func Code(s *ticketcode.Signer, o *holdfast.Order, t holdfast.Ticket) string {
 	if !t.Valid() {
 		return ""
 	}
-	return s.Code(ticketcode.Ticket{TicketRef: o.TicketRef(t), Extra: t.Extra})
+	return s.Code(ticketcode.Ticket{TicketRef: o.TicketRef(t), AddOn: t.AddOn})
 }

@@ -30,10 +30,10 @@ func signer(t testing.TB, b byte) *ticketcode.Signer {
 func TestOnlyValidTicketsHaveACode(t *testing.T) {
 	s := signer(t, 1)
 	order := &holdfast.Order{ID: holdfast.OrderID{9}, Code: 3, Event: holdfast.EventRef{ID: 7}}
-	want := ticketcode.Ticket{Extra: true,
+	want := ticketcode.Ticket{AddOn: true,
 		TicketRef: holdfast.TicketRef{Event: 7, Order: 3, Check: order.ID.Check(), Number: 2, Version: 4}}
 	for status := range holdfast.TicketEventCancelled + 1 {
-		code := ticket.Code(s, order, holdfast.Ticket{Number: 2, Seat: 3, Version: 4, Extra: true, Status: status})
+		code := ticket.Code(s, order, holdfast.Ticket{Number: 2, Seat: 3, Version: 4, AddOn: true, Status: status})
 		if (code != "") != (status == holdfast.TicketValid) {
 			t.Errorf("a ticket that is %s has the code %q", status, code)
 		}

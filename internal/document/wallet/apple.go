@@ -35,7 +35,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 )
 
-// This file follows Apple's "Wallet Passes" documentation: a pass is a zip file with pass.json, pictures, a manifest of
+// This file follows Apple's "Wallet Passes" documentation: a pass is a zip file with pass.json, images, a manifest of
 // their hashes, and a detached CMS signature of the manifest.
 
 // AppleType is the media type of a pass for Apple Wallet.
@@ -156,7 +156,7 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 				field("venue", l.Text("Venue"), eventinfo.Where(spec)),
 				field("order", l.Text("Order code"), set.Code.String()),
 				field("organizer", l.Text("Organizer"),
-					strings.Trim(details.Contact.Name+", "+details.Contact.Mail, ", ")),
+					strings.Trim(details.Contact.Name+", "+details.Contact.Email, ", ")),
 			}, back, t.Answers)...),
 		},
 	}

@@ -215,7 +215,7 @@ func (g *googleIssuer) pass(classID string, set ticket.Set, t ticket.Printable, 
 	if t.Holder != "" {
 		pass["ticketHolderName"] = cut(t.Holder, textBytes)
 	}
-	if t.Extra {
+	if t.AddOn {
 		pass["ticketType"] = localized(t.SeatFields(l)[0].Label, l)
 	} else if t.PriceType != "" {
 		pass["ticketType"] = localized(cut(t.PriceType, textBytes), l)

@@ -105,8 +105,8 @@ func (k *Keys) of(organization string, now time.Time) issuers {
 	return keys
 }
 
-// Offered returns the wallets for which an organization's tickets can be signed.
-func (k *Keys) Offered(organization string, now time.Time) (wallets []string) {
+// Configured returns the wallets for which an organization's tickets can be signed.
+func (k *Keys) Configured(organization string, now time.Time) (wallets []string) {
 	keys := k.of(organization, now)
 	if keys.apple != nil {
 		wallets = append(wallets, Apple)
@@ -130,9 +130,9 @@ func (k *Keys) Expiry() (first time.Time) {
 	return first
 }
 
-// ErrNotOffered is the error for a wallet without keys.
-var ErrNotOffered = apierror.New(http.StatusNotFound, "not_found", "this event has no passes for that wallet").
-	WithSubcode("wallet_not_offered")
+// ErrNotConfigured is the error for a wallet without keys.
+var ErrNotConfigured = apierror.New(http.StatusNotFound, "not_found", "this event has no passes for that wallet").
+	WithSubcode("wallet_not_configured")
 
 // Prepare stores a set's event with Google, if that is the wallet, and unless it was done before. That takes up to
 // googleTimeout. After an error, Pass still works, but must shorten the event's texts.
@@ -154,7 +154,7 @@ func (k *Keys) Pass(
 	case wallet == Google && keys.google != nil:
 		return keys.google.link(set, t, l, now)
 	}
-	return nil, ErrNotOffered
+	return nil, ErrNotConfigured
 }
 
 // organizer returns the name that a pass must have.

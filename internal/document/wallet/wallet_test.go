@@ -270,7 +270,7 @@ func TestKeysSignOnlyForTheirOrganization(t *testing.T) {
 	set, one := sample("rival")
 	keys, err := wallet.Read([]wallet.Settings{acme})
 	must(t, err)
-	if _, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now()); !errors.Is(err, wallet.ErrNotOffered) {
+	if _, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now()); !errors.Is(err, wallet.ErrNotConfigured) {
 		t.Errorf("a pass with the key of another organization: %v", err)
 	}
 	keys, err = wallet.Read([]wallet.Settings{acme, operator})
@@ -278,8 +278,8 @@ func TestKeysSignOnlyForTheirOrganization(t *testing.T) {
 	pass, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now())
 	must(t, err)
 	wantText(t, unzip(t, pass)["pass.json"], `"passTypeIdentifier":"pass.test."`)
-	got := fmt.Sprint(keys.Offered("acme", time.Now()), keys.Offered("rival", time.Now()),
-		keys.Offered("rival", wallettest.Expiry.Add(time.Second)), keys.Expiry().Year(), keys)
+	got := fmt.Sprint(keys.Configured("acme", time.Now()), keys.Configured("rival", time.Now()),
+		keys.Configured("rival", wallettest.Expiry.Add(time.Second)), keys.Expiry().Year(), keys)
 	if want := "[apple] [apple google] [google] 2090 (wallet keys)"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

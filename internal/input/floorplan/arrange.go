@@ -41,7 +41,7 @@ func (p *Plan) arrange(sections []*Section) {
 	case len(seated) >= bowlSectionsMin && seats >= bowlSeatsMin:
 		p.asBowl(seated, standing)
 	default:
-		w := hallWidth(sections)
+		w := seatingPlanWidth(sections)
 		inBands(sections, Block{Radius: 1.8 * w})
 		p.Shapes = []Shape{{Text: "Stage", Area: rectangle(-0.25*w, -concourse-0.12*w, 0.25*w, -concourse)}}
 	}
@@ -63,8 +63,8 @@ func (s *Section) size() (w, depth float64) {
 	return w, float64((len(s.Rows) - 1) * RowPitch)
 }
 
-// hallWidth returns the width at which the sections would fill a square.
-func hallWidth(sections []*Section) float64 {
+// seatingPlanWidth returns the width at which the sections would fill a square.
+func seatingPlanWidth(sections []*Section) float64 {
 	widest := 400.0
 	area := 0.0
 	for _, s := range sections {
@@ -124,7 +124,7 @@ func readName(name string) (family string, side int) {
 // left" and "Stalls right", stand side by side.
 func inBands(sections []*Section, front Block) {
 	many := len(sections) > bandsMax
-	limit := 1.25 * hallWidth(sections)
+	limit := 1.25 * seatingPlanWidth(sections)
 	for len(sections) > 0 {
 		family, _ := readName(sections[0].Name)
 		n := 0

@@ -1,4 +1,4 @@
-// Package floorplan computes the drawing of a hall: a position for every seat, and an outline for every section. The
+// Package floorplan computes the drawing of a venue: a position for every seat, and an outline for every section. The
 // buyers' seat map and the dashboard both draw it.
 //
 // All lengths are in the unit of event files, in which neighbouring seats are SeatPitch apart. X grows to the right and
@@ -20,9 +20,9 @@ const (
 	RowPitch  = 30
 )
 
-// Plan is the drawing of a hall.
+// Plan is the drawing of a venue.
 type Plan struct {
-	// Sections has one entry for each section of the event. Extras and removed sections have no Outline.
+	// Sections has one entry for each section of the event. Add-ons and removed sections have no Outline.
 	Sections []Section
 	Shapes   []Shape
 	Box      image.Rectangle // contains all outlines
@@ -42,7 +42,7 @@ type Section struct {
 	Area
 	Name string
 	Rows []Row
-	// Places are the standing places of a section without rows.
+	// Places are the standing tickets of a section without rows.
 	Places []holdfast.SeatIndex
 	// Zones divide the outline by price. It has one zone if the whole section has the same price.
 	Zones []Zone
@@ -68,7 +68,7 @@ type Shape struct {
 	Stage bool // the audience looks at it; at most one shape is the stage
 }
 
-// New draws the hall of a valid event. Its time is linear in the number of seats. The result shares memory with spec.
+// New draws the venue of a valid event. Its time is linear in the number of seats. The result shares memory with spec.
 func New(spec *eventspec.Spec, layout *eventspec.Layout) *Plan {
 	p := &Plan{Sections: readSections(spec, layout)}
 	for _, s := range spec.Shapes {
@@ -115,7 +115,7 @@ func readSections(spec *eventspec.Spec, layout *eventspec.Layout) []Section {
 	}
 	for seat := range holdfast.SeatIndex(spec.Units()) {
 		at, ok := layout.SeatLocation(seat)
-		if !ok || spec.IsExtra(at.Section) {
+		if !ok || spec.IsAddOn(at.Section) {
 			continue
 		}
 		s := &sections[at.Section]

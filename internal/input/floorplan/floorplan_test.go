@@ -23,7 +23,7 @@ func hall(sections string) string {
 	return "name: hall\ncurrency: eur\ntiers: [{name: a, price: 20}, {name: b, price: 10}]\nsections: [" + sections + "]\n"
 }
 
-// In every hall, seats keep their distance, and each is inside the outline of its own section and of no other area.
+// In every venue, seats keep their distance, and each is inside the outline of its own section and of no other area.
 func TestEverySeatHasItsPlace(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, stage string
@@ -96,7 +96,7 @@ func TestEverySeatHasItsPlace(t *testing.T) {
 	}
 }
 
-func TestSchematicHallFollowsNamesAndNumbers(t *testing.T) {
+func TestSchematicSeatingPlanFollowsNamesAndNumbers(t *testing.T) {
 	s := draw(t,
 		hall(`{name: Stalls centre, tier: a, rows: "14 x 9, 6-13 x 8"}, {name: Stalls right, tier: a, rows: "A x 5"},
 		{name: Stalls left, tier: a, rows: "A x 5"}, {name: Balcony, tier: b, rows: "A x 9"}`)).Sections

@@ -25,9 +25,9 @@ const (
 	logoHeightMax = 180
 )
 
-var errLogoFormat = errors.New("this is not a PNG, JPEG, SVG, WebP, GIF, BMP or TIFF picture, or it is damaged")
+var errLogoFormat = errors.New("this is not a PNG, JPEG, SVG, WebP, GIF, BMP or TIFF image, or it is damaged")
 
-// FitLogo returns a picture as a PNG file that fits a page's header, with its description. The result is upright, has no
+// FitLogo returns an image as a PNG file that fits a page's header, with its description. The result is upright, has no
 // empty margins, and stays transparent. An SVG file stays as it is, so serve it in a sandbox. Errors are sentences for the
 // organizer.
 func FitLogo(data []byte) ([]byte, organization.Logo, error) {
@@ -38,11 +38,11 @@ func FitLogo(data []byte) ([]byte, organization.Logo, error) {
 		}
 		return data, organization.Logo{Hash: hashOf(data), Ink: organization.DarkInk}, nil
 	}
-	picture, orientation, err := decode(data, errLogoFormat)
+	img, orientation, err := decode(data, errLogoFormat)
 	if err != nil {
 		return nil, organization.Logo{}, err
 	}
-	small := trim(upright(shrink(picture, SideMax, image.Transparent), orientation))
+	small := trim(upright(shrink(img, SideMax, image.Transparent), orientation))
 	size := small.Rect.Size()
 	side := max(size.X, size.Y)
 	side = max(1, min(side, side*logoWidthMax/size.X, side*logoHeightMax/size.Y))

@@ -19,7 +19,7 @@ import (
 )
 
 func TestAnyUsualLogoFits(t *testing.T) {
-	// mark is a frame of 800 × 200 in the middle of a larger picture.
+	// mark is a frame of 800 × 200 in the middle of a larger image.
 	mark := func(ground, ink color.Color) image.Image {
 		m := image.NewRGBA(image.Rect(0, 0, 960, 400))
 		draw.Draw(m, m.Rect, image.NewUniform(ground), image.Point{}, draw.Src)

@@ -1,4 +1,4 @@
-// Package photo turns a picture that an organizer uploads into one that an event can have.
+// Package photo turns an image that an organizer uploads into one that an event can have.
 package photo
 
 import (
@@ -26,30 +26,30 @@ const (
 	pixelsMax         = 25_000_000
 )
 
-var errFormat = errors.New("this is not a JPEG, PNG or WebP picture, or it is damaged")
+var errFormat = errors.New("this is not a JPEG, PNG or WebP image, or it is damaged")
 
-// Fit returns a JPEG, PNG or WebP picture as a JPEG of at most SideMax pixels on each side and command.PictureBytesMax
+// Fit returns a JPEG, PNG or WebP image as a JPEG of at most SideMax pixels on each side and command.ImageBytesMax
 // bytes. It is upright, white where the original is transparent, and has no metadata such as the place of the photo.
 // Errors are sentences for the organizer. A call may take seconds, and needs FitBytes of memory.
 func Fit(data []byte) ([]byte, error) {
-	picture, orientation, err := decode(data, errFormat)
+	img, orientation, err := decode(data, errFormat)
 	if err != nil {
 		return nil, err
 	}
 	for side := SideMax; ; side = side * 4 / 5 {
 		var out bytes.Buffer
-		small := shrink(picture, side, image.White)
+		small := shrink(img, side, image.White)
 		if err := jpeg.Encode(&out, upright(small, orientation), &jpeg.Options{Quality: 85}); err != nil {
 			return nil, err
 		}
-		if out.Len() <= command.PictureBytesMax {
+		if out.Len() <= command.ImageBytesMax {
 			return out.Bytes(), nil
 		}
-		picture = small
+		img = small
 	}
 }
 
-// DecodeBytes estimates, from a picture's header, the memory that image.Decode needs for it. It returns 0 for other data.
+// DecodeBytes estimates, from an image's header, the memory that image.Decode needs for it. It returns 0 for other data.
 func DecodeBytes(data []byte) int64 {
 	size, format, err := image.DecodeConfig(bytes.NewReader(data))
 	if err != nil {
@@ -70,7 +70,7 @@ func DecodeBytes(data []byte) int64 {
 	return min(int64(size.Width), math.MaxInt32>>4) * min(int64(size.Height), math.MaxInt32>>4) * perPixel
 }
 
-// FitBytes estimates, from a picture's header, the memory that Fit or FitLogo needs for it.
+// FitBytes estimates, from an image's header, the memory that Fit or FitLogo needs for it.
 func FitBytes(data []byte) int64 {
 	size, _, err := checkHeader(data, errFormat)
 	if err != nil {
@@ -81,7 +81,7 @@ func FitBytes(data []byte) int64 {
 	return DecodeBytes(data) + halves + resultBytes
 }
 
-// checkHeader returns a picture's size and its Exif orientation, unless it would need too much memory.
+// checkHeader returns an image's size and its Exif orientation, unless it would need too much memory.
 func checkHeader(data []byte, errFormat error) (size image.Config, orientation int, err error) {
 	size, _, err = image.DecodeConfig(bytes.NewReader(data))
 	if err != nil || size.Width < 1 || size.Height < 1 {
@@ -93,34 +93,34 @@ func checkHeader(data []byte, errFormat error) (size image.Config, orientation i
 		limit = baselinePixelsMax
 	}
 	if size.Width > limit/size.Height {
-		return size, 0, fmt.Errorf("the picture has %d × %d pixels; save it with at most %d megapixels",
+		return size, 0, fmt.Errorf("the image has %d × %d pixels; save it with at most %d megapixels",
 			size.Width, size.Height, limit/1_000_000)
 	}
 	return size, orientation, nil
 }
 
-// decode returns a picture that checkHeader accepts, with its Exif orientation.
+// decode returns an image that checkHeader accepts, with its Exif orientation.
 func decode(data []byte, errFormat error) (_ image.Image, orientation int, err error) {
 	if _, orientation, err = checkHeader(data, errFormat); err != nil {
 		return nil, 0, err
 	}
-	picture, _, err := image.Decode(bytes.NewReader(data))
-	if err != nil || picture.Bounds().Empty() {
+	img, _, err := image.Decode(bytes.NewReader(data))
+	if err != nil || img.Bounds().Empty() {
 		return nil, 0, errFormat
 	}
-	return picture, orientation, nil
+	return img, orientation, nil
 }
 
-// shrink scales a picture onto a ground. It at most halves the size in each pass, so that every pixel counts.
-func shrink(picture image.Image, sideMax int, ground image.Image) *image.RGBA {
+// shrink scales an image onto a ground. It at most halves the size in each pass, so that every pixel counts.
+func shrink(img image.Image, sideMax int, ground image.Image) *image.RGBA {
 	for {
-		from := picture.Bounds()
+		from := img.Bounds()
 		longest := max(from.Dx(), from.Dy())
 		side := min(longest, max(sideMax, longest/2))
 		to := image.NewRGBA(image.Rect(0, 0, max(from.Dx()*side/longest, 1), max(from.Dy()*side/longest, 1)))
 		draw.Draw(to, to.Rect, ground, image.Point{}, draw.Src)
-		draw.ApproxBiLinear.Scale(to, to.Rect, picture, from, draw.Over, nil)
-		picture = to
+		draw.ApproxBiLinear.Scale(to, to.Rect, img, from, draw.Over, nil)
+		img = to
 		if side <= sideMax {
 			return to
 		}
@@ -161,7 +161,7 @@ func upright(in *image.RGBA, orientation int) *image.RGBA {
 }
 
 // readJPEGHeader walks the segments of a JPEG file (ITU T.81, annex B) up to its frame header. It returns the Exif
-// orientation, or 0, and whether the picture is baseline. For other formats it returns 0 and false.
+// orientation, or 0, and whether the image is baseline. For other formats it returns 0 and false.
 func readJPEGHeader(data []byte) (orientation int, baseline bool) {
 	const (
 		app1             = 0xe1

@@ -20,11 +20,11 @@ func fit(t *testing.T, file []byte) (image.Image, []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	picture, err := jpeg.Decode(bytes.NewReader(out))
+	img, err := jpeg.Decode(bytes.NewReader(out))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return picture, out
+	return img, out
 }
 
 func isWhite(c color.Color) bool { return color.GrayModel.Convert(c).(color.Gray).Y > 200 }
@@ -54,7 +54,7 @@ func TestNoiseFitsAndTransparencyIsWhite(t *testing.T) {
 	var file bytes.Buffer
 	_ = (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&file, noise)
 	got, out := fit(t, file.Bytes())
-	if len(out) > command.PictureBytesMax || !isWhite(got.At(5, 5)) {
+	if len(out) > command.ImageBytesMax || !isWhite(got.At(5, 5)) {
 		t.Errorf("%d bytes, and the corner is %v", len(out), got.At(5, 5))
 	}
 }

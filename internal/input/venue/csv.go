@@ -103,7 +103,7 @@ func (c *csvImport) readColumns(head []string) error {
 	for i, written := range head {
 		name := strings.ToLower(written)
 		if _, twice := c.columnIndex[name]; twice {
-			return fmt.Errorf("the column %q stands twice", name)
+			return fmt.Errorf("the column %q appears twice", name)
 		} else if slices.Contains(columns, name) {
 			c.columnIndex[name] = i
 		} else if name != "" {
@@ -143,7 +143,7 @@ func (c *csvImport) seat(record []string) error {
 		}
 	}
 	if section == "" || (row == "") != (label == "") {
-		return errors.New("a seat needs a section, a row and a label; a place of general admission only a section")
+		return errors.New("a seat needs a section, a row and a label; a standing ticket only a section")
 	}
 	tier, err := c.out.Tier(cmp.Or(c.text(record, "tier"), standardTier))
 	if err != nil {
@@ -168,7 +168,7 @@ func (c *csvImport) seat(record []string) error {
 	if row == "" {
 		if tier != c.section.Tier.Index() || c.text(record, "access") != "" {
 			return fmt.Errorf(
-				"all standing places of section %q need the same tier and an empty access: put this one in another section",
+				"all standing tickets of section %q need the same tier and an empty access: put this one in another section",
 				section)
 		}
 		c.section.Capacity++
@@ -188,7 +188,7 @@ func (c *csvImport) seat(record []string) error {
 		}
 	}
 	if c.labels[label] {
-		return fmt.Errorf("seat %q stands twice in row %q of section %q", label, row, section)
+		return fmt.Errorf("seat %q appears twice in row %q of section %q", label, row, section)
 	}
 	if len(c.seats) == eventspec.RowSeatsMax {
 		return fmt.Errorf("row %q has more than %d seats", row, eventspec.RowSeatsMax)
@@ -311,7 +311,7 @@ func (c *csvImport) endSection() error {
 		return nil
 	}
 	if s.Capacity > 0 && len(s.Rows) > 0 {
-		return fmt.Errorf("section %q has both seats and places without a row", s.Name)
+		return fmt.Errorf("section %q has both seats and standing tickets", s.Name)
 	}
 	return c.out.WriteSection(s)
 }

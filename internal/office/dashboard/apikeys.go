@@ -8,7 +8,7 @@ import (
 )
 
 // keysPage lists an organization's API keys, and creates or revokes one. A new key is shown in the response to its form, so
-// that it is in no cookie and no address.
+// that it is in no cookie and no URL.
 func (d *Dashboard) keysPage(req *request) (err error) {
 	var page struct {
 		settingsForm

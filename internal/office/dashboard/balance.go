@@ -14,7 +14,7 @@ import (
 // This file has the payments and refunds on an order's page, and the forms that record what staff have done about them.
 
 var methodTexts = map[holdfast.PaymentMethod]string{holdfast.Online: "Online", holdfast.InCash: "Cash",
-	holdfast.ByCard: "Card on your terminal", holdfast.ByTransfer: "Bank transfer", holdfast.External: "Outside the shop"}
+	holdfast.ByCard: "Card on your terminal", holdfast.ByBankTransfer: "Bank transfer", holdfast.External: "Outside the shop"}
 
 // MethodText returns the label of a payment method.
 func (req *request) MethodText(method holdfast.PaymentMethod) string { return methodTexts[method] }

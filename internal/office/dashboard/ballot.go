@@ -63,11 +63,11 @@ func (d *Dashboard) ballotPage(req *request) error {
 	isFestival := len(req.Event.Spec.Days) > 0 // the editor gives it no further dates
 	return req.render("ballot", ballotPage{
 		BallotDemand: demand,
-		SuggestsDate: isOpen && !isFestival && demand.Total.Tickets > demand.Free,
+		SuggestsDate: isOpen && !isFestival && demand.Total.Tickets > demand.Available,
 		Tables: []demandTable{
 			{By: "Date", First: "First choice", Any: "Any date", Rows: demand.Dates},
 			{By: "Section", First: "First choice", Any: "Any section", Rows: demand.Sections},
-			{By: "Price", First: "Dearest accepted", Rows: demand.Prices},
+			{By: "Price", First: "Highest accepted", Rows: demand.Prices},
 		},
 	})
 }
@@ -86,10 +86,10 @@ func (d *Dashboard) entrantsPage(req *request) (err error) {
 	if req.BallotPhases() == nil {
 		return d.ballotPage(req)
 	}
-	page := entrantsPage{Phase: req.FormValue("phase"), Search: strings.TrimSpace(req.PostFormValue("mail"))}
+	page := entrantsPage{Phase: req.FormValue("phase"), Search: strings.TrimSpace(req.PostFormValue("email"))}
 	ballot := organizer.BallotRequest{EventRef: req.eventRef(), Phase: page.Phase}
 	if page.Search != "" {
-		search := organizer.EntrantSearch{BallotRequest: ballot, Mail: page.Search}
+		search := organizer.EntrantSearch{BallotRequest: ballot, Email: page.Search}
 		page.EntrantList, err = organizer.FindEntrant.Call(req.Context(), req.caller(), search)
 	} else {
 		winners := organizer.WinnersRequest{BallotRequest: ballot, Cursor: req.FormValue("cursor")}

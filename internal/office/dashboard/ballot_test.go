@@ -100,7 +100,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 		lacks(tooMany, "Download the record")
 	s.enter(7, 4, holdfast.BallotWish{Count: 5, Sections: []string{"Stalls"}, OrAnyDate: true})
 	for _, date := range []string{gala, "/dashboard/events/encore"} {
-		p := owner.get(date+"/ballot").want(200, tooMany, date+`/edit/details">Add a date`, `"free">40<`,
+		p := owner.get(date+"/ballot").want(200, tooMany, date+`/edit/details">Add a date`, `"available">40<`,
 			"<td>Stalls<td>20<td>50<td>40", "<td>Any section<td>30<td>30<td>\n", "<td>€25.00<td>50<td>50<td>40")
 		if got := p.find(`3 May 2091[^<]*((?:<td>\d+)+)`); got != "<td>30<td>50<td>20" {
 			t.Errorf("the demand for the second date is %s", got)
@@ -137,7 +137,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	}
 }
 
-func TestStaffAreToldThatTheHallIsSealed(t *testing.T) {
+func TestStaffAreToldThatTheSeatingPlanIsSealed(t *testing.T) {
 	t.Parallel()
 	s := newBallotSite(t, holdfast.Beacon{})
 	cashier := s.as(holdfast.RoleBoxOffice)
@@ -145,14 +145,14 @@ func TestStaffAreToldThatTheHallIsSealed(t *testing.T) {
 	order := cashier.post(gala+"/sell/complete", "hold", hold, "by", "cash", "total", "2500").want(200).
 		find(`(/orders/ord_\w+)/tickets.pdf`)
 	s.enter(1, 1, holdfast.BallotWish{Count: 2})
-	cashier.get(gala+"/ballot").want(200, `"free">39<`)
+	cashier.get(gala+"/ballot").want(200, `"available">39<`)
 
 	s.seal()
 	sealed := []string{"The ballot is being drawn", "try again after the result"}
 	cashier.post(gala+"/sell", "key", "2", "seat", "1").want(409, sealed...)
-	cashier.post(gala+"/sell", "key", "3", "do", "add", "count", "1", "offer", "Best seats").want(409, sealed...)
+	cashier.post(gala+"/sell", "key", "3", "do", "add", "count", "1", "option", "Best seats").want(409, sealed...)
 	cashier.post(gala+"/block", "seats", "Stalls/A/2").want(200, sealed...)
-	cashier.post(gala+order+"/move", "reviewed", "1", "ticket", "1", "seat", "5").want(200, sealed...)
+	cashier.post(gala+order+"/reseat", "reviewed", "1", "ticket", "1", "seat", "5").want(200, sealed...)
 }
 
 func TestADrawThatWaitsIsShown(t *testing.T) {
@@ -178,7 +178,7 @@ func TestAnEventWithoutABallotHasNoSuchTab(t *testing.T) {
 	owner := newSite(t).as(holdfast.RoleOwner)
 	owner.get(gala).want(200).lacks("/ballot")
 	owner.get(gala+"/ballot").want(200, "has no ballot")
-	owner.get(ballotAPI).want(404, "no phase of this event is one")
+	owner.get(ballotAPI).want(404, "this event has no ballot phase")
 }
 
 func TestAPhaseBecomesABallotInTheEditor(t *testing.T) {
@@ -219,7 +219,7 @@ func TestAPhaseBecomesABallotInTheEditor(t *testing.T) {
 	want.Beacon = holdfast.Beacon{}
 	want.DrawDelayMs = 0
 	check()
-	owner.get(gala+"/edit/publish").want(200, "has no beacon", "never sold online", "Entries close").lacks("sends no mail")
+	owner.get(gala+"/edit/publish").want(200, "uses no public random number", "never sold online", "Entries close").lacks("sends no email")
 
 	f = owner.form(gala + "/edit/phases")
 	f.values.Del(stored + "ballot")

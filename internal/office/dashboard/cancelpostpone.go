@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// datePage shows the forms for postponing, moving or cancelling an event, and the progress of the resulting emails and
+// datePage shows the forms for postponing, relocating or cancelling an event, and the progress of the resulting emails and
 // refunds.
 func (d *Dashboard) datePage(req *request) error {
 	p, err := organizer.GetProgress.Call(req.Context(), req.caller(), req.eventRef())
@@ -28,9 +28,9 @@ func (d *Dashboard) datePage(req *request) error {
 	return req.render("date", struct {
 		holdfast.RefundProgress
 		Cancelled, Busy, Forms bool
-		Finished               int64 // orders that need no further mail or refund
+		Finished               int64 // orders that need no further email or refund
 	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Unprocessed-max(p.RefundsPending,
-		p.MailsPending))})
+		p.EmailsPending))})
 }
 
 // refuseOnDatePage shows the date page with a refused form as it was sent. Its text may be too long for a redirect.
@@ -39,7 +39,7 @@ func (req *request) refuseOnDatePage(err error) error {
 	return req.d.datePage(req)
 }
 
-// A change that mails all buyers takes two steps. Its form leads to a page with the mail and the amounts, and that page
+// A change that emails all buyers takes two steps. Its form leads to a page with the email and the amounts, and that page
 // posts the same fields again, with a key.
 
 // announcePage is the data of announce.html.

@@ -22,7 +22,7 @@ func (d *Dashboard) copyPage(req *request) error {
 		{Name: "until", Label: "Or until", Control: "date"},
 		{Name: "title", Label: "Title", Value: spec.Title},
 		{Name: "starts", Label: "First date", Control: "datetime-local"},
-		{Name: "name", Label: "Address in the shop",
+		{Name: "name", Label: "URL slug",
 			Hint: "Empty: made from the title and the date. It cannot be changed later."},
 	}}
 	if req.PostForm.Has("weeks") || req.PostForm.Has("starts") {

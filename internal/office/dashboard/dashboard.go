@@ -44,16 +44,16 @@ type Config struct {
 	Budget    *budget.Budget // the one that the operations use; nil means no limits
 
 	TestMode     bool          // marks every page: payments move no money
-	OfferExample bool          // lets owners publish the example event, which is paid in the sandbox
-	Mailbox      *mail.Mailbox // mails that were kept instead of sent
+	AllowExample bool          // lets owners publish the example event, which is paid in the sandbox
+	Mailbox      *mail.Mailbox // emails that were kept instead of sent
 	Setup        *staff.Setup
 
-	// Preview writes an event's page as buyers get it, with its picture at the given address.
-	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, picture string) error
+	// Preview writes an event's page as buyers get it, with its image at the given URL.
+	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, image string) error
 
-	Explain    func(error) *apierror.Error                   // maps an error to an HTTP status and message
-	LimitMails func(r *http.Request, to email.Address) error // rate-limits mailed sign-in codes
-	Draining   func() bool                                   // reports whether the frontend is stopping
+	Explain     func(error) *apierror.Error                   // maps an error to an HTTP status and message
+	LimitEmails func(r *http.Request, to email.Address) error // rate-limits emailed sign-in codes
+	Draining    func() bool                                   // reports whether the frontend is stopping
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
@@ -89,7 +89,7 @@ func (d *Dashboard) routes() []route {
 	return []route{
 		{"GET /static/{file}", nil, d.static},
 		{"GET /static/shop/{file}", nil, d.shopStatic},
-		{"POST /signin", nil, d.mailCode},
+		{"POST /signin", nil, d.emailCode},
 		{"POST /signin/code", nil, d.checkCode},
 		{"GET /signin/{link}", nil, d.checkLink},
 		{"POST /signout", nil, d.signOut}, // also for a person who has no role
@@ -99,7 +99,7 @@ func (d *Dashboard) routes() []route {
 		{"GET /setup/{link}", nil, d.setupPage},
 		{"POST /setup/{link}", nil, d.setUp},
 		{"POST /example", owners, d.publishExample},
-		{"GET /mail", owners, d.mailPage},
+		{"GET /email", owners, d.emailPage},
 
 		{"GET /organization", owners, ofOrganization(d.profilePage)},
 		{"POST /organization", owners, ofOrganization(d.profilePage)},
@@ -109,8 +109,8 @@ func (d *Dashboard) routes() []route {
 		{"POST " + venuesPath, owners, ofOrganization(d.venuesPage)},
 		{"GET " + venuesPath + "/plan", owners, ofOrganization(d.savedPlanPage)},
 		{"POST " + venuesPath + "/plan", owners, ofOrganization(d.savedPlanPage)},
-		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
-		{"POST /organization/mail", owners, ofOrganization(d.sendTestEmail)},
+		{"GET /organization/email", owners, ofOrganization(d.sampleEmail)},
+		{"POST /organization/email", owners, ofOrganization(d.sendTestEmail)},
 		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"GET /organization/payments", owners, ofOrganization(d.paymentsPage)},
@@ -146,7 +146,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/edit/delete", owners, d.deleteDraft},
 		{"GET /events/{event}/event.yaml", owners, d.downloadEventFile},
 		{"GET /events/{event}/preview", figureReaders, d.preview},
-		{"GET /events/{event}/picture", figureReaders, d.picture},
+		{"GET /events/{event}/image", figureReaders, d.image},
 
 		{"GET /events/{event}", figureReaders, d.overviewPage},
 		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
@@ -161,10 +161,10 @@ func (d *Dashboard) routes() []route {
 		{"GET /shared/{link}/stream", nil, d.sharedStream},
 
 		{"GET /events/{event}/sell", seatManagers, d.sellPage},
-		{"GET /events/{event}/sell/hall.json", seatManagers, d.hallDocument},
+		{"GET /events/{event}/sell/seating-plan.json", seatManagers, d.seatingPlanDocument},
 		{"POST /events/{event}/sell", seatManagers, d.changeBasket},
 		{"POST /events/{event}/sell/complete", seatManagers, d.completeSale},
-		{"GET /events/{event}/sell/takings", organizer.TakingsReaders, d.takingsPage},
+		{"GET /events/{event}/sell/cash-report", organizer.CashReportReaders, d.cashReportPage},
 		{"GET /events/{event}/orders/{order}/tickets", seatManagers, d.showTickets},
 		{"GET /events/{event}/orders/{order}/tickets.pdf", seatManagers, d.printTickets},
 		{"POST /events/{event}/orders/{order}/invoice", seatManagers, orderForm(settleInvoice)},
@@ -187,8 +187,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders", orderReaders, d.ordersPage},
 		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
 		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
-		{"GET /events/{event}/orders/{order}/move", orderEditors, d.reseatPage},
-		{"POST /events/{event}/orders/{order}/move", orderEditors, d.reseat},
+		{"GET /events/{event}/orders/{order}/reseat", orderEditors, d.reseatPage},
+		{"POST /events/{event}/orders/{order}/reseat", orderEditors, d.reseat},
 		{"GET /events/{event}/orders/{order}/change", orderEditors, d.changeOrder},
 		{"POST /events/{event}/orders/{order}/change", orderEditors, d.changeOrder},
 		{"POST /events/{event}/orders/{order}/erase", owners, orderForm(eraseBuyer)},
@@ -200,8 +200,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/correct-payment", seatManagers, orderForm(correctPayment)},
 		{"GET /events/{event}/rehearsals", figureReaders, d.rehearsalsPage},
 		{"POST /events/{event}/rehearsals/stop", owners, d.stopRehearsal},
-		{"GET /events/{event}/write", orderReaders, d.holderMailPage},
-		{"POST /events/{event}/write", owners, d.holderMailPage},
+		{"GET /events/{event}/write", orderReaders, d.holderEmailPage},
+		{"POST /events/{event}/write", owners, d.holderEmailPage},
 		{"GET /events/{event}/date", orderReaders, d.datePage},
 		{"POST /events/{event}/date/postpone", owners, d.postpone},
 		{"POST /events/{event}/date/venue", owners, d.changeVenue},
@@ -246,7 +246,7 @@ var tabs = []tab{
 	{"Reports", "/reports", allStaff},
 	{"All dates", "/dates", allStaff},
 	{"Rehearsals", "/rehearsals", figureReaders},
-	{"Mail to holders", "/write", orderReaders},
+	{"Email to holders", "/write", orderReaders},
 	{"Postpone or cancel", "/date", owners},
 }
 
@@ -276,13 +276,13 @@ func (req *request) compute(kind budget.Kind, inputBytes int64, f func() error) 
 	return req.d.Budget.Do(req.Context(), req.party(), kind, inputBytes, f)
 }
 
-// The largest hall that is drawn without a turn of the budget.
+// The largest seating plan that is drawn without a turn of the budget.
 const (
 	quickSeatsMax = 50_000
 	quickPartsMax = 10_000
 )
 
-// draw runs a function that draws a hall. An unusually large one needs a turn, as for compute.
+// draw runs a function that draws a seating plan. An unusually large one needs a turn, as for compute.
 func (req *request) draw(spec *eventspec.Spec, f func()) error {
 	const bytesPerSeat = 100
 	seats := spec.Units()
@@ -290,7 +290,7 @@ func (req *request) draw(spec *eventspec.Spec, f func()) error {
 		f()
 		return nil
 	}
-	return req.compute(budget.Hall, int64(seats)*bytesPerSeat, func() error {
+	return req.compute(budget.SeatingPlan, int64(seats)*bytesPerSeat, func() error {
 		f()
 		return nil
 	})
@@ -298,7 +298,7 @@ func (req *request) draw(spec *eventspec.Spec, f func()) error {
 
 // fit is photo.Fit within the budget.
 func (req *request) fit(data []byte) (fitted []byte, err error) {
-	err = req.compute(budget.Picture, photo.FitBytes(data), func() (err error) {
+	err = req.compute(budget.Image, photo.FitBytes(data), func() (err error) {
 		fitted, err = photo.Fit(data)
 		return err
 	})

@@ -53,10 +53,10 @@ var allowed = map[string]string{
 	"GET /guests":              readGuests,
 
 	"GET /sell":                       "owner box-office",
-	"GET /sell/hall.json":             "owner box-office",
+	"GET /sell/seating-plan.json":     "owner box-office",
 	"POST /sell":                      "owner box-office",
 	"POST /sell/complete":             "owner box-office",
-	"GET /sell/takings":               "owner box-office auditor",
+	"GET /sell/cash-report":           "owner box-office auditor",
 	"GET /orders/{order}/tickets":     "owner box-office",
 	"GET /orders/{order}/tickets.pdf": "owner box-office",
 	"POST /orders/{order}/invoice":    "owner box-office",
@@ -73,14 +73,14 @@ var allowed = map[string]string{
 	"POST /edit/delete":  "owner",
 	"GET /event.yaml":    "owner",
 	"GET /preview":       readFigures,
-	"GET /picture":       readFigures,
+	"GET /image":         readFigures,
 
 	"GET /orders":                          readOrders,
 	"POST /orders":                         readOrders,
 	"GET /orders/{order}":                  readOrders,
 	"POST /orders/{order}/buyer":           "owner box-office support",
-	"GET /orders/{order}/move":             "owner box-office support",
-	"POST /orders/{order}/move":            "owner box-office support",
+	"GET /orders/{order}/reseat":           "owner box-office support",
+	"POST /orders/{order}/reseat":          "owner box-office support",
 	"GET /orders/{order}/change":           "owner box-office support",
 	"POST /orders/{order}/change":          "owner box-office support",
 	"POST /orders/{order}/recall":          "owner box-office support",
@@ -116,7 +116,7 @@ func (s *site) startRehearsal(id string) {
 		Rehearsal:    id,
 		Original:     "gala",
 		Key:          make([]byte, organization.RehearsalKeyBytes),
-		Plan:         organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
+		Plan:         organization.RehearsalPlan{Visitors: 100, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1},
 	}))
 	for range 1000 {
 		running, err := conn.AskDirectory(s.Context(), s.client, query.Rehearsals, query.RehearsalsRequest{Running: true})
@@ -137,7 +137,7 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 		}
 	}
 	s := newSite(t)
-	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("picture", "a.png", pngOf(4, 3)).send().confirm()
+	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("image", "a.png", pngOf(4, 3)).send().confirm()
 	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{group}", "card-0123456789abcdef",
 		"{order}", s.sell(0, 1).String())
 	s.startRehearsal("rh_1")
@@ -148,7 +148,7 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 		}
 		return b.get(gala + path)
 	}
-	rival := s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner})
+	rival := s.signIn(holdfast.User{Organization: "rival", Email: "eve@example.org", Role: holdfast.RoleOwner})
 	rival.get("/dashboard/").want(200).lacks("Winter Gala")
 	forger := s.as(holdfast.RoleOwner)
 	before := s.cluster.Commands(1)
@@ -182,24 +182,24 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	}
 }
 
-func TestSignInByMail(t *testing.T) {
+func TestSignInByEmail(t *testing.T) {
 	s := newSite(t)
-	anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+	anna := holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleOwner}
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: anna}))
 	b := s.stranger()
-	b.post("/dashboard/signin", "mail", "").want(400, "Mail: ")
-	b.post("/dashboard/signin", "mail", "eve@example.org").want(200, "sent it a code")
-	if s.mails.String() != "" {
+	b.post("/dashboard/signin", "email", "").want(400, "Email: ")
+	b.post("/dashboard/signin", "email", "eve@example.org").want(200, "sent it a code")
+	if s.emails.String() != "" {
 		t.Error("an address without a role got a code")
 	}
-	state := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="state" value="([^"]+)"`)
+	state := b.post("/dashboard/signin", "email", "Anna@example.org").find(`name="state" value="([^"]+)"`)
 	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is wrong", state)
 	// The sign-in form's hidden "state" field must not work as a sign-in link. That would bypass the emailed code.
 	b.get("/dashboard/signin/" + state).want(403)
 	b.get(gala).want(401)
-	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
+	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.emails.String())
 	b.csrf = b.post("/dashboard/signin/code", "state", state, "code", strings.ToLower(code)).want(200,
-		"Tickets sold", anna.Mail).find(`name="csrf" value="([^"]+)"`)
+		"Tickets sold", anna.Email).find(`name="csrf" value="([^"]+)"`)
 	b.post("/dashboard/signout").want(401)
 }
 
@@ -209,7 +209,7 @@ func TestAccessEnds(t *testing.T) {
 	viewer := s.as(holdfast.RoleViewer)
 	link := s.link("owner@example.org", time.Hour)
 	stream := viewer.get(gala + "/stream")
-	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "viewer@example.org", Role: holdfast.NoRole}}))
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Email: "viewer@example.org", Role: holdfast.NoRole}}))
 	viewer.get(gala).want(401)
 	s.ahead.Add(int64(2 * time.Hour))
 	stream.streamUntil("event: denied")
@@ -223,7 +223,7 @@ func TestAccessEnds(t *testing.T) {
 func TestStreamShowsSalesAndAlerts(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	stream := s.as(holdfast.RoleViewer).get(gala + "/stream").streamUntil("€0.00").lacks("Mails refused")
+	stream := s.as(holdfast.RoleViewer).get(gala + "/stream").streamUntil("€0.00").lacks("Emails refused")
 	s.sell(0, 1, 2)
 	stream.streamUntil("€75.00")
 	for mail, err := range conn.Of(s.client).Effects(t.Context(), s.event.Shard) {
@@ -231,7 +231,7 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 		s.must(s.client.ReportEffect(t.Context(), client.EffectReport{Event: s.event, Effect: mail.ID,
 			Amount: mail.Amount, Result: holdfast.EffectFailed}))
 	}
-	stream.streamUntil("Mails refused: 1")
+	stream.streamUntil("Emails refused: 1")
 	support := s.as(holdfast.RoleSupport)
 	support.get(support.get(gala).find(`href="([^"]+)">Show the order`)).want(200, "juergen@example.org")
 }

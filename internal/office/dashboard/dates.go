@@ -39,7 +39,7 @@ func (req *request) SeatsOfShow() (sum holdfast.Counts) {
 		if date.Event.Spec.Status != eventspec.StatusCancelled {
 			sum.Sold = sum.Sold + n.Sold
 			sum.Held = sum.Held + n.Held + n.Paying
-			sum.Free = sum.Free + date.Event.Available.Total.Tickets
+			sum.Available = sum.Available + date.Event.Available.Total.Tickets
 		}
 	}
 	return sum

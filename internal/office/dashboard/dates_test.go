@@ -29,7 +29,7 @@ func TestAShowIsEditedOnceAndListedByDate(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	owner.get("/dashboard/").want(200, "3 dates", "Wed 13 Mar 2041", "20 free")
+	owner.get("/dashboard/").want(200, "3 dates", "Wed 13 Mar 2041", "20 available")
 	owner.get("/dashboard/events/gala/dates").want(200, "Wednesday, 13 March 2041, 19:30", "Thursday, 14 March 2041")
 
 	// One edit changes all dates, from the page of any. A colleague's change of another field is kept.
@@ -59,8 +59,8 @@ func TestAShowIsEditedOnceAndListedByDate(t *testing.T) {
 	owner.form("/dashboard/events/gala/edit/file").send().saved()
 }
 
-// A move books nothing. The credit note for a moved ticket continues the series of the date that has sold it.
-func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
+// An exchange books nothing. The credit note for an exchanged ticket continues the series of the date that has sold it.
+func TestAnExchangedTicketIsInTheBooksOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, func(gala *eventspec.Spec) {
 		gala.PaymentRules.Mode = holdfast.ModeLive
@@ -82,21 +82,21 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 		support.post(order+"/change", "key", "k", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").
 			want(200, "This is the new, linked order", "Großmann", "These tickets replace those of")
 	}
-	moved := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
-	support.post(gala+"/orders", "query", "grossmann").want(200, order, moved)
+	exchanged := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+	support.post(gala+"/orders", "query", "grossmann").want(200, order, exchanged)
 	auditor.get(receipts).want(200, before, "E1-000002,credit_note,exchange,E1-000001", "-25.00", "E2-000001,receipt")
 
 	date, err := s.client.Event(s.Context(), holdfast.EventRef{Name: secondDate})
 	s.must(err)
-	id, err := holdfast.ParseOrderID(path.Base(moved))
+	id, err := holdfast.ParseOrderID(path.Base(exchanged))
 	s.must(err)
 	_, err = conn.Of(s.client).Submit(s.Context(), date.EventRef, &command.Refund{Order: id, Reason: holdfast.RefundOrganizer})
 	s.must(err)
 	auditor.get(receipts).want(200, "E2-000002,credit_note,refund,E2-000001").lacks("E1-000003", "E3-")
 }
 
-// moveSecondTicket sells two tickets for cash, and moves the second to seat 4 of secondDate. It returns both orders.
-func (s *site) moveSecondTicket(b *browser) (payer, moved string) {
+// exchangeSecondTicket sells two tickets for cash, and exchanges the second for seat 4 of secondDate. It returns both orders.
+func (s *site) exchangeSecondTicket(b *browser) (payer, exchanged string) {
 	s.Helper()
 	h, err := s.client.StaffHold(s.Context(), client.StaffHoldRequest{Event: s.event,
 		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
@@ -110,13 +110,13 @@ func (s *site) moveSecondTicket(b *browser) (payer, moved string) {
 }
 
 // The ticket has the number 1 in its own order, and 2 in the order that has paid.
-func TestTheRefundOfAMovedTicketIsShownFirst(t *testing.T) {
+func TestTheRefundOfAnExchangedTicketIsShownFirst(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	_, moved := s.moveSecondTicket(owner)
-	owner.post(moved+"/refund/preview", "ticket", "1").want(200, "seat 5<td>€25.00", "Pay €25.00 out in cash")
+	_, exchanged := s.exchangeSecondTicket(owner)
+	owner.post(exchanged+"/refund/preview", "ticket", "1").want(200, "seat 5<td>€25.00", "Pay €25.00 out in cash")
 }
 
 func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
@@ -124,17 +124,17 @@ func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	payer, moved := s.moveSecondTicket(owner)
+	payer, exchanged := s.exchangeSecondTicket(owner)
 	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
 	pending := "/dashboard/events/" + secondDate + "/orders?state=refund_due"
-	owner.get(pending).want(200, moved)
-	owner.get(moved).want(200, "You owe the buyer €25.00")
+	owner.get(pending).want(200, exchanged)
+	owner.get(exchanged).want(200, "You owe the buyer €25.00")
 	for range 2 {
-		owner.post(moved+"/pay-out", "key", "k", "refund", "1", "reference", "till 1").
+		owner.post(exchanged+"/pay-out", "key", "k", "refund", "1", "reference", "till 1").
 			want(200, "the buyer has the money", "· till 1").lacks("You owe")
 	}
 	owner.get(payer).want(200, `name="ticket" value="1"`, ">Paid<")
-	owner.get(pending).want(200).lacks(moved)
+	owner.get(pending).want(200).lacks(exchanged)
 }
 
 func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {
@@ -191,50 +191,50 @@ func TestADatesOwnPriceIsNotTheShows(t *testing.T) {
 	}
 }
 
-func TestAMovedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testing.T) {
+func TestAnExchangedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	payer, moved := s.moveSecondTicket(owner)
+	payer, exchanged := s.exchangeSecondTicket(owner)
 	code := owner.get(payer).find(`<br><strong>(\w+)</strong>`)
 	scan := strings.NewReader(`{"ticket": "` + code + `-2", "door": "North"}`)
 	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"exchanged"`)
 
 	// It was paid in cash, which only staff can give back.
-	owner.post(moved+"/refund", "ticket", "1").want(200, "Refund 1: Cash")
+	owner.post(exchanged+"/refund", "ticket", "1").want(200, "Refund 1: Cash")
 }
 
-func TestACorrectedAddressReachesTheOrdersOfAMove(t *testing.T) {
+func TestACorrectedAddressReachesTheOrdersOfAnExchange(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	payer, moved := s.moveSecondTicket(owner)
-	for _, order := range []string{payer, moved} {
-		owner.post(order+"/buyer", "name", "Ann", "mail", "typo@example.org").want(200)
+	payer, exchanged := s.exchangeSecondTicket(owner)
+	for _, order := range []string{payer, exchanged} {
+		owner.post(order+"/buyer", "name", "Ann", "email", "typo@example.org").want(200)
 	}
-	owner.post(moved+"/buyer", "mail", "ann@example.org").want(200, "ann@example.org")
+	owner.post(exchanged+"/buyer", "email", "ann@example.org").want(200, "ann@example.org")
 	owner.get(payer).want(200, `value="ann@example.org"`)
-	owner.post(payer+"/buyer", "mail", "ann@example.com").want(200, "ann@example.com")
-	owner.get(moved).want(200, `value="ann@example.com"`)
+	owner.post(payer+"/buyer", "email", "ann@example.com").want(200, "ann@example.com")
+	owner.get(exchanged).want(200, `value="ann@example.com"`)
 }
 
-func TestAFailedRefundShowsOnTheMovedOrder(t *testing.T) {
+func TestAFailedRefundShowsOnTheLinkedOrder(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	payer, answer := s.sellByCard()
 	owner.post(payer+"/change", "date", secondDate, "ticket", "1", "seat", "4", "difference", "0").want(200, "This is the new, linked order")
-	moved := owner.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
-	owner.post(moved+"/refund", "ticket", "1").want(200)
+	exchanged := owner.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+	owner.post(exchanged+"/refund", "ticket", "1").want(200)
 	answer(holdfast.EffectFailed)
 	cashier := s.as(holdfast.RoleBoxOffice)
-	cashier.get(moved).want(200, "The refund of €25.00 failed").lacks("Try the refund again")
+	cashier.get(exchanged).want(200, "The refund of €25.00 failed").lacks("Try the refund again")
 	cashier.get(payer).want(200, ">Exchanged<", `</a> <span class="pill bad">Refund failed`) // the event's alert leads here
-	cashier.post(moved+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has the money", ">Refunded<")
-	owner.post(moved+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
+	cashier.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has the money", ">Refunded<")
+	owner.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
 }
 
 func TestDatesBeyondTheQuotaAreNotAddedInPart(t *testing.T) {
@@ -243,7 +243,7 @@ func TestDatesBeyondTheQuotaAreNotAddedInPart(t *testing.T) {
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test"}, Quotas: holdfast.Quotas{Events: 3}}))
 	owner := s.as(holdfast.RoleOwner)
-	owner.post(gala+"/edit/copy", "weeks", "4").lacks("only a part")
+	owner.post(gala+"/edit/copy", "weeks", "4").lacks("only partly")
 	if dates := s.current().Dates; len(dates) > 1 {
 		t.Errorf("the show has the dates %v", dates)
 	}
@@ -256,6 +256,6 @@ func TestSupportExchangesButSellsNothing(t *testing.T) {
 	support := b.as(holdfast.RoleSupport)
 	upgrade := []string{"ticket", "1", "standing", "Festival pass"}
 	difference := support.post(change, upgrade...).find(`name="difference" value="(\d+)"`)
-	support.post(change, append(upgrade, "difference", difference, "by", "cash")...).want(200, "take money or sell add-ons")
+	support.post(change, append(upgrade, "difference", difference, "by", "cash")...).want(200, "take payments or sell add-ons")
 	support.post(change, append(upgrade, "difference", difference, "by", "waive")...).want(200, "The order was changed")
 }

@@ -116,7 +116,7 @@ func (d *Dashboard) scannerFile(req *request) error {
 // entrance is a door that a scanner can be set to.
 type entrance struct {
 	Name  string
-	Takes string // its tickets and extras; empty if it takes any ticket
+	Takes string // its tickets and add-ons; empty if it takes any ticket
 }
 
 func entrancesOf(e *view.Event) (all []entrance) {

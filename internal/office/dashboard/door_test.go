@@ -109,5 +109,5 @@ func TestTheReportSaysWhoCameOnWhichDay(t *testing.T) {
 	b := s.as(holdfast.RoleOwner)
 	scan := strings.NewReader(`{"ticket": "` + order.Code.String() + `-1", "door": "North"}`)
 	b.read(b.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, "welcome")
-	b.get(gala+"/reports/tickets.csv").want(200, "day: Friday,day: Saturday", "not scanned,came")
+	b.get(gala+"/reports/tickets.csv").want(200, "Day: Friday,Day: Saturday", "not scanned,came")
 }

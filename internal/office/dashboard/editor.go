@@ -34,14 +34,14 @@ type editor struct {
 	*eventform.Form
 	Review *review
 
-	NewPicture string // Form.Picture, signed, so that it survives until the form is saved
-	NewPlan    string // the same for Form.Plan
-	Hall       *hallPreview
-	Timeline   []milestone
-	Map        *seatMap
-	Legend     []legendEntry
-	Groups     []organizer.CodeGroup
-	NewCodes   *newCodes
+	NewImage    string // Form.Image, signed, so that it survives until the form is saved
+	NewPlan     string // the same for Form.Plan
+	SeatingPlan *seatingPlanPreview
+	Timeline    []milestone
+	Map         *seatMap
+	Legend      []legendEntry
+	Groups      []organizer.CodeGroup
+	NewCodes    *newCodes
 
 	Order    *bestOrder
 	Sections []sectionChoice
@@ -75,7 +75,7 @@ func (req *request) Steps() (links []stepLink) {
 		links[i].Current = req.URL.Path == "/events/"+req.Event.Name+"/edit/"+link.Path ||
 			link.Path == cmp.Or(req.PathValue("step"), eventform.Details.Path) &&
 				req.Pattern == "GET /events/{event}/edit" ||
-			link.Path == eventform.Hall.Path && slices.Contains([]string{eventform.ReplaceHall.Path, eventform.Seats.Path}, req.PathValue("step"))
+			link.Path == eventform.SeatingPlan.Path && slices.Contains([]string{eventform.ReplaceSeatingPlan.Path, eventform.Seats.Path}, req.PathValue("step"))
 	}
 	return links
 }
@@ -90,7 +90,7 @@ func (req *request) IsDraft() bool {
 }
 
 func (d *Dashboard) editStep(req *request) error {
-	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceHall, eventform.Seats, eventform.Website)
+	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceSeatingPlan, eventform.Seats, eventform.Website)
 	path := cmp.Or(req.PathValue("step"), "details")
 	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
 	if at < 0 {
@@ -105,7 +105,7 @@ func (d *Dashboard) editStep(req *request) error {
 		return err
 	}
 	if form.Step == eventform.Details {
-		err = req.offerVenues(form, req.User.Organization)
+		err = req.setSavedVenues(form, req.User.Organization)
 	} else if form.Step == eventform.Seats {
 		form.OrderIsFixed, err = req.saleHasBegun(form)
 	}
@@ -120,8 +120,8 @@ func (d *Dashboard) editStep(req *request) error {
 		}
 	}
 	switch form.Step {
-	case eventform.Hall:
-		if err := req.draw(form.Spec(), func() { page.Hall = previewHall(form.Spec()) }); err != nil {
+	case eventform.SeatingPlan:
+		if err := req.draw(form.Spec(), func() { page.SeatingPlan = previewSeatingPlan(form.Spec()) }); err != nil {
 			return err
 		}
 	case eventform.Seats:
@@ -147,7 +147,7 @@ func (d *Dashboard) editStep(req *request) error {
 }
 
 func (req *request) renderForm(name string, page any, failed bool) error {
-	// A picture that is not saved yet is shown from a data: address.
+	// An image that is not saved yet is shown from a data: address.
 	req.w.Header().Set("Content-Security-Policy",
 		req.w.Header().Get("Content-Security-Policy")+"; img-src 'self' data:")
 	if failed {
@@ -159,8 +159,8 @@ func (req *request) renderForm(name string, page any, failed bool) error {
 // nextStep returns the page that follows a saved step. Only a draft is set up from step to step.
 func nextStep(req *request, saved *eventform.Step) string {
 	switch at := slices.Index(eventform.Steps, saved); {
-	case saved == eventform.ReplaceHall:
-		return eventform.Hall.Path
+	case saved == eventform.ReplaceSeatingPlan:
+		return eventform.SeatingPlan.Path
 	case saved == eventform.Seats && req.PostFormValue("part") != "":
 		return saved.Path + "?part=" + url.QueryEscape(req.PostFormValue("part"))
 	case at < 0 || !req.IsDraft() || req.PostFormValue("stay") != "":
@@ -173,7 +173,7 @@ func nextStep(req *request, saved *eventform.Step) string {
 
 // submit handles a submitted step, and reports whether it was saved. Otherwise the page shows the form again.
 func (e *editor) submit(req *request) (saved bool) {
-	if e.Step == eventform.Details || e.Step == eventform.ReplaceHall {
+	if e.Step == eventform.Details || e.Step == eventform.ReplaceSeatingPlan {
 		e.readUploads(req)
 	}
 	e.read(req)
@@ -191,9 +191,9 @@ func (e *editor) submit(req *request) (saved bool) {
 	if !ok {
 		return false
 	}
-	if e.Step == eventform.ReplaceHall {
+	if e.Step == eventform.ReplaceSeatingPlan {
 		changed := e.changedSeats(&file)
-		if err := req.draw(changed, func() { e.Hall = previewHall(changed) }); err != nil {
+		if err := req.draw(changed, func() { e.SeatingPlan = previewSeatingPlan(changed) }); err != nil {
 			e.Fail("", messageOf(err))
 			return false
 		}
@@ -216,7 +216,7 @@ func (e *editor) submit(req *request) (saved bool) {
 	}
 	file.NameNewDates(taken) // the form has the name of every date that exists
 	var err error
-	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall || e.MovesStage() || e.PicksVenue() || len(e.Notes) > 0)
+	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceSeatingPlan || e.MovesStage() || e.PicksVenue() || len(e.Notes) > 0)
 	if err != nil {
 		e.FailAt(req.objection(err))
 	} else if e.Review != nil {
@@ -304,7 +304,7 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 		return nil, req.refusalOf(&plan)
 	}
 	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
-	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, in.File, file.Spec.Details.Picture.Hash,
+	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, in.File, file.Spec.Details.Image.Hash,
 		plan.Version, len(plan.Warnings), len(plan.Impacts))))
 	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
 	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
@@ -338,9 +338,9 @@ func (req *request) changedCapacities(file *eventfile.File) (rows []organizer.Di
 		if at < 0 || req.Dates[at].Event.Spec.Capacity() == next.Capacity() {
 			continue
 		}
-		row := organizer.Difference{Field: "Places", Before: count(req.Dates[at].Event.Spec.Capacity()), After: count(next.Capacity())}
+		row := organizer.Difference{Field: "Capacity", Before: count(req.Dates[at].Event.Spec.Capacity()), After: count(next.Capacity())}
 		if len(file.Plans) > 0 {
-			row.Field = "Places at " + next.Details.Venue.Name
+			row.Field = "Capacity at " + next.Details.Venue.Name
 		}
 		if !slices.Contains(rows, row) {
 			rows = append(rows, row)
@@ -352,9 +352,9 @@ func (req *request) changedCapacities(file *eventfile.File) (rows []organizer.Di
 // fileRequest returns an event file as the operations take it.
 func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
 	described := file.Describe()
-	if file.Picture != nil {
-		described.Picture = &eventfile.Picture{File: "picture"}
-		in.Files = map[string][]byte{"picture": file.Picture}
+	if file.Image != nil {
+		described.Image = &eventfile.Image{File: "image"}
+		in.Files = map[string][]byte{"image": file.Image}
 	}
 	text, err := yaml.Marshal(described)
 	in.File = string(text)
@@ -449,7 +449,7 @@ func (d *Dashboard) newEvent(req *request) error {
 		taken, _ := pagedata.NameTaken.Call(req.Context(), req.caller(), pagedata.NameRequest{Name: name})
 		return taken // after an error, create asks again
 	}
-	if err := req.offerVenues(form, req.User.Organization); err != nil {
+	if err := req.setSavedVenues(form, req.User.Organization); err != nil {
 		return err
 	}
 	for _, user := range req.users {
@@ -475,7 +475,7 @@ func (d *Dashboard) newEvent(req *request) error {
 	return req.renderForm("new", &editor{Form: form}, form.Failed())
 }
 
-var errNameTaken = apierror.Invalid("name", "another event or show has this address; choose another one")
+var errNameTaken = apierror.Invalid("name", "another event or show has this URL slug; choose another one")
 
 // create stores a new draft for the organization that the file names, or else the person's first one, and sets
 // req.Event. With addCheckout, the event is paid to the organization's first account.

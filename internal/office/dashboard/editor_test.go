@@ -59,9 +59,9 @@ func (b *browser) file(name string) page {
 
 func TestAnEventFromNothingToPublished(t *testing.T) {
 	b := newHamlet(t)
-	f := b.form(hamlet+"/edit/details").attach("picture", "photo.png", pngOf(3400, 1700)).send("description",
+	f := b.form(hamlet+"/edit/details").attach("image", "photo.png", pngOf(3400, 1700)).send("description",
 		"The *Danish* play.\r\n\r\nLong.", "performers", "Ann\r\n\r\nBob").saved()
-	f = f.is(200, "The hall: 456 places").send("add", "sections").send("sections[#1].name", "Gallery",
+	f = f.is(200, "Seating plan: capacity 456").send("add", "sections").send("sections[#1].name", "Gallery",
 		"sections[#1].tier", "Balcony", "sections[#1].capacity", "40").saved()
 	f = f.send("add", "price_types").send("tiers[Stalls].prices.#2", "19,50", "tiers[Balcony].name", "Upper circle",
 		"checkout.fees.per_seat", "1", "checkout.tax.percent", "7,5", "checkout.tax.included", "yes").saved()
@@ -83,11 +83,11 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 	f = f.send("add", "questions").send("questions[#1].label", "Your diet?", "rules.hold_ttl", "7").saved()
 
 	b.stranger().get("/e/hamlet").want(404)
-	b.get(hamlet+"/preview").want(200, "This is a preview", "<em>Danish</em>", "Child", "Presale", hamlet+"/picture?v=")
+	b.get(hamlet+"/preview").want(200, "This is a preview", "<em>Danish</em>", "Child", "Presale", hamlet+"/image?v=")
 	f.lacks("needs an access code")
 	f.send().is(200, "The event is published")
 	b.stranger().get("/e/hamlet").want(200, "Hamlet")
-	b.stranger().get("/e/hamlet/picture").want(200, "\xff\xd8")
+	b.stranger().get("/e/hamlet/image").want(200, "\xff\xd8")
 	b.file("hamlet").want(200, "width: 1600 height: 800", "performers: - Ann - Bob", `prices: Child: "19.50"`,
 		"name: Gallery tier: Upper circle capacity: 40", `tax: percent: "7.5" included: true`, "account: acct_test",
 		"name: Press seats: - section: Stalls rows: B seats: 7-8 - section: Gallery units: 36-40",
@@ -109,22 +109,22 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 	b := newHamlet(t)
 	// The schema finds the first of these, the reader the second, and the spec's validation the others one by one.
-	f := b.form(hamlet+"/edit/details").attach("picture", "a.png", pngOf(40, 30)).send("doors", "soon",
-		"starts", "2041-03-31T01:30", "title", strings.Repeat("x", 151), "contact.mail", "nobody", "venue.address", "1 High St").
-		wrong("doors", "soon", "starts", "01:30", "title", "151 characters", "contact.mail", "not a mail address")
+	f := b.form(hamlet+"/edit/details").attach("image", "a.png", pngOf(40, 30)).send("doors", "soon",
+		"starts", "2041-03-31T01:30", "title", strings.Repeat("x", 151), "contact.email", "nobody", "venue.address", "1 High St").
+		wrong("doors", "soon", "starts", "01:30", "title", "151 characters", "contact.email", "not an email address")
 	f.is(422, `src="data:image/jpeg`).
-		send("doors", "", "starts", "2041-03-14T20:00", "title", "Hamlet", "contact.mail", "").
+		send("doors", "", "starts", "2041-03-14T20:00", "title", "Hamlet", "contact.email", "").
 		saved()
 	b.file("hamlet").want(200, "address: 1 High St", "width: 40")
-	b.get(hamlet+"/picture").want(200, "\xff\xd8")
+	b.get(hamlet+"/image").want(200, "\xff\xd8")
 
 	b.form(hamlet+"/edit/details").
-		attach("picture", "a.png", []byte("no picture")).
+		attach("image", "a.png", []byte("no image")).
 		send().
-		wrong("picture", "not a JPEG")
+		wrong("image", "not a JPEG")
 	b.form(hamlet+"/edit/prices").send("add", "tiers").send("tiers[Stalls].price", "4.5", "tiers[#1].name", "Balcony",
 		"tiers[#1].price", "5", "checkout.tax.percent", "101", "checkout.tax.included", "yes", "tiers[Rear%20stalls].price", "").
-		is(422, "Stalls › Price</a>: \"4.5\"", "stands twice", "Rear stalls › Price</a>: fill this in", "not a percentage", "these 4 things")
+		is(422, "Stalls › Price</a>: \"4.5\"", "appears twice", "Rear stalls › Price</a>: fill this in", "not a percentage", "these 4 things")
 	b.form(hamlet+"/edit/prices").
 		send("tiers[Balcony].remove", "on").
 		is(422, `Sections › Balcony › Price category: there is no tier`)
@@ -133,7 +133,7 @@ func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 		wrong("phases[#1].opens", "Fill this in", "phases[#2].closes", "must close after")
 	b.form("/dashboard/new").send("title", "Hamlet", "name", "gala").wrong("name", "Another event or show has")
 	b.form("/dashboard/new").send("title", "Hamlet", "starts", "2041-03-15T19:30", "venue.time_zone", "UTC",
-		"hall.template", "arena").saved().is(200, "/events/hamlet-2041-03-15/")
+		"seating.template", "arena").saved().is(200, "/events/hamlet-2041-03-15/")
 }
 
 func TestTwoPeopleEditAtOnce(t *testing.T) {
@@ -155,14 +155,14 @@ func TestTwoPeopleEditAtOnce(t *testing.T) {
 	b.file("hamlet").want(200, strings.Replace(merged, "50.00", "55.00", 1), "invoices: true")
 
 	file.send().is(422, "colleague has changed the event").send().is(200, "What this changes", "Price categories › Box")
-	b.form(hamlet+"/edit/plan").send("hall.rows", "5").confirm()
+	b.form(hamlet+"/edit/plan").send("seating.rows", "5").confirm()
 	seats.send("allocations[#1].name", "Press", "seat", "30").is(422, "mark the seats again")
 }
 
 // The examples use many settings that no form shows.
 func TestSettingsWithoutAFieldSurvive(t *testing.T) {
 	b := newHamlet(t)
-	picture, err := eventexample.Files.ReadFile("lighthouse.jpg")
+	image, err := eventexample.Files.ReadFile("lighthouse.jpg")
 	b.must(err)
 	more := strings.NewReplacer(`prices: {Child: "29.00"}`,
 		`prices: {Child: "29.00"}, steps: [{name: Early, price: "50.00", prices: {Child: "20.00"}, seats: 9}]`,
@@ -174,7 +174,7 @@ func TestSettingsWithoutAFieldSurvive(t *testing.T) {
 	}
 	for name, text := range files {
 		b.form("/dashboard/new/file").
-			attach("files", "lighthouse.jpg", picture).
+			attach("files", "lighthouse.jpg", image).
 			attach("files", "e.yaml", text).
 			send().
 			saved()
@@ -264,7 +264,7 @@ func TestChangesForBuyersAreShownAndConfirmed(t *testing.T) {
 	s.sell(0, 1)
 	b := s.as(holdfast.RoleOwner)
 	f := b.form(gala+"/edit/details").send("venue.name", "New Hall").is(200, "People have tickets: 1 order.",
-		"Every buyer gets a mail", `<td>Venue<td class="note">Old Hall<td>New Hall`)
+		"Every buyer gets an email", `<td>Venue<td class="note">Old Hall<td>New Hall`)
 	// A confirmation holds only for what was shown.
 	f = f.send("venue.name", "Other Hall", "confirm", f.token()).is(200, "<td>Other Hall")
 	if s.current().Version != 1 {
@@ -273,20 +273,20 @@ func TestChangesForBuyersAreShownAndConfirmed(t *testing.T) {
 	f.confirm()
 	b.file("gala").want(200, "name: Other Hall")
 	b.form(gala+"/edit/prices").send("currency", "usd").wrong("currency", "eur")
-	b.form(gala+"/edit/plan").send("hall.template", "standing").is(422, "In the way: Stalls, row A, seat")
+	b.form(gala+"/edit/plan").send("seating.template", "standing").is(422, "In the way: Stalls, row A, seat")
 	b.post(gala+"/edit/delete").want(200, "notice bad")
 }
 
 func TestUploads(t *testing.T) {
 	b := newHamlet(t)
 	plan := func(name, text string) *form {
-		return b.form(hamlet+"/edit/plan").attach("hall.plan", name, []byte(text)).send("hall.template", "own")
+		return b.form(hamlet+"/edit/plan").attach("seating.plan", name, []byte(text)).send("seating.template", "own")
 	}
-	plan("a.csv", "section,row\n").wrong("hall.plan", `"seat" is missing`)
+	plan("a.csv", "section,row\n").wrong("seating.plan", `"seat" is missing`)
 	plan("a.yaml",
-		"tiers: [a]\nsections: [{name: S, tier: a, at: [0, 0], rows: 1-60000 x 4000}]").wrong("hall.plan", "seats in total")
+		"tiers: [a]\nsections: [{name: S, tier: a, at: [0, 0], rows: 1-60000 x 4000}]").wrong("seating.plan", "seats in total")
 	plan("a.csv",
-		"section;row;seat;tier\nPit;A;01;Balcony\nPit;A;02;Gold\n").is(200, "Gold: 1 at €45.00", "<td>Places").
+		"section;row;seat;tier\nPit;A;01;Balcony\nPit;A;02;Gold\n").is(200, "Gold: 1 at €45.00", "<td>Capacity").
 		confirm()
 	b.file("hamlet").want(200, `tiers: - name: Balcony price: "25.00" - name: Gold`, "01-02")
 
@@ -298,14 +298,14 @@ func TestUploads(t *testing.T) {
 			lacks("the server's secret", "package dashboard")
 	}
 	b.form(hamlet+"/edit/file").send("text", strings.Replace(event, "hamlet", "gala", 1)).is(422, "cannot change")
-	b.form(hamlet+"/edit/file").attach("files", "e.yaml", []byte(event+"picture: p.png\ndescription_file: d.md")).
+	b.form(hamlet+"/edit/file").attach("files", "e.yaml", []byte(event+"image: p.png\ndescription_file: d.md")).
 		attach("files", "p.png", pngOf(8, 8)).attach("files", "d.md", []byte("From a file")).send().confirm()
 	b.get(hamlet+"/preview").want(200, "From a file")
-	b.get(hamlet + "/picture").want(200)
+	b.get(hamlet + "/image").want(200)
 
 	// The connection may close before the whole body is sent, so the client need not see the answer.
 	r, err := b.http.Post(b.url+hamlet+"/edit/details", "multipart/form-data; boundary=x", bytes.NewReader(append(
-		[]byte("--x\r\nContent-Disposition: form-data; name=picture; filename=a\r\n\r\n"),
+		[]byte("--x\r\nContent-Disposition: form-data; name=image; filename=a\r\n\r\n"),
 		make([]byte, 24<<20)...)))
 	if err == nil {
 		b.read(r, nil).want(http.StatusRequestEntityTooLarge, "more than 24 MB")
@@ -329,7 +329,7 @@ func TestOnlyOwnersCreateEvents(t *testing.T) {
 	}
 	// This person only looks on at acme, but owns another organization.
 	s.must(
-		conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: "viewer@example.org", Role: holdfast.RoleOwner}}))
+		conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Email: "viewer@example.org", Role: holdfast.RoleOwner}}))
 	viewer.form("/dashboard/new/file").send("text", file+"name: mine\norganization: acme").is(422, "not an owner")
 	viewer.form("/dashboard/new/file").send("text", file+"name: gala").is(422, "nother event or show has")
 	viewer.form("/dashboard/new").send("title", "Mine").saved()
@@ -342,7 +342,7 @@ func TestTheTemplateOfATour(t *testing.T) {
 	t.Parallel()
 	b := newSite(t).as(holdfast.RoleOwner)
 	b.form("/dashboard/new").send("title", "Hamlet", "starts", "2041-03-14T19:30", "venue.name", "City Theatre",
-		"venue.time_zone", "Europe/London", "hall.template", "tour").saved()
+		"venue.time_zone", "Europe/London", "seating.template", "tour").saved()
 	if last := b.named("hamlet-2041-03-28-1930"); !last.Spec.Queue.Enabled || len(last.Dates) != 3 {
 		t.Errorf("the tour has the dates %v, and the queue %+v", last.Dates, last.Spec.Queue)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
-// This file has what the editor draws: the hall by price category, the allocations, and the timeline of the sale.
+// This file has what the editor draws: the seating plan by price category, the allocations, and the timeline of the sale.
 
 // legendEntry explains one colour. Class is heat0 to heat9, which style.css gives distinct colours inside .kinds.
 type legendEntry struct{ Class, Text string }
@@ -21,30 +21,30 @@ func colourOf(kind int) view.Heat { return view.Heat(1 + kind%int(view.HeatLevel
 
 func classOf(kind int) string { return fmt.Sprint("heat", colourOf(kind)) }
 
-type hallPreview struct {
+type seatingPlanPreview struct {
 	*drawing
 	Capacity  int
 	Legend    []legendEntry
 	DayLimits []string // the days of a festival that have a capacity, each with it
 }
 
-// previewHall draws the hall of an event as it is written, with a colour for each tier.
-func previewHall(spec *eventspec.Spec) *hallPreview {
+// previewSeatingPlan draws the seating plan of an event as it is written, with a colour for each tier.
+func previewSeatingPlan(spec *eventspec.Spec) *seatingPlanPreview {
 	s := view.Sales{Event: view.Event{Spec: *spec, Layout: spec.FreshLayout()}}
 	s.Seats = make([]view.Heat, spec.Units())
-	places := make([]int, len(spec.Tiers))
+	capacity := make([]int, len(spec.Tiers))
 	for seat := range s.Seats {
 		at, _ := s.Event.Layout.SeatLocation(holdfast.SeatIndex(seat))
 		tier := spec.TierAt(at)
 		s.Seats[seat] = colourOf(int(tier))
-		places[tier]++
+		capacity[tier]++
 	}
-	p := &hallPreview{drawing: renderHall(&s), Capacity: spec.Capacity()}
+	p := &seatingPlanPreview{drawing: renderSeatingPlan(&s), Capacity: spec.Capacity()}
 	for i, t := range spec.Tiers {
-		if !t.Extra {
+		if !t.AddOn {
 			price := locale.English.Money(holdfast.Money{AmountMinor: t.PriceMinor, Currency: spec.Currency})
 			p.Legend = append(p.Legend,
-				legendEntry{classOf(i), fmt.Sprintf("%s: %s at %s", t.Name, count(places[i]), price)})
+				legendEntry{classOf(i), fmt.Sprintf("%s: %s at %s", t.Name, count(capacity[i]), price)})
 		}
 	}
 	for _, day := range spec.Days {
@@ -59,16 +59,16 @@ func (e *editor) drawAllocations(req *request) (err error) {
 	spec := e.Spec()
 	layout := spec.FreshLayout()
 	of := layout.Allocations(spec)
-	places := make([]int, len(spec.Allocations)+1)
+	capacity := make([]int, len(spec.Allocations)+1)
 	for _, a := range of {
-		places[a]++
+		capacity[a]++
 	}
 	e.Legend = []legendEntry{{"heat0", "Public sale"}}
 	for i, a := range spec.Allocations {
 		if i+1 == int(spec.Accessible.Allocation) {
 			a.Name = "Wheelchair spaces and companions"
 		}
-		e.Legend = append(e.Legend, legendEntry{classOf(i), a.Name + ": " + count(places[i+1])})
+		e.Legend = append(e.Legend, legendEntry{classOf(i), a.Name + ": " + count(capacity[i+1])})
 	}
 	e.Map, err = req.newSeatMap(spec, layout, func(seat holdfast.SeatIndex) seatLook {
 		_, marked := slices.BinarySearch(e.Marked, seat)

@@ -34,7 +34,7 @@ func (e *editor) drawSeats(req *request) (err error) {
 	}
 	used := spec.UsedTiers()
 	for i, t := range spec.Tiers {
-		if !t.Extra && used.Has(holdfast.TierIndex(i)) {
+		if !t.AddOn && used.Has(holdfast.TierIndex(i)) {
 			e.Legend = append(e.Legend, legendEntry{classOf(i), t.Name})
 		}
 	}
@@ -125,7 +125,7 @@ func previewOrder(spec *eventspec.Spec) *bestOrder {
 	for i, seat := range seats {
 		s.Seats[seat] = view.Heat(firstBand + i*bands/len(seats))
 	}
-	return &bestOrder{drawing: renderHall(&s), Sections: strings.Join(named, ", then "),
+	return &bestOrder{drawing: renderSeatingPlan(&s), Sections: strings.Join(named, ", then "),
 		Legend: []legendEntry{{"heat5", "Sold first"}, {"heat7", "Later"}, {"heat9", "Last"}}}
 }
 

@@ -100,8 +100,8 @@ func contentOf(file *multipart.FileHeader) ([]byte, error) {
 // A browser empties a file input when the form is shown again. So a converted file travels on in a hidden input, signed
 // so that it need not be converted again.
 const (
-	keptPicture = "kept_picture"
-	keptPlan    = "kept_plan"
+	keptImage = "kept_image"
+	keptPlan  = "kept_plan"
 )
 
 func (req *request) kept(input string) []byte {
@@ -118,20 +118,20 @@ func (req *request) keep(input string, data []byte) string {
 	return req.d.sign(input, data)
 }
 
-// readUploads converts the form's picture and seating plan.
+// readUploads converts the form's image and seating plan.
 func (e *editor) readUploads(req *request) {
-	e.Picture = req.kept(keptPicture)
+	e.Image = req.kept(keptImage)
 	e.Plan = req.kept(keptPlan)
-	if req.PostForm.Has("picture.remove") {
-		e.Picture = nil
+	if req.PostForm.Has("image.remove") {
+		e.Image = nil
 	}
-	if files := req.uploaded("picture"); len(files) > 0 {
+	if files := req.uploaded("image"); len(files) > 0 {
 		data, err := contentOf(files[0])
 		if err == nil {
-			e.Picture, err = req.fit(data)
+			e.Image, err = req.fit(data)
 		}
 		if err != nil {
-			e.Fail("picture", messageOf(err))
+			e.Fail("image", messageOf(err))
 		}
 	}
 	if files := req.uploaded(eventform.PlanKey); len(files) > 0 {
@@ -146,17 +146,17 @@ func (e *editor) readUploads(req *request) {
 			e.Fail(eventform.PlanKey, messageOf(err))
 		}
 	}
-	e.NewPicture = req.keep(keptPicture, e.Picture)
+	e.NewImage = req.keep(keptImage, e.Image)
 	e.NewPlan = req.keep(keptPlan, e.Plan)
 }
 
-// PictureURL returns where the picture of a form is, or "" if it has none.
-func (req *request) PictureURL(unsaved []byte) template.URL {
+// ImageURL returns where the image of a form is, or "" if it has none.
+func (req *request) ImageURL(unsaved []byte) template.URL {
 	if unsaved != nil {
 		return dataURL("image/jpeg", unsaved)
 	}
-	if picture := req.Event.Spec.Details.Picture; picture.Width > 0 {
-		return template.URL(fmt.Sprintf("%s/picture?v=%x", req.Base(), picture.Hash[:6]))
+	if image := req.Event.Spec.Details.Image; image.Width > 0 {
+		return template.URL(fmt.Sprintf("%s/image?v=%x", req.Base(), image.Hash[:6]))
 	}
 	return ""
 }

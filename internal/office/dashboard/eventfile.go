@@ -24,11 +24,11 @@ import (
 
 // filePage is the data of the page with an event file.
 type filePage struct {
-	Text       string
-	Version    uint32 // of the event that the text began as
-	NewPicture string
-	Mistakes   []eventform.Mistake
-	Review     *review
+	Text     string
+	Version  uint32 // of the event that the text began as
+	NewImage string
+	Mistakes []eventform.Mistake
+	Review   *review
 }
 
 func (p *filePage) fail(format string, args ...any) {
@@ -42,7 +42,7 @@ func (p *filePage) failWith(req *request, err error) {
 
 // read parses the submitted text, or the uploaded event file. That can refer only to the files uploaded with it.
 func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
-	const filesMax = 4 // the event, its picture, its description and its plan
+	const filesMax = 4 // the event, its image, its description and its plan
 	if req.PostForm.Has("text") {
 		p.Text = strings.ReplaceAll(req.PostFormValue("text"), "\r\n", "\n")
 	}
@@ -61,7 +61,7 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 		case len(data) > eventfile.BytesMax:
 			err = fmt.Errorf("it has more than %d MB", eventfile.BytesMax>>20)
 		case strings.HasPrefix(http.DetectContentType(data), "image/"):
-			err = errors.New("the name of a picture ends in .jpg, .png or .webp")
+			err = errors.New("the name of an image ends in .jpg, .png or .webp")
 		case extension != ".md":
 			err = req.compute(budget.File, eventfile.ParseBytes(data), func() error {
 				if len(uploads) == 1 || eventfile.LooksLikeEvent(data) {
@@ -97,10 +97,10 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 		text, _ := file.Format()
 		p.Text = string(text)
 	}
-	if kept := req.kept(keptPicture); file.Picture == nil && sha256.Sum256(kept) == file.Spec.Details.Picture.Hash {
-		file.Picture = kept
+	if kept := req.kept(keptImage); file.Image == nil && sha256.Sum256(kept) == file.Spec.Details.Image.Hash {
+		file.Image = kept
 	}
-	p.NewPicture = req.keep(keptPicture, file.Picture)
+	p.NewImage = req.keep(keptImage, file.Image)
 	return file, err == nil
 }
 

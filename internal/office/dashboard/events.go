@@ -52,7 +52,7 @@ func (req *request) pastEvents(limit int) holdfast.EventFilter {
 	return holdfast.EventFilter{ByDate: true, EndedByMs: req.d.Staff.Now().UnixMilli(), Limit: limit}
 }
 
-// The lists of eventsPage, as its address names them.
+// The lists of eventsPage, as its URL names them.
 const (
 	listComing = "coming"
 	listPast   = "past"
@@ -70,7 +70,7 @@ type eventsPage struct {
 // Lists returns the names of all lists.
 func (eventsPage) Lists() []string { return []string{listComing, listPast, listDrafts} }
 
-// Address returns the address of a page of a list, with the same search. An empty cursor means the first page.
+// Address returns the URL of a page of a list, with the same search. An empty cursor means the first page.
 func (page eventsPage) Address(list, cursor string) string {
 	query := url.Values{"list": {list}, "organization": {page.Organization}}
 	if page.Search != "" {

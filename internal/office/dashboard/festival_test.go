@@ -22,7 +22,7 @@ func newFestival(t *testing.T) *browser {
 	t.Parallel()
 	b := newSite(t).as(holdfast.RoleOwner)
 	b.form("/dashboard/new").send("title", "Dunes", "starts", "2041-07-05T14:00", "venue.name", "Beach",
-		"venue.time_zone", "UTC", "hall.template", "festival").saved()
+		"venue.time_zone", "UTC", "seating.template", "festival").saved()
 	b.post(dunes+"/edit/publish", "open", "yes").want(200, "published and on sale")
 	return b
 }
@@ -31,7 +31,7 @@ func newFestival(t *testing.T) *browser {
 func (b *browser) sellAtFestival(kind string) holdfast.Order {
 	b.Helper()
 	event := b.named("dunes").EventRef
-	hold := b.post(dunes+"/sell", "do", "add", "count", "1", "offer", kind).want(200).find(holdField)
+	hold := b.post(dunes+"/sell", "do", "add", "count", "1", "option", kind).want(200).find(holdField)
 	id, err := holdfast.ParseHoldID(hold)
 	b.must(err)
 	h, err := b.client.GetHold(b.Context(), event, id)
@@ -55,7 +55,7 @@ func TestAFestivalBeginsAndEndsWithItsDays(t *testing.T) {
 	b := newFestival(t)
 	b.sellAtFestival("Festival pass")
 	details := dunes + "/edit/details"
-	b.form(details).send("days[Friday].starts", "2041-07-05T17:00").is(200, "Every buyer gets a mail").confirm()
+	b.form(details).send("days[Friday].starts", "2041-07-05T17:00").is(200, "Every buyer gets an email").confirm()
 	b.wantFestivalTimes("2041-07-05 17:00", "2041-07-08 04:00")
 	b.form(details).send("add", "days").
 		send("days[#1].name", "Thursday", "days[#1].starts", "2041-07-04T18:00", "days[#1].ends", "2041-07-04T23:00").confirm()
@@ -81,12 +81,12 @@ func TestADayTicketBecomesAPassOnlyAfterAWarning(t *testing.T) {
 	f.send().is(422, "its days, or all days").send("tiers[Sunday%20ticket].days", "all").is(200, "People have tickets", "becomes a pass for all days")
 }
 
-func TestAHolderOfAFullDayCanMoveToAPass(t *testing.T) {
+func TestAHolderOfAFullDayCanExchangeItForAPass(t *testing.T) {
 	b := newFestival(t)
 	saturday := dunes + "/orders/" + b.sellAtFestival("Saturday ticket").ID.String() + "/change"
 	sunday := dunes + "/orders/" + b.sellAtFestival("Sunday ticket").ID.String() + "/change"
 	b.form(dunes+"/edit/details").send("days[Saturday].capacity", "1").confirm()
-	b.post(sunday, "ticket", "1", "standing", "Festival pass").want(200, "has no places left")
+	b.post(sunday, "ticket", "1", "standing", "Festival pass").want(200, "is sold out")
 	b.get(saturday).want(200, "<option>Festival pass")
 	b.post(saturday, "ticket", "1", "standing", "Festival pass", "difference", "0", "by", "waive").
 		want(200, "The order was changed")
@@ -164,7 +164,7 @@ func TestATicketTypeFollowsItsDaysUnlessItHasAQuantity(t *testing.T) {
 	e := b.named("dunes")
 	got := map[string]int{}
 	for i, tier := range e.Spec.Tiers {
-		if !tier.Extra {
+		if !tier.AddOn {
 			got[tier.Name] = e.Available.Tiers[i].Tickets
 		}
 	}

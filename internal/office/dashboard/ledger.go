@@ -32,8 +32,8 @@ type ledgerMonth struct {
 
 // ledgerTable has a month's totals in one currency, and either in test mode or not.
 type ledgerTable struct {
-	Rows   []view.LedgerTotal // by way of payment and rate
-	ByRate view.LedgerTotals  // all ways of payment together; empty if that would repeat other rows
+	Rows   []view.LedgerTotal // by payment method and rate
+	ByRate view.LedgerTotals  // all payment methods together; empty if that would repeat other rows
 	Sum    view.LedgerTotal
 }
 
@@ -55,7 +55,7 @@ func (req *request) LedgerRow(by string, t view.LedgerTotal, withRate bool) ledg
 	return row
 }
 
-// Download returns the address of a file, such as totals.csv, for a month or a year.
+// Download returns the URL of a file, such as totals.csv, for a month or a year.
 func (v ledgerView) Download(file, period string) string {
 	return Path + "/ledger/" + file + "?" +
 		url.Values{"period": {period}, "show": {v.Show}, "organization": {v.Organization}}.Encode()

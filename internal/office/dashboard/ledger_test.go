@@ -118,6 +118,6 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	auditor.get("/dashboard/ledger/receipts.csv?period=March").want(400, "2027-03")
 	auditor.get("/dashboard/ledger?year=2051&organization=rival").want(403)
 	s.as(holdfast.RoleSupport).get("/dashboard/ledger").want(403)
-	s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner}).
+	s.signIn(holdfast.User{Organization: "rival", Email: "eve@example.org", Role: holdfast.RoleOwner}).
 		get("/dashboard/ledger?year=2051").want(200, "<td>Total<td><td>€25.04").lacks("abroad", "February")
 }

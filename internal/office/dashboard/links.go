@@ -35,7 +35,7 @@ func (d *Dashboard) linkOf(address string) link {
 func (d *Dashboard) linksOf(req *request) (links []link, err error) {
 	users, err := req.ownUsers()
 	for _, u := range users {
-		if l := d.linkOf(u.Mail); l.Event == req.Event.ID {
+		if l := d.linkOf(u.Email); l.Event == req.Event.ID {
 			links = append(links, l)
 		}
 	}
@@ -49,7 +49,7 @@ func (d *Dashboard) createLink(req *request) (string, error) {
 	}
 	address := staff.ReadOnlyLink{Name: name, Revenue: req.PostFormValue("revenue") != "", Event: req.Event.ID}.NewAddress()
 	return "The link is ready. Copy it below.",
-		call(req, organizer.PutUser, organizer.UserRequest{Mail: address, Role: holdfast.RoleViewer})
+		call(req, organizer.PutUser, organizer.UserRequest{Email: address, Role: holdfast.RoleViewer})
 }
 
 func (d *Dashboard) revokeLink(req *request) (string, error) {
@@ -57,7 +57,7 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 	if l.Event != req.Event.ID {
 		return "", errLink
 	}
-	return "The link is revoked.", call(req, organizer.RemoveUser, organizer.UserRef{Mail: l.Address})
+	return "The link is revoked.", call(req, organizer.RemoveUser, organizer.UserRef{Email: l.Address})
 }
 
 // openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens. The request

@@ -30,7 +30,7 @@ type figures struct {
 	Time        string
 	SalesCharts []chart
 	QueueChart  *chart
-	Hall        *drawing
+	SeatingPlan *drawing
 }
 
 // figuresRead is the result of one read of an event's figures.
@@ -75,7 +75,7 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 
 func newFigures(s *view.Sales) *figures {
 	return &figures{Overview: report.NewOverview(s), Event: &s.Event, SalesCharts: salesCharts(s),
-		QueueChart: queueChart(s), Hall: renderHall(s),
+		QueueChart: queueChart(s), SeatingPlan: renderSeatingPlan(s),
 		Time: timezone.In(s.AtMs, s.Event.Spec.TimeZone.Name).Format("15:04:05 MST")}
 }
 
@@ -91,7 +91,7 @@ type overview struct {
 
 // overviewParts names the templates in overview.html that are updated live. The browser puts each update into the HTML
 // element whose id equals the template's name.
-var overviewParts = []string{"status", "alerts", "ballot", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
+var overviewParts = []string{"status", "alerts", "ballot", "totals", "sales", "queue", "breakdowns", "seating", "funnel"}
 
 func (req *request) staffOverview() overview {
 	page := overview{Staff: true, Money: true, BallotPath: req.Base() + "/ballot"}

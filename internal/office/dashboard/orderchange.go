@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// This file has the pages on which staff exchange tickets or sell add-ons. They tick tickets, mark as many free seats on the
+// This file has the pages on which staff exchange tickets or sell add-ons. They tick tickets, mark as many available seats on the
 // map of a date, see a review with the difference, and say how that is settled.
 
 // changePage is the data of change.html.
@@ -69,12 +69,12 @@ func (d *Dashboard) changeOrder(req *request) error {
 		return req.redirect("/orders/"+o.ID.String(), notice{Failed: true, Text: "The show has no such date to come."})
 	}
 	date := page.Date.Event
-	page.Movable = req.ticketsThatAllow(page.orderView, holdfast.StaffMayExchange)
-	for _, section := range date.Spec.Extras() {
+	page.Eligible = req.ticketsThatAllow(page.orderView, holdfast.StaffMayExchange)
+	for _, section := range date.Spec.AddOns() {
 		tier := date.Spec.Sections[section].Tier.Index()
 		if !date.Spec.Tiers[tier].Removed {
 			page.AddOns = append(page.AddOns,
-				addOnField{fmt.Sprint("extra-", section), date.Spec.Tiers[tier].Name, date.FullPrice(tier, 0)})
+				addOnField{fmt.Sprint("add-on-", section), date.Spec.Tiers[tier].Name, date.FullPrice(tier, 0)})
 		}
 	}
 	marked, err := req.markedSeats(date.Layout)
@@ -119,7 +119,7 @@ func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organiz
 		default:
 			change.Tickets = append(change.Tickets, number)
 		}
-		if !t.Extra {
+		if !t.AddOn {
 			wanted++
 		}
 	}
@@ -132,10 +132,10 @@ func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organiz
 	}
 	for _, addOn := range p.AddOns {
 		if count, _ := strconv.Atoi(req.PostFormValue(addOn.Field)); count > 0 {
-			if change.Extras == nil {
-				change.Extras = map[string]int{}
+			if change.AddOns == nil {
+				change.AddOns = map[string]int{}
 			}
-			change.Extras[addOn.Name] = count
+			change.AddOns[addOn.Name] = count
 		}
 	}
 	if by := req.PostFormValue("by"); by == "waive" {

@@ -117,16 +117,16 @@ func (req *request) orderAction(id holdfast.OrderID) organizer.OrderAction {
 
 func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 	change := organizer.BuyerChange{OrderAction: req.orderAction(id), Name: req.PostFormValue("name"),
-		Mail: req.PostFormValue("mail")}
+		Email: req.PostFormValue("email")}
 	if req.PostForm.Has("billing.name") {
 		change.Billing = &organizer.Billing{Name: req.PostFormValue("billing.name"),
 			Address: req.PostFormValue("billing.address"), TaxID: req.PostFormValue("billing.tax_id")}
 	}
 	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), change)
-	if o.Mail == "" {
-		return "It is saved. The order has no address, so no mail was sent.", err
+	if o.Email == "" {
+		return "It is saved. The order has no address, so no email was sent.", err
 	}
-	return "The mail is on its way.", err
+	return "The email is on its way.", err
 }
 
 func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
@@ -200,7 +200,7 @@ func recallTicket(req *request, id holdfast.OrderID) (string, error) {
 func (req *request) AuthorName(author string) string {
 	role, _, _ := strings.Cut(author, "/")
 	if role != req.User.Organization &&
-		(role == "frontend" || role == "settlement") {
+		(role == "frontend" || role == "payment") {
 		return "the buyer"
 	}
 	return req.CashierName(author)

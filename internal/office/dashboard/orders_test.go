@@ -17,41 +17,41 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	order := gala + "/orders/" + s.sell(0, 1).String()
 	b := s.as(holdfast.RoleSupport)
 	s.sell(5)
-	b.post(order+"/buyer", "mail", "quux").want(200, "Mail: not an email address", "juergen@")
-	b.post(order+"/buyer", "name", "Ida Quux", "mail", "quux@example.org").want(200, "on its way", "Ida Quux", "?t=")
+	b.post(order+"/buyer", "email", "quux").want(200, "Email: not an email address", "juergen@")
+	b.post(order+"/buyer", "name", "Ida Quux", "email", "quux@example.org").want(200, "on its way", "Ida Quux", "?t=")
 	b.post(gala+"/orders", "query", "quux").want(200, order).lacks("Großmann")
 	b.post(gala+"/orders", "query", "Stalls/A/6", "format", "csv").want(200, "Großmann").lacks("Quux")
 	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
-	b.get(order+"/move").want(200, `value="1" class="own"`, `name="ticket" value="2">`)
-	b.post(order+"/move", "ticket", "2", "seat", "10").want(200, "seat 2<td>Stalls, row B, seat 1", "go back on sale")
+	b.get(order+"/reseat").want(200, `value="1" class="own"`, `name="ticket" value="2">`)
+	b.post(order+"/reseat", "ticket", "2", "seat", "10").want(200, "seat 2<td>Stalls, row B, seat 1", "go back on sale")
 	b.get(order).want(200).lacks("row B")
-	b.post(order+"/move", "reviewed", "1", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
-	b.post(order+"/move", "reviewed", "1", "ticket", "1", "ticket", "2", "seat", "10").want(200,
+	b.post(order+"/reseat", "reviewed", "1", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
+	b.post(order+"/reseat", "reviewed", "1", "ticket", "1", "ticket", "2", "seat", "10").want(200,
 		"one seat for each chosen ticket (2), not 1", `row B, seat 1: stalls" checked`)
 	for range 2 { // a double click
-		b.post(order+"/move", "reviewed", "1", "key", "k", "ticket", "2", "seat", "10", "block", "on").want(200, "were moved",
-			"Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
+		b.post(order+"/reseat", "reviewed", "1", "key", "k", "ticket", "2", "seat", "10", "block", "on").want(200, "were reseated",
+			"Reseated from Stalls, row A, seat 2 to Stalls, row B, seat 1")
 	}
 	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
 	b.post(order+"/refund", "ticket", "1").want(200, "is recorded")
 	b.post(order+"/refund", "ticket", "1").want(200, "already refunded")
 	b.post(order+"/refund", "ticket", "2", "resell", "on").want(200, "is recorded")
-	if got := s.current().Total; got != (holdfast.Counts{Free: 17, Sold: 1, Blocked: 2}) {
+	if got := s.current().Total; got != (holdfast.Counts{Available: 17, Sold: 1, Blocked: 2}) {
 		t.Errorf("%+v", got)
 	}
-	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund", "/move")
+	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund", "/reseat")
 	metrics, err := s.server.Metrics().Gather()
 	s.must(err)
 	audited.text = s.log.String() + fmt.Sprint(metrics)
 	audited.lacks("uux")
 }
 
-func TestTicketsMoveToAStandingSection(t *testing.T) {
+func TestTicketsAreReseatedToAStandingSection(t *testing.T) {
 	s := newSite(t, withChildrenAndPress)
 	order := gala + "/orders/" + s.sell(0, 1, 2).String()
 	b := s.as(holdfast.RoleSupport)
-	b.get(order+"/move").want(200, "<option>Floor")
-	b.post(order+"/move", "reviewed", "1", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
+	b.get(order+"/reseat").want(200, "<option>Floor")
+	b.post(order+"/reseat", "reviewed", "1", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
 		want(200, "seat 1 to Stalls, row A, seat 8", "seat 2 to Floor", "seat 3 to Floor")
 }
 
@@ -79,11 +79,11 @@ func TestSearchCoversTheEventsOfOneOrganization(t *testing.T) {
 	b.post(gala+"/orders", "query", "grosman").want(200, first).lacks(second)
 	s.as(holdfast.RoleViewer).post("/dashboard/orders", "query", "grossmann").want(403)
 
-	both := s.signIn(holdfast.User{Organization: "rival", Mail: "support@example.org", Role: holdfast.RoleAuditor})
+	both := s.signIn(holdfast.User{Organization: "rival", Email: "support@example.org", Role: holdfast.RoleAuditor})
 	both.post("/dashboard/orders", "query", "grossmann", "organization", "rival").want(200, ofRival).lacks(first)
 }
 
-func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
+func TestEmailsToAllBuyersAreShownFirst(t *testing.T) {
 	s := newSite(t, func(spec *eventspec.Spec) {
 		spec.TimeZone.Name = "UTC"
 		spec.Details.Venue.Name = "Hall"
@@ -94,17 +94,17 @@ func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
 	before := s.cluster.Commands(1)
 	date := []string{"starts", "2098-09-18T20:00", "returns", "on"}
 	key := b.post(gala+"/date/postpone", date...).
-		want(200, "New date for Winter Gala", "September 2098", "May 2097", "get a mail<td>1").lacks("Großmann", "?t=").
+		want(200, "New date for Winter Gala", "September 2098", "May 2097", "get an email<td>1").lacks("Großmann", "?t=").
 		find(`name="key" value="([^"]+)"`)
 	b.post(gala+"/date/venue", "name", "Old Barn").want(200, "New venue for Winter Gala", "Old Barn")
-	b.post(gala+"/date/cancel").want(200, " is cancelled", "return by hand<td><strong>€50.00")
+	b.post(gala+"/date/cancel").want(200, " is cancelled", "refund manually<td><strong>€50.00")
 	b.post(gala+"/date/postpone", "starts", "2098-09-18T20:00", "doors", "soon").want(200, "Doors: ",
 		`value="2098-09-18T20:00"`)
 	if s.cluster.Commands(1) != before {
 		t.Error("a preview has sent a command")
 	}
 	for range 2 { // a double click
-		b.post(gala+"/date/postpone", append(date, "key", key)...).want(200, "its new date", "Mails being sent<td>2")
+		b.post(gala+"/date/postpone", append(date, "key", key)...).want(200, "its new date", "Emails being sent<td>2")
 	}
 }
 
@@ -122,7 +122,7 @@ func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(`autocomplete="off" required></label>
     <button>Save and send`)
 	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "one printable line")
-	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
+	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no email was sent", "<h2>Ida Quux")
 }
 
 func TestStaffDownloadTickets(t *testing.T) {
@@ -154,7 +154,7 @@ func TestSearchSaysThatItStopped(t *testing.T) {
 	b.post(gala+"/orders", "query", "grossmann", "format", "csv").want(200, "Großmann")
 }
 
-func TestInvoiceIsReturnedByHand(t *testing.T) {
+func TestInvoiceIsRefundedManually(t *testing.T) {
 	s := newSite(t)
 	order := gala + "/orders/" + s.sell(0, 1).String()
 	b := s.as(holdfast.RoleOwner)
@@ -200,7 +200,7 @@ func (s *site) sellByCard() (order string, answerRefund func(holdfast.EffectResu
 	return gala + "/orders/" + h.ID.Order().String(), func(result holdfast.EffectResult) { answer(2, result) }
 }
 
-func TestFailedRefundIsReturnedByHand(t *testing.T) {
+func TestFailedRefundIsPaidManually(t *testing.T) {
 	s := newSite(t)
 	order, answer := s.sellByCard()
 	b := s.as(holdfast.RoleOwner)
@@ -222,7 +222,7 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 	s := newSite(t)
 	order := gala + "/orders/" + s.sell(0, 1).String()
 	b := s.as(holdfast.RoleSupport)
-	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "more than"} {
+	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "exceeds the refundable balance"} {
 		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
 	}
 	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").want(200, "seat 2<td>€25.00",

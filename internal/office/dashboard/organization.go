@@ -25,7 +25,7 @@ var settingsTabs = []tab{
 	{Text: "Webhooks", Path: "/organization/webhooks"},
 }
 
-// ofOrganization makes a handler act for the organization that the address or the form names. The default is the first
+// ofOrganization makes a handler act for the organization that the URL or the form names. The default is the first
 // that the person owns.
 func ofOrganization(handler func(*request) error) func(*request) error {
 	return func(req *request) error {
@@ -53,7 +53,7 @@ func (req *request) Owned() (names []string) {
 // SettingsTabs returns the pages of an organization's settings.
 func (req *request) SettingsTabs() []tab { return settingsTabs }
 
-// Settings returns the address of a page of the organization's settings. query has names and values.
+// Settings returns the URL of a page of the organization's settings. query has names and values.
 func (req *request) Settings(path string, query ...string) string {
 	values := url.Values{"organization": {req.User.Organization}}
 	for i := 0; i+1 < len(query); i += 2 {

@@ -32,7 +32,7 @@ func (s *site) rival() *browser {
 	spec.Organization = "rival"
 	spec.Status = eventspec.StatusUnset
 	s.cluster.LoadEvent(spec)
-	return s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner})
+	return s.signIn(holdfast.User{Organization: "rival", Email: "eve@example.org", Role: holdfast.RoleOwner})
 }
 
 // saveProfile sends the form with a logo, unless that is nil, and with pairs of a name and a value.
@@ -60,11 +60,11 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 	var logo bytes.Buffer
 	s.must(png.Encode(&logo, image.NewGray(image.Rect(0, 0, 1200, 600))))
 
-	owner.saveProfile([]byte("a letter"), "colour", "sunny", "mail", "nobody", "terms_url", "javascript:void(0)",
+	owner.saveProfile([]byte("a letter"), "colour", "sunny", "email", "nobody", "terms_url", "javascript:void(0)",
 		"footer", "1 Market Street").want(422, "these 4 things", `value="sunny"`, "1 Market Street", `id="logo-about"`)
 	kept := owner.saveProfile(logo.Bytes(), "colour", "sunny").want(422).find(`name="kept_logo" value="([^"]+)"`)
 	owner.saveProfile(nil, "kept_logo", kept, "name", "City Theatre", "colour", "Yellow", "footer", "1 Market\r\nTown",
-		"imprint_url", "acme.example/imprint", "privacy_url", "https://acme.example/privacy",
+		"legal_notice_url", "acme.example/legal-notice", "privacy_url", "https://acme.example/privacy",
 		"terms_url", "https://acme.example/terms", "order_note", "Come early.", "welcome", "Hello, town.").
 		want(200, "Saved", `value="#ffff00"`)
 
@@ -74,7 +74,7 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 
 	visitor := s.stranger()
 	legal := []string{
-		`href="https://acme.example/imprint"`,
+		`href="https://acme.example/legal-notice"`,
 		"Privacy policy",
 		"Terms",
 		"City Theatre",
@@ -90,7 +90,7 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 		size.Width != 360 {
 		t.Errorf("the logo is %+v, %v", size, err)
 	}
-	owner.get(settings+"/mail").want(200, "/static/logos/acme/", "The team", "https://acme.example/terms")
+	owner.get(settings+"/email").want(200, "/static/logos/acme/", "The team", "https://acme.example/terms")
 
 	eve := s.rival()
 	eve.get(settings + "?organization=acme").want(403)
@@ -177,18 +177,18 @@ sections: [{name: Floor, tier: all, capacity: 10}]
 	s.stranger().get("/e/"+events[2].Name+"?lang=de").want(200, "Der Sturm").lacks("The Tempest")
 }
 
-func TestColleaguesAreInvitedByMail(t *testing.T) {
+func TestColleaguesAreInvitedByEmail(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	const people = settings + "/people"
 	owner := s.as(holdfast.RoleOwner)
 	eve := s.rival()
 	last := func(expression string) string {
-		all := regexp.MustCompile(expression).FindAllStringSubmatch(s.mails.String(), -1)
+		all := regexp.MustCompile(expression).FindAllStringSubmatch(s.emails.String(), -1)
 		return all[len(all)-1][1]
 	}
 	invite := func(by *browser, mail string) (link string) {
-		by.post(people, "action", "invite", "mail", mail, "role", "support").
+		by.post(people, "action", "invite", "email", mail, "role", "support").
 			want(200, "on its way").
 			lacks("/invitations/")
 		return last(`(/dashboard/invitations/\S+)`)
@@ -197,8 +197,8 @@ func TestColleaguesAreInvitedByMail(t *testing.T) {
 		b.csrf = shown.want(200, "You are invited").find(`name="csrf" value="([^"]+)"`)
 		return b.post("/dashboard/invitations", fields...)
 	}
-	owner.post(people, "action", "invite", "mail", "owner@example.org", "role", "king", "days", "30").
-		want(422, "these 2 things", "already works", `value="owner@example.org"`, `value="30" selected`)
+	owner.post(people, "action", "invite", "email", "owner@example.org", "role", "king", "days", "30").
+		want(422, "these 2 things", "already belongs", `value="owner@example.org"`, `value="30" selected`)
 
 	link := invite(owner, "Sam@example.org")
 	sam := s.stranger()
@@ -220,14 +220,14 @@ func TestColleaguesAreInvitedByMail(t *testing.T) {
 	sam.get("/dashboard/events/fair").want(404)
 
 	link = invite(owner, "kim@example.org")
-	owner.post(people, "action", "revoke", "mail", "kim@example.org").want(200, "withdrawn").lacks("kim@")
+	owner.post(people, "action", "revoke", "email", "kim@example.org").want(200, "withdrawn").lacks("kim@")
 	s.stranger().get(link).want(403, "withdrawn")
 
-	owner.post(people, "action", "role", "mail", "sam@example.org", "role", "viewer").want(200, "new role")
+	owner.post(people, "action", "role", "email", "sam@example.org", "role", "viewer").want(200, "new role")
 	sam.get(gala + "/orders").want(403)
-	owner.post(people, "action", "remove", "mail", "sam@example.org").want(200, "no access")
+	owner.post(people, "action", "remove", "email", "sam@example.org").want(200, "no access")
 	sam.get(gala).want(401)
-	owner.post(people, "action", "remove", "mail", "owner@example.org").want(422, "last owner")
+	owner.post(people, "action", "remove", "email", "owner@example.org").want(422, "last owner")
 
 	// After a day the link is too old, but the invitation is not.
 	link = invite(owner, "lee@example.org")
@@ -235,14 +235,14 @@ func TestColleaguesAreInvitedByMail(t *testing.T) {
 	s.ahead.Store(int64(48 * time.Hour))
 	lee := s.stranger()
 	lee.get(link).want(403, "works for one day")
-	state := lee.post("/dashboard/signin", "mail", "lee@example.org").find(`name="state" value="([^"]+)"`)
+	state := lee.post("/dashboard/signin", "email", "lee@example.org").find(`name="state" value="([^"]+)"`)
 	answer(lee, lee.post("/dashboard/signin/code", "state", state, "code", last(`Your code is (\S+)`)),
 		"organization", "acme", "accept", "yes").want(200, "You have joined")
 	s.ahead.Store(int64(8 * 24 * time.Hour))
 	s.stranger().get(lateLink).want(403)
-	s.stranger().post("/dashboard/signin", "mail", "late@example.org").want(200)
-	if n := strings.Count(s.mails.String(), "late@example.org: "); n != 1 {
-		t.Errorf("%d mails went to an address whose invitation has expired", n)
+	s.stranger().post("/dashboard/signin", "email", "late@example.org").want(200)
+	if n := strings.Count(s.emails.String(), "late@example.org: "); n != 1 {
+		t.Errorf("%d emails went to an address whose invitation has expired", n)
 	}
 }
 

@@ -35,7 +35,7 @@ func (d *Dashboard) paymentsPage(req *request) error {
 		{Name: "secret_key", Label: "Restricted key", Control: "password", Example: "rk_…"},
 		{Name: "webhook_secrets", Label: "Signing secret of the webhook", Control: "password", Example: "whsec_…"},
 		{Name: "publishable_key", Label: "Publishable key", Example: "pk_…"},
-		{Name: "methods", Label: "Ways to pay", Example: "card, paypal, ideal",
+		{Name: "methods", Label: "Payment methods", Example: "card, paypal, ideal",
 			Hint: "By Stripe's names, and activated there. Without any, buyers pay by card, Apple Pay or Google Pay."},
 		{Name: "requests_per_second", Label: "Requests a second", Control: "numeric",
 			Hint: "Only if Stripe has raised your limit of 100."},

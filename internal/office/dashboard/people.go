@@ -30,13 +30,13 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 		Invitations []organizer.Invitation
 	}
 	page.Inputs = []*settingsInput{
-		{Name: "mail", Label: "Mail address", Control: "email", Example: "anna@example.org"}, roleInput(),
+		{Name: "email", Label: "Email address", Control: "email", Example: "anna@example.org"}, roleInput(),
 		{Name: "days", Label: "Can be accepted for", Control: "select",
 			Options: []settingsOption{{"1", "1 day", false}, {"7", "7 days", true}, {"30", "30 days", false}}},
 	}
 	if req.Method == http.MethodPost {
 		result, err := d.changePeople(req)
-		if err == nil && req.PostFormValue("mail") == req.User.Mail { // the person may no longer see this page
+		if err == nil && req.PostFormValue("email") == req.User.Email { // the person may no longer see this page
 			return req.redirectTo(Path+"/", result)
 		} else if err == nil {
 			return req.redirectTo(req.Settings(req.URL.Path), result)
@@ -56,8 +56,8 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 		return err
 	}
 	for _, u := range users {
-		if staff.ParseReadOnlyLink(u.Mail).Event == 0 {
-			page.People = append(page.People, colleague{u, roleOptions(u.Role), made[u.Mail]})
+		if staff.ParseReadOnlyLink(u.Email).Event == 0 {
+			page.People = append(page.People, colleague{u, roleOptions(u.Role), made[u.Email]})
 		}
 	}
 	invited, err := organizer.ListInvitations.Call(req.Context(), req.caller(), organizer.None{})
@@ -109,36 +109,36 @@ func (req *request) ownUsers() (all []holdfast.User, _ error) {
 }
 
 func (d *Dashboard) changePeople(req *request) (notice, error) {
-	who := organizer.UserRef{Mail: req.PostFormValue("mail")}
+	who := organizer.UserRef{Email: req.PostFormValue("email")}
 	switch req.PostFormValue("action") {
 	case "remove":
-		return notice{Text: who.Mail + " has no access any more."}, call(req, organizer.RemoveUser, who)
+		return notice{Text: who.Email + " has no access any more."}, call(req, organizer.RemoveUser, who)
 	case "revoke":
 		return notice{Text: "The invitation is withdrawn."}, call(req, organizer.RevokeInvitation, who)
 	case "role":
 		change, err := organizer.PutUser.Call(req.Context(), req.caller(),
-			organizer.UserRequest{Mail: who.Mail, Role: req.role()})
+			organizer.UserRequest{Email: who.Email, Role: req.role()})
 		if change.Invitation != nil { // the person was removed meanwhile
 			return d.invited(*change.Invitation), err
 		}
-		return notice{Text: who.Mail + " has the new role."}, err
+		return notice{Text: who.Email + " has the new role."}, err
 	}
 	days, _ := strconv.Atoi(req.PostFormValue("days")) // 0 is the default
 	i, err := organizer.Invite.Call(req.Context(), req.caller(),
-		organizer.InvitationRequest{Mail: who.Mail, Role: req.role(), Days: days})
+		organizer.InvitationRequest{Email: who.Email, Role: req.role(), Days: days})
 	return d.invited(i), err
 }
 
 func (d *Dashboard) invited(i organizer.Invitation) notice {
-	if i.NotMailed != "" {
-		return notice{Failed: true, Text: fmt.Sprintf("%s is invited, but got no mail: %s. Ask them to sign in at %s/.",
-			i.Mail, i.NotMailed, d.PublicURL+Path)}
+	if i.NotEmailed != "" {
+		return notice{Failed: true, Text: fmt.Sprintf("%s is invited, but got no email: %s. Ask them to sign in at %s/.",
+			i.Email, i.NotEmailed, d.PublicURL+Path)}
 	}
-	return notice{Text: "The invitation is on its way to " + i.Mail + "."}
+	return notice{Text: "The invitation is on its way to " + i.Email + "."}
 }
 
-// invitationLinkPage handles the link in an invitation's mail. Opening it accepts nothing, because mail scanners open
-// links too. The form needs no CSRF token, because its address is the secret.
+// invitationLinkPage handles the link in an invitation's email. Opening it accepts nothing, because email scanners open
+// links too. The form needs no CSRF token, because its URL is the secret.
 func (d *Dashboard) invitationLinkPage(req *request) error {
 	invitation, err := d.Staff.InvitationOfLink(req.Context(), req.PathValue("link"))
 	if err != nil {
@@ -155,7 +155,7 @@ func (d *Dashboard) invitationLinkPage(req *request) error {
 	if !accept {
 		return req.redirectTo(Path+"/", notice{Text: declined})
 	}
-	return req.redirectTo(Path+"/", notice{Text: joined + " You sign in as " + invitation.User.Mail + "."})
+	return req.redirectTo(Path+"/", notice{Text: joined + " You sign in as " + invitation.User.Email + "."})
 }
 
 const (
@@ -194,7 +194,7 @@ func (d *Dashboard) invitationsPage(req *request) error {
 		http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
 		return nil
 	}
-	req.User.Mail = open[0].User.Mail
+	req.User.Email = open[0].User.Email
 	return d.showInvitations(req, open)
 }
 

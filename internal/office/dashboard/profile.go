@@ -38,27 +38,27 @@ func (d *Dashboard) profilePage(req *request) error {
 	update := organizer.ProfileUpdate{Version: &p.Version}
 	page := &profilePage{Before: map[string]string{}, Logo: template.URL(strings.TrimPrefix(p.LogoURL, d.PublicURL))}
 	page.Inputs = []*settingsInput{{Name: "logo", Label: "Logo",
-		Hint: "Any usual picture, of any size. It is trimmed and scaled to fit."}}
+		Hint: "Any usual image, of any size. It is trimmed and scaled to fit."}}
 	for _, f := range []struct {
 		settingsInput
 		stored string
 		update **string
 	}{
 		{settingsInput{Name: "name", Label: "Name", Example: "City Theatre",
-			Hint: "On every page, and the sender of your mails."}, p.Name, &update.Name},
+			Hint: "On every page, and the sender of your emails."}, p.Name, &update.Name},
 		{settingsInput{Name: "colour", Label: "Brand colour", Control: "colour", Example: "#2f4bc0",
 			Hint: "Any colour works. Text gets a shade of it that can be read."}, p.Colour, &update.Colour},
-		{settingsInput{Name: "mail", Label: "Address for replies", Control: "email", Example: "tickets@example.org",
-			Hint: "Unless an event has a contact of its own."}, p.Mail, &update.Mail},
+		{settingsInput{Name: "email", Label: "Address for replies", Control: "email", Example: "tickets@example.org",
+			Hint: "Unless an event has a contact of its own."}, p.Email, &update.Email},
 		{settingsInput{Name: "welcome", Label: "Welcome", Control: "lines",
 			Hint: "Above the list of events, if the site has no other organization."}, p.Welcome, &update.Welcome},
 		{settingsInput{Name: "order_note", Label: "Note with the tickets", Control: "lines",
-			Hint: "On their page and in their mail: how to get there, when to come."}, p.OrderNote, &update.OrderNote},
+			Hint: "On their page and in their email: how to get there, when to come."}, p.OrderNote, &update.OrderNote},
 		{settingsInput{Name: "signature", Label: "Signature", Control: "lines",
-			Hint: "Ends the mails about an order."}, p.Signature, &update.Signature},
+			Hint: "Ends the emails about an order."}, p.Signature, &update.Signature},
 		{settingsInput{Name: "footer", Label: "Footer", Control: "lines",
-			Hint: "Below every page and mail, such as your postal address."}, p.Footer, &update.Footer},
-		{settingsInput{Name: "imprint_url", Label: "Imprint", Control: "url"}, p.ImprintURL, &update.ImprintURL},
+			Hint: "Below every page and email, such as your postal address."}, p.Footer, &update.Footer},
+		{settingsInput{Name: "legal_notice_url", Label: "Legal notice", Control: "url"}, p.LegalNoticeURL, &update.LegalNoticeURL},
 		{settingsInput{Name: "privacy_url", Label: "Privacy policy", Control: "url"}, p.PrivacyURL, &update.PrivacyURL},
 		{settingsInput{Name: "terms_url", Label: "Terms", Control: "url"}, p.TermsURL, &update.TermsURL},
 	} {
@@ -84,7 +84,7 @@ func (d *Dashboard) profilePage(req *request) error {
 		}
 		if len(page.Failed) == 0 {
 			if err = call(req, organizer.UpdateProfile, update); err == nil {
-				return req.saved("Saved. Pages and mails have the new look.")
+				return req.saved("Saved. Pages and emails have the new look.")
 			}
 			page.explain(req, err)
 		}
@@ -111,7 +111,7 @@ func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate)
 	if len(update.Logo) == 0 {
 		return nil
 	}
-	done, err := req.d.Budget.Begin(req.Context(), req.party(), budget.Picture, photo.FitBytes(update.Logo))
+	done, err := req.d.Budget.Begin(req.Context(), req.party(), budget.Image, photo.FitBytes(update.Logo))
 	if err != nil {
 		return err
 	}
@@ -128,8 +128,8 @@ func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate)
 	return nil
 }
 
-// sampleMail shows the saved look in a mail, for the frame on the page of the profile.
-func (d *Dashboard) sampleMail(req *request) error {
+// sampleEmail shows the saved look in an email, for the frame on the page of the profile.
+func (d *Dashboard) sampleEmail(req *request) error {
 	b, err := d.Brands.Of(req.Context(), req.User.Organization)
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (d *Dashboard) sampleMail(req *request) error {
 	if err != nil {
 		return err
 	}
-	return req.showMail(message)
+	return req.showEmail(message)
 }
 
 func (d *Dashboard) sendTestEmail(req *request) error {
@@ -156,8 +156,8 @@ func (d *Dashboard) sendTestEmail(req *request) error {
 	return req.redirectTo(req.Settings("/organization"), result)
 }
 
-// showMail sends the HTML form of a mail, which may be shown in a frame.
-func (req *request) showMail(m mail.Message) error {
+// showEmail sends the HTML form of an email, which may be shown in a frame.
+func (req *request) showEmail(m mail.Message) error {
 	req.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src 'self' "+
 		req.d.PublicURL+"; base-uri 'none'; form-action 'none'; frame-ancestors 'self'")
 	req.w.Header().Set("Content-Type", "text/html; charset=utf-8")

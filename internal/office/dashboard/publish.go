@@ -25,17 +25,19 @@ var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "p
 	"quantities": eventform.Prices, "wheelchair spaces": eventform.Seats}
 
 type check struct {
-	Check, Problem, Advice string
-	Step                   *eventform.Step // may be nil
+	Check, Problem, Warning string
+	Step                    *eventform.Step // may be nil
 }
 
-// OpensByHand reports whether the sale has not opened, and has no schedule that would open it.
-func (req *request) OpensByHand() bool {
+// OpensManually reports whether the sale has not opened, and has no schedule that would open it.
+func (req *request) OpensManually() bool {
 	return req.Event.Sale == holdfast.SaleDraft && len(req.Event.Spec.Phases) == 0 && !req.Event.Spec.Queue.Enabled
 }
 
-// DatesToOpen reports whether any of req.Dates waits for its sale to be opened by hand.
-func (req *request) DatesToOpen() bool { return slices.ContainsFunc(req.Dates, (*request).OpensByHand) }
+// DatesToOpen reports whether any of req.Dates waits for its sale to be opened manually.
+func (req *request) DatesToOpen() bool {
+	return slices.ContainsFunc(req.Dates, (*request).OpensManually)
+}
 
 func (d *Dashboard) publishPage(req *request) error {
 	if err := req.loadDates(); err != nil {
@@ -47,17 +49,17 @@ func (d *Dashboard) publishPage(req *request) error {
 	}
 	written := req.Event.Spec.WithoutRemoved()
 	page := struct {
-		Checks   []check
-		NoTax    string // the warning beside the button that publishes
-		Hall     *hallPreview
-		Timeline []milestone
-	}{Hall: previewHall(&written), Timeline: timeline(&written)}
+		Checks      []check
+		NoTax       string // the warning beside the button that publishes
+		SeatingPlan *seatingPlanPreview
+		Timeline    []milestone
+	}{SeatingPlan: previewSeatingPlan(&written), Timeline: timeline(&written)}
 	for _, r := range checks.Checks {
 		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
 		}
 		if r.Check == organizer.TaxCheck {
-			page.NoTax = r.Advice
+			page.NoTax = r.Warning
 		}
 		if r.Check == "description" && r.Problem != "" {
 			var labels []string
@@ -73,7 +75,7 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Check == "times" && req.Event.Spec.IsOver(d.Staff.Now().UnixMilli()) {
 			step = eventform.Details
 		}
-		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, step})
+		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Warning, step})
 	}
 	return req.render("publish", page)
 }
@@ -86,7 +88,7 @@ func (d *Dashboard) publish(req *request) error {
 		if err == nil && (date.IsDraft() || date.Event.ID == req.Event.ID && !date.Event.IsPast()) {
 			e, err = organizer.PublishEvent.Call(req.Context(), req.caller(), action)
 		}
-		if err == nil && req.PostFormValue("open") != "" && date.OpensByHand() {
+		if err == nil && req.PostFormValue("open") != "" && date.OpensManually() {
 			e, err = organizer.OpenSale.Call(req.Context(), req.caller(), action)
 		}
 	}
@@ -122,7 +124,7 @@ func (d *Dashboard) deleteDraft(req *request) error {
 	return nil
 }
 
-// ShopURL returns the address for buyers. For a date of a show it is that of the show, which leads to its next date.
+// ShopURL returns the URL for buyers. For a date of a show it is that of the show, which leads to its next date.
 func (req *request) ShopURL() string {
 	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host) + "/e/" + url.PathEscape(req.Event.Spec.ShowName())
 }
@@ -143,17 +145,17 @@ func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
 }
 
 func (d *Dashboard) preview(req *request) error {
-	return d.Preview(req.w, req.Request, *req.Event, string(req.PictureURL(nil)))
+	return d.Preview(req.w, req.Request, *req.Event, string(req.ImageURL(nil)))
 }
 
-// picture serves the event's picture, which the shop does not while the event is a draft.
-func (d *Dashboard) picture(req *request) error {
-	file, err := organizer.GetPicture.Call(req.Context(), req.caller(), req.eventRef())
+// image serves the event's image, which the shop does not while the event is a draft.
+func (d *Dashboard) image(req *request) error {
+	file, err := organizer.GetImage.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
 	if !strings.HasPrefix(file.ContentType, "image/") {
-		return apierror.NotFound("picture")
+		return apierror.NotFound("image")
 	}
 	req.w.Header().Set("Content-Type", file.ContentType)
 	_ = file.Write(req.w) // fails only if the browser has disconnected

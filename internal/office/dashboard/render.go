@@ -36,10 +36,10 @@ var functions = template.FuncMap{
 	"when":      func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
 	"where": func(e *view.Event) string { return eventinfo.CityAndVenue(&e.Spec) },
-	// The template function "sellable" returns an event's counts, with the tickets that are available in place of the free ones.
+	// The template function "sellable" returns an event's counts, with the tickets that are available in place of the unsold ones.
 	"sellable": func(e *view.Event) holdfast.Counts {
 		n := e.Total
-		n.Free = e.Available.Total.Tickets
+		n.Available = e.Available.Total.Tickets
 		return n
 	},
 
@@ -49,7 +49,7 @@ var functions = template.FuncMap{
 	"tone":    func(status string) string { return tones[status] },
 	"wait":    report.FormatWait,
 	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounds down, so 99.9% is not shown as 100%
-	"meter":   func(sold, held, free int) meter { return meter{sold, held, max(sold+held+free, 1)} },
+	"meter":   func(sold, held, available int) meter { return meter{sold, held, max(sold+held+available, 1)} },
 	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },
 }
 

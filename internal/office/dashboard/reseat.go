@@ -16,50 +16,50 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// The page on which staff move tickets: they tick the tickets, mark as many free seats on the map, and see a review.
+// The page on which staff reseat tickets: they tick the tickets, mark as many available seats on the map, and see a review.
 
 // reseatPage is the data of reseat.html.
 type reseatPage struct {
 	orderView
 	Map      *seatMap
-	Movable  []movableTicket
-	Standing []string // sections with free places
+	Eligible []eligibleTicket
+	Standing []string // sections with free tickets
 	Problem  string
 }
 
-type movableTicket struct {
+type eligibleTicket struct {
 	ordersummary.Ticket
 	Chosen bool
 }
 
 // ticketsThatAllow lists tickets for a form. Only those that the request has ticked are chosen.
-func (req *request) ticketsThatAllow(o orderView, action holdfast.TicketActions) (all []movableTicket) {
+func (req *request) ticketsThatAllow(o orderView, action holdfast.TicketActions) (all []eligibleTicket) {
 	for _, t := range o.Summary.Tickets {
 		if o.Allows(t.Ticket, action, time.Time{}) {
-			all = append(all, movableTicket{t, slices.Contains(req.PostForm["ticket"], strconv.Itoa(int(t.Number)))})
+			all = append(all, eligibleTicket{t, slices.Contains(req.PostForm["ticket"], strconv.Itoa(int(t.Number)))})
 		}
 	}
 	return all
 }
 
 // renderReseatReview shows which ticket would get which seat.
-func (req *request) renderReseatReview(move *organizer.ReseatRequest) error {
+func (req *request) renderReseatReview(reseat *organizer.ReseatRequest) error {
 	o, err := req.order()
 	if err != nil {
 		return err
 	}
-	type seatMove struct {
+	type seatChange struct {
 		ordersummary.Ticket
 		To string
 	}
 	page := struct {
 		orderView
-		Moves []seatMove
-		Form  url.Values
+		Reseats []seatChange
+		Form    url.Values
 	}{orderView: req.orderView(o), Form: req.fields("ticket", "seat", "standing", "block")}
 	for _, t := range page.Summary.Tickets {
-		if at := slices.Index(move.Tickets, strconv.Itoa(int(t.Number))); at >= 0 {
-			page.Moves = append(page.Moves, seatMove{t, move.To[at]})
+		if at := slices.Index(reseat.Tickets, strconv.Itoa(int(t.Number))); at >= 0 {
+			page.Reseats = append(page.Reseats, seatChange{t, reseat.To[at]})
 		}
 	}
 	return req.render("reseatreview", page)
@@ -82,10 +82,10 @@ func (req *request) renderReseat(refused error) error {
 	if refused != nil {
 		page.Problem = req.saleProblem(refused)
 	}
-	page.Movable = req.ticketsThatAllow(page.orderView, holdfast.StaffMayReseat)
+	page.Eligible = req.ticketsThatAllow(page.orderView, holdfast.StaffMayReseat)
 	page.Standing = standingSections(e, seats)
-	if req.FormValue("part") == "" && len(page.Movable) > 0 {
-		err := req.draw(&e.Spec, func() { req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat))) })
+	if req.FormValue("part") == "" && len(page.Eligible) > 0 {
+		err := req.draw(&e.Spec, func() { req.Form.Set("part", strconv.Itoa(partWith(e, page.Eligible[0].Seat))) })
 		if err != nil {
 			return err
 		}
@@ -107,16 +107,16 @@ func (req *request) renderReseat(refused error) error {
 	return req.renderStatus(http.StatusOK, "reseat", page)
 }
 
-// standingSections names the sections without seats that have a free place. Whether its days have room depends on the tickets
+// standingSections names the sections without seats that have an available place. Whether its days have room depends on the tickets
 // that move, so that is left to the shard.
 func standingSections(e *view.Event, states []holdfast.SeatState) (names []string) {
 	for i, s := range e.Spec.Sections {
 		section := holdfast.SectionIndex(i)
-		if !s.General() || e.Spec.IsExtra(section) {
+		if !s.General() || e.Spec.IsAddOn(section) {
 			continue
 		}
 		first, exists := e.Layout.Unit(eventspec.SeatLocation{Section: section})
-		if exists && int(first)+int(s.Capacity) <= len(states) && slices.Contains(states[first:][:s.Capacity], holdfast.Free) {
+		if exists && int(first)+int(s.Capacity) <= len(states) && slices.Contains(states[first:][:s.Capacity], holdfast.Available) {
 			names = append(names, s.Name)
 		}
 	}
@@ -125,31 +125,31 @@ func standingSections(e *view.Event, states []holdfast.SeatState) (names []strin
 
 func (d *Dashboard) reseat(req *request) error {
 	marked, err := req.markedSeats(req.Event.Layout)
-	move := organizer.ReseatRequest{
+	reseat := organizer.ReseatRequest{
 		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: req.PathValue("order"), IdempotencyKey: req.formKey()},
 		Tickets:     req.PostForm["ticket"],
 		Block:       req.PostFormValue("block") != "",
 	}
 	for _, seat := range marked {
-		move.To = append(move.To, req.Event.Layout.Label(seat))
+		reseat.To = append(reseat.To, req.Event.Layout.Label(seat))
 	}
-	for section := req.PostFormValue("standing"); section != "" && len(move.To) < len(move.Tickets); {
-		move.To = append(move.To, section)
+	for section := req.PostFormValue("standing"); section != "" && len(reseat.To) < len(reseat.Tickets); {
+		reseat.To = append(reseat.To, section)
 	}
 	switch {
 	case err != nil:
-	case len(move.Tickets) == 0:
-		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was moved")
-	case len(move.To) != len(move.Tickets):
-		err = apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was moved",
-			len(move.Tickets), len(move.To))
+	case len(reseat.Tickets) == 0:
+		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
+	case len(reseat.To) != len(reseat.Tickets):
+		err = apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was changed",
+			len(reseat.Tickets), len(reseat.To))
 	case req.PostFormValue("reviewed") == "":
-		return req.renderReseatReview(&move)
+		return req.renderReseatReview(&reseat)
 	default:
-		err = call(req, organizer.Reseat, move)
+		err = call(req, organizer.Reseat, reseat)
 	}
 	if err != nil {
 		return req.renderReseat(err)
 	}
-	return req.redirectWithSuccess("/orders/"+move.Order, "The tickets were moved.")
+	return req.redirectWithSuccess("/orders/"+reseat.Order, "The tickets were reseated.")
 }

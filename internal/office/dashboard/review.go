@@ -30,7 +30,7 @@ func (d *Dashboard) groupPage(req *request) (err error) {
 	page := &groupPage{}
 	page.Inputs = []*settingsInput{{Name: "appeal", Label: "How buyers can appeal", Control: "letter",
 		Hint: "It goes into their email. Give an address and a deadline."}}
-	if contact := req.Event.Spec.Details.Contact.Mail; contact != "" {
+	if contact := req.Event.Spec.Details.Contact.Email; contact != "" {
 		page.fill(url.Values{"appeal": {"Write to " + contact + " within 7 days, with your order number."}})
 	}
 	ref := organizer.GroupRef{EventRef: req.eventRef(), Group: req.PathValue("group")}

@@ -19,7 +19,7 @@ import (
 type seatMap struct {
 	drawing // its Box, shapes and labels
 	Rows    []mapRow
-	// Parts names the parts of a hall that is too large for one map. Their links set the query parameter "part".
+	// Parts names the parts of a seating plan that is too large for one map. Their links set the query parameter "part".
 	Parts []string
 	Part  int
 	Date  string // if set, the links also set the query parameter "date"
@@ -48,13 +48,13 @@ type mapSeat struct {
 // mapSeatsMax is how many seats one map has, unless a single row has more.
 const mapSeatsMax = 3000
 
-// hallRow is a row with its section.
-type hallRow struct {
+// seatingPlanRow is a row with its section.
+type seatingPlanRow struct {
 	section *floorplan.Section
 	*floorplan.Row
 }
 
-// newSeatMap draws the hall, or the part that the request names. It has no Rows if the hall has only standing room.
+// newSeatMap draws the seating plan, or the part that the request names. It has no Rows if the seating plan has only standing room.
 func (req *request) newSeatMap(
 	spec *eventspec.Spec, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook,
 ) (*seatMap, error) {
@@ -63,7 +63,7 @@ func (req *request) newSeatMap(
 		return nil, err
 	}
 	m := &seatMap{}
-	parts := splitHall(hallRows(plan))
+	parts := splitSeatingPlan(seatingPlanRows(plan))
 	if len(parts) == 0 {
 		return m, nil
 	}
@@ -83,7 +83,7 @@ func (req *request) newSeatMap(
 		m.addShapes(plan)
 	}
 	for len(rows) > 0 {
-		n := slices.IndexFunc(rows, func(r hallRow) bool { return r.section != rows[0].section })
+		n := slices.IndexFunc(rows, func(r seatingPlanRow) bool { return r.section != rows[0].section })
 		if n < 0 {
 			n = len(rows)
 		}
@@ -94,7 +94,7 @@ func (req *request) newSeatMap(
 	return m, nil
 }
 
-func (m *seatMap) addSection(rows []hallRow, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook) {
+func (m *seatMap) addSection(rows []seatingPlanRow, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook) {
 	var box image.Rectangle
 	for _, row := range rows {
 		out := mapRow{Section: row.section.Name, Label: label{Text: row.Label, Point: beforeRow(row.At)}}
@@ -118,18 +118,18 @@ func beforeRow(points []image.Point) image.Point {
 	return points[0].Sub(step.Mul(seatWidth).Div(int(math.Hypot(float64(step.X), float64(step.Y)))))
 }
 
-// hallRows returns the rows of all sections.
-func hallRows(plan *floorplan.Plan) (rows []hallRow) {
+// seatingPlanRows returns the rows of all sections.
+func seatingPlanRows(plan *floorplan.Plan) (rows []seatingPlanRow) {
 	for i := range plan.Sections {
 		for j := range plan.Sections[i].Rows {
-			rows = append(rows, hallRow{&plan.Sections[i], &plan.Sections[i].Rows[j]})
+			rows = append(rows, seatingPlanRow{&plan.Sections[i], &plan.Sections[i].Rows[j]})
 		}
 	}
 	return rows
 }
 
-// splitHall returns all rows as one part if they fit on one map. Otherwise each section has one part or more.
-func splitHall(rows []hallRow) (parts [][]hallRow) {
+// splitSeatingPlan returns all rows as one part if they fit on one map. Otherwise each section has one part or more.
+func splitSeatingPlan(rows []seatingPlanRow) (parts [][]seatingPlanRow) {
 	total := 0
 	inPart := 0
 	for _, row := range rows {
@@ -148,8 +148,8 @@ func splitHall(rows []hallRow) (parts [][]hallRow) {
 
 // partWith returns the number of the part of the map that has a seat, or 0.
 func partWith(e *view.Event, seat holdfast.SeatIndex) int {
-	return max(0, slices.IndexFunc(splitHall(hallRows(floorplan.New(&e.Spec, e.Layout))), func(part []hallRow) bool {
-		return slices.ContainsFunc(part, func(row hallRow) bool { return slices.Contains(row.Indexes, seat) })
+	return max(0, slices.IndexFunc(splitSeatingPlan(seatingPlanRows(floorplan.New(&e.Spec, e.Layout))), func(part []seatingPlanRow) bool {
+		return slices.ContainsFunc(part, func(row seatingPlanRow) bool { return slices.Contains(row.Indexes, seat) })
 	}))
 }
 
@@ -159,7 +159,7 @@ func (req *request) markedSeats(layout *eventspec.Layout) (seats []holdfast.Seat
 	for _, text := range req.PostForm["seat"] {
 		n, err := strconv.ParseUint(text, 10, 31)
 		if _, exists := layout.SeatLocation(holdfast.SeatIndex(n)); err != nil || !exists {
-			return nil, apierror.Invalid("seat", "the hall has no such seat; nothing was changed")
+			return nil, apierror.Invalid("seat", "the seating plan has no such seat; nothing was changed")
 		}
 		seats = append(seats, holdfast.SeatIndex(n))
 	}

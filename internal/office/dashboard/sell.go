@@ -28,7 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 )
 
-// The box office's page. Its basket is a staff hold, whose id is in the form and in the address, so the seats are safe
+// The box office's page. Its basket is a staff hold, whose id is in the form and in the URL, so the seats are safe
 // while the customer pays, and a repeated form sells the same hold. The page is one form; sell.js posts it after each
 // change, and gets back only the basket.
 
@@ -75,8 +75,8 @@ func (req *request) sellQuery() url.Values {
 	return query
 }
 
-// hallDocument serves what the shop's map draws. The shop does not serve it for every event that staff can sell.
-func (d *Dashboard) hallDocument(req *request) error {
+// seatingPlanDocument serves what the shop's map draws. The shop does not serve it for every event that staff can sell.
+func (d *Dashboard) seatingPlanDocument(req *request) error {
 	var g *eventcache.Geometry
 	if err := req.draw(&req.Event.Spec, func() { g = eventcache.NewGeometry(*req.Event, time.Now().UnixMilli()) }); err != nil {
 		return err
@@ -120,7 +120,7 @@ func (req *request) renderSell(refused error) (err error) {
 // saleProblem says in the cashier's terms why a change of the basket or a sale was refused.
 func (req *request) saleProblem(err error) string {
 	if r, ok := errors.AsType[*holdfast.Refusal](err); ok && len(r.Unavailable) > 0 && r.Reason == "" {
-		return "No longer free: " + req.Event.Layout.Labels(r.Unavailable) + "."
+		return "No longer available: " + req.Event.Layout.Labels(r.Unavailable) + "."
 	}
 	const moneyBack = " If you have taken money for it, give it back"
 	switch {
@@ -130,11 +130,11 @@ func (req *request) saleProblem(err error) string {
 		return "This basket is sold already, perhaps by a colleague: look under Orders." + moneyBack + "."
 	}
 	e := *req.explain(err)
-	e.Field = map[string]string{"name": "name", "mail": "mail address"}[e.Field]
+	e.Field = map[string]string{"name": "name", "email": "email address"}[e.Field]
 	return sentence(&e)
 }
 
-// seatLooks returns how a map shows each seat to staff who may take any free one.
+// seatLooks returns how a map shows each seat to staff who may take any available one.
 func (req *request) seatLooks(states []holdfast.SeatState) func(holdfast.SeatIndex) seatLook {
 	e := req.Event
 	allocations := e.Layout.Allocations(&e.Spec)
@@ -145,12 +145,12 @@ func (req *request) seatLooks(states []holdfast.SeatState) func(holdfast.SeatInd
 			look.Class = "kept"
 			look.Note = look.Note + ", " + e.Spec.Allocations[a-1].Name
 		}
-		look.Disabled = int(seat) < len(states) && states[seat] != holdfast.Free
+		look.Disabled = int(seat) < len(states) && states[seat] != holdfast.Available
 		return look
 	}
 }
 
-// seatStates returns one letter for each unit, for countermap.js: in the basket (x), free (.), free in an allocation (a),
+// seatStates returns one letter for each unit, for countermap.js: in the basket (x), available (.), available in an allocation (a),
 // in another hold (h) or taken (-). own has the seats in the basket.
 func (req *request) seatStates(states []holdfast.SeatState, own []holdfast.SeatIndex) string {
 	look := req.seatLooks(states)
@@ -161,7 +161,7 @@ func (req *request) seatStates(states []holdfast.SeatState, own []holdfast.SeatI
 			letters[seat] = 'x'
 		case state == holdfast.Held, state == holdfast.Paying:
 			letters[seat] = 'h'
-		case state != holdfast.Free:
+		case state != holdfast.Available:
 		case look(seat).Class == "kept":
 			letters[seat] = 'a'
 		default:
@@ -181,7 +181,7 @@ type pricedTier struct {
 // PricedTiers lists the tiers of tickets.
 func (req *request) PricedTiers() (all []pricedTier) {
 	for i, t := range req.Event.Spec.Tiers {
-		if !t.Extra && !t.Removed {
+		if !t.AddOn && !t.Removed {
 			all = append(all, pricedTier{i, t.Name, req.Event.FullPrice(holdfast.TierIndex(i), 0)})
 		}
 	}
@@ -202,16 +202,16 @@ func (req *request) HasRows() bool {
 // OnlyBasket reports whether sell.js has sent the request, which keeps its map.
 func (req *request) OnlyBasket() bool { return req.Header.Get("Holdfast-Part") == "basket" }
 
-// An offer is one way to add tickets without the map.
-type offer struct {
+// A sellOption is one way to add tickets without the map.
+type sellOption struct {
 	Text, Price string // Price is that of a single ticket, or empty
 	choose      func(count int) organizer.Selection
 }
 
-// Offers lists the best seats, overall and by tier and section, the general-admission sections, and wheelchair spaces.
-func (req *request) Offers() []offer {
+// SellOptions lists the best seats, overall and by tier and section, the general-admission sections, and wheelchair spaces.
+func (req *request) SellOptions() []sellOption {
 	e := req.Event
-	var best, tiers, general, sections []offer
+	var best, tiers, general, sections []sellOption
 	price := func(tier holdfast.TierIndex) string {
 		return locale.English.Money(e.FullPrice(tier, 0))
 	}
@@ -223,48 +223,48 @@ func (req *request) Offers() []offer {
 	}
 	for i, t := range e.Spec.Tiers {
 		if seated[holdfast.TierIndex(i)] && len(seated) > 1 {
-			tiers = append(tiers, offer{"Best in " + t.Name, price(holdfast.TierIndex(i)),
+			tiers = append(tiers, sellOption{"Best in " + t.Name, price(holdfast.TierIndex(i)),
 				func(n int) organizer.Selection { return organizer.Selection{Best: n, Tier: t.Name} }})
 		}
 	}
 	for i, s := range e.Spec.Sections {
 		switch {
-		case e.Spec.IsExtra(holdfast.SectionIndex(i)), e.Sections[i] == holdfast.Counts{}:
+		case e.Spec.IsAddOn(holdfast.SectionIndex(i)), e.Sections[i] == holdfast.Counts{}:
 		case s.General():
-			general = append(general, offer{s.Name, price(s.Tier.Index()),
+			general = append(general, sellOption{s.Name, price(s.Tier.Index()),
 				func(n int) organizer.Selection { return organizer.Selection{General: n, Section: s.Name} }})
 		default:
-			sections = append(sections, offer{"Best in section " + s.Name, "",
+			sections = append(sections, sellOption{"Best in section " + s.Name, "",
 				func(n int) organizer.Selection { return organizer.Selection{Best: n, Section: s.Name} }})
 		}
 	}
 	if len(sections) > 0 {
-		best = []offer{{"Best seats", "", func(n int) organizer.Selection { return organizer.Selection{Best: n} }}}
-		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], offer{"Best seats, even apart", "",
+		best = []sellOption{{"Best seats", "", func(n int) organizer.Selection { return organizer.Selection{Best: n} }}}
+		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], sellOption{"Best seats, even apart", "",
 			func(n int) organizer.Selection { return organizer.Selection{Best: n, AllowApart: true} }})
 	}
 	if e.Spec.Accessible.Allocation != holdfast.Public {
-		general = append(general, offer{"Wheelchair space with companions", "",
+		general = append(general, sellOption{"Wheelchair space with companions", "",
 			func(n int) organizer.Selection { return organizer.Selection{Wheelchair: n} }})
 	}
 	return slices.Concat(best, tiers, general, sections)
 }
 
-// An extra is an add-on with its count in the basket.
-type extra struct {
+// An addOn is an add-on with its count in the basket.
+type addOn struct {
 	Name, Field string
 	Count, Max  int
 }
 
-// Extras lists the event's add-ons for a basket.
-func (req *request) Extras(h holdfast.Hold) (all []extra) {
+// AddOns lists the event's add-ons for a basket.
+func (req *request) AddOns(h holdfast.Hold) (all []addOn) {
 	e := req.Event
-	for _, section := range e.Spec.Extras() {
+	for _, section := range e.Spec.AddOns() {
 		tier := e.Spec.Sections[section].Tier.Index()
-		x := extra{Name: e.Spec.Sections[section].Name, Field: fmt.Sprint("extra.", section),
+		x := addOn{Name: e.Spec.Sections[section].Name, Field: fmt.Sprint("add-on.", section),
 			Max: int(e.Spec.Tiers[tier].PerOrderMax)}
 		for _, t := range h.Tickets {
-			if t.Extra && t.Tier == tier {
+			if t.AddOn && t.Tier == tier {
 				x.Count++
 			}
 		}
@@ -305,7 +305,7 @@ func (d *Dashboard) changeBasket(req *request) error {
 	var basket organizer.Hold
 	switch {
 	case err != nil:
-	case len(change.Places)+change.Best+change.General+change.Wheelchair > 0:
+	case len(change.SeatIndexes)+change.Best+change.General+change.Wheelchair > 0:
 		basket, err = organizer.HoldAtBoxOffice.Call(req.Context(), req.caller(), change)
 	case !h.ID.IsZero():
 		var release organizer.ReleaseRequest
@@ -352,24 +352,24 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		}
 	}
 	if req.PostFormValue("do") == "add" {
-		offers := req.Offers()
-		at := slices.IndexFunc(offers, func(o offer) bool { return o.Text == req.PostFormValue("offer") })
+		options := req.SellOptions()
+		at := slices.IndexFunc(options, func(o sellOption) bool { return o.Text == req.PostFormValue("option") })
 		count, _ := strconv.Atoi(req.PostFormValue("count"))
 		if at < 0 {
-			return change, apierror.Invalid("offer", "the event has changed: load the page again")
+			return change, apierror.Invalid("option", "the event has changed: load the page again")
 		} else if count < 1 || count > holdfast.UnitsPerHoldMax {
 			return change, apierror.Invalid("count", "an order has 1 to %d tickets; sell a larger group in parts, "+
 				"which get the rows behind each other", holdfast.UnitsPerHoldMax)
 		}
-		change.Selection = offers[at].choose(count)
+		change.Selection = options[at].choose(count)
 		change.Allocation = req.PostFormValue("from")
 		change.PriceTypes = append(change.PriceTypes, slices.Repeat([]string{req.PostFormValue("type")}, count)...)
 	}
-	change.Places = seats
-	change.Extras = map[string]int{}
-	for _, x := range req.Extras(*h) {
+	change.SeatIndexes = seats
+	change.AddOns = map[string]int{}
+	for _, x := range req.AddOns(*h) {
 		if count, err := strconv.Atoi(req.PostFormValue(x.Field)); err == nil && count != x.Count {
-			change.Extras[x.Name] = count
+			change.AddOns[x.Name] = count
 		}
 	}
 	return change, nil
@@ -392,7 +392,7 @@ func (d *Dashboard) completeSale(req *request) error {
 		TotalMinor:    &total,
 		Reference:     req.PostFormValue("reference"),
 		Name:          req.PostFormValue("name"),
-		Mail:          req.PostFormValue("mail"),
+		Email:         req.PostFormValue("email"),
 		SkipQuestions: req.PostFormValue("skip") != "",
 		WithoutFees:   req.WithoutFees(),
 		Billing: &organizer.Billing{
@@ -477,12 +477,12 @@ func (req *request) CashierName(author string) string {
 // Sells reports whether the user may sell tickets, and settle invoices.
 func (req *request) Sells() bool { return slices.Contains(organizer.SeatManagers, req.User.Role) }
 
-// SeesTakings reports whether the user may see the cashiers' totals.
-func (req *request) SeesTakings() bool {
-	return slices.Contains(organizer.TakingsReaders, req.User.Role)
+// SeesCashReport reports whether the user may see the cash report.
+func (req *request) SeesCashReport() bool {
+	return slices.Contains(organizer.CashReportReaders, req.User.Role)
 }
 
-// cashierDay is one cashier's table on the page of the takings.
+// cashierDay is one cashier's table on the page of the cash report.
 type cashierDay struct {
 	Name   string
 	Totals []cashierTotal
@@ -494,15 +494,15 @@ type cashierTotal struct {
 	Sold, Collected, Corrected, PaidOut, Net holdfast.Money
 }
 
-func (d *Dashboard) takingsPage(req *request) error {
+func (d *Dashboard) cashReportPage(req *request) error {
 	today := timezone.In(time.Now().UnixMilli(), req.Event.Spec.TimeZone.Name).Format(time.DateOnly)
-	takings, err := organizer.GetTakings.Call(req.Context(), req.caller(),
-		organizer.TakingsRequest{Day: cmp.Or(req.FormValue("day"), today)})
+	cashReport, err := organizer.GetCashReport.Call(req.Context(), req.caller(),
+		organizer.CashReportRequest{Day: cmp.Or(req.FormValue("day"), today)})
 	if err != nil {
 		return err
 	}
-	cashiers := []cashierDay{{Name: req.User.Mail}} // the user's own table comes first
-	for _, t := range takings.Totals {
+	cashiers := []cashierDay{{Name: req.User.Email}} // the user's own table comes first
+	for _, t := range cashReport.Totals {
 		name := cmp.Or(req.CashierName(t.Cashier), "Others")
 		at := slices.IndexFunc(cashiers, func(c cashierDay) bool { return c.Name == name })
 		if at < 0 {
@@ -513,7 +513,7 @@ func (d *Dashboard) takingsPage(req *request) error {
 		cashiers[at].Totals = append(cashiers[at].Totals, cashierTotal{req.PaidBy(t.By), t.Orders, t.Tickets,
 			money(t.SoldMinor), money(t.CollectedMinor), money(t.CorrectedMinor), money(t.RefundedMinor), money(t.NetMinor())})
 	}
-	return req.render("takings", map[string]any{"Day": takings.Day, "Cashiers": cashiers})
+	return req.render("cashreport", map[string]any{"Day": cashReport.Day, "Cashiers": cashiers})
 }
 
 // HasEntered reports whether a ticket of the order that is not refunded has entered.

@@ -27,22 +27,22 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	s.as(holdfast.RoleSupport).get(gala + "/sell").want(403)
 	b := s.as(holdfast.RoleBoxOffice)
 	b.get(gala+"/sell").want(200, "Best seats", "Floor, €26.00", `data-seats="..........aa.............`)
-	b.get(gala+"/sell/hall.json").want(200, `"name":"Stalls"`, `"price_minor":2600`)
+	b.get(gala+"/sell/seating-plan.json").want(200, `"name":"Stalls"`, `"price_minor":2600`)
 	b.get("/dashboard/static/shop/map.js").want(200, "newMap")
 
-	// A seat of the public, one of the press, and a standing place for a child.
+	// A seat of the public, one of the press, and a standing ticket for a child.
 	hold := b.post(gala+"/sell", "key", "1", "seat", "0", "seat", "10").want(200, "€51.00").find(holdField)
 	b.post(gala+"/sell", "hold", hold, "seat", "0", "seat", "10", "type.0", "adult", "type.10", "adult",
-		"do", "add", "count", "1", "offer", "Floor", "type", "child").want(200, "€61.00")
-	b.post(gala+"/sell", "key", "2", "seat", "0").want(409, "No longer free: Stalls, row A, seat 1")
+		"do", "add", "count", "1", "option", "Floor", "type", "child").want(200, "€61.00")
+	b.post(gala+"/sell", "key", "2", "seat", "0").want(409, "No longer available: Stalls, row A, seat 1")
 
-	sale := []string{"hold", hold, "by", "cash", "name", "Ann Müller", "mail", "ann@example.org"}
+	sale := []string{"hold", hold, "by", "cash", "name", "Ann Müller", "email", "ann@example.org"}
 	b.post(gala+"/sell/complete", append(sale, "total", "5100")...).want(400, "cost 61.00 EUR now", "Ann Müller")
 	b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "50")...).want(400, "not less than the total")
 	order := ""
 	for range 2 {
 		order = b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "70,50")...).
-			want(200, "change €9.50", "by mail").find(`/orders/(ord_\w+)/tickets.pdf`)
+			want(200, "change €9.50", "by email").find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
 	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409, "sold already", "give it back")
 	if e := s.current(); e.Orders != 1 || e.Total.Sold != 3 {
@@ -56,23 +56,23 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	b.get(path).want(200, "Ann Müller", "Cash · sold by")
 	b.post(path+"/refund/preview", "ticket", "2").want(200, "Pay €25.00 out in cash")
 	b.post(path+"/refund", "ticket", "2").want(200, "Refund 1: Cash")
-	takings := "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
-	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€0.00<td>€0.00<td>€25.00<td><b>€36.00")
-	b.get(gala+"/sell/takings?day=2001-01-01").want(200, "No sales").lacks("€")
+	cashReport := "/sell/cash-report?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
+	b.get(gala+cashReport).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€0.00<td>€0.00<td>€25.00<td><b>€36.00")
+	b.get(gala+"/sell/cash-report?day=2001-01-01").want(200, "No sales").lacks("€")
 	b.get(gala+"/reports").want(200, "Taken in cash<td>", "<td>Cash<td>2<td>€36.00")
 
-	// Another organization's takings are its own.
+	// Another organization's cash report is its own.
 	rival := s.current().Spec
 	rival.Name = "rival"
 	rival.Organization = "rival"
 	s.cluster.LoadEvent(rival)
-	s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner}).
-		get("/dashboard/events/rival"+takings).want(200, "No sales").lacks("€")
+	s.signIn(holdfast.User{Organization: "rival", Email: "eve@example.org", Role: holdfast.RoleOwner}).
+		get("/dashboard/events/rival"+cashReport).want(200, "No sales").lacks("€")
 }
 
-func TestCashierSellsExtrasAndAsksQuestions(t *testing.T) {
+func TestCashierSellsAddOnsAndAsksQuestions(t *testing.T) {
 	s := newSite(t, func(spec *eventspec.Spec) {
-		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: "parking", PriceMinor: 6_00, Extra: true, PerOrderMax: 2})
+		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: "parking", PriceMinor: 6_00, AddOn: true, PerOrderMax: 2})
 		spec.Sections = append(spec.Sections, eventspec.Section{
 			Name:     "parking",
 			Tier:     eventspec.TierOf(1),
@@ -92,14 +92,14 @@ func TestCashierSellsExtrasAndAsksQuestions(t *testing.T) {
 	})
 	b := s.as(holdfast.RoleBoxOffice)
 	hold := b.post(gala+"/sell", "seat", "0", "seat", "1").
-		want(200, `name="extra.1" type="number" min="0" max="2" value="0"`, "House rules", "<option>beans").
+		want(200, `name="add-on.1" type="number" min="0" max="2" value="0"`, "House rules", "<option>beans").
 		find(holdField)
 	basket := []string{"hold", hold, "seat", "0", "seat", "1"}
-	b.post(gala+"/sell", append(basket, "extra.1", "3")...).want(400, "0 to 2").lacks("€68.00")
-	page := b.post(gala+"/sell", append(basket, "extra.1", "2")...).want(200, "€62.00", `max="2" value="2"`)
+	b.post(gala+"/sell", append(basket, "add-on.1", "3")...).want(400, "0 to 2").lacks("€68.00")
+	page := b.post(gala+"/sell", append(basket, "add-on.1", "2")...).want(200, "€62.00", `max="2" value="2"`)
 	meals := regexp.MustCompile(`<select name="([^"]*meal[^"]*)"`).FindAllStringSubmatch(page.text, -1)
 	if len(meals) != 2 {
-		t.Fatalf("two seats and two extras have %d questions about the meal", len(meals))
+		t.Fatalf("two seats and two add-ons have %d questions about the meal", len(meals))
 	}
 	sale := []string{"hold", hold, "by", "card", "total", "6200", meals[0][1], "fish", meals[1][1], "beans"}
 	b.post(gala+"/sell/complete", sale...).want(400, "ules: an answer is missing", "<option selected>beans")
@@ -107,14 +107,14 @@ func TestCashierSellsExtrasAndAsksQuestions(t *testing.T) {
 	b.get(gala+"/reports/orders.csv").want(200, "seat 1, 2; 2 × parking", "fish; beans,yes")
 
 	hold = b.post(gala+"/sell", "seat", "2").find(holdField)
-	b.post(gala+"/sell", "hold", hold, "seat", "2", "extra.1", "2").want(409).lacks("€37.00") // one is left
+	b.post(gala+"/sell", "hold", hold, "seat", "2", "add-on.1", "2").want(409).lacks("€37.00") // one is left
 	b.post(gala+"/sell/complete", "hold", hold, "by", "cash", "total", "2500", "skip", "on").want(200, "Last sale")
 }
 
-func TestEmptiedBasketFreesItsSeats(t *testing.T) {
+func TestEmptiedBasketReleasesItsSeats(t *testing.T) {
 	s := newSite(t)
 	b := s.as(holdfast.RoleOwner)
-	hold := b.post(gala+"/sell", "do", "add", "count", "2", "offer", "Best seats").want(200, "€50.00").find(holdField)
+	hold := b.post(gala+"/sell", "do", "add", "count", "2", "option", "Best seats").want(200, "€50.00").find(holdField)
 	b.post(gala+"/sell", "hold", hold, "seat", "4", "seat", "5", "remove", "4").want(200, "€25.00").lacks("€50.00")
 	b.post(gala+"/sell", "hold", hold, "seat", "5", "do", "clear").want(200).lacks(`name="hold"`)
 	if held := s.current().Total.Held; held != 0 {
@@ -172,8 +172,8 @@ func TestCashierLeavesOutFeesAndWritesAnInvoice(t *testing.T) {
 	}
 }
 
-// Money that staff pay out counts in the way that they name, or else in the way in which it came.
-func TestPayoutsCountInTheirOwnWay(t *testing.T) {
+// Money that staff pay out counts under the payment method that they name, or else under the original one.
+func TestPayoutsCountUnderTheirOwnMethod(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	b := s.as(holdfast.RoleBoxOffice)
@@ -187,16 +187,16 @@ func TestPayoutsCountInTheirOwnWay(t *testing.T) {
 	b.post(invoice+"/invoice", "by", "cash").want(200, "the invoice is paid")
 	b.post(invoice+"/refund/preview", "ticket", "1").want(200, "Pay €25.00 out in cash")
 	b.post(invoice+"/refund", "ticket", "1").want(200, "Refund 1: ")
-	takings := gala + "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
-	b.get(takings).want(200, "<td>Cash<td>1<td>1<td>€25.00<td>€50.00<td>€0.00<td>€25.00<td><b>€50.00")
+	cashReport := gala + "/sell/cash-report?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
+	b.get(cashReport).want(200, "<td>Cash<td>1<td>1<td>€25.00<td>€50.00<td>€0.00<td>€25.00<td><b>€50.00")
 
 	s.as(holdfast.RoleOwner).post(gala+"/date/cancel", "confirm", "gala").want(200)
 	if form := b.get(cash).want(200).find(`(?s)class="card pay-out"(.*?)</form>`); !strings.Contains(form, `value="transfer"`) {
-		t.Errorf("the form does not ask for the way:\n%s", form)
+		t.Errorf("the form does not ask for the payment method:\n%s", form)
 	}
 	b.post(cash+"/pay-out", "refund", "1", "by", "transfer").want(200, "Refund 1: ")
 	b.post(invoice+"/pay-out", "refund", "2", "by", "cash", "reference", "till 1").want(200, "Refund 2: Cash")
-	b.get(takings).want(200, "<td>€50.00<td>€0.00<td>€50.00<td><b>€25.00",
+	b.get(cashReport).want(200, "<td>€50.00<td>€0.00<td>€50.00<td><b>€25.00",
 		"<td>Transfer<td>0<td>0<td>€0.00<td>€0.00<td>€0.00<td>€25.00")
 }
 
@@ -238,7 +238,7 @@ func TestARefundSaysThatTheWaitlistGetsTheSeats(t *testing.T) {
 	b := s.as(holdfast.RoleBoxOffice)
 	b.post(preview, "ticket", "1", "resell", "on").want(200).lacks("waitlist")
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}},
-		WithoutEntry: true, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+		WithoutQueueEntry: true, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 		Offer: holdfast.NewOfferID(s.event.ID, time.Now(), [6]byte{1}), Person: []byte("ann")}))
 	b.post(preview, "ticket", "1", "resell", "on").want(200, "People are on the waitlist")
 }

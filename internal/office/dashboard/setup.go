@@ -14,7 +14,7 @@ import (
 // SetupPath returns the secret path of the page.
 func SetupPath(s *staff.Setup) string { return Path + "/setup/" + s.Link() }
 
-type setupForm struct{ Organization, Mail string }
+type setupForm struct{ Organization, Email string }
 
 func (d *Dashboard) setupPage(req *request) error {
 	if err := d.Setup.Check(req.Context(), req.PathValue("link")); err != nil {
@@ -29,11 +29,11 @@ func (d *Dashboard) setUp(req *request) error {
 	if err := d.Setup.Check(ctx, link); err != nil {
 		return req.signInFailed(err)
 	}
-	form := setupForm{Organization: req.PostFormValue("organization"), Mail: req.PostFormValue("mail")}
-	to, err := email.Parse(form.Mail)
+	form := setupForm{Organization: req.PostFormValue("organization"), Email: req.PostFormValue("email")}
+	to, err := email.Parse(form.Email)
 	owner := holdfast.User{
 		Organization: eventform.ShortName(form.Organization),
-		Mail:         to.String(),
+		Email:        to.String(),
 		Role:         holdfast.RoleOwner,
 	}
 	if err == nil && owner.Organization == "" {

@@ -9,16 +9,16 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// signInForm is the template data for the sign-in page. Users sign in with a mailed code, through an external sign-in
+// signInForm is the template data for the sign-in page. Users sign in with an emailed code, through an external sign-in
 // provider, or with a link printed by "holdfast user link". The sign-in forms have no CSRF token, because the token is
 // derived from a session, which does not exist yet. The frontend checks the request's origin instead.
 type signInForm struct {
-	ByMail, ByProvider bool
-	State              string // token that is sent back with the mailed code; empty means no code was mailed yet
+	ByEmail, ByProvider bool
+	State               string // token that is sent back with the emailed code; empty means no code was emailed yet
 }
 
 func (req *request) signInPage(status int, form signInForm) error {
-	form.ByMail = req.d.Staff.Mail != nil
+	form.ByEmail = req.d.Staff.Email != nil
 	form.ByProvider = req.d.Staff.Provider != nil
 	return req.renderStatus(status, "signin", form)
 }
@@ -30,14 +30,14 @@ func (req *request) signInFailed(err error) error {
 	return req.signInPage(e.Status, signInForm{State: req.PostFormValue("state")})
 }
 
-func (d *Dashboard) mailCode(req *request) error {
-	var sent staff.MailResponse
-	to, err := email.Parse(req.PostFormValue("mail"))
+func (d *Dashboard) emailCode(req *request) error {
+	var sent staff.EmailResponse
+	to, err := email.Parse(req.PostFormValue("email"))
 	if err == nil {
-		err = d.LimitMails(req.Request, to)
+		err = d.LimitEmails(req.Request, to)
 	}
 	if err == nil {
-		sent, err = d.Staff.BeginMail(req.Context(), &staff.MailRequest{Mail: to.String()})
+		sent, err = d.Staff.BeginEmail(req.Context(), &staff.EmailRequest{Email: to.String()})
 	}
 	if err != nil {
 		return req.signInFailed(err)
@@ -47,17 +47,17 @@ func (d *Dashboard) mailCode(req *request) error {
 
 func (d *Dashboard) checkCode(req *request) error {
 	proof := staff.CodeRequest{State: req.PostFormValue("state"), Code: req.PostFormValue("code")}
-	return req.startSession(d.Staff.FinishMail(req.Context(), &proof))
+	return req.startSession(d.Staff.FinishEmail(req.Context(), &proof))
 }
 
 func (d *Dashboard) checkLink(req *request) error {
 	return req.startSession(d.Staff.FinishLink(req.Context(), req.PathValue("link")))
 }
 
-var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
-	"the sign-in provider has not verified your mail address")
+var errUnverified = apierror.New(http.StatusForbidden, "email_unverified",
+	"the sign-in provider has not verified your email address")
 
-// SignIn completes a sign-in through the external sign-in provider. mail is the user's address, or zero if the
+// SignIn completes a sign-in through the external sign-in provider. email is the user's address, or zero if the
 // provider has not verified it.
 func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail email.Address) {
 	d.handler(route{handler: func(req *request) error {

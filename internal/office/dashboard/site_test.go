@@ -51,12 +51,12 @@ type site struct {
 	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
 	reads   atomic.Int64 // of single events, to answer HTTP requests
 	log     record
-	mails   record
+	emails  record
 }
 
 const gala = "/dashboard/events/gala"
 
-// A record is a buffer that captures log output or sent mails.
+// A record is a buffer that captures log output or sent emails.
 type record struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -69,7 +69,7 @@ func (r *record) Write(b []byte) (int, error) {
 }
 
 func (r *record) Deliver(_ context.Context, m mail.Message) error {
-	_, err := r.Write([]byte(m.To.Mail.String() + ": " + m.Text))
+	_, err := r.Write([]byte(m.To.Email.String() + ": " + m.Text))
 	return err
 }
 
@@ -102,7 +102,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	s.must(err)
 	s.url = "http://" + listener.Addr().String()
 	s.server, err = frontend.New(frontend.Config{Name: "f1", Client: s.client, Listener: listener, Secret: s.secrets,
-		PublicURL: s.url, Persons: s.vault, Mail: &s.mails, Webhooks: webhook.Config{AllowPrivate: true},
+		PublicURL: s.url, Persons: s.vault, Email: &s.emails, Webhooks: webhook.Config{AllowPrivate: true},
 		Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Now:    func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }})
 	s.must(err)
@@ -136,7 +136,7 @@ func (s *site) must(err error) {
 func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.Helper()
 	ctx := s.Context()
-	buyer := person.Person{Name: "Jürgen Großmann", Mail: email.MustParse("juergen@example.org")}
+	buyer := person.Person{Name: "Jürgen Großmann", Email: email.MustParse("juergen@example.org")}
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1, byte(seats[0])},
 		Selections: []client.Selection{client.SeatIndexes(seats)}})
 	s.must(err)
@@ -144,7 +144,7 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.must(err)
 	s.must(person.StoreOf(s.client).PutPerson(ctx, s.event, h.ID, blob))
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: h.Total(), Payment: "invoice-7", MailHash: s.vault.MailHash("acme", buyer.Mail)})
+		Amount: h.Total(), Payment: "invoice-7", EmailHash: s.vault.EmailHash("acme", buyer.Email)})
 	s.must(err)
 	return h.ID.Order()
 }
@@ -170,7 +170,7 @@ func (s *site) stranger() *browser {
 
 // as returns a browser signed in as ROLE@example.org, a user of acme.
 func (s *site) as(role holdfast.UserRole) *browser {
-	return s.signIn(holdfast.User{Organization: "acme", Mail: role.String() + "@example.org", Role: role})
+	return s.signIn(holdfast.User{Organization: "acme", Email: role.String() + "@example.org", Role: role})
 }
 
 func (s *site) link(mail string, life time.Duration) string {
@@ -183,7 +183,7 @@ func (s *site) signIn(u holdfast.User) *browser {
 	s.Helper()
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: u}))
 	b := s.stranger()
-	b.csrf = b.get(s.link(u.Mail, time.Hour)).find(`name="csrf" value="([^"]+)"`)
+	b.csrf = b.get(s.link(u.Email, time.Hour)).find(`name="csrf" value="([^"]+)"`)
 	return b
 }
 

@@ -13,17 +13,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// This file has what a shop offers in test mode: an example event, and a page with the mails that were not sent.
+// This file has what a shop offers in test mode: an example event, and a page with the emails that were not sent.
 
 // TestMode reports whether the shop's payments move no money.
 func (req *request) TestMode() bool { return req.d.TestMode }
 
-// KeepsMail reports whether mails are shown in the dashboard instead of being sent.
-func (req *request) KeepsMail() bool { return req.d.Mailbox != nil }
+// KeepsEmail reports whether emails are shown in the dashboard instead of being sent.
+func (req *request) KeepsEmail() bool { return req.d.Mailbox != nil }
 
-// ReadsMail reports whether the signed-in user may open the page of kept mails.
-func (req *request) ReadsMail() bool {
-	if !req.KeepsMail() || !req.IsOwner() {
+// ReadsEmail reports whether the signed-in user may open the page of kept emails.
+func (req *request) ReadsEmail() bool {
+	if !req.KeepsEmail() || !req.IsOwner() {
 		return false
 	}
 	ownsAll, err := req.d.Staff.OwnsEveryOrganization(req.Context(), req.users)
@@ -33,13 +33,13 @@ func (req *request) ReadsMail() bool {
 // IsOwner reports whether the signed-in user is an owner.
 func (req *request) IsOwner() bool { return req.hasRole(owners) }
 
-// OffersExample reports whether the signed-in user may publish the example event.
-func (req *request) OffersExample() bool { return req.d.OfferExample && req.IsOwner() }
+// AllowsExample reports whether the signed-in user may publish the example event.
+func (req *request) AllowsExample() bool { return req.d.AllowExample && req.IsOwner() }
 
 // publishExample puts the example theatre on sale for the user's organization. Repeating it completes an attempt that
 // was interrupted.
 func (d *Dashboard) publishExample(req *request) error {
-	if !d.OfferExample {
+	if !d.AllowExample {
 		return apierror.NotFound("example event: only a shop with the built-in payment sandbox has one")
 	}
 	f, err := eventfile.ParseIn(eventexample.Files, "the example", eventexample.Theatre)
@@ -66,10 +66,10 @@ func (d *Dashboard) publishExample(req *request) error {
 	return nil
 }
 
-var errMailPage = apierror.New(http.StatusForbidden, "denied",
-	"the mails hold the tickets and sign-in codes of all organizations, so only a person who owns all of them may read them")
+var errEmailPage = apierror.New(http.StatusForbidden, "denied",
+	"the emails hold the tickets and sign-in codes of all organizations, so only a person who owns all of them may read them")
 
-// letter is a kept mail, with its text split so that the page can show links.
+// letter is a kept email, with its text split so that the page can show links.
 type letter struct {
 	mail.Kept
 	Parts []letterPart
@@ -79,23 +79,23 @@ type letterPart struct{ Text, Link string }
 
 var linkInText = regexp.MustCompile(`https?://\S+`)
 
-// mailPage shows the kept mails. Anyone can have a sign-in code mailed to any member of staff, so a reader of this page
+// emailPage shows the kept emails. Anyone can have a sign-in code emailed to any member of staff, so a reader of this page
 // can sign in as any of them. It is therefore only for people who gain no right by that.
-func (d *Dashboard) mailPage(req *request) error {
+func (d *Dashboard) emailPage(req *request) error {
 	if d.Mailbox == nil {
-		return apierror.NotFound("page of mails: this shop does not keep its mails")
+		return apierror.NotFound("page of emails: this shop does not keep its emails")
 	}
 	ownsAll, err := d.Staff.OwnsEveryOrganization(req.Context(), req.users)
 	if err != nil {
 		return err
 	}
 	if !ownsAll {
-		return errMailPage
+		return errEmailPage
 	}
 	var letters []letter
 	for _, kept := range d.Mailbox.Messages() {
 		if req.FormValue("show") == strconv.FormatInt(kept.At.UnixNano(), 10) {
-			return req.showMail(kept.Message)
+			return req.showEmail(kept.Message)
 		}
 		l := letter{Kept: kept}
 		links := append(linkInText.FindAllString(kept.Text, -1), "")
@@ -104,7 +104,7 @@ func (d *Dashboard) mailPage(req *request) error {
 		}
 		letters = append(letters, l)
 	}
-	return req.render("mail", struct {
+	return req.render("email", struct {
 		Letters []letter
 		Max     int
 	}{letters, mail.MailboxMax})

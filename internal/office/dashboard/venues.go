@@ -20,8 +20,8 @@ import (
 
 const venuesPath = "/organization/venues"
 
-// offerVenues lets a form pick the saved venues of one of the person's organizations.
-func (req *request) offerVenues(form *eventform.Form, owner string) error {
+// setSavedVenues lets a form pick the saved venues of one of the person's organizations.
+func (req *request) setSavedVenues(form *eventform.Form, owner string) error {
 	list, err := organizer.ListVenues.Call(req.Context(), req.callerFor(owner), organizer.None{})
 	form.SetVenues(list.Items, req.savedPlan)
 	return err
@@ -132,7 +132,7 @@ func (d *Dashboard) savedPlanPage(req *request) (err error) {
 	if err != nil {
 		return err
 	}
-	step := eventform.ReplaceHall
+	step := eventform.ReplaceSeatingPlan
 	seats := organization.SavedPlan{Tiers: []string{"Standard"},
 		Sections: []eventspec.Section{{Name: "Standard", Tier: eventspec.TierOf(0), Capacity: 1}}}
 	if page.PlanName != "" {
@@ -165,7 +165,7 @@ func (d *Dashboard) savedPlanPage(req *request) (err error) {
 
 // save stores the plan of a submitted form, and returns a notice. That is empty if the form has a mistake.
 func (p *planPage) save(req *request) (notice string) {
-	if p.Step == eventform.ReplaceHall {
+	if p.Step == eventform.ReplaceSeatingPlan {
 		p.readUploads(req)
 		p.PlanName = strings.TrimSpace(req.PostFormValue("plan_name"))
 		isTaken := slices.ContainsFunc(p.Venue.Plans, func(plan organizer.SeatingPlan) bool { return plan.Name == p.PlanName })

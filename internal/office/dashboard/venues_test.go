@@ -41,13 +41,13 @@ func TestAnUploadedPlanIsForTheDatesOfItsVenue(t *testing.T) {
 	b := newTour(t)
 	b.sell(0)
 	upload := func() *form {
-		return b.form(atBarn+"/edit/plan").set("hall.template", "own").
-			attach("hall.plan", "barn.csv", []byte("section,row,seat,tier\nLoft,A,1,Loft\nLoft,A,2,Loft\n"))
+		return b.form(atBarn+"/edit/plan").set("seating.template", "own").
+			attach("seating.plan", "barn.csv", []byte("section,row,seat,tier\nLoft,A,1,Loft\nLoft,A,2,Loft\n"))
 	}
 	upload().send().is(200, "This date changes", "13 March 2041, 19:30 · Leeds, Barn").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 2 20]")
 	b.form(gala+"/edit/prices").send("tiers[Loft].name", "Attic", "tiers[Loft].price", "12").is(200, "This date changes").confirm()
-	b.form(atBarn+"/edit/plan").send("hall.template", "standing", "for_dates", "gala").is(422, "In the way: Stalls, row A, seat 1")
+	b.form(atBarn+"/edit/plan").send("seating.template", "standing", "for_dates", "gala").is(422, "In the way: Stalls, row A, seat 1")
 	b.stranger().get("/e/"+secondDate).want(200, "Attic", "€12.00").lacks("stalls")
 }
 
@@ -58,7 +58,7 @@ func TestADatePicksASavedVenue(t *testing.T) {
 		b.post(venues, "action", "save", "name", "Cable Hall", "city", "Helsinki", "time_zone", "Europe/Helsinki").want(200, "is saved")
 	}
 	b.get(venues).want(200, "Cable Hall").lacks("cable-hall-2")
-	b.form(venues+"/plan?venue=cable-hall").send("hall.template", "standing", "hall.places", "70").saved()
+	b.form(venues+"/plan?venue=cable-hall").send("seating.template", "standing", "seating.capacity", "70").saved()
 	b.form(gala+"/edit/details").send("dates["+thirdDate+"].venue.pick", "cable-hall/Standard").
 		is(200, "This date changes", "Helsinki, Cable Hall", "set its price").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 20 70]")
@@ -151,9 +151,9 @@ func TestSeatsAreBlockedOnAllTickedDatesOrNone(t *testing.T) {
 func TestAStadiumIsEditedOnTheMap(t *testing.T) {
 	sections := soak.Pick(12, 90)
 	b := newHamlet(t)
-	b.form(hamlet+"/edit/plan").attach("hall.plan", "stadium.yaml",
+	b.form(hamlet+"/edit/plan").attach("seating.plan", "stadium.yaml",
 		fmt.Appendf(nil, "{tiers: [Stalls], sections: [{names: 1-%d, tier: Stalls, rows: 1-25 x 40}]}", sections)).
-		send("hall.template", "own").confirm()
+		send("seating.template", "own").confirm()
 	timed := func(what string, step func()) {
 		began := time.Now()
 		step()

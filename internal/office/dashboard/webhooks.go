@@ -32,7 +32,7 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		topics.Options = append(topics.Options, settingsOption{Value: topic, Text: strings.ReplaceAll(topic, "_", " ")})
 	}
 	page := &webhooksPage{settingsForm: settingsForm{Inputs: []*settingsInput{
-		{Name: "url", Label: "Address", Control: "url", Example: "https://shop.example.org/hooks"}, topics,
+		{Name: "url", Label: "Endpoint URL", Control: "url", Example: "https://shop.example.org/hooks"}, topics,
 		{Name: "personal_data", Label: "Personal data", Control: "ticks",
 			Options: []settingsOption{{Value: "yes", Text: "Send the buyer's name, address and answers too"}}},
 	}}}
@@ -118,8 +118,8 @@ func deliveryResult(d organizer.Delivery) string {
 		"timeout":     "Your server did not answer in time",
 		"unreachable": "Your server could not be reached",
 		"certificate": "Your server's certificate is not valid",
-		"private":     "The address is not in the public internet",
-		"url":         "The address is not allowed",
+		"private":     "The URL is not on the public internet",
+		"url":         "The URL is not allowed",
 		"secret":      "This site cannot decrypt the webhook's secret; delete the webhook and add it again",
 	}[d.Result]; ok {
 		return text

@@ -61,7 +61,7 @@ func (s weekSales) Gross(total view.DayTotal) holdfast.Money {
 	return holdfast.Money{AmountMinor: total.GrossMinor, Currency: s.Sum.Currency}
 }
 
-// Events returns the address of the organization's list of events.
+// Events returns the URL of the organization's list of events.
 func (w week) Events(list string) string {
 	return eventsPage{Organization: w.User.Organization}.Address(list, "")
 }

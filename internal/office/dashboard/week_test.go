@@ -61,7 +61,7 @@ func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 		holdfast.RoleViewer:    "door",
 		holdfast.RoleCheckIn:   "scanner door",
 	} {
-		p := s.as(role).get("/dashboard/").want(200, "<b>3</b> · 17 free", "<b>0</b> of 3").lacks("Last Night")
+		p := s.as(role).get("/dashboard/").want(200, "<b>3</b> · 17 available", "<b>0</b> of 3").lacks("Last Night")
 		tonight, coming, _ := strings.Cut(p.text, "Coming dates")
 		if !strings.Contains(tonight, "Big Evening") || !strings.Contains(tonight, "After Midnight") ||
 			!strings.Contains(coming, "Next Evening") || !strings.Contains(coming, "Winter Gala") {
@@ -193,10 +193,10 @@ func TestAnOwnerWritesToTheHolders(t *testing.T) {
 	for range 2 {
 		sent := owner.post(page, append(words, "key", key)...).want(200, "on its way", "to 1 person")
 		if n := strings.Count(sent.text, `<details class="sent">`); n != 1 {
-			t.Errorf("%d mails are listed", n)
+			t.Errorf("%d emails are listed", n)
 		}
 	}
-	s.as(holdfast.RoleBoxOffice).get(page).want(200, "Come by tram").lacks("Preview the mail")
+	s.as(holdfast.RoleBoxOffice).get(page).want(200, "Come by tram").lacks("Preview the email")
 
 	owner.post(gala+"/date/cancel", "cancel-text", "Our singer is ill.").want(200, "\nOur singer is ill.\n",
 		`name="cancel-text" value="Our singer is ill."`)

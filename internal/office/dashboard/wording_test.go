@@ -33,7 +33,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 
 	b.form(hamlet+"/edit/checkout").send("rules.hold_ttl", "7", "transfers.enabled", "yes", "resale.enabled", "yes").lists(
 		"Seats are held for | – | 7 minutes",
-		"People can pass a ticket on to a friend | No | Yes",
+		"People can transfer a ticket to a friend | No | Yes",
 		"Buyers can return tickets for resale | No | Yes")
 	b.form(hamlet+"/edit/details").send("doors", "2041-03-14T18:45", "title", "true").lists(
 		"Title | Hamlet | true",
@@ -49,12 +49,12 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 	b.form(hamlet+"/edit/phases").send("add", "phases").send("phases[#1].name", "Friends",
 		"phases[#1].opens", "2041-01-10T10:00", "phases[#1].audience", "invited",
 		"phases[#1].invite", "ann@example.org bob@example.org").lists(
-		"Buyers identify themselves | Not at all | With a link in a mail",
+		"Buyers identify themselves | Not at all | With a link in an email",
 		"Phases › Friends |  | Added",
 		"Phases › Friends › Opens | – | Thursday, 10 January 2041, 10:00",
-		"Phases › Friends › Who may buy | – | 2 invited mail addresses").confirm()
+		"Phases › Friends › Who may buy | – | 2 invited email addresses").confirm()
 	b.form(hamlet+"/edit/phases").send("phases[Friends].audience", "").lists(
-		"Phases › Friends › Who may buy | 2 invited mail addresses | Everyone")
+		"Phases › Friends › Who may buy | 2 invited email addresses | Everyone")
 	b.form(hamlet+"/edit/phases").send("phases[Friends].remove", "on").lists(
 		"Tickets per person | – | 8", // without phases, the whole sale has a waiting room
 		"Phases › Friends |  | Removed or renamed")
@@ -93,8 +93,8 @@ func TestTheCheckOfAPastDateLeadsToThatDate(t *testing.T) {
 
 func TestAFestivalsPlacesComeWithTheLimitsOfItsDays(t *testing.T) {
 	b := newFestival(t)
-	for _, step := range []string{"hall", "publish"} {
-		b.get(dunes+"/edit/"+step).want(200, "4,000 places", "Friday 1,000, Saturday 1,000, Sunday 1,000")
+	for _, step := range []string{"seating", "publish"} {
+		b.get(dunes+"/edit/"+step).want(200, "capacity 4,000", "Friday 1,000, Saturday 1,000, Sunday 1,000")
 	}
 }
 

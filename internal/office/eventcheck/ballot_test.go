@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-func TestAdviceOnABallot(t *testing.T) {
+func TestWarningsOnABallot(t *testing.T) {
 	day := func(n int64) eventspec.LocalTime {
 		return eventspec.LocalTime{UnixMs: n * 24 * time.Hour.Milliseconds()}
 	}
@@ -24,7 +24,7 @@ func TestAdviceOnABallot(t *testing.T) {
 		want   []string
 	}{
 		"just enough time": {func(*eventspec.Spec) {}, nil},
-		"no beacon":        {func(s *eventspec.Spec) { s.Phases[0].Ballot.Beacon = holdfast.Beacon{} }, []string{"no beacon"}},
+		"no beacon":        {func(s *eventspec.Spec) { s.Phases[0].Ballot.Beacon = holdfast.Beacon{} }, []string{"no public random number"}},
 		"a delay":          {func(s *eventspec.Spec) { s.Phases[0].Ballot.DrawDelayMs = 1 }, []string{"the next phase begins"}},
 		"no end":           {func(s *eventspec.Spec) { s.Phases = s.Phases[:1] }, []string{"never sold"}},
 		"an early end": {func(s *eventspec.Spec) {
@@ -39,8 +39,8 @@ func TestAdviceOnABallot(t *testing.T) {
 			t.Fatalf("%s: %v", name, got)
 		}
 		for i, text := range c.want {
-			if !strings.Contains(got[i].Advice, text) {
-				t.Errorf("%s: %q lacks %q", name, got[i].Advice, text)
+			if !strings.Contains(got[i].Warning, text) {
+				t.Errorf("%s: %q lacks %q", name, got[i].Warning, text)
 			}
 		}
 		if late := checkBallots(&spec, time.UnixMilli(day(8).UnixMs)); len(late) > 0 && spec.PhaseEndMs(0) != 0 {

@@ -1,4 +1,4 @@
-// Package eventcheck checks that an event is ready for sale: buyers can pay, tickets can be mailed, and the sale opens
+// Package eventcheck checks that an event is ready for sale: buyers can pay, tickets can be emailed, and the sale opens
 // at the announced time. Organizers run the checks with `holdfast event check`. Watcher also runs them automatically
 // before a waiting room or sale opens.
 package eventcheck
@@ -31,12 +31,12 @@ import (
 type Result struct {
 	Check   string `json:"check"`
 	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
-	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
-	Skipped bool   `json:"skipped,omitempty"` // the check was not made, or only in part; the advice says why
+	Warning string `json:"warning,omitempty"` // a recommendation that does not block the sale
+	Skipped bool   `json:"skipped,omitempty"` // the check was not made, or only in part; the warning says why
 }
 
-// Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
-// If a mail sender is given, it also signs in to the mail server. It skips the checks that it may not make.
+// Run checks whether an event is ready for sale. It reads the cluster's status from the nodes at the given endpoints.
+// If an email sender is given, it also signs in to the email server. It skips the checks that it may not make.
 func Run(
 	ctx context.Context, c *client.Client, e *view.Event, endpoints []string, sender mail.Sender, now time.Time,
 ) []Result {
@@ -45,16 +45,16 @@ func Run(
 		checkPrices(e),
 		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
-		MailServer(ctx, sender),
-		checkFailedMails(ctx, c, e),
-		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec)), Advice: SaleTimes(&e.Spec)},
+		EmailServer(ctx, sender),
+		checkFailedEmails(ctx, c, e),
+		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec)), Warning: SaleTimes(&e.Spec)},
 		checkCluster(ctx, c, e, endpoints),
-		{Check: organizer.TaxCheck, Advice: checkTax(&e.Spec)},
-		{Check: "receipts", Advice: checkSeller(&e.Spec)},
-		{Check: "printing", Advice: checkPrinting(ctx, c, &e.Spec)},
-		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
-		{Check: "days", Advice: checkDays(&e.Spec)},
-		{Check: "quantities", Advice: checkQuantities(e)},
+		{Check: organizer.TaxCheck, Warning: checkTax(&e.Spec)},
+		{Check: "receipts", Warning: checkSeller(&e.Spec)},
+		{Check: "printing", Warning: checkPrinting(ctx, c, &e.Spec)},
+		{Check: "wheelchair spaces", Warning: checkWheelchairSpaces(&e.Spec)},
+		{Check: "days", Warning: checkDays(&e.Spec)},
+		{Check: "quantities", Warning: checkQuantities(e)},
 	}
 	return slices.Concat(results, checkBallots(&e.Spec, now), checkBots(&e.Spec, now))
 }
@@ -63,10 +63,10 @@ func Run(
 func checkDays(s *eventspec.Spec) string {
 	switch {
 	case len(s.Days) == 0 && len(s.DayEnds()) > 0:
-		return "the event lasts several days, so every ticket enters once on each; list its days to say when they end, " +
+		return "the event lasts several days, so every ticket is valid for one entry per day; list its days to say when they end, " +
 			"and to sell day tickets"
 	case len(s.Days) == 0 && s.Details.Starts.IsSet() && s.EndMs()-s.Details.Starts.UnixMs > 2*24*time.Hour.Milliseconds():
-		return "the event is so long that every ticket enters only once in all; list its days to change that"
+		return "the event is so long that every ticket is valid for only one entry in total; list its days to change that"
 	}
 	return ""
 }
@@ -76,7 +76,7 @@ func checkQuantities(e *view.Event) string {
 	s := &e.Spec
 	var found []string
 	for i, t := range s.Tiers {
-		if !t.Removed && !t.Extra && e.Tiers[i].Capacity() == 0 {
+		if !t.Removed && !t.AddOn && e.Tiers[i].Capacity() == 0 {
 			found = append(found, fmt.Sprintf("%q has no tickets: give it a quantity or seats", t.Name))
 		}
 	}
@@ -134,16 +134,16 @@ func checkSeller(s *eventspec.Spec) string {
 	case s.Seller.Name == "" || s.Seller.Address == "" || s.Seller.TaxID == "":
 		return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
 	case s.PaymentRules.AllowInvoices && s.Seller.PayTo == "":
-		return "add to the seller where invoices are paid: an invoice cannot be changed once it is issued"
+		return "add the bank details of the seller: an invoice cannot be changed once it is issued"
 	}
 	return ""
 }
 
 func checkPrices(e *view.Event) Result {
 	if e.CodesHidden() {
-		return Result{Check: "prices", Skipped: true, Advice: "not checked: your role may not see the event's codes"}
+		return Result{Check: "prices", Skipped: true, Warning: "not checked: your role cannot view the event's codes"}
 	}
-	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew()), Advice: checkEarlyPrices(&e.Spec)}
+	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew()), Warning: checkEarlyPrices(&e.Spec)}
 }
 
 // checkEarlyPrices finds an early price that is none: for a price type that it has forgotten, or on a date with a lower price.
@@ -157,7 +157,7 @@ func checkEarlyPrices(s *eventspec.Spec) string {
 			if len(s.Prices.Types) > 0 {
 				name += ", " + s.Prices.Types[t].Name
 			}
-			return fmt.Sprintf("%q costs more than the normal price of %s: lower it, unless you mean that", step.Name, name)
+			return fmt.Sprintf("%q costs more than the normal price of %s: lower it, unless this is intended", step.Name, name)
 		}
 	}
 	return ""
@@ -175,11 +175,11 @@ func MayOpen(e *view.Event, by holdfast.User) error {
 	if problem == nil || hasWrongMode {
 		return problem
 	}
-	if apikey.Is(by.Mail) {
+	if apikey.Is(by.Email) {
 		return nil
 	}
 	if refusal, ok := errors.AsType[*holdfast.Error](problem); ok {
-		refusal.Message += ". If a program of yours collects the money, let it open the sale with its API key"
+		refusal.Message += ". If your own integration collects payments, let it open the sale with its API key"
 	}
 	return problem
 }
@@ -193,12 +193,12 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 	if !priced || len(accounts) == 0 && !requireFrontend || slices.Contains(accounts, wanted) {
 		return nil
 	}
-	served := "this site takes no money for that"
+	served := "this site does not accept payments for that"
 	switch {
 	case len(accounts) == 0:
-		served = "no frontend with a payment provider is running"
+		served = "no payment provider is available on this site"
 	case len(accounts) == 1 && accounts[0].Name != "": // several would include those of other organizations
-		served = fmt.Sprintf("the frontends take money for account %s in mode %s", accounts[0].Name, accounts[0].Mode)
+		served = fmt.Sprintf("this site accepts payments for account %s in mode %s", accounts[0].Name, accounts[0].Mode)
 	}
 	field := "checkout"
 	problem := "is missing"
@@ -235,7 +235,7 @@ phases:
 	return ""
 }
 
-// checkWheelchairSpaces returns advice that lists the tiers that have numbered seats but no wheelchair space.
+// checkWheelchairSpaces returns a warning that lists the tiers that have numbered seats but no wheelchair space.
 func checkWheelchairSpaces(stored *eventspec.Spec) string {
 	spec := stored.WithoutRemoved()
 	hasSpace := map[holdfast.TierIndex]bool{}
@@ -259,7 +259,7 @@ func checkWheelchairSpaces(stored *eventspec.Spec) string {
 	return "none in " + strings.Join(without, ", ") + ": offer some at every price"
 }
 
-// checkPrinting returns advice if the font of the PDFs lacks characters of the event's texts.
+// checkPrinting returns a warning if the font of the PDFs lacks characters of the event's texts.
 func checkPrinting(ctx context.Context, c *client.Client, s *eventspec.Spec) string {
 	b, _ := brand.NewCache(c, brand.Theme{}).Of(ctx, s.Organization) // without it, the event's own texts are checked
 	missing := pdf.Missing(strings.Join(b.PrintedTexts(s), ""))
@@ -270,32 +270,32 @@ func checkPrinting(ctx context.Context, c *client.Client, s *eventspec.Spec) str
 		len(missing), string(missing[:min(len(missing), 10)]))
 }
 
-// MailServer checks that the mail server is reachable and accepts the password.
-func MailServer(ctx context.Context, sender mail.Sender) Result {
-	r := Result{Check: "mail server"}
+// EmailServer checks that the email server is reachable and accepts the password.
+func EmailServer(ctx context.Context, sender mail.Sender) Result {
+	r := Result{Check: "email server"}
 	if server, ok := sender.(mail.Server); ok {
 		r.Problem = errorText(server.Probe(ctx))
 	} else {
 		r.Skipped = true
-		r.Advice = `not checked: this needs --mail-config; or run "holdfast settings check"`
+		r.Warning = `not checked: this needs --email-config; or run "holdfast settings check"`
 	}
 	return r
 }
 
-// checkFailedMails reports a problem if receipts could not be sent. It looks at the receipts of all events in the
-// shard, because they use the same mail server.
-func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Result {
-	r := Result{Check: "mail"}
+// checkFailedEmails reports a problem if receipts could not be sent. It looks at the receipts of all events in the
+// shard, because they use the same email server.
+func checkFailedEmails(ctx context.Context, c *client.Client, e *view.Event) Result {
+	r := Result{Check: "email"}
 	failed := 0
 	code := ""
 	for effect, err := range conn.Of(c).Effects(ctx, e.Shard) {
 		switch {
 		case errors.Is(err, holdfast.Denied):
 			r.Skipped = true
-			r.Advice = needsOperator
+			r.Warning = needsOperator
 			return r
 		case err != nil:
-			r.Problem = fmt.Sprintf("it is not known whether mails are sent: %v", err)
+			r.Problem = fmt.Sprintf("it is not known whether emails are sent: %v", err)
 			return r
 		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered() || effect.Tries > 1 || effect.Postponed()):
 			failed = failed + 1
@@ -304,7 +304,7 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 	}
 	if failed > 0 {
 		r.Problem = fmt.Sprintf(
-			"%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"",
+			"%d emails with tickets could not be sent, the last one because of %q: check the email server, then see \"holdfast payments effects\"",
 			failed,
 			code,
 		)
@@ -353,7 +353,7 @@ func checkLocalTimes(s *eventspec.Spec) string {
 	return ""
 }
 
-// checkCluster checks that every member answers, is ready, and has enough disk space.
+// checkCluster checks that every node answers, is ready, and has enough disk space.
 func checkCluster(ctx context.Context, c *client.Client, e *view.Event, endpoints []string) Result {
 	r := Result{Check: "cluster"}
 	if e.Suspended {
@@ -362,18 +362,18 @@ func checkCluster(ctx context.Context, c *client.Client, e *view.Event, endpoint
 	}
 	if len(endpoints) == 0 {
 		r.Skipped = true
-		r.Advice = needsOperator
+		r.Warning = needsOperator
 	}
 	var problems []string
 	for _, address := range endpoints {
 		status, err := admin.Of(c).Status(ctx, address)
 		switch {
 		case err != nil:
-			problems = append(problems, fmt.Sprintf("member %s does not answer", address))
+			problems = append(problems, fmt.Sprintf("node %s does not answer", address))
 		case !status.GetReady():
-			problems = append(problems, fmt.Sprintf("member %s is not ready", status.GetName()))
+			problems = append(problems, fmt.Sprintf("node %s is not ready", status.GetName()))
 		case status.GetDiskLow():
-			problems = append(problems, fmt.Sprintf("the disk of member %s is nearly full", status.GetName()))
+			problems = append(problems, fmt.Sprintf("the disk of node %s is nearly full", status.GetName()))
 		}
 	}
 	if len(problems) > 0 {

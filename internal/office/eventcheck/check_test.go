@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -49,7 +49,7 @@ func gala(t *testing.T) eventspec.Spec {
 	}
 	s.Details.Venue.Name = "City Hall"
 	s.Details.Starts = eventspec.LocalTime{UnixMs: sale.UnixMs + 1e9}
-	s.Details.Contact = eventspec.Contact{Name: "Box office", Mail: "box@example.org"}
+	s.Details.Contact = eventspec.Contact{Name: "Box office", Email: "box@example.org"}
 	return s
 }
 
@@ -86,15 +86,15 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
-	if _, err := settlement.Lease(t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := paymentworker.Lease(t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
 		t.Fatal(err)
 	}
 	if got := problems(); got != "" {
 		t.Errorf("problems with a frontend: %s", got)
 	}
 	sender = unreachableServer(t)
-	if got := problems(); got != "mail server" {
-		t.Errorf("problems with a mail server that is down: %s", got)
+	if got := problems(); got != "email server" {
+		t.Errorf("problems with an email server that is down: %s", got)
 	}
 	sender = nil
 	spec.Queue.SaleMs += 3_600_000 // simulate an instant computed with outdated time zone rules
@@ -120,14 +120,14 @@ func TestCharactersThatPDFsLackAreListed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		advice := "no such check"
+		warning := "no such check"
 		for _, r := range eventcheck.Run(t.Context(), c, &e, nil, nil, time.Now()) {
 			if r.Check == "printing" {
-				advice = r.Advice
+				warning = r.Warning
 			}
 		}
-		if !strings.Contains(advice, want) || (advice == "") != (want == "") {
-			t.Errorf("%s: %q", title, advice)
+		if !strings.Contains(warning, want) || (warning == "") != (want == "") {
+			t.Errorf("%s: %q", title, warning)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 		}
 		skipped := slices.DeleteFunc(results, func(r eventcheck.Result) bool { return !r.Skipped })
 		if len(skipped) != 2 || strings.Count(got, "not checked") != 2 {
-			t.Errorf("the mail server and the cluster were skipped, but the result is %s", got)
+			t.Errorf("the email server and the cluster were skipped, but the result is %s", got)
 		}
 	}
 }
@@ -206,14 +206,14 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 			w.Sender = &sent
 		}
 		if err := w.Tick(t.Context()); err != nil || len(sent) != want {
-			t.Errorf("%v before: %d mails, want %d, %v",
+			t.Errorf("%v before: %d emails, want %d, %v",
 				time.UnixMilli(spec.Queue.SaleMs).Sub(now), len(sent), want, err)
 		}
 		now = now.Add(2 * time.Hour)
 	}
-	if len(sent) == 0 || sent[0].To.Mail.String() != "box@example.org" ||
+	if len(sent) == 0 || sent[0].To.Email.String() != "box@example.org" ||
 		!strings.Contains(sent[0].Text, "Gala opens at 2027-03-01 10:00 CET") ||
 		sent[0].ID == sent[1].ID {
-		t.Errorf("the mails: %d", len(sent))
+		t.Errorf("the emails: %d", len(sent))
 	}
 }

@@ -21,14 +21,14 @@ import (
 )
 
 // Watcher checks each published event one day and one hour before its waiting room or sale opens. It logs problems and
-// mails them to the event's contact. If several frontends run a Watcher, their mails share a Message-ID, so most mail
+// emails them to the event's contact. If several frontends run a Watcher, their emails share a Message-ID, so most email
 // programs show only one.
 type Watcher struct {
 	Client    *client.Client
 	Endpoints []string
 	Sender    mail.Sender  // nil means problems are only logged
 	Brands    *brand.Cache // nil means the default look
-	PublicURL string       // for the mail's link to the dashboard; may be empty
+	PublicURL string       // for the email's link to the dashboard; may be empty
 	Logger    *slog.Logger
 	Now       func() time.Time // default: time.Now
 
@@ -120,7 +120,7 @@ func dueCheck(e *view.Event, o opening, now time.Time) (key string) {
 	return key
 }
 
-// alert logs the problems found with an event and mails them to the organizer. It returns false if sending failed and
+// alert logs the problems found with an event and emails them to the organizer. It returns false if sending failed and
 // should be retried.
 func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key string, problems []Result) (done bool) {
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
@@ -133,11 +133,11 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 	letter := mail.Letter{
 		Brand:   look,
 		Site:    w.PublicURL,
-		Subject: "Problem before the opening: " + title,
+		Subject: "Problem before the on-sale: " + title,
 		Paragraphs: []string{
 			fmt.Sprintf("The %s for %s opens at %s, and buyers would have problems:", what, title, at),
 		},
-		Footnote: "You receive this email because this address is the event's contact.",
+		Footnote: "You are receiving this email because this address is the event's contact.",
 	}
 	if w.PublicURL != "" {
 		letter.Buttons = []brand.Link{
@@ -150,11 +150,11 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 		letter.Paragraphs = append(letter.Paragraphs, "• "+p.Problem)
 	}
 	contact := e.Spec.Details.Contact
-	if contact.Mail == "" || w.Sender == nil {
+	if contact.Email == "" || w.Sender == nil {
 		return true
 	}
-	address, _ := email.Parse(contact.Mail) // Deliver refuses the zero address, which is logged below
-	message, err := letter.To(person.Person{Name: contact.Name, Mail: address})
+	address, _ := email.Parse(contact.Email) // Deliver refuses the zero address, which is logged below
+	message, err := letter.To(person.Person{Name: contact.Name, Email: address})
 	message.ID = key
 	if err == nil {
 		err = w.Sender.Deliver(ctx, message)

@@ -6,9 +6,9 @@ doors: 2027-11-27 18:30   # local times of the venue
 starts: 2027-11-27 20:00
 ends: 2027-11-27 23:00
 show: lighthouse-tour     # the home page lists the dates of one show together
-picture: lighthouse.jpg   # a file beside this one; that of this example is part of the program
+image: lighthouse.jpg   # a file beside this one; that of this example is part of the program
 performers: [Ada Storm and the Foghorns, The Tidal Choir]
-contact: {name: Harbour Live, mail: tickets@example.org}
+contact: {name: Harbour Live, email: tickets@example.org}
 seller: {name: Harbour Live Ltd, address: "1 Harbour Road, Portside", tax_id: DE123456789}
 description: |
   Forty cities, one beam of light. **Ada Storm and the Foghorns** come home to the harbour for the last night of their
@@ -26,7 +26,7 @@ rules:
   cool_down: 30s        # how long buyers must wait after they let a hold expire
   seats_per_hold: 6
   seats_per_buyer: 8    # held and sold
-  no_orphans: true      # leave no single free seats where that can be avoided
+  no_orphans: true      # leave no single available seats where that can be avoided
 
 # The waiting room. Buyers who join before the draw get a random position, later ones queue behind them, and only buyers who
 # have been called can hold seats. Without this block there is no waiting room. All times are optional: without a time,
@@ -59,7 +59,7 @@ tiers:
   - {name: Upper bowl, price: "69.00"}
   - {name: Last rows, price: "49.00"}
 
-# The drawing of the hall, in which seats are 25 apart. Without shapes, at, turn and radius, holdfast draws a schematic one.
+# The drawing of the seating plan, in which seats are 25 apart. Without shapes, at, turn and radius, holdfast draws a schematic one.
 shapes:
   - {text: Stage, points: [[-560, -200], [560, -200], [560, 170], [440, 270], [-440, 270], [-560, 170]]}
   - {text: Front, points: [[-760, 360], [760, 1080]]}

@@ -19,10 +19,10 @@ var Theatre = upcoming(theatre, time.Now())
 // Show is the file of a play with three dates.
 var Show = upcoming(show, time.Now())
 
-// Festival has three days, day tickets, a pass, extras and entrances.
+// Festival has three days, day tickets, a pass, add-ons and entrances.
 var Festival = upcoming(festival, time.Now())
 
-// Tour has six dates in three places, with one waiting room.
+// Tour has six dates at three venues, with one waiting room.
 var Tour = upcoming(tour, time.Now())
 
 var (
@@ -45,7 +45,7 @@ func upcoming(file []byte, now time.Time) []byte {
 	return bytes.ReplaceAll(file, []byte(" 2027-"), fmt.Appendf(nil, " %d-", year))
 }
 
-// Files has the picture that the examples refer to.
+// Files has the image that the examples refer to.
 //
 //go:embed lighthouse.jpg
 var Files embed.FS

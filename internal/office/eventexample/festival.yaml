@@ -1,9 +1,9 @@
-# A festival of three days. Day tickets and passes share the places of each day.
+# A festival of three days. Day tickets and passes share the capacity of each day.
 name: dune-days
 title: Dune Days
 venue: {name: Lighthouse Meadow, address: "Deichweg 1, 24159 Kiel, Germany", time_zone: Europe/Berlin}
-picture: lighthouse.jpg
-contact: {name: Dune Days, mail: tickets@example.org}
+image: lighthouse.jpg
+contact: {name: Dune Days, email: tickets@example.org}
 description: Three days of music behind the dyke, on two stages.
 currency: eur
 
@@ -20,9 +20,9 @@ tiers:                             # a ticket type without a quantity can fill i
   - {name: Day 2, price: "65.00", days: [Day 2]}
   - {name: Day 3, price: "45.00", days: [Day 3]}
 
-extras:
+add_ons:
   - {name: Camping, price: "25.00", stock: 300, days: [Day 1, Day 2, Day 3]}
-  - {name: Programme, price: "5.00", stock: 500}   # without days, a voucher is good once
+  - {name: Programme, price: "5.00", stock: 500}   # without days, an add-on is good once
 
 entrances:                         # door staff choose one on their scanners
   - {name: Main gate}

@@ -2,8 +2,8 @@
 name: storm-warning
 title: Storm Warning
 venue: {name: Studio, address: "Theaterplatz 1, 24103 Kiel, Germany", time_zone: Europe/Berlin}
-picture: lighthouse.jpg
-contact: {name: Stadttheater box office, mail: tickets@example.org}
+image: lighthouse.jpg
+contact: {name: Stadttheater box office, email: tickets@example.org}
 description: Two keepers, one lamp, and a night that will not end.
 currency: eur
 

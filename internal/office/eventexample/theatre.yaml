@@ -5,9 +5,9 @@ venue: {name: Stadttheater, address: "Theaterplatz 1, 24103 Kiel, Germany", time
 doors: 2027-12-10 18:45
 starts: 2027-12-10 19:30
 ends: 2027-12-10 22:00
-picture: lighthouse.jpg
+image: lighthouse.jpg
 performers: [Marta Lind, Jonas Okafor, The Stadttheater Orchestra]
-contact: {name: Stadttheater box office, mail: tickets@example.org}
+contact: {name: Stadttheater box office, email: tickets@example.org}
 seller: {name: Stadttheater GmbH, address: "Theaterplatz 1, 12345 Neustadt", tax_id: DE123456789}
 description: |
   On the night before her light is switched off for good, a keeper sees a ship that sank forty years ago.
@@ -51,7 +51,7 @@ phases:
   - {name: Members' presale, opens: 2027-09-14 10:00, closes: 2027-09-16 22:00, audience: codes, seats_per_order: 4, waiting_room: true}
   - {name: General sale, opens: 2027-09-17 10:00}
 
-extras:
+add_ons:
   - {name: Parking, price: "8.00", stock: 150, per_order: 1}
   - {name: Programme, price: "4.50", stock: 600}
 questions:

@@ -2,8 +2,8 @@
 name: northern-lights
 title: Northern Lights on Tour
 venue: {name: Harbour Hall, city: Kiel, address: "Am Kai 1, 24103 Kiel, Germany", time_zone: Europe/Berlin}
-picture: lighthouse.jpg
-contact: {name: Northern Lights, mail: tickets@example.org}
+image: lighthouse.jpg
+contact: {name: Northern Lights, email: tickets@example.org}
 description: Six nights along the coast.
 currency: eur
 

@@ -12,15 +12,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file gives seats to allocations: numbered seats that are marked on the map, and standing places by their number.
+// This file gives seats to allocations: numbered seats that are marked on the map, and standing tickets by their number.
 
-// standingKey begins the key of an allocation's number of places in a section. The section's escaped name follows.
+// standingKey begins the key of an allocation's number of tickets in a section. The section's escaped name follows.
 const standingKey = "standing:"
 
 func standingSections(spec *eventspec.Spec) (sections []holdfast.SectionIndex) {
 	const most = 24 // more would not fit into a form
 	for i := range spec.Sections {
-		if at := holdfast.SectionIndex(i); spec.Sections[i].General() && !spec.IsExtra(at) && len(sections) < most {
+		if at := holdfast.SectionIndex(i); spec.Sections[i].General() && !spec.IsAddOn(at) && len(sections) < most {
 			sections = append(sections, at)
 		}
 	}
@@ -30,7 +30,7 @@ func standingSections(spec *eventspec.Spec) (sections []holdfast.SectionIndex) {
 func standingColumns(f *Form) (all []field) {
 	for _, section := range standingSections(f.spec) {
 		name := f.spec.Sections[section].Name
-		all = append(all, field{key: standingKey + url.PathEscape(name), label: "Places in " + name, kind: number,
+		all = append(all, field{key: standingKey + url.PathEscape(name), label: "Quantity in " + name, kind: number,
 			get: func(f *Form, entry object) string {
 				places := uint32(0)
 				for _, a := range f.spec.Allocations {
@@ -46,18 +46,18 @@ func standingColumns(f *Form) (all []field) {
 	return all
 }
 
-// HallDigest identifies the seats of the map. The page sends it back in the input "hall", because Marked means other
-// seats once the hall has changed.
-func (f *Form) HallDigest() string {
+// SeatingPlanDigest identifies the seats of the map. The page sends it back in the input "seating", because Marked means other
+// seats once the seating plan has changed.
+func (f *Form) SeatingPlanDigest() string {
 	sum := sha256.Sum256((&eventspec.Spec{Sections: f.spec.Sections}).Append(nil))
 	return fmt.Sprintf("%x", sum[:8])
 }
 
 func (f *Form) readTarget(posted url.Values) {
 	f.Target = posted.Get("target")
-	if len(f.Marked) > 0 && posted.Get("hall") != f.HallDigest() {
+	if len(f.Marked) > 0 && posted.Get("seating") != f.SeatingPlanDigest() {
 		f.Marked = nil
-		f.Fail("", "a colleague has just changed the hall: mark the seats again")
+		f.Fail("", "a colleague has just changed the seating plan: mark the seats again")
 	}
 }
 
@@ -88,14 +88,14 @@ func allocate(f *Form, spec *eventspec.Spec) {
 	}
 	for _, seat := range f.Marked {
 		isAccessible := of[seat] != holdfast.Public && of[seat] == spec.Accessible.Allocation
-		if !isAccessible && !layout.IsExtra(seat) {
+		if !isAccessible && !layout.IsAddOn(seat) {
 			of[seat] = target
 		}
 	}
 	for _, section := range standingSections(spec) {
 		first, _ := layout.Unit(eventspec.SeatLocation{Section: section})
 		places := of[first:][:spec.Sections[section].Capacity]
-		for _, grow := range []bool{false, true} { // first give places back, so that others can take them
+		for _, grow := range []bool{false, true} { // first give tickets back, so that others can take them
 			for _, id := range f.rows["allocations"] {
 				name := rowName("allocations", id) + "." + standingKey + url.PathEscape(spec.Sections[section].Name)
 				want, err := strconv.Atoi(cmp.Or(f.typed[name], "0"))
@@ -104,7 +104,7 @@ func allocate(f *Form, spec *eventspec.Spec) {
 					f.Fail(name, "give a whole number")
 				} else if a != holdfast.Public {
 					if have := resize(places, a, want, grow); grow && have < want {
-						f.Fail(name, fmt.Sprintf("only %d places are left", have))
+						f.Fail(name, fmt.Sprintf("only %d tickets are left", have))
 					}
 				}
 			}
@@ -113,7 +113,7 @@ func allocate(f *Form, spec *eventspec.Spec) {
 	*spec = layout.WithAllocations(of)
 }
 
-// resize brings an allocation's number of places down to want or, with grow, also up. It takes the last public places,
+// resize brings an allocation's number of tickets down to want or, with grow, also up. It takes the last public tickets,
 // because buyers get the first ones. It returns the new number.
 func resize(places []holdfast.AllocationIndex, a holdfast.AllocationIndex, want int, grow bool) (have int) {
 	for i := range slices.Backward(places) {

@@ -90,13 +90,13 @@ func hasPrefix(names map[string]bool, prefix string) bool {
 	return false
 }
 
-// parse checks a file. It can refer only to the new picture and to saved venues.
+// parse checks a file. It can refer only to the new image and to saved venues.
 func (f *Form) parse(written object) (eventfile.File, error) {
 	text, err := yaml.Marshal(written)
 	if err != nil {
 		return eventfile.File{}, err
 	}
-	sources := eventfile.Sources{Folder: fstest.MapFS{pictureKey: {Data: f.Picture}}, Venues: f.savedVenues}
+	sources := eventfile.Sources{Folder: fstest.MapFS{imageKey: {Data: f.Image}}, Venues: f.savedVenues}
 	file, err := sources.Parse("the event", text)
 	if err != nil {
 		return file, err
@@ -121,7 +121,7 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 	default:
 		return file, nil
 	}
-	checked.Picture = file.Picture
+	checked.Image = file.Image
 	return checked, err
 }
 

@@ -104,7 +104,7 @@ func (w Wording) value(x field, value string) string {
 	case x.kind == percent:
 		return value + " %"
 	case x.kind == audience:
-		return plural(strings.Count(value, ",")+1, "invited mail address", "invited mail addresses")
+		return plural(strings.Count(value, ",")+1, "invited email address", "invited email addresses")
 	case x.kind == minutes, x.kind == hours:
 		return periodInWords(value)
 	case x.kind == dateTime, x.kind == saleTime:

@@ -37,7 +37,7 @@ var (
 		fields:  dateFields,
 		columns: dateColumns,
 		shown:   func(f *Form) bool { return !isShow(f) && !f.OneOfSeveralFiles && f.stored.get("days") == nil },
-		intro:   "Does it run more than once? The dates share hall, prices, codes and limits, and you edit them together.",
+		intro:   "Does it run more than once? The dates share the seating plan, prices, codes and limits, and you edit them together.",
 	}
 )
 
@@ -80,7 +80,7 @@ func (f *Form) tiersOfPlan(plan string) (names []string) {
 	}
 	used := seats.UsedTiers()
 	for i, t := range f.spec.Tiers {
-		if used.Has(holdfast.TierIndex(i)) && !t.Extra && len(names) < dateColumnsMax {
+		if used.Has(holdfast.TierIndex(i)) && !t.AddOn && len(names) < dateColumnsMax {
 			names = append(names, t.Name)
 		}
 	}

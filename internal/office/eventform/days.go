@@ -14,7 +14,7 @@ var days = group{
 	list:   "days",
 	add:    "Add a day",
 	sortBy: "starts",
-	refs:   []string{"tiers.*.days.*", "extras.*.days.*"},
+	refs:   []string{"tiers.*.days.*", "add_ons.*.days.*"},
 	shown:  func(f *Form) bool { return !isShow(f) },
 	intro: "The festival lasts from its first day to its last. A ticket enters once on each of its days, which you choose " +
 		"under Prices. A day can end after midnight. Day tickets and passes share its capacity.",
@@ -38,9 +38,9 @@ var entrances = group{
 	intro: "Door staff choose one on their scanners. Without any, they type a name.",
 	fields: []field{
 		name,
-		{key: "admits", label: "Only for", kind: ticks, width: 8, hint: "None ticked: every ticket, and no extra.",
+		{key: "admits", label: "Only for", kind: ticks, width: 8, hint: "None ticked: every ticket, and no add-on.",
 			options: func(f *Form) []Option {
-				return slices.Concat(namesOf("tiers", "")(f)[1:], namesOf("extras", "")(f)[1:])
+				return slices.Concat(namesOf("tiers", "")(f)[1:], namesOf("add_ons", "")(f)[1:])
 			}},
 	},
 }
@@ -62,11 +62,11 @@ func editDetails(f *Form, file object) {
 
 func hasOwnTimes(f *Form, _ object) bool { return !isShow(f) && f.stored.get("days") == nil }
 
-// dropRemovedDays takes the days that the form removes from tickets and extras. One without a day would be for all days,
+// dropRemovedDays takes the days that the form removes from tickets and add-ons. One without a day would be for all days,
 // so that is a mistake.
 func dropRemovedDays(f *Form, file object) {
 	left := append(file.names("days"), eventfile.AllDays)
-	for _, kind := range slices.Concat(file.list("tiers"), file.list("extras")) {
+	for _, kind := range slices.Concat(file.list("tiers"), file.list("add_ons")) {
 		named, _ := kind["days"].([]any)
 		kept := slices.DeleteFunc(slices.Clone(named), func(day any) bool { return !slices.Contains(left, fmt.Sprint(day)) })
 		if len(kept) == 0 && len(named) > 0 && len(f.skipped) == 0 {

@@ -46,40 +46,40 @@ const (
 	tiles  // a choice with a drawing for each option
 	audience
 	fixed // shown, but not changed
-	picture
+	imageUpload
 	planFile
 )
 
 // controls says how each kind is rendered: see Input.Control. The others are one line of text.
 var controls = map[kind]string{
-	paragraphs: "paragraphs",
-	lines:      "lines",
-	sites:      "lines",
-	mail:       "email",
-	dateTime:   "datetime-local",
-	saleTime:   "saletime",
-	number:     "numeric",
-	minutes:    "numeric",
-	hours:      "numeric",
-	price:      "decimal",
-	percent:    "decimal",
-	tick:       "tick",
-	block:      "tick",
-	ticks:      "ticks",
-	choice:     "select",
-	audience:   "select",
-	tiles:      "tiles",
-	fixed:      "fixed",
-	picture:    "picture",
-	planFile:   "file",
+	paragraphs:  "paragraphs",
+	lines:       "lines",
+	sites:       "lines",
+	mail:        "email",
+	dateTime:    "datetime-local",
+	saleTime:    "saletime",
+	number:      "numeric",
+	minutes:     "numeric",
+	hours:       "numeric",
+	price:       "decimal",
+	percent:     "decimal",
+	tick:        "tick",
+	block:       "tick",
+	ticks:       "ticks",
+	choice:      "select",
+	audience:    "select",
+	tiles:       "tiles",
+	fixed:       "fixed",
+	imageUpload: "image",
+	planFile:    "file",
 }
 
 const (
 	ticked  = "yes"
-	invited = "invited" // the audience of a phase that has a list of mail addresses
+	invited = "invited" // the audience of a phase that has a list of email addresses
 	// anyName is the stand-in for names that must differ within a list.
 	anyName    = "\x00"
-	pictureKey = "picture"
+	imageKey   = "image"
 	accountKey = "checkout.account"
 	hourMs     = 3_600_000
 
@@ -155,7 +155,7 @@ func (k kind) parse(s string) any {
 	case k == sites:
 		var all []any
 		for site := range strings.FieldsSeq(strings.ToLower(s)) {
-			if site != eventspec.EmbedAnywhere { // people paste the address of a page, or type only the host
+			if site != eventspec.EmbedAnywhere { // people paste the URL of a page, or type only the host
 				parts := pageAddress.FindStringSubmatch(site)
 				site = cmp.Or(parts[1], "https://") + parts[2]
 			}
@@ -273,7 +273,7 @@ func fromTitle(f *Form, _ string) string {
 
 func fromLabel(f *Form, prefix string) string { return ShortName(f.typed[prefix+"label"]) }
 
-// ShortName turns what a person typed into a name for addresses: "Théâtre d'Été" becomes theatre-d-ete.
+// ShortName turns what a person typed into a URL slug: "Théâtre d'Été" becomes theatre-d-ete.
 func ShortName(typed string) string {
 	const bytesMax = 40
 	plain := strings.Map(func(r rune) rune {

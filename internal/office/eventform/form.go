@@ -25,7 +25,7 @@ type Form struct {
 	Accounts      []Option          // the payment accounts to choose from
 	Organizations []string          // those for which the person may create an event
 	Taken         func(string) bool // reports whether an event has this name; may be nil
-	Picture       []byte            // a new picture, or nil
+	Image         []byte            // a new image, or nil
 	Plan          []byte            // a seating plan from venue.Convert, or nil
 	// OrderIsFixed is true if a sale has begun, so that the stage can no longer change which seats are best.
 	OrderIsFixed bool
@@ -230,10 +230,10 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 			mine = f.readSaleTime(name, mine, posted, loaded[name])
 		}
 		switch _, wasShown := loaded[name]; {
-		case x.kind == picture:
+		case x.kind == imageUpload:
 			mine = loaded[name]
-			if f.Picture != nil {
-				mine = pictureKey // the name of the file beside the event file
+			if f.Image != nil {
+				mine = imageKey // the name of the file beside the event file
 			} else if posted.Has(name + removeKey) {
 				mine = ""
 			}
@@ -250,7 +250,7 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		f.typed[name] = mine
 		changed = changed || mine != loaded[name]
 		if stored && now != loaded[name] && now != mine {
-			if x.kind == picture || x.kind == paragraphs {
+			if x.kind == imageUpload || x.kind == paragraphs {
 				f.Fail(name, "a colleague has just changed this; save again to replace it with yours")
 			} else {
 				f.Fail(name,

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 )
 
-// This file edits the mail addresses that may buy in a phase. The event has only their hashes, so the form cannot show
+// This file edits the email addresses that may buy in a phase. The event has only their hashes, so the form cannot show
 // the list. It adds addresses, and takes them off.
 
 const (
@@ -62,12 +62,12 @@ func editPhases(f *Form, file object) {
 	}
 }
 
-// addresses returns the mail addresses of an input.
+// addresses returns the email addresses of an input.
 func (f *Form) addresses(input string) (all []email.Address) {
 	apart := func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' }
 	for text := range strings.FieldsFuncSeq(f.typed[input], apart) {
 		if address, err := email.Parse(strings.Trim(text, "<>")); err != nil {
-			f.Fail(input, fmt.Sprintf("%q is not a mail address", text))
+			f.Fail(input, fmt.Sprintf("%q is not an email address", text))
 		} else {
 			all = append(all, address)
 		}

@@ -7,12 +7,12 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 )
 
-// This file has the templates that give a new event more than a hall.
+// This file has the templates that give a new event more than a seating plan.
 
 var (
 	festivalTemplate = Option{Value: "festival", Text: "Festival", Note: "Three days, a pass and camping"}
 	tourTemplate     = Option{Value: "tour", Text: "Tour", Note: "Three dates, one waiting room"}
-	newTemplate      = field{key: template.key, label: "Kind of event", kind: tiles, width: 12, get: template.get,
+	newTemplate      = field{key: template.key, label: "Event type", kind: tiles, width: 12, get: template.get,
 		options: func(*Form) []Option { return append(slices.Clip(templates), festivalTemplate, tourTemplate) }}
 )
 
@@ -31,13 +31,13 @@ func fillFromTemplate(f *Form, file object) {
 	}
 	kind := f.typed[template.key]
 	if kind != festivalTemplate.Value && kind != tourTemplate.Value {
-		setHall(f, file)
+		setSeatingPlan(f, file)
 		return
 	}
 	starts, err := time.Parse(localTimeLayout, file.text("starts"))
 	if err != nil {
 		f.Fail("starts", "fill this in")
-		setHall(f, file)
+		setSeatingPlan(f, file)
 		return
 	}
 	event := festival(starts)
@@ -59,7 +59,7 @@ const localTimeLayout = "2006-01-02 15:04"
 func localTime(t time.Time) eventfile.Time { return eventfile.Time(t.Format(localTimeLayout)) }
 
 func festival(starts time.Time) eventfile.Event {
-	const places = 1000
+	const capacity = 1000
 	var event eventfile.Event
 	var all []string
 	event.Tiers = []eventfile.Tier{{Name: "Festival pass", Price: "120", Description: "All three days", Days: []string{eventfile.AllDays}}}
@@ -67,11 +67,11 @@ func festival(starts time.Time) eventfile.Event {
 		day := starts.AddDate(0, 0, i)
 		name := day.Weekday().String()
 		ends := time.Date(day.Year(), day.Month(), day.Day()+1, min(day.Hour(), 4), 0, 0, 0, time.UTC)
-		event.Days = append(event.Days, eventfile.Day{Name: name, Starts: localTime(day), Ends: localTime(ends), Capacity: places})
+		event.Days = append(event.Days, eventfile.Day{Name: name, Starts: localTime(day), Ends: localTime(ends), Capacity: capacity})
 		event.Tiers = append(event.Tiers, eventfile.Tier{Name: name + " ticket", Price: "50", Days: []string{name}})
 		all = append(all, name)
 	}
-	event.Extras = []eventfile.Extra{{Name: "Camping", Price: "25", Stock: places / 2, Days: all}}
+	event.AddOns = []eventfile.AddOn{{Name: "Camping", Price: "25", Stock: capacity / 2, Days: all}}
 	event.Entrances = []eventfile.Entrance{{Name: "Main gate"}, {Name: "Camp site", Admits: []string{"Camping"}}}
 	return event
 }

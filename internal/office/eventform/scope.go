@@ -70,7 +70,7 @@ func (f *Form) ChosenDates() (names []string) {
 	ticked, hasChoice := f.typed[scopeKey]
 	for _, d := range f.show.Dates {
 		isTicked := !hasChoice || slices.Contains(strings.Split(ticked, "\n"), d.Name)
-		if isTicked && (d.Plan == f.opened.Plan || f.Step == ReplaceHall) {
+		if isTicked && (d.Plan == f.opened.Plan || f.Step == ReplaceSeatingPlan) {
 			names = append(names, d.Name)
 		}
 	}
@@ -107,7 +107,7 @@ func (f *Form) narrowToChosen(file object) {
 			delete(date, "allocations")
 		}
 	}
-	if f.Step != ReplaceHall || f.changesPlanInPlace(chosen) {
+	if f.Step != ReplaceSeatingPlan || f.changesPlanInPlace(chosen) {
 		return
 	}
 	for _, a := range file.list("allocations") {

@@ -139,7 +139,7 @@ func (f *Form) changeMarked(spec *eventspec.Spec, action string) {
 	}
 	if name, isTier := strings.CutPrefix(action, tierAction); isTier {
 		name = cmp.Or(name, f.typed[newTierKey])
-		tier := slices.IndexFunc(spec.Tiers, func(t eventspec.Tier) bool { return t.Name == name && !t.Extra })
+		tier := slices.IndexFunc(spec.Tiers, func(t eventspec.Tier) bool { return t.Name == name && !t.AddOn })
 		if tier < 0 {
 			f.Fail(newTierKey, "fill this in")
 			return

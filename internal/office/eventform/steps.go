@@ -70,7 +70,7 @@ type field struct {
 }
 
 // Steps are the pages that edit an existing event, in the order in which a new one is set up.
-var Steps = []*Step{Details, Hall, Prices, Allocations, Phases, Codes, Checkout}
+var Steps = []*Step{Details, SeatingPlan, Prices, Allocations, Phases, Codes, Checkout}
 
 var (
 	title     = field{key: "title", label: "Title", width: 12}
@@ -88,7 +88,7 @@ var Create = &Step{Path: "new", Title: "New event", edit: setUpNewEvent, groups:
 			options: func(f *Form) []Option { return optionsOf("", f.Organizations, strings.Clone)[1:] }},
 	}},
 	{title: "What and when", fields: []field{title, starts, timeZone, currency, savedVenue, venueName,
-		{key: "name", label: "Address in the shop", kind: address, width: 6, standIn: "event", derive: fromTitle,
+		{key: "name", label: "URL slug", kind: address, width: 6, standIn: "event", derive: fromTitle,
 			hint: "Empty: made from the title. It cannot be changed later."}}},
 	{title: "To start with", intro: "You can change all of it in the next steps, or upload your own seating plan.",
 		fields: []field{newTemplate}},
@@ -100,7 +100,7 @@ var Details = &Step{Path: "details", Title: "Details", edit: editDetails, groups
 		title,
 		{key: "description", label: "Description", kind: paragraphs, width: 12,
 			hint: "An empty line begins a paragraph. **Bold**, *italic*, - lists and [links](https://…) work."},
-		{key: pictureKey, label: "Picture", kind: picture, width: 6,
+		{key: imageKey, label: "Image", kind: imageUpload, width: 6,
 			hint: "A photo or a poster. It is scaled for you; wide ones look best."},
 		{key: "performers", label: "Performers", kind: lines, width: 6, hint: "One on each line."},
 	}},
@@ -117,12 +117,12 @@ var Details = &Step{Path: "details", Title: "Details", edit: editDetails, groups
 	days,
 	{title: "Whom buyers can ask", fields: []field{
 		{key: "contact.name", label: "Organizer", width: 6},
-		{key: "contact.mail", label: "Mail address", kind: mail, width: 6},
+		{key: "contact.email", label: "Email address", kind: mail, width: 6},
 	}},
 }}
 
-// Hall is the step for the sections of the hall.
-var Hall = &Step{Path: "hall", Title: "Hall", ofPlan: true, groups: []group{
+// SeatingPlan is the step for the sections of the seating plan.
+var SeatingPlan = &Step{Path: "seating", Title: "Seating plan", ofPlan: true, groups: []group{
 	datesOfPlan,
 	{
 		title: "Sections",
@@ -134,7 +134,7 @@ var Hall = &Step{Path: "hall", Title: "Hall", ofPlan: true, groups: []group{
 		fields: []field{
 			name,
 			{key: "tier", label: "Price category", kind: choice, options: namesOf("tiers", "Choose…")},
-			{key: "capacity", label: "Standing places", kind: number, shown: lacks("rows")},
+			{key: "capacity", label: "Standing capacity", kind: number, shown: lacks("rows")},
 			{key: "seats", label: "Seats", kind: fixed, shown: has("rows"), get: seatsOfSection},
 			{key: "rows", label: "Or rows of seats", example: "A-M x 20", shown: isNew,
 				hint: "A-M x 20 means the rows A to M, with 20 seats each."},
@@ -145,16 +145,16 @@ var Hall = &Step{Path: "hall", Title: "Hall", ofPlan: true, groups: []group{
 // sectionsShownMax is the number of sections up to which a form can list them.
 const sectionsShownMax = 200
 
-// ReplaceHall is the form that gives an event another hall.
-var ReplaceHall = &Step{Path: "plan", Title: "Hall", edit: setHall, ofPlan: true, groups: []group{
+// ReplaceSeatingPlan is the form that gives an event another seating plan.
+var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSeatingPlan, ofPlan: true, groups: []group{
 	datesOfNewPlan,
-	{title: "Choose a hall", fields: []field{
+	{title: "Choose a seating plan", fields: []field{
 		{key: template.key, label: template.label, kind: tiles, width: 12, get: template.get,
 			options: func(*Form) []Option { return append(slices.Clip(templates), ownPlan) }},
-		hallSize("places", "Standing places"),
-		hallSize("rows", "Rows"),
-		hallSize("seats", "Seats in a row"),
-		hallSize("balcony", "Rows on the balcony"),
+		templateSize("capacity", "Standing capacity"),
+		templateSize("rows", "Rows"),
+		templateSize("seats", "Seats in a row"),
+		templateSize("balcony", "Rows on the balcony"),
 		{key: PlanKey, label: "Seating plan", kind: planFile, width: 12, get: always(""),
 			hint: "CSV with the columns section, row, seat and, if you like, tier (the price category), x and y; " +
 				"JSON from the plan editor of pretix; or a plan of holdfast in YAML."},
@@ -193,9 +193,9 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 		{key: "checkout.fees.percent", label: "Fee on the price", kind: percent},
 		{key: "checkout.fees.name", label: "What buyers read", example: "Fees"},
 		{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
-		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "Enter 0 if you charge no tax."},
+		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "VAT or sales tax. Enter 0 if you charge no tax."},
 		{key: "checkout.tax.fees", label: "Other rate for fees", kind: percent},
-		{key: "checkout.tax.extras", label: "Other rate for extras", kind: percent},
+		{key: "checkout.tax.add_ons", label: "Other rate for add-ons", kind: percent},
 		{key: "checkout.tax.included", label: "Prices and fees include the tax", kind: tick, width: 8},
 	}},
 	{
@@ -232,7 +232,7 @@ var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: alloc
 // Phases is the step for the phases of the sale, with their waiting rooms and ballots.
 var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, edit: editPhases, groups: []group{
 	{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
-		intro: "Who may buy, and when. Phases open and close by themselves. Without any, you open the sale by hand.",
+		intro: "Who may buy, and when. Phases open and close by themselves. Without any, you open the sale manually.",
 		fields: append([]field{
 			{key: "name", label: "Name", example: "General sale", standIn: anyName},
 			{key: "opens", label: "Opens", kind: saleTime},
@@ -242,12 +242,12 @@ var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, e
 				label: "Who may buy",
 				kind:  audience,
 				options: options("", "Everyone", "codes", "People with an access code", invited,
-					"Invited mail addresses"),
+					"Invited email addresses"),
 			},
 			{key: "seats_per_order", label: "Tickets per order", kind: number, example: "As in the limits"},
 			{key: "seats_per_person", label: "Tickets per person", kind: number, example: "As in the limits"},
-			{key: inviteKey, label: "Invite these mail addresses", kind: lines, width: 6, get: always(""),
-				hint: "One on each line. Buyers prove theirs with a link in a mail. The shop sends no invitations."},
+			{key: inviteKey, label: "Invite these email addresses", kind: lines, width: 6, get: always(""),
+				hint: "One on each line. Buyers prove theirs with a link in an email. The shop sends no invitations."},
 			{
 				key:   uninviteKey,
 				label: "Take these off the list",
@@ -280,7 +280,7 @@ var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, e
 				label: "Buyers identify themselves",
 				kind:  choice,
 				options: options("", "Not at all",
-					"link", "With a link in a mail", "oidc", "With an account", "assertion", "Through your own site"),
+					"link", "With a link in an email", "oidc", "With an account", "assertion", "Through your own site"),
 			},
 			{key: "queue.unweighted", label: "Give all entries the same chance, however many share a network", kind: tick, width: 12,
 				hint: "Also in ballots. A script then wins by entering often."},
@@ -357,7 +357,7 @@ var Website = &Step{Path: "website", Title: "Your website", groups: []group{
 		}},
 }}
 
-// Checkout is the step for limits, passing on and returning tickets, extras and questions.
+// Checkout is the step for limits, transferring and returning tickets, add-ons and questions.
 var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 	{title: "Limits", fields: []field{
 		{key: "rules.seats_per_hold", label: "Tickets per order", kind: number,
@@ -370,13 +370,13 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 			kind:    minutes,
 			example: inMinutes(eventspec.HoldTTLMsDefault),
 		},
-		{key: "rules.no_orphans", label: "Buyers must not leave single seats free", kind: tick, width: 12},
+		{key: "rules.no_orphans", label: "Buyers must not leave single seats available", kind: tick, width: 12},
 		{key: "show_stock", label: "Show buyers exactly how many tickets are left", kind: tick, width: 12,
 			hint: "Otherwise they learn only whether few are."},
 	}},
 	{title: "After the purchase", fields: []field{
-		{key: "transfers.enabled", label: "People can pass a ticket on to a friend", kind: tick, width: 6},
-		{key: "transfers.until_hours_before", label: "Passing on ends, in hours before the start", kind: number,
+		{key: "transfers.enabled", label: "People can transfer a ticket to a friend", kind: tick, width: 6},
+		{key: "transfers.until_hours_before", label: "Transfers end, in hours before the start", kind: number,
 			width: 6, example: "At the start"},
 		{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
 		{key: "resale.until_hours_before", label: "Returns end, in hours before the start", kind: number,
@@ -387,7 +387,7 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 		{key: "ticket_codes.from_hours_before", label: "Ticket codes appear, in hours before the start", kind: number,
 			width: 6, example: "At once", hint: "Late codes make resale hard."},
 	}},
-	{title: "Extras", list: "extras", refs: []string{"entrances.*.admits.*"}, add: "Add an extra",
+	{title: "Add-ons", list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
 		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
 			{key: "name", label: "Name", width: 3, standIn: anyName},
 			{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},

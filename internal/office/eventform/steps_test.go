@@ -35,7 +35,7 @@ func TestEveryFieldIsInTheEventFile(t *testing.T) {
 	if !unknown("phases", "open") {
 		t.Fatal("a wrong key is not noticed")
 	}
-	for _, step := range append([]*Step{Create, ReplaceHall, Website}, Steps...) {
+	for _, step := range append([]*Step{Create, ReplaceSeatingPlan, Website}, Steps...) {
 		for _, g := range step.groups {
 			for _, x := range g.fields {
 				if x.get == nil && unknown(g.list, x.key) {
@@ -46,7 +46,7 @@ func TestEveryFieldIsInTheEventFile(t *testing.T) {
 	}
 }
 
-func TestPassingOnAndResaleCanBeSet(t *testing.T) {
+func TestTransfersAndResaleCanBeSet(t *testing.T) {
 	stored, err := eventfile.Parse("test", []byte("name: a\ncurrency: eur\ntiers: [{name: t, price: 1}]\n"+
 		"sections: [{name: S, tier: t, capacity: 1}]\ncheckout: {mode: test, account: acct_test}\n"+
 		"starts: 2041-01-01T20:00:00Z\ntransfers: {enabled: true}"))

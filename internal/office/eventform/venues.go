@@ -146,7 +146,7 @@ const templatePrice = "45"
 
 func highestTicketPrice(s *eventspec.Spec) (minor int64) {
 	for _, t := range s.Tiers {
-		if !t.Extra {
+		if !t.AddOn {
 			minor = max(minor, t.PriceMinor)
 		}
 	}

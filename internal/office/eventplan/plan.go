@@ -86,7 +86,7 @@ func Warnings(p *view.Plan) (warnings []string) {
 	}
 	if p.Unallocated > 0 {
 		warnings = append(warnings, fmt.Sprintf(
-			`seats from "event allocate" lose their allocation, and are blocked if they are free: %d`, p.Unallocated))
+			`seats from "event allocate" lose their allocation, and are blocked if they are available: %d`, p.Unallocated))
 	}
 	if limits := p.Next.DayLimits(); limits.Any() && eventspec.Equal(p.Current.Spec.Allocations, p.Next.Allocations) {
 		for day, room := range limits.Room(p.Current.Stock) {
@@ -104,7 +104,7 @@ func Warnings(p *view.Plan) (warnings []string) {
 }
 
 // Apply creates the event of a file without dates as a draft, or changes it; an existing event keeps its status. It
-// uploads the file's picture unless the cluster has it. It is safe to repeat after an error.
+// uploads the file's image unless the cluster has it. It is safe to repeat after an error.
 func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Option) (Applied, error) {
 	if len(f.Dates) > 0 {
 		return Applied{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "dates",
@@ -115,17 +115,17 @@ func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Opti
 	if err != nil {
 		return applied, err
 	}
-	return applied, putPicture(ctx, c, applied.EventRef, f.Picture)
+	return applied, putImage(ctx, c, applied.EventRef, f.Image)
 }
 
-// putPicture uploads an event's image, unless that is nil or its shard has it.
-func putPicture(ctx context.Context, c *client.Client, event holdfast.EventRef, data []byte) error {
+// putImage uploads an event's image, unless that is nil or its shard has it.
+func putImage(ctx context.Context, c *client.Client, event holdfast.EventRef, data []byte) error {
 	if data == nil {
 		return nil
 	}
-	_, err := c.Picture(ctx, event)
+	_, err := c.Image(ctx, event)
 	if errors.Is(err, holdfast.NotFound) {
-		err = conn.Of(c).Send(ctx, event, &command.PutPicture{Data: data})
+		err = conn.Of(c).Send(ctx, event, &command.PutImage{Data: data})
 	}
 	return err
 }

@@ -23,7 +23,7 @@ type changeOptions struct {
 	version uint32
 }
 
-// Confirm allows a change that affects people who have tickets, and that may send each of them a mail. Without it, such
+// Confirm allows a change that affects people who have tickets, and that may send each of them an email. Without it, such
 // a change is refused with holdfast.ConfirmationRequired.
 func Confirm() Option { return func(o *changeOptions) { o.confirm = true } }
 

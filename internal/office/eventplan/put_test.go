@@ -54,7 +54,7 @@ func TestPutCreatesAndChanges(t *testing.T) {
 		t.Errorf("an invalid description returned %v", err)
 	}
 	e, err := c.Event(t.Context(), client.Named("evening"))
-	if err != nil || e.Spec.Title != "An evening" || e.Sale != holdfast.SaleOpen || e.Total.Free != 19 {
+	if err != nil || e.Spec.Title != "An evening" || e.Sale != holdfast.SaleOpen || e.Total.Available != 19 {
 		t.Errorf("reading the event returned %+v, %v", e, err)
 	}
 }
@@ -107,12 +107,12 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	event := cluster.LoadEvent(spec)
 	// Hold a seat in row A, so that this row cannot be removed.
 	hold(t, c, event, anna, 3)
-	apply := func(rows int, places uint32) error {
+	apply := func(rows int, capacity uint32) error {
 		t.Helper()
 		next := spec
 		next.Sections = slices.Clone(spec.Sections)
 		next.Sections[0].Rows = spec.Sections[0].Rows[2-rows:]
-		next.Sections[1].Capacity = places
+		next.Sections[1].Capacity = capacity
 		plan, err := eventplan.Preview(t.Context(), c, next)
 		must(t, err)
 		_, err = eventplan.Put(t.Context(), c, next)
@@ -124,24 +124,24 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		}
 		return err
 	}
-	free := func(want int) {
+	available := func(want int) {
 		t.Helper()
-		if e, err := c.Event(t.Context(), event); err != nil || e.Total != (holdfast.Counts{Free: want, Held: 1}) {
-			t.Errorf("%+v, %v; want %d free seats", e.Total, err, want)
+		if e, err := c.Event(t.Context(), event); err != nil || e.Total != (holdfast.Counts{Available: want, Held: 1}) {
+			t.Errorf("%+v, %v; want %d available seats", e.Total, err, want)
 		}
 	}
-	free(29)
+	available(29)
 	if err := apply(2, 4); err != nil {
 		t.Error(err)
 	}
-	free(23)
+	available(23)
 	var refused *holdfast.Refusal
 	err := apply(1, 4)
 	if !errors.As(err, &refused) || refused.Field != "sections" ||
 		!slices.Equal(refused.Unavailable, []holdfast.SeatIndex{3}) {
 		t.Errorf("removing a row with a held seat: %v", err)
 	}
-	free(23)
+	available(23)
 	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{29}}); !errors.Is(err, holdfast.SelectionInvalid) {
 		t.Errorf("unblocking a place that was removed: %v", err)
 	}
@@ -150,15 +150,15 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	if err := apply(1, 8); err != nil {
 		t.Error(err)
 	}
-	free(17)
+	available(17)
 	if err := apply(2, 12); err != nil {
 		t.Error(err)
 	}
-	free(31)
+	available(31)
 }
 
 // hall is an event with one row of seats at 25 eur and a floor for general admission at 10 eur.
-func hall(name string, seats, places int) eventspec.Spec {
+func hall(name string, seats, capacity int) eventspec.Spec {
 	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}, {Name: "floor", PriceMinor: 1000}},
 		Sections: []eventspec.Section{
@@ -167,7 +167,7 @@ func hall(name string, seats, places int) eventspec.Spec {
 				Tier: eventspec.TierOf(0),
 				Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats)}},
 			},
-			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: uint32(places)},
+			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: uint32(capacity)},
 		},
 		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
 	}

@@ -193,7 +193,7 @@ func (p *FilePlan) Apply(ctx context.Context, c *client.Client, opts ...Option) 
 	err := a.run(ctx, changeOptionsOf(opts).confirm)
 	if err != nil && a.hasBegun {
 		err = &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
-			Message: "only a part of the file is applied: plan and apply it again"}
+			Message: "the file was only partly applied: plan and apply it again"}
 	}
 	return a.events[p.File.Dates[0].Name].EventRef, err
 }
@@ -232,7 +232,7 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		a.hasBegun = true
 	}
 	if len(show.Dates) > 0 { // the dates share their shard, which stores each image once
-		if err := putPicture(ctx, a.c, anyDate, a.plan.File.Picture); err != nil {
+		if err := putImage(ctx, a.c, anyDate, a.plan.File.Image); err != nil {
 			return err
 		}
 	}

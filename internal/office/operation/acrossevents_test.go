@@ -72,7 +72,7 @@ func (s *shop) finish(name string) holdfast.EventRef {
 	return e.EventRef
 }
 
-// sellUndated is sellTo for an event that can be offloaded once its sale is closed: it has no date, and owes no mails.
+// sellUndated is sellTo for an event that can be offloaded once its sale is closed: it has no date, and owes no emails.
 func (s *shop) sellUndated(event string, names ...string) []organizer.Order {
 	return s.sellUndatedOf("acme", event, names...)
 }
@@ -87,14 +87,14 @@ func (s *shop) sellUndatedOf(organization, event string, names ...string) (order
 	for _, name := range names {
 		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: event}, By: "cash", Selection: organizer.Selection{Best: 1},
-			Name: name, Mail: strings.ToLower(name) + "@example.org"}))
+			Name: name, Email: strings.ToLower(name) + "@example.org"}))
 	}
-	s.sendMails(event)
+	s.sendEmails(event)
 	return orders
 }
 
-// sendMails reports the mails that an event owes as sent, so that it can be offloaded.
-func (s *shop) sendMails(event string) {
+// sendEmails reports the emails that an event owes as sent, so that it can be offloaded.
+func (s *shop) sendEmails(event string) {
 	for effect, err := range s.client.Effects(s.Context(), client.Named(event)) {
 		s.must(err)
 		s.must(s.client.ReportEffect(s.Context(), client.EffectReport{Effect: effect.ID, Event: client.Named(event),
@@ -118,7 +118,7 @@ func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
 		func() {},
 		func() {
 			event := s.finish("january")
-			_, err := admin.Of(s.client).MoveEvent(t.Context(), event, 3-event.Shard)
+			_, err := admin.Of(s.client).MigrateEvent(t.Context(), event, 3-event.Shard)
 			s.must(err)
 		},
 		func() { s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("january"))) },
@@ -143,8 +143,8 @@ func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
 			}
 		})
 		for day, events := range map[string][]uint32{"2090-01-30": nil, "2090-01-31": {1}, "2090-02-01": {2, 3}} {
-			s.reads("the takings of "+day, func() {
-				do(s.shop, organizer.GetTakings, organizer.TakingsRequest{Day: day})
+			s.reads("the cash report of "+day, func() {
+				do(s.shop, organizer.GetCashReport, organizer.CashReportRequest{Day: day})
 			}, events...)
 		}
 		find := func(text, want string, events ...uint32) {
@@ -171,8 +171,8 @@ func TestErasureTakesAnOrderOutOfTheIndexOfAddresses(t *testing.T) {
 		s.must(err)
 		order, err := s.client.GetOrder(t.Context(), event, id)
 		s.must(err)
-		if len(events) != want || (order.MailHash != holdfast.MailHash{}) != (want == 1) {
-			t.Errorf("the address leads to %v, want %d events; the order has %s", events, want, order.MailHash)
+		if len(events) != want || (order.EmailHash != holdfast.EmailHash{}) != (want == 1) {
+			t.Errorf("the address leads to %v, want %d events; the order has %s", events, want, order.EmailHash)
 		}
 		s.must(person.StoreOf(s.client).ErasePerson(t.Context(), event, id.Hold()))
 	}
@@ -211,30 +211,30 @@ func TestTheOrganizationsFeedMissesNothing(t *testing.T) {
 	refund(first[1]) // reloads the event
 	s.reads("a feed with one change", func() { feeds("B:refunded") }, 1)
 
-	// The reader has not seen this change, and is past its number on the shard to which the event then moves.
+	// The reader has not seen this change, and is past its number on the shard to which the event then migrates.
 	refund(second[0])
 	s.cluster.SetWall(s.cluster.Wall().Add(time.Minute))
 	refund(first[0])
 	ahead, err := parseFeedCursor(do(s.shop, organizer.ListAllOrderChanges, organizer.FeedRequest{Cursor: cursor}).NextCursor,
 		"acme")
 	s.must(err)
-	moved := s.finish("second")
+	migrated := s.finish("second")
 	behind, err := parseFeedCursor(cursor, "acme")
 	s.must(err)
-	ahead.Places[moved.Shard-1] = behind.Places[moved.Shard-1]
+	ahead.Places[migrated.Shard-1] = behind.Places[migrated.Shard-1]
 	cursor = ahead.String()
-	_, err = admin.Of(s.client).MoveEvent(t.Context(), moved, 3-moved.Shard)
+	_, err = admin.Of(s.client).MigrateEvent(t.Context(), migrated, 3-migrated.Shard)
 	s.must(err)
 	feeds("C:refunded")
 
 	// A new reader gets each order once, wherever its event is and was when it changed.
 	refund(second[1])
-	s.sendMails("second")
+	s.sendEmails("second")
 	feeds("D:refunded")
 	for _, step := range []func(){
 		func() {},
 		func() {
-			_, err = admin.Of(s.client).MoveEvent(t.Context(), client.Named("second"), moved.Shard)
+			_, err = admin.Of(s.client).MigrateEvent(t.Context(), client.Named("second"), migrated.Shard)
 			s.must(err)
 		},
 		func() { s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("second"))) },

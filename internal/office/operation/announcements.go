@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file has the changes of an event that mail all its buyers, and their previews.
+// This file has the changes of an event that email all its buyers, and their previews.
 
 func init() {
 	handleChange(organizer.PostponeEvent, func(c *Call, in *organizer.Postponement) error {
@@ -72,7 +72,7 @@ func init() {
 			func(s *eventspec.Spec, _ *holdfast.Order) { s.Details.Venue = venue })
 	})
 	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
-		const change = "The sale closes for good, and every order is refunded with its fees."
+		const change = "The sale closes permanently, and every order is refunded, including fees."
 		return c.announcement(holdfast.NotificationEventCancelled, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
 			s.Status = eventspec.StatusCancelled
 			o.Ledger.Owed = o.Ledger.Owed + o.RemainingMinor
@@ -89,7 +89,7 @@ func newVenue(in *organizer.VenueChange) eventspec.Venue {
 	return eventspec.Venue{Name: strings.TrimSpace(in.Name), City: strings.TrimSpace(in.City), Address: strings.TrimSpace(in.Address)}
 }
 
-// announcement asks the shard whom a change would concern, and writes the mail for one of them. pretend makes the change
+// announcement asks the shard whom a change would concern, and writes the email for one of them. pretend makes the change
 // in copies of the event and of that order. typed are the organizer's own words.
 func (c *Call) announcement(reason holdfast.NotificationReason, change, typed string,
 	pretend func(*eventspec.Spec, *holdfast.Order)) (out organizer.Announcement, _ error) {
@@ -98,12 +98,12 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change, typed st
 		return out, err
 	}
 	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.None{})
-	out = organizer.Announcement{Change: change, Orders: affected.Orders, Mails: affected.Mails}
+	out = organizer.Announcement{Change: change, Orders: affected.Orders, Emails: affected.Emails}
 	if reason == holdfast.NotificationEventCancelled {
 		out.Refund = &holdfast.Money{AmountMinor: affected.RefundMinor, Currency: c.Event.Spec.Currency}
-		out.ByHand = &holdfast.Money{AmountMinor: affected.ByHandMinor, Currency: c.Event.Spec.Currency}
+		out.Manual = &holdfast.Money{AmountMinor: affected.ManualMinor, Currency: c.Event.Spec.Currency}
 	}
-	if err != nil || affected.Mails == 0 {
+	if err != nil || affected.Emails == 0 {
 		return out, err
 	}
 	o, err := c.Client.GetOrder(c, c.Event.EventRef, affected.Example)
@@ -112,6 +112,6 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change, typed st
 	}
 	spec := c.Event.Spec
 	pretend(&spec, &o)
-	err = c.previewMail(&out, o, spec, reason, mail.Words{Text: text})
+	err = c.previewEmail(&out, o, spec, reason, mail.Words{Text: text})
 	return out, err
 }

@@ -35,7 +35,7 @@ func init() {
 	})
 }
 
-// auditPage has cursors of a time and a count of the records at that time. Log indexes change when an event moves.
+// auditPage has cursors of a time and a count of the records at that time. Log indexes change when an event migrates.
 func (c *Call) auditPage(cursor string, limit int) (organizer.AuditList, error) {
 	request := query.AuditRequest{Organization: c.User.Organization, Limit: readLimit(limit)}
 	if cursor != "" {

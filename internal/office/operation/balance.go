@@ -34,7 +34,7 @@ func recordPayment(c *Call, in *organizer.InvoicePayment) error {
 		}
 		cmd.AmountMinor = *in.AmountMinor
 	}
-	return explainUnexpected(c.send(cmd), "that is more than is due: look at the order again")
+	return explainUnexpected(c.send(cmd), "that is more than is due: check the order again")
 }
 
 func correctPayment(c *Call, in *organizer.PaymentCorrection) error {

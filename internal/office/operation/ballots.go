@@ -23,7 +23,7 @@ func (c *Call) hasBallot() bool { return c.Event.Spec.BallotPhaseAt(c.now().Unix
 func (c *Call) ballotPhase(in *organizer.BallotRequest) (phase int, _ query.BallotRequest, _ error) {
 	spec := &c.Event.Spec
 	if !c.hasBallot() {
-		return 0, query.BallotRequest{}, apierror.NotFound("ballot: no phase of this event is one")
+		return 0, query.BallotRequest{}, apierror.NotFound("ballot: this event has no ballot phase")
 	}
 	phase = spec.BallotPhaseNamed(in.Phase, c.now().UnixMilli())
 	if phase < 0 {

@@ -32,16 +32,16 @@ func TestABallotIsPlannedAndCopied(t *testing.T) {
 	s.equal("the copy", s.times("revival"), "[2091-07-02 21:00 2091-05-01 10:00 2091-05-10 18:00]")
 }
 
-func TestABallotOnASiteWithoutMailGetsAdvice(t *testing.T) {
+func TestABallotOnASiteWithoutEmailGetsAWarning(t *testing.T) {
 	s := newShop(t)
 	do(s, organizer.CreateEvent, fileOf("plain"))
 	do(s, organizer.CreateEvent, fileWithBallot(""))
 	advised := func(event string) bool {
-		return strings.Contains(fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: event})), "sends no mail")
+		return strings.Contains(fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: event})), "sends no email")
 	}
-	s.equal("with mail", advised("gala"), "false")
-	s.owner.(*caller).SendsNoMail = true
-	s.equal("without mail", []bool{advised("gala"), advised("plain")}, "[true false]")
+	s.equal("with email", advised("gala"), "false")
+	s.owner.(*caller).SendsNoEmail = true
+	s.equal("without email", []bool{advised("gala"), advised("plain")}, "[true false]")
 }
 
 func TestTheCheckOfABallotTriesDrand(t *testing.T) {
@@ -50,7 +50,7 @@ func TestTheCheckOfABallotTriesDrand(t *testing.T) {
 	do(s, organizer.CreateEvent, fileWithBallot(""))
 	fails := func(event string, result error) bool {
 		s.owner.(*caller).ProbeDrand = func(context.Context) error { return result }
-		return strings.Contains(fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: event})), "cannot reach drand")
+		return strings.Contains(fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: event})), "cannot reach the public random number service")
 	}
 	down := context.DeadlineExceeded
 	s.equal("problems", []bool{fails("gala", nil), fails("gala", down), fails("plain", down)}, "[false true false]")
@@ -58,7 +58,7 @@ func TestTheCheckOfABallotTriesDrand(t *testing.T) {
 
 func TestASaleWithADrawIsProtectedUnlessItsFileSaysOtherwise(t *testing.T) {
 	s := newShop(t)
-	for i, c := range []struct{ more, limit, advice string }{
+	for i, c := range []struct{ more, limit, warning string }{
 		{"", "0", "[]"},
 		{"queue: {challenge: work, work_bits: 16}", "8", "[]"},
 		{"queue: {challenge: work, work_bits: 16}\nrules: {seats_per_hold: 4}", "4", "[]"},
@@ -73,7 +73,7 @@ func TestASaleWithADrawIsProtectedUnlessItsFileSaysOtherwise(t *testing.T) {
 		s.equal(c.more+": the limit", s.spec(name).HoldRules.SeatsPerBuyer, c.limit)
 		s.mustNotChange(s.exported(name))
 		checks := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: name}))
-		isMissing := func(advice string) bool { return !strings.Contains(checks, advice) }
-		s.equal(c.more+": the advice", slices.DeleteFunc([]string{"no limit per person", "the same chance", "no challenge"}, isMissing), c.advice)
+		isMissing := func(warning string) bool { return !strings.Contains(checks, warning) }
+		s.equal(c.more+": the warning", slices.DeleteFunc([]string{"no limit per person", "the same chance", "no challenge"}, isMissing), c.warning)
 	}
 }

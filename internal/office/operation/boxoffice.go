@@ -32,7 +32,7 @@ func init() {
 		}
 		return explainUsed(c.send(&command.CancelInvoice{Order: o.ID, EvenIfUsed: in.EvenIfUsed}))
 	}, showOrder)
-	handle(organizer.GetTakings, takings)
+	handle(organizer.GetCashReport, cashReport)
 }
 
 func notSold(field, format string, args ...any) error {
@@ -45,8 +45,8 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if err != nil {
 		return out, err
 	}
-	// The hold has the key, and makes the sale happen once. The key is remembered too, to refuse another buyer or way of
-	// payment under it.
+	// The hold has the key, and makes the sale happen once. The key is remembered too, to refuse another buyer or payment
+	// method under it.
 	request, repeated, err := c.lookUpKey(organizer.Sell.Row, in)
 	if err != nil {
 		return out, err
@@ -62,7 +62,7 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	for i := 0; i < len(holds) && err == nil; i++ {
 		if err = c.sellHold(&parts[i], by, &holds[i]); err != nil && i > 0 {
 			err = &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
-				Message: fmt.Sprintf("only a part of the group is sold, beginning with %s", holds[0].ID.Order())}
+				Message: fmt.Sprintf("only part of the group was sold, beginning with %s", holds[0].ID.Order())}
 		}
 	}
 	for _, h := range holds {
@@ -111,7 +111,7 @@ func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ err
 	case in.Best > groupOrdersMax*most:
 		return nil, notSold("best", "%d tickets, at most %d", in.Best, groupOrdersMax*most)
 	case len(Selections(&in.Selection)) > 1, len(in.Answers) > 0:
-		return nil, notSold("best", "more than %d tickets need several orders: give no other seats and no extras, and "+
+		return nil, notSold("best", "more than %d tickets need several orders: give no other seats and no add-ons, and "+
 			"skip the questions", most)
 	case len(in.PriceTypes) > in.Best:
 		return nil, notSold("price_types", "%d for %d tickets", len(in.PriceTypes), in.Best)
@@ -182,7 +182,7 @@ func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
 	}
 	id, err := holdfast.ParseHoldID(in.Hold)
 	if err != nil {
-		return holdfast.Hold{}, notSold("hold", "it is hold_ and 32 hex digits")
+		return holdfast.Hold{}, notSold("hold", "it must be hold_ followed by 32 hex digits")
 	}
 	return c.DataClient.GetHold(c, c.Event.EventRef, id)
 }
@@ -201,8 +201,8 @@ func Selections(s *organizer.Selection) (all []client.Selection) {
 	if s.General != 0 {
 		all = append(all, client.General{Count: s.General, Section: s.Section})
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Extras)) {
-		all = append(all, client.Extra{Name: name, Count: s.Extras[name]})
+	for _, name := range slices.Sorted(maps.Keys(s.AddOns)) {
+		all = append(all, client.AddOn{Name: name, Count: s.AddOns[name]})
 	}
 	return all
 }
@@ -214,7 +214,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
 		WithoutFees: in.WithoutFees}
 	customer := person.Person{Name: strings.TrimSpace(in.Name)}
-	if customer.Mail, err = optionalAddress(in.Mail); err != nil {
+	if customer.Email, err = optionalAddress(in.Email); err != nil {
 		return err
 	}
 	if in.Billing != nil {
@@ -240,11 +240,11 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	if customer != (person.Person{}) && c.Vault == nil {
 		return notSold("master-keys-file", "names, addresses and answers need the master keys")
 	}
-	if !customer.Mail.IsZero() {
+	if !customer.Email.IsZero() {
 		if customer, err = person.Clean(customer); err != nil {
 			return err
 		}
-		sale.MailHash = c.Vault.MailHash(c.Event.Spec.Organization, customer.Mail)
+		sale.EmailHash = c.Vault.EmailHash(c.Event.Spec.Organization, customer.Email)
 	}
 	if customer != (person.Person{}) && !isSold {
 		blob, err := c.Vault.Encrypt(c, c.Event.ID, h.ID, customer)
@@ -259,7 +259,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		sale.Amount.AmountMinor = 0
 	}
 	// The shard would also accept a repeat without a key, but the audit log would then show two sales.
-	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.MailHash)
+	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.EmailHash)
 	_, err = c.Client.Sell(c, sale)
 	return err
 }
@@ -296,7 +296,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 	}
 	for name, rest := range left {
 		if len(rest) > 0 {
-			return person.Answers{}, notSold("answers", "%.40q is no question, or has too many answers", name)
+			return person.Answers{}, notSold("answers", "%.40q is not a question, or has too many answers", name)
 		}
 	}
 	answers, err := checkout.CheckAnswers(checkout.Questions(e, seats), values)
@@ -326,17 +326,17 @@ func describeQuestion(q eventspec.Question) string {
 	return fmt.Sprintf("%s: %s (%s)", q.Name, q.Label, form)
 }
 
-func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err error) {
+func cashReport(c *Call, in *organizer.CashReportRequest) (out organizer.CashReport, err error) {
 	day, err := time.Parse(time.DateOnly, in.Day)
 	if err != nil {
 		return out, &holdfast.Error{Kind: holdfast.Invalid, Field: "day", Message: "give a date such as 2027-03-12"}
 	}
-	out = organizer.Takings{Day: in.Day, Totals: []view.CashierTotal{}}
-	events, err := report.EventsWithTakings(c, c.Client, c.User.Organization, day)
+	out = organizer.CashReport{Day: in.Day, Totals: []view.CashierTotal{}}
+	events, err := report.EventsWithCashReport(c, c.Client, c.User.Organization, day)
 	if err != nil {
 		return out, err
 	}
-	totals, err := report.Takings(c, c.Client, day, events...)
+	totals, err := report.CashReport(c, c.Client, day, events...)
 	for _, total := range totals {
 		total.Cashier = apikey.AuthorLabel(total.Cashier)
 		out.Totals = append(out.Totals, total)

@@ -47,10 +47,10 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 	sale.Best = 120
 	sale.TotalMinor = nil
 	if err := s.send(s.owner, stepOf(organizer.Sell, sale)); err == nil || errors.Is(err, holdfast.Unknown) {
-		t.Errorf("a group for which the hall has no room: %v", err)
+		t.Errorf("a group for which the seating plan has no room: %v", err)
 	}
 	e, err := s.client.Event(t.Context(), client.Named("gala"))
-	if err != nil || e.Total != (holdfast.Counts{Free: 100, Sold: 100}) {
+	if err != nil || e.Total != (holdfast.Counts{Available: 100, Sold: 100}) {
 		t.Errorf("%+v, %v", e.Total, err)
 	}
 }
@@ -59,8 +59,8 @@ func TestChecksNameWhatCannotBePrinted(t *testing.T) {
 	s := newShop(t)
 	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile + "seller: {name: 劇, address: 場, tax_id: JP1}\ndescription: 能\n"})
 	do(s, organizer.UpdateProfile, organizer.ProfileUpdate{Name: new(strings.Repeat("緑", 100))})
-	advice := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "gala"}).Checks)
-	if !strings.Contains(advice, `"劇場緑"`) || !strings.Contains(advice, "where invoices are paid") {
-		t.Error(advice)
+	warning := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "gala"}).Checks)
+	if !strings.Contains(warning, `"劇場緑"`) || !strings.Contains(warning, "bank details of the seller") {
+		t.Error(warning)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// Only the header of the picture is sent, so a decoder would call it damaged: status 413 shows that the budget came first.
-func TestTheBudgetRefusesAPictureByItsHeader(t *testing.T) {
+// Only the header of the image is sent, so a decoder would call it damaged: status 413 shows that the budget came first.
+func TestTheBudgetRefusesAnImageByItsHeader(t *testing.T) {
 	s := newShop(t)
 	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile})
 	b := budget.New(budget.Config{MemoryBytes: 80 << 20})
@@ -23,11 +23,11 @@ func TestTheBudgetRefusesAPictureByItsHeader(t *testing.T) {
 	var file bytes.Buffer
 	s.must(png.Encode(&file, image.NewGray(image.Rect(0, 0, 4000, 3000))))
 	header := file.Bytes()[:64]
-	withPicture := organizer.EventFile{File: galaFile + "picture: poster.png\n", Files: map[string][]byte{"poster.png": header}}
+	withImage := organizer.EventFile{File: galaFile + "image: poster.png\n", Files: map[string][]byte{"poster.png": header}}
 	for _, x := range []step{
-		stepOf(organizer.PlanEvent, withPicture),
-		stepOf(organizer.CreateEvent, withPicture),
-		stepOf(organizer.PutPicture, organizer.PictureRequest{EventAction: organizer.EventAction{Event: "gala"}, Data: header}),
+		stepOf(organizer.PlanEvent, withImage),
+		stepOf(organizer.CreateEvent, withImage),
+		stepOf(organizer.PutImage, organizer.ImageRequest{EventAction: organizer.EventAction{Event: "gala"}, Data: header}),
 		stepOf(organizer.UpdateProfile, organizer.ProfileUpdate{Logo: header}),
 		stepOf(organizer.PlanEvent, organizer.EventFile{File: "tiers: [" + strings.Repeat("a,", 30_000)}),
 	} {
@@ -51,7 +51,7 @@ func TestWorkThatGrowsWithTheEventAsksTheBudget(t *testing.T) {
 	for _, x := range []step{
 		stepOf(organizer.CopyShow, organizer.ShowCopy{EventRef: gala}),
 		stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: gala}),
-		stepOf(organizer.PreviewHolderMail, organizer.HolderMail{EventAction: action}),
+		stepOf(organizer.PreviewHolderEmail, organizer.HolderEmail{EventAction: action}),
 		stepOf(organizer.PreviewCancellation, organizer.Cancellation{EventAction: action}),
 		stepOf(organizer.ListAllOrderChanges, organizer.FeedRequest{}),
 		stepOf(organizer.ListEventAudit, organizer.EventListRequest{EventRef: gala}),

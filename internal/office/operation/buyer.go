@@ -25,8 +25,8 @@ func init() {
 
 var errNoVault = invalidOrder("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
 
-// changeBuyer corrects the name, the address or the invoice of an order, and mails the order to the buyer. An empty field
-// stays unchanged. If the order has no address, no mail is sent. It is safe to retry after an error.
+// changeBuyer corrects the name, the address or the invoice of an order, and emails the order to the buyer. An empty field
+// stays unchanged. If the order has no address, no email is sent. It is safe to retry after an error.
 func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	o, err := c.Order(in.Order)
 	if err != nil {
@@ -35,11 +35,11 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	if c.Vault == nil {
 		return errNoVault
 	}
-	address, err := optionalAddress(in.Mail)
+	address, err := optionalAddress(in.Email)
 	if err != nil {
 		return err
 	}
-	correction := person.Person{Name: strings.TrimSpace(in.Name), Mail: address}
+	correction := person.Person{Name: strings.TrimSpace(in.Name), Email: address}
 	if in.Billing != nil {
 		if correction.Billing, err = person.CleanBilling(person.Billing(*in.Billing)); err != nil {
 			return err
@@ -59,7 +59,7 @@ func optionalAddress(typed string) (email.Address, error) {
 // corrected returns a buyer with those fields of a correction that are set.
 func corrected(buyer, correction person.Person) person.Person {
 	buyer.Name = cmp.Or(correction.Name, buyer.Name)
-	buyer.Mail = cmp.Or(correction.Mail, buyer.Mail)
+	buyer.Email = cmp.Or(correction.Email, buyer.Email)
 	buyer.Billing = cmp.Or(correction.Billing, buyer.Billing)
 	return buyer
 }
@@ -75,7 +75,7 @@ func (c *Call) correctLinked(o *report.Order, correction person.Person) (all []c
 		if err != nil {
 			return nil, err
 		}
-		if buyer.Mail != o.Person.Mail || corrected(buyer, correction) == buyer || !found && o.Person != (person.Person{}) {
+		if buyer.Email != o.Person.Email || corrected(buyer, correction) == buyer || !found && o.Person != (person.Person{}) {
 			continue
 		}
 		blob, err := c.Vault.Encrypt(c, link.Event, link.Order.Hold(), corrected(buyer, correction))
@@ -91,31 +91,31 @@ func (c *Call) correctLinked(o *report.Order, correction person.Person) (all []c
 
 func (c *Call) correctBuyer(o *report.Order, correction person.Person) error {
 	buyer := corrected(o.Person, correction)
-	// The MailOrder command reissues the tickets and increments the order's ticket version if it is passed a new hash
+	// The EmailOrder command reissues the tickets and increments the order's ticket version if it is passed a new hash
 	// of the email address. That must happen only if the address has really changed. The hash stored in the order
 	// cannot show this: it may be missing, or computed with a key that has since been removed.
 	//
 	// So when the address changes, store the next ticket version in TicketVersionMin, and keep passing the hash until
 	// the order has reached that version. A retry then works even if the new address is already stored.
-	mailHash := c.Vault.MailHash(c.Event.Spec.Organization, buyer.Mail)
-	hadAddress := !o.Person.Mail.IsZero() || o.MailHash != holdfast.MailHash{}
-	if hadAddress && buyer.Mail != o.Person.Mail {
+	emailHash := c.Vault.EmailHash(c.Event.Spec.Organization, buyer.Email)
+	hadAddress := !o.Person.Email.IsZero() || o.EmailHash != holdfast.EmailHash{}
+	if hadAddress && buyer.Email != o.Person.Email {
 		buyer.TicketVersionMin = o.TicketVersion + 1
-		buyer.PreviousMail = o.Person.Mail
+		buyer.PreviousEmail = o.Person.Email
 	}
-	// Without an earlier address the tickets keep their codes, and the mail takes them to whom staff have chosen.
-	if !hadAddress && !buyer.Mail.IsZero() {
+	// Without an earlier address the tickets keep their codes, and the email takes them to whom staff have chosen.
+	if !hadAddress && !buyer.Email.IsZero() {
 		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {
 			return err
 		}
 	}
-	firstAddress := o.MailHash == holdfast.MailHash{}
+	firstAddress := o.EmailHash == holdfast.EmailHash{}
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {
-		mailHash = holdfast.MailHash{}
+		emailHash = holdfast.EmailHash{}
 	}
 	switch {
-	case buyer.Mail.IsZero() && correction == person.Person{}:
-		return invalidOrder("mail", "the order has no address; nothing was sent")
+	case buyer.Email.IsZero() && correction == person.Person{}:
+		return invalidOrder("email", "the order has no email address; nothing was sent")
 	case buyer != o.Person:
 		blob, err := c.Vault.Encrypt(c, c.Event.ID, o.ID.Hold(), buyer)
 		if err != nil {
@@ -125,13 +125,13 @@ func (c *Call) correctBuyer(o *report.Order, correction person.Person) error {
 		if err != nil {
 			return err
 		}
-		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Mail: !buyer.Mail.IsZero(), MailHash: mailHash,
+		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Email: !buyer.Email.IsZero(), EmailHash: emailHash,
 			Linked: linked})
-	case buyer.Mail.IsZero():
+	case buyer.Email.IsZero():
 		return nil
 	}
 	// Skip a needless write. Each write creates a new encryption key, and the number of keys per order is limited.
-	return c.send(&command.MailOrder{Order: o.ID, MailHash: mailHash})
+	return c.send(&command.EmailOrder{Order: o.ID, EmailHash: emailHash})
 }
 
 // eraseTimeout is how long an erasure waits for a node that is down.
@@ -147,8 +147,8 @@ func eraseBuyer(c *Call, in *organizer.OrderRef) (out organizer.Erasure, _ error
 		return out, errNoVault
 	}
 	var found person.Records
-	if !o.Person.Mail.IsZero() {
-		if found, err = c.Vault.FindEverywhere(c, c.DataClient, o.Person.Mail, c.Event.Spec.Organization); err != nil {
+	if !o.Person.Email.IsZero() {
+		if found, err = c.Vault.FindEverywhere(c, c.DataClient, o.Person.Email, c.Event.Spec.Organization); err != nil {
 			return out, err
 		}
 	}
@@ -174,7 +174,7 @@ func (c *Call) erase(records person.Records) (isComplete bool, _ error) {
 		ctx, cancel := context.WithTimeout(c, eraseTimeout)
 		erasure, err := person.StoreOf(c.DataClient).ErasePersons(ctx, some.Holds())
 		cancel()
-		if err = cmp.Or(err, erasure.CheckMajority()); err != nil {
+		if err = cmp.Or(err, erasure.CheckQuorum()); err != nil {
 			return false, err
 		}
 		isComplete = isComplete && erasure.Complete()

@@ -34,30 +34,30 @@ type VerdictText struct{ Title, Advice string }
 // VerdictTexts has the words for each verdict. Do not modify it.
 var VerdictTexts = map[holdfast.Verdict]VerdictText{
 	holdfast.ScanWelcome:     {"Welcome", ""},
-	holdfast.ScanGoodbye:     {"Goodbye", "The ticket can enter again."},
+	holdfast.ScanGoodbye:     {"Goodbye", "The ticket is valid for re-entry."},
 	holdfast.ScanAlreadyIn:   {"Already in", ""},
-	holdfast.ScanNotIn:       {"Not inside", "This ticket has not entered today, or has left already."},
+	holdfast.ScanNotIn:       {"Not inside", "This ticket has not been checked in today, or is already checked out."},
 	holdfast.ScanUnknown:     {"Unknown ticket", "Send the guest to the box office."},
-	holdfast.ScanWrongEvent:  {"Wrong date or event", "Look at the date on the ticket."},
+	holdfast.ScanWrongEvent:  {"Wrong date or event", "Check the date on the ticket."},
 	holdfast.ScanEventOver:   {"The event is over", "Check that this scanner is on today's event."},
-	holdfast.ScanVoucher:     {"Voucher, not a ticket", "Ask for the ticket."},
-	holdfast.ScanNotVoucher:  {"Ticket, not a voucher", "This scanner is set to vouchers."},
-	holdfast.ScanPassedOn:    {"Passed on", "Someone else has this ticket now."},
-	holdfast.ScanReplaced:    {"Replaced", "Ask for the newest ticket, from the latest mail."},
+	holdfast.ScanAddOn:       {"Add-on, not valid for entry", "Ask for the ticket."},
+	holdfast.ScanNotAddOn:    {"Ticket, not an add-on", "This scanner is set to add-ons."},
+	holdfast.ScanTransferred: {"Transferred", "Someone else has this ticket now."},
+	holdfast.ScanReplaced:    {"Replaced", "Ask for the newest ticket, from the latest email."},
 	holdfast.ScanRefunded:    {"Refunded", "This ticket is no longer valid."},
 	holdfast.ScanUnpaid:      {"Not paid", "Send the guest to the box office."},
 	holdfast.ScanDisputed:    {"Payment disputed", "Send the guest to the box office."},
 	holdfast.ScanCancelled:   {"Event cancelled", ""},
-	holdfast.ScanOnResale:    {"Returned", "The buyer gave this ticket back."},
-	holdfast.ScanWrongDay:    {"Not for today", "Look at the days on the ticket."},
-	holdfast.ScanWrongDoor:   {"Not for this door", "This door takes other tickets or vouchers."},
-	holdfast.ScanUnknownDoor: {"Choose your entrance", "The event has no entrance of this name. Load the scanner again, and choose one."},
-	holdfast.ScanExchanged:   {"Exchanged", "The guest has got a new ticket by email. It may be for another date."},
+	holdfast.ScanOnResale:    {"Returned", "The buyer returned this ticket."},
+	holdfast.ScanWrongDay:    {"Not for today", "Check the days on the ticket."},
+	holdfast.ScanWrongDoor:   {"Not for this door", "This door takes other tickets or add-ons."},
+	holdfast.ScanUnknownDoor: {"Choose your entrance", "The event has no entrance with this name. Reload the scanner and choose one."},
+	holdfast.ScanExchanged:   {"Exchanged", "The guest has received a new ticket by email. It may be for another date."},
 	holdfast.ScanInvalid:     {"Not a valid code", "It is not a ticket from this shop."},
 }
 
 func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err error) {
-	cmd := &command.Scan{Door: strings.TrimSpace(in.Door), Out: in.Out, Vouchers: in.Vouchers,
+	cmd := &command.Scan{Door: strings.TrimSpace(in.Door), Out: in.Out, AddOns: in.AddOns,
 		OfflineMs: holdfast.WallMs(in.OfflineAt)}
 	if in.ID != "" {
 		if cmd.Scan, err = holdfast.ParseScanID(in.ID); err != nil {
@@ -112,7 +112,7 @@ func (c *Call) verify(codes ...string) (_ holdfast.TicketRef, valid bool, _ erro
 		return holdfast.TicketRef{}, false, err
 	}
 	for _, code := range codes {
-		if t, err := verifier.Verify(code); err == nil || errors.Is(err, ticket.ErrVoucher) {
+		if t, err := verifier.Verify(code); err == nil || errors.Is(err, ticket.ErrAddOn) {
 			return t.TicketRef, true, nil
 		}
 	}
@@ -128,13 +128,13 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 	out.InvoiceOpen = s.InvoiceOpen
 	switch {
 	case s.GivenUp:
-		out.Message = "Entered, and was then refunded, returned, moved or passed on"
+		out.Message = "Checked in, then refunded, returned, exchanged or transferred"
 	case s.InvoiceOpen && s.Verdict == holdfast.ScanWelcome:
 		out.Message = "Welcome, but the invoice is not paid"
 	}
 	if s.Known {
 		out.Seat = e.Layout.Label(s.Seat)
-		if !e.Layout.IsExtra(s.Seat) {
+		if !e.Layout.IsAddOn(s.Seat) {
 			out.PriceType = e.Layout.PriceType(s.Type)
 		}
 	}

@@ -42,7 +42,7 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 	if err != nil {
 		return list, err
 	}
-	if file.Picture, err = c.pictureOf(original, dates); err != nil {
+	if file.Image, err = c.imageOf(original, dates); err != nil {
 		return list, err
 	}
 	if err := c.useOwnAccount(&file.Spec); err != nil {
@@ -158,7 +158,7 @@ func copyOf(original *eventspec.Spec, opening time.Time, in *organizer.ShowCopy,
 	s.Title = cmp.Or(strings.TrimSpace(in.Title), s.Title)
 	s.Details.Show = ""
 	s.PaymentRules.Promos = nil
-	moveSale(s, opening, starts[0])
+	rescheduleSale(s, opening, starts[0])
 	for _, start := range starts {
 		file.Dates = append(file.Dates, dateLike(original, start, s.TimeZone.Name))
 	}
@@ -199,9 +199,9 @@ func parseStarts(texts []string, zone string, now time.Time) (starts []time.Time
 	return slices.CompactFunc(starts, time.Time.Equal), nil
 }
 
-// moveSale moves the times of a sale from one start to another. Those on earlier days keep their time of day, such as a
+// rescheduleSale moves the times of a sale from one start to another. Those on earlier days keep their time of day, such as a
 // presale at 10:00. The others keep their distance from the start, such as a phase that closes an hour before it.
-func moveSale(s *eventspec.Spec, from, to time.Time) {
+func rescheduleSale(s *eventspec.Spec, from, to time.Time) {
 	zone := s.TimeZone.Name
 	days := daysBetween(from, to)
 	for _, field := range saleTimes(s) {
@@ -226,14 +226,14 @@ func dateLike(s *eventspec.Spec, start time.Time, zone string) eventspec.Date {
 	}
 }
 
-// pictureOf returns the bytes of a description's image, from one of the dates that has it. It may return nil.
-func (c *Call) pictureOf(s *eventspec.Spec, dates []view.Event) ([]byte, error) {
-	picture := s.Details.Picture
-	at := slices.IndexFunc(dates, func(e view.Event) bool { return e.Spec.Details.Picture == picture })
-	if at < 0 || picture == (eventspec.Picture{}) {
+// imageOf returns the bytes of a description's image, from one of the dates that has it. It may return nil.
+func (c *Call) imageOf(s *eventspec.Spec, dates []view.Event) ([]byte, error) {
+	image := s.Details.Image
+	at := slices.IndexFunc(dates, func(e view.Event) bool { return e.Spec.Details.Image == image })
+	if at < 0 || image == (eventspec.Image{}) {
 		return nil, nil
 	}
-	data, err := c.Client.Picture(c, dates[at].EventRef)
+	data, err := c.Client.Image(c, dates[at].EventRef)
 	if errors.Is(err, holdfast.NotFound) { // it was never uploaded
 		return nil, nil
 	}
@@ -290,7 +290,7 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	}
 	file, err := new(eventfile.FileOf(show)).Describe().Build()
 	if err == nil {
-		file.Picture, err = c.pictureOf(&file.Spec, existing)
+		file.Image, err = c.imageOf(&file.Spec, existing)
 	}
 	if err != nil {
 		return list, err
@@ -303,7 +303,7 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	added := p.Steps[listed:len(show.Dates)]
 	if at := slices.IndexFunc(added, func(s eventplan.Step) bool { return !s.IsNew() }); at >= 0 {
 		return list, &holdfast.Refusal{Op: "repeat date", Outcome: holdfast.EventConflict, Field: "weeks",
-			Reason: fmt.Sprintf("an event called %s exists with another start: add that date manually", added[at].Next.Name)}
+			Reason: fmt.Sprintf("an event called %s exists with a different start time: add that date manually", added[at].Next.Name)}
 	}
 	if err := p.check(p.Version, false); err != nil {
 		return list, err

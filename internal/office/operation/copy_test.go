@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -46,14 +46,14 @@ func namesOf(list organizer.DateList) (names []string) {
 	return names
 }
 
-func TestACopyOfAnOffloadedEventHasItsHallAndNothingOfItsSale(t *testing.T) {
+func TestACopyOfAnOffloadedEventHasItsSeatingPlanAndNothingOfItsSale(t *testing.T) {
 	s := newShop(t)
 	gala := organizer.EventRef{Event: "gala"}
 	action := organizer.EventAction{Event: "gala"}
 	do(s, organizer.CreateEvent, fileOf("gala", "invoices: true", "promos: [{code: EARLY, percent: 10}]"))
-	var picture, copied bytes.Buffer
-	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
-	do(s, organizer.PutPicture, organizer.PictureRequest{EventAction: action, Data: picture.Bytes()})
+	var img, copied bytes.Buffer
+	s.must(png.Encode(&img, image.NewGray(image.Rect(0, 0, 4, 3))))
+	do(s, organizer.PutImage, organizer.ImageRequest{EventAction: action, Data: img.Bytes()})
 	do(s, organizer.PutCodes, organizer.CodesRequest{EventRef: gala, Codes: []string{"press-01"}, Allocation: "press"})
 	do(s, organizer.OpenSale, action)
 	do(s, organizer.Sell, organizer.SellRequest{EventAction: action, Selection: organizer.Selection{Best: 2}, By: "cash"})
@@ -68,14 +68,14 @@ func TestACopyOfAnOffloadedEventHasItsHallAndNothingOfItsSale(t *testing.T) {
 	s.refuses(s.frontend("rival"), stepOf(organizer.CopyShow, request), holdfast.NotFound, "no such event")
 	s.refuses(s.colleague(holdfast.RoleBoxOffice), stepOf(organizer.CopyShow, request), holdfast.Denied, "role")
 	e := do(s, organizer.CopyShow, request).Items[0]
-	s.equal("the copy", []any{e.Name, e.Show, e.Title, e.Status, e.Orders, e.Total.Free}, "[revival revival Gala draft 0 36]")
+	s.equal("the copy", []any{e.Name, e.Show, e.Title, e.Status, e.Orders, e.Total.Unsold}, "[revival revival Gala draft 0 36]")
 	s.equal("the repeat", do(s, organizer.CopyShow, request).Items[0].Event, e.Event)
 	revival := organizer.EventRef{Event: "revival"}
 	codes := do(s, organizer.ListCodes, organizer.EventListRequest{EventRef: revival})
 	s.equal("codes and promotions", []int{len(codes.Items), len(s.spec("revival").PaymentRules.Promos)}, "[0 0]")
 	s.mustHave("revival", inherited{"Acme Ltd", 700, 0, 1})
-	s.must(do(s, organizer.GetPicture, revival).Write(&copied))
-	s.equal("the same picture", bytes.Equal(copied.Bytes(), picture.Bytes()), "true")
+	s.must(do(s, organizer.GetImage, revival).Write(&copied))
+	s.equal("the same image", bytes.Equal(copied.Bytes(), img.Bytes()), "true")
 
 	s.must(s.send(s.frontend("rival"), stepOf(organizer.CreateEvent, fileOf("theirs"))))
 	for name, refusal := range map[string]error{"gala": holdfast.EventConflict, "theirs": holdfast.NameTaken} {
@@ -157,7 +157,7 @@ func TestNoSaleIsScheduledThatNobodyCanPayFor(t *testing.T) {
 	gala, err := s.client.Event(t.Context(), client.Named(e.Name))
 	s.must(err)
 	for _, account := range []string{"acct_of_a_rival", "acct_of_another"} {
-		_, err = settlement.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: account, Max: 1,
+		_, err = paymentworker.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: account, Max: 1,
 			Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Mode: holdfast.ModeTest, Account: account})
 		s.must(err)
 	}
@@ -175,11 +175,11 @@ func TestOnlyAProgramOpensASaleThatTheSiteTakesNoMoneyFor(t *testing.T) {
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme", "our-bank"}}))
 	_, address, _ := apikey.Parse(apikey.New("acme", "shop"))
-	key := holdfast.User{Organization: "acme", Mail: address, Role: holdfast.RoleOwner}
+	key := holdfast.User{Organization: "acme", Email: address, Role: holdfast.RoleOwner}
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: key}))
 	program := s.owner.(*caller).As([]holdfast.User{key}, "")
 	gala := do(s, organizer.CreateEvent, fileOf("gala"))
-	_, err := settlement.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: "w", Max: 1,
+	_, err := paymentworker.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: "w", Max: 1,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Mode: holdfast.ModeTest, Account: "acct_acme"})
 	s.must(err)
 	update := func(name string, pairs ...string) step {
@@ -221,7 +221,7 @@ func TestNoChangeSchedulesASaleThatBuyersCannotPayFor(t *testing.T) {
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme", "our-bank"}}))
 	gala := do(s, organizer.CreateEvent, fileOf("gala"))
-	_, err := settlement.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: "w", Max: 1,
+	_, err := paymentworker.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: "w", Max: 1,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Mode: holdfast.ModeTest, Account: "acct_acme"})
 	s.must(err)
 	type setup struct {

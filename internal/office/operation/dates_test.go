@@ -38,11 +38,11 @@ func TestRefusalsAndChecksOfAShowSayWhatToDo(t *testing.T) {
 			Selection:   organizer.Selection{Best: 1},
 			By:          "invoice",
 		})
-	move := stepOf(organizer.ChangeDate, organizer.DateChange{
+	exchange := stepOf(organizer.ChangeDate, organizer.DateChange{
 		OrderAction: organizer.OrderAction{Event: "may", Order: unpaid.Code},
 		Date:        "june",
 	})
-	says(s.send(s.owner, move), holdfast.OrderNotPaid, "only when their order is paid")
+	says(s.send(s.owner, exchange), holdfast.OrderNotPaid, "only when their order is paid")
 }
 
 func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
@@ -61,17 +61,17 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 		_, err = s.client.Sell(s.Context(), client.SellRequest{Event: client.Named("may"), Hold: held.ID,
 			SaleKind: holdfast.SoldByCard, Amount: held.Total()})
 		s.must(err)
-		moved := do(s, organizer.ChangeDate, organizer.DateChange{
+		exchanged := do(s, organizer.ChangeDate, organizer.DateChange{
 			OrderAction: organizer.OrderAction{Event: "may", Order: held.ID.Order().String()},
 			Date:        "june",
 		})
-		movedID, err := holdfast.ParseOrderID(moved.Order)
+		linkedID, err := holdfast.ParseOrderID(exchanged.Order)
 		s.must(err)
 
 		june := client.Named("june")
 		read := func() string {
 			preview, err := conn.Ask(s.Context(), s.client, june, query.RefundPreview,
-				command.Refund{Order: movedID, Reason: holdfast.RefundBuyer})
+				command.Refund{Order: linkedID, Reason: holdfast.RefundBuyer})
 			s.must(err)
 			affected, err := conn.Ask(s.Context(), s.client, june, query.Affected, query.None{})
 			s.must(err)
@@ -82,7 +82,7 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 				s.must(err)
 				uses += code.Uses
 			}
-			return fmt.Sprint(preview.Entry.AmountMinor, preview.Tickets, affected.ByHandMinor, progress.PaidElsewhere, uses)
+			return fmt.Sprint(preview.Entry.AmountMinor, preview.Tickets, affected.ManualMinor, progress.PaidElsewhere, uses)
 		}
 		const want = "2000 [1] 2000 1 1"
 		if got := read(); got != want {
@@ -111,7 +111,7 @@ func newShopWithTwoDates(t *testing.T) *shop {
 	return s
 }
 
-func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
+func TestARepeatedExchangeAnswersWithItsOwnOrder(t *testing.T) {
 	s := newShopWithTwoDates(t)
 	sold := do(s, organizer.Sell, organizer.SellRequest{
 		EventAction: organizer.EventAction{Event: "may"},
@@ -119,21 +119,21 @@ func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
 		By:          "cash",
 		Name:        "Ada",
 	})
-	move := func(key string, tickets ...string) string {
+	exchange := func(key string, tickets ...string) string {
 		return do(s, organizer.ChangeDate, organizer.DateChange{
 			OrderAction: organizer.OrderAction{Event: "may", Order: sold.Code, IdempotencyKey: key},
 			Date:        "june",
 			Tickets:     tickets,
 		}).Code
 	}
-	first := move("first", "2")
-	rest := move("rest")
-	if first == rest || move("first", "2") != first || move("rest") != rest {
-		t.Errorf("the repeats of %s and %s give %s and %s", first, rest, move("first", "2"), move("rest"))
+	first := exchange("first", "2")
+	rest := exchange("rest")
+	if first == rest || exchange("first", "2") != first || exchange("rest") != rest {
+		t.Errorf("the repeats of %s and %s give %s and %s", first, rest, exchange("first", "2"), exchange("rest"))
 	}
 }
 
-func TestACancelledDateCountsTheRefundOfATicketThatMovedThere(t *testing.T) {
+func TestACancelledDateCountsTheRefundOfATicketThatWasExchangedForIt(t *testing.T) {
 	s := newShopWithTwoDates(t)
 	order := organizer.OrderAction{Event: "may", Order: do(s, organizer.Sell, organizer.SellRequest{
 		EventAction: organizer.EventAction{Event: "may"},
@@ -141,8 +141,8 @@ func TestACancelledDateCountsTheRefundOfATicketThatMovedThere(t *testing.T) {
 		By:          "cash",
 	}).Code}
 	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"1"}})
-	moved := do(s, organizer.ChangeDate, organizer.DateChange{OrderAction: order, Date: "june", Tickets: []string{"2"}})
-	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "june", Order: moved.Code}, All: true})
+	exchanged := do(s, organizer.ChangeDate, organizer.DateChange{OrderAction: order, Date: "june", Tickets: []string{"2"}})
+	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "june", Order: exchanged.Code}, All: true})
 	do(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "june"}, Confirm: true})
 	if got := do(s, organizer.GetProgress, organizer.EventRef{Event: "june"}).RefundedMinor; got != 20_00 {
 		t.Errorf("June has paid back %d", got)

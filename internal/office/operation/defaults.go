@@ -57,7 +57,7 @@ func editDefaults(d *organization.Defaults, in *organizer.DefaultsUpdate) error 
 		{"seller_pay_to", "seller.pay_to", in.SellerPayTo, &d.SellerPayTo, strings.Clone},
 		{"tax_percent", "checkout.tax.percent", in.TaxPercent, &d.TaxPercent, number},
 		{"tax_percent_fees", "checkout.tax.fees", in.TaxPercentFees, &d.TaxPercentFees, number},
-		{"tax_percent_extras", "checkout.tax.extras", in.TaxPercentExtras, &d.TaxPercentExtras, number},
+		{"tax_percent_add_ons", "checkout.tax.add_ons", in.TaxPercentAddOns, &d.TaxPercentAddOns, number},
 		{"currency", "currency", in.Currency, &d.Currency, strings.ToLower},
 		{"fee_name", "checkout.fees.name", in.FeeName, &d.FeeName, strings.Clone},
 		{"fee_per_seat", "checkout.fees.per_seat", in.FeePerSeat, &d.FeePerSeat, strings.Clone},
@@ -100,7 +100,7 @@ func specOfDefaults(d *organization.Defaults) (eventspec.Spec, error) {
 	e.Checkout.Tax = eventfile.Tax{
 		Percent:  eventfile.Percent(d.TaxPercent),
 		Fees:     eventfile.Percent(d.TaxPercentFees),
-		Extras:   eventfile.Percent(d.TaxPercentExtras),
+		AddOns:   eventfile.Percent(d.TaxPercentAddOns),
 		Included: d.TaxIncluded,
 	}
 	e.Checkout.Fees = eventfile.Fees{

@@ -39,7 +39,7 @@ func (s *shop) spec(name string) eventspec.Spec {
 
 // colleague returns a person of acme with another role than owner.
 func (s *shop) colleague(role holdfast.UserRole) organizer.Caller {
-	user := holdfast.User{Organization: "acme", Mail: role.String() + "@example.org", Role: role}
+	user := holdfast.User{Organization: "acme", Email: role.String() + "@example.org", Role: role}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: user}))
 	return s.owner.(*caller).As([]holdfast.User{user}, "")
 }
@@ -181,7 +181,7 @@ func TestTheChecksWarnOfPricesWithoutATaxRate(t *testing.T) {
 		do(s, organizer.CreateEvent, fileOf(name, c.pairs...))
 		s.mustNotChange(s.exported(name))
 		warns := slices.ContainsFunc(do(s, organizer.CheckEvent, organizer.EventRef{Event: name}).Checks,
-			func(c organizer.Check) bool { return c.Check == organizer.TaxCheck && c.Advice != "" })
+			func(c organizer.Check) bool { return c.Check == organizer.TaxCheck && c.Warning != "" })
 		if warns != c.warns {
 			t.Errorf("%s: a warning: %t", name, warns)
 		}

@@ -79,12 +79,12 @@ func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.D
 
 func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 	out := organizer.DoorTicket{Ticket: t.Ref.String(), Check: t.Ref.Check, Version: t.Ref.Version,
-		PassedOnVersion: t.PassedOnVersion, Voucher: t.Extra, InvoiceOpen: t.InvoiceOpen,
+		TransferredVersion: t.TransferredVersion, AddOn: t.AddOn, InvoiceOpen: t.InvoiceOpen,
 		Seat: e.Layout.Label(t.Seat), Days: slices.Collect(t.Days.All())}
 	if len(e.Spec.Entrances) > 0 {
 		out.Tier = int(t.Tier)
 	}
-	if !t.Extra {
+	if !t.AddOn {
 		out.PriceType = e.Layout.PriceType(t.Type)
 	}
 	if t.Inside {
@@ -93,7 +93,7 @@ func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 	}
 	if t.Status != holdfast.TicketValid {
 		t.Days = 0
-		out.Refusal = t.Verdict(t.Ref, holdfast.ScanSetting{Vouchers: t.Extra}).String()
+		out.Refusal = t.Verdict(t.Ref, holdfast.ScanSetting{AddOns: t.AddOn}).String()
 	}
 	return out
 }

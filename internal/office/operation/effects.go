@@ -46,7 +46,7 @@ func (c *Call) effectsToRetry(in *organizer.EffectsRetry) (effects []holdfast.Ef
 	for _, text := range in.Effects {
 		effect, err := holdfast.ParseEffectID(text)
 		if err != nil {
-			return nil, apierror.Invalid("effects", "%.40q is not like eff_712; nothing was changed", text)
+			return nil, apierror.Invalid("effects", "%.40q is not an id like eff_712; nothing was changed", text)
 		}
 		effects = append(effects, effect)
 	}
@@ -68,11 +68,11 @@ func (c *Call) effectsToRetry(in *organizer.EffectsRetry) (effects []holdfast.Ef
 func markRefunded(c *Call, in *organizer.ManualRefundRequest) error {
 	effect, err := holdfast.ParseEffectID(in.Effect)
 	if err != nil {
-		return apierror.Invalid("effect", "it is like eff_712; nothing was changed")
+		return apierror.Invalid("effect", "it must look like eff_712; nothing was changed")
 	}
 	reference := strings.TrimSpace(in.Reference)
 	if reference == "" || len(reference) > command.ReferenceBytesMax {
-		return apierror.Invalid("reference", "give the reference of the transfer, at most %d bytes; nothing was changed",
+		return apierror.Invalid("reference", "give the reference of the bank transfer, at most %d bytes; nothing was changed",
 			command.ReferenceBytesMax)
 	}
 	method, err := holdfast.ParseManualMethod(in.By)

@@ -26,14 +26,14 @@ func init() {
 		return c.entrants(&in.BallotRequest, query.EntrantsRequest{From: uint32(from)})
 	})
 	handle(organizer.FindEntrant, func(c *Call, in *organizer.EntrantSearch) (organizer.EntrantList, error) {
-		address, err := email.Parse(in.Mail)
+		address, err := email.Parse(in.Email)
 		if err != nil {
 			return organizer.EntrantList{}, err
 		}
 		if c.Vault == nil {
 			return organizer.EntrantList{}, errNoVault
 		}
-		mailbox := c.traitsOf(person.Person{Mail: address})[holdfast.Mailbox]
+		mailbox := c.traitsOf(person.Person{Email: address})[holdfast.Mailbox]
 		return c.entrants(&in.BallotRequest, query.EntrantsRequest{Mailbox: mailbox})
 	})
 	handle(organizer.RemindWinners, func(c *Call, _ *organizer.EventRef) (organizer.Ballot, error) {
@@ -68,14 +68,14 @@ func (c *Call) entrants(in *organizer.BallotRequest, request query.EntrantsReque
 	persons, err := c.personsOf(ids)
 	list.Items = []organizer.Entrant{}
 	for i := range page.Entrants {
-		list.Items = append(list.Items, describeEntrant(&page.Entrants[i], persons[i].Mail))
+		list.Items = append(list.Items, describeEntrant(&page.Entrants[i], persons[i].Email))
 	}
 	return list, err
 }
 
 func describeEntrant(e *holdfast.Entrant, address email.Address) organizer.Entrant {
 	out := organizer.Entrant{
-		Mail:     address.String(),
+		Email:    address.String(),
 		State:    e.State.String(),
 		Tickets:  int(e.Wish.Count),
 		Position: e.Position,

@@ -65,7 +65,7 @@ func NewEvent(e view.Event) organizer.Event {
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
-		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (holdfast.Counts{}) {
+		if e.Spec.Tiers[sec.Tier.Index()].AddOn || n == (holdfast.Counts{}) {
 			continue
 		}
 		o.Sections = append(o.Sections, organizer.SectionCounts{
@@ -81,8 +81,8 @@ func NewEvent(e view.Event) organizer.Event {
 		if t.Removed {
 			continue
 		}
-		if t.Extra {
-			list = &o.Extras
+		if t.AddOn {
+			list = &o.AddOns
 		}
 		*list = append(*list, organizer.TierCounts{
 			Name:   t.Name,
@@ -103,7 +103,7 @@ func NewEvent(e view.Event) organizer.Event {
 var audienceNames = map[eventspec.Audience]string{
 	eventspec.ForEveryone:  "everyone",
 	eventspec.ForCodes:     "codes",
-	eventspec.ForAddresses: "mail addresses",
+	eventspec.ForAddresses: "email addresses",
 }
 
 func phaseOutputs(spec *eventspec.Spec, now time.Time) []organizer.Phase {
@@ -226,8 +226,8 @@ func newShowPlan(file *eventplan.FilePlan) (organizer.Plan, error) {
 		switch {
 		case p.Action == "create":
 			added = append(added, eventplan.Difference{Field: date, After: "new"})
-			if advice := eventcheck.SaleTimes(shown); advice != "" && file.Version != 0 {
-				out.Warnings = append(out.Warnings, label+": "+advice)
+			if warning := eventcheck.SaleTimes(shown); warning != "" && file.Version != 0 {
+				out.Warnings = append(out.Warnings, label+": "+warning)
 			}
 		case p.Action == "delete":
 			added = append(added, eventplan.Difference{Field: date, After: "deleted"})

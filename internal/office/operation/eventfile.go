@@ -26,7 +26,7 @@ import (
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
 		p, err := c.plan(in)
-		if err == nil && p.Steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large hall
+		if err == nil && p.Steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large seating plan
 			err = c.takeTurn(budget.File, showBytes(&p.Steps[0].Current)+eventfile.DescribeBytes(&p.File.Spec))
 		}
 		if err != nil {
@@ -49,16 +49,16 @@ func init() {
 		return err
 	}, showWithPaymentProblem)
 	handle(organizer.ExportEvent, exportEvent)
-	handle(organizer.GetPicture, func(c *Call, _ *organizer.EventRef) (organizer.File, error) {
-		data, err := c.Client.Picture(c, c.Event.EventRef)
+	handle(organizer.GetImage, func(c *Call, _ *organizer.EventRef) (organizer.File, error) {
+		data, err := c.Client.Image(c, c.Event.EventRef)
 		return organizer.File{Name: c.Event.Name, ContentType: http.DetectContentType(data),
 			Write: func(w io.Writer) error {
 				_, err := w.Write(data)
 				return err
 			}}, err
 	})
-	handleChange(organizer.PutPicture, func(c *Call, in *organizer.PictureRequest) error {
-		if err := c.takeTurn(budget.Picture, photo.DecodeBytes(in.Data)+showBytes(c.Event)); err != nil {
+	handleChange(organizer.PutImage, func(c *Call, in *organizer.ImageRequest) error {
+		if err := c.takeTurn(budget.Image, photo.DecodeBytes(in.Data)+showBytes(c.Event)); err != nil {
 			return err
 		}
 		file, version, err := eventplan.Export(c, c.Client, c.Event)
@@ -67,7 +67,7 @@ func init() {
 		}
 		described := file.Describe()
 		p := filePlan{}
-		described.Picture = &eventfile.Picture{File: "data"}
+		described.Image = &eventfile.Image{File: "data"}
 		if file, err = described.BuildIn(fstest.MapFS{"data": {Data: in.Data}}); err == nil {
 			p.FilePlan, err = eventplan.PlanFile(c, c.Client, file)
 		}
@@ -197,14 +197,14 @@ func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 	return p, err
 }
 
-// FolderBytes estimates the memory for reading the files that an event file can refer to: one picture and one plan.
+// FolderBytes estimates the memory for reading the files that an event file can refer to: one image and one plan.
 func FolderBytes(folder fstest.MapFS) int64 {
-	var picture, plan int64
+	var image, plan int64
 	for _, file := range folder {
-		picture = max(picture, photo.DecodeBytes(file.Data))
+		image = max(image, photo.DecodeBytes(file.Data))
 		plan = max(plan, eventfile.ParseBytes(file.Data))
 	}
-	return picture + plan
+	return image + plan
 }
 
 // checkIsOurs refuses a step that changes the event of another organization than the one that an operator has named.
@@ -217,7 +217,7 @@ func (c *Call) checkIsOurs(step *eventplan.Step) error {
 }
 
 var errNameTaken = &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict,
-	Reason: "an event of this name exists, with another description"}
+	Reason: "an event with this name already exists, with different settings"}
 
 func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
 	p, err := c.plan(in)
@@ -253,7 +253,7 @@ func exportEvent(c *Call, _ *organizer.EventRef) (organizer.ExportedEvent, error
 		return organizer.ExportedEvent{}, err
 	}
 	if e.CodesHidden() {
-		return organizer.ExportedEvent{}, &holdfast.Error{Kind: holdfast.Denied, Message: "your role may not see the " +
+		return organizer.ExportedEvent{}, &holdfast.Error{Kind: holdfast.Denied, Message: "your role cannot view the " +
 			"event's promotion codes and invited addresses, so the file would be incomplete: ask an owner"}
 	}
 	file, version, err := eventplan.Export(c, c.Client, &e)

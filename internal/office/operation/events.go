@@ -19,7 +19,7 @@ import (
 )
 
 // This file has the operations on the life of an event. Those on its description are in eventfile.go, and
-// those that mail all buyers in announcements.go.
+// those that email all buyers in announcements.go.
 
 func init() {
 	handle(organizer.ListEvents, listEvents)
@@ -33,11 +33,11 @@ func init() {
 		for _, result := range eventcheck.Drand(c, c.Event, c.now(), c.ProbeDrand) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
-		if c.SendsNoMail && c.hasBallot() {
-			out.Checks = append(out.Checks, organizer.Check(eventcheck.BallotWithoutMail))
+		if c.SendsNoEmail && c.hasBallot() {
+			out.Checks = append(out.Checks, organizer.Check(eventcheck.BallotWithoutEmail))
 		}
-		if advice := c.rehearsalAdvice(); advice != "" {
-			out.Checks = append(out.Checks, organizer.Check{Check: "rehearsal", Advice: advice})
+		if warning := c.rehearsalWarning(); warning != "" {
+			out.Checks = append(out.Checks, organizer.Check{Check: "rehearsal", Warning: warning})
 		}
 		if c.Event.AccountDisconnected {
 			out.Checks = append(out.Checks, organizer.Check{Check: "payment account",
@@ -119,7 +119,7 @@ func (c *Call) eventForRole(e view.Event) organizer.Event {
 	if c.May(organizer.FigureReaders) {
 		return out
 	}
-	for _, list := range [][]organizer.TierCounts{out.Tiers, out.Extras} {
+	for _, list := range [][]organizer.TierCounts{out.Tiers, out.AddOns} {
 		for i := range list {
 			list[i].Price = holdfast.Money{}
 		}
@@ -159,7 +159,7 @@ func (c *Call) seatsListed(names []string) ([]holdfast.SeatIndex, error) {
 			return nil, apierror.Invalid("seats", "%v; nothing was changed", err)
 		}
 		if seats = append(seats, found...); len(seats) > 2*c.Event.Spec.Units()+len(names) {
-			return nil, apierror.Invalid("seats", "the list repeats itself; nothing was changed")
+			return nil, apierror.Invalid("seats", "the list contains duplicates; nothing was changed")
 		}
 	}
 	slices.Sort(seats)

@@ -33,18 +33,18 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			entry.Kind = x.Ledger.String()
 		}
 		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))
-		if x.Kind == holdfast.HistoryMailBounced {
+		if x.Kind == holdfast.HistoryEmailBounced {
 			entry.Address = addressBefore(entries[i:], o.Person)
 			entry.Text = fmt.Sprintf("Email to %s bounced", cmp.Or(entry.Address, "the buyer"))
 		}
 		switch {
-		case x.Mail != 0:
-			entry.Mail = x.Mail.String()
-			entry.Text += ": " + cmp.Or(mailTexts[x.Mail], strings.ReplaceAll(entry.Mail, "_", " "))
+		case x.Email != 0:
+			entry.Email = x.Email.String()
+			entry.Text += ": " + cmp.Or(emailTexts[x.Email], strings.ReplaceAll(entry.Email, "_", " "))
 		case x.Kind == holdfast.HistoryReseated:
 			entry.From = c.Event.Layout.Label(x.From)
 			entry.To = c.Event.Layout.Label(x.To)
-			entry.Text = fmt.Sprintf("Moved from %s to %s", entry.From, entry.To)
+			entry.Text = fmt.Sprintf("Reseated from %s to %s", entry.From, entry.To)
 		case x.Door != "":
 			entry.Text += " at " + x.Door
 		case x.AmountMinor != 0:
@@ -60,7 +60,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 
 // addressBefore returns the address that a buyer had before the latest entries of a history, or "" if it is not stored.
 func addressBefore(latest []holdfast.HistoryEntry, buyer person.Person) string {
-	addresses := []string{buyer.Mail.String(), buyer.PreviousMail.String(), ""}
+	addresses := []string{buyer.Email.String(), buyer.PreviousEmail.String(), ""}
 	for _, x := range latest {
 		if x.Kind == holdfast.HistoryAddressChanged && len(addresses) > 1 {
 			addresses = addresses[1:]
@@ -80,7 +80,7 @@ var historyTexts = map[string]string{
 	"refund_retried":      "Refund tried again",
 	"provider_refund":     "Refunded at the payment provider",
 	"dispute_opened":      "The payment is disputed",
-	"dispute_inquiry":     "The bank asks about the payment: answer at the payment provider",
+	"dispute_inquiry":     "Dispute inquiry: respond at the payment provider",
 	"chargeback_reversed": "Dispute won after all: the bank returned the money",
 	"dispute_won":         "Dispute won",
 	"chargeback":          "Dispute lost: the bank took the money back",
@@ -90,16 +90,16 @@ var historyTexts = map[string]string{
 	"invoice_cancelled":   "Invoice cancelled",
 	"cancelled":           "Cancelled, because it was not paid in time",
 	"banned":              "Cancelled with its group, after a review",
-	"mail_requested":      "Tickets requested again",
-	"mail_sent":           "Mail to the buyer",
-	"mail_failed":         "Mail could not be delivered",
-	"friend_mailed":       "Mail to a friend",
-	"address_changed":     "Mail address changed",
+	"email_requested":     "Tickets requested again",
+	"email_sent":          "Email to the buyer",
+	"email_failed":        "Email could not be delivered",
+	"friend_emailed":      "Email to a friend",
+	"address_changed":     "Email address changed",
 	"details_changed":     "Buyer's details changed",
 	"erased":              "Personal data erased",
-	"offered":             "Offered to a friend",
-	"offer_withdrawn":     "Offer withdrawn",
-	"passed_on":           "Accepted by a friend",
+	"transfer_started":    "Transfer started",
+	"transfer_cancelled":  "Transfer cancelled",
+	"transferred":         "Accepted by a friend",
 	"recalled":            "Given back to the buyer",
 	"given_out":           "Tickets printed or read by staff",
 	"returned":            "Returned for resale",
@@ -112,17 +112,17 @@ var historyTexts = map[string]string{
 	"scan_undone":         "Scanned by mistake",
 }
 
-// mailTexts says what a mail was about, where the name of its reason does not.
-var mailTexts = map[holdfast.NotificationReason]string{
+// emailTexts says what an email was about, where the name of its reason does not.
+var emailTexts = map[holdfast.NotificationReason]string{
 	holdfast.NotificationPaid:           "tickets",
 	holdfast.NotificationInvoiced:       "tickets and invoice",
 	holdfast.NotificationRefunded:       "refund",
 	holdfast.NotificationUnpaid:         "payment failed",
 	holdfast.NotificationCancelled:      "order cancelled",
 	holdfast.NotificationBanned:         "order cancelled after a review",
-	holdfast.NotificationMoved:          "new seats",
+	holdfast.NotificationReseated:       "new seats",
 	holdfast.NotificationExchanged:      "exchanged tickets",
-	holdfast.NotificationMessage:        "your mail to all holders",
+	holdfast.NotificationMessage:        "your email to all holders",
 	holdfast.NotificationPostponed:      "new date",
 	holdfast.NotificationAddressChanged: "notice to the previous address",
 	holdfast.NotificationRecalled:       "ticket is back with the buyer",

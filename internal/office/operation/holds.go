@@ -61,7 +61,7 @@ func ParseBuyer(text string) holdfast.BuyerID {
 func parseCommandID(text string) (holdfast.CommandID, error) {
 	id, err := holdfast.ParseCommandID(text)
 	if err != nil && text != "" {
-		return id, apierror.Invalid("command_id", "it is cmd_ and 32 hex digits; nothing was changed")
+		return id, apierror.Invalid("command_id", "it must be cmd_ followed by 32 hex digits; nothing was changed")
 	}
 	return id, nil
 }
@@ -136,11 +136,11 @@ func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer
 	if in.Hold != "" {
 		request.Hold, err = holdfast.ParseHoldID(in.Hold)
 		if err != nil {
-			return out, apierror.Invalid("hold", "it is hold_ and 32 hex digits; nothing was changed")
+			return out, apierror.Invalid("hold", "it must be hold_ followed by 32 hex digits; nothing was changed")
 		}
 	}
-	if len(in.Places) > 0 {
-		request.Selections = []client.Selection{client.SeatIndexes(in.Places)}
+	if len(in.SeatIndexes) > 0 {
+		request.Selections = []client.Selection{client.SeatIndexes(in.SeatIndexes)}
 	}
 	request.Selections = append(request.Selections, Selections(&in.Selection)...)
 	h, err := c.Client.StaffHold(c, request)

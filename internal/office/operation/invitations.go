@@ -35,8 +35,8 @@ func init() {
 		if err != nil {
 			return organizer.None{}, err
 		}
-		isStored := slices.ContainsFunc(all, func(i organization.Invitation) bool { return i.User.Mail == in.Mail })
-		user := holdfast.User{Organization: c.User.Organization, Mail: addressToRemove(in.Mail, isStored)}
+		isStored := slices.ContainsFunc(all, func(i organization.Invitation) bool { return i.User.Email == in.Email })
+		user := holdfast.User{Organization: c.User.Organization, Email: addressToRemove(in.Email, isStored)}
 		return organizer.None{}, conn.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user})
 	})
 }
@@ -44,7 +44,7 @@ func init() {
 func (c *Call) invitationOf(i organization.Invitation) organizer.Invitation {
 	expires := time.UnixMilli(i.ExpiresMs).UTC()
 	return organizer.Invitation{
-		Mail:      i.User.Mail,
+		Email:     i.User.Email,
 		Role:      i.User.Role,
 		ExpiresAt: expires,
 		Expired:   !expires.After(c.now()),
@@ -60,13 +60,13 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 	var m mistakes
 	user := holdfast.User{
 		Organization: c.User.Organization,
-		Mail:         m.mail("mail", in.Mail),
+		Email:        m.mail("email", in.Email),
 		Role:         in.Role,
 	}
-	if !organization.IsPerson(user.Mail) {
-		m.add("mail", "no mail reaches this address")
-	} else if slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Mail == user.Mail }) {
-		m.add("mail", "this address already works for the organization")
+	if !organization.IsPerson(user.Email) {
+		m.add("email", "this address cannot receive email")
+	} else if slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Email == user.Email }) {
+		m.add("email", "this address already belongs to a team member")
 	}
 	if in.Role == holdfast.NoRole {
 		m.add("role", "choose a role")
@@ -83,20 +83,20 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 		return out, err
 	}
 	out = c.invitationOf(invitation)
-	out.NotMailed = c.mailInvitation(out)
+	out.NotEmailed = c.emailInvitation(out)
 	return out, nil
 }
 
-// invitationsPerHour limits the invitations that one organization mails through one frontend.
+// invitationsPerHour limits the invitations that one organization emails through one frontend.
 const invitationsPerHour = 100
 
-// mailInvitation returns why it could not mail an invitation, or "".
-func (c *Call) mailInvitation(i organizer.Invitation) string {
-	if c.MailInvitation == nil {
-		return "there is no mail server here"
+// emailInvitation returns why it could not email an invitation, or "".
+func (c *Call) emailInvitation(i organizer.Invitation) string {
+	if c.EmailInvitation == nil {
+		return "no email server is configured"
 	}
 	if _, ok := c.invitations.Take(c.User.Organization); !ok {
 		return "too many invitations were just sent"
 	}
-	return c.MailInvitation(c, c.User.Organization, i)
+	return c.EmailInvitation(c, c.User.Organization, i)
 }

@@ -82,7 +82,7 @@ func exportLedger(c *Call, in *organizer.LedgerExport) (file organizer.File, err
 func getDailySales(c *Call, in *organizer.DailySalesRequest) (out organizer.DailySales, err error) {
 	days := cmp.Or(in.Days, 7)
 	if days < 1 || days > query.DaysMax {
-		return out, apierror.Invalid("days", "it is 1 to %d", query.DaysMax)
+		return out, apierror.Invalid("days", "it must be 1 to %d", query.DaysMax)
 	}
 	first := c.now().UTC().AddDate(0, 0, 1-days)
 	if in.From != "" {

@@ -62,7 +62,7 @@ func (a *caller) admit(row *organizer.Row, bodyBytes int64) (done func(), err er
 	}
 	first := a.roles[0]
 	if !row.Unlimited && !a.NoRateLimit {
-		if wait, ok := a.perStaff.Take([2]string{first.Organization, first.Mail}); !ok {
+		if wait, ok := a.perStaff.Take([2]string{first.Organization, first.Email}); !ok {
 			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Subcode: "too_many_calls", RetryAfter: wait, Err: ErrRate,
 				Message: "too many requests with this key or account; nothing was changed"}
 		}
@@ -127,10 +127,10 @@ func (c *Call) returnTurn() {
 	}
 }
 
-// dearRows has the operations whose request is small, but whose work grows with the event: with its description for
+// expensiveRows has the operations whose request is small, but whose work grows with the event: with its description for
 // budget.File, and with its orders, entries, scans or codes for budget.Search. Others ask the budget when they know their input.
 // Pausing, closing and cancelling a sale are not here, because they must work in an emergency.
-var dearRows = map[*organizer.Row]budget.Kind{
+var expensiveRows = map[*organizer.Row]budget.Kind{
 	organizer.ExportEvent.Row:   budget.File,
 	organizer.AllocateSeats.Row: budget.File,
 	organizer.PublishEvent.Row:  budget.File,
@@ -145,14 +145,14 @@ var dearRows = map[*organizer.Row]budget.Kind{
 	organizer.PreviewPostponement.Row:      budget.Search,
 	organizer.PreviewVenueChange.Row:       budget.Search,
 	organizer.PreviewCancellation.Row:      budget.Search,
-	organizer.PreviewHolderMail.Row:        budget.Search,
+	organizer.PreviewHolderEmail.Row:       budget.Search,
 	organizer.ListAllOrderChanges.Row:      budget.Search,
 	organizer.ListEventAudit.Row:           budget.Search,
 	organizer.ListAudit.Row:                budget.Search,
 	organizer.GetOverview.Row:              budget.Search,
 	organizer.GetProgress.Row:              budget.Search,
 	organizer.GetAttendance.Row:            budget.Search,
-	organizer.GetTakings.Row:               budget.Search,
+	organizer.GetCashReport.Row:            budget.Search,
 	organizer.GetDailySales.Row:            budget.Search,
 	organizer.GetDrawRecord.Row:            budget.Search,
 	organizer.GetBallotDemand.Row:          budget.Search,
@@ -165,10 +165,10 @@ var dearRows = map[*organizer.Row]budget.Kind{
 	organizer.CountCodes.Row:               budget.Search,
 }
 
-// admitWork admits the work of an operation that is in dearRows. The caller must call done.
+// admitWork admits the work of an operation that is in expensiveRows. The caller must call done.
 func (c *Call) admitWork(row *organizer.Row) (done func(), err error) {
-	switch kind, isDear := dearRows[row]; {
-	case !isDear:
+	switch kind, isExpensive := expensiveRows[row]; {
+	case !isExpensive:
 		return func() {}, nil
 	case kind == budget.File:
 		return func() {}, c.takeTurn(kind, showBytes(c.Event))
@@ -184,7 +184,7 @@ func showBytes(e *view.Event) int64 {
 	return described + described*int64(len(e.Dates))/datesPerDescription
 }
 
-// quickPartsMax is the size of the largest hall that is read without a turn: see eventspec.Spec.Parts. Reading it takes
+// quickPartsMax is the size of the largest seating plan that is read without a turn: see eventspec.Spec.Parts. Reading it takes
 // about 10 ms.
 const quickPartsMax = 10_000
 
@@ -192,7 +192,7 @@ const quickPartsMax = 10_000
 func (a *caller) readEvent(ctx context.Context, row *organizer.Row, name string) (e view.Event, err error) {
 	ref := ParseEventRef(name)
 	if a.largeEvents.has(ref) && !row.Unlimited && len(a.roles) > 0 {
-		done, err := a.Budget.Begin(ctx, budget.Party{Organization: a.roles[0].Organization}, budget.Hall, 0)
+		done, err := a.Budget.Begin(ctx, budget.Party{Organization: a.roles[0].Organization}, budget.SeatingPlan, 0)
 		if err != nil {
 			return e, err
 		}

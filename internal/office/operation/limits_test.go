@@ -16,7 +16,7 @@ import (
 func TestEveryWayInHasTheRateLimit(t *testing.T) {
 	service := New(Config{})
 	call := func(mail string) error {
-		viewer := service.As([]holdfast.User{{Organization: "acme", Mail: mail, Role: holdfast.RoleViewer}}, "")
+		viewer := service.As([]holdfast.User{{Organization: "acme", Email: mail, Role: holdfast.RoleViewer}}, "")
 		_, err := organizer.ListUsers.Call(t.Context(), viewer, organizer.ListRequest{}) // refused without a cluster
 		return err
 	}

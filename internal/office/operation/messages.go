@@ -1,6 +1,6 @@
 package operation
 
-// This file has the mails in the organizer's own words to the holders of a date.
+// This file has the emails in the organizer's own words to the holders of a date.
 
 import (
 	"cmp"
@@ -18,19 +18,19 @@ import (
 )
 
 func init() {
-	handleChange(organizer.MailHolders, func(c *Call, in *organizer.HolderMail) error {
-		words, err := wordsOfMail(in)
+	handleChange(organizer.EmailHolders, func(c *Call, in *organizer.HolderEmail) error {
+		words, err := wordsOfEmail(in)
 		if err != nil {
 			return err
 		}
-		return c.send(&command.MailHolders{Subject: words.Subject, Text: words.Text, Confirm: in.Confirm})
+		return c.send(&command.EmailHolders{Subject: words.Subject, Text: words.Text, Confirm: in.Confirm})
 	}, listMessages)
-	handle(organizer.PreviewHolderMail, previewHolderMail)
-	handle(organizer.ListHolderMails, listMessages[organizer.EventRef])
+	handle(organizer.PreviewHolderEmail, previewHolderEmail)
+	handle(organizer.ListHolderEmails, listMessages[organizer.EventRef])
 }
 
-// wordsOfMail returns the subject and the text of a request as they are sent.
-func wordsOfMail(in *organizer.HolderMail) (words mail.Words, _ error) {
+// wordsOfEmail returns the subject and the text of a request as they are sent.
+func wordsOfEmail(in *organizer.HolderEmail) (words mail.Words, _ error) {
 	var m mistakes
 	words.Subject = m.text("subject", strings.Join(strings.Fields(in.Subject), " "), holdfast.MessageSubjectMax)
 	words.Text = m.text("text", in.Text, holdfast.MessageTextMax)
@@ -50,8 +50,8 @@ func ownWords(typed string) (string, error) {
 	return text, m.err()
 }
 
-func previewHolderMail(c *Call, in *organizer.HolderMail) (out organizer.Announcement, _ error) {
-	words, err := wordsOfMail(in)
+func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Announcement, _ error) {
+	words, err := wordsOfEmail(in)
 	if err != nil {
 		return out, err
 	}
@@ -59,15 +59,15 @@ func previewHolderMail(c *Call, in *organizer.HolderMail) (out organizer.Announc
 	if err != nil {
 		return out, err
 	}
-	out.Change = "Each person who holds a ticket gets this mail once."
+	out.Change = "Each person who holds a ticket gets this email once."
 	out.Orders = affected.Orders
-	out.Mails = affected.Holders
-	err = c.previewMail(&out, holdfast.Order{}, c.Event.Spec, holdfast.NotificationMessage, words)
+	out.Emails = affected.Holders
+	err = c.previewEmail(&out, holdfast.Order{}, c.Event.Spec, holdfast.NotificationMessage, words)
 	return out, err
 }
 
-// previewMail sets the mail of an announcement to that for the buyer of an order.
-func (c *Call) previewMail(out *organizer.Announcement, o holdfast.Order, spec eventspec.Spec,
+// previewEmail sets the email of an announcement to that for the buyer of an order.
+func (c *Call) previewEmail(out *organizer.Announcement, o holdfast.Order, spec eventspec.Spec,
 	reason holdfast.NotificationReason, words mail.Words) error {
 	b, err := c.Brands.Of(c, spec.Organization)
 	if err != nil {
@@ -80,11 +80,11 @@ func (c *Call) previewMail(out *organizer.Announcement, o holdfast.Order, spec e
 	return err
 }
 
-func listMessages[In any](c *Call, _ *In) (organizer.HolderMailList, error) {
+func listMessages[In any](c *Call, _ *In) (organizer.HolderEmailList, error) {
 	all, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Messages, query.None{})
-	list := organizer.HolderMailList{Items: []organizer.SentMail{}}
+	list := organizer.HolderEmailList{Items: []organizer.SentEmail{}}
 	for _, m := range all {
-		list.Items = append(list.Items, organizer.SentMail{
+		list.Items = append(list.Items, organizer.SentEmail{
 			SentAt:     m.SentAt.UTC(),
 			Subject:    m.Subject,
 			Text:       m.Text,

@@ -181,8 +181,8 @@ func (r *doorRun) randomSpec(shape eventShape) eventspec.Spec {
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: section.Name, PriceMinor: 1000})
 	}
 	if shape.addOns {
-		s.AddExtra("Parking", 500, unitsPerTier, 2)
-		s.AddExtra("Camping", 500, unitsPerTier, 2)
+		s.AddAddOn("Parking", 500, unitsPerTier, 2)
+		s.AddAddOn("Camping", 500, unitsPerTier, 2)
 	}
 
 	onDay := func(day int) eventspec.LocalTime {
@@ -256,9 +256,9 @@ func (r *doorRun) randomTickets(count uint8) command.SeatSelection {
 func (r *doorRun) sell() {
 	hold := &command.Hold{Buyer: holdfast.BuyerID{byte(1 + len(r.orders))},
 		Selections: []command.SeatSelection{r.randomTickets(anyOf[uint8](r, 1, 2))}}
-	if addOns := r.spec.Extras(); len(addOns) > 0 && r.oneIn(2) {
+	if addOns := r.spec.AddOns(); len(addOns) > 0 && r.oneIn(2) {
 		hold.Selections = append(hold.Selections,
-			command.SeatSelection{Kind: command.SelectExtra, Section: anyOf(r, addOns...), Count: 1})
+			command.SeatSelection{Kind: command.SelectAddOn, Section: anyOf(r, addOns...), Count: 1})
 	}
 	id := r.try(r.event, hold).Hold
 	if id.IsZero() { // the ticket type's days are over
@@ -300,8 +300,8 @@ func (r *doorRun) changeAnOrder(change string) {
 		r.try(r.event, &command.ReseatOrder{Order: o.ID, From: []holdfast.SeatIndex{t.Seat}, To: []holdfast.SeatIndex{to}})
 	case "transfer":
 		id := holdfast.NewTransferID(r.event.ID, r.cluster.Wall(), [6]byte(binary.BigEndian.AppendUint64(nil, r.random.Uint64())))
-		r.try(r.event, &command.OfferTicket{Order: o.ID, Ticket: t.Number, Version: t.Version, Transfer: id})
-		r.try(r.event, &command.AcceptTicket{Order: o.ID, Transfer: id})
+		r.try(r.event, &command.StartTransfer{Order: o.ID, Ticket: t.Number, Version: t.Version, Transfer: id})
+		r.try(r.event, &command.AcceptTransfer{Order: o.ID, Transfer: id})
 	case "return":
 		r.try(r.event, &command.ReturnTicket{Order: o.ID, Ticket: t.Number, Version: t.Version})
 	case "exchange":
@@ -324,7 +324,7 @@ func (r *doorRun) collectCodes() {
 	for o, err := range r.client.Orders(r.Context(), r.event) {
 		r.must(err)
 		for _, t := range o.Tickets {
-			code := ticketcode.Ticket{TicketRef: o.TicketRef(t), Extra: t.Extra}
+			code := ticketcode.Ticket{TicketRef: o.TicketRef(t), AddOn: t.AddOn}
 			for code.Version = range t.Version + 1 {
 				if !slices.Contains(r.codes, code) {
 					r.codes = append(r.codes, code)
@@ -351,7 +351,7 @@ func (r *doorRun) workAShift(begins time.Time, step time.Duration) (s shift) {
 		request := r.randomScan()
 		scan := offlineScan{AtMs: r.cluster.Wall().UnixMilli(), online: do(r.shop, organizer.ScanTicket, request).Verdict}
 		scan.what = fmt.Sprintf("%s: scan %d of the shift from %s: %+v", r.name, i, begins, request)
-		scan.Settings = map[string]any{"door": request.Door, "out": request.Out, "vouchers": request.Vouchers}
+		scan.Settings = map[string]any{"door": request.Door, "out": request.Out, "add_ons": request.AddOns}
 		scan.Shown = map[string]any{"ticket": request.Ticket}
 		if request.Code != "" {
 			scan.Shown = map[string]any{"codes": []string{request.Code}}
@@ -370,12 +370,12 @@ func (r *doorRun) workAShift(begins time.Time, step time.Duration) (s shift) {
 
 func verdictOfList(list *ticket.List, verifier *ticket.Verifier, request organizer.ScanRequest,
 	at time.Time) holdfast.Verdict {
-	door := ticket.Door{Name: request.Door, Out: request.Out, Vouchers: request.Vouchers, At: at}
+	door := ticket.Door{Name: request.Door, Out: request.Out, AddOns: request.AddOns, At: at}
 	if request.Code == "" {
 		return list.Scan(ticket.Ticket{TicketRef: must(holdfast.ParseTicketName(request.Ticket))}, door)
 	}
 	code, err := verifier.Verify(request.Code)
-	if err != nil && !errors.Is(err, ticket.ErrVoucher) {
+	if err != nil && !errors.Is(err, ticket.ErrAddOn) {
 		return holdfast.ScanInvalid
 	}
 	return list.Scan(code, door)
@@ -385,7 +385,7 @@ func (r *doorRun) randomScan() organizer.ScanRequest {
 	code := anyOf(r, r.codes...)
 	request := organizer.ScanRequest{Door: anyOf(r, "North", "North", "south", "Yard", "Yard", "Old name"), Out: r.oneIn(5)}
 	request.Event = "gala"
-	request.Vouchers = code.Extra != r.oneIn(10)
+	request.AddOns = code.AddOn != r.oneIn(10)
 	signer := r.signer
 	switch r.random.IntN(30) {
 	case 0:

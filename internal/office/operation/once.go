@@ -42,7 +42,7 @@ func (c *Call) key(given string) string {
 	if given == "" {
 		return ""
 	}
-	return c.User.Mail + " " + given
+	return c.User.Email + " " + given
 }
 
 func (c *Call) once(row *organizer.Row, in organizer.KeyedRequest, change func() error) error {

@@ -54,7 +54,7 @@ func newShop(t *testing.T) *shop {
 
 // frontend returns an owner at a new frontend.
 func (s *shop) frontend(organization string, opts ...client.Option) organizer.Caller {
-	owner := holdfast.User{Organization: organization, Mail: "ann@example.org", Role: holdfast.RoleOwner}
+	owner := holdfast.User{Organization: organization, Email: "ann@example.org", Role: holdfast.RoleOwner}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: owner}))
 	s.must(admin.Of(s.client).PutOrganization(s.Context(),
 		holdfast.Organization{Name: organization, PaymentAccounts: []string{"acct_acme"}}))
@@ -103,7 +103,7 @@ func (s *shop) state() string {
 	add(organizer.GetEvent.Call(ctx, s.owner, gala))
 	add(organizer.GetQueue.Call(ctx, s.owner, gala))
 	add(organizer.GetProgress.Call(ctx, s.owner, gala))
-	add(organizer.ListHolderMails.Call(ctx, s.owner, gala))
+	add(organizer.ListHolderEmails.Call(ctx, s.owner, gala))
 	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{
 		EventRef: organizer.EventRef{Event: "gala"},
 	}))
@@ -128,7 +128,7 @@ func (s *shop) changes() int {
 		EventRef: organizer.EventRef{Event: "gala"},
 		Limit:    200,
 	})
-	return len(audited.Items) + strings.Count(s.state(), "mail_requested") // it has no author here
+	return len(audited.Items) + strings.Count(s.state(), "email_requested") // it has no author here
 }
 
 // interrupt sends a request with a key to a frontend that stands still once the shard has made the change. Then the
@@ -194,11 +194,11 @@ func TestInterruptedChangesOfAnEventHappenOnce(t *testing.T) {
 		Version:     version,
 		EventFile:   organizer.EventFile{File: strings.Replace(file, "title: Gala", "title: Ball", 1)},
 	}))
-	var picture bytes.Buffer
-	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
-	s.interrupt(stepOf(organizer.PutPicture, organizer.PictureRequest{
+	var img bytes.Buffer
+	s.must(png.Encode(&img, image.NewGray(image.Rect(0, 0, 4, 3))))
+	s.interrupt(stepOf(organizer.PutImage, organizer.ImageRequest{
 		EventAction: organizer.EventAction{Event: "gala"},
-		Data:        picture.Bytes(),
+		Data:        img.Bytes(),
 	}))
 	s.interrupt(stepOf(organizer.PublishEvent, gala))
 	s.interrupt(stepOf(organizer.OpenQueue, gala))
@@ -231,7 +231,7 @@ func TestInterruptedChangesOfAnEventHappenOnce(t *testing.T) {
 		EventAction: organizer.EventAction{Event: "gala"},
 		Selection:   organizer.Selection{Best: 2},
 		By:          "cash",
-		Mail:        "ada@example.org",
+		Email:       "ada@example.org",
 	}))
 	postpone := func(starts string) step {
 		return stepOf(organizer.PostponeEvent, organizer.Postponement{
@@ -267,19 +267,19 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 			Selection:   organizer.Selection{Seats: seats},
 			By:          "invoice",
 			Name:        "Ada",
-			Mail:        "ada@example.org",
+			Email:       "ada@example.org",
 		}).Code}
 	}
 	order := sell("Stalls/A/1", "Stalls/A/2")
 	s.interrupt(stepOf(organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order}))
 	s.interrupt(stepOf(organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: sell("Stalls/B/1")}))
-	s.interrupt(stepOf(organizer.MailOrder, order))
-	s.interrupt(stepOf(organizer.MailHolders, holderMail("gala", "Rain")),
-		stepOf(organizer.MailHolders, holderMail("gala", "Sun")))
+	s.interrupt(stepOf(organizer.EmailOrder, order))
+	s.interrupt(stepOf(organizer.EmailHolders, holderEmail("gala", "Rain")),
+		stepOf(organizer.EmailHolders, holderEmail("gala", "Sun")))
 	address := func(mail string) step {
 		return stepOf(organizer.ChangeBuyer, organizer.BuyerChange{
 			OrderAction: organizer.OrderAction{Event: "gala", Order: order.Order},
-			Mail:        mail,
+			Email:       mail,
 		})
 	}
 	s.interrupt(address("wrong@example.org"), address("right@example.org"))
@@ -345,15 +345,15 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	do(s, organizer.CreateEvent, fileOf("revue"))
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "revue"})
 	sold := do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "revue"},
-		Selection: organizer.Selection{Best: 1}, By: "cash", Name: "Ada", Mail: "ada@example.org"})
+		Selection: organizer.Selection{Best: 1}, By: "cash", Name: "Ada", Email: "ada@example.org"})
 	for range 2 {
 		order := organizer.OrderRef{Event: "revue", Order: sold.Order}
 		s.equal("the erasure", []any{do(s, organizer.EraseBuyer, order).Records, do(s, organizer.GetOrder, order).Name}, "[1 ]")
 	}
-	sam := holdfast.User{Organization: "acme", Mail: "sam@example.org", Role: holdfast.RoleViewer}
+	sam := holdfast.User{Organization: "acme", Email: "sam@example.org", Role: holdfast.RoleViewer}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: sam}))
-	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Mail: "sam@example.org", Role: holdfast.RoleSupport}))
-	s.twice(stepOf(organizer.RemoveUser, organizer.UserRef{Mail: "sam@example.org"}))
+	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Email: "sam@example.org", Role: holdfast.RoleSupport}))
+	s.twice(stepOf(organizer.RemoveUser, organizer.UserRef{Email: "sam@example.org"}))
 	s.twice(stepOf(organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "shop", Role: holdfast.RoleViewer}))
 	s.twice(stepOf(organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "shop"}))
 	s.twice(stepOf(organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"}))

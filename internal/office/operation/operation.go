@@ -57,21 +57,21 @@ type Config struct {
 	Payments    Payments
 	NoRateLimit bool           // lets staff make any number of calls; for package company, which plays a year in minutes
 	Budget      *budget.Budget // of the frontend; nil means no limits
-	// SendsNoMail is true on a frontend without a mail server. An operator's command line does not know.
-	SendsNoMail bool
-	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
-	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
-	// MailTest sends a test email to a user. It returns why it could not, or "". It may be nil.
-	MailTest func(ctx context.Context, to holdfast.User) string
-	// MailAboutAccount asks an owner about a payment account whose maker has left. It does not wait, and may be nil.
-	MailAboutAccount func(ctx context.Context, owner holdfast.User, account organizer.PaymentAccount)
+	// SendsNoEmail is true on a frontend without an email server. An operator's command line does not know.
+	SendsNoEmail bool
+	// EmailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
+	EmailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
+	// EmailTest sends a test email to a user. It returns why it could not, or "". It may be nil.
+	EmailTest func(ctx context.Context, to holdfast.User) string
+	// EmailAboutAccount asks an owner about a payment account whose maker has left. It does not wait, and may be nil.
+	EmailAboutAccount func(ctx context.Context, owner holdfast.User, account organizer.PaymentAccount)
 }
 
 // Service executes operations. It is safe for concurrent use.
 type Service struct {
 	Config
 	perStaff      *overload.Buckets[[2]string] // operations of one user or API key
-	invitations   *overload.Buckets[string]    // mailed invitations of one organization
+	invitations   *overload.Buckets[string]    // emailed invitations of one organization
 	providerCalls *overload.Buckets[string]    // operations of one organization that call the payment provider
 	clients       userClients
 	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed

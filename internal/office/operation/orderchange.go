@@ -93,7 +93,7 @@ func changeOrder(c *Call, row *organizer.Row, in *organizer.ChangeRequest) (out 
 // and money. So after any error the buyer has either the old tickets or the new ones. The call is about the new date.
 func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) (made holdfast.OrderID, err error) {
 	o := &change.order
-	if c.Vault == nil && (o.MailHash != holdfast.MailHash{} || len(c.Event.Spec.AllQuestions()) > 0) {
+	if c.Vault == nil && (o.EmailHash != holdfast.EmailHash{} || len(c.Event.Spec.AllQuestions()) > 0) {
 		return made, errNoVault
 	}
 	change.hold.IdempotencyKey = c.key(in.IdempotencyKey)
@@ -107,7 +107,7 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 	} else if !in.Waive {
 		cmd.DifferenceMinor, err = c.differenceOf(h.ID)
 	}
-	if err == nil && (cmd.DifferenceMinor > 0 || len(in.Extras) > 0) && !c.May(organizer.SeatManagers) {
+	if err == nil && (cmd.DifferenceMinor > 0 || len(in.AddOns) > 0) && !c.May(organizer.SeatManagers) {
 		err = errOnlyCashiersSell
 	}
 	if buyer := o.Person.AfterChange(change.tickets, h.Seats); err == nil && buyer != (person.Person{}) {
@@ -127,7 +127,7 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 }
 
 var errOnlyCashiersSell = &holdfast.Error{Kind: holdfast.Denied,
-	Message: "only the box office and owners take money or sell add-ons; nothing was changed"}
+	Message: "only the box office and owners can take payments or sell add-ons; nothing was changed"}
 
 func (c *Call) differenceOf(hold holdfast.HoldID) (int64, error) {
 	h, err := c.DataClient.GetHold(c, c.Event.EventRef, hold)
@@ -147,11 +147,11 @@ func explainChange(err error) error {
 	case holdfast.OrderNotPaid:
 		refusal.Reason = "tickets can be exchanged only when their order is paid"
 	case holdfast.TicketUsed:
-		refusal.Reason = "a ticket that has entered cannot be exchanged"
+		refusal.Reason = "a checked-in ticket cannot be exchanged"
 	case holdfast.SoldOut:
-		refusal.Reason = "that section, or one of its days, has no places left"
+		refusal.Reason = "that section, or one of its days, is sold out"
 	case holdfast.AmountMismatch:
-		refusal.Reason = "the difference has changed since the review, or a refund lacks its minus sign: look at it again"
+		refusal.Reason = "the difference has changed since the review, or a refund is missing its minus sign: review it again"
 	case holdfast.PaymentRequired:
 		refusal.Field = "by"
 		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it"
@@ -186,7 +186,7 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 	if err := completeSelection(&selection, c.Event, there.Event, change.tickets); err != nil {
 		return change, err
 	}
-	units, err := there.freeSeats(selection.Seats)
+	units, err := there.availableSeats(selection.Seats)
 	if err != nil {
 		return change, err
 	}
@@ -208,14 +208,14 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 // sortByNumber puts the tickets in the order in which the shard passes their price types on. Each of the units stays
 // with its ticket.
 func (change *orderChange) sortByNumber(units []holdfast.SeatIndex) {
-	isExtra := func(t holdfast.Ticket) bool { return t.Extra }
-	before := slices.DeleteFunc(slices.Clone(change.tickets), isExtra)
+	isAddOn := func(t holdfast.Ticket) bool { return t.AddOn }
+	before := slices.DeleteFunc(slices.Clone(change.tickets), isAddOn)
 	slices.SortFunc(change.tickets, func(a, b holdfast.Ticket) int { return cmp.Compare(a.Number, b.Number) })
 	if len(units) != len(before) {
 		return
 	}
 	named := slices.Clone(units)
-	for i, t := range slices.DeleteFunc(slices.Clone(change.tickets), isExtra) {
+	for i, t := range slices.DeleteFunc(slices.Clone(change.tickets), isAddOn) {
 		units[i] = named[slices.Index(before, t)]
 	}
 }
@@ -251,10 +251,10 @@ func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets 
 // the same add-ons.
 func completeSelection(s *organizer.Selection, from, to *view.Event, tickets []holdfast.Ticket) error {
 	var same []string
-	extras := map[string]int{}
+	addOns := map[string]int{}
 	for _, t := range tickets {
-		if t.Extra {
-			extras[from.Spec.Tiers[t.Tier].Name]++
+		if t.AddOn {
+			addOns[from.Spec.Tiers[t.Tier].Name]++
 		} else {
 			same = append(same, from.Layout.Label(t.Seat))
 		}
@@ -262,20 +262,20 @@ func completeSelection(s *organizer.Selection, from, to *view.Event, tickets []h
 	if from.ID != to.ID && len(s.Seats)+s.Best+s.Wheelchair+s.General == 0 {
 		s.Seats = same
 	}
-	if from.ID != to.ID && len(s.Extras) == 0 {
-		s.Extras = extras
+	if from.ID != to.ID && len(s.AddOns) == 0 {
+		s.AddOns = addOns
 	}
 	switch count := len(s.Seats) + s.Best + s.Wheelchair + s.General; {
 	case count != len(same):
 		return invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was changed", len(same), count)
-	case count+len(s.Extras) == 0:
+	case count+len(s.AddOns) == 0:
 		return invalidOrder("tickets", "choose tickets to exchange, or add-ons to buy; nothing was changed")
 	}
 	return nil
 }
 
-// freeSeats finds the named seats, and fails if one is not free.
-func (c *Call) freeSeats(names []string) ([]holdfast.SeatIndex, error) {
+// availableSeats finds the named seats, and fails if one is not available.
+func (c *Call) availableSeats(names []string) ([]holdfast.SeatIndex, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -284,10 +284,10 @@ func (c *Call) freeSeats(names []string) ([]holdfast.SeatIndex, error) {
 		return nil, err
 	}
 	units, err := c.findSeats("seats", names, func(unit holdfast.SeatIndex, _ string) bool {
-		return states.States[unit] == holdfast.Free
+		return states.States[unit] == holdfast.Available
 	})
 	for _, unit := range units {
-		if state := states.States[unit]; state != holdfast.Free {
+		if state := states.States[unit]; state != holdfast.Available {
 			return nil, invalidOrder("seats", "%s is %s on that date: choose another seat; nothing was changed",
 				c.Event.Layout.Label(unit), state)
 		}

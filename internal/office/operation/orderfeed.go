@@ -138,7 +138,7 @@ func firstFeedPage(changes []shardChange, limit int) []shardChange {
 	return changes
 }
 
-// ordersOfChanges reads the order of each change. An event that has moved is read on its new shard. It leaves out an order
+// ordersOfChanges reads the order of each change. An event that has migrated is read on its new shard. It leaves out an order
 // that has changed again, because the feed has that later change too.
 func (c *Call) ordersOfChanges(changes []shardChange) ([]organizer.Order, error) {
 	indexes := map[holdfast.EventRef][]int{}

@@ -20,12 +20,12 @@ func init() {
 	handle(organizer.ListOrderChanges, listOrderChanges)
 	handle(organizer.SearchOrders, searchOrders)
 	handle(organizer.ExportOrders, exportOrders)
-	handleChange(organizer.MailOrder, func(c *Call, in *organizer.OrderAction) error {
+	handleChange(organizer.EmailOrder, func(c *Call, in *organizer.OrderAction) error {
 		o, err := c.Order(in.Order)
 		if err != nil {
 			return err
 		}
-		return c.send(&command.MailOrder{Order: o.ID})
+		return c.send(&command.EmailOrder{Order: o.ID})
 	}, showOrder)
 }
 

@@ -44,7 +44,7 @@ func (d desk) call(ctx context.Context) *Call {
 }
 
 func (d desk) changeBuyer(ctx context.Context, id holdfast.OrderID, name, mail string) error {
-	in := organizer.BuyerChange{Name: name, Mail: mail}
+	in := organizer.BuyerChange{Name: name, Email: mail}
 	in.Order = id.String()
 	return changeBuyer(d.call(ctx), &in)
 }
@@ -83,7 +83,7 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 	d = desk{Finder: ordersearch.Finder{Event: &e, Client: c, Vault: vault}, StaffClient: c}
 	must(0, accesscode.PutHashes(ctx, c, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
-	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: email.MustParse("jg@exmaple.org"), Answers: meal}, {Name: "Zoë O’Neill", Mail: email.MustParse("zoe@example.org")}} {
+	for i, p := range []person.Person{{Name: "Jürgen Großmann", Email: email.MustParse("jg@exmaple.org"), Answers: meal}, {Name: "Zoë O’Neill", Email: email.MustParse("zoe@example.org")}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
 			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(i)}}}))
@@ -101,7 +101,7 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
 			must(
 				c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
-					Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash("", p.Mail)}),
+					Amount: sale.Amount, Promo: promo, EmailHash: d.Vault.EmailHash("", p.Email)}),
 			)
 			must(0, c.AttachPayment(ctx, client.AttemptRef{
 				Event:   event,
@@ -139,7 +139,7 @@ func TestFind(t *testing.T) {
 	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
 		o.Code, strings.ToLower(o.Code.String()), o.Code.String()+"-1", o.TicketID(o.Tickets[0]),
-		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
+		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.EmailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
 		"https://shop.example/o/"+o.ID.String()+"?t=x", o.ID.String()[20:])
 	finds(t, d, orders[:1], "Juergen", "A1", "a 01", "row a seat 1", "Stalls A-1", "seat 1, row A, Stalls", "stall a1",
 		"Reihe A Platz 1", "seat 1")
@@ -190,7 +190,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 		}
 	}
 	// First change the address the way a buyer does on the order page.
-	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], email.MustParse("jg@example.com")))
+	must(d.Vault.ChangeEmail(ctx, d.StaffClient, d.Event.EventRef, orders[0], email.MustParse("jg@example.com")))
 
 	// Changing the buyer's details can add an encryption key, and an order can have only a few. Repeating the same
 	// change must not use them up.
@@ -206,7 +206,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	if o.TicketVersion != 1 {
 		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
 	}
-	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.Spec.Organization, email.MustParse("jg@example.org")))
+	finds(t, d, orders[:1], d.Vault.EmailHash(d.Event.Spec.Organization, email.MustParse("jg@example.org")))
 }
 
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
@@ -224,11 +224,11 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		d.Event = &e
 		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
 			Selections: []client.Selection{client.SeatIndexes{0}}}))
-		buyer := person.Person{Mail: email.MustParse("a@example.org"), Language: "de"}
+		buyer := person.Person{Email: email.MustParse("a@example.org"), Language: "de"}
 		must(0, person.StoreOf(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose email hash was computed with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
+			Amount: h.Amount, EmailHash: holdfast.EmailHash{1}})).ID
 		send := func(name, mail string, ticketVersion uint16) {
 			t.Helper()
 			must(0, d.changeBuyer(ctx, id, name, mail))
@@ -242,7 +242,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		broken := d
 		broken.StaffClient = closed
 		if broken.changeBuyer(ctx, id, "", "b@example.org") == nil {
-			t.Fatal("the mail was sent without a cluster")
+			t.Fatal("the email was sent without a cluster")
 		}
 		send("", "b@example.org", 1)
 		send("", "b@example.org", 1)

@@ -41,7 +41,7 @@ func getOverview(c *Call, _ *organizer.EventRef) (organizer.Overview, error) {
 const (
 	// seatChangesWait is how long a request waits for the first change.
 	seatChangesWait = 10 * time.Second
-	// seatChangesLinger is how long it then waits for more, which limits a follower to five requests a second.
+	// seatChangesLinger is how long it then waits for more, which limits a follower to five requests per second.
 	seatChangesLinger = 200 * time.Millisecond
 )
 

@@ -27,7 +27,7 @@ var (
 // pageLimit checks the limit of a list's request, and fills in the default.
 func pageLimit(limit int) (int, error) {
 	if limit < 0 || limit > query.FeedOrdersMax {
-		return 0, apierror.Invalid("limit", "it is 1 to %d", query.FeedOrdersMax)
+		return 0, apierror.Invalid("limit", "it must be 1 to %d", query.FeedOrdersMax)
 	}
 	return cmp.Or(limit, limitDefault), nil
 }

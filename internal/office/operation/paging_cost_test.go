@@ -26,7 +26,7 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 		reflect.TypeFor[organizer.DateList]():           eventspec.DatesMax,
 		reflect.TypeFor[organizer.DeliveryList]():       organization.DeliveriesMax,
 		reflect.TypeFor[organizer.History]():            holdfast.HistoryMax,
-		reflect.TypeFor[organizer.HolderMailList]():     holdfast.MessagesPerEventMax,
+		reflect.TypeFor[organizer.HolderEmailList]():    holdfast.MessagesPerEventMax,
 		reflect.TypeFor[organizer.InvitationList]():     organization.InvitationsMax,
 		reflect.TypeFor[organizer.PaymentAccountList](): 2 * holdfast.PaymentAccountsMax, // its own, and granted ones
 		reflect.TypeFor[organizer.RehearsalList]():      organization.RehearsalsKept,
@@ -93,7 +93,7 @@ func TestAPageCostsTheSameInALongList(t *testing.T) {
 		}),
 	}
 	added := 0
-	dearestPage := func(items int) map[string]int64 {
+	mostExpensivePage := func(items int) map[string]int64 {
 		for ; added < items; added++ {
 			s.cluster.SetWall(s.cluster.Wall().Add(time.Second))
 			do(s, organizer.PutCodes, organizer.CodesRequest{EventRef: gala, Codes: []string{fmt.Sprint("PRESALE-", added)}})
@@ -101,7 +101,7 @@ func TestAPageCostsTheSameInALongList(t *testing.T) {
 			do(s, organizer.ScanTicket, organizer.ScanRequest{EventAction: organizer.EventAction{Event: "gala"},
 				Ticket: ticket, Door: "North"})
 		}
-		dearest := map[string]int64{}
+		mostExpensive := map[string]int64{}
 		for name, page := range lists {
 			listed := 0
 			for cursor, more := "", true; more; more = cursor != "" {
@@ -109,16 +109,16 @@ func TestAPageCostsTheSameInALongList(t *testing.T) {
 				var count int
 				count, cursor = page(cursor)
 				listed += count
-				dearest[name] = max(dearest[name], received.Load()-before)
+				mostExpensive[name] = max(mostExpensive[name], received.Load()-before)
 			}
 			if listed < items || listed > items+4 { // the logs begin with other changes
 				t.Errorf("the pages of %s have %d items, want %d", name, listed, items)
 			}
 		}
-		return dearest
+		return mostExpensive
 	}
-	short := dearestPage(6)
-	for name, bytes := range dearestPage(many) {
+	short := mostExpensivePage(6)
+	for name, bytes := range mostExpensivePage(many) {
 		if bytes == 0 || bytes > short[name]*5/4 {
 			t.Errorf("a page of %s takes %d bytes from the nodes, and %d in a short list", name, bytes, short[name])
 		}

@@ -173,7 +173,7 @@ func (c *Call) changeUser(u holdfast.User) error {
 	if err != nil {
 		return err
 	}
-	if err := conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u}); err != nil || c.MailAboutAccount == nil {
+	if err := conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u}); err != nil || c.EmailAboutAccount == nil {
 		return err
 	}
 	// The change is made, and the dashboard asks the owners too, so errors no longer matter.
@@ -184,8 +184,8 @@ func (c *Call) changeUser(u holdfast.User) error {
 		}
 		users, _ := conn.AskDirectory(c, c.DataClient, query.Users, query.UsersRequest{Organization: u.Organization})
 		for _, owner := range users {
-			if owner.Role == holdfast.RoleOwner && organization.IsPerson(owner.Mail) {
-				c.MailAboutAccount(c, owner, account)
+			if owner.Role == holdfast.RoleOwner && organization.IsPerson(owner.Email) {
+				c.EmailAboutAccount(c, owner, account)
 			}
 		}
 	}
@@ -196,7 +196,7 @@ func runPaymentSelftest(c *Call, in *organizer.SelftestRequest) (out organizer.S
 	if c.User.Organization == "" { // an operator need not name the only one
 		only, err := conn.AskDirectory(c, c.Client, query.Profile, query.ProfileRequest{})
 		if err != nil || only.Organization == "" {
-			return out, cmp.Or[error](err, apierror.Invalid("organization", "name the organization whose account is to be tried"))
+			return out, cmp.Or[error](err, apierror.Invalid("organization", "specify the organization whose account you want to test"))
 		}
 		c.User.Organization = only.Organization
 	}

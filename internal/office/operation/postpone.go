@@ -186,8 +186,8 @@ func saleAfterPostponement(old eventspec.Spec, to *command.PostponeEvent, now ti
 			text += fmt.Sprintf(" %s on %s.", eventcheck.Happens(t), eventinfo.Date(t.Time.UnixMs, &next, locale.English))
 		}
 	}
-	if advice := eventcheck.SaleTimes(&next); advice != "" {
-		text += " Warning: " + advice + "."
+	if warning := eventcheck.SaleTimes(&next); warning != "" {
+		text += " Warning: " + warning + "."
 	}
 	return text
 }

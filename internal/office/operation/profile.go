@@ -76,7 +76,7 @@ func (m *mistakes) text(field, typed string, charactersMax int) string {
 	return text
 }
 
-// address returns a web address that someone typed, perhaps without https://.
+// address returns a URL that someone typed, perhaps without https://.
 func (m *mistakes) address(field, typed string) string {
 	text := strings.TrimSpace(typed)
 	if text != "" && !strings.Contains(text, "://") {
@@ -85,7 +85,7 @@ func (m *mistakes) address(field, typed string) string {
 	u, err := url.Parse(text)
 	if text != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.User != nil ||
 		!strings.Contains(u.Host, ".") || strings.Contains(text, " ")) {
-		m.add(field, "enter an address like https://example.org/page")
+		m.add(field, "enter a URL like https://example.org/page")
 		return text
 	}
 	return m.text(field, text, organization.URLBytesMax)
@@ -94,7 +94,7 @@ func (m *mistakes) address(field, typed string) string {
 func (m *mistakes) mail(field, typed string) string {
 	address, err := email.Parse(typed)
 	if err != nil {
-		m.add(field, "enter an address like anna@example.org")
+		m.add(field, "enter an email address like anna@example.org")
 	}
 	return address.String()
 }
@@ -107,8 +107,8 @@ func showProfile(c *Call, _ *organizer.None) (organizer.Profile, error) {
 	stored, err := c.profile()
 	p := &stored.Profile
 	out := organizer.Profile{Organization: c.User.Organization, Version: stored.Version, Name: p.Name, Colour: p.Colour,
-		Mail: p.Mail, Welcome: p.Welcome, OrderNote: p.OrderNote, Signature: p.Signature, Footer: p.Footer,
-		ImprintURL: p.ImprintURL, PrivacyURL: p.PrivacyURL, TermsURL: p.TermsURL}
+		Email: p.Email, Welcome: p.Welcome, OrderNote: p.OrderNote, Signature: p.Signature, Footer: p.Footer,
+		LegalNoticeURL: p.LegalNoticeURL, PrivacyURL: p.PrivacyURL, TermsURL: p.TermsURL}
 	if path := brand.LogoPath(c.User.Organization, p.Logo); path != "" {
 		out.LogoURL = c.PublicURL + path
 	}
@@ -117,7 +117,7 @@ func showProfile(c *Call, _ *organizer.None) (organizer.Profile, error) {
 
 func updateProfile(c *Call, in *organizer.ProfileUpdate) (organizer.Profile, error) {
 	if len(in.Logo) > 0 {
-		if err := c.takeTurn(budget.Picture, photo.FitBytes(in.Logo)); err != nil {
+		if err := c.takeTurn(budget.Image, photo.FitBytes(in.Logo)); err != nil {
 			return organizer.Profile{}, err
 		}
 	}
@@ -159,12 +159,12 @@ func editProfile(cmd *command.PutProfile, in *organizer.ProfileUpdate) error {
 			}
 			return colour.String()
 		}},
-		{"mail", in.Mail, &p.Mail, m.mail},
+		{"email", in.Email, &p.Email, m.mail},
 		{"welcome", in.Welcome, &p.Welcome, lines},
 		{"order_note", in.OrderNote, &p.OrderNote, lines},
 		{"signature", in.Signature, &p.Signature, lines},
 		{"footer", in.Footer, &p.Footer, lines},
-		{"imprint_url", in.ImprintURL, &p.ImprintURL, m.address},
+		{"legal_notice_url", in.LegalNoticeURL, &p.LegalNoticeURL, m.address},
 		{"privacy_url", in.PrivacyURL, &p.PrivacyURL, m.address},
 		{"terms_url", in.TermsURL, &p.TermsURL, m.address},
 	} {
@@ -272,9 +272,9 @@ func isAddress(text string) bool {
 }
 
 func sendTestEmail(c *Call, _ *organizer.None) (organizer.TestEmail, error) {
-	if c.MailTest == nil || apikey.Is(c.User.Mail) {
+	if c.EmailTest == nil || apikey.Is(c.User.Email) {
 		return organizer.TestEmail{Problem: "only a person who has signed in has an address"}, nil
 	}
-	problem := c.MailTest(c, c.User)
+	problem := c.EmailTest(c, c.User)
 	return organizer.TestEmail{Sent: problem == "", Problem: problem}, nil
 }

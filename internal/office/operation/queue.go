@@ -61,7 +61,7 @@ func NewQueue(queue *holdfast.Queue) organizer.Queue {
 		Rate:         queue.Rate,
 		Message:      queue.Message,
 		Waitlisted:   queue.Waitlisted,
-		Units:        organizer.CountsOf(queue.Units, eventspec.Available{Tickets: queue.Units.Free}),
+		Units:        organizer.CountsOf(queue.Units, eventspec.Available{Tickets: queue.Units.Available}),
 		OpenedMs:     holdfast.WallMs(queue.OpenedAt),
 		FrozenMs:     holdfast.WallMs(queue.FrozenAt),
 		DrawnMs:      holdfast.WallMs(queue.DrawnAt),

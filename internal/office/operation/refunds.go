@@ -23,7 +23,7 @@ func init() {
 		}
 		err = explainExchanged(explainUsed(c.send(refund)))
 		if refund.ExpectedMinor != 0 {
-			return explainUnexpected(err, "the order has changed since the preview: look at it again")
+			return explainUnexpected(err, "the order has changed since the preview: review it again")
 		}
 		return err
 	}, showOrder)
@@ -49,7 +49,7 @@ func explainExchanged(err error) error {
 func explainUsed(err error) error {
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.TicketUsed {
 		refusal.Field = "even_if_used"
-		refusal.Reason = "a ticket of this order has entered; look at the order, and say so if you mean that ticket too"
+		refusal.Reason = "a ticket in this order is checked in; review the order, and confirm if you want to include that ticket"
 	}
 	return err
 }
@@ -74,7 +74,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 		cmd.ExpectedMinor = *in.ExpectedMinor
 	}
 	if cmd.ExpectedMethod, err = holdfast.ParseManualMethod(in.ExpectedMethod); err != nil {
-		return nil, apierror.Invalid("expected_paid_out", "it is cash, card or transfer")
+		return nil, apierror.Invalid("expected_paid_out", "it must be cash, card or transfer")
 	}
 	cmd.NoTickets = !in.All && !named
 	cmd.ReturnSeats = !cmd.NoTickets && !in.KeepSeats
@@ -86,7 +86,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	}
 	switch {
 	case in.Reason != "" && in.Reason != cmd.Reason.String():
-		err = apierror.Invalid("reason", "it is buyer or organizer, not %q", in.Reason)
+		err = apierror.Invalid("reason", "it must be buyer or organizer, not %q", in.Reason)
 	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
 		err = apierror.Invalid("tickets", "give only one of all, tickets and seats; nothing was refunded")
 	case len(in.Tickets) > 0:
@@ -99,7 +99,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	}
 	if in.CommandID != "" {
 		if cmd.ID, err = holdfast.ParseCommandID(in.CommandID); err != nil {
-			return nil, apierror.Invalid("command_id", "it is cmd_ and 32 hex digits; nothing was refunded")
+			return nil, apierror.Invalid("command_id", "it must be cmd_ followed by 32 hex digits; nothing was refunded")
 		}
 	}
 	slices.Sort(cmd.Seats)
@@ -135,6 +135,6 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 	out.Tickets = append(out.Tickets, names(p.Tickets)...)
 	out.Used = names(p.Used)
 	out.Inside = names(p.Inside)
-	out.PassedOn = names(p.PassedOn)
+	out.Transferred = names(p.Transferred)
 	return out, nil
 }

@@ -47,7 +47,7 @@ func startRehearsal(c *Call, in *organizer.RehearsalRequest) (none organizer.Reh
 		return none, err
 	}
 	plan := organization.RehearsalPlan(in.RehearsalPlan)
-	plan.Machines = cmp.Or(plan.Machines, 1)
+	plan.Generators = cmp.Or(plan.Generators, 1)
 	plan.ArrivalSeconds = cmp.Or(plan.ArrivalSeconds, 60)
 	plan.SaleSeconds = cmp.Or(plan.SaleSeconds, 300)
 	plan.Seed = cmp.Or(plan.Seed, mathrand.Uint32())
@@ -91,8 +91,8 @@ func getRehearsalReport(c *Call, in *organizer.RehearsalRef) (organizer.File, er
 	}, nil
 }
 
-// rehearsalAdvice gives the result of the event's latest rehearsal. Only a sale with a waiting room is told to have one.
-func (c *Call) rehearsalAdvice() string {
+// rehearsalWarning gives the result of the event's latest rehearsal. Only a sale with a waiting room is told to have one.
+func (c *Call) rehearsalWarning() string {
 	spec := &c.Event.Spec
 	all, err := rehearsal.List(c, c.Client, spec.Name)
 	for _, r := range all {
@@ -104,5 +104,5 @@ func (c *Call) rehearsalAdvice() string {
 	if err != nil || !spec.Queue.Enabled {
 		return ""
 	}
-	return "the sale has not been rehearsed: a rehearsal shows how this site copes with its crowd"
+	return "the sale has not been rehearsed: a rehearsal (load test) shows how this site handles the expected traffic"
 }

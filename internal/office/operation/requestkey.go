@@ -37,7 +37,7 @@ func requestOutcome(ctx context.Context, c *client.Client, event holdfast.EventR
 }
 
 // marker returns the command under which a shard remembers the request. It releases a hold that does not exist, and so
-// changes nothing but the deduplication table, which moves with the event.
+// changes nothing but the deduplication table, which migrates with the event.
 func (r keyedRequest) marker(id holdfast.CommandID) command.Command {
 	hash := sha256.Sum256([]byte(r.Key))
 	buyer := holdfast.BuyerID(hash[:])

@@ -22,7 +22,7 @@ func reseat(c *Call, in *organizer.ReseatRequest) error {
 	cmd := &command.ReseatOrder{Order: o.ID, Block: in.Block}
 	switch {
 	case len(in.Tickets) > 0 && len(in.From) > 0:
-		err = apierror.Invalid("tickets", "give either from or tickets; nothing was moved")
+		err = apierror.Invalid("tickets", "give either from or tickets; nothing was changed")
 	case len(in.Tickets) > 0:
 		cmd.From, err = seatsOfTickets(&o.Order, in.Tickets)
 	default:
@@ -38,26 +38,26 @@ func reseat(c *Call, in *organizer.ReseatRequest) error {
 	if err != nil {
 		return err
 	}
-	isFree := func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Free }
-	if cmd.To, err = c.findSeats("to", in.To, isFree); err != nil {
+	isAvailable := func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Available }
+	if cmd.To, err = c.findSeats("to", in.To, isAvailable); err != nil {
 		return err
 	}
 	for _, unit := range cmd.To {
-		if state := states.States[unit]; state != holdfast.Free && !slices.Contains(cmd.From, unit) {
-			return invalidOrder("to", "%s is %s; nothing was moved", c.Event.Layout.Label(unit), state)
+		if state := states.States[unit]; state != holdfast.Available && !slices.Contains(cmd.From, unit) {
+			return invalidOrder("to", "%s is %s; nothing was changed", c.Event.Layout.Label(unit), state)
 		}
 	}
 	if err := c.send(cmd); err != nil {
 		return err
 	}
-	if err := c.moveAnswers(&o, cmd); err != nil {
-		return &holdfast.Error{Kind: holdfast.Unknown, Op: "move order", Err: err,
-			Message: "the tickets were moved, but the buyer's answers for them were not"}
+	if err := c.reseatAnswers(&o, cmd); err != nil {
+		return &holdfast.Error{Kind: holdfast.Unknown, Op: "reseat order", Err: err,
+			Message: "the tickets were reseated, but the buyer's answers for them were not"}
 	}
 	return nil
 }
 
-func (c *Call) moveAnswers(o *report.Order, cmd *command.ReseatOrder) error {
+func (c *Call) reseatAnswers(o *report.Order, cmd *command.ReseatOrder) error {
 	answers := o.Person.Answers.List(o.Seats)
 	moved := false
 	for i, a := range answers {

@@ -108,8 +108,8 @@ func (c *Call) labelOf(g holdfast.Group, p person.Person) string {
 	name := "#" + g.Trait.String()[:shownDigits]
 	if own := c.traitsOf(p); own.IsIn(g) {
 		name = [...]string{
-			holdfast.Mailbox: p.Mail.Mailbox().String(),
-			holdfast.Domain:  traits.OwnDomain(p.Mail),
+			holdfast.Mailbox: p.Email.Mailbox().String(),
+			holdfast.Domain:  traits.OwnDomain(p.Email),
 			holdfast.Name:    p.Name,
 		}[g.Kind]
 	}
@@ -120,7 +120,7 @@ func (c *Call) traitsOf(p person.Person) holdfast.Traits {
 	if c.Vault == nil {
 		return holdfast.Traits{}
 	}
-	return traits.Hasher(c.Vault.AccountKey).Of(cmp.Or(c.Event.FirstDate, c.Event.ID), netip.Addr{}, p.Mail, p.Name)
+	return traits.Hasher(c.Vault.AccountKey).Of(cmp.Or(c.Event.FirstDate, c.Event.ID), netip.Addr{}, p.Email, p.Name)
 }
 
 // personsOf returns the personal data of orders and ballot entries of the call's show, one element for each id. That is zero for
@@ -182,7 +182,7 @@ func getGroup(c *Call, in *organizer.GroupRef) (out organizer.GroupDetails, _ er
 		member := organizer.GroupMember{
 			Event:        m.Event.Name,
 			Tickets:      m.Tickets,
-			Mail:         persons[i].Mail.String(),
+			Email:        persons[i].Email.String(),
 			Name:         persons[i].Name,
 			Allowed:      m.Allowed,
 			MailboxGroup: groupID(&m.Traits, holdfast.Mailbox),
@@ -202,7 +202,7 @@ func appealOf(typed string) (string, error) {
 	var m mistakes
 	text := m.text("appeal", typed, holdfast.AppealTextMax)
 	if text == "" {
-		m.add("appeal", "say how buyers can appeal, because a review can hit honest people")
+		m.add("appeal", "say how buyers can appeal, because a review can affect genuine buyers")
 	}
 	return text, m.err()
 }
@@ -228,9 +228,9 @@ func previewGroupCancellation(c *Call, in *organizer.GroupCancellation) (out org
 	out = organizer.Announcement{
 		Change: describeCancellation(&review),
 		Orders: int64(g.CancelOrders),
-		Mails:  int64(g.CancelOrders),
+		Emails: int64(g.CancelOrders),
 		Refund: &holdfast.Money{AmountMinor: g.RefundMinor, Currency: review.Currency},
-		ByHand: &holdfast.Money{Currency: review.Currency}, // only online orders have traits
+		Manual: &holdfast.Money{Currency: review.Currency}, // only online orders have traits
 	}
 	at := slices.IndexFunc(review.Members, func(m holdfast.GroupMember) bool { return m.Tickets > 0 })
 	if at < 0 {
@@ -250,7 +250,7 @@ func previewGroupCancellation(c *Call, in *organizer.GroupCancellation) (out org
 	}
 	there := *c
 	there.Event = &date
-	err = there.previewMail(&out, o, date.Spec, holdfast.NotificationBanned, mail.Words{Text: appeal})
+	err = there.previewEmail(&out, o, date.Spec, holdfast.NotificationBanned, mail.Words{Text: appeal})
 	return out, err
 }
 

@@ -20,7 +20,7 @@ func (s *shop) sellTo(event string, names ...string) (orders []organizer.Order) 
 			By:          "cash",
 			Selection:   organizer.Selection{Best: 1},
 			Name:        name,
-			Mail:        strings.ToLower(name) + "@example.org",
+			Email:       strings.ToLower(name) + "@example.org",
 		}))
 	}
 	return orders
@@ -70,7 +70,7 @@ func TestFindOrdersByPartOfAnInternationalAddress(t *testing.T) {
 	s := newShop(t)
 	s.sellTo("spring", "Lopez")
 	do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "spring"}, By: "cash",
-		Selection: organizer.Selection{Best: 1}, Name: "Anna", Mail: "Anna.B@MÜLLER.example"})
+		Selection: organizer.Selection{Best: 1}, Name: "Anna", Email: "Anna.B@MÜLLER.example"})
 	for _, text := range []string{"müller", "@müller.example", "anna.b@müller.example", "xn--mller-kva"} {
 		s.finds(organizer.FindRequest{Query: text}, "spring:Anna")
 	}

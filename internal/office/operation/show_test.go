@@ -124,7 +124,7 @@ func TestAFullDayKeepsTheSponsorsPassesAndThePassesCapacity(t *testing.T) {
 	pass, err := json.Marshal(s.event("dunes").Tiers[0].Counts)
 	s.must(err)
 	s.equal("the pass", string(pass),
-		`{"capacity":9,"free":7,"held":0,"paying":0,"sold":2,"blocked":0,"available":0,"shortage":"day_full"}`)
+		`{"capacity":9,"unsold":7,"held":0,"paying":0,"sold":2,"blocked":0,"available":0,"shortage":"day_full"}`)
 }
 
 // The migration is interrupted after its first step, and repeated for another date.
@@ -141,17 +141,17 @@ func TestAShowMigratesWithItsRecordAndLinkedOrders(t *testing.T) {
 	file := s.exported("run")
 	from := s.event("d1").Shard
 	migrate := func(date string, to holdfast.ShardID) error {
-		_, err := admin.Of(s.client).MoveEvent(t.Context(), client.Named(date), to)
+		_, err := admin.Of(s.client).MigrateEvent(t.Context(), client.Named(date), to)
 		return err
 	}
 	for _, date := range []string{"d2", "d3"} {
-		if err := migrate("d1", 3-from); !errors.Is(err, holdfast.EventNotMovable) {
+		if err := migrate("d1", 3-from); !errors.Is(err, holdfast.EventNotMigratable) {
 			t.Fatalf("while %s is on sale: %v", date, err)
 		}
 		do(s, organizer.PauseSale, organizer.EventAction{Event: date})
 	}
 	s.must(conn.Of(s.client).Send(t.Context(), client.Named("d1"),
-		&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 3 - from}))
+		&command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: 3 - from}))
 	for _, to := range []holdfast.ShardID{3 - from, from, 3 - from} {
 		s.must(migrate("d3", to))
 		for _, e := range do(s, organizer.ListEvents, organizer.EventsRequest{}).Items {

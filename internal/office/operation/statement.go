@@ -30,7 +30,7 @@ func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statem
 	out.Prices = []view.PriceLine{}
 	for _, date := range dates {
 		if date.Spec.Currency != out.Currency {
-			return out, apierror.Invalid("dates", "the dates differ in their currency: ask for each by itself")
+			return out, apierror.Invalid("dates", "the dates use different currencies: request each separately")
 		}
 		part, err := conn.Ask(c, c.Client, date.EventRef, query.Statement, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
 		if err != nil {

@@ -40,7 +40,7 @@ func (a *caller) userFor(e *view.Event) (holdfast.User, error) {
 		return holdfast.User{}, errEvent
 	case organization == "":
 		return holdfast.User{}, apierror.Invalid(strings.ToLower(organizer.OrganizationHeader),
-			"you work for several organizations: name one")
+			"you belong to several organizations: specify one")
 	}
 	return holdfast.User{}, ErrRole
 }

@@ -25,7 +25,7 @@ func TestTheNodesCheckStaff(t *testing.T) {
 		t.Errorf("the audit log names %q", author)
 	}
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{
-		User: holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleViewer}}))
+		User: holdfast.User{Organization: "acme", Email: "ann@example.org", Role: holdfast.RoleViewer}}))
 	_, err := organizer.PauseSale.Call(t.Context(), s.owner, organizer.EventAction{Event: "gala"})
 	if !errors.Is(err, holdfast.Denied) {
 		t.Errorf("a frontend that takes a viewer for an owner pauses the sale: %v", err)
@@ -43,7 +43,7 @@ func TestListsHaveOneOrganization(t *testing.T) {
 	for name, caller := range map[string]organizer.Caller{"an owner": s.frontend("acme"), "an operator": operator} {
 		s.owner = caller
 		tickets := 0
-		for _, total := range do(s, organizer.GetTakings, organizer.TakingsRequest{Day: berlin.Format(time.DateOnly)}).Totals {
+		for _, total := range do(s, organizer.GetCashReport, organizer.CashReportRequest{Day: berlin.Format(time.DateOnly)}).Totals {
 			tickets += total.Tickets
 		}
 		for what, n := range map[string]int{

@@ -12,7 +12,7 @@ import (
 // This file finds the tickets of an order that a request names, by their seats or their numbers.
 
 // seatsNamed converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast
-// prints. Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on
+// prints. Standing tickets and add-ons such as parking have no numbers. For those, the name of the section or add-on
 // selects any such unit in the order, but is refused if that would choose between price types.
 func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]holdfast.SeatIndex, error) {
 	layout := c.Event.Layout

@@ -28,7 +28,7 @@ func TestStandingTicketsAreToldApartByPriceType(t *testing.T) {
 		"Floor (Child)":     "[6]",
 		"Floor (adult)":     "[5]",
 		"2 × Floor":         "[5 6]",
-		"2 × Floor (adult)": "not enough such places",
+		"2 × Floor (adult)": "not enough such tickets",
 	} {
 		if got := fmt.Sprint((&Call{Event: &e}).seatsNamed(&o, "seats", []string{name})); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %s", name, got, want)

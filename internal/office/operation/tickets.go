@@ -44,7 +44,7 @@ func (c *Call) giveOutTickets(
 	}
 	set = ticket.For(summary, holder, ticket.Codes(signer, summary))
 	set.Brand = b
-	set.Picture = func() ([]byte, error) { return c.DataClient.Picture(c, c.Event.EventRef) }
+	set.Image = func() ([]byte, error) { return c.DataClient.Image(c, c.Event.EventRef) }
 	if len(set.Usable()) > 0 {
 		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {
 			return o, ticket.Set{}, err
@@ -90,7 +90,7 @@ func printTickets(c *Call, in *organizer.TicketsPrintRequest) (organizer.File, e
 // printLanguage returns what chooses the language of an order's PDF: the one asked for, the buyer's, or the shop's.
 func (c *Call) printLanguage(in *organizer.PrintRequest) (func(report.Order) *locale.Locale, error) {
 	if in.Language != "" && locale.Find(in.Language) == nil {
-		return nil, apierror.Invalid("language", "%q is not a language of the pages", in.Language)
+		return nil, apierror.Invalid("language", "%q is not a supported language", in.Language)
 	}
 	return func(o report.Order) *locale.Locale {
 		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)

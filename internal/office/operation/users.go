@@ -31,9 +31,9 @@ func init() {
 		if err != nil {
 			return organizer.None{}, err
 		}
-		isStored := slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Mail == in.Mail })
-		address := addressToRemove(in.Mail, isStored)
-		if err := c.keepAnOwner(holdfast.User{Mail: address}); err != nil {
+		isStored := slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Email == in.Email })
+		address := addressToRemove(in.Email, isStored)
+		if err := c.keepAnOwner(holdfast.User{Email: address}); err != nil {
 			return organizer.None{}, err
 		}
 		return organizer.None{}, c.removeUser(c.User.Organization, address)
@@ -56,13 +56,13 @@ func init() {
 }
 
 func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ error) {
-	address, err := email.Parse(in.Mail)
-	if apikey.Is(in.Mail) || apikey.Is(address.String()) { // that of a key with a long name does not parse
-		return out, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
+	address, err := email.Parse(in.Email)
+	if apikey.Is(in.Email) || apikey.Is(address.String()) { // that of a key with a long name does not parse
+		return out, apierror.Invalid("email", "this is an API key: revoke it, and create another")
 	} else if err != nil {
 		return out, err
 	}
-	u := holdfast.User{Organization: c.User.Organization, Mail: address.String(), Role: in.Role}
+	u := holdfast.User{Organization: c.User.Organization, Email: address.String(), Role: in.Role}
 	out.User = u
 	if u.Role == holdfast.NoRole {
 		return out, apierror.Invalid("role", "it is missing; nothing was changed")
@@ -73,19 +73,19 @@ func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ er
 	if err := c.keepAnOwner(u); err != nil {
 		return out, err
 	}
-	if err := c.limitLinks(u.Mail); err != nil {
+	if err := c.limitLinks(u.Email); err != nil {
 		return out, err
 	}
 	users, err := c.users()
 	if err != nil {
 		return out, err
 	}
-	isMember := slices.ContainsFunc(users, func(other holdfast.User) bool { return other.Mail == u.Mail })
+	isMember := slices.ContainsFunc(users, func(other holdfast.User) bool { return other.Email == u.Email })
 	isOperator := c.User.Role == holdfast.NoRole
-	if isMember || isOperator || !organization.IsPerson(u.Mail) {
+	if isMember || isOperator || !organization.IsPerson(u.Email) {
 		return out, c.changeUser(u)
 	}
-	invitation, err := invite(c, &organizer.InvitationRequest{Mail: u.Mail, Role: u.Role})
+	invitation, err := invite(c, &organizer.InvitationRequest{Email: u.Email, Role: u.Role})
 	out.Invitation = &invitation
 	return out, err
 }
@@ -103,7 +103,7 @@ func addressToRemove(typed string, isStored bool) string {
 // removeUser removes a person or a key. Each node refuses the user's calls as soon as its replica of the directory has the
 // change.
 func (c *Call) removeUser(organization, mail string) error {
-	removed := holdfast.User{Organization: organization, Mail: mail, Role: holdfast.NoRole}
+	removed := holdfast.User{Organization: organization, Email: mail, Role: holdfast.NoRole}
 	return c.changeUser(removed)
 }
 
@@ -114,21 +114,21 @@ func (c *Call) keepAnOwner(changed holdfast.User) error {
 	}
 	users, err := c.users()
 	owners := slices.DeleteFunc(users, func(u holdfast.User) bool { return u.Role != holdfast.RoleOwner })
-	if len(owners) == 1 && owners[0].Mail == changed.Mail {
-		return apierror.Invalid("mail", "this is the last owner; nothing was changed: make someone else an owner first")
+	if len(owners) == 1 && owners[0].Email == changed.Email {
+		return apierror.Invalid("email", "this is the last owner; nothing was changed: make someone else an owner first")
 	}
 	return err
 }
 
 // checkLink refuses a user who is no person, unless it is a read-only link to an event of the organization.
 func (c *Call) checkLink(u holdfast.User) error {
-	if organization.IsPerson(u.Mail) {
+	if organization.IsPerson(u.Email) {
 		return nil
 	}
-	link := staff.ParseReadOnlyLink(u.Mail)
+	link := staff.ParseReadOnlyLink(u.Email)
 	switch {
 	case link.Event == 0:
-		return apierror.Invalid("mail", "nobody gets mail at this address; nothing was changed")
+		return apierror.Invalid("email", "this address cannot receive email; nothing was changed")
 	case u.Role != holdfast.RoleViewer:
 		return apierror.Invalid("role", "a read-only link can only be a viewer; nothing was changed")
 	}
@@ -147,7 +147,7 @@ func (c *Call) limitLinks(address string) error {
 	}
 	users, err := c.users()
 	others := slices.DeleteFunc(users, func(u holdfast.User) bool {
-		return u.Mail == address || staff.ParseReadOnlyLink(u.Mail).Event != event
+		return u.Email == address || staff.ParseReadOnlyLink(u.Email).Event != event
 	})
 	if len(others) >= linksMax {
 		return apierror.Invalid("links", "an event has at most %d; revoke one first", linksMax)
@@ -156,17 +156,17 @@ func (c *Call) limitLinks(address string) error {
 }
 
 // addressOf is a user's cursor. It has the organization, because an operator may list the users of all.
-func addressOf(u holdfast.User) string { return u.Organization + " " + u.Mail }
+func addressOf(u holdfast.User) string { return u.Organization + " " + u.Email }
 
 // usersRequest asks for what pageOf needs of the people or of the API keys.
 func (c *Call) usersRequest(in *organizer.ListRequest, keys bool) query.UsersRequest {
 	page := query.UserPage{Keys: keys, Limit: readLimit(in.Limit)}
-	page.AfterOrganization, page.AfterMail, _ = strings.Cut(in.Cursor, " ")
+	page.AfterOrganization, page.AfterEmail, _ = strings.Cut(in.Cursor, " ")
 	return query.UsersRequest{Organization: c.User.Organization, Page: page}
 }
 
 func (c *Call) keyOf(u organization.Member) organizer.APIKey {
-	name, fingerprint, _ := apikey.Describe(u.Mail)
+	name, fingerprint, _ := apikey.Describe(u.Email)
 	return organizer.APIKey{Name: name, Role: u.Role, Fingerprint: fingerprint, MadeBy: c.authorLabel(u.Maker),
 		MadeAt: holdfast.WallTime(u.SinceMs).UTC(), LastUsedAt: holdfast.WallTime(u.UsedMs).UTC()}
 }
@@ -178,16 +178,16 @@ func (c *Call) authorLabel(author string) string {
 
 // author returns the caller as the directory records it, or "" for an operator, whose name only the nodes know.
 func (c *Call) author() string {
-	if c.User.Mail == "" {
+	if c.User.Email == "" {
 		return ""
 	}
-	return c.User.Organization + "/" + c.User.Mail
+	return c.User.Organization + "/" + c.User.Email
 }
 
 // users returns the users of the caller's organization, except its API keys.
 func (c *Call) users() ([]holdfast.User, error) {
 	all, err := conn.AskDirectory(c, c.Client, query.Users, query.UsersRequest{Organization: c.User.Organization})
-	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) }), err
+	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Email) }), err
 }
 
 // keys returns the API keys of the caller's organization.
@@ -196,7 +196,7 @@ func (c *Call) keys() ([]organization.Member, error) {
 		return nil, apierror.Invalid("organization", "name one")
 	}
 	all, err := conn.AskDirectory(c, c.Client, query.Members, query.UsersRequest{Organization: c.User.Organization})
-	return slices.DeleteFunc(all, func(u organization.Member) bool { return !apikey.Is(u.Mail) }), err
+	return slices.DeleteFunc(all, func(u organization.Member) bool { return !apikey.Is(u.Email) }), err
 }
 
 func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, err error) {
@@ -204,18 +204,18 @@ func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, e
 	case c.User.Organization == "":
 		return out, apierror.Invalid("organization", "name one")
 	case !apikey.IsName(in.Name):
-		return out, apierror.Invalid("name", "use 1 to 40 lower-case letters, digits and dashes; no key was made")
+		return out, apierror.Invalid("name", "use 1 to 40 lower-case letters, digits and dashes; no key was created")
 	case in.Role == holdfast.NoRole:
-		return out, apierror.Invalid("role", "it is missing; no key was made")
+		return out, apierror.Invalid("role", "it is missing; no key was created")
 	}
 	key := apikey.New(c.User.Organization, in.Name)
 	_, address, ok := apikey.Parse(key)
 	if !ok {
 		return out, apierror.Invalid("organization", "lower-case letters, digits and dashes only")
 	}
-	user := holdfast.User{Organization: c.User.Organization, Mail: address, Role: in.Role}
+	user := holdfast.User{Organization: c.User.Organization, Email: address, Role: in.Role}
 	if err := conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: user}); errors.Is(err, holdfast.NameTaken) {
-		return out, apierror.Invalid("name", "a key of this name exists: revoke it, or choose another name")
+		return out, apierror.Invalid("name", "a key with this name already exists: revoke it, or choose another name")
 	} else if err != nil {
 		return out, err
 	}
@@ -233,5 +233,5 @@ func revokeAPIKey(c *Call, in *organizer.APIKeyRef) (none organizer.None, err er
 	if at < 0 {
 		return none, apierror.NotFound("API key")
 	}
-	return none, c.removeUser(keys[at].Organization, keys[at].Mail)
+	return none, c.removeUser(keys[at].Organization, keys[at].Email)
 }

@@ -98,7 +98,7 @@ func saveVenue(c *Call, in *organizer.VenueDetails) (organizer.Venue, error) {
 		return organizer.Venue{}, apierror.Invalid("name", "a venue needs a name; nothing was changed")
 	}
 	if _, err := timezone.Load(cmd.TimeZone); err != nil || cmd.TimeZone == "" {
-		return organizer.Venue{}, apierror.Invalid("time_zone", "%.70q is no time zone like Europe/London%s; nothing was changed",
+		return organizer.Venue{}, apierror.Invalid("time_zone", "%.70q is not a time zone like Europe/London%s; nothing was changed",
 			cmd.TimeZone, suggest.DidYouMean(cmd.TimeZone, timezone.Names()))
 	}
 	if err := conn.Of(c.Client).SubmitToDirectory(c, cmd); err != nil {
@@ -167,7 +167,7 @@ func askBeforeReplacingCopies(p *eventplan.FilePlan) {
 		}
 		if was.Details.Venue != next.Details.Venue || was.TimeZone.Name != next.TimeZone.Name || !haveSameSeats(was, next) {
 			step.Impacts = append(step.Impacts, view.Impact{Field: "venue.saved",
-				Text: fmt.Sprintf("%s gets other details or another seating plan of %s than it has", next.Name, next.Details.Venue.Name)})
+				Text: fmt.Sprintf("%s gets different details or a different seating plan for %s", next.Name, next.Details.Venue.Name)})
 		}
 	}
 }

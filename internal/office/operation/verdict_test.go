@@ -15,16 +15,16 @@ import (
 
 // verdictCase is a scan as the scanner's script sees it, with the shard's verdict.
 type verdictCase struct {
-	Ticket   organizer.DoorTicket `json:"ticket"`
-	Code     map[string]any       `json:"code"`
-	Out      bool                 `json:"out"`
-	Vouchers bool                 `json:"vouchers"`
-	Admits   []int                `json:"admits"`
-	Day      int                  `json:"day"`
-	want     holdfast.Verdict
+	Ticket organizer.DoorTicket `json:"ticket"`
+	Code   map[string]any       `json:"code"`
+	Out    bool                 `json:"out"`
+	AddOns bool                 `json:"add_ons"`
+	Admits []int                `json:"admits"`
+	Day    int                  `json:"day"`
+	want   holdfast.Verdict
 }
 
-// verdictCases has every status of a ticket or voucher, inside or not, with every kind of code at every kind of door,
+// verdictCases has every status of a ticket or add-on, inside or not, with every kind of code at every kind of door,
 // on its day and on another.
 func verdictCases() (cases []verdictCase) {
 	spec := eventspec.Spec{Tiers: []eventspec.Tier{{Name: "all"}}, Entrances: []string{"North"},
@@ -39,19 +39,19 @@ func verdictCases() (cases []verdictCase) {
 	}
 	for status := holdfast.TicketValid; !strings.HasPrefix(status.String(), "ticket_status_"); status++ {
 		for bits := range 256 {
-			t := holdfast.DoorTicket{Ref: current, Status: status, PassedOnVersion: 1, Extra: bits&1 != 0,
+			t := holdfast.DoorTicket{Ref: current, Status: status, TransferredVersion: 1, AddOn: bits&1 != 0,
 				Inside: bits&2 != 0, Door: "North", Days: holdfast.DaySet(bits >> 4 & 1), Tier: holdfast.TierIndex(bits >> 5 & 1)}
 			for _, code := range codes {
-				c := verdictCase{Ticket: newDoorTicket(e, t), Out: bits&4 != 0, Vouchers: bits&8 != 0}
+				c := verdictCase{Ticket: newDoorTicket(e, t), Out: bits&4 != 0, AddOns: bits&8 != 0}
 				c.Day = bits >> 6 & 1
-				at := holdfast.ScanSetting{Out: c.Out, Vouchers: c.Vouchers, Day: c.Day}
+				at := holdfast.ScanSetting{Out: c.Out, AddOns: c.AddOns, Day: c.Day}
 				if bits&128 != 0 {
 					c.Admits = []int{0}
 					at.Admits = at.Admits.With(0)
 				}
 				c.want = t.Verdict(code, at)
-				if !code.ByHand() {
-					c.Code = map[string]any{"check": code.Check, "version": code.Version, "voucher": t.Extra}
+				if !code.IsManual() {
+					c.Code = map[string]any{"check": code.Check, "version": code.Version, "add_on": t.AddOn}
 				}
 				cases = append(cases, c)
 			}

@@ -136,7 +136,7 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 		err = conn.Of(c.Client).SubmitToDirectory(c, &command.PutWebhook{Organization: c.User.Organization, Webhook: w, Secret: secret})
 	}
 	if errors.Is(err, holdfast.NameTaken) {
-		m.add("url", "another webhook has this address")
+		m.add("url", "another webhook has this URL")
 		err = m.err()
 	}
 	if err != nil {

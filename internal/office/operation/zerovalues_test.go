@@ -13,7 +13,7 @@ import (
 func TestAMissingRoleOrAllocationIsRefused(t *testing.T) {
 	d, _, _ := newDesk(t)
 	operator := New(Config{DataClient: d.Client}).AsOperator("acme")
-	_, err := organizer.PutUser.Call(t.Context(), operator, organizer.UserRequest{Mail: "ada@example.org"})
+	_, err := organizer.PutUser.Call(t.Context(), operator, organizer.UserRequest{Email: "ada@example.org"})
 	if e, ok := errors.AsType[*holdfast.Error](err); !ok || e.Kind != holdfast.Invalid || e.Field != "role" {
 		t.Errorf("a user without a role gives %v", err)
 	}

@@ -23,7 +23,7 @@ type Guest struct {
 const similarGuestsMax = holdfast.UnitsPerHoldMax
 
 // FindGuests returns the tickets that match an order code, the name of a ticket, or parts of their names as in Search.
-// Similar names count only if no name fits. Unlike Search, it does not search mail addresses, so door staff cannot test for one. An error ends the sequence.
+// Similar names count only if no name fits. Unlike Search, it does not search email addresses, so door staff cannot test for one. An error ends the sequence.
 func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Guest, error) bool) {

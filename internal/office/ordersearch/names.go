@@ -31,11 +31,11 @@ func namesOf(spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) string {
 	return strings.TrimSpace(strings.Join(names, " "))
 }
 
-// likenessOfTicket returns how well a ticket's names fit. Only the office may search by mail address too.
-func likenessOfTicket(words []nameWord, spec *eventspec.Spec, o *report.Order, t holdfast.Ticket, byMail bool) likeness {
+// likenessOfTicket returns how well a ticket's names fit. Only the office may search by email address too.
+func likenessOfTicket(words []nameWord, spec *eventspec.Spec, o *report.Order, t holdfast.Ticket, byEmail bool) likeness {
 	p := person.Person{Name: namesOf(spec, o, t)}
-	if byMail {
-		p.Mail = o.HolderOf(t).Mail
+	if byEmail {
+		p.Email = o.HolderOf(t).Email
 	}
 	return likenessOf(words, &p)
 }

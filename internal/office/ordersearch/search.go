@@ -26,13 +26,13 @@ import (
 )
 
 // Finder reads and searches the orders of one event. It is safe for concurrent use. Its errors never contain a buyer's
-// name or mail address.
+// name or email address.
 type Finder struct {
 	Event *view.Event
-	// Client reads orders and, with a Vault, buyers' personal data. Those require a certificate with the settlement or
+	// Client reads orders and, with a Vault, buyers' personal data. Those require a certificate with the payment or
 	// operator role, so the caller must check the permissions of the person who asks.
 	Client *client.Client
-	Vault  *person.Vault // decrypts personal data; nil means names and mail addresses are not available
+	Vault  *person.Vault // decrypts personal data; nil means names and email addresses are not available
 	// After, unless it is zero, is the last order of the page before. Search, Find and LookUp go on after it.
 	After Place
 }
@@ -183,7 +183,7 @@ func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match
 	if err != nil || f.Vault == nil {
 		return false
 	}
-	contact := f.Vault.MailHash(f.Event.Spec.Organization, address)
+	contact := f.Vault.EmailHash(f.Event.Spec.Organization, address)
 	skipping := !f.isFirstPage()
 	isOfEarlierPage := func(id holdfast.OrderID) bool {
 		wasSkipping := skipping
@@ -209,7 +209,7 @@ func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match
 		}
 	}
 	for order, err := range f.Client.OrdersHeldBy(ctx, f.Event.EventRef, contact) {
-		if err == nil && (order.MailHash == contact || isOfEarlierPage(order.ID)) { // the first was found above
+		if err == nil && (order.EmailHash == contact || isOfEarlierPage(order.ID)) { // the first was found above
 			continue
 		}
 		var o report.Order
@@ -273,7 +273,7 @@ type parsedQuery struct {
 	seat           *seatQuery
 	seats          []holdfast.SeatIndex
 	buyer          holdfast.BuyerID
-	mailHash       holdfast.MailHash
+	emailHash      holdfast.EmailHash
 	promo          holdfast.PromoCode
 	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
 }
@@ -293,7 +293,7 @@ func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err
 	q.seats, _ = f.Event.Layout.FindSeats(text) // lists, and labels without letters or digits
 	q.orderCode, _ = holdfast.ParseOrderCode(TrimTicketNumber(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
-	q.mailHash, _ = holdfast.ParseMailHash(text)
+	q.emailHash, _ = holdfast.ParseEmailHash(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
 		q.promo = eventspec.PromoOf(text)
 	}
@@ -342,7 +342,7 @@ func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness
 	case q.orders[o.ID],
 		o.Payment == q.text,
 		equalNonZero(q.buyer, o.Buyer),
-		equalNonZero(q.mailHash, o.MailHash),
+		equalNonZero(q.emailHash, o.EmailHash),
 		equalNonZero(q.promo, o.Promo),
 		q.orderCode != 0 && q.orderCode == o.Code,
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
@@ -369,7 +369,7 @@ func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 // IsInState reports whether an order is in one of organizer.OrderStates. An empty state matches all orders.
 func IsInState(o *report.Order, state string) bool {
 	if state == "email_failed" {
-		return o.MailFailed
+		return o.EmailFailed
 	}
 	return state == "" || state == o.State.String() || state == o.Status.String()
 }

@@ -72,12 +72,12 @@ func isNoLetter(r rune) bool { return !unicode.IsLetter(r) }
 
 // likenessOf returns how well the worst of the words fits a person.
 func likenessOf(words []nameWord, p *person.Person) likeness {
-	if len(words) == 0 || p.Name == "" && p.Mail.IsZero() {
+	if len(words) == 0 || p.Name == "" && p.Email.IsZero() {
 		return unlike
 	}
 	name := foldForSearch(p.Name)
-	mail := foldForSearch(p.Mail.Unicode())
-	text := name + " " + mail + " " + p.Mail.String() + " " + spellOut(p.Name)
+	mail := foldForSearch(p.Email.Unicode())
+	text := name + " " + mail + " " + p.Email.String() + " " + spellOut(p.Name)
 	result := same
 	for _, w := range words {
 		switch {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 )
 
 // This file audits a sale. It compares the cluster's state with what the buyers were told and with what the
@@ -36,18 +36,18 @@ type evidence struct {
 	isBallot         bool // the sale has no waiting room
 	queue            holdfast.Queue
 	visits           []Visit
-	drawError        error             // error from verifying the queue's draw, or nil
-	queueNumbers     int               // number of distinct queue numbers that buyers received
-	duplicateNumbers int               // queue numbers that two buyers received
-	lostEntries      int               // buyers who were told that their queue entry does not exist
-	reconciliation   settlement.Report // the provider's records compared with the cluster's
+	drawError        error                // error from verifying the queue's draw, or nil
+	queueNumbers     int                  // number of distinct queue numbers that buyers received
+	duplicateNumbers int                  // queue numbers that two buyers received
+	lostEntries      int                  // buyers who were told that their queue entry does not exist
+	reconciliation   paymentworker.Report // the provider's records compared with the cluster's
 	payments         []holdfast.Payment
 
 	otherDates []evidence // of a show; they have no queue, and nothing of what buyers were told
 }
 
 // collectEvidence reads the cluster and the provider after the sale.
-func (d *Director) collectEvidence(ctx context.Context, told *Told) (evidence, error) {
+func (d *Coordinator) collectEvidence(ctx context.Context, told *Told) (evidence, error) {
 	c := d.cfg.Client
 	room := d.room().EventRef
 	e := evidence{
@@ -99,7 +99,7 @@ func (e *evidence) readQueue(ctx context.Context, c *client.Client, room holdfas
 	return err
 }
 
-func (d *Director) readMoney(ctx context.Context, e *evidence) error {
+func (d *Coordinator) readMoney(ctx context.Context, e *evidence) error {
 	if !e.event.Spec.PaymentRules.Enabled() {
 		return nil
 	}
@@ -137,7 +137,7 @@ type Audit struct {
 	Sold               int                    `json:"sold"`
 	Held               int                    `json:"held"`
 	Paying             int                    `json:"paying"`
-	Free               int                    `json:"free"`
+	Available          int                    `json:"available"`
 	Blocked            int                    `json:"blocked"`
 	Orders             int                    `json:"orders"`
 	DoubleSells        int                    `json:"double_sells"`      // seats in two orders, or promised to two buyers
@@ -146,7 +146,7 @@ type Audit struct {
 	UnexplainedOrders  int                    `json:"unexplained_orders"`
 	Joined             int                    `json:"joined"` // number of queue entries
 	Admitted           int                    `json:"admitted"`
-	QueueEntriesLost   int                    `json:"places_lost"`
+	QueueEntriesLost   int                    `json:"queue_entries_lost"`
 	DrawVerified       bool                   `json:"draw_verified"`
 	CapturedMinor      int64                  `json:"captured_minor"`   // charged by the provider, minus refunds
 	SoldMinor          int64                  `json:"sold_value_minor"` // total of all orders, minus refunds
@@ -212,11 +212,11 @@ func auditSeats(e evidence) Audit {
 	r := Audit{Capacity: e.event.Spec.Capacity(), Orders: len(e.orders)}
 	states := [holdfast.SeatStateCount]int{}
 	for seat, s := range e.seats {
-		if !e.event.Layout.IsExtra(holdfast.SeatIndex(seat)) {
+		if !e.event.Layout.IsAddOn(holdfast.SeatIndex(seat)) {
 			states[s]++
 		}
 	}
-	r.Free = states[holdfast.Free]
+	r.Available = states[holdfast.Available]
 	r.Held = states[holdfast.Held]
 	r.Paying = states[holdfast.Paying]
 	r.Sold = states[holdfast.Sold]
@@ -236,7 +236,7 @@ func (r *Audit) add(date Audit) {
 	r.Sold += date.Sold
 	r.Held += date.Held
 	r.Paying += date.Paying
-	r.Free += date.Free
+	r.Available += date.Available
 	r.Blocked += date.Blocked
 	r.Orders += date.Orders
 	r.DoubleSells += date.DoubleSells
@@ -256,7 +256,7 @@ func (r *Audit) checkDays(e evidence) {
 	for _, o := range e.orders {
 		for _, t := range o.Tickets {
 			for day := range t.Days.All() {
-				if t.Valid() && !t.Extra {
+				if t.Valid() && !t.AddOn {
 					sold[day]++
 				}
 			}
@@ -315,13 +315,13 @@ func (r *Audit) checkQueueOutcomes(e evidence) {
 	}
 	count := func(s holdfast.QueueEntryState) int { return int(e.queue.Counts[s]) }
 	expect(len(ended) == e.queueNumbers, "%d of %d entries have ended", len(ended), e.queueNumbers)
-	expect(count(holdfast.EntryFinished) == len(orders), "%d entries are finished, but %d buyers have orders",
-		count(holdfast.EntryFinished), len(orders))
+	expect(count(holdfast.QueueEntryFinished) == len(orders), "%d entries are finished, but %d buyers have orders",
+		count(holdfast.QueueEntryFinished), len(orders))
 	// The shard may know of more than the buyers do, because an answer can be lost.
-	expect(count(holdfast.EntryLeft) >= left, "%d entries have left, but %d buyers were told so",
-		count(holdfast.EntryLeft), left)
-	expect(count(holdfast.EntryWaiting)+recorded <= int(e.queue.Joined), "%d of %d entries wait, but %d had a turn",
-		count(holdfast.EntryWaiting), e.queue.Joined, recorded)
+	expect(count(holdfast.QueueEntryLeft) >= left, "%d entries have left, but %d buyers were told so",
+		count(holdfast.QueueEntryLeft), left)
+	expect(count(holdfast.QueueEntryWaiting)+recorded <= int(e.queue.Joined), "%d of %d entries wait, but %d had a turn",
+		count(holdfast.QueueEntryWaiting), e.queue.Joined, recorded)
 	r.Check("every queue entry has exactly one outcome", len(wrong) == 0,
 		"%d entries: %d bought, %d left after their turn, %d contradictions%s",
 		len(ended), len(orders), left, len(wrong), firstExample(wrong))
@@ -332,9 +332,9 @@ func (r *Audit) checkQueue(e evidence) {
 	r.Joined = int(e.queue.Joined)
 	r.QueueEntriesLost = e.lostEntries
 	r.DrawVerified = e.drawError == nil
-	// Count the visitors who were ever admitted. The count may be too high, because EntryLeft also includes visitors
+	// Count the visitors who were ever admitted. The count may be too high, because QueueEntryLeft also includes visitors
 	// who left before their turn.
-	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
+	for _, s := range []holdfast.QueueEntryState{holdfast.QueueEntryAdmitted, holdfast.QueueEntryFinished, holdfast.QueueEntrySessionExpired, holdfast.QueueEntryOffered, holdfast.QueueEntryLeft} {
 		r.Admitted += int(e.queue.Counts[s])
 	}
 	r.Check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined,
@@ -505,7 +505,7 @@ func (r *Audit) checkSeatMap(e evidence) {
 	sold := 0
 	for _, o := range e.orders {
 		for _, s := range o.Seats {
-			if !e.event.Layout.IsExtra(s) {
+			if !e.event.Layout.IsAddOn(s) {
 				sold++
 			}
 			if int(s) >= len(e.seats) || e.seats[s] != holdfast.Sold {
@@ -515,20 +515,20 @@ func (r *Audit) checkSeatMap(e evidence) {
 	}
 	r.Check("the seat map matches the orders", differ == 0 && r.Sold == sold,
 		"%d seats sold on the map, %d in orders, %d differ", r.Sold, sold, differ)
-	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
+	sum := r.Available + r.Held + r.Paying + r.Sold + r.Blocked
 	total := organizer.CountsOf(e.event.Total, eventspec.Available{})
 	addsUp := sum == r.Capacity &&
 		total == organizer.Counts{
 			Capacity: r.Capacity,
-			Free:     r.Free,
+			Unsold:   r.Available,
 			Held:     r.Held,
 			Paying:   r.Paying,
 			Sold:     r.Sold,
 			Blocked:  r.Blocked,
 		}
 	r.Check("seats by state add up to the capacity", addsUp,
-		"free %d + held %d + paying %d + sold %d + blocked %d = %d of %d",
-		r.Free, r.Held, r.Paying, r.Sold, r.Blocked, sum, r.Capacity)
+		"available %d + held %d + paying %d + sold %d + blocked %d = %d of %d",
+		r.Available, r.Held, r.Paying, r.Sold, r.Blocked, sum, r.Capacity)
 	r.Check("abandoned seats are back on sale", r.Held+r.Paying == 0,
 		"%d seats held and %d in payment after all buyers have left", r.Held, r.Paying)
 	r.Check("blocked seats stayed blocked", r.Blocked == e.blocked, "%d blocked, %d were taken off sale",

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/testkit/audittest"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -70,10 +70,10 @@ func saleEvidence(t *testing.T) evidence {
 		e.reconciliation.PaymentsInShard = e.reconciliation.PaymentsInShard + 1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire
-	e.queue.Counts[holdfast.EntryFinished] = 8
-	e.queue.Counts[holdfast.EntrySessionExpired] = 3
-	e.queue.Counts[holdfast.EntryWaiting] = 1
-	e.queue.Counts[holdfast.EntryLeft] = 1
+	e.queue.Counts[holdfast.QueueEntryFinished] = 8
+	e.queue.Counts[holdfast.QueueEntrySessionExpired] = 3
+	e.queue.Counts[holdfast.QueueEntryWaiting] = 1
+	e.queue.Counts[holdfast.QueueEntryLeft] = 1
 	if err := e.read(t.Context(), c, ref); err != nil {
 		t.Fatal(err)
 	}
@@ -125,18 +125,18 @@ func TestAuditDetectsEachError(t *testing.T) {
 			}
 		}, "no section is oversold"},
 		{"an order for a seat that does not exist", func(e *evidence) { e.orders[0].Seats[0] = 50 }, "no section is oversold"},
-		{"a day has more tickets than places", func(e *evidence) {
+		{"a day has more tickets than its capacity", func(e *evidence) {
 			e.event.Spec.Days = []eventspec.Day{{Name: "Friday", Capacity: 1}}
 			e.event.Stock = make([]eventspec.TierStock, 1)
 			e.orders[0].Tickets = slices.Repeat([]holdfast.Ticket{{Status: holdfast.TicketValid, Days: holdfast.FirstDays(1)}}, 2)
 		}, "no day is oversold"},
 		{"a counter is wrong", func(e *evidence) {
 			e.event.Sections[0].Sold++
-			e.event.Sections[0].Free--
+			e.event.Sections[0].Available--
 		}, "the section counters are correct"},
-		{"the map lacks a sale", func(e *evidence) { e.seats[e.orders[0].Seats[0]] = holdfast.Free }, "the seat map matches the orders"},
+		{"the map lacks a sale", func(e *evidence) { e.seats[e.orders[0].Seats[0]] = holdfast.Available }, "the seat map matches the orders"},
 		{"a unit is missing", func(e *evidence) { e.seats = e.seats[:len(e.seats)-1] }, "seats by state add up to the capacity"},
-		{"a hold did not expire", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Held }, "abandoned seats are back on sale"},
+		{"a hold did not expire", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Available)] = holdfast.Held }, "abandoned seats are back on sale"},
 		{"a visit never ended", func(e *evidence) { e.visits = e.visits[:11] }, oneOutcome},
 		{"a buyer was dropped", func(e *evidence) { e.buyers++ }, "every buyer got an answer"},
 		{"a visit ended twice", func(e *evidence) { e.visits = append(e.visits, Visit{Number: 5}) }, oneOutcome},
@@ -147,18 +147,18 @@ func TestAuditDetectsEachError(t *testing.T) {
 			e.visits[2].Left = false
 		}, oneOutcome},
 		{"an entry bought without a turn", func(e *evidence) { e.visits[0].Admitted = false }, oneOutcome},
-		{"the shard has lost a purchase", recount(holdfast.EntryFinished, holdfast.EntrySessionExpired), oneOutcome},
-		{"the shard has lost a departure", recount(holdfast.EntryLeft, holdfast.EntrySessionExpired), oneOutcome},
-		{"the shard calls a lost entry waiting", recount(holdfast.EntrySessionExpired, holdfast.EntryWaiting), oneOutcome},
+		{"the shard has lost a purchase", recount(holdfast.QueueEntryFinished, holdfast.QueueEntrySessionExpired), oneOutcome},
+		{"the shard has lost a departure", recount(holdfast.QueueEntryLeft, holdfast.QueueEntrySessionExpired), oneOutcome},
+		{"the shard calls a lost entry waiting", recount(holdfast.QueueEntrySessionExpired, holdfast.QueueEntryWaiting), oneOutcome},
 		{"a queue number was issued twice", func(e *evidence) { e.duplicateNumbers++ }, "no queue number was issued twice"},
 		{"a buyer has an unknown queue number", func(e *evidence) { e.queueNumbers = 14 }, "no queue number was issued twice"},
 		{"a queue entry was lost", func(e *evidence) { e.lostEntries++ }, "no queue entry was lost"},
 		{"the record of the draw is invalid", func(e *evidence) { e.drawError = errors.New("an example") }, "the draw can be verified"},
 		{"money was taken without an order", func(e *evidence) { e.reconciliation.CapturedMinor++ }, "money taken equals the value of seats sold"},
 		{"an order was never paid", func(e *evidence) { e.reconciliation.CapturedMinor -= e.orders[0].Amount.AmountMinor }, "money taken equals the value of seats sold"},
-		{"the provider has another payment", func(e *evidence) { e.reconciliation.Differences = make([]settlement.Difference, 1) }, "payments match the provider's records"},
+		{"the provider has another payment", func(e *evidence) { e.reconciliation.Differences = make([]paymentworker.Difference, 1) }, "payments match the provider's records"},
 		{"a payment stays in progress", func(e *evidence) { e.reconciliation.PaymentsInProgress = 1 }, "payments match the provider's records"},
-		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Blocked }, "blocked seats stayed blocked"},
+		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Available)] = holdfast.Blocked }, "blocked seats stayed blocked"},
 	} {
 		e := whole
 		e.confirmed = slices.Clone(whole.confirmed)

@@ -96,7 +96,7 @@ func MakeCopy(ctx context.Context, c *client.Client, original *view.Event, key, 
 		}
 		created, err := eventplan.Put(ctx, c, copyOf(&date.Spec, name, show, account, plan.Prequeue))
 		if err == nil {
-			err = copyPicture(ctx, c, &date, created.EventRef)
+			err = copyImage(ctx, c, &date, created.EventRef)
 		}
 		if err != nil {
 			return nil, err
@@ -135,17 +135,17 @@ func datesToCopy(ctx context.Context, c *client.Client, original *view.Event) ([
 	return dates, err
 }
 
-func copyPicture(ctx context.Context, c *client.Client, from *view.Event, to holdfast.EventRef) error {
-	if from.Spec.Details.Picture == (eventspec.Picture{}) {
+func copyImage(ctx context.Context, c *client.Client, from *view.Event, to holdfast.EventRef) error {
+	if from.Spec.Details.Image == (eventspec.Image{}) {
 		return nil
 	}
-	data, err := c.Picture(ctx, from.EventRef)
+	data, err := c.Image(ctx, from.EventRef)
 	if errors.Is(err, holdfast.NotFound) { // it was never uploaded
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return conn.Of(c).Send(ctx, to, &command.PutPicture{Data: data})
+	return conn.Of(c).Send(ctx, to, &command.PutImage{Data: data})
 }
 
 // erasuresPerCall is how many holds' keys one request erases.

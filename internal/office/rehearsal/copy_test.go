@@ -19,7 +19,7 @@ import (
 )
 
 // One more copy has no waiting room, so that the test can buy without a queue token.
-func TestACopyIsHiddenSendsNoMailAndLeavesNothingBehind(t *testing.T) {
+func TestACopyIsHiddenSendsNoEmailAndLeavesNothingBehind(t *testing.T) {
 	examples := map[string][]byte{"arena": eventexample.Arena, "festival": eventexample.Festival, "tour": eventexample.Tour}
 	examples["ballot"] = []byte(`{name: final, currency: eur, tiers: [{name: all, price: 9}],
   sections: [{name: North, tier: all, rows: "A-C x 8"}],
@@ -59,7 +59,7 @@ func TestACopyIsHiddenSendsNoMailAndLeavesNothingBehind(t *testing.T) {
 				must(t, err)
 				if n > 0 {
 					_, err = c.Sell(ctx, client.SellRequest{Event: sold, Hold: hold.ID, SaleKind: holdfast.SoldForCash,
-						Amount: hold.Total(), MailHash: holdfast.MailHash{n}})
+						Amount: hold.Total(), EmailHash: holdfast.EmailHash{n}})
 					must(t, err)
 				}
 			}

@@ -15,14 +15,14 @@ import (
 
 // The causes of a report: see organizer.RehearsalReport.Cause.
 const (
-	causeCrowdMachine = "crowd_machine"
-	causeProvider     = "provider"
-	causeRate         = "rate"
-	causeCeiling      = "ceiling"
-	causeSlowDisk     = "slow_disk"
-	causeProxyCache   = "proxy_cache"
-	causeServers      = "servers"
-	causeNone         = "none"
+	causeLoadGenerator = "load_generator"
+	causeProvider      = "provider"
+	causeRate          = "rate"
+	causeCeiling       = "ceiling"
+	causeSlowDisk      = "slow_disk"
+	causeProxyCache    = "proxy_cache"
+	causeServers       = "servers"
+	causeNone          = "none"
 )
 
 const (
@@ -60,7 +60,7 @@ func diagnose(r *organizer.RehearsalReport, selling []organizer.SalePoint, origi
 			}
 		}
 	}
-	add(d.crowdMachine()) // first, because it puts all shares in doubt
+	add(d.loadGenerator()) // first, because it puts all shares in doubt
 	add(d.causesByShare()...)
 	r.Cause = causeNone
 	if len(r.Findings) > 0 {
@@ -107,15 +107,15 @@ func (d diagnosis) shareOf(limit holdfast.LimitedBy) float64 {
 
 func percent(share float64) string { return fmt.Sprintf("%.0f\u00a0%%", 100*share) }
 
-func (d diagnosis) crowdMachine() *organizer.RehearsalFinding {
+func (d diagnosis) loadGenerator() *organizer.RehearsalFinding {
 	if d.Crowd.Strain == "" {
 		return nil
 	}
 	return &organizer.RehearsalFinding{
-		Cause:  causeCrowdMachine,
-		Title:  "The crowd's own machine was the limit",
+		Cause:  causeLoadGenerator,
+		Title:  "The load generator was the bottleneck",
 		Text:   "It could not keep up: " + d.Crowd.Strain + ". Your site may be faster than this report says.",
-		Advice: "Rehearse again from a larger machine, or from several.",
+		Advice: "Rehearse again from a larger load generator, or from several.",
 	}
 }
 
@@ -125,19 +125,19 @@ func (d diagnosis) byLimit(limit holdfast.LimitedBy, f organizer.RehearsalFindin
 	if share < limitingShare {
 		return nil
 	}
-	f.Text += " That set the pace for " + percent(share) + " of the sale."
+	f.Text += " That was the bottleneck for " + percent(share) + " of the sale."
 	return &f
 }
 
 func (d diagnosis) provider() *organizer.RehearsalFinding {
-	advice := "Ask the provider for a higher limit some weeks ahead, and enter it with the account."
+	advice := "Ask the provider for a higher limit a few weeks ahead, and enter it in the payment account's settings."
 	if d.servers() == nil {
 		advice += " More servers would not help."
 	}
 	return d.byLimit(holdfast.LimitedByProvider, organizer.RehearsalFinding{
 		Cause: causeProvider,
 		Title: "The payment provider's limit held the sale back",
-		Text: fmt.Sprintf("With %s requests a second, the waiting room lets in only as many people as can pay.",
+		Text: fmt.Sprintf("With %s requests per second, the waiting room lets in only as many people as can pay.",
 			count(int(d.ProviderLimit))),
 		Advice: advice,
 	})
@@ -164,9 +164,9 @@ func (d diagnosis) ceiling() *organizer.RehearsalFinding {
 func (d diagnosis) servers() *organizer.RehearsalFinding {
 	return d.byLimit(holdfast.LimitedByLatency, organizer.RehearsalFinding{
 		Cause:  causeServers,
-		Title:  "The servers were the limit",
+		Title:  "The servers were the bottleneck",
 		Text:   "They were so busy that the waiting room slowed down, to keep the shop quick for those inside.",
-		Advice: "To sell faster, add frontends, give the machines more cores, or move other programs off them.",
+		Advice: "To sell faster, add frontends, give the servers more cores, or move other programs off them.",
 	})
 }
 
@@ -215,8 +215,8 @@ func (d diagnosis) proxyCache() *organizer.RehearsalFinding {
 	return &organizer.RehearsalFinding{
 		Cause: causeProxyCache,
 		Title: "No proxy caches the waiting room",
-		Text: fmt.Sprintf("Waiting visitors asked %s times how far the queue was, and a cache answered %s of that. "+
-			"The rest took the servers' time from buyers, and grows with the crowd.", count(int(d.Crowd.Polls)), percent(share)),
+		Text: fmt.Sprintf("Waiting visitors polled %s times, with a cache hit rate of %s. "+
+			"Cache misses take server capacity from buyers, and grow with traffic.", count(int(d.Crowd.Polls)), percent(share)),
 		Advice: "Turn on the cache of your proxy, or put a CDN in front. The guide to proxies has configurations.",
 	}
 }
@@ -230,7 +230,7 @@ func (d diagnosis) lostVisitors() *organizer.RehearsalFinding {
 		Title: "Some visitors were not served",
 		Text: fmt.Sprintf("%s could not join the waiting room, and %s got no answer for half a minute.",
 			count(d.Crowd.TurnedAway), count(d.Crowd.Dropped)),
-		Advice: "Look at the limits of your proxy, such as its connections and its requests from one address, and at its log.",
+		Advice: "Check your proxy's connection limits, per-IP rate limits and logs.",
 	}
 }
 

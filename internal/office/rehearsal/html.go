@@ -52,7 +52,7 @@ func WriteHTML(w io.Writer, r *organizer.RehearsalReport) error {
 			newChart("Seats sold", r, r.Seats, func(p organizer.SalePoint) int { return p.Sold }),
 			newChart("People waiting", r, 0, func(p organizer.SalePoint) int { return p.Waiting }),
 			newChart("People shopping", r, 0, func(p organizer.SalePoint) int { return p.Shopping }),
-			newChart("Milliseconds to reserve seats (9 in 10 at most)", r, 0, func(p organizer.SalePoint) int { return p.HoldP90Ms }),
+			newChart("Time to reserve seats (p90, ms)", r, 0, func(p organizer.SalePoint) int { return p.HoldP90Ms }),
 		}
 		page.Pace, page.Limits = paceOf(r.Timeline)
 	}
@@ -106,12 +106,12 @@ type stretch struct {
 type limitName struct{ Limit, Text string }
 
 var limitNames = []limitName{
-	{"ramp_up", "speeding up"},
+	{"ramp_up", "ramp-up"},
 	{"latency", "the servers"},
 	{"provider", "the payment provider"},
 	{"rate", "your rate"},
 	{"ceiling", "your ceiling"},
-	{"stock", "few free seats"},
+	{"stock", "few available seats"},
 	{"queue", "nobody waiting"},
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
-// This file carries the calls of Site over HTTP, through the site's public address.
+// This file carries the calls of Site over HTTP, through the site's public URL.
 
 // Path is followed by a rehearsal's key, and then by /join, /progress, /results, or ProviderPath.
 const Path = "/api/v1/rehearsals/"
@@ -21,7 +21,7 @@ const Path = "/api/v1/rehearsals/"
 // ProviderPath is where the test payment provider is.
 const ProviderPath = "/provider"
 
-// The limits of a request to the director, in bytes and in values as package jsonsize counts them.
+// The limits of a request to the coordinator, in bytes and in values as package jsonsize counts them.
 const (
 	// DeliveryBytesMax is what proxies allow by default.
 	DeliveryBytesMax  = 1 << 20
@@ -39,7 +39,7 @@ const (
 	AnswerHeader = "Holdfast-Answer"
 )
 
-// Remote is the director of a rehearsal on a site. It is safe for concurrent use.
+// Remote is the coordinator of a rehearsal on a site. It is safe for concurrent use.
 type Remote struct {
 	URL string // of the site
 	Key string
@@ -50,7 +50,7 @@ type Remote struct {
 // ErrUnknown means that the site has no running rehearsal with the key.
 var ErrUnknown = errors.New("the site runs no such rehearsal")
 
-// ProviderURL returns the address of the test payment provider.
+// ProviderURL returns the URL of the test payment provider.
 func (r *Remote) ProviderURL() string { return r.URL + Path + r.Key + ProviderPath }
 
 // Join implements Site. It gives the site SilenceMax to learn of the rehearsal, and to make the copy.
@@ -102,7 +102,7 @@ func (r *Remote) try(ctx context.Context, action string, body []byte, out any) (
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL+Path+r.Key+"/"+action, bytes.NewReader(body))
 	if err != nil {
-		return true, fmt.Errorf("%q is not the address of a site", r.URL)
+		return true, fmt.Errorf("%q is not the URL of a site", r.URL)
 	}
 	request.Header.Set("Content-Type", "application/json")
 	response, err := http.DefaultClient.Do(request)

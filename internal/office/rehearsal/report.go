@@ -25,14 +25,14 @@ import (
 // pointsMax limits a report's timeline.
 const pointsMax = 200
 
-func (d *Director) report(audit *Audit) organizer.RehearsalReport {
+func (d *Coordinator) report(audit *Audit) organizer.RehearsalReport {
 	w := &d.watch
 	plan := &d.cfg.Plan
 	r := organizer.RehearsalReport{
 		Title:         cmp.Or(d.room().Spec.Title, d.room().Name),
 		OpenedAt:      w.openedAt.UTC().Truncate(time.Second),
 		Visitors:      plan.Visitors,
-		Machines:      plan.Machines,
+		Generators:    plan.Generators,
 		Seats:         w.seats,
 		ProviderLimit: plan.ProviderLimit,
 		LostLeader:    plan.LoseLeader,

@@ -39,7 +39,7 @@ func TestTheReportNamesTheCause(t *testing.T) {
 		{"provider", func(r *report) { r.Crowd.PollsCached = 0 }, causeProvider},
 		{"latency", func(r *report) { r.Crowd.PollsCached = 0 }, causeProxyCache},
 		{"latency", func(r *report) { r.Disks[1].WriteMs = 80 }, causeSlowDisk},
-		{"latency", func(r *report) { r.Crowd.Strain = "it was busy" }, causeCrowdMachine},
+		{"latency", func(r *report) { r.Crowd.Strain = "it was busy" }, causeLoadGenerator},
 	} {
 		r := saleLimitedBy(c.limit, 60)
 		c.change(r)
@@ -100,7 +100,7 @@ func TestASaleThatIsCutOffIsContinuedAtItsLastRate(t *testing.T) {
 	r := saleLimitedBy("provider", 60)
 	forecast(r, r.Timeline, true)
 	if r.SellOutMs != 190_000 || !r.Estimated || r.OrdersPerS != 40 {
-		t.Errorf("%d ms at %v orders a second", r.SellOutMs, r.OrdersPerS)
+		t.Errorf("%d ms at %v orders per second", r.SellOutMs, r.OrdersPerS)
 	}
 	r = saleLimitedBy("provider", 60)
 	r.Timeline[59].Waiting = 1000
@@ -133,8 +133,8 @@ func TestResultsArriveInPartsAndOnlyOnce(t *testing.T) {
 	for n := range 2500 {
 		told.Visits = append(told.Visits, Visit{Number: holdfast.QueueNumber(n)})
 	}
-	d := NewDirector(Config{Plan: Plan{Visitors: 2500, Machines: 1}})
-	d.machines = []*machine{{}}
+	d := NewCoordinator(Config{Plan: Plan{Visitors: 2500, Generators: 1}})
+	d.generators = []*generator{{}}
 	for i, part := range told.Parts() {
 		var sent Delivery
 		text, _ := json.Marshal(Delivery{Part: i, Told: part})
@@ -152,7 +152,7 @@ func TestResultsArriveInPartsAndOnlyOnce(t *testing.T) {
 	}
 	_, _ = d.Deliver(t.Context(), Delivery{Part: 3}) // the limit is rounded up
 	if _, err := d.Deliver(t.Context(), Delivery{Part: 4}); err == nil {
-		t.Error("a machine can deliver without end")
+		t.Error("a load generator can deliver without end")
 	}
 }
 

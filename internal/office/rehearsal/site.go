@@ -12,25 +12,25 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
-// This file has what the machines of a crowd and the director say to each other.
+// This file has what the load generators and the coordinator say to each other.
 
-// Site is the director as a machine of the crowd sees it: a *Director, or a *Remote over HTTP. Each call can be repeated.
+// Site is the coordinator as a load generator sees it: a *Coordinator, or a *Remote over HTTP. Each call can be repeated.
 type Site interface {
-	// Join gives a machine its part of the crowd.
+	// Join gives a load generator its part of the crowd.
 	Join(context.Context, JoinRequest) (Brief, error)
-	// Progress says how far a machine is, and returns how far the sale is. A machine must call it at least every
+	// Progress says how far a load generator is, and returns how far the sale is. A load generator must call it at least every
 	// SilenceMax.
 	Progress(context.Context, ProgressRequest) (Progress, error)
-	// Deliver hands over a part of a machine's results.
+	// Deliver hands over a part of a load generator's results.
 	Deliver(context.Context, Delivery) (Progress, error)
 }
 
-// SilenceMax is how long a director waits for a word from a machine before it gives the rehearsal up.
+// SilenceMax is the heartbeat timeout: the coordinator aborts if a load generator is silent this long.
 const SilenceMax = 30 * time.Second
 
 // Plan describes a sale.
 type Plan struct {
-	Visitors, Machines int
+	Visitors, Generators int
 	// The first EarlyPercent of the visitors arrive within Prequeue, before the draw, and the others within Window after it.
 	Prequeue, Window time.Duration
 	// Unless SellAll is set, the waiting room closes when all have arrived, and either 95 % of the seats are sold or the sale
@@ -38,7 +38,7 @@ type Plan struct {
 	SellAll  bool
 	SaleTime time.Duration
 
-	ProviderLimit uint32 // requests a second; only for the report
+	ProviderLimit uint32 // requests per second; only for the report
 	WishPercent   int
 	LoseLeader    bool // the crowd imitates the loss of a leader
 	Seed          uint64
@@ -59,11 +59,11 @@ type JoinRequest struct {
 	Name string // random, so that a repeat gets the same part
 }
 
-// Brief is a machine's part of the crowd.
+// Brief is a load generator's part of the crowd.
 type Brief struct {
-	Plan    Plan
-	Machine int // from 0
-	// The machine has this many visitors, whose numbers follow VisitorsBefore.
+	Plan      Plan
+	Generator int // from 0
+	// The load generator has this many visitors, whose numbers follow VisitorsBefore.
 	Visitors, VisitorsBefore int
 
 	Dates []Date // all that share the waiting room, first the one that keeps its queue
@@ -92,7 +92,7 @@ func (b *Brief) Events() (events []view.Event, _ error) {
 	return events, nil
 }
 
-// Stage says how far a machine is.
+// Stage says how far a load generator is.
 type Stage uint8
 
 // The stages, in order.
@@ -100,7 +100,7 @@ const (
 	Joined       Stage = iota + 1
 	EarlyArrived       // its visitors for the draw are in the queue
 	AllArrived
-	Delivered // all its visitors have left, and the director has their results
+	Delivered // all its visitors have left, and the coordinator has their results
 )
 
 // Phase says how far the sale is.
@@ -108,31 +108,31 @@ type Phase uint8
 
 // The phases, in order.
 const (
-	Gathering Phase = iota + 1 // not all machines have joined
+	Gathering Phase = iota + 1 // not all load generators have joined
 	Prequeue
 	Selling
 	Closed // the waiting room is closed, and the caches have had time to learn it
 )
 
-// ProgressRequest says how far a machine is.
+// ProgressRequest says how far a load generator is.
 type ProgressRequest struct {
-	Machine int
-	Stage   Stage
+	Generator int
+	Stage     Stage
 }
 
 // Progress is the state of the sale.
 type Progress struct {
-	Phase    Phase
-	Machines int // that have joined
-	Seats    int
+	Phase      Phase
+	Generators int // that have joined
+	Seats      int
 	organizer.SalePoint
 }
 
-// Delivery is a part of a machine's results. Parts count from 0, and the last has Results.
+// Delivery is a part of a load generator's results. Parts count from 0, and the last has Results.
 type Delivery struct {
-	Machine, Part int
-	Told          Told
-	Results       *organizer.CrowdResults
+	Generator, Part int
+	Told            Told
+	Results         *organizer.CrowdResults
 }
 
 // Told is what buyers were told. The audit compares it with the cluster's state.
@@ -194,7 +194,7 @@ func (t *Told) longest() int {
 	return max(len(t.Confirmed), len(t.Visits), len(t.Unconfirmed), len(t.HoldViolations))
 }
 
-// The report quotes one violation, so a director keeps few, and counts the others.
+// The report quotes one violation, so a coordinator keeps few, and counts the others.
 const (
 	violationsKept = 100
 	textBytesMax   = 200 // of a violation, and of CrowdResults.Strain

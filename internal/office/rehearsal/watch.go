@@ -23,7 +23,7 @@ const (
 	diskInterval  = 2 * time.Second
 )
 
-// watch is what a director has seen of the sale.
+// watch is what a coordinator has seen of the sale.
 type watch struct {
 	openedAt, closedAt time.Time
 	seats              int
@@ -39,12 +39,12 @@ type watch struct {
 
 // MostlySold returns how long the sale needed for 95 % of the seats, and its orders by then; both are 0 before. Call it only
 // from a hook of Config, or after Run.
-func (d *Director) MostlySold() (after time.Duration, orders int) {
+func (d *Coordinator) MostlySold() (after time.Duration, orders int) {
 	return d.watch.mostlySoldAfter, d.watch.ordersThen
 }
 
 // observe reads the state of the sale. A read that fails is left out, because a node may be down.
-func (d *Director) observe(ctx context.Context) error {
+func (d *Coordinator) observe(ctx context.Context) error {
 	w := &d.watch
 	if !w.closedAt.IsZero() && time.Since(w.closedAt) > cacheTime {
 		d.setPhase(Closed)
@@ -54,7 +54,7 @@ func (d *Director) observe(ctx context.Context) error {
 		return nil
 	}
 	elapsed := time.Since(w.openedAt)
-	w.seats = q.Units.Free + q.Units.Held + q.Units.Paying + q.Units.Sold
+	w.seats = q.Units.Available + q.Units.Held + q.Units.Paying + q.Units.Sold
 	point := organizer.SalePoint{
 		AtMs:      elapsed.Milliseconds(),
 		Sold:      q.Units.Sold,
@@ -78,7 +78,7 @@ func (d *Director) observe(ctx context.Context) error {
 	}
 	if reachesGoal {
 		w.mostlySoldAfter = elapsed
-		w.ordersThen = int(q.Counts[holdfast.EntryFinished])
+		w.ordersThen = int(q.Counts[holdfast.QueueEntryFinished])
 		if err := callHook(ctx, d.cfg.WhenMostlySold); err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (d *Director) observe(ctx context.Context) error {
 }
 
 // closeIfOver closes the waiting room as the plan says. If that fails, the next poll tries again.
-func (d *Director) closeIfOver(ctx context.Context, elapsed time.Duration) {
+func (d *Coordinator) closeIfOver(ctx context.Context, elapsed time.Duration) {
 	w := &d.watch
 	plan := &d.cfg.Plan
 	w.timeWasUp = plan.SaleTime > 0 && elapsed >= plan.SaleTime
@@ -104,7 +104,7 @@ func (d *Director) closeIfOver(ctx context.Context, elapsed time.Duration) {
 }
 
 // readDisks asks each node how long its last write to a log took.
-func (d *Director) readDisks(ctx context.Context) {
+func (d *Coordinator) readDisks(ctx context.Context) {
 	w := &d.watch
 	w.disksReadAt = time.Now()
 	if w.writes == nil {

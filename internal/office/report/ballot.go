@@ -94,7 +94,7 @@ func summarizeBallot(b *holdfast.Ballot, spec *eventspec.Spec) string {
 	case b.Ended:
 		return "The ballot is over: no entry can get seats any more."
 	}
-	return "The draw is done. Winners get a mail with a link to pay, and unpaid seats go to the next waiting entries."
+	return "The draw is done. Winners get an email with a link to pay, and unpaid seats go to the next waiting entries."
 }
 
 // drawGrace is how long after its time a draw may take before it counts as overdue.
@@ -112,27 +112,27 @@ func BallotProblem(b *holdfast.Ballot, now time.Time) string {
 		return "The draw is overdue, because no frontend has started it. Tell the operator." + deadline
 	}
 	return fmt.Sprintf("The draw is overdue, because round %d of the beacon has not arrived. "+
-		"Ask the operator whether the site can reach drand.%s", b.Round, deadline)
+		"Ask the operator whether the site can reach the public random number service.%s", b.Round, deadline)
 }
 
 // NewBallotDemand returns the JSON form of a ballot's demand, without its Ballot.
 func NewBallotDemand(d *holdfast.BallotDemand) organizer.BallotDemand {
 	out := organizer.BallotDemand{
-		Total:           organizer.Demand(d.Total),
-		Paid:            d.Paid,
-		Unpaid:          d.Unpaid,
-		Wheelchairs:     d.Wheelchairs,
-		FreeWheelchairs: d.FreeWheelchairs,
-		Dates:           demandRows(d.Dates),
-		Sections:        demandRows(d.Sections),
-		Prices:          demandRows(d.Prices),
+		Total:                organizer.Demand(d.Total),
+		Paid:                 d.Paid,
+		Unpaid:               d.Unpaid,
+		Wheelchairs:          d.Wheelchairs,
+		AvailableWheelchairs: d.AvailableWheelchairs,
+		Dates:                demandRows(d.Dates),
+		Sections:             demandRows(d.Sections),
+		Prices:               demandRows(d.Prices),
 	}
 	for i, row := range d.Prices {
 		out.Prices[i].Price = &holdfast.Money{AmountMinor: row.PriceMinor, Currency: d.Currency}
 	}
 	for _, date := range d.Dates {
 		if date.Name != "" {
-			out.Free += date.Free
+			out.Available += date.Available
 		}
 	}
 	return out
@@ -142,10 +142,10 @@ func demandRows(rows []holdfast.DemandRow) []organizer.DemandRow {
 	out := []organizer.DemandRow{}
 	for _, row := range rows {
 		out = append(out, organizer.DemandRow{
-			Name:     row.Name,
-			First:    organizer.Demand(row.First),
-			Accepted: organizer.Demand(row.Accepted),
-			Free:     row.Free,
+			Name:      row.Name,
+			First:     organizer.Demand(row.First),
+			Accepted:  organizer.Demand(row.Accepted),
+			Available: row.Available,
 		})
 	}
 	return out

@@ -45,9 +45,9 @@ func ExampleSales() {
 		log.Fatal(err)
 	}
 	for i, tier := range sales.Tiers {
-		fmt.Println(tier.Name, "sold:", tier.Sold, "free:", sales.Event.Tiers[i].Free, "revenue:", tier.RevenueMinor)
+		fmt.Println(tier.Name, "sold:", tier.Sold, "available:", sales.Event.Tiers[i].Available, "revenue:", tier.RevenueMinor)
 	}
 	// Output:
-	// seat sold: 0 free: 8 revenue: 0
-	// floor sold: 3 free: 97 revenue: 3000
+	// seat sold: 0 available: 8 revenue: 0
+	// floor sold: 3 available: 97 revenue: 3000
 }

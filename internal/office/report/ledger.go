@@ -12,7 +12,7 @@ import (
 
 // This file has the accountant's tables. docs/organizers/accounting.md explains the columns.
 
-// LedgerTable has one row for each month, currency, way of payment and tax rate.
+// LedgerTable has one row for each month, currency, payment method and tax rate.
 func LedgerTable(ledger organizer.Ledger) sheet.Table {
 	var rows [][]any
 	for _, month := range ledger.Months {

@@ -37,7 +37,7 @@ type Order struct {
 }
 
 // Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
-// and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
+// and c must have the payment or operator role. An error ends the sequence early. The iterator sleeps at intervals,
 // so that a large report does not slow down buyers' requests (see package pace).
 func Orders(
 	ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef,
@@ -78,7 +78,7 @@ func OrdersIn(
 	}
 }
 
-// HolderOf returns the person who has one of the order's tickets: its buyer, or a friend to whom it was passed on.
+// HolderOf returns the person who has one of the order's tickets: its buyer, or a friend to whom it was transferred.
 func (o *Order) HolderOf(t holdfast.Ticket) person.Person {
 	if t.Holder.IsZero() {
 		return o.Person
@@ -87,7 +87,7 @@ func (o *Order) HolderOf(t holdfast.Ticket) person.Person {
 }
 
 var (
-	buyerColumns  = []string{"order", "code", "sold_at", "name", "mail"}
+	buyerColumns  = []string{"order", "code", "sold_at", "name", "email"}
 	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
 		"tax_included", "total", "revenue", "revenue_fees", "revenue_tax"}
 )
@@ -101,7 +101,7 @@ func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) [
 		phase = e.Spec.Phases[view.PhaseOf(&e.Spec, ms)].Name
 	}
 	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
-		o.Person.Name, o.Person.Mail.String())
+		o.Person.Name, o.Person.Email.String())
 	row = append(append(row, middle...), phase, o.SoldAs().String(), o.Payment, string(e.Spec.Currency))
 	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
 		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
@@ -163,8 +163,8 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			kind := "ticket"
 			priceType := e.Layout.PriceType(t.Type)
 			seats := []holdfast.SeatIndex{t.Seat}
-			if t.Extra {
-				kind = "extra"
+			if t.AddOn {
+				kind = "add_on"
 				priceType = ""
 			}
 			if t.SeatReturned {
@@ -211,14 +211,14 @@ func appendDays(cells []any, t holdfast.Ticket, days int) []any {
 var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartKeptPrice,
 	holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding}
 
-var holderColumns = []string{"holder", "holder_name", "holder_mail"}
+var holderColumns = []string{"holder", "holder_name", "holder_email"}
 
 func (o *Order) holderCells(t holdfast.Ticket) []any {
 	who := "friend"
 	if t.Holder.IsZero() {
 		who = "buyer"
 	}
-	return []any{who, o.HolderOf(t).Name, o.HolderOf(t).Mail.String()}
+	return []any{who, o.HolderOf(t).Name, o.HolderOf(t).Email.String()}
 }
 
 // AnswerColumn returns the name of the column with the answers to a question of the checkout.
@@ -293,7 +293,7 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 
 // GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
 // amounts. Orders without a name come last, except that orders of the box office are listed under their reference.
-// A ticket that was passed on has a row of its own, under its holder's name.
+// A ticket that was transferred has a row of its own, under its holder's name.
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		add := func(name string, seats ...holdfast.SeatIndex) {

@@ -16,16 +16,16 @@ import (
 func NewOverview(s *view.Sales) *organizer.Overview {
 	e := &s.Event
 	o := &organizer.Overview{
-		Title:    eventinfo.Title(&e.Spec),
-		Revision: e.Revision,
-		Index:    e.LogPosition.Index,
-		Status:   statusAt(e, s.AtMs),
-		Currency: e.Spec.Currency,
-		Orders:   e.Orders,
-		Free:     e.Available.Total.Tickets,
-		Blocked:  e.Total.Blocked,
-		Figures:  s.Figures,
-		Alerts:   alerts(s),
+		Title:     eventinfo.Title(&e.Spec),
+		Revision:  e.Revision,
+		Index:     e.LogPosition.Index,
+		Status:    statusAt(e, s.AtMs),
+		Currency:  e.Spec.Currency,
+		Orders:    e.Orders,
+		Available: e.Available.Total.Tickets,
+		Blocked:   e.Total.Blocked,
+		Figures:   s.Figures,
+		Alerts:    alerts(s),
 	}
 	for i, counts := range e.Sections {
 		available := eventspec.Available{Tickets: e.AvailableIn(holdfast.SectionIndex(i))}
@@ -86,19 +86,19 @@ func RefreshInterval(orders int) time.Duration {
 }
 
 func addBreakdowns(o *organizer.Overview, s *view.Sales) {
-	var tiers, extras, types, phases []organizer.BreakdownRow
+	var tiers, addOns, types, phases []organizer.BreakdownRow
 	for i, g := range s.Tiers {
-		row := (organizer.BreakdownRow{Group: g, Free: s.Event.Available.Tiers[i].Tickets})
+		row := (organizer.BreakdownRow{Group: g, Available: s.Event.Available.Tiers[i].Tickets})
 		switch {
 		case s.Event.Tiers[i] == holdfast.Counts{} && g.RevenueMinor == 0 && g.NetSold() == 0: // skip tiers without seats
-		case s.Event.Spec.Tiers[i].Extra:
-			extras = append(extras, row)
+		case s.Event.Spec.Tiers[i].AddOn:
+			addOns = append(addOns, row)
 		default:
 			tiers = append(tiers, row)
 		}
 	}
 	for i, g := range s.PriceTypes {
-		types = append(types, organizer.BreakdownRow{Group: g, Free: o.Free, MoneyOnly: i == len(s.Event.Spec.Prices.Types)})
+		types = append(types, organizer.BreakdownRow{Group: g, Available: o.Available, MoneyOnly: i == len(s.Event.Spec.Prices.Types)})
 	}
 	for _, g := range otherGroups(s) {
 		tiers = append(tiers, organizer.BreakdownRow{Group: g, MoneyOnly: true})
@@ -107,31 +107,31 @@ func addBreakdowns(o *organizer.Overview, s *view.Sales) {
 		}
 	}
 	for i, g := range s.Phases {
-		phases = append(phases, organizer.BreakdownRow{Group: g, Free: freeInPhase(s, i)})
+		phases = append(phases, organizer.BreakdownRow{Group: g, Available: availableInPhase(s, i)})
 	}
 	all := []organizer.Breakdown{
 		{By: "tier", Rows: tiers},
-		{By: "extra", Rows: extras},
+		{By: "add-on", Rows: addOns},
 		{By: "price type", Shared: true, Rows: types},
 		{By: "phase", Shared: true, Rows: phases},
 	}
 	o.Breakdowns = slices.DeleteFunc(all, func(b organizer.Breakdown) bool { return len(b.Rows) == 0 })
 }
 
-// freeInPhase returns how many of the free seats are on offer in a sale phase, or 0 if the phase has ended.
-func freeInPhase(s *view.Sales, phase int) (free int) {
+// availableInPhase returns how many of the available seats are on offer in a sale phase, or 0 if the phase has ended.
+func availableInPhase(s *view.Sales, phase int) (available int) {
 	spec := &s.Event.Spec
 	if phase < spec.PhaseAt(s.AtMs) {
 		return 0
 	}
 	soldAs := spec.AllocationsAt(max(s.AtMs, spec.Phases[phase].Opens.UnixMs))
-	for i, available := range s.Event.AvailableByAllocation {
+	for i, n := range s.Event.AvailableByAllocation {
 		offered := soldAs == nil && i == 0 || soldAs != nil && soldAs[i] == holdfast.Public
 		if offered || i > 0 && i == int(spec.Accessible.Allocation) {
-			free += available
+			available += n
 		}
 	}
-	return free
+	return available
 }
 
 func addFunnel(o *organizer.Overview, s *view.Sales) {
@@ -149,11 +149,11 @@ func addFunnel(o *organizer.Overview, s *view.Sales) {
 			count("joined the queue", int(q.Joined)),
 			count("entered the shop", o.Queue.Admitted),
 		}
-		o.Reasons = append(o.Reasons, count("left the queue", int(q.Counts[holdfast.EntryLeft])),
-			count("did not come when called", int(q.Counts[holdfast.EntryNoShow])),
+		o.Reasons = append(o.Reasons, count("left the queue", int(q.Counts[holdfast.QueueEntryLeft])),
+			count("did not come when called", int(q.Counts[holdfast.QueueEntryNoShow])),
 			count("left the shop without choosing seats", max(o.Queue.Admitted-int(q.Browsing)-holds, 0)))
 		if o.Status == SoldOut {
-			o.Reasons = append(o.Reasons, count("still waited when it sold out", int(q.Counts[holdfast.EntryWaiting])))
+			o.Reasons = append(o.Reasons, count("still waited when it sold out", int(q.Counts[holdfast.QueueEntryWaiting])))
 		}
 	}
 	o.Funnel = append(o.Funnel, count("held seats", holds),
@@ -207,9 +207,9 @@ func alerts(s *view.Sales) []organizer.Alert {
 		}
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
-	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or return it by hand.")
-	add(p.StuckMails, "Mails refused", "These people may lack their tickets or their offer. "+
-		"Correct a wrong address and send the mail again; if there are many, ask the operator about the mail server.")
+	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or refund it manually.")
+	add(p.StuckEmails, "Emails refused", "These people may lack their tickets or their offer. "+
+		"Correct a wrong address and send the email again; if there are many, ask the operator about the email server.")
 	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
 	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
 	add(p.UsedReturns, "Returned tickets that have entered", "They are not refunded unless you refund them.")
@@ -217,23 +217,23 @@ func alerts(s *view.Sales) []organizer.Alert {
 	return all
 }
 
-// addDays counts the places of each day.
+// addDays counts the tickets of each day.
 func addDays(o *organizer.Overview, e *view.Event) {
 	limits := e.Spec.DayLimits()
 	used := limits.Used(e.Stock)
 	for i, day := range e.Spec.Days {
-		row := organizer.DayPlaces{Name: day.Name, Capacity: int(day.Capacity)}
+		row := organizer.DayCapacity{Name: day.Name, Capacity: int(day.Capacity)}
 		for t, tier := range e.Spec.Tiers {
 			counts := e.Tiers[t]
-			if !tier.Extra && tier.DaysOf(len(e.Spec.Days)).Has(i) {
+			if !tier.AddOn && tier.DaysOf(len(e.Spec.Days)).Has(i) {
 				row.Sold += counts.Sold
 				row.Held += counts.Held + counts.Paying
-				row.Free += e.Available.Tiers[t].Tickets
+				row.Available += e.Available.Tiers[t].Tickets
 			}
 		}
 		if day.Capacity > 0 {
 			row.Returned = used[i] - row.Sold - row.Held
-			row.Free = row.Capacity - used[i]
+			row.Available = row.Capacity - used[i]
 		}
 		o.Days = append(o.Days, row)
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file reads the figures: sales, takings and the ledger. docs/concepts/money.md has the rules.
+// This file reads the figures: sales, cash reports and the ledger. docs/concepts/money.md has the rules.
 
-// Ledger adds up the receipts and credit notes of a period by month, currency, way of payment and tax rate. It reads the
+// Ledger adds up the receipts and credit notes of a period by month, currency, payment method and tax rate. It reads the
 // sums of each shard, and no event. It fails if any shard does.
 func Ledger(ctx context.Context, c *client.Client, r query.PeriodRequest) (sum view.Ledger, _ error) {
 	parts, err := ledgerParts(ctx, c, r)
@@ -91,22 +91,22 @@ func DailySales(ctx context.Context, c *client.Client, organization string, firs
 	return sum, err
 }
 
-// EventsWithTakings returns the events of an organization, or of all if that is empty, for which staff have sold or paid
+// EventsWithCashReport returns the events of an organization, or of all if that is empty, for which staff have sold or paid
 // out something on a day. Only the date of day counts.
-func EventsWithTakings(ctx context.Context, c *client.Client, organization string, day time.Time) (
+func EventsWithCashReport(ctx context.Context, c *client.Client, organization string, day time.Time) (
 	[]holdfast.EventRef, error,
 ) {
 	request := query.DaysRequest{Organization: organization, First: dayNumber(day), Count: 1}
-	parts, err := conn.AskShards(ctx, c, query.EventsWithTakings, request)
+	parts, err := conn.AskShards(ctx, c, query.EventsWithCashReport, request)
 	return eventsOf(parts, func(ids []holdfast.EventID) []holdfast.EventID { return ids }), err
 }
 
-// Takings returns what each cashier has sold and paid out on one day, by way of payment. Only the date of day counts, and
+// CashReport returns what each cashier has sold and paid out on one day, by payment method. Only the date of day counts, and
 // each event's own time zone decides when that day begins and ends. It makes one read for each event.
-func Takings(ctx context.Context, c *client.Client, day time.Time, events ...holdfast.EventRef) (view.Takings, error) {
-	var sum view.Takings
+func CashReport(ctx context.Context, c *client.Client, day time.Time, events ...holdfast.EventRef) (view.CashReport, error) {
+	var sum view.CashReport
 	for _, event := range events {
-		totals, err := conn.Ask(ctx, c, event, query.Takings, query.TakingsRequest{Day: dayNumber(day)})
+		totals, err := conn.Ask(ctx, c, event, query.CashReport, query.CashReportRequest{Day: dayNumber(day)})
 		if err != nil {
 			return nil, err
 		}

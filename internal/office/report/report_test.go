@@ -66,7 +66,7 @@ func newTheatre(t *testing.T) *theatre {
 	}
 	spec.TimeZone.Name = zone
 	spec.TimeZone.Release = timezone.Release()
-	spec.AddExtra("Parking", 5_00, 10, 2)
+	spec.AddAddOn("Parking", 5_00, 10, 2)
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	return &theatre{
@@ -97,7 +97,7 @@ func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) hol
 }
 
 func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {
-	p := person.Person{Name: name, Mail: email.MustParse(fmt.Sprint("b", s.buyers, "@example.org"))}
+	p := person.Person{Name: name, Email: email.MustParse(fmt.Sprint("b", s.buyers, "@example.org"))}
 	p.Answers, _ = person.NewAnswers(answers)
 	must(0,
 		person.StoreOf(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
@@ -143,7 +143,7 @@ func (s *theatre) shows(kind, want string) {
 func TestReportsOfASale(t *testing.T) {
 	s := newTheatre(t)
 	ctx := t.Context()
-	family := s.hold(client.SeatIndexes{0, 1}, client.Extra{Name: "Parking", Count: 2})
+	family := s.hold(client.SeatIndexes{0, 1}, client.AddOn{Name: "Parking", Count: 2})
 	must(s.client.SetPriceTypes(ctx, client.PriceTypesRequest{Event: s.event, Buyer: family.Buyer, Hold: family.Hold,
 		Types: map[holdfast.SeatIndex]string{1: "child"}}))
 	s.buy(family, "Zander", person.Answer{Question: "diet", Seat: 1, Value: "no nuts"})
@@ -162,8 +162,8 @@ func TestReportsOfASale(t *testing.T) {
 		`name|kind|state|section|row|seat|tier|price_type|phase|payment|price|fees|tax|total|revenue|answer_diet
 Zander|ticket|valid|Stalls|A|1|seat|adult|early|pi_1|50.00|5.00|11.00|66.00|66.00|
 Zander|ticket|valid|Stalls|A|2|seat|child|early|pi_1|25.00|2.50|5.50|33.00|33.00|no nuts
-Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
-Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
+Zander|add_on|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
+Zander|add_on|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
 Ärzte|ticket|valid|Stalls|A|3|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|66.00|
 Ärzte|ticket|refunded|Stalls|A|4|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
 Ärzte|ticket|refunded|Stalls|A|5|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
@@ -171,7 +171,7 @@ Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
 |ticket|valid|Pit|||standing|adult|general|pi_3|20.00|2.00|4.40|26.40|26.40|
 |ticket|valid|Pit|||standing|adult|general|press|20.00|2.00|4.40|26.40|26.40|`,
 	)
-	s.shows("orders", `mail|sold_at|tickets|tiers|sold_by|fees|tax|total|revenue|captured|refund_pending|answer_diet
+	s.shows("orders", `email|sold_at|tickets|tiers|sold_by|fees|tax|total|revenue|captured|refund_pending|answer_diet
 b1@example.org|2026-01-01 01:00:00|2|seat; Parking|payment|8.50|18.70|112.20|112.20|112.20|0.00|no nuts
 b2@example.org|2026-01-02 00:30:00|1|seat|payment|15.00|33.00|198.00|78.00|198.00|120.00|
 |2026-01-02 00:30:00|1|standing|payment|2.00|4.40|26.40|26.40|26.40|0.00|
@@ -184,14 +184,14 @@ Zander|2|Stalls, row A, seat 1, 2; 2 × Parking
 	s.shows("sales", `by|name|count|fees|tax|revenue
 tier|seat|3|12.50|27.50|165.00
 tier|standing|2|4.00|8.80|52.80
-extra|Parking|2|1.00|2.20|13.20
+add-on|Parking|2|1.00|2.20|13.20
 other|kept fees|0|10.00|2.00|12.00
 price type|adult|4|14.00|30.80|184.80
 price type|child|1|2.50|5.50|33.00
-price type|extras|0|1.00|2.20|13.20
+price type|add-ons|0|1.00|2.20|13.20
 price type|kept fees|0|10.00|2.00|12.00
-sold by|invoice|1|2.00|4.40|26.40
-sold by|payment|4|25.50|36.10|216.60
+payment method|invoice|1|2.00|4.40|26.40
+payment method|payment|4|25.50|36.10|216.60
 phase|early|2|8.50|18.70|112.20
 phase|general|3|19.00|21.80|130.80
 day|2026-01-01|2|8.50|18.70|112.20

@@ -20,7 +20,7 @@ type Kind struct {
 
 // Kinds lists the reports that Open makes.
 var Kinds = []Kind{
-	{"sales", "Sales by price category, price type, way of payment, phase and day, and the money at the payment provider", false},
+	{"sales", "Sales by price category, price type, payment method, phase and day, and the money at the payment provider", false},
 	{"tickets", "One line for each ticket, with name, seat, category, price, fees, tax and payment reference", true},
 	{"orders", "One line for each order, with name, amounts, refunds and payment reference", true},
 	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
@@ -54,8 +54,8 @@ func salesTable(s *view.Sales) sheet.Table {
 	add := func(by string, groups ...view.Group) {
 		for i, g := range groups {
 			row := []any{by, g.Name, g.NetSold(), currency}
-			if by == "tier" && s.Event.Spec.Tiers[i].Extra {
-				row[0] = "extra"
+			if by == "tier" && s.Event.Spec.Tiers[i].AddOn {
+				row[0] = "add-on"
 			}
 			rows = append(rows, appendMoney(row, &s.Event, g.FeesMinor, g.TaxMinor, g.RevenueMinor))
 		}
@@ -65,7 +65,7 @@ func salesTable(s *view.Sales) sheet.Table {
 	if len(s.PriceTypes) > 0 {
 		add("price type", slices.Concat(s.PriceTypes, otherGroups(s))...)
 	}
-	add("sold by", s.SaleKinds...)
+	add("payment method", s.SaleKinds...)
 	add("phase", s.Phases...)
 	add("day", s.Days...)
 	add("total", s.Total)
@@ -109,7 +109,7 @@ func Adjustments(f *view.Figures) (all []Adjustment) {
 		{"not captured yet", -b.CapturingMinor},
 		{"refunds not completed", b.PendingMinor},
 		{"went to other dates in exchanges", b.ExchangedMinor},
-		{"refunded by hand", b.ByHandMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
+		{"refunded manually", b.ManualMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
 	} {
 		if a.Minor != 0 {
 			all = append(all, a)

@@ -27,17 +27,17 @@ var errProvider = &apierror.Error{
 	Status:     http.StatusServiceUnavailable,
 	Code:       "sign_in_unavailable",
 	RetryAfter: 2 * time.Second,
-	Message:    "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by mail",
+	Message:    "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by email",
 }
 
-var errOnlyMail = apierror.New(http.StatusNotFound, "login_unavailable",
-	"this site has no sign-in provider, and signs you in with a code by mail: add --mail with your address")
+var errOnlyEmail = apierror.New(http.StatusNotFound, "login_unavailable",
+	"this site has no sign-in provider, and signs you in with a code by email: add --email with your address")
 
 // BeginDevice starts an OAuth device-flow sign-in at the provider.
 func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse, error) {
 	switch {
-	case s.Provider == nil && s.Mail != nil:
-		return DeviceResponse{}, errOnlyMail
+	case s.Provider == nil && s.Email != nil:
+		return DeviceResponse{}, errOnlyEmail
 	case s.Provider == nil:
 		return DeviceResponse{}, errNotConfigured
 	}
@@ -102,8 +102,8 @@ var (
 	}
 	errDevice = apierror.New(http.StatusForbidden, "sign_in_failed",
 		"the sign-in was refused, or was begun too long ago; begin it again")
-	errMailUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
-		"the sign-in provider has not verified your mail address; sign in with a code by mail")
+	errEmailUnverified = apierror.New(http.StatusForbidden, "email_unverified",
+		"the sign-in provider has not verified your email address; sign in with a code by email")
 )
 
 // FinishDevice waits up to pollTimeout for the user to confirm the sign-in on the identity provider's page, and returns
@@ -134,15 +134,15 @@ func (s *Service) FinishDevice(ctx context.Context, req *DeviceRequest) (Session
 		return Session{}, errDevice
 	}
 	var claims struct {
-		Mail     string `json:"email"`
+		Email    string `json:"email"`
 		Verified bool   `json:"email_verified"`
 	}
 	if err := id.Claims(&claims); err != nil || !claims.Verified {
-		return Session{}, errMailUnverified
+		return Session{}, errEmailUnverified
 	}
-	address, err := email.ParseVerified(claims.Mail)
+	address, err := email.ParseVerified(claims.Email)
 	if err != nil {
-		return Session{}, errMailUnverified
+		return Session{}, errEmailUnverified
 	}
 	return s.NewSession(ctx, address)
 }

@@ -127,7 +127,7 @@ func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.Han
 
 func (p *provider) service(t *testing.T) *Service {
 	c := testcluster.New(t, testcluster.Config{}).Client()
-	if err := conn.Of(c).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}}); err != nil {
+	if err := conn.Of(c).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleOwner}}); err != nil {
 		t.Fatal(err)
 	}
 	keys := mac.Keys{[]byte("key")}
@@ -155,7 +155,7 @@ func TestDeviceFlow(t *testing.T) {
 			}
 			p.confirmed.Store(true)
 			session, err := s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
-			if err != nil || session.Mail != "anna@example.org" || len(session.Roles) != 1 ||
+			if err != nil || session.Email != "anna@example.org" || len(session.Roles) != 1 ||
 				session.Roles[0].Role != holdfast.RoleOwner {
 				t.Errorf("%+v, %v", session, err)
 			}
@@ -166,9 +166,9 @@ func TestDeviceFlow(t *testing.T) {
 func TestDeviceFlowRefusals(t *testing.T) {
 	t.Parallel()
 	for code, claims := range map[string]map[string]any{
-		"mail_unverified": {"email": "anna@example.org", "email_verified": false},
-		"no_role":         {"email": "stranger@example.org", "email_verified": true},
-		"sign_in_failed":  {"aud": "another client"},
+		"email_unverified": {"email": "anna@example.org", "email_verified": false},
+		"no_role":          {"email": "stranger@example.org", "email_verified": true},
+		"sign_in_failed":   {"aud": "another client"},
 	} {
 		p := newProvider(t, inHeader)
 		p.claims = claims
@@ -191,7 +191,7 @@ func TestLookalikeOfAnAddressHasNoRole(t *testing.T) {
 	p := newProvider(t, inHeader)
 	p.confirmed.Store(true)
 	s := p.service(t)
-	kim := holdfast.User{Organization: "acme", Mail: "kim@mail.example", Role: holdfast.RoleOwner}
+	kim := holdfast.User{Organization: "acme", Email: "kim@mail.example", Role: holdfast.RoleOwner}
 	if err := conn.Of(s.Client).SubmitToDirectory(t.Context(), &command.PutUser{User: kim}); err != nil {
 		t.Fatal(err)
 	}
@@ -202,8 +202,8 @@ func TestLookalikeOfAnAddressHasNoRole(t *testing.T) {
 			t.Fatal(err)
 		}
 		session, err := s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
-		if refused, ok := errors.AsType[*apierror.Error](err); !ok || refused.Code != "mail_unverified" {
-			t.Errorf("%+q has the roles %v and the error %v, want mail_unverified", address, session.Roles, err)
+		if refused, ok := errors.AsType[*apierror.Error](err); !ok || refused.Code != "email_unverified" {
+			t.Errorf("%+q has the roles %v and the error %v, want email_unverified", address, session.Roles, err)
 		}
 	}
 }
@@ -219,12 +219,12 @@ func TestZeroAddressHasNoRole(t *testing.T) {
 // A site that offers only one way to sign in names that way when it is asked for the other.
 func TestOtherWayToSignInIsNamed(t *testing.T) {
 	s := newProvider(t, inHeader).service(t)
-	if _, err := s.BeginMail(t.Context(), &MailRequest{}); !errors.Is(err, errOnlyProvider) {
-		t.Errorf("without a mail server: %v", err)
+	if _, err := s.BeginEmail(t.Context(), &EmailRequest{}); !errors.Is(err, errOnlyProvider) {
+		t.Errorf("without an email server: %v", err)
 	}
 	s.Provider = nil
-	s.Mail = func(context.Context, email.Address, string) error { return nil }
-	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyMail) {
+	s.Email = func(context.Context, email.Address, string) error { return nil }
+	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyEmail) {
 		t.Errorf("without a provider: %v", err)
 	}
 }

@@ -16,15 +16,15 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// An invitation is answered in one of two ways. The link in its mail answers that one invitation, and signs nobody in.
+// An invitation is answered in one of two ways. The link in its email answers that one invitation, and signs nobody in.
 // Or the invited person signs in like any other, and gets a session without a role, which answers all their invitations.
 
 const purposeInvitation = "staff invitation"
 
-// InvitationLink returns the token of the link in an invitation's mail. expires is that of the invitation.
+// InvitationLink returns the token of the link in an invitation's email. expires is that of the invitation.
 func (s *Service) InvitationLink(name string, mail email.Address, expires time.Time) (string, error) {
 	return s.sign(purposeInvitation, identity.StaffTokenLife,
-		signedState{Mail: mail.String(), Organization: name, InvitedUntilMs: expires.UnixMilli()})
+		signedState{Email: mail.String(), Organization: name, InvitedUntilMs: expires.UnixMilli()})
 }
 
 var (
@@ -40,7 +40,7 @@ func (s *Service) InvitationOfLink(ctx context.Context, link string) (none organ
 	if !ok {
 		return none, errInvitationLink
 	}
-	open, err := s.invitationsOf(ctx, state.Mail)
+	open, err := s.invitationsOf(ctx, state.Email)
 	at := slices.IndexFunc(open, func(i organization.Invitation) bool {
 		return i.User.Organization == state.Organization && i.ExpiresMs == state.InvitedUntilMs
 	})
@@ -56,14 +56,14 @@ func (s *Service) Invitations(ctx context.Context, session string) ([]organizati
 	if err != nil {
 		return nil, err
 	}
-	return s.invitationsOf(ctx, state.Mail)
+	return s.invitationsOf(ctx, state.Email)
 }
 
 func (s *Service) invitationsOf(ctx context.Context, mail string) ([]organization.Invitation, error) {
 	if mail == "" { // which would match all
 		return nil, nil
 	}
-	all, err := conn.AskDirectory(ctx, s.Client, query.Invitations, query.UsersRequest{Mail: mail})
+	all, err := conn.AskDirectory(ctx, s.Client, query.Invitations, query.UsersRequest{Email: mail})
 	now := s.Now().UnixMilli()
 	return slices.DeleteFunc(all, func(i organization.Invitation) bool { return i.ExpiresMs <= now }), err
 }
@@ -83,5 +83,5 @@ func (s *Service) Answer(ctx context.Context, open []organization.Invitation, na
 		return errNoInvitation
 	}
 	return conn.Of(s.Client).SubmitToDirectory(ctx,
-		&command.AnswerInvitation{Organization: name, Mail: open[at].User.Mail, Accept: accept})
+		&command.AnswerInvitation{Organization: name, Email: open[at].User.Email, Accept: accept})
 }

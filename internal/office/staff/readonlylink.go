@@ -14,7 +14,7 @@ import (
 // Each link is stored as a pseudo-user with the viewer role. That way every frontend can check it, the audit log
 // records who created it, and removing the user revokes it.
 //
-// The user's mail address is NAME.RANDOM@SCOPE.EVENT.invalid, which cannot receive mail (RFC 2606). SCOPE is "revenue"
+// The user's email address is NAME.RANDOM@SCOPE.EVENT.invalid, which cannot receive email (RFC 2606). SCOPE is "revenue"
 // if the page includes amounts of money, and "seats" otherwise.
 
 // ReadOnlyLink is what the address of a link's user says.

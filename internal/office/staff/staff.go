@@ -36,19 +36,19 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// Config holds the dependencies of the staff sign-in Service. The fields Provider and Mail may be nil.
+// Config holds the dependencies of the staff sign-in Service. The fields Provider and Email may be nil.
 type Config struct {
 	Client   *client.Client
-	Identity *identity.Identity // this frontend's certificate (role settlement); nil in a cluster without TLS
+	Identity *identity.Identity // this frontend's certificate (role payment); nil in a cluster without TLS
 	// AddMAC adds a MAC to body. The MAC is valid only for the given purpose. CheckMAC verifies and removes the MAC,
 	// even if another frontend added it.
 	AddMAC   func(purpose string, body []byte) []byte
 	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
 	// Provider returns the OpenID Connect provider at which staff can sign in.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
-	// Mail sends a sign-in code.
-	Mail func(ctx context.Context, to email.Address, code string) error
-	Now  func() time.Time
+	// Email sends a sign-in code.
+	Email func(ctx context.Context, to email.Address, code string) error
+	Now   func() time.Time
 }
 
 // Service signs in staff. It is safe for concurrent use.
@@ -60,7 +60,7 @@ type Service struct {
 const (
 	// sessionLifetime is how long a staff session lasts: one working day.
 	sessionLifetime = 12 * time.Hour
-	// codeLifetime is how long a mailed code is valid.
+	// codeLifetime is how long an emailed code is valid.
 	codeLifetime = 15 * time.Minute
 	// LinkLife is how long a sign-in link is valid, unless its maker chooses another time.
 	LinkLife = 15 * time.Minute
@@ -84,7 +84,7 @@ func New(c Config) *Service {
 }
 
 var errNotConfigured = apierror.New(http.StatusNotFound, "login_unavailable",
-	"sign-in is not configured on this frontend: use a settlement frontend with --identity, and configure a sign-in provider or a mail server")
+	"sign-in is not configured on this frontend: use a payment frontend with --identity, and configure a sign-in provider or an email server")
 
 // Available returns an error if this frontend cannot give out user tokens. s may be nil.
 func (s *Service) Available() error {
@@ -99,7 +99,7 @@ func (s *Service) Available() error {
 // the state is therefore also signed with this frontend's private key.
 type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
-	Mail  string `json:"mail,omitempty"`
+	Email string `json:"email,omitempty"`
 	// SignIn and LastMs are the same in a sign-in's link or code and in all sessions that come from it, so that signing out
 	// ends them together. After LastMs, in Unix milliseconds, none of them can be valid.
 	SignIn []byte `json:"sign_in,omitempty"`
@@ -142,14 +142,14 @@ func (s *Service) verify(purpose, text string) (state signedState, ok bool) {
 type Session struct {
 	Session   string          `json:"session"` // secret; valid for 12 hours
 	ExpiresMs int64           `json:"expires_ms"`
-	Mail      string          `json:"mail"`
+	Email     string          `json:"email"`
 	Roles     []holdfast.User `json:"roles"` // one for each organization, the oldest first
 }
 
 var errNoRole = apierror.New(http.StatusForbidden, "no_role",
 	"this address works for no organization here; ask an owner to add it")
 
-// NewSession returns a session for a person whose mail address is verified.
+// NewSession returns a session for a person whose email address is verified.
 func (s *Service) NewSession(ctx context.Context, mail email.Address) (Session, error) {
 	return s.finishSignIn(ctx, s.beginSignIn(mail))
 }
@@ -159,7 +159,7 @@ func (s *Service) beginSignIn(mail email.Address) signedState {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand does not fail
 	last := s.Now().Add(organization.SignInLifeMs * time.Millisecond)
-	return signedState{Mail: mail.String(), SignIn: id[:], LastMs: last.UnixMilli()}
+	return signedState{Email: mail.String(), SignIn: id[:], LastMs: last.UnixMilli()}
 }
 
 var errSignedOut = apierror.New(http.StatusForbidden, "sign_in_failed",
@@ -172,12 +172,12 @@ func (s *Service) finishSignIn(ctx context.Context, state signedState) (Session,
 	} else if err != nil {
 		return Session{}, err
 	}
-	if ok, err := s.mayEnter(ctx, state.Mail, len(roles)); !ok || err != nil {
+	if ok, err := s.mayEnter(ctx, state.Email, len(roles)); !ok || err != nil {
 		return Session{}, cmp.Or[error](err, errNoRole)
 	}
 	session, err := s.sign(purposeSession, sessionLifetime, state)
 	expires := s.Now().Add(sessionLifetime)
-	return Session{Session: session, ExpiresMs: expires.UnixMilli(), Mail: state.Mail, Roles: roles}, err
+	return Session{Session: session, ExpiresMs: expires.UnixMilli(), Email: state.Email, Roles: roles}, err
 }
 
 var errSession = apierror.New(http.StatusUnauthorized, "session_expired",
@@ -210,7 +210,7 @@ func (s *Service) rolesOf(ctx context.Context, state signedState) ([]holdfast.Us
 
 // session returns the name by which the directory knows a sign-in.
 func (state signedState) session() organization.Session {
-	session := organization.Session{Mail: state.Mail, UntilMs: state.LastMs}
+	session := organization.Session{Email: state.Email, UntilMs: state.LastMs}
 	copy(session.ID[:], state.SignIn)
 	return session
 }
@@ -232,9 +232,9 @@ func (s *Service) SignOut(ctx context.Context, req *SignOutRequest) (none struct
 	return none, conn.Of(s.Client).SubmitToDirectory(ctx, &command.EndSession{Session: state.session()})
 }
 
-// RolesOfAddress returns the current roles of a mail address, which the caller has verified.
+// RolesOfAddress returns the current roles of an email address, which the caller has verified.
 func (s *Service) RolesOfAddress(ctx context.Context, mail string) ([]holdfast.User, error) {
-	return conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail})
+	return conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Email: mail})
 }
 
 // OwnsEveryOrganization reports whether these roles include the owner's in each organization that has a user.
@@ -275,16 +275,16 @@ func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.Us
 const keyUseInterval = time.Hour
 
 func (s *Service) noteKeyUse(ctx context.Context, key holdfast.User) {
-	if _, due := s.notedKeys.Take(key.Mail); !due {
+	if _, due := s.notedKeys.Take(key.Email); !due {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	// Ignore the error: the request does not depend on it, and the next interval has another try.
-	_ = conn.Of(s.Client).SubmitToDirectory(ctx, &command.NoteKeyUse{Organization: key.Organization, Mail: key.Mail})
+	_ = conn.Of(s.Client).SubmitToDirectory(ctx, &command.NoteKeyUse{Organization: key.Organization, Email: key.Email})
 }
 
-// Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid,
+// Link returns a sign-in token for an email address, to be passed to FinishLink. lifetime is how long the token is valid,
 // at most identity.StaffTokenLife. Link uses only Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail email.Address, lifetime time.Duration) (string, error) {
 	return s.sign(purposeLink, min(lifetime, identity.StaffTokenLife), s.beginSignIn(mail))

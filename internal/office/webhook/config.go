@@ -79,13 +79,13 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationUnpaid,
 	holdfast.NotificationCancelled,
 	holdfast.NotificationDisputed,
-	holdfast.NotificationMoved,
+	holdfast.NotificationReseated,
 	holdfast.NotificationExchanged,
 	holdfast.NotificationEventCancelled,
 	holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged,
 	holdfast.NotificationEventChanged,
-	holdfast.NotificationPassedOn,
+	holdfast.NotificationTransferred,
 	holdfast.NotificationRecalled,
 	holdfast.NotificationReturned,
 	holdfast.NotificationReturnWithdrawn,
@@ -104,8 +104,8 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationDetailsChanged,
 	holdfast.NotificationAddressChanged,
 	holdfast.NotificationErased,
-	holdfast.NotificationTransferOffered,
-	holdfast.NotificationOfferWithdrawn,
+	holdfast.NotificationTransferStarted,
+	holdfast.NotificationTransferCancelled,
 	holdfast.NotificationBanned,
 }
 
@@ -120,7 +120,7 @@ func (c Config) loadEndpoints() (all []endpoint, err error) {
 		u, err := url.Parse(given.URL)
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || len(given.URL) > urlBytesMax:
-			return nil, invalidEndpoint(i, "url", "must be an address like https://shop.example.org/hooks")
+			return nil, invalidEndpoint(i, "url", "must be a URL like https://shop.example.org/hooks")
 		case u.Scheme != "https" && (u.Scheme != "http" || !given.AllowPrivate):
 			return nil, invalidEndpoint(i, "url", "must start with https, or allow_private must be set")
 		case len(given.SecretFiles) == 0 || len(given.SecretFiles) > secretsMax:

@@ -15,7 +15,7 @@ type dialGuard = func(ctx context.Context, network, address string, c syscall.Ra
 // frontend's internal network (SSRF).
 var errPrivate = errors.New("not a public address")
 
-// publicOnly refuses addresses that are not in the public internet.
+// publicOnly refuses addresses that are not on the public internet.
 func publicOnly(_ context.Context, _, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil || !isPublic(at.Addr()) {

@@ -49,18 +49,18 @@ func secretName(name, webhook string) person.SecretName {
 	return person.SecretName{Organization: name, Purpose: "webhook", ID: webhook}
 }
 
-// CheckURL says in a sentence for the organizer why a webhook cannot have an address, or returns "". A name that resolves
+// CheckURL says in a sentence for the organizer why a webhook cannot have a URL, or returns "". A name that resolves
 // to a private address passes here, and is refused at each connection.
 func CheckURL(address string, allowPrivate bool) (problem string) {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" || u.User != nil || u.Fragment != "" || len(address) > urlBytesMax ||
 		u.Scheme != "https" && (u.Scheme != "http" || !allowPrivate) {
-		return "enter an address like https://shop.example.org/hooks, which starts with https"
+		return "enter a URL like https://shop.example.org/hooks, which starts with https"
 	}
 	host := strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
 	ip, err := netip.ParseAddr(host)
 	if !allowPrivate && (err == nil && !isPublic(ip) || err != nil && !strings.Contains(host, ".")) {
-		return "this address is not in the public internet"
+		return "this URL is not on the public internet"
 	}
 	return ""
 }

@@ -97,7 +97,7 @@ func (a *acme) deliveries() string {
 func TestTransfersAndReturnsReachTheWebhook(t *testing.T) {
 	a := newAcme(t)
 	o := newOrganizer(t)
-	a.add("acme", "hook", o.URL, "passed_on", "recalled", "returned", "return_withdrawn")
+	a.add("acme", "hook", o.URL, "transferred", "recalled", "returned", "return_withdrawn")
 	w := a.sender(true)
 	order := a.order.ID
 	transfer := client.NewTransferID(a.event.ID)
@@ -106,9 +106,9 @@ func TestTransfersAndReturnsReachTheWebhook(t *testing.T) {
 		commands []command.Command
 		want     string // the ticket's number, status and version
 	}{
-		{holdfast.NotificationPassedOn, []command.Command{
-			&command.OfferTicket{Order: order, Ticket: 2, Transfer: transfer, MailHash: holdfast.MailHash{1}},
-			&command.AcceptTicket{Order: order, Transfer: transfer}}, "2 valid 1"},
+		{holdfast.NotificationTransferred, []command.Command{
+			&command.StartTransfer{Order: order, Ticket: 2, Transfer: transfer, EmailHash: holdfast.EmailHash{1}},
+			&command.AcceptTransfer{Order: order, Transfer: transfer}}, "2 valid 1"},
 		{holdfast.NotificationRecalled, []command.Command{&command.RecallTicket{Order: order, Ticket: 2}}, "2 valid 2"},
 		{holdfast.NotificationReturned, []command.Command{&command.ReturnTicket{Order: order, Ticket: 1}}, "1 returned 0"},
 		{holdfast.NotificationReturnWithdrawn, []command.Command{&command.WithdrawReturn{Order: order, Ticket: 1}}, "1 valid 0"},

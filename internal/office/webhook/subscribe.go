@@ -15,7 +15,7 @@ import (
 // nothing for them.
 
 // Subscribe tells every shard that an organization has a webhook. Call it before the webhook is stored. It is safe to
-// repeat. c needs the role of a settlement frontend or an operator.
+// repeat. c needs the role of a payment frontend or an operator.
 func Subscribe(ctx context.Context, c *client.Client, organization string) error {
 	shards, err := admin.Of(c).Shards(ctx)
 	for _, shard := range shards {

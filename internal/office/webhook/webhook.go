@@ -130,7 +130,7 @@ func (w *Webhooks) Close() {
 	w.unrestrictedClient.CloseIdleConnections()
 }
 
-// Handle sends the webhook requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
+// Handle sends the webhook requested by e, a task from the shard's outbox. It is a paymentworker.EffectHandler.
 func (w *Webhooks) Handle(ctx context.Context, e holdfast.Effect) error {
 	return w.sendToAll(ctx, ordersummary.NotificationFor(e), e.Tries > 0)
 }

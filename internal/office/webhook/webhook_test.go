@@ -133,8 +133,8 @@ func newShop(t *testing.T) *shop {
 		Reason: holdfast.NotificationPaid,
 	}
 	s.people[hold.ID], err = s.vault.Encrypt(ctx, event.ID, hold.ID, person.Person{
-		Mail: email.MustParse("anna@example.org"),
-		Name: "Anna",
+		Email: email.MustParse("anna@example.org"),
+		Name:  "Anna",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -252,14 +252,14 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	w := s.webhooks(t, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Endpoint{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}})
 	must(t, w.Send(t.Context(), s.cause))
-	if n := o.last(t); !bytes.Contains(n.body, []byte(`"name":"Anna","mail":"anna@example.org"`)) {
+	if n := o.last(t); !bytes.Contains(n.body, []byte(`"name":"Anna","email":"anna@example.org"`)) {
 		t.Errorf("the notification is %s", n.body)
 	}
 	if strings.Contains(log.String(), "anna") || !strings.Contains(log.String(), "notification sent") {
 		t.Errorf("the log contains %s", log.String())
 	}
 	delete(s.people, s.cause.Order.Hold())
-	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte(`"mail"`)) {
+	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte(`"email"`)) {
 		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
 	}
 	_, err := New(Options{

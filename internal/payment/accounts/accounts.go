@@ -1,6 +1,6 @@
 // Package accounts keeps the accounts at the payment provider that a site sells with. The site's own account comes from
 // the operator's flags, and can be granted to any organization. An organization's own accounts are in the directory,
-// with their keys encrypted by the master keys. Only programs with a settlement frontend's or an operator's certificate
+// with their keys encrypted by the master keys. Only programs with a payment frontend's or an operator's certificate
 // get those, and nothing returns them to a person.
 package accounts
 
@@ -47,7 +47,7 @@ type Account struct {
 
 // Store reads and changes the accounts. It is safe for concurrent use.
 type Store struct {
-	Client *client.Client // with the rights of a settlement frontend or an operator
+	Client *client.Client // with the rights of a payment frontend or an operator
 	Vault  *person.Vault  // nil means that only Site can be opened
 	Stripe stripe.Config  // how to reach the provider, without keys
 	Site   *Account       // nil if the site has no account of its own

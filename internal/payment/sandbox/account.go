@@ -70,7 +70,7 @@ func (s *Server) listCustomers(*request) (any, *apiError) {
 }
 
 // ForOrganization returns the same configuration for an organization's own account, acct_NAME. Its keys, secrets and
-// journal end in _NAME, and the addresses of its webhooks in /NAME.
+// journal end in _NAME, and the URLs of its webhooks in /NAME.
 func (c Config) ForOrganization(name string) Config {
 	own := func(secret payment.Secret) payment.Secret { return payment.NewSecret(secret.Reveal() + "_" + name) }
 	c.Account = "acct_" + name

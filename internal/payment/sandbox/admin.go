@@ -223,7 +223,7 @@ button{font:inherit;font-weight:600;padding:.8rem;border:1px solid #858995;borde
 [value=yes]{background:#0b6b47;border-color:#0b6b47;color:#fff}</style>
 <body><main>
 <h1>Sandbox bank</h1>
-<p>This page stands in for your bank. No money moves.</p>
+<p>This page stands in for your bank. There is no charge.</p>
 {{if .Waiting}}<p>Do you approve this payment? <strong>{{.Amount}} {{.Currency}}</strong></p>
 <form method="post"><input type="hidden" name="client_secret" value="{{.Secret}}">
 <button name="answer" value="yes">Yes, pay</button> <button name="answer" value="no">No</button></form>

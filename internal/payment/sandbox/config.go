@@ -23,7 +23,7 @@ type Config struct {
 	SecretKey, PublishableKey payment.Secret
 	// Account is the id of the provider account. Default acct_sandbox.
 	Account string
-	// PublicURL is the address at which browsers reach the sandbox. Default: the host that each request names.
+	// PublicURL is the URL at which browsers reach the sandbox. Default: the host that each request names.
 	PublicURL string
 	// Seed determines latencies, random faults and the order of webhooks.
 	Seed uint64

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -25,7 +25,7 @@ import (
 type Config struct {
 	Account      *accounts.Account
 	Organization string
-	Frontend     *client.Client // has the rights of a settlement frontend, to hold seats and begin payments
+	Frontend     *client.Client // has the rights of a payment frontend, to hold seats and begin payments
 	Owner        *client.Client // has the rights of an owner, to open the sale and to refund
 	// CreateEvent creates an event of the organization.
 	CreateEvent func(context.Context, eventspec.Spec) (holdfast.EventRef, error)
@@ -205,7 +205,7 @@ func (p *play) atProvider(ctx context.Context, b purchase) payment.Payment {
 	return current
 }
 
-const workerAdvice = ": see the log of the settlement frontends, and holdfast payments effects"
+const workerAdvice = ": see the log of the payment frontends, and holdfast payments effects"
 
 // buyTicket is buy, and then waits until the site has sold the ticket and captured its money.
 func (p *play) buyTicket(ctx context.Context, method string) (purchase, error) {
@@ -297,7 +297,7 @@ func (p *play) awaitWebhooks(ctx context.Context) {
 	var arrived payment.WebhookTopics
 	var missing []string
 	err := await(ctx, "", func() bool {
-		topics, _ := settlement.WebhooksWithin(ctx, p.Frontend, p.account, time.Since(p.began))
+		topics, _ := paymentworker.WebhooksWithin(ctx, p.Frontend, p.account, time.Since(p.began))
 		arrived |= topics
 		missing = nil
 		for _, e := range topicEvents {

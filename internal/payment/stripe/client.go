@@ -45,7 +45,7 @@ type Config struct {
 	// CurrentKeys, if set, overrides APIKey and WebhookSecrets, so that they can be rotated while the client is in use.
 	// The new values must be for the same account and mode (test or live).
 	CurrentKeys func() (payment.Secret, []payment.Secret)
-	// BaseURL is the address of the API; empty means Stripe's own. Any other URL is allowed only with a test key.
+	// BaseURL is the URL of the API; empty means Stripe's own. Any other URL is allowed only with a test key.
 	BaseURL string
 	// Timeout is the time limit of one request. Default 20 s.
 	Timeout time.Duration

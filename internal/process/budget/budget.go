@@ -1,5 +1,5 @@
-// Package budget shares a frontend's memory and time for dear work fairly: for decoding pictures, parsing files, making
-// PDFs, exports and searches, and for unusually large halls. Holds and payments never ask it, and get what this work must
+// Package budget shares a frontend's memory and time for expensive work fairly: for decoding images, parsing files, making
+// PDFs, exports and searches, and for unusually large seating plans. Holds and payments never ask it, and get what this work must
 // leave.
 //
 // Work belongs to a Party, and says beforehand how much memory it needs. There are two classes:
@@ -37,16 +37,16 @@ type Kind int
 
 // The kinds of work.
 const (
-	Picture   Kind = iota // decoding a picture
-	File                  // parsing an event file, a seating plan or a spreadsheet, and applying it
-	PDF                   // making tickets, receipts or passes for a wallet
-	Hall                  // reading or drawing an unusually large hall
-	Upload                // receiving and holding a large request
-	Export                // making a report, and sending it
-	Search                // looking through orders, guests, scans or codes
-	LivePage              // sending changes to an open page of the dashboard
-	Rehearsal             // receiving and keeping the results of a rehearsal
-	Download              // sending a public record, page by page
+	Image       Kind = iota // decoding an image
+	File                    // parsing an event file, a seating plan or a spreadsheet, and applying it
+	PDF                     // making tickets, receipts or passes for a wallet
+	SeatingPlan             // reading or drawing an unusually large seating plan
+	Upload                  // receiving and holding a large request
+	Export                  // making a report, and sending it
+	Search                  // looking through orders, guests, scans or codes
+	LivePage                // sending changes to an open page of the dashboard
+	Rehearsal               // receiving and keeping the results of a rehearsal
+	Download                // sending a public record, page by page
 	kindCount
 )
 
@@ -58,16 +58,16 @@ var kinds = [kindCount]struct {
 	atOnce    int     // for one party; 0 for computing work
 	baseBytes int64   // memory that it needs whatever its input
 }{
-	Picture:   {"picture", "pictures", true, 1, 0, 1 << 20},
-	File:      {"file", "files", true, 1, 0, 32 << 20},
-	PDF:       {"pdf", "PDFs", true, 1, 0, 16 << 20},
-	Hall:      {"hall", "large halls", true, 1, 0, 16 << 20},
-	Upload:    {"upload", "large requests", false, 0, 4, 0},
-	Export:    {"export", "reports", false, 0.1, 4, 12 << 20},
-	Search:    {"search", "searches", false, 0.25, 8, 2 << 20},
-	LivePage:  {"live_page", "live pages", false, 0, 200, 64 << 10},
-	Rehearsal: {"rehearsal", "rehearsals", false, 0, 1, 0},
-	Download:  {"download", "downloads", false, 0, 1000, 256 << 10},
+	Image:       {"image", "images", true, 1, 0, 1 << 20},
+	File:        {"file", "files", true, 1, 0, 32 << 20},
+	PDF:         {"pdf", "PDFs", true, 1, 0, 16 << 20},
+	SeatingPlan: {"seating_plan", "large seating plans", true, 1, 0, 16 << 20},
+	Upload:      {"upload", "large requests", false, 0, 4, 0},
+	Export:      {"export", "reports", false, 0.1, 4, 12 << 20},
+	Search:      {"search", "searches", false, 0.25, 8, 2 << 20},
+	LivePage:    {"live_page", "live pages", false, 0, 200, 64 << 10},
+	Rehearsal:   {"rehearsal", "rehearsals", false, 0, 1, 0},
+	Download:    {"download", "downloads", false, 0, 1000, 256 << 10},
 }
 
 // Kinds returns all kinds.
@@ -81,7 +81,7 @@ func Kinds() (all []Kind) {
 func (k Kind) String() string { return kinds[k].name }
 
 const (
-	// MemoryBytesDefault has room for the largest picture that package photo accepts.
+	// MemoryBytesDefault has room for the largest image that package photo accepts.
 	MemoryBytesDefault = 1 << 30
 
 	// burst is the time, in seconds of a core, that a party may use at once. It comes back at half the rate at which the

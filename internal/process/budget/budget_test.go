@@ -38,7 +38,7 @@ func refused(t *testing.T, b *Budget, p Party, k Kind, bytes int64, status int) 
 // flood sends work that takes a second each, all at once.
 func flood(t *testing.T, b *Budget, p Party, n int, bytes int64) {
 	for range n {
-		go b.Do(t.Context(), p, Picture, bytes, func() error {
+		go b.Do(t.Context(), p, Image, bytes, func() error {
 			time.Sleep(time.Second)
 			return nil
 		})
@@ -50,7 +50,7 @@ func TestAFloodGetsOneTurnAndOthersDoNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := New(Config{Turns: 2})
 		flood(t, b, rival, 200, 277<<20)
-		if s := b.Stats(Picture); s.Running != 1 || s.Waiting != waitingMax || s.Refused != 200-1-waitingMax {
+		if s := b.Stats(Image); s.Running != 1 || s.Waiting != waitingMax || s.Refused != 200-1-waitingMax {
 			t.Errorf("%+v", s)
 		}
 		began := time.Now()
@@ -59,13 +59,13 @@ func TestAFloodGetsOneTurnAndOthersDoNotWait(t *testing.T) {
 		if waited := time.Since(began); waited > 0 {
 			t.Errorf("small work has waited %v", waited)
 		}
-		done := begin(t, b, acme, Picture, 400<<20)
-		if waited := time.Since(began); waited > time.Second || b.Stats(Picture).Running != 1 {
-			t.Errorf("a large picture has waited %v, and runs beside %d", waited, b.Stats(Picture).Running-1)
+		done := begin(t, b, acme, Image, 400<<20)
+		if waited := time.Since(began); waited > time.Second || b.Stats(Image).Running != 1 {
+			t.Errorf("a large image has waited %v, and runs beside %d", waited, b.Stats(Image).Running-1)
 		}
 		done()
 		time.Sleep(time.Minute)
-		if s := b.Stats(Picture); s.Running != 0 || s.Waiting != 0 || s.Bytes != 0 || s.Seconds > 12 {
+		if s := b.Stats(Image); s.Running != 0 || s.Waiting != 0 || s.Bytes != 0 || s.Seconds > 12 {
 			t.Errorf("afterwards: %+v", s)
 		}
 	})
@@ -94,14 +94,14 @@ func TestLongExportsDoNotLockTheirOrganizationOut(t *testing.T) {
 		refused(t, b, acme, Export, 0, http.StatusServiceUnavailable)
 		time.Sleep(30 * time.Minute)
 		begin(t, b, acme, Search, 0)
-		begin(t, b, acme, Picture, 400<<20)
+		begin(t, b, acme, Image, 400<<20)
 		begin(t, b, rival, Export, 0)
 	})
 }
 
 func TestMemoryIsLimitedForAPartyAndForAll(t *testing.T) {
 	b := New(Config{MemoryBytes: 600 << 20})
-	refused(t, b, acme, Picture, 300<<20, http.StatusRequestEntityTooLarge)
+	refused(t, b, acme, Image, 300<<20, http.StatusRequestEntityTooLarge)
 	begin(t, b, rival, Upload, 100<<20)
 	refused(t, b, rival, Upload, 1<<20, http.StatusServiceUnavailable)
 	begin(t, b, acme, Upload, 100<<20)

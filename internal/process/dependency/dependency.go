@@ -71,7 +71,7 @@ func NewMonitor(log *slog.Logger) *Monitor {
 	return &Monitor{
 		log: log,
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_dependency_calls_total",
-			Help: "Uses of an outside dependency, by result: ok or failed."}, []string{"dependency", "result"}),
+			Help: "Calls to an external dependency, by result: ok or failed."}, []string{"dependency", "result"}),
 		used:   map[Name]bool{},
 		states: map[Part]*state{},
 	}

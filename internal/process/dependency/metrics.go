@@ -9,7 +9,7 @@ func (m *Monitor) Collectors() []prometheus.Collector {
 
 var (
 	siteGauge = prometheus.NewDesc("holdfast_dependency_failing",
-		"1 if the last use of an outside dependency has failed, at most 150 s ago.", []string{"dependency"}, nil)
+		"1 if the last call to an external dependency failed within the past 150 s.", []string{"dependency"}, nil)
 	organizationGauge = prometheus.NewDesc("holdfast_dependency_organization_failing",
 		"The same for an endpoint or account of one organization. The series exists only while it is 1.",
 		[]string{"dependency", "organization"}, nil)

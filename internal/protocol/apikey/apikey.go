@@ -3,7 +3,7 @@
 // A key is hf_ORGANIZATION_NAME_SECRET. The directory stores it as a user with the address NAME.HASH@api-key.invalid, where
 // HASH is 130 bits of the key's SHA-256. So a key has a role, counts towards the organization's quotas, appears in the
 // audit log and loses access exactly as a person does. The secret has 130 random bits, which is why a fast hash is enough.
-// No mail reaches the domain (RFC 2606), so the address cannot be used to sign in.
+// No email reaches the domain (RFC 2606), so the address cannot be used to sign in.
 package apikey
 
 import (

@@ -18,11 +18,11 @@ type EnterBallot struct {
 	Code   holdfast.AccessCode `cbor:"3,keyasint,omitzero"` // as in Hold
 
 	// Entry comes from holdfast.NewBallotEntryID for the command's event. Person is the buyer's address, encrypted under that
-	// id, and MailHash its hash. A buyer who has an entry keeps its id and address, so these and Traits may then be empty.
-	Entry    holdfast.HoldID   `cbor:"4,keyasint,omitzero"`
-	Person   []byte            `cbor:"5,keyasint,omitempty"`
-	MailHash holdfast.MailHash `cbor:"6,keyasint,omitzero"`
-	Traits   holdfast.Traits   `cbor:"7,keyasint,omitzero"` // the shard keeps the mailbox, the network and the domain
+	// id, and EmailHash its hash. A buyer who has an entry keeps its id and address, so these and Traits may then be empty.
+	Entry     holdfast.HoldID    `cbor:"4,keyasint,omitzero"`
+	Person    []byte             `cbor:"5,keyasint,omitempty"`
+	EmailHash holdfast.EmailHash `cbor:"6,keyasint,omitzero"`
+	Traits    holdfast.Traits    `cbor:"7,keyasint,omitzero"` // the shard keeps the mailbox, the network and the domain
 }
 
 func (c *EnterBallot) Validate() error {
@@ -76,7 +76,7 @@ func hasRepeats[T cmp.Ordered](list []T) bool {
 }
 
 // LeaveBallot withdraws a buyer's entry, if there is one, from the ballot that query.Ballot shows without a phase. After the
-// close the entry stays in the record, but gets no more offers or mails. Seats that it was offered stay held.
+// close the entry stays in the record, but gets no more offers or emails. Seats that it was offered stay held.
 type LeaveBallot struct {
 	Header `cbor:"-"`
 	Buyer  holdfast.BuyerID `cbor:"1,keyasint,omitzero"`

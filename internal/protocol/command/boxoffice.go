@@ -66,7 +66,7 @@ func CreatesHold(c Command) bool {
 type RecordPayment struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID       `cbor:"1,keyasint,omitzero"`
-	Method holdfast.PaymentMethod `cbor:"2,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
+	Method holdfast.PaymentMethod `cbor:"2,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByBankTransfer
 	// AmountMinor is what has arrived; 0 means all that is due. If it is more, the outcome is holdfast.AmountMismatch.
 	AmountMinor int64  `cbor:"3,keyasint,omitzero"`
 	Reference   string `cbor:"4,keyasint,omitzero"` // at most ReferenceBytesMax

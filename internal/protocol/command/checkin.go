@@ -12,12 +12,12 @@ import (
 // Scan records that a ticket was shown at a door. Its outcome is OK whatever the verdict, which is in Result.Scan. The
 // sender has verified the signature of the ticket's code.
 type Scan struct {
-	Header   `cbor:"-"`
-	Scan     holdfast.ScanID    `cbor:"1,keyasint,omitzero"`
-	Ticket   holdfast.TicketRef `cbor:"2,keyasint,omitzero"`
-	Door     string             `cbor:"3,keyasint,omitzero"`
-	Out      bool               `cbor:"4,keyasint,omitzero"` // the guest leaves
-	Vouchers bool               `cbor:"5,keyasint,omitzero"` // the door takes vouchers for extras instead of tickets
+	Header `cbor:"-"`
+	Scan   holdfast.ScanID    `cbor:"1,keyasint,omitzero"`
+	Ticket holdfast.TicketRef `cbor:"2,keyasint,omitzero"`
+	Door   string             `cbor:"3,keyasint,omitzero"`
+	Out    bool               `cbor:"4,keyasint,omitzero"` // the guest leaves
+	AddOns bool               `cbor:"5,keyasint,omitzero"` // the door takes add-ons instead of tickets
 	// OfflineMs, unless 0, says that the door has already let the guest pass, at this Unix time in milliseconds.
 	OfflineMs int64 `cbor:"6,keyasint,omitzero"`
 }
@@ -28,8 +28,8 @@ func (c *Scan) Validate() error {
 		return malformed("scan", "a scan needs a random id")
 	case c.OfflineMs < 0:
 		return malformed("offline_at", "the time is before 1970")
-	case t.ByHand() && t.Version != 0:
-		return malformed("ticket", "a ticket that is chosen by hand has no version")
+	case t.IsManual() && t.Version != 0:
+		return malformed("ticket", "a ticket that is chosen manually has no version")
 	}
 	return cmp.Or(
 		inRange("ticket", c.Ticket.Order, 1, holdfast.OrderCodeMax),
@@ -45,7 +45,7 @@ type UndoScan struct {
 	Scan   holdfast.ScanID `cbor:"1,keyasint,omitzero"`
 }
 
-// GiveOutTickets records that its author gets the valid codes of an order's tickets, except those that were passed on.
+// GiveOutTickets records that its author gets the valid codes of an order's tickets, except those that were transferred.
 // The sender makes the codes only after it has succeeded.
 type GiveOutTickets struct {
 	Header `cbor:"-"`

@@ -11,15 +11,15 @@ type SelectionKind uint8
 // The ways to select seats.
 const (
 	SelectSeats   SelectionKind = 1 // exactly the seats listed in Seats
-	SelectBest    SelectionKind = 2 // the best Count free seats of a section or tier
-	SelectGeneral SelectionKind = 3 // any Count places of a general-admission section
+	SelectBest    SelectionKind = 2 // the best Count available seats of a section or tier
+	SelectGeneral SelectionKind = 3 // any Count tickets of a general-admission section
 	// SelectWheelchair takes one wheelchair space and Count-1 companion seats beside it. The command must name the
 	// allocation of the accessible seats.
 	SelectWheelchair SelectionKind = 4
-	// SelectExtra sets the hold's quantity of an extra, such as parking, to Count, which may be 0. A hold cannot
-	// consist of extras alone.
-	SelectExtra SelectionKind = 5
-	// SelectWish takes the best Count tickets that fit Adjacent and Wish. Beside it, a command can select only extras.
+	// SelectAddOn sets the hold's quantity of an add-on, such as parking, to Count, which may be 0. A hold cannot
+	// consist of add-ons alone.
+	SelectAddOn SelectionKind = 5
+	// SelectWish takes the best Count tickets that fit Adjacent and Wish. Beside it, a command can select only add-ons.
 	SelectWish SelectionKind = 6
 )
 
@@ -55,7 +55,7 @@ type Hold struct {
 }
 
 // Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
-// deadline does not change. Extras such as parking stay in the hold unless a selection changes them. If only extras are
+// deadline does not change. Add-ons such as parking stay in the hold unless a selection changes them. If only add-ons are
 // selected, the seats stay as they are.
 type Swap struct {
 	Header
@@ -74,7 +74,7 @@ type Extend struct {
 	Hold  holdfast.HoldID
 }
 
-// Release gives up an open hold and frees its seats.
+// Release gives up an open hold and releases its seats.
 type Release struct {
 	Header
 	Buyer holdfast.BuyerID
@@ -95,10 +95,10 @@ type BeginPayment struct {
 	Amount  holdfast.Money // must equal the hold's price, including any fees, tax and discount
 
 	// The following fields apply only to events that have PaymentRules.
-	Capture  holdfast.CaptureMethod // 0 means CaptureManual
-	Promo    holdfast.PromoCode
-	MailHash holdfast.MailHash // identifies the mail address for the receipt
-	Traits   holdfast.Traits   // the buyer's, without the card
+	Capture   holdfast.CaptureMethod // 0 means CaptureManual
+	Promo     holdfast.PromoCode
+	EmailHash holdfast.EmailHash // identifies the email address for the receipt
+	Traits    holdfast.Traits    // the buyer's, without the card
 }
 
 // A repeated request may come from another network.
@@ -128,10 +128,10 @@ type Sell struct {
 	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
 	CaptureBeforeMs int64
 
-	// Promo and MailHash are used only for sales without the provider. For an online payment, the shard uses the values
+	// Promo and EmailHash are used only for sales without the provider. For an online payment, the shard uses the values
 	// that the earlier BeginPayment command gave it.
-	Promo    holdfast.PromoCode `audit:"-"`
-	MailHash holdfast.MailHash  `audit:"-"` // identifies the mail address for the receipt
+	Promo     holdfast.PromoCode `audit:"-"`
+	EmailHash holdfast.EmailHash `audit:"-"` // identifies the email address for the receipt
 
 	// Traits are the buyer's. An online payment has only the card here, and the others from its BeginPayment. If they are banned
 	// or over the limit per person, the shard refuses the sale, and voids the payment.

@@ -79,7 +79,7 @@ func (c *BeginPayment) appendBody(b []byte) []byte {
 	b = append(append(b, c.Buyer[:]...), c.Hold[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = append(appendMoney(b, c.Amount), byte(c.Capture))
-	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash), &c.Traits)
+	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.EmailHash), &c.Traits)
 }
 
 // BeginPayment decodes a BeginPayment command from its binary form.
@@ -93,7 +93,7 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	c.Amount = r.money(c.Amount.Currency)
 	c.Capture = holdfast.CaptureMethod(r.u8())
 	c.Promo = r.optionalID()
-	c.MailHash = r.optionalID()
+	c.EmailHash = r.optionalID()
 	c.Traits = r.traits()
 	r.check(validAttempt(c.Attempt))
 	r.check(inRange("capture", c.Capture, 0, holdfast.CaptureAutomatic))
@@ -106,7 +106,7 @@ func (c *Sell) appendBody(b []byte) []byte {
 	b = appendString(appendMoney(b, c.Amount), c.Payment)
 	b = appendString(append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1, byte(c.Mode)), c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
-	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash), &c.Traits)
+	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.EmailHash), &c.Traits)
 }
 
 // Sell decodes a Sell command from its binary form. The result's Payment and Account strings share memory with cmd.
@@ -126,7 +126,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.Account = r.textNoCopy("account", holdfast.NameBytesMax)
 	c.CaptureBeforeMs = int64(r.u64())
 	c.Promo = r.optionalID()
-	c.MailHash = r.optionalID()
+	c.EmailHash = r.optionalID()
 	c.Traits = r.traits()
 	switch {
 	case r.err != nil:
@@ -148,7 +148,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 		r.fail("payment", "a paid sale needs the payment's reference")
 	case c.SaleKind == holdfast.SoldWithoutCharge && c.Payment != "":
 		r.fail("payment", "a free sale has none")
-	case c.SaleKind == holdfast.SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})):
+	case c.SaleKind == holdfast.SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.EmailHash != (holdfast.EmailHash{})):
 		r.fail("promo", "a paid sale has the code and the address of its payment attempt")
 	}
 	return c, r.done()

@@ -11,7 +11,7 @@
 //	length uint16 | kind uint8 | id [16] | event uint32 | body
 //
 // where length counts the bytes that follow it. If the highest bit of kind is set, a 16-byte idempotency key follows
-// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.MayBeLong). Their length field
+// the event. Some commands, such as PutEvent and PutImage, can exceed 64 KiB (see Kind.MayBeLong). Their length field
 // is 0xFFFF, followed by the true length as uint32.
 package command
 

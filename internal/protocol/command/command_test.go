@@ -63,7 +63,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			Header: command.Header{ID: h.ID, Event: 7, IdempotencyKey: holdfast.IdempotencyKey(buyer)}},
 			"4600" + "84" + head + b + b + d + "01"},
 		{"begin payment", &command.BeginPayment{Header: h, Buyer: buyer, Hold: hold, Attempt: 2, Amount: eur,
-			Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode(buyer), MailHash: holdfast.MailHash(hold)},
+			Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode(buyer), EmailHash: holdfast.EmailHash(hold)},
 			"6700" + "05" + head + b + d + "02000000" + "0201000000000000" + "657572" + "02" + "01" + b + "01" + d},
 		{"sell", &command.Sell{Header: h, Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi",
 			Mode: holdfast.ModeLive, Account: "a", CaptureBeforeMs: 5},
@@ -71,7 +71,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 
 		// The other commands are CBOR. Package upgrade pins the numbers of their kinds and fields.
 		{"hash state", &command.HashState{Header: h}, "1600" + "20" + head + "a0"},
-		{"put picture", &command.PutPicture{Header: h, Data: []byte{5}}, "ffff19000000" + "18" + head + "a1" + "014105"},
+		{"put image", &command.PutImage{Header: h, Data: []byte{5}}, "ffff19000000" + "18" + head + "a1" + "014105"},
 		{"reseat order", &command.ReseatOrder{Header: h, Order: hold.Order(), From: []holdfast.SeatIndex{2}, To: []holdfast.SeatIndex{300}},
 			"3000" + "6e" + head + "a3" + "0150" + d + "028102" + "038119012c"},
 	} {

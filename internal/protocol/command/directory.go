@@ -89,15 +89,15 @@ func (c *PutUser) Validate() error {
 	u := &c.User
 	if err := cmp.Or(validOrganization(u.Organization),
 		// The log names the user as ORGANIZATION/MAIL, and the directory authorizes by that name, so it must not be cut.
-		validText("mail", u.Mail, 1, AuthorBytesMax-len(u.Organization)-1)); err != nil {
+		validText("email", u.Email, 1, AuthorBytesMax-len(u.Organization)-1)); err != nil {
 		return err
 	}
-	local, domain, ok := strings.Cut(u.Mail, "@")
+	local, domain, ok := strings.Cut(u.Email, "@")
 	switch {
-	case !ok || local == "" || domain == "" || strings.ContainsAny(u.Mail, " <>\""):
-		return malformed("mail", "%q is not a mail address", u.Mail)
-	case strings.ContainsAny(u.Mail, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"): // not by Unicode's tables, which change with Go
-		return malformed("mail", "%q has capital letters", u.Mail)
+	case !ok || local == "" || domain == "" || strings.ContainsAny(u.Email, " <>\""):
+		return malformed("email", "%q is not an email address", u.Email)
+	case strings.ContainsAny(u.Email, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"): // not by Unicode's tables, which change with Go
+		return malformed("email", "%q has capital letters", u.Email)
 	}
 	return inRange("role", u.Role, holdfast.NoRole, holdfast.RoleAuditor)
 }
@@ -106,11 +106,11 @@ func (c *PutUser) Validate() error {
 type NoteKeyUse struct {
 	Header       `cbor:"-"`
 	Organization string `cbor:"1,keyasint,omitzero"`
-	Mail         string `cbor:"2,keyasint,omitzero"` // the address of the key's user
+	Email        string `cbor:"2,keyasint,omitzero"` // the address of the key's user
 }
 
 func (c *NoteKeyUse) Validate() error {
-	return (&PutUser{User: holdfast.User{Organization: c.Organization, Mail: c.Mail}}).Validate()
+	return (&PutUser{User: holdfast.User{Organization: c.Organization, Email: c.Email}}).Validate()
 }
 
 // EndSession signs a person out of one session, on all frontends. It is safe to repeat.
@@ -120,7 +120,7 @@ type EndSession struct {
 }
 
 func (c *EndSession) Validate() error {
-	return validText("mail", c.Session.Mail, 1, AuthorBytesMax)
+	return validText("email", c.Session.Email, 1, AuthorBytesMax)
 }
 
 func validSlug(field, slug string) error {
@@ -164,7 +164,7 @@ func (c *PutOrganization) Validate() error {
 	return err
 }
 
-// PutTicketSalt stores the random value from which, together with their secret, settlement frontends derive the key that
+// PutTicketSalt stores the random value from which, together with their secret, payment frontends derive the key that
 // signs tickets. Only the cluster's first such command has an effect.
 type PutTicketSalt struct {
 	Header `cbor:"-"`

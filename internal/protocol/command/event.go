@@ -64,7 +64,7 @@ func (c *PutShow) Validate() error {
 	seen := map[holdfast.EventID]bool{}
 	for _, date := range c.Events {
 		if seen[date.Event] {
-			return malformed("dates", "%s stands twice", date.Event)
+			return malformed("dates", "%s appears twice", date.Event)
 		}
 		seen[date.Event] = true
 	}
@@ -90,7 +90,7 @@ type PostponeEvent struct {
 	// RefundUntilMs is the deadline for returns in Unix milliseconds; 0: buyers cannot return their orders.
 	RefundUntilMs int64  `cbor:"5,keyasint,omitzero"`
 	Confirm       bool   `cbor:"6,keyasint,omitzero"` // needed if the event has orders
-	Text          string `cbor:"7,keyasint,omitzero"` // the organizer's own words in the mail; may be empty
+	Text          string `cbor:"7,keyasint,omitzero"` // the organizer's own words in the email; may be empty
 	// Days has the new start and end of each day of a festival. The sender works them out, because that needs the rules of
 	// the time zone.
 	Days []DayTimes `cbor:"8,keyasint,omitempty"`
@@ -163,22 +163,22 @@ func (c *ChangeVenue) Validate() error {
 type CancelEvent struct {
 	Header  `cbor:"-"`
 	Confirm bool   `cbor:"1,keyasint,omitzero" audit:"-"` // needed if the event has orders
-	Text    string `cbor:"2,keyasint,omitzero"`           // the organizer's own words in the mail; may be empty
+	Text    string `cbor:"2,keyasint,omitzero"`           // the organizer's own words in the email; may be empty
 }
 
 func (c *CancelEvent) Validate() error {
 	return validMessage(c.Text, 0)
 }
 
-// MailHolders mails the organizer's own words to each person who holds a ticket of the event.
-type MailHolders struct {
+// EmailHolders emails the organizer's own words to each person who holds a ticket of the event.
+type EmailHolders struct {
 	Header  `cbor:"-"`
 	Subject string `cbor:"1,keyasint,omitzero"`
 	Text    string `cbor:"2,keyasint,omitzero"` // plain text; an empty line begins a paragraph
 	Confirm bool   `cbor:"3,keyasint,omitzero" audit:"-"`
 }
 
-func (c *MailHolders) Validate() error {
+func (c *EmailHolders) Validate() error {
 	return cmp.Or(validLabel("subject", c.Subject, 1, holdfast.MessageSubjectMax), validMessage(c.Text, 1))
 }
 
@@ -207,19 +207,19 @@ func (c *Allocate) Validate() error {
 		validSeats(c.Seats, 1, AllocateSeatsMax))
 }
 
-// PutPicture stores the image whose hash is in the event's Details.Picture. Events with the same image share one copy.
-type PutPicture struct {
+// PutImage stores the image whose hash is in the event's Details.Image. Events with the same image share one copy.
+type PutImage struct {
 	Header `cbor:"-"`
-	// Data: the image file, 1 to PictureBytesMax bytes.
+	// Data: the image file, 1 to ImageBytesMax bytes.
 	Data []byte `cbor:"1,keyasint,omitempty"`
 }
 
-func (c *PutPicture) Validate() error {
-	return inRange("picture", len(c.Data), 1, PictureBytesMax)
+func (c *PutImage) Validate() error {
+	return inRange("image", len(c.Data), 1, ImageBytesMax)
 }
 
-// PictureBytesMax is the maximum size of a picture.
-const PictureBytesMax = 512 << 10
+// ImageBytesMax is the maximum size of an image.
+const ImageBytesMax = 512 << 10
 
 // SetSale opens, pauses or closes the event's sale.
 type SetSale struct {
@@ -234,7 +234,7 @@ func (c *SetSale) Validate() error {
 	return nil
 }
 
-// Block takes free seats off sale or, with Unblock, puts blocked seats back on sale. It changes all of them or none.
+// Block takes available seats off sale or, with Unblock, puts blocked seats back on sale. It changes all of them or none.
 type Block struct {
 	Header  `cbor:"-"`
 	Unblock bool                 `cbor:"1,keyasint,omitzero"`

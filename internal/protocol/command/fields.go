@@ -210,7 +210,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 		case SelectBest, SelectWheelchair:
 			b = binary.LittleEndian.AppendUint16(b, uint16(selection.Section))
 			b = append(b, byte(selection.Tier), selection.Count, boolByte(selection.Adjacent))
-		case SelectGeneral, SelectExtra:
+		case SelectGeneral, SelectAddOn:
 			b = binary.LittleEndian.AppendUint16(b, uint16(selection.Section))
 			b = append(b, selection.Count)
 		case SelectWish:
@@ -248,7 +248,7 @@ func (r *reader) selections(
 			selection.Tier = holdfast.TierIndex(r.u8())
 			selection.Count = r.u8()
 			selection.Adjacent = r.bool()
-		case SelectGeneral, SelectExtra:
+		case SelectGeneral, SelectAddOn:
 			selection.Section = holdfast.SectionIndex(r.u16())
 			selection.Count = r.u8()
 		case SelectWish:
@@ -257,13 +257,13 @@ func (r *reader) selections(
 		default:
 			r.fail("selections", "selection kind %d", selection.Kind)
 		}
-		if selection.Kind != SelectExtra {
+		if selection.Kind != SelectAddOn {
 			ofTickets++
 			if wished && ofTickets > 1 {
-				r.fail("selections", "beside a wish, only extras can be selected")
+				r.fail("selections", "beside a wish, only add-ons can be selected")
 			}
 		}
-		if selection.Count == 0 && selection.Kind != SelectExtra {
+		if selection.Count == 0 && selection.Kind != SelectAddOn {
 			r.fail("selections", "a selection of no units")
 		}
 		units += int(selection.Count)

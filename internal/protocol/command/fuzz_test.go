@@ -103,9 +103,9 @@ func FuzzDecodeResult(f *testing.F) {
 
 func FuzzOpenEntry(f *testing.F) {
 	for _, seed := range seedCommands() {
-		b := append(command.BeginEntry(nil), seed...)
-		f.Add(command.FinishEntry(b, 1000, 2000, 1))
-		f.Add(command.FinishEntry(
+		b := append(command.BeginLogEntry(nil), seed...)
+		f.Add(command.FinishLogEntry(b, 1000, 2000, 1))
+		f.Add(command.FinishLogEntry(
 			command.AppendAuthors(slices.Clone(b), []command.AuthorRange{{Author: "operator/anna"}}), 1000, 2000,
 			1))
 		f.Add(b)
@@ -113,16 +113,16 @@ func FuzzOpenEntry(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		// Also try the input with a valid checksum appended, since random bytes would rarely get past that check.
 		for _, b := range [][]byte{b, seal(b)} {
-			e, err := command.OpenEntry(b)
+			e, err := command.OpenLogEntry(b)
 			if err != nil {
 				if fieldOf(err) != "entry" {
 					t.Fatal(err)
 				}
 				continue
 			}
-			again := command.AppendAuthors(append(command.BeginEntryAtVersion(nil, e.ClusterVersion), e.Commands...),
+			again := command.AppendAuthors(append(command.BeginLogEntryAtVersion(nil, e.ClusterVersion), e.Commands...),
 				e.Authors)
-			again = command.FinishEntry(again, e.ClockDeltaMicros, e.WallMs, e.Count)
+			again = command.FinishLogEntry(again, e.ClockDeltaMicros, e.WallMs, e.Count)
 			if !bytes.Equal(again, b) {
 				t.Fatalf("finished again:\n%x\n%x", again, b)
 			}

@@ -59,7 +59,7 @@ func result(t *rapid.T) command.Result {
 		Effect:          holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "entries") {
-		e := command.JoinedEntry{
+		e := command.JoinedQueueEntry{
 			QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")),
 			Index:       rapid.Uint16().Draw(t, "index"),
 			Refusal:     holdfast.Outcome(rapid.Uint8().Draw(t, "refusal")),
@@ -102,7 +102,7 @@ func result(t *rapid.T) command.Result {
 		r.Tickets = append(r.Tickets, holdfast.Ticket{
 			Number:       holdfast.TicketNumber(i + 1),
 			Seat:         seat,
-			Extra:        maybe("extra"),
+			AddOn:        maybe("add-on"),
 			Tier:         holdfast.TierIndex(i + 2),
 			Type:         holdfast.PriceTypeIndex(i),
 			TaxBps:       700,

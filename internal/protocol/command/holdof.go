@@ -14,7 +14,7 @@ func (c *MarkRefunded) hold() holdfast.HoldID           { return c.Order.Hold() 
 func (c *CancelInvoice) hold() holdfast.HoldID          { return c.Order.Hold() }
 func (c *Refund) hold() holdfast.HoldID                 { return c.Order.Hold() }
 func (c *ReportBounce) hold() holdfast.HoldID           { return c.Order.Hold() }
-func (c *MailOrder) hold() holdfast.HoldID              { return c.Order.Hold() }
+func (c *EmailOrder) hold() holdfast.HoldID             { return c.Order.Hold() }
 func (c *ReseatOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
 func (c *ChangeOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
 func (c *ReturnOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
@@ -25,9 +25,9 @@ func (c *ReportUnmatchedPayment) hold() holdfast.HoldID { return c.Hold }
 func (c *PutPerson) hold() holdfast.HoldID              { return c.Hold }
 func (c *ErasePerson) hold() holdfast.HoldID            { return c.Hold }
 func (c *SetPriceTypes) hold() holdfast.HoldID          { return c.Hold }
-func (c *OfferTicket) hold() holdfast.HoldID            { return c.Order.Hold() }
-func (c *WithdrawOffer) hold() holdfast.HoldID          { return c.Order.Hold() }
-func (c *AcceptTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
+func (c *StartTransfer) hold() holdfast.HoldID          { return c.Order.Hold() }
+func (c *CancelTransfer) hold() holdfast.HoldID         { return c.Order.Hold() }
+func (c *AcceptTransfer) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *RecallTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *GiveOutTickets) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *CorrectPerson) hold() holdfast.HoldID          { return c.Order.Hold() }

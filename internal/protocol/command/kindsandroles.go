@@ -44,14 +44,14 @@ var table = [256]row{
 	97: define[PutShow]("put_show", owners, long|audited),
 	17: define[SetSale]("set_sale", owners, priority|audited|keyed),
 	18: define[Block]("block", owners|role.BoxOffice, audited|keyed),
-	24: define[PutPicture]("put_picture", owners, long),
+	24: define[PutImage]("put_image", owners, long),
 	90: define[PutCodes]("put_codes", owners, audited),
 
 	119: define[PublishEvent]("publish_event", owners, audited),
 	120: define[PostponeEvent]("postpone_event", owners, audited|keyed),
 	121: define[ChangeVenue]("change_venue", owners, audited|keyed),
 	122: define[CancelEvent]("cancel_event", owners, audited),
-	118: define[MailHolders]("mail_holders", owners, audited|keyed),
+	118: define[EmailHolders]("email_holders", owners, audited|keyed),
 	123: define[DeleteEvent]("delete_event", owners, audited),
 	124: define[Allocate]("allocate", owners, long|audited|keyed),
 
@@ -74,22 +74,22 @@ var table = [256]row{
 
 	56: define[DecideGroup]("decide_group", owners, audited|keyed),
 
-	70: define[AttachPayment]("attach_payment", settlement, priority),
-	71: define[FailPayment]("fail_payment", settlement, priority),
-	74: define[ReportUnmatchedPayment]("report_unmatched_payment", settlement, priority),
-	75: define[Dispute]("dispute", settlement, priority),
-	82: define[ReportRefunds]("report_refunds", settlement, priority),
+	70: define[AttachPayment]("attach_payment", paymentFrontends, priority),
+	71: define[FailPayment]("fail_payment", paymentFrontends, priority),
+	74: define[ReportUnmatchedPayment]("report_unmatched_payment", paymentFrontends, priority),
+	75: define[Dispute]("dispute", paymentFrontends, priority),
+	82: define[ReportRefunds]("report_refunds", paymentFrontends, priority),
 
-	72: define[AckEffect]("ack_effect", settlement, priority),
+	72: define[AckEffect]("ack_effect", paymentFrontends, priority),
 	57: define[ReportBounce]("report_bounce", frontends, 0),
-	93: define[Subscribe]("subscribe", settlement, 0),
+	93: define[Subscribe]("subscribe", paymentFrontends, 0),
 	76: define[RetryEffect]("retry_effect", owners|role.Support, audited|keyed),
 	77: define[SetRestoreEpoch]("set_restore_epoch", role.Operator, audited),
 	83: define[MarkRefunded]("mark_refunded", owners|role.BoxOffice|role.Support, audited|keyed),
-	94: define[SetAccount]("set_account", settlement, 0),
+	94: define[SetAccount]("set_account", paymentFrontends, 0),
 
 	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited|keyed),
-	80:  define[MailOrder]("mail_order", sellers|role.Support, audited|keyed),
+	80:  define[EmailOrder]("email_order", sellers|role.Support, audited|keyed),
 	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited|keyed),
 	91:  define[ChangeOrder]("change_order", owners|role.BoxOffice|role.Support, audited|keyed),
 	89:  define[HoldChange]("hold_change", frontends, keyed|shopping),
@@ -98,16 +98,16 @@ var table = [256]row{
 	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),
 	101: define[UndoScan]("undo_scan", owners|role.BoxOffice|role.CheckIn, priority|audited),
 	102: define[GiveOutTickets]("give_out_tickets", owners|role.BoxOffice|role.Support, audited),
-	105: define[OfferTicket]("offer_ticket", frontends, keyed),
-	106: define[WithdrawOffer]("withdraw_offer", frontends, keyed),
-	107: define[AcceptTicket]("accept_ticket", frontends, 0),
+	105: define[StartTransfer]("start_transfer", frontends, keyed),
+	106: define[CancelTransfer]("cancel_transfer", frontends, keyed),
+	107: define[AcceptTransfer]("accept_transfer", frontends, 0),
 	113: define[RecallTicket]("recall_ticket", owners|role.BoxOffice|role.Support, audited|keyed),
 	108: define[ReturnTicket]("return_ticket", frontends, keyed),
 	109: define[WithdrawReturn]("withdraw_return", frontends, keyed),
 
 	78: define[PutPerson]("put_person", frontends, priority|preparatory),
 	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, long|audited|keyed),
-	79: define[ErasePerson]("erase_person", settlement|owners, audited),
+	79: define[ErasePerson]("erase_person", paymentFrontends|owners, audited),
 
 	64: define[AssignEvent]("assign_event", owners, directory|long),
 	95: define[AssignDates]("assign_dates", owners, directory|long),
@@ -115,8 +115,8 @@ var table = [256]row{
 	65: define[PutKey]("put_key", frontends, directory),
 	66: define[PutUser]("put_user", owners, directory|audited),
 	60: define[PutOrganization]("put_organization", role.Operator, directory|audited),
-	61: define[PutTicketSalt]("put_ticket_salt", settlement, directory),
-	33: define[PutPaymentMode]("put_payment_mode", settlement, directory),
+	61: define[PutTicketSalt]("put_ticket_salt", paymentFrontends, directory),
+	33: define[PutPaymentMode]("put_payment_mode", paymentFrontends, directory),
 	34: define[PutRemoval]("put_removal", role.Operator, directory|audited),
 	67: define[AddShard]("add_shard", role.Operator, directory|audited),
 
@@ -125,20 +125,20 @@ var table = [256]row{
 	98: define[PutVenue]("put_venue", owners, directory|audited),
 	99: define[PutSeatingPlan]("put_seating_plan", owners, directory|long|audited),
 	63: define[PutInvitation]("put_invitation", owners, directory|audited),
-	69: define[AnswerInvitation]("answer_invitation", settlement, directory|audited),
+	69: define[AnswerInvitation]("answer_invitation", paymentFrontends, directory|audited),
 	84: define[PutWebhook]("put_webhook", owners, directory|audited),
-	59: define[RecordDelivery]("record_delivery", settlement, directory),
+	59: define[RecordDelivery]("record_delivery", paymentFrontends, directory),
 	// An owner may not send this: only a frontend can know that the keys are those of the account that it names.
-	54: define[PutPaymentAccount]("put_payment_account", settlement, directory|audited),
-	52: define[NoteKeyUse]("note_key_use", settlement, directory),
-	53: define[EndSession]("end_session", settlement, directory),
+	54: define[PutPaymentAccount]("put_payment_account", paymentFrontends, directory|audited),
+	52: define[NoteKeyUse]("note_key_use", paymentFrontends, directory),
+	53: define[EndSession]("end_session", paymentFrontends, directory),
 
 	35: define[StartRehearsal]("start_rehearsal", owners, directory|audited),
 	36: define[StopRehearsal]("stop_rehearsal", owners, directory|audited),
-	37: define[HostRehearsal]("host_rehearsal", settlement, directory),
-	38: define[EndRehearsal]("end_rehearsal", settlement, directory|long),
+	37: define[HostRehearsal]("host_rehearsal", paymentFrontends, directory),
+	38: define[EndRehearsal]("end_rehearsal", paymentFrontends, directory|long),
 
-	25: define[MoveEvent]("move_event", role.Operator, long|audited),
+	25: define[MigrateEvent]("migrate_event", role.Operator, long|audited),
 	68: define[ReassignEvent]("reassign_event", role.Operator, directory),
 	32: define[HashState]("hash_state", role.Operator, 0),
 
@@ -149,16 +149,16 @@ var table = [256]row{
 
 // Sets of roles that many rows share. Package permission restricts sales further.
 const (
-	frontends  = role.Frontend | role.Operator
-	sellers    = frontends | role.Owner | role.BoxOffice
-	settlement = role.Settlement | role.Operator
-	owners     = role.Owner | role.Operator
+	frontends        = role.Frontend | role.Operator
+	sellers          = frontends | role.Owner | role.BoxOffice
+	paymentFrontends = role.Payment | role.Operator
+	owners           = role.Owner | role.Operator
 )
 
 type flags uint16
 
 const (
-	priority     flags = 1 << iota // frees seats, completes a payment, stops a sale or admits a guest: see HasPriority
+	priority     flags = 1 << iota // releases seats, completes a payment, stops a sale or admits a guest: see HasPriority
 	keyed                          // can have an idempotency key: see CanHaveKey
 	preparatory                    // can carry the next command's key: see IsPreparatory
 	directory                      // only the directory executes it, not a shard
@@ -255,7 +255,7 @@ func (k Kind) ForDirectory() bool { return table[k].flags&directory != 0 }
 // MayBeLong reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
 func (k Kind) MayBeLong() bool { return table[k].flags&long != 0 }
 
-// HasPriority reports whether commands of this kind free seats, complete a payment, stop a sale or admit a guest. The leader
+// HasPriority reports whether commands of this kind release seats, complete a payment, stop a sale or admit a guest. The leader
 // reserves part of its command queue for them, so that a flood of new holds cannot keep buyers from paying.
 func (k Kind) HasPriority() bool { return table[k].flags&priority != 0 }
 

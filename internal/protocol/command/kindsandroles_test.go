@@ -140,12 +140,12 @@ func TestAuditLogShowsFieldsButNoSecrets(t *testing.T) {
 		t.Errorf("kept %x: %v", kept, err)
 	}
 	refund := &command.Refund{Header: command.Header{Event: 1}, ReturnSeats: true, ManualReference: "cash"}
-	if got := fmt.Sprint(command.AuditValues(refund)); got != "map[by_hand:cash return_seats:true]" {
+	if got := fmt.Sprint(command.AuditValues(refund)); got != "map[manual:cash return_seats:true]" {
 		t.Errorf("a refund is shown as %s", got)
 	}
-	for step, want := range map[command.MoveStep]bool{command.MoveExport: false, command.MoveImport: true} {
-		if command.Audited(command.Encode(&command.MoveEvent{Step: step, MoveNumber: 1, To: 1})) != want {
-			t.Errorf("step %d of a move: audited is not %t", step, want)
+	for step, want := range map[command.MigrationStep]bool{command.MigrationExport: false, command.MigrationImport: true} {
+		if command.Audited(command.Encode(&command.MigrateEvent{Step: step, MigrationNumber: 1, To: 1})) != want {
+			t.Errorf("step %d of a migration: audited is not %t", step, want)
 		}
 	}
 }

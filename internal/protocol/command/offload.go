@@ -10,7 +10,7 @@ type OffloadEvent struct {
 
 func (c *OffloadEvent) Validate() error { return nil }
 
-// FinishOffload deletes an event's export from the state. The leader sends it once a majority has the cold file.
+// FinishOffload deletes an event's export from the state. The leader sends it once a quorum has the cold file.
 type FinishOffload struct {
 	Header `cbor:"-"`
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"` // SHA-256 of the export
@@ -26,4 +26,4 @@ type ReloadEvent struct {
 	Data   []byte   `cbor:"3,keyasint,omitempty"` // empty if the shard has the whole export already
 }
 
-func (c *ReloadEvent) Validate() error { return inRange("data", len(c.Data), 0, MovePartBytesMax) }
+func (c *ReloadEvent) Validate() error { return inRange("data", len(c.Data), 0, MigrationPartBytesMax) }

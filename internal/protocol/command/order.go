@@ -22,7 +22,7 @@ type Refund struct {
 	// ManualReference is set if the organizer has refunded the money directly. It is the reference of the bank transfer
 	// or cash payment, at most ReferenceBytesMax bytes. If it is empty, the refund goes through the payment provider.
 	// An order that was paid at the counter needs none: the sender pays out its refund.
-	ManualReference string `cbor:"5,keyasint,omitzero" audit:"by_hand"`
+	ManualReference string `cbor:"5,keyasint,omitzero" audit:"manual"`
 	// Amount, if set, is what the buyer gets instead of what the tickets cost. The organizer keeps the rest.
 	Amount holdfast.Money `cbor:"6,keyasint,omitzero"`
 	// NoTickets: refund only Amount, and leave all tickets as they are.
@@ -30,7 +30,7 @@ type Refund struct {
 	// EvenIfUsed: staff know that some of the tickets have entered. Otherwise the outcome is holdfast.TicketUsed.
 	EvenIfUsed bool `cbor:"8,keyasint,omitzero"`
 	// Method says how the sender has paid the money out. It makes the refund a manual one; 0 means the method
-	// by which staff have taken the money, or else a transfer.
+	// by which staff have taken the money, or else a bank transfer.
 	Method holdfast.PaymentMethod `cbor:"9,keyasint,omitzero" audit:"by"`
 	// Unless ExpectedMinor is 0, these are the amount and the manual method of a preview. If the refund would now have others,
 	// the outcome is holdfast.AmountMismatch.
@@ -40,7 +40,7 @@ type Refund struct {
 
 func (c *Refund) Validate() error {
 	switch {
-	case c.Method > holdfast.ByTransfer:
+	case c.Method > holdfast.ByBankTransfer:
 		return validMethod(c.Method)
 	case c.NoTickets && c.Amount == holdfast.Money{}:
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
@@ -64,25 +64,25 @@ func (c *Refund) Validate() error {
 // transfer.
 const ReferenceBytesMax = 64
 
-// MailOrder sends the buyer a message about the order's current state, with the link to the tickets. MailHash
-// identifies the recipient's mail address; if it is zero, the order's current address is used. Another address is also
+// EmailOrder sends the buyer a message about the order's current state, with the link to the tickets. EmailHash
+// identifies the recipient's email address; if it is zero, the order's current address is used. Another address is also
 // given to the linked orders.
-type MailOrder struct {
-	Header   `cbor:"-"`
-	Order    holdfast.OrderID  `cbor:"1,keyasint,omitzero"`
-	MailHash holdfast.MailHash `cbor:"2,keyasint,omitzero" audit:"-"`
+type EmailOrder struct {
+	Header    `cbor:"-"`
+	Order     holdfast.OrderID   `cbor:"1,keyasint,omitzero"`
+	EmailHash holdfast.EmailHash `cbor:"2,keyasint,omitzero" audit:"-"`
 }
 
 // AuditValues shows that the order got an address, but not which.
-func (c *MailOrder) AuditValues() map[string]any {
+func (c *EmailOrder) AuditValues() map[string]any {
 	values := map[string]any{"order": c.Order}
-	if c.MailHash != (holdfast.MailHash{}) {
+	if c.EmailHash != (holdfast.EmailHash{}) {
 		values["new_address"] = true
 	}
 	return values
 }
 
-// ReseatOrder atomically moves tickets of an order to other free seats. Each ticket keeps its price and price type.
+// ReseatOrder atomically moves tickets of an order to other available seats. Each ticket keeps its price and price type.
 type ReseatOrder struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID     `cbor:"1,keyasint,omitzero"`
@@ -110,5 +110,5 @@ type ReturnOrder struct {
 func (c *Refund) IsManual() bool { return c.ManualReference != "" || c.Method != 0 }
 
 func validMethod(method holdfast.PaymentMethod) error {
-	return inRange("by", method, 0, holdfast.ByTransfer)
+	return inRange("by", method, 0, holdfast.ByBankTransfer)
 }

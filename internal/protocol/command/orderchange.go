@@ -29,7 +29,7 @@ func (c *OrderChange) validate() error {
 	for i := 0; err == nil && i < len(c.Tickets); i++ {
 		err = validTicket(c.Tickets[i])
 		if slices.Contains(c.Tickets[:i], c.Tickets[i]) {
-			err = malformed("tickets", "ticket %d stands twice", c.Tickets[i])
+			err = malformed("tickets", "ticket %d appears twice", c.Tickets[i])
 		}
 	}
 	return err

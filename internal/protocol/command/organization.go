@@ -66,12 +66,12 @@ func (c *PutProfile) Validate() error {
 		validOrganization(c.Organization),
 		validText("name", p.Name, 0, organization.NameBytesMax),
 		validText("colour", p.Colour, 0, len("#rrggbb")),
-		validText("mail", p.Mail, 0, holdfast.MailBytesMax),
+		validText("email", p.Email, 0, holdfast.EmailBytesMax),
 		validLines("welcome", p.Welcome, 0, organization.TextBytesMax),
 		validLines("order_note", p.OrderNote, 0, organization.TextBytesMax),
 		validLines("signature", p.Signature, 0, organization.TextBytesMax),
 		validLines("footer", p.Footer, 0, organization.TextBytesMax),
-		validText("imprint_url", p.ImprintURL, 0, organization.URLBytesMax),
+		validText("legal_notice_url", p.LegalNoticeURL, 0, organization.URLBytesMax),
 		validText("privacy_url", p.PrivacyURL, 0, organization.URLBytesMax),
 		validText("terms_url", p.TermsURL, 0, organization.URLBytesMax),
 		validText("logo", p.Logo.Hash, 0, holdfast.NameBytesMax),
@@ -83,7 +83,7 @@ func (c *PutProfile) Validate() error {
 
 func validDefaults(d *organization.Defaults) (err error) {
 	for _, text := range []string{d.SellerName, d.SellerAddress, d.SellerTaxID, d.SellerPayTo, d.TaxPercent,
-		d.TaxPercentFees, d.TaxPercentExtras, d.Currency, d.FeeName, d.FeePerSeat, d.FeePerOrder, d.FeePercent, d.Terms,
+		d.TaxPercentFees, d.TaxPercentAddOns, d.Currency, d.FeeName, d.FeePerSeat, d.FeePerOrder, d.FeePercent, d.Terms,
 		d.TermsURL} {
 		err = cmp.Or(err, validText("defaults", text, 0, organization.DefaultBytesMax))
 	}
@@ -129,12 +129,12 @@ func (c *PutInvitation) Validate() error { return (&PutUser{User: c.User}).Valid
 type AnswerInvitation struct {
 	Header       `cbor:"-"`
 	Organization string `cbor:"1,keyasint,omitzero"`
-	Mail         string `cbor:"2,keyasint,omitzero"`
+	Email        string `cbor:"2,keyasint,omitzero"`
 	Accept       bool   `cbor:"3,keyasint,omitzero"`
 }
 
 func (c *AnswerInvitation) Validate() error {
-	return (&PutUser{User: holdfast.User{Organization: c.Organization, Mail: c.Mail}}).Validate()
+	return (&PutUser{User: holdfast.User{Organization: c.Organization, Email: c.Email}}).Validate()
 }
 
 // PutWebhook adds or changes a webhook. An empty URL deletes it with its deliveries.

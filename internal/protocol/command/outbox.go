@@ -7,7 +7,7 @@ import (
 )
 
 // This file has the commands for the outbox. That is the shard's list of effects: tasks such as captures, refunds and
-// mails, which workers in the frontends carry out.
+// emails, which workers in the frontends carry out.
 
 // AckEffect reports the result of a background task (an effect), such as a capture or refund, to the shard. For a
 // completed capture or refund, Amount must equal the requested amount. If a payment could not be voided because it was
@@ -35,11 +35,11 @@ func (c *AckEffect) Validate() error {
 }
 
 // ReportBounce records that an email to an order's buyer has come back. It changes nothing if the order has no address, is
-// in another round, or is already marked: see holdfast.Order.MailRound.
+// in another round, or is already marked: see holdfast.Order.EmailRound.
 type ReportBounce struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID            `cbor:"1,keyasint,omitzero"`
-	Round  uint16                      `cbor:"2,keyasint,omitzero"` // the order's MailRound when the email was written
+	Round  uint16                      `cbor:"2,keyasint,omitzero"` // the order's EmailRound when the email was written
 	Reason holdfast.NotificationReason `cbor:"3,keyasint,omitzero"` // what the email was about
 }
 
@@ -56,7 +56,7 @@ type MarkRefunded struct {
 	// name one refund.
 	Effect    holdfast.EffectID      `cbor:"1,keyasint,omitzero"`
 	Reference string                 `cbor:"2,keyasint,omitzero"`            // for display; at most ReferenceBytesMax
-	Method    holdfast.PaymentMethod `cbor:"3,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
+	Method    holdfast.PaymentMethod `cbor:"3,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByBankTransfer
 	Order     holdfast.OrderID       `cbor:"4,keyasint,omitzero"`
 	Refund    uint16                 `cbor:"5,keyasint,omitzero"` // holdfast.Refund.Number
 }

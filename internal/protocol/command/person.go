@@ -26,9 +26,9 @@ type CorrectPerson struct {
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
 	// Ciphertext: the encrypted data, 1 to PersonBytesMax bytes.
 	Ciphertext []byte `cbor:"2,keyasint,omitempty" audit:"secret"`
-	// Mail does what MailOrder does with MailHash, in the same step, so that no other correction comes between.
-	Mail     bool              `cbor:"3,keyasint,omitzero"`
-	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"-"`
+	// Email does what EmailOrder does with EmailHash, in the same step, so that no other correction comes between.
+	Email     bool               `cbor:"3,keyasint,omitzero"`
+	EmailHash holdfast.EmailHash `cbor:"4,keyasint,omitzero" audit:"-"`
 	// Linked has the data of linked orders, which changes in the same step. Entries for other orders are ignored.
 	Linked []LinkedPerson `cbor:"5,keyasint,omitempty" audit:"secret"`
 }
@@ -39,9 +39,9 @@ type LinkedPerson struct {
 	Ciphertext []byte           `cbor:"2,keyasint,omitempty"`
 }
 
-// AuditValues shows the same as for a MailOrder.
+// AuditValues shows the same as for an EmailOrder.
 func (c *CorrectPerson) AuditValues() map[string]any {
-	return (&MailOrder{Order: c.Order, MailHash: c.MailHash}).AuditValues()
+	return (&EmailOrder{Order: c.Order, EmailHash: c.EmailHash}).AuditValues()
 }
 
 func (c *CorrectPerson) Validate() error {

@@ -53,8 +53,8 @@ func (c *JoinBatch) Validate() error {
 	return inRange("leaves", len(c.Leaves), 1, holdfast.JoinLeavesMax)
 }
 
-// JoinedEntry holds a visitor's queue number and a Merkle proof that a JoinBatch command added that visitor.
-type JoinedEntry struct {
+// JoinedQueueEntry holds a visitor's queue number and a Merkle proof that a JoinBatch command added that visitor.
+type JoinedQueueEntry struct {
 	QueueNumber holdfast.QueueNumber
 	Index       uint16         // index within the batch
 	Path        [][32]byte     // Merkle path from the entry to the batch's root
@@ -87,7 +87,7 @@ type Proof struct {
 	Key         holdfast.QueueKey    `cbor:"2,keyasint,omitzero"`
 	// Path: Merkle path of at most MerklePathMax hashes.
 	Path [][32]byte `cbor:"3,keyasint,omitempty"`
-	// Network is that of the JoinedEntry. The frontend vouches for it: the tree does not cover it.
+	// Network is that of the JoinedQueueEntry. The frontend vouches for it: the tree does not cover it.
 	Network holdfast.Trait `cbor:"4,keyasint,omitzero"`
 }
 
@@ -104,7 +104,7 @@ func (c *StartSession) Validate() error {
 	return c.validPath()
 }
 
-// AdvanceQueue gives the next Count visitors in the queue their turn, or fewer if the event's rules or the free seats
+// AdvanceQueue gives the next Count visitors in the queue their turn, or fewer if the event's rules or the available seats
 // do not allow more. The other fields save the state from which the leader computes how fast to admit visitors (package
 // internal/cluster/admission), so that a new leader can continue with it.
 type AdvanceQueue struct {

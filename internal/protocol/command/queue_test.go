@@ -33,7 +33,7 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 		{"codes", &command.JoinBatch{Leaves: make([][32]byte, 2), Codes: make([]holdfast.AccessCode, 1)}},
 		{"leaves", &command.JoinBatch{Count: 1, Leaves: make([][32]byte, 1)}},
 		{"leaves", &command.JoinBatch{Leaves: make([][32]byte, holdfast.JoinLeavesMax+1)}},
-		{"offer", &command.JoinWaitlist{Count: 1, WithoutEntry: true}},
+		{"offer", &command.JoinWaitlist{Count: 1, WithoutQueueEntry: true}},
 		{"value", &command.SetQueue{Change: holdfast.QueuePause, Value: 1}},
 		{"", &command.SetQueue{Change: holdfast.QueueCeiling, Value: 1}},
 	} {

@@ -31,7 +31,7 @@ func (c *StartRehearsal) Validate() error {
 		validText("event", c.Original, 1, holdfast.NameBytesMax),
 		inRange("key", len(c.Key), organization.RehearsalKeyBytes, organization.RehearsalKeyBytes),
 		inRange("visitors", p.Visitors, 10, organization.RehearsalVisitorsMax),
-		inRange("machines", p.Machines, 1, min(p.Visitors, organization.RehearsalMachinesMax)),
+		inRange("generators", p.Generators, 1, min(p.Visitors, organization.RehearsalGeneratorsMax)),
 		inRange("arrival_seconds", p.ArrivalSeconds, 1, organization.RehearsalArrivalSecondsMax),
 		inRange("sale_seconds", p.SaleSeconds, 1, organization.RehearsalSaleSecondsMax),
 		inRange("wishes", p.Wishes, 0, 100),

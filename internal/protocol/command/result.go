@@ -19,7 +19,7 @@ type Result struct {
 	Amount   holdfast.Money  // the hold's total
 	Seats    []holdfast.SeatIndex
 	Attempt  holdfast.Attempt
-	// Unavailable are the selected seats that the buyer cannot have. Alternatives are free seats near them, if there
+	// Unavailable are the selected seats that the buyer cannot have. Alternatives are available seats near them, if there
 	// are any.
 	Unavailable  []holdfast.SeatIndex
 	Alternatives []holdfast.SeatIndex
@@ -32,7 +32,7 @@ type Result struct {
 	Shard   holdfast.ShardID
 	Version uint32
 	// Queue commands return these fields. QueueNumber identifies the visitor (for JoinBatch, the first visitor of the
-	// batch), and Position is their place in the queue. All visitors at positions below CalledUpTo have been given
+	// batch), and Position is their position in the queue. All visitors at positions below CalledUpTo have been given
 	// their turn. Zero is a valid value for all three, so only the command and its outcome tell which fields are set.
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
@@ -45,7 +45,7 @@ type Result struct {
 	Effect holdfast.EffectID
 	// Entries answers a JoinBatch command: it has one queue entry for each visitor that the command lists, in the same
 	// order.
-	Entries []JoinedEntry
+	Entries []JoinedQueueEntry
 	// Field and Reason explain a refused change of an event. They have at most FieldBytesMax and ReasonBytesMax bytes.
 	Field, Reason string
 	// Tickets and OrderFee are the bill of the hold that a Hold or Swap command made or changed, as in holdfast.Hold.
@@ -205,7 +205,7 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasBill != 0 {
 		b = append(appendAmounts(b, r.OrderFee), byte(len(r.Tickets)))
 		for _, t := range r.Tickets {
-			b = append(b, byte(t.Number), byte(t.Tier), byte(t.Type), byte(t.Status), boolByte(t.Extra),
+			b = append(b, byte(t.Number), byte(t.Tier), byte(t.Type), byte(t.Status), boolByte(t.AddOn),
 				boolByte(t.Refunded), boolByte(t.SeatReturned))
 			b = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(b, uint32(t.Seat)), t.Version)
 			b = appendAmounts(binary.LittleEndian.AppendUint16(b, t.TaxBps), t.Amounts)
@@ -321,9 +321,9 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 		result.Effect = holdfast.EffectID(r.u64())
 	}
 	if fields&hasEntries != 0 {
-		result.Entries = make([]JoinedEntry, r.u8())
+		result.Entries = make([]JoinedQueueEntry, r.u8())
 		for i := range result.Entries {
-			result.Entries[i] = JoinedEntry{
+			result.Entries[i] = JoinedQueueEntry{
 				QueueNumber: holdfast.QueueNumber(r.u32()),
 				Index:       r.u16(),
 				Path:        r.path(nil),
@@ -347,7 +347,7 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 		for range r.u8() {
 			result.Tickets = append(result.Tickets, holdfast.Ticket{Number: holdfast.TicketNumber(r.u8()),
 				Tier: holdfast.TierIndex(r.u8()), Type: holdfast.PriceTypeIndex(r.u8()),
-				Status: holdfast.TicketStatus(r.u8()), Extra: r.bool(), Refunded: r.bool(), SeatReturned: r.bool(),
+				Status: holdfast.TicketStatus(r.u8()), AddOn: r.bool(), Refunded: r.bool(), SeatReturned: r.bool(),
 				Seat: holdfast.SeatIndex(r.u32()), Version: r.u32(), TaxBps: r.u16(), Amounts: r.amounts()})
 		}
 	}

@@ -6,39 +6,39 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has the commands that pass a ticket on, and those that return it for resale: see docs/concepts/money.md.
+// This file has the commands that transfer a ticket, and those that return it for resale: see docs/concepts/money.md.
 //
 // The sender checks that the person who asks holds the ticket, and names the version that the ticket had then. The shard
 // refuses with holdfast.TicketChanged if the ticket has changed hands since.
 
-// OfferTicket offers a ticket to a friend. It stays valid for its holder until the friend accepts.
-type OfferTicket struct {
+// StartTransfer starts the transfer of a ticket to a friend. It stays valid for its holder until the friend accepts.
+type StartTransfer struct {
 	Header   `cbor:"-"`
 	Order    holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
 	Ticket   holdfast.TicketNumber `cbor:"2,keyasint,omitzero"`
 	Version  uint32                `cbor:"3,keyasint,omitzero"`
 	Transfer holdfast.TransferID   `cbor:"4,keyasint,omitzero"` // new: see holdfast.NewTransferID
-	// MailHash identifies the friend's address, and Person has it, encrypted. Without them the friend gets no mails.
-	MailHash holdfast.MailHash `cbor:"5,keyasint,omitzero"`
-	Person   []byte            `cbor:"6,keyasint,omitempty"`
+	// EmailHash identifies the friend's address, and Person has it, encrypted. Without them the friend gets no emails.
+	EmailHash holdfast.EmailHash `cbor:"5,keyasint,omitzero"`
+	Person    []byte             `cbor:"6,keyasint,omitempty"`
 }
 
-func (c *OfferTicket) Validate() error {
+func (c *StartTransfer) Validate() error {
 	if !c.Transfer.Hold().IsTransfer() {
 		return malformed("transfer", "%s is not the id of a transfer", c.Transfer)
 	}
 	return cmp.Or(validTicket(c.Ticket), inRange("person", len(c.Person), 0, holdfast.PersonBytesMax))
 }
 
-// WithdrawOffer ends an offer that is not accepted, and deletes the friend's address.
-type WithdrawOffer struct {
+// CancelTransfer ends a transfer that is not accepted, and deletes the friend's address.
+type CancelTransfer struct {
 	Header   `cbor:"-"`
 	Order    holdfast.OrderID    `cbor:"1,keyasint,omitzero"`
 	Transfer holdfast.TransferID `cbor:"2,keyasint,omitzero"`
 }
 
-// AcceptTicket gives an offered ticket to the friend, and raises its version: the old code is no longer valid.
-type AcceptTicket struct {
+// AcceptTransfer gives the ticket of a pending transfer to the friend, and raises its version: the old code is no longer valid.
+type AcceptTransfer struct {
 	Header   `cbor:"-"`
 	Order    holdfast.OrderID    `cbor:"1,keyasint,omitzero"`
 	Transfer holdfast.TransferID `cbor:"2,keyasint,omitzero"`
@@ -46,11 +46,11 @@ type AcceptTicket struct {
 	Person []byte `cbor:"3,keyasint,omitempty"`
 }
 
-func (c *AcceptTicket) Validate() error {
+func (c *AcceptTransfer) Validate() error {
 	return inRange("person", len(c.Person), 0, holdfast.PersonBytesMax)
 }
 
-// RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code. Staff use it if a ticket
+// RecallTicket gives a ticket that was transferred back to the order's buyer, with a new code. Staff use it if a ticket
 // has reached the wrong person.
 type RecallTicket struct {
 	Header `cbor:"-"`
@@ -70,7 +70,7 @@ type ReturnTicket struct {
 
 func (c *ReturnTicket) Validate() error { return validTicket(c.Ticket) }
 
-// WithdrawReturn makes a returned ticket valid again, if its seat is free.
+// WithdrawReturn makes a returned ticket valid again, if its seat is available.
 type WithdrawReturn struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
@@ -83,14 +83,14 @@ func validTicket(number holdfast.TicketNumber) error {
 	return inRange("ticket", number, 1, holdfast.UnitsPerHoldMax)
 }
 
-// A repeated request has a new id for the offer, and a newly encrypted address. It finds the ticket's version and its open
-// offer as they are then.
+// A repeated request has a new id for the transfer, and a newly encrypted address. It finds the ticket's version and its open
+// transfer as they are then.
 
-func (c *OfferTicket) clearRandomFields() {
+func (c *StartTransfer) clearRandomFields() {
 	c.Version = 0
 	c.Transfer = holdfast.TransferID{}
 	c.Person = nil
 }
 
-func (c *WithdrawOffer) clearRandomFields() { c.Transfer = holdfast.TransferID{} }
-func (c *ReturnTicket) clearRandomFields()  { c.Version = 0 }
+func (c *CancelTransfer) clearRandomFields() { c.Transfer = holdfast.TransferID{} }
+func (c *ReturnTicket) clearRandomFields()   { c.Version = 0 }

@@ -6,6 +6,6 @@ const (
 	// PreviousClusterVersion is the version of the last release, from which this build can upgrade. Before the first
 	// release it equals ClusterVersion.
 	PreviousClusterVersion = 1
-	// ClusterVersion is the newest version that this build knows. A replica halts at an entry of a newer one.
+	// ClusterVersion is the newest version that this build supports. A replica halts at an entry of a newer one.
 	ClusterVersion = max(1, pretendedVersion)
 )

@@ -18,9 +18,9 @@ type JoinWaitlist struct {
 	// Count: number of seats, 1 to UnitsPerHoldMax.
 	Count uint8 `cbor:"4,keyasint,omitzero"`
 
-	// WithoutEntry is set for a buyer who has not joined the queue. Such a buyer must set Offer; of the Proof, only Key
+	// WithoutQueueEntry is set for a buyer who has not joined the queue. Such a buyer must set Offer; of the Proof, only Key
 	// is used.
-	WithoutEntry bool `cbor:"5,keyasint,omitzero"`
+	WithoutQueueEntry bool `cbor:"5,keyasint,omitzero"`
 	// If Offer is set, the buyer gets an email when seats become available. Offer is the id for the hold that will
 	// reserve those seats (see holdfast.NewOfferID). Person is the buyer's encrypted email address.
 	Offer  holdfast.HoldID `cbor:"6,keyasint,omitzero"`
@@ -35,9 +35,9 @@ type JoinWaitlist struct {
 func (c *JoinWaitlist) Validate() error {
 	err := cmp.Or(c.validPath(), inRange("count", c.Count, 1, holdfast.UnitsPerHoldMax))
 	switch {
-	case err != nil || !c.WithoutEntry && c.Offer.IsZero() && len(c.Person) == 0:
+	case err != nil || !c.WithoutQueueEntry && c.Offer.IsZero() && len(c.Person) == 0:
 		return err
-	case !c.Offer.IsMailedOffer():
+	case !c.Offer.IsEmailedOffer():
 		return malformed("offer", "%s is not the id of an offer", c.Offer)
 	}
 	return inRange("person", len(c.Person), 1, holdfast.PersonBytesMax)
@@ -50,7 +50,7 @@ func (c *JoinWaitlist) clearRandomFields() {
 	c.Person = make([]byte, min(len(c.Person), 1))
 }
 
-// ClaimOffer transfers seats that were offered by email to someone on the waitlist. They go to the buyer who opened the
+// ClaimOffer gives seats that were offered by email to someone on the waitlist. They go to the buyer who opened the
 // email's link, because the same person has a different buyer id on each device. The deadline does not change.
 type ClaimOffer struct {
 	Header `cbor:"-"`

@@ -10,7 +10,7 @@ import (
 
 // Wish has the conditions of a SelectWish selection. The zero value accepts any tickets.
 type Wish struct {
-	// Sections lists at most holdfast.WishSectionsMax sections, of seats or standing places, in order of preference.
+	// Sections lists at most holdfast.WishSectionsMax sections, of seats or standing tickets, in order of preference.
 	// holdfast.AnySection stands for all of them, and so does an empty list.
 	Sections []holdfast.SectionIndex `cbor:"1,keyasint,omitempty"`
 	// PriceMaxMinor is the most that one ticket may cost, with fees and tax (see eventspec.Spec.FullPrice), in the

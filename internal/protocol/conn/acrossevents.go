@@ -34,8 +34,8 @@ func AskEachShard[Q, A any](ctx context.Context, c Client, read query.Read[Q, A]
 	return answers, cmp.Or(failures...)
 }
 
-// AskShards returns the parts of an answer, in which each event occurs once. A move between two of the reads would count
-// its event twice or never. So if any event has ever moved, it reads until no move has come between two rounds.
+// AskShards returns the parts of an answer, in which each event occurs once. A migration between two of the reads would count
+// its event twice or never. So if any event has ever migrated, it reads until no migration has come between two rounds.
 func AskShards[Q, A any](ctx context.Context, c Client, read query.Read[Q, query.Part[A]], q Q,
 	opts ...ReadOption) ([]query.Part[A], error) {
 	const roundsMax = 10
@@ -45,17 +45,17 @@ func AskShards[Q, A any](ctx context.Context, c Client, read query.Read[Q, query
 		if err != nil {
 			return nil, err
 		}
-		moves := uint64(0)
+		migrations := uint64(0)
 		for _, part := range parts {
-			moves += part.Moves
+			migrations += part.Migrations
 		}
-		if moves == before {
+		if migrations == before {
 			return parts, nil
 		}
-		before = moves
+		before = migrations
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: opOf(read.Row),
-		Message: "events are moving between shards all the time; try again when they have arrived"}
+		Message: "events are migrating between shards all the time; try again when they have arrived"}
 }
 
 // EventsWithOrders yields the events that a read finds on all shards, the newest first. It reads them in pages, and calls

@@ -164,7 +164,7 @@ func readPages[Q, A any](ctx context.Context, c *Conn, event holdfast.EventRef, 
 	return WithOp(opOf(read.Row), err)
 }
 
-// readPagesOnce asks one member for a list, without retries.
+// readPagesOnce asks one node for a list, without retries.
 func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q, use func(A) bool) error {
 	address, err := r.nextMember(ctx)
 	if err != nil {

@@ -16,11 +16,11 @@ import (
 // BatchMethod is a gRPC method that answers several requests at once.
 type BatchMethod[Q, A any] struct {
 	RequestsMax int // in one call
-	// Call sends the requests to one member, and returns one answer for each, in order. An error applies to all.
+	// Call sends the requests to one node, and returns one answer for each, in order. An error applies to all.
 	Call func(ctx context.Context, cc *grpc.ClientConn, requests []Q) ([]A, error)
 }
 
-// batcherWaitingMax limits the requests that wait for one member. More fail with holdfast.Overloaded.
+// batcherWaitingMax limits the requests that wait for one node. More fail with holdfast.Overloaded.
 const batcherWaitingMax = 1 << 16
 
 // batcherKey says which requests may share a call.
@@ -30,7 +30,7 @@ type batcherKey struct {
 	group  any
 }
 
-// batcher has at most one call of a method running at one member. Requests that arrive meanwhile share the next call.
+// batcher has at most one call of a method running at one node. Requests that arrive meanwhile share the next call.
 type batcher[Q, A any] struct {
 	*BatchMethod[Q, A]
 	conn *Conn
@@ -71,8 +71,8 @@ func (all *batchers) get(key batcherKey, create func() any) any {
 	return found
 }
 
-// Ask sends a request to one member, without a retry. Concurrent requests with an equal group, which must be
-// comparable, may share a call. That call always starts after Ask was called. If ctx ends first, the member may still
+// Ask sends a request to one node, without a retry. Concurrent requests with an equal group, which must be
+// comparable, may share a call. That call always starts after Ask was called. If ctx ends first, the node may still
 // get the request.
 func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientConn, group any, request Q) (none A,
 	_ error) {
@@ -107,7 +107,7 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 	case <-r.done:
 		return r.answer, r.err
 	case <-ctx.Done():
-		return none, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member did not answer in time",
+		return none, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the node did not answer in time",
 			Err: ctx.Err()}
 	case <-c.ctx.Done():
 		return none, errClosed
@@ -176,7 +176,7 @@ func (b *batcher[Q, A]) take() (batch []*batchedRequest[Q, A], requests []Q) {
 func (b *batcher[Q, A]) call(ctx context.Context, requests []Q) ([]A, error) {
 	answers, err := b.Call(ctx, b.cc, requests)
 	if err == nil && len(answers) != len(requests) {
-		err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of answers"}
+		err = &holdfast.Error{Kind: holdfast.Internal, Message: "a node returned the wrong number of answers"}
 	}
 	return answers, err
 }

@@ -48,15 +48,15 @@ type Conn struct {
 	events        eventCache
 	batchers      batchers
 	calls         sync.Pool                  // pool of *call
-	recentMembers atomic.Pointer[memberList] // for AskMajority; nil after a failure
+	recentMembers atomic.Pointer[memberList] // for AskQuorum; nil after a failure
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
-	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]
-	movedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
+	shardConns     atomic.Pointer[map[holdfast.ShardID]*shardConn]
+	migratedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has migrated
 
 	mu      sync.Mutex
-	conns   map[path][]*memberConn // they stay open until Close, or until the member gets another path
-	tunnels map[string]path        // by address, for the members that answer only through another
+	conns   map[path][]*memberConn // they stay open until Close, or until the node gets another path
+	tunnels map[string]path        // by address, for the nodes that answer only through another
 	closed  bool
 }
 
@@ -91,7 +91,7 @@ const (
 	connectTimeout = time.Second
 )
 
-// connectBackoff has short delays, so that the client reconnects quickly to a restarted member. gRPC's default backoff
+// connectBackoff has short delays, so that the client reconnects quickly to a restarted node. gRPC's default backoff
 // waits a second or more.
 var connectBackoff = grpcbackoff.Config{
 	BaseDelay:  20 * time.Millisecond,
@@ -100,10 +100,10 @@ var connectBackoff = grpcbackoff.Config{
 	MaxDelay:   500 * time.Millisecond,
 }
 
-// New returns a connection to the cluster that has members at the endpoints. It does not connect until the first call.
+// New returns a connection to the cluster that has nodes at the endpoints. It does not connect until the first call.
 func New(endpoints []string, opts ...Option) (*Conn, error) {
 	if len(endpoints) == 0 {
-		return nil, WithOp("client", Invalid("endpoints", "at least one member's address is required"))
+		return nil, WithOp("client", Invalid("endpoints", "at least one node's address is required"))
 	}
 	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[path][]*memberConn{},
 		tunnels: map[string]path{}}
@@ -128,7 +128,7 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 	c.routes.init(c, endpoints)
 	c.calls.New = func() any { return newCall() }
 	c.shardConns.Store(&map[holdfast.ShardID]*shardConn{})
-	c.movedEvents.Store(&map[holdfast.EventID]holdfast.ShardID{})
+	c.migratedEvents.Store(&map[holdfast.EventID]holdfast.ShardID{})
 	return c, nil
 }
 

@@ -26,7 +26,7 @@ func (r *Result) refusal(cmd command.Command) error {
 	return &holdfast.Refusal{Op: opOfCommand(cmd), Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
 		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives,
 		RemainingLimit: int(r.RemainingLimit),
-		RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.EntryStatus(),
+		RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.QueueEntryStatus(),
 		Field: r.Field, Reason: r.Reason}
 }
 
@@ -76,7 +76,7 @@ func ToError(err error) *holdfast.Error {
 		return known
 	}
 	if errors.Is(err, io.EOF) {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member closed the stream"}
+		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the node closed the stream"}
 	}
 	s := status.Convert(err)
 	e := &holdfast.Error{Kind: holdfast.Internal, Message: s.Message()}
@@ -119,7 +119,7 @@ func WithOp(op string, err error) error {
 	return &e
 }
 
-// atMember returns a copy of err whose message begins with the member's address.
+// atMember returns a copy of err whose message begins with the node's address.
 func atMember(address string, err error) error {
 	e := *ToError(err)
 	e.Message = address + ": " + e.Message

@@ -52,19 +52,19 @@ func (n *eventCache) remove(ref holdfast.EventRef) {
 // Resolve fills in the ID and Shard of an EventRef, from the cache or by asking the cluster.
 func (c *Conn) Resolve(ctx context.Context, event holdfast.EventRef) (holdfast.EventRef, error) {
 	event, err := c.lookUp(ctx, event)
-	if shard, moved := (*c.movedEvents.Load())[event.ID]; moved {
+	if shard, migrated := (*c.migratedEvents.Load())[event.ID]; migrated {
 		event.Shard = shard
 	}
 	return event, err
 }
 
-// RecordMove caches an event's new shard, which then overrides the shard in any EventRef that callers pass.
-func (c *Conn) RecordMove(event holdfast.EventID, to holdfast.ShardID) {
+// RecordMigration caches an event's new shard, which then overrides the shard in any EventRef that callers pass.
+func (c *Conn) RecordMigration(event holdfast.EventID, to holdfast.ShardID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	moved := maps.Clone(*c.movedEvents.Load())
-	moved[event] = to
-	c.movedEvents.Store(&moved)
+	migrated := maps.Clone(*c.migratedEvents.Load())
+	migrated[event] = to
+	c.migratedEvents.Store(&migrated)
 }
 
 func (c *Conn) lookUp(ctx context.Context, event holdfast.EventRef) (holdfast.EventRef, error) {

@@ -83,7 +83,7 @@ func (c *Conn) ProbeKey(ctx context.Context, event holdfast.EventRef,
 	case retry.OutsideValidity(result.Outcome):
 		return 0, nil
 	case result.Outcome == holdfast.CommandReused,
-		result.Outcome != 0 && result.Outcome.Remembered() && result.Outcome != holdfast.EventMoved:
+		result.Outcome != 0 && result.Outcome.Remembered() && result.Outcome != holdfast.EventMigrated:
 		return result.Outcome, nil
 	}
 	return 0, err

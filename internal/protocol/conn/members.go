@@ -13,18 +13,18 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// memberTimeout is how long the client waits for one cluster member to answer.
+// memberTimeout is how long the client waits for one cluster node to answer.
 const memberTimeout = readTimeout
 
-// Members returns all members, including those that cannot be reached.
+// Members returns all nodes, including those that cannot be reached.
 func (c *Conn) Members(ctx context.Context) ([]*api.Member, error) {
-	routes, err := Read(ctx, c, "list members", holdfast.Directory, []ReadOption{AllowStale()},
+	routes, err := Read(ctx, c, "list nodes", holdfast.Directory, []ReadOption{AllowStale()},
 		func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.RoutesResponse, error) {
 			routes, err := AskRoutes(ctx, conn, consistency)
 			if err == nil && routes.GetCluster() == "" {
 				return nil, &holdfast.Error{
 					Kind:    holdfast.Unavailable,
-					Message: "the member has not joined a cluster yet",
+					Message: "the node has not joined a cluster yet",
 				}
 			}
 			return routes, err
@@ -32,15 +32,15 @@ func (c *Conn) Members(ctx context.Context) ([]*api.Member, error) {
 	return routes.GetMembers(), err
 }
 
-// MemberAnswer is one member's answer to AskAll.
+// MemberAnswer is one node's answer to AskAll.
 type MemberAnswer[T any] struct {
 	Member int // index into the list of members
 	Answer T
 	Err    error
 }
 
-// AskAll sends a request to all members concurrently, and returns a buffered channel that receives one answer per
-// member. The requests keep running after the caller stops waiting, so that writes also reach slow members.
+// AskAll sends a request to all nodes concurrently, and returns a buffered channel that receives one answer per
+// node. The requests keep running after the caller stops waiting, so that writes also reach slow nodes.
 func AskAll[T any](
 	c *Conn, members []*api.Member, question func(context.Context, *grpc.ClientConn) (T, error),
 ) <-chan MemberAnswer[T] {
@@ -51,7 +51,7 @@ func AskAll[T any](
 			if m.GetClientAddress() == "" {
 				a.Err = &holdfast.Error{
 					Kind:    holdfast.Unavailable,
-					Message: "the member's client address is not known yet",
+					Message: "the node's client address is not known yet",
 				}
 				return a
 			}
@@ -78,16 +78,16 @@ type memberList struct {
 	readAt  time.Time
 }
 
-// membersValidFor is how long AskMajority uses a list of members. The members themselves learn of changes no faster.
+// membersValidFor is how long AskQuorum uses a list of members. The members themselves learn of changes no faster.
 const membersValidFor = time.Second
 
-// Counts reports whether the answer of members[i] counts for a majority. All do, except beside a cluster's only voter:
+// Counts reports whether the answer of members[i] counts for a quorum. All do, except beside a cluster's only voter:
 // otherwise its first learner would be a second node whose failure stops the sales.
 func Counts(members []*api.Member, i int) bool {
 	return members[i].GetOnlyVoter() || !slices.ContainsFunc(members, (*api.Member).GetOnlyVoter)
 }
 
-// Counting returns how many members count for a majority.
+// Counting returns how many nodes count for a quorum.
 func Counting(members []*api.Member) int {
 	if slices.ContainsFunc(members, (*api.Member).GetOnlyVoter) {
 		return 1
@@ -95,8 +95,8 @@ func Counting(members []*api.Member) int {
 	return len(members)
 }
 
-// AskMajority asks all members, repeatedly if necessary, until a majority has answered.
-func AskMajority[T any](
+// AskQuorum asks all nodes, repeatedly if necessary, until a quorum has answered.
+func AskQuorum[T any](
 	ctx context.Context, c *Conn, question func(context.Context, *grpc.ClientConn) (T, error),
 ) ([]T, error) {
 	deadline := c.Deadline(ctx)
@@ -113,22 +113,22 @@ func AskMajority[T any](
 			c.recentMembers.Store(known)
 		}
 		slow := time.AfterFunc(retry.AnswerTimeout, func() { c.routes.refreshAfter(retry.LookupInterval) })
-		answers, err := awaitMajority(within, known.members, AskAll(c, known.members, question))
+		answers, err := awaitQuorum(within, known.members, AskAll(c, known.members, question))
 		slow.Stop()
 		if err == nil || isFinal(err) {
 			return answers, err
 		}
 		c.recentMembers.Store(nil)
-		c.routes.refreshAfter(retry.LookupInterval) // it finds other paths to members that do not answer
+		c.routes.refreshAfter(retry.LookupInterval) // it finds other paths to nodes that do not answer
 		if err = c.awaitRetry(within, &backoff, deadline, err); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// awaitMajority collects answers until a majority of the members has succeeded, or so many have failed that a majority
+// awaitQuorum collects answers until a quorum of the nodes has succeeded, or so many have failed that a quorum
 // is impossible.
-func awaitMajority[T any](
+func awaitQuorum[T any](
 	ctx context.Context, all []*api.Member, asked <-chan MemberAnswer[T],
 ) (answers []T, err error) {
 	for failed, members := 0, Counting(all); ; {
@@ -148,7 +148,7 @@ func awaitMajority[T any](
 		case <-ctx.Done():
 			return nil, &holdfast.Error{
 				Kind:    holdfast.Unavailable,
-				Message: "a majority of the members did not answer in time; it is safe to repeat the request",
+				Message: "a quorum of the nodes did not answer in time; it is safe to repeat the request",
 				Err:     ctx.Err(),
 			}
 		}
@@ -157,18 +157,18 @@ func awaitMajority[T any](
 		}
 		if failed >= members-members/2 {
 			e := *ToError(err)
-			e.Message = fmt.Sprintf("%d of %d members failed: %s", failed, members, e.Message)
+			e.Message = fmt.Sprintf("%d of %d nodes failed: %s", failed, members, e.Message)
 			return nil, &e
 		}
 	}
 }
 
-// AskRoutes is the query for the cluster's members and leaders.
+// AskRoutes is the query for the cluster's nodes and leaders.
 func AskRoutes(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.RoutesResponse, error) {
 	return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
 }
 
-// CallMember sends one request to a member, without a retry.
+// CallMember sends one request to a node, without a retry.
 func CallMember[Q, A any](ctx context.Context, c *Conn, op, address string,
 	method func(api.ClusterClient, context.Context, *Q, ...grpc.CallOption) (*A, error), request *Q) (*A, error) {
 	conn, err := c.Member(address)

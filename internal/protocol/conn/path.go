@@ -17,21 +17,21 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This file routes around a partial partition: the client does not reach a member, but reaches another that does. The
+// This file routes around a partial partition: the client does not reach a node, but reaches another that does. The
 // probes are like the indirect pings of SWIM (Das et al., 2002), and the detour like that of Nifty (Alfatafta et al.,
 // "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning", OSDI 2020).
 
-// A path is a way to a member.
+// A path is a way to a node.
 type path struct {
-	address string // the member's client address
-	via     string // the client address of the member that carries the tunnel; empty for a direct connection
-	id      string // the member's id; empty for a direct connection
+	address string // the node's client address
+	via     string // the client address of the node that carries the tunnel; empty for a direct connection
+	id      string // the node's id; empty for a direct connection
 }
 
 const (
-	// pathGraceMin is the least time that a suspected path gets to answer, once another has shown that its member lives.
+	// pathGraceMin is the least time that a suspected path gets to answer, once another has shown that its node lives.
 	pathGraceMin = 250 * time.Millisecond
-	// searchPause is the time between two searches for a path to the same member.
+	// searchPause is the time between two searches for a path to the same node.
 	searchPause = 250 * time.Millisecond
 	// directRetryInterval is how often the direct path is tried while a tunnel is in use.
 	directRetryInterval = 2 * time.Second
@@ -46,7 +46,7 @@ func (c *Conn) currentPath(address string) path {
 	return c.pathTo(address)
 }
 
-// suspect searches in the background for a better path to a member, unless such a search is running.
+// suspect searches in the background for a better path to a node, unless such a search is running.
 func (r *routes) suspect(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -62,14 +62,14 @@ func (r *routes) suspect(address string) {
 	})
 }
 
-// searchPath changes the path to a member if another works and the current one does not.
+// searchPath changes the path to a node if another works and the current one does not.
 func (r *routes) searchPath(address string) {
 	c := r.c
 	current := c.currentPath(address)
 	others := slices.DeleteFunc(r.pathsTo(address), func(p path) bool { return p == current })
 	began := time.Now()
 	found, ok := c.firstToAnswer(others)
-	// The member may only have been slow or restarting. So the current path gets as long as the other has needed.
+	// The node may only have been slow or restarting. So the current path gets as long as the other has needed.
 	if ok && !c.answersWithin(max(pathGraceMin, time.Since(began)), current) {
 		c.switchPath(current, found)
 	}
@@ -78,12 +78,12 @@ func (r *routes) searchPath(address string) {
 	}
 }
 
-// pathsTo returns the direct path, and one through each other member that has not failed its last request.
+// pathsTo returns the direct path, and one through each other node that has not failed its last request.
 func (r *routes) pathsTo(address string) []path {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	paths := []path{{address: address}}
-	for _, target := range r.roster { // a replaced member and its successor share an address
+	for _, target := range r.roster { // a replaced node and its successor share an address
 		if target.GetClientAddress() != address {
 			continue
 		}
@@ -151,17 +151,17 @@ func (c *Conn) switchPath(from, to path) {
 	case c.closed || c.pathTo(from.address) != from:
 	case to.via == "":
 		delete(c.tunnels, to.address)
-		c.log.Info("the tunnel to a member is no longer needed", "member", to.address)
+		c.log.Info("the tunnel to a node is no longer needed", "member", to.address)
 	default:
 		c.tunnels[to.address] = to
-		c.log.Warn("a member answers only through another", "member", to.address, "via", to.via)
+		c.log.Warn("a node answers only through another", "member", to.address, "via", to.via)
 		c.wg.Go(func() { c.returnToDirect(to) })
 	}
 	c.mu.Unlock()
 	c.closeIfUnused(from)
 }
 
-// returnToDirect gives a tunnel up when the direct path works again, or the member has left the cluster.
+// returnToDirect gives a tunnel up when the direct path works again, or the node has left the cluster.
 func (c *Conn) returnToDirect(detour path) {
 	direct := path{address: detour.address}
 	for c.pause(directRetryInterval) && c.currentPath(detour.address) == detour {
@@ -201,7 +201,7 @@ func (c *Conn) pause(d time.Duration) bool {
 	}
 }
 
-// dialTunnel returns a connection to a member that another member carries. dialing limits only its opening.
+// dialTunnel returns a connection to a node that another node carries. dialing limits only its opening.
 func (c *Conn) dialTunnel(dialing context.Context, p path) (net.Conn, error) {
 	carrier, err := c.firstConn(path{address: p.via})
 	if err != nil {
@@ -244,7 +244,7 @@ type View struct {
 	Leaderless []holdfast.ShardID // sorted; shards with events that none of Answering says it leads
 }
 
-// View returns what the members' last answers show, and asks them again in the background. Call it at intervals.
+// View returns what the nodes' last answers show, and asks them again in the background. Call it at intervals.
 func (c *Conn) View() (v View) {
 	r := &c.routes
 	defer r.refresh()

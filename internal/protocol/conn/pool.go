@@ -12,22 +12,22 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file has the connections to the members. A connection carries query.CallsPerConnMax calls at a time, and further
+// This file has the connections to the nodes. A connection carries query.CallsPerConnMax calls at a time, and further
 // calls wait. Watches and downloads stay open for long, so they may take only a small part of the connection that
 // commands use. The rest of them go to additional connections.
 const (
-	sharedStreamsMax = query.CallsPerConnMax / 4 // streamed reads on a member's first connection
+	sharedStreamsMax = query.CallsPerConnMax / 4 // streamed reads on a node's first connection
 	connsPerMember   = 8                         // room for 1,856 streamed reads
 )
 
-// memberConn is one connection to a member.
+// memberConn is one connection to a node.
 type memberConn struct {
 	*grpc.ClientConn
 	streams int // number of open streamed reads; guarded by Conn.mu
 }
 
-// Member returns the connection to a member that commands and short reads use, creating it on first use. Call it again
-// for a retry, because a connection is closed when the member gets another path.
+// Member returns the connection to a node that commands and short reads use, creating it on first use. Call it again
+// for a retry, because a connection is closed when the node gets another path.
 func (c *Conn) Member(address string) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,7 +38,7 @@ func (c *Conn) Member(address string) (*grpc.ClientConn, error) {
 	return conn.ClientConn, nil
 }
 
-// reserveStream returns a connection to a member that has room for one more streamed read. The caller must call release
+// reserveStream returns a connection to a node that has room for one more streamed read. The caller must call release
 // once, when that read has ended. If no connection has room, the error is of kind holdfast.Overloaded.
 func (c *Conn) reserveStream(address string) (_ *grpc.ClientConn, release func(), _ error) {
 	c.mu.Lock()
@@ -69,7 +69,7 @@ func (c *Conn) reserveStream(address string) (_ *grpc.ClientConn, release func()
 	}
 }
 
-// memberConn returns connection i to a member, creating it on first use. The ones before it must exist. The caller must
+// memberConn returns connection i to a node, creating it on first use. The ones before it must exist. The caller must
 // hold c.mu.
 func (c *Conn) memberConn(p path, i int) (*memberConn, error) {
 	if c.closed {

@@ -17,8 +17,8 @@ import (
 // ReadOption changes how a read is answered.
 type ReadOption func(*readState)
 
-// AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
-// LogPosition.Stale says how old the data may be. A member catches up before it answers holdfast.NotFound.
+// AllowStale lets any node answer a read from its local state, which may lag behind the leader's. The result's
+// LogPosition.Stale says how old the data may be. A node catches up before it answers holdfast.NotFound.
 func AllowStale() ReadOption {
 	return func(r *readState) {
 		r.stale = true
@@ -26,7 +26,7 @@ func AllowStale() ReadOption {
 	}
 }
 
-// MemberTimeout sets how long a read waits for one member, for reads that are expensive to answer.
+// MemberTimeout sets how long a read waits for one node, for reads that are expensive to answer.
 func MemberTimeout(d time.Duration) ReadOption { return func(r *readState) { r.timeout = d } }
 
 // Blocking marks a read that the leader may hold for up to d before it answers.
@@ -45,8 +45,8 @@ func ReadOptions[O ~func(*readState)](opts []O) (all []ReadOption) {
 	return all
 }
 
-// readTimeout is how long a read waits for one member before trying another. A read with AllowStale gives up sooner,
-// because any other member can answer it: its timeout starts at staleReadTimeout and doubles with each try, up to
+// readTimeout is how long a read waits for one node before trying another. A read with AllowStale gives up sooner,
+// because any other node can answer it: its timeout starts at staleReadTimeout and doubles with each try, up to
 // readTimeout.
 const (
 	readTimeout      = 3 * time.Second
@@ -57,15 +57,15 @@ const (
 type readState struct {
 	c                *Conn
 	shard            holdfast.ShardID
-	event            *holdfast.EventRef // event.Shard is updated if the event moves; nil if the read has no event
+	event            *holdfast.EventRef // event.Shard is updated if the event migrates; nil if the read has no event
 	stale            bool
 	deadline         time.Time
-	timeout          time.Duration // how long to wait for one member's answer
+	timeout          time.Duration // how long to wait for one node's answer
 	serverWait       time.Duration // how long the leader may block before it answers
 	backoff          retry.Backoff
 	followedRedirect bool
 	shared           bool // the read may share a call with others
-	asked            bool // a member has been asked
+	asked            bool // a node has been asked
 }
 
 func (c *Conn) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readState {
@@ -77,7 +77,7 @@ func (c *Conn) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadO
 }
 
 // newEventRead prepares a read from the shard that stores the event. It fills in the event's ID and Shard. If a try
-// finds that the event has moved, event.Shard is updated before the next try.
+// finds that the event has migrated, event.Shard is updated before the next try.
 func (c *Conn) newEventRead(
 	ctx context.Context, event *holdfast.EventRef, opts []ReadOption,
 ) (r *readState, err error) {
@@ -96,7 +96,7 @@ func (r *readState) consistency() api.Consistency {
 	return api.Consistency_LINEARIZABLE
 }
 
-// nextMember returns the address of the member to ask next.
+// nextMember returns the address of the node to ask next.
 func (r *readState) nextMember(ctx context.Context) (string, error) {
 	first := !r.asked
 	r.asked = true
@@ -109,7 +109,7 @@ func (r *readState) nextMember(ctx context.Context) (string, error) {
 	return r.c.routes.nextMember(), nil
 }
 
-// tryContext returns the context for a call to one member. The context ends on timeout, or as soon as another member is
+// tryContext returns the context for a call to one node. The context ends on timeout, or as soon as another node is
 // found to be the leader, so that the read does not keep waiting for a dead leader.
 func (r *readState) tryContext(ctx context.Context, address string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, min(r.timeout, time.Until(r.deadline)))
@@ -123,7 +123,7 @@ func (r *readState) tryContext(ctx context.Context, address string) (context.Con
 	}
 }
 
-// cancelOnLeaderChange calls cancel if the member at address stops being the shard's leader. It checks in the
+// cancelOnLeaderChange calls cancel if the node at address stops being the shard's leader. It checks in the
 // background, first after the given delay and then periodically until ctx ends.
 func (c *Conn) cancelOnLeaderChange(
 	ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string, after time.Duration,
@@ -146,12 +146,12 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 	if isFinal(err) {
 		return err
 	}
-	if errors.Is(ctx.Err(), context.Canceled) { // this says nothing about the member
+	if errors.Is(ctx.Err(), context.Canceled) { // this says nothing about the node
 		return withCause(err, ctx.Err())
 	}
 	failure := ToError(err)
-	if failure.Moved() && r.event != nil {
-		r.c.RecordMove(r.event.ID, failure.Shard)
+	if failure.Migrated() && r.event != nil {
+		r.c.RecordMigration(r.event.ID, failure.Shard)
 		r.shard = failure.Shard
 		r.event.Shard = failure.Shard
 	}
@@ -169,10 +169,10 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 // isFinal reports whether err is not retryable.
 func isFinal(err error) bool { return retry.PolicyFor(ToError(err).Kind) == retry.NoRetry }
 
-// A question sends one read to a member, with the given consistency. It may be called several times.
+// A question sends one read to a node, with the given consistency. It may be called several times.
 type question[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
 
-// Read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
+// Read sends a read request to a shard. It retries, possibly with other nodes, until it succeeds, fails with an error
 // that cannot be retried, or the deadline passes. op names the operation in errors.
 func Read[T any](
 	ctx context.Context, c *Conn, op string, shard holdfast.ShardID, opts []ReadOption, ask question[T],
@@ -211,8 +211,8 @@ func askMember[T any](ctx context.Context, r *readState, ask question[T]) (answe
 	return answer, err
 }
 
-// receive returns the next message of a stream. It cancels the stream if the member is silent for longer than limit,
-// because the connection to a failed member may stay open.
+// receive returns the next message of a stream. It cancels the stream if the node is silent for longer than limit,
+// because the connection to a failed node may stay open.
 func receive[T any](
 	r *readState, address string, limit time.Duration, cancel context.CancelFunc, next func() (T, error),
 ) (T, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// A routes value caches the addresses of the members and of each shard's leader. It is refreshed by asking all members;
+// A routes value caches the addresses of the nodes and of each shard's leader. It is refreshed by asking all nodes;
 // if they disagree about a leader, the answer with the highest Raft term wins. It is safe for concurrent use.
 type routes struct {
 	c         *Conn
@@ -26,21 +26,21 @@ type routes struct {
 	leaders        map[holdfast.ShardID]retry.Leader
 	inFlight       map[string]bool // addresses with an unanswered request
 	lastRound      *refreshRound   // nil before the first refresh
-	lastFailure    *holdfast.Error // of the last round that has ended; nil if a member answered
-	next           int             // index of the next member for stale reads
+	lastFailure    *holdfast.Error // of the last round that has ended; nil if a node answered
+	next           int             // index of the next node for stale reads
 	current        string          // see currentMember
 	currentUntil   time.Time
-	unresponsiveAt map[string]time.Time // when members last failed to answer in time
+	unresponsiveAt map[string]time.Time // when nodes last failed to answer in time
 
 	roster    []*api.Member                  // from the latest answer
 	answers   map[string]*api.RoutesResponse // by address; nil after a failure, absent before the first request ends
 	searching map[string]bool                // addresses for which searchPath runs
 }
 
-// refreshRound tracks one round of requests that ask all members concurrently which nodes lead the shards.
+// refreshRound tracks one round of requests that ask all nodes concurrently which nodes lead the shards.
 type refreshRound struct {
 	started  time.Time
-	waiting  int           // number of members that have not answered
+	waiting  int           // number of nodes that have not answered
 	answered chan struct{} // closed by the first answer, or when all have failed
 	err      error         // the latest error, nil after the first answer
 	done     bool          // true once the `answered` channel is closed
@@ -49,11 +49,11 @@ type refreshRound struct {
 const (
 	// refreshInterval is the minimum time between two lookups of the shards' leaders, however many callers ask for one.
 	refreshInterval = 10 * time.Millisecond
-	// routesTimeout is how long a member may take to say which nodes lead the shards.
+	// routesTimeout is how long a node may take to say which nodes lead the shards.
 	routesTimeout = time.Second
-	// avoidUnresponsiveFor is how long stale reads and watches avoid a member that did not answer in time.
+	// avoidUnresponsiveFor is how long stale reads and watches avoid a node that did not answer in time.
 	avoidUnresponsiveFor = 5 * time.Second
-	// membersMax limits how many member addresses the client keeps. Real clusters have far fewer members.
+	// membersMax limits how many node addresses the client keeps. Real clusters have far fewer nodes.
 	membersMax = 32
 )
 
@@ -76,7 +76,7 @@ func (r *routes) leader(shard holdfast.ShardID) (address string, ok bool) {
 	return address, address != ""
 }
 
-// awaitLeader returns the client address of the shard's leader. If the leader is not known, it asks the members first.
+// awaitLeader returns the client address of the shard's leader. If the leader is not known, it asks the nodes first.
 func (r *routes) awaitLeader(
 	ctx context.Context, shard holdfast.ShardID, deadline time.Time,
 ) (address string, err error) {
@@ -105,7 +105,7 @@ func (r *routes) shards() (all []holdfast.ShardID) {
 	return all
 }
 
-// nextMember returns the members' addresses in turn, to spread stale reads and watches. It skips members that timed out
+// nextMember returns the nodes' addresses in turn, to spread stale reads and watches. It skips nodes that timed out
 // recently, unless all of them did.
 func (r *routes) nextMember() string {
 	r.mu.Lock()
@@ -125,7 +125,7 @@ func (r *routes) advance() string {
 	return r.members[r.next%len(r.members)]
 }
 
-// currentMember is like nextMember, but returns the same member for turnLength, so that stale reads can share calls.
+// currentMember is like nextMember, but returns the same node for turnLength, so that stale reads can share calls.
 func (r *routes) currentMember() string {
 	const turnLength = 100 * time.Millisecond
 	r.mu.Lock()
@@ -146,7 +146,7 @@ func (r *routes) markUnresponsive(address string) {
 	r.unresponsiveAt[address] = time.Now()
 }
 
-// recordRedirect records the leader's address from a member's redirect. The next leader lookup can override it.
+// recordRedirect records the leader's address from a node's redirect. The next leader lookup can override it.
 func (r *routes) recordRedirect(shard holdfast.ShardID, address string) {
 	r.mu.Lock()
 	known := r.leaders[shard]
@@ -157,11 +157,11 @@ func (r *routes) recordRedirect(shard holdfast.ShardID, address string) {
 	}
 }
 
-// refresh asks all members in the background which nodes lead the shards, and returns that round of requests. If the
+// refresh asks all nodes in the background which nodes lead the shards, and returns that round of requests. If the
 // previous round is still running or very recent, it returns that one instead.
 func (r *routes) refresh() *refreshRound { return r.refreshAfter(refreshInterval) }
 
-// refreshAfter asks all members in the background which nodes lead the shards, and returns that round of requests. If
+// refreshAfter asks all nodes in the background which nodes lead the shards, and returns that round of requests. If
 // the previous round is still running or started less than interval ago, it returns that one instead.
 func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	r.mu.Lock()
@@ -177,8 +177,8 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 		}
 	}
 	if n.waiting == 0 {
-		// No request was sent: either no member has answered its previous request yet, or the client is closed.
-		n.err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no member answers"}
+		// No request was sent: either no node has answered its previous request yet, or the client is closed.
+		n.err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no node answers"}
 		n.done = true
 		close(n.answered)
 	}
@@ -186,7 +186,7 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	return n
 }
 
-// awaitRefresh asks the members which nodes lead the shards, and waits for the first answer. Concurrent calls share one
+// awaitRefresh asks the nodes which nodes lead the shards, and waits for the first answer. Concurrent calls share one
 // round of requests.
 func (r *routes) awaitRefresh(ctx context.Context, deadline time.Time) error {
 	n := r.refresh()
@@ -257,7 +257,7 @@ func fetchRoutes(ctx context.Context, c *Conn, address string) (*api.RoutesRespo
 	return answer, nil
 }
 
-// merge records the shard leaders that a member has reported, and returns the shards whose leader changed. The caller
+// merge records the shard leaders that a node has reported, and returns the shards whose leader changed. The caller
 // must hold r.mu.
 func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfast.ShardID, err error) {
 	if r.cluster == "" {
@@ -284,7 +284,7 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 }
 
 // setMembers replaces the list of member addresses. The endpoints that the client was configured with go at the end of
-// the list, because they may be load balancers rather than individual members. The caller must hold r.mu.
+// the list, because they may be load balancers rather than individual nodes. The caller must hold r.mu.
 func (r *routes) setMembers(members []*api.Member) {
 	known := map[string]bool{"": true}
 	r.members = r.members[:0]

@@ -365,7 +365,7 @@ func (sc *shardConn) retire(stream *leaderStream) {
 	}
 }
 
-// followLeader reacts to a change of leader. It aborts any stream or connection attempt to a different member, so that
+// followLeader reacts to a change of leader. It aborts any stream or connection attempt to a different node, so that
 // sendLoop connects to the new leader.
 func (sc *shardConn) followLeader(leader string) {
 	sc.mu.Lock()

@@ -111,8 +111,8 @@ func (c *Conn) SubmitBatch(ctx context.Context, event holdfast.EventRef, cmds []
 }
 
 // sendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
-// has moved, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
-// replaced, so the commands get the outcome holdfast.EventMoved instead.
+// has migrated, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
+// replaced, so the commands get the outcome holdfast.EventMigrated instead.
 func (c *Conn) sendToEvent(
 	ctx context.Context, event *holdfast.EventRef, cmds []command.Command, results []Result,
 ) (err error) {
@@ -131,15 +131,15 @@ func (c *Conn) sendToEvent(
 	deadline := c.Deadline(ctx)
 	for backoff := (retry.Backoff{}); ; {
 		err := c.sendToShard(ctx, event.Shard, deadline, cmds, results)
-		if err != nil || results[0].Outcome != holdfast.EventMoved {
+		if err != nil || results[0].Outcome != holdfast.EventMigrated {
 			return err
 		}
 		event.Shard = results[0].Shard
-		c.RecordMove(event.ID, event.Shard)
+		c.RecordMigration(event.ID, event.Shard)
 		if callerSetIDs {
 			return nil
 		}
-		if err := c.awaitRetry(ctx, &backoff, deadline, holdfast.MovedError(event.ID, event.Shard)); err != nil {
+		if err := c.awaitRetry(ctx, &backoff, deadline, holdfast.MigratedError(event.ID, event.Shard)); err != nil {
 			return err
 		}
 		cmds[0].Head().ID = holdfast.CommandID{}
@@ -189,14 +189,14 @@ func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(validUntil, random)
 }
 
-// ObserveClock records a member's reading of a shard's hold clock.
+// ObserveClock records a node's reading of a shard's hold clock.
 func (c *Conn) ObserveClock(shard holdfast.ShardID, clock holdfast.Clock) {
 	if sc, err := c.shardConn(shard); err == nil {
 		sc.observeClock(clock)
 	}
 }
 
-// observeClock records the time that a member just reported for the shard's hold clock, which decides when holds
+// observeClock records the time that a node just reported for the shard's hold clock, which decides when holds
 // expire.
 func (sc *shardConn) observeClock(clock holdfast.Clock) {
 	sc.clock.Observe(clock, time.Since(sc.clockBase))
@@ -211,7 +211,7 @@ func (sc *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock
 }
 
 // validUntil returns the expiry time to put into new command ids, on the shard's clock. If the client's last reading of
-// that clock is too old, it first fetches a new one from the members. It gives up at deadline.
+// that clock is too old, it first fetches a new one from the nodes. It gives up at deadline.
 func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
 	for backoff := (retry.Backoff{}); ; {
 		if validUntil, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
@@ -225,7 +225,7 @@ func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfa
 			err = &holdfast.Error{
 				Kind:    holdfast.Unavailable,
 				Shard:   sc.shard,
-				Message: "no member knows the shard; nothing was changed",
+				Message: "no node knows the shard; nothing was changed",
 			}
 		}
 		if err = sc.conn.awaitRetry(ctx, &backoff, deadline, err); err != nil {
@@ -234,9 +234,9 @@ func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfa
 	}
 }
 
-// EntryStatus returns the visitor's status from the result of a waiting room command.
-func (r *Result) EntryStatus() holdfast.EntryStatus {
-	return holdfast.EntryStatus{
+// QueueEntryStatus returns the visitor's status from the result of a waiting room command.
+func (r *Result) QueueEntryStatus() holdfast.QueueEntryStatus {
+	return holdfast.QueueEntryStatus{
 		Number:      r.QueueNumber,
 		Position:    r.Position,
 		CalledUpTo:  r.CalledUpTo,

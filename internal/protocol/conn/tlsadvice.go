@@ -10,7 +10,7 @@ func tlsAdvice(message string) string {
 	case has("does not look like a TLS handshake"):
 		return "the node runs without TLS: leave out --identity, or check the port"
 	case has("remote error: tls:"):
-		return "the node refuses this program's TLS certificate: it is revoked, expired or of another authority; " +
+		return "the node refuses this program's TLS certificate: it is revoked, expired or of another CA; " +
 			"issue a new one for --identity"
 	case has("authentication handshake failed") && (has("x509") || has("certificate") || has("spiffe://")):
 		return "the node's TLS certificate is not trusted here: check that --identity is of this cluster, " +

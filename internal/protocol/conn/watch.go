@@ -13,11 +13,11 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// watchStaleMax is how long a watch tolerates a member that sends nothing or has lost its leader, before it switches to
-// another member. A healthy member sends a heartbeat every half second.
+// watchStaleMax is how long a watch tolerates a node that sends nothing or has lost its leader, before it switches to
+// another node. A healthy node sends a heartbeat every half second.
 const watchStaleMax = 1500 * time.Millisecond
 
-// Watch streams the changes to an event from one member after another: see client.Client.Watch.
+// Watch streams the changes to an event from one node after another: see client.Client.Watch.
 func (c *Conn) Watch(
 	ctx context.Context, event holdfast.EventRef, from holdfast.Revision,
 ) iter.Seq2[holdfast.Changes, error] {
@@ -58,14 +58,14 @@ func (c *Conn) Watch(
 	}
 }
 
-// watchState is the state of one Watch call. It is kept when the watch switches to another member.
+// watchState is the state of one Watch call. It is kept when the watch switches to another node.
 type watchState struct {
 	readState
 	next  holdfast.Revision // the next revision to deliver, or 0 to start with the full state
 	yield func(holdfast.Changes, error) bool
 }
 
-// follow streams changes from one member to the consumer until an error occurs. It returns done=true if the consumer
+// follow streams changes from one node to the consumer until an error occurs. It returns done=true if the consumer
 // has stopped iterating.
 func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -95,13 +95,13 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 			return false, &holdfast.Error{
 				Kind:    holdfast.Unavailable,
 				Shard:   w.shard,
-				Message: "the member that serves the watch has lost its leader",
+				Message: "the node that serves the watch has lost its leader",
 			}
 		case c.Full && revision+1 < w.next:
 			return false, &holdfast.Error{
 				Kind:    holdfast.Unavailable,
 				Shard:   w.shard,
-				Message: "the member is behind the revisions already delivered",
+				Message: "the node is behind the revisions already delivered",
 			}
 		case revision+1 < w.next || revision < w.next && len(c.Seats) > 0:
 			continue // the consumer has already seen this revision

@@ -24,7 +24,7 @@ import (
 var (
 	programRoles = []namedRole{
 		{role.Edge, "edge"},
-		{role.Settlement, "settlement"},
+		{role.Payment, "payment"},
 		{role.Operator, "operator"},
 		{role.Member, "member"},
 	}
@@ -75,7 +75,7 @@ func (c Caller) Role() role.Set {
 // String returns the caller's name for logs, such as operator/anna or acme/anna@example.org.
 func (c Caller) String() string {
 	if c.User.Role != holdfast.NoRole {
-		return c.User.Organization + "/" + c.User.Mail
+		return c.User.Organization + "/" + c.User.Email
 	}
 	return string(c.Program.Role) + "/" + c.Program.Instance
 }
@@ -90,7 +90,7 @@ var methodRoles = map[string]role.Set{
 	"/holdfast.v1.Cluster/Routes":             role.Member | role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/Tunnel":             role.Member | role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/ReportReachability": role.Frontend,
-	"/holdfast.v1.Cluster/Status":             role.Member | role.Settlement | role.Operator,
+	"/holdfast.v1.Cluster/Status":             role.Member | role.Payment | role.Operator,
 	"/holdfast.v1.Cluster/Backup":             role.Operator,
 	"/holdfast.v1.Cluster/CopyLog":            role.Operator,
 	"/holdfast.v1.Cluster/NoteBackup":         role.Operator,
@@ -101,11 +101,11 @@ var methodRoles = map[string]role.Set{
 	"/holdfast.v1.Cluster/Leave":              role.Operator,
 	"/holdfast.v1.Cluster/Transfer":           role.Operator,
 	"/holdfast.v1.Persons/Put":                role.Frontend | role.Operator,
-	"/holdfast.v1.Persons/Erase":              role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Erase":              role.Payment | role.Operator,
 	"/holdfast.v1.Persons/Export":             role.Operator,
-	"/holdfast.v1.Persons/Holds":              role.Settlement | role.Operator,
-	"/holdfast.v1.Persons/Summary":            role.Settlement | role.Operator,
-	"/holdfast.v1.Persons/Keys":               role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Holds":              role.Payment | role.Operator,
+	"/holdfast.v1.Persons/Summary":            role.Payment | role.Operator,
+	"/holdfast.v1.Persons/Keys":               role.Payment | role.Operator,
 	"/grpc.health.v1.Health/Check":            role.Member | role.Frontend | role.Operator,
 	"/grpc.health.v1.Health/List":             role.Member | role.Frontend | role.Operator,
 	"/grpc.health.v1.Health/Watch":            role.Member | role.Frontend | role.Operator,
@@ -158,7 +158,7 @@ func CheckBatch(
 		}
 		batch = rest
 		kind := command.KindOf(cmd)
-		if kind.Roles()&has == 0 && has == role.Settlement && kind.Roles()&role.Owner != 0 {
+		if kind.Roles()&has == 0 && has == role.Payment && kind.Roles()&role.Owner != 0 {
 			if err := checkOrganization(ownerOfRehearsals, d, cmd, organizationOf); err == nil {
 				continue
 			} else if !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.NotFound) {
@@ -182,7 +182,7 @@ func CheckBatch(
 	return nil
 }
 
-// ownerOfRehearsals has rights that settlement frontends have too: they create, open and delete the copies of rehearsals.
+// ownerOfRehearsals has rights that payment frontends have too: they create, open and delete the copies of rehearsals.
 var ownerOfRehearsals = Caller{User: holdfast.User{Organization: eventspec.RehearsalOrganization, Role: holdfast.RoleOwner}}
 
 // checkSale returns an error if the caller may not make this kind of sale. Edge frontends lack the payment provider's
@@ -190,7 +190,7 @@ var ownerOfRehearsals = Caller{User: holdfast.User{Organization: eventspec.Rehea
 // staff may sell without the provider, such as for cash.
 func checkSale(caller Caller, kind holdfast.SaleKind) error {
 	switch has := caller.Role(); {
-	case kind == holdfast.SoldByPayment && has&(role.Settlement|role.Operator) == 0:
+	case kind == holdfast.SoldByPayment && has&(role.Payment|role.Operator) == 0:
 		return denied(caller, "sell against a payment")
 	case kind.ByStaff() && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
 		return denied(caller, "sell by "+kind.String())

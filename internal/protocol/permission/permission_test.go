@@ -25,8 +25,8 @@ func program(role identity.Role) Caller {
 
 // user returns a caller who works for the organization acme and connects through a frontend.
 func user(role holdfast.UserRole) Caller {
-	c := program(identity.Settlement)
-	c.User = holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: role}
+	c := program(identity.Payment)
+	c.User = holdfast.User{Organization: "acme", Email: "anna@example.org", Role: role}
 	return c
 }
 
@@ -94,7 +94,7 @@ func TestUsersStayInTheirOrganization(t *testing.T) {
 	var d command.Decoder
 	put := func(organization string) []byte {
 		return command.Append(nil, &command.PutUser{
-			User: holdfast.User{Organization: organization, Mail: "ben@example.org", Role: holdfast.RoleOwner},
+			User: holdfast.User{Organization: organization, Email: "ben@example.org", Role: holdfast.RoleOwner},
 		})
 	}
 	assign := func(organization string) []byte {
@@ -151,10 +151,10 @@ func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 		{program(identity.Edge), holdfast.SoldByInvoice, false},
 		{program(identity.Edge), holdfast.SoldForCash, false},
 		{program(identity.Edge), holdfast.SoldComplimentary, false},
-		{program(identity.Settlement), holdfast.SoldByCard, false},
+		{program(identity.Payment), holdfast.SoldByCard, false},
 		{user(holdfast.RoleBoxOffice), holdfast.SoldComplimentary, true},
-		{program(identity.Settlement), holdfast.SoldByPayment, true},
-		{program(identity.Settlement), holdfast.SoldByInvoice, false},
+		{program(identity.Payment), holdfast.SoldByPayment, true},
+		{program(identity.Payment), holdfast.SoldByInvoice, false},
 		{program(identity.Operator), holdfast.SoldByInvoice, true},
 		{user(holdfast.RoleBoxOffice), holdfast.SoldByInvoice, true},
 		{user(holdfast.RoleBoxOffice), holdfast.SoldByPayment, false},

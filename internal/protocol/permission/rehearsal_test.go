@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-func TestOnlySettlementFrontendsManageOnlyTheCopiesOfRehearsals(t *testing.T) {
+func TestOnlyPaymentFrontendsManageOnlyTheCopiesOfRehearsals(t *testing.T) {
 	batch := command.Append(nil, &command.DeleteEvent{Header: command.Header{Event: 1}})
-	for _, program := range []identity.Role{identity.Settlement, identity.Edge} {
+	for _, program := range []identity.Role{identity.Payment, identity.Edge} {
 		for _, owner := range []string{eventspec.RehearsalOrganization, "acme", ""} {
 			organizationOf := func(holdfast.EventID) (string, error) { return owner, nil }
 			err := CheckBatch(Caller{Program: identity.Name{Role: program}}, &command.Decoder{}, batch, organizationOf)
-			if allowed := program == identity.Settlement && owner == eventspec.RehearsalOrganization; allowed != (err == nil) {
+			if allowed := program == identity.Payment && owner == eventspec.RehearsalOrganization; allowed != (err == nil) {
 				t.Errorf("%s deletes an event of %q: %v", program, owner, err)
 			}
 		}

@@ -11,9 +11,9 @@ import (
 // Part is one shard's part of an answer.
 type Part[A any] struct {
 	Answer A
-	// Moves grows with each step of a move to or from the shard. While it stays the same on all shards, each event is in
+	// Migrations grows with each step of a migration to or from the shard. While it stays the same on all shards, each event is in
 	// exactly one part.
-	Moves       uint64               `cbor:",omitzero"`
+	Migrations  uint64               `cbor:",omitzero"`
 	LogPosition holdfast.LogPosition `cbor:"-"`
 }
 
@@ -51,20 +51,20 @@ type EventsRequest struct {
 	Before       holdfast.EventID `cbor:",omitzero"` // if not zero, only lower ids
 }
 
-// MailHashesMax limits an AddressRequest.
-const MailHashesMax = 1000
+// EmailHashesMax limits an AddressRequest.
+const EmailHashesMax = 1000
 
-// AddressRequest asks for the newest events in which an address may have bought, or been offered, a ticket. An address
+// AddressRequest asks for the newest events in which an address may have bought, or been sent, a ticket. An address
 // has another hash in each organization.
 type AddressRequest struct {
 	EventsRequest
-	MailHashes []holdfast.MailHash `cbor:",omitempty"`
+	EmailHashes []holdfast.EmailHash `cbor:",omitempty"`
 }
 
 // Validate limits the number of hashes.
 func (q *AddressRequest) Validate() error {
-	if len(q.MailHashes) > MailHashesMax {
-		return invalid("MailHashes", "%d hashes, at most %d", len(q.MailHashes), MailHashesMax)
+	if len(q.EmailHashes) > EmailHashesMax {
+		return invalid("EmailHashes", "%d hashes, at most %d", len(q.EmailHashes), EmailHashesMax)
 	}
 	return nil
 }

@@ -27,9 +27,9 @@ func (c *Call) HideHashes(answer any) {
 	case *holdfast.Order:
 		if c.Role&readsOrderHashes == 0 {
 			a.Promo = holdfast.PromoCode{}
-			a.MailHash = holdfast.MailHash{}
+			a.EmailHash = holdfast.EmailHash{}
 			for i := range a.Transfers {
-				a.Transfers[i].MailHash = holdfast.MailHash{}
+				a.Transfers[i].EmailHash = holdfast.EmailHash{}
 			}
 		}
 	case *[]holdfast.Order:

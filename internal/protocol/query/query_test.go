@@ -137,7 +137,7 @@ func BenchmarkAnswers(b *testing.B) {
 	items := []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: 10_000},
 		{Kind: holdfast.LineItemFee, AmountMinor: 300}}
 	quote := holdfast.Quote{LineItems: items, Total: eur, Mode: holdfast.ModeLive, Account: "acct_1"}
-	order := holdfast.Order{Seats: seats, Amount: eur, MailHash: holdfast.MailHash{1},
+	order := holdfast.Order{Seats: seats, Amount: eur, EmailHash: holdfast.EmailHash{1},
 		Payment: "pi_3OaBcDeFgHiJkLmN0pQrStUv", SoldAt: holdfast.WallTime(1_798_000_000_123),
 		Ledger: holdfast.Ledger{Captured: 10_300, NetSales: 10_300}, RemainingMinor: 10_300}
 	for read, answer := range map[*Row]any{

@@ -13,8 +13,8 @@ import (
 const (
 	programs = role.Frontend | role.Operator
 	anyone   = programs | role.AnyUser
-	trusted  = role.Settlement | role.Operator // programs that do not face the public
-	office   = role.AnyUser &^ role.CheckIn    // users who may see the orders of all buyers
+	trusted  = role.Payment | role.Operator // programs that do not face the public
+	office   = role.AnyUser &^ role.CheckIn // users who may see the orders of all buyers
 
 	accountants = role.Operator | role.Owner | role.Auditor
 	cashiers    = accountants | role.BoxOffice
@@ -27,14 +27,14 @@ var (
 	EventChanges = define[holdfast.EventListVersion, holdfast.EventChanges]("event_changes", programs, OfDirectory)
 	CheckName    = define[NameRequest, NameConflict]("check_name", trusted|role.Owner, OfDirectory|NeverStale)
 
-	Event   = define[None, view.Event]("event", programs|office, 0) // it has the prices
-	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
-	Show    = define[None, view.Show]("show", trusted|role.Owner|role.Auditor, 0) // it has the hashes of codes
-	Picture = define[None, []byte]("picture", anyone, 0)
-	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
-	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
-	Takings = define[TakingsRequest, view.Takings]("takings", cashiers, FromView)
-	Sales   = define[None, view.Sales]("sales", trusted|office, FromView)
+	Event      = define[None, view.Event]("event", programs|office, 0) // it has the prices
+	Plan       = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
+	Show       = define[None, view.Show]("show", trusted|role.Owner|role.Auditor, 0) // it has the hashes of codes
+	Image      = define[None, []byte]("image", anyone, 0)
+	Seats      = define[None, holdfast.SeatMap]("seats", anyone, FromView)
+	Watch      = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
+	CashReport = define[CashReportRequest, view.CashReport]("cash_report", cashiers, FromView)
+	Sales      = define[None, view.Sales]("sales", trusted|office, FromView)
 
 	Statement = define[None, view.Statement]("statement", trusted|office, FromView|Paced)
 )
@@ -84,9 +84,9 @@ var (
 // Reads across the events of a shard, from its index: see acrossevents.go. Sellers lists the organizations that have had
 // orders there.
 var (
-	ShardCount        = define[None, uint32]("shard_count", anyone, OfDirectory)
-	DailySales        = define[DaysRequest, Part[view.DayTotals]]("daily_sales", trusted|office, OfOrganization|FromView)
-	EventsWithTakings = define[DaysRequest, Part[[]holdfast.EventID]]("events_with_takings", cashiers,
+	ShardCount           = define[None, uint32]("shard_count", anyone, OfDirectory)
+	DailySales           = define[DaysRequest, Part[view.DayTotals]]("daily_sales", trusted|office, OfOrganization|FromView)
+	EventsWithCashReport = define[DaysRequest, Part[[]holdfast.EventID]]("events_with_cash_report", cashiers,
 		OfOrganization|FromView)
 	Attention        = define[AttentionRequest, Part[[]EventAttention]]("attention", trusted|office, OfOrganization)
 	EventsWithOrders = define[EventsRequest, Part[[]EventWithOrders]]("events_with_orders", trusted, OfShard)
@@ -158,7 +158,7 @@ var (
 	Organizations = define[OrganizationsRequest, []holdfast.OrganizationUsage]("organizations",
 		role.Operator|role.Owner|role.Auditor, OfDirectory|NeverStale)
 	TicketSalt = define[None, [32]byte]("ticket_salt", trusted, OfDirectory|NeverStale) // see command.PutTicketSalt
-	Move       = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
+	Migration  = define[MigrationRequest, MigrationState]("migration", role.Operator, OfShard|NeverStale)
 
 	PaymentMode = define[None, holdfast.PaymentMode]("payment_mode", trusted, OfDirectory|NeverStale) // 0: none yet
 	Removals    = define[None, []holdfast.Removal]("removals", programs, OfDirectory)

@@ -22,8 +22,8 @@ type PlanRequest struct{ Spec eventspec.Spec }
 // Validate checks the description.
 func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
 
-// TakingsRequest asks for the cashiers' totals of one day in the event's time zone.
-type TakingsRequest struct {
+// CashReportRequest asks for the cashiers' totals of one day in the event's time zone.
+type CashReportRequest struct {
 	Day int32 // days since 1 January 1970
 }
 
@@ -100,14 +100,14 @@ type KeyRequest struct{ Key holdfast.IdempotencyKey }
 
 // OrdersOfRequest asks for the orders that were placed with one email address.
 type OrdersOfRequest struct {
-	MailHash holdfast.MailHash
-	AsHolder bool `cbor:",omitzero"` // instead, the orders with a ticket that was passed on to the address
+	EmailHash holdfast.EmailHash
+	AsHolder  bool `cbor:",omitzero"` // instead, the orders with a ticket that was transferred to the address
 }
 
 // Validate refuses the zero hash, which would match the orders of all buyers who gave no address.
 func (q *OrdersOfRequest) Validate() error {
-	if q.MailHash == (holdfast.MailHash{}) {
-		return invalid("MailHash", "the hash of an email address is required")
+	if q.EmailHash == (holdfast.EmailHash{}) {
+		return invalid("EmailHash", "the hash of an email address is required")
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ type OrderPage struct {
 	Holders []Holder `cbor:",omitempty"`
 }
 
-// Holder is the encrypted personal data of someone to whom a ticket was passed on.
+// Holder is the encrypted personal data of someone to whom a ticket was transferred.
 type Holder struct {
 	Transfer holdfast.TransferID
 	Person   []byte
@@ -145,7 +145,7 @@ func (q Range) Within(length int) (first, end int) {
 	return first, first + int(min(uint64(q.Limit), uint64(length-first)))
 }
 
-// ScansRequest asks for a page of an event's scans, the last to arrive first.
+// ScansRequest asks for a page of an event's scans, most recently received first.
 type ScansRequest struct {
 	OnlyConflicts bool   // only the entries too many
 	Before        uint32 `cbor:",omitzero"` // ScanPage.Next of the page before
@@ -165,8 +165,8 @@ type AuditRequest struct {
 	Limit        uint32 `cbor:",omitzero"` // 0: no limit
 }
 
-// PersonsOfRequest asks whose personal data in an event may have a mail address.
-type PersonsOfRequest struct{ MailHash holdfast.MailHash }
+// PersonsOfRequest asks whose personal data in an event may have an email address.
+type PersonsOfRequest struct{ EmailHash holdfast.EmailHash }
 
 // PersonMatch names the personal data of a hold, an order, a transfer or a waitlist entry.
 type PersonMatch struct {
@@ -268,15 +268,15 @@ func (q *StoredPersonsRequest) Validate() error {
 
 // UsersRequest asks for the users that match both fields. An empty field matches all.
 type UsersRequest struct {
-	Organization, Mail string
-	Page               UserPage `cbor:",omitzero"`
+	Organization, Email string
+	Page                UserPage `cbor:",omitzero"`
 }
 
 // UserPage asks for a page of the people or of the API keys, which are ordered by organization and address.
 type UserPage struct {
-	Keys                         bool
-	AfterOrganization, AfterMail string
-	Limit                        uint32 // 0: all users, people and keys alike
+	Keys                          bool
+	AfterOrganization, AfterEmail string
+	Limit                         uint32 // 0: all users, people and keys alike
 }
 
 // SessionAnswer says what a staff session may do now.
@@ -305,24 +305,24 @@ type OrganizationsRequest struct {
 	Limit uint32 `cbor:",omitzero"` // 0: no limit
 }
 
-// MoveRequest asks what a shard knows of an event's latest move.
-type MoveRequest struct {
+// MigrationRequest asks what a shard knows of an event's latest migration.
+type MigrationRequest struct {
 	Event  holdfast.EventID // 0: only the fields about the shard are wanted
 	Offset uint32           // of the first byte of data that is wanted
 }
 
-// MoveState describes an event's latest move to or from a shard.
-type MoveState struct {
-	Number uint16           // of the move; 0: the event has never moved to or from this shard
+// MigrationState describes an event's latest migration to or from a shard.
+type MigrationState struct {
+	Number uint16           // of the migration; 0: the event has never migrated to or from this shard
 	To     holdfast.ShardID // the target shard
-	Data   []byte           // a part of the exported event; empty at its end, and when the move is finished
-	// With is the date of the event's show whose move carries this one, or 0. That move must be completed first.
+	Data   []byte           // a part of the exported event; empty at its end, and when the migration is finished
+	// With is the date of the event's show whose migration carries this one, or 0. That migration must be completed first.
 	With holdfast.EventID `cbor:",omitzero"`
 
 	Full         bool // the shard cannot import an event
 	RestoreEpoch holdfast.RestoreEpoch
 	Suspended    bool   `cbor:",omitzero"` // sales wait for an operator after a restore
-	Progress     uint64 // grows with each export, import and finished move of the shard
+	Progress     uint64 // grows with each export, import and finished migration of the shard
 }
 
 // VenueRequest asks for an organization's saved venues, or with Slug for one. Plan names one of its seating plans; the answer

@@ -19,14 +19,14 @@ type EffectPage struct {
 	Next    holdfast.EffectID // From for the next page; 0: this was the last
 }
 
-// A LeaseRequest is a settlement worker's request for effects (jobs such as captures and refunds) from one shard.
+// A LeaseRequest is a payment worker's request for effects (jobs such as captures and refunds) from one shard.
 type LeaseRequest struct {
 	Shard    holdfast.ShardID      `cbor:"-"`
 	Worker   string                // unique name of the worker
 	Sequence uint64                // increases with each request of a worker, so that an outdated one can be ignored
 	Kinds    []holdfast.EffectKind // the kinds that the worker can carry out
-	// Mails limits the emails to these priorities, the most urgent first. Empty means all.
-	Mails []holdfast.MailPriority `cbor:",omitempty"`
+	// Emails limits the emails to these priorities, the most urgent first. Empty means all.
+	Emails []holdfast.EmailPriority `cbor:",omitempty"`
 	// Account and Mode (test or live) name the payment provider account that the worker has credentials for. The worker
 	// gets effects only for events that use this account.
 	Account    string
@@ -53,8 +53,8 @@ func (q *LeaseRequest) Validate() error {
 		return invalid("Worker", "the worker's name has %d bytes; 1 to %d are allowed", len(q.Worker), workerBytesMax)
 	case len(q.InProgress) > LeasesMax:
 		return invalid("InProgress", "%d leased effects; the maximum is %d", len(q.InProgress), LeasesMax)
-	case len(q.Mails) > kindsMax:
-		return invalid("Mails", "%d priorities; the maximum is %d", len(q.Mails), kindsMax)
+	case len(q.Emails) > kindsMax:
+		return invalid("Emails", "%d priorities; the maximum is %d", len(q.Emails), kindsMax)
 	case len(q.Kinds) > kindsMax:
 		return invalid("Kinds", "%d kinds; the maximum is %d", len(q.Kinds), kindsMax)
 	}

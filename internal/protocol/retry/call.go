@@ -29,7 +29,7 @@ var policies = map[holdfast.Kind]Policy{
 	holdfast.Unavailable: RetryLater,
 	holdfast.Overloaded:  RetryLater,
 	holdfast.Unknown:     RetrySameID,
-	holdfast.Halted:      RetryLater, // worth retrying, because another member may become the leader
+	holdfast.Halted:      RetryLater, // worth retrying, because another node may become the leader
 	holdfast.Compacted:   NoRetry,
 	holdfast.Internal:    NoRetry,
 }
@@ -37,8 +37,8 @@ var policies = map[holdfast.Kind]Policy{
 // PolicyFor returns the retry policy for a kind of error.
 func PolicyFor(kind holdfast.Kind) Policy { return policies[kind] }
 
-// A leader that has crashed or is cut off sends no error. So when a request has been unanswered for AnswerTimeout, the
-// client asks the members who the leader is, and asks again every LookupInterval. AnswerTimeout is about as long as
+// A leader that has crashed or is partitioned sends no error. So when a request has been unanswered for AnswerTimeout, the
+// client asks the nodes who the leader is, and asks again every LookupInterval. AnswerTimeout is about as long as
 // followers need to notice that their leader has failed.
 const (
 	AnswerTimeout  = 300 * time.Millisecond
@@ -85,7 +85,7 @@ type Action struct {
 	Kind   ActionKind
 	Err    *holdfast.Error // for ActionReturn: the error to return, or nil on success
 	Delay  time.Duration   // for ActionRetryLater: the time to wait
-	Leader string          // address of the shard's leader, if the member's answer named one
+	Leader string          // address of the shard's leader, if the node's answer named one
 }
 
 // ActionKind says how a call continues.

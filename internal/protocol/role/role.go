@@ -6,11 +6,11 @@ type Set uint16
 
 // The roles of programs.
 const (
-	Member     Set = 1 << iota // a node
-	Edge                       // a public frontend, without the payment provider's secret key
-	Settlement                 // a frontend that has this key, and moves money
-	Operator                   // the command line and automation
-	Leader                     // the shard leader proposes the command itself; no client may send it
+	Member   Set = 1 << iota // a node
+	Edge                     // a public frontend, without the payment provider's secret key
+	Payment                  // a frontend that has this key, and moves money
+	Operator                 // the command line and automation
+	Leader                   // the shard leader proposes the command itself; no client may send it
 )
 
 // The roles of human users.
@@ -25,6 +25,6 @@ const (
 
 // Sets that many rows share.
 const (
-	Frontend = Edge | Settlement
+	Frontend = Edge | Payment
 	AnyUser  = Owner | BoxOffice | CheckIn | Viewer | Support | Auditor
 )

@@ -14,12 +14,12 @@ import (
 // Ticket is the data encoded in a ticket's QR code.
 type Ticket struct {
 	holdfast.TicketRef
-	Extra bool // a voucher for an extra, such as parking
+	AddOn bool // an add-on, such as parking
 }
 
 // A ticket code is "HF" followed by the base32 encoding of a body and its Ed25519 signature. The body is:
 //
-//	event uint24 | order code uint32 | check uint16 | 128 if it is a voucher + ticket number uint8 | version uvarint
+//	event uint24 | order code uint32 | check uint16 | 128 if it is an add-on + ticket number uint8 | version uvarint
 //
 // Integers are big-endian. Below version 128 a code has 122 characters, which is all that a QR code of version 5 (37
 // modules a side) holds at level M. The signature takes 103 of them. Base32 has only capital letters and digits, which
@@ -29,7 +29,7 @@ const (
 	codePrefix = "HF"
 	// signingDomain is prepended to the signed data. Changing it would invalidate all tickets.
 	signingDomain = "holdfast ticket v2\x00"
-	voucherBit    = 0x80
+	addOnBit      = 0x80
 	fixedBytes    = 3 + 4 + 2 + 1
 	codeLengthMax = 130
 )
@@ -67,8 +67,8 @@ func (s *Signer) Code(t Ticket) string {
 func (t Ticket) body() []byte {
 	b := binary.BigEndian.AppendUint32([]byte{byte(t.Event >> 16), byte(t.Event >> 8), byte(t.Event)}, uint32(t.Order))
 	b = append(binary.BigEndian.AppendUint16(b, t.Check), byte(t.Number))
-	if t.Extra {
-		b[len(b)-1] |= voucherBit
+	if t.AddOn {
+		b[len(b)-1] |= addOnBit
 	}
 	return binary.AppendUvarint(b, uint64(t.Version))
 }
@@ -94,16 +94,16 @@ func Parse(code string) (Parsed, bool) {
 		return Parsed{}, false
 	}
 	version, _ := binary.Uvarint(b[fixedBytes:])
-	t := Ticket{Extra: b[9]&voucherBit != 0, TicketRef: holdfast.TicketRef{
+	t := Ticket{AddOn: b[9]&addOnBit != 0, TicketRef: holdfast.TicketRef{
 		Event:   holdfast.EventID(binary.BigEndian.Uint32(b) >> 8),
 		Order:   holdfast.OrderCode(binary.BigEndian.Uint32(b[3:])),
 		Check:   binary.BigEndian.Uint16(b[7:]),
-		Number:  holdfast.TicketNumber(b[9] &^ voucherBit),
+		Number:  holdfast.TicketNumber(b[9] &^ addOnBit),
 		Version: uint32(version),
 	}}
 	// Encoding it again rejects every other spelling, so that each ticket has exactly one valid code.
 	p := Parsed{t, b[len(b)-ed25519.SignatureSize:]}
-	if t.ByHand() || format(t.body(), p.signature) != code {
+	if t.IsManual() || format(t.body(), p.signature) != code {
 		return Parsed{}, false
 	}
 	return p, true

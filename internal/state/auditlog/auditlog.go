@@ -69,7 +69,7 @@ func (g group) compare(other group) int {
 	return cmp.Or(cmp.Compare(g.author, other.author), cmp.Compare(g.kind, other.kind))
 }
 
-// ordered is a record with its place in the whole log. Record.Index cannot serve, because an event that moves brings
+// ordered is a record with its place in the whole log. Record.Index cannot serve, because an event that migrates brings
 // records from the log of another shard.
 type ordered struct {
 	*Record

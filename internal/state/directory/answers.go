@@ -50,10 +50,10 @@ var answers = query.Table(
 	}),
 
 	query.Answer(query.Session, func(m *Machine, c *query.Call, s organization.Session) (query.SessionAnswer, error) {
-		if s.Mail == "" || m.hasEnded(s) { // the empty address would match all users
+		if s.Email == "" || m.hasEnded(s) { // the empty address would match all users
 			return query.SessionAnswer{Ended: true}, nil
 		}
-		return query.SessionAnswer{Roles: usersOf(m.members(c, query.UsersRequest{Mail: s.Mail}))}, nil
+		return query.SessionAnswer{Roles: usersOf(m.members(c, query.UsersRequest{Email: s.Email}))}, nil
 	}),
 
 	query.Answer(query.Profile, func(m *Machine, c *query.Call, q query.ProfileRequest) (organization.Public, error) {
@@ -154,17 +154,17 @@ func (m *Machine) members(c *query.Call, q query.UsersRequest) (found []organiza
 		q.Organization = cmp.Or(q.Organization, c.User.Organization)
 	}
 	first, _ := m.findUser(q.Organization, "")
-	afterCursor, _ := m.findUser(q.Page.AfterOrganization, q.Page.AfterMail+"\x00")
+	afterCursor, _ := m.findUser(q.Page.AfterOrganization, q.Page.AfterEmail+"\x00")
 	isPage := q.Page.Limit != 0
 	for _, u := range m.users[max(first, afterCursor):] {
 		if q.Organization != "" && u.Organization != q.Organization || isPage && len(found) == int(q.Page.Limit) {
 			break
 		}
-		if matches(c, q, u.User) && (!isPage || apikey.Is(u.Mail) == q.Page.Keys) {
+		if matches(c, q, u.User) && (!isPage || apikey.Is(u.Email) == q.Page.Keys) {
 			found = append(found, u)
 		}
 	}
-	if q.Mail != "" {
+	if q.Email != "" {
 		slices.SortStableFunc(found, func(a, b organization.Member) int { return cmp.Compare(a.SinceIndex, b.SinceIndex) })
 	}
 	return found
@@ -179,7 +179,7 @@ func usersOf(members []organization.Member) (users []holdfast.User) {
 
 func matches(c *query.Call, q query.UsersRequest, u holdfast.User) bool {
 	return c.MaySee(u.Organization) && (q.Organization == "" || q.Organization == u.Organization) &&
-		(q.Mail == "" || q.Mail == u.Mail)
+		(q.Email == "" || q.Email == u.Email)
 }
 
 // onlyOrganization returns the organization that has all users and all events, or "" if there is none.

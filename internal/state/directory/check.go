@@ -72,7 +72,7 @@ func (m *Machine) Check() []Violation {
 		}
 		size := len(a.FirstSpec.Append(nil))
 		described := newAssignment(a.Event, a.Shard, a.FirstSpec, size)
-		described.MoveCount = a.MoveCount
+		described.MigrationCount = a.MigrationCount
 		if a != described {
 			broken(ruleDescriptions, "event %d differs from its description", a.Event)
 		}

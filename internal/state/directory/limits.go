@@ -26,7 +26,7 @@ func (m *Machine) reachedLimit(added []Assignment) string {
 			eventspec.DatesMax)
 	case shardIsFull && dates > 0:
 		return fmt.Sprintf("the dates of this show are on shard %s, which has its %d unfinished events: give the date "+
-			"another show name, or ask an operator to move other events away with: holdfast event move",
+			"another show name, or ask an operator to migrate other events away with: holdfast event migrate",
 			a.Shard, holdfast.EventsPerShardMax)
 	case shardIsFull:
 		return fmt.Sprintf("every shard has its %d unfinished events: close the sales that have ended, "+

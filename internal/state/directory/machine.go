@@ -26,11 +26,11 @@ type Config struct {
 	Shards int // initial number of shards, excluding the directory; at least 1
 }
 
-// Assignment says which shard owns an event. It changes only when the event is moved, finished or deleted.
+// Assignment says which shard owns an event. It changes only when the event is migrated, finished or deleted.
 type Assignment struct {
-	Event     holdfast.EventID
-	Shard     holdfast.ShardID
-	MoveCount uint16 // how often the event has moved to another shard
+	Event          holdfast.EventID
+	Shard          holdfast.ShardID
+	MigrationCount uint16 // how often the event has migrated to another shard
 
 	Name, Organization string
 	Show               string // see eventspec.Spec.ShowName
@@ -61,7 +61,7 @@ type Machine struct {
 
 	assignments []Assignment            // indexed by event id minus 1; shared with views
 	keys        []holdfast.FrontendKey  // sorted by public key; copied on every change
-	users       []organization.Member   // sorted by organization and mail address; copied on every change
+	users       []organization.Member   // sorted by organization and email address; copied on every change
 	addedShards [][]command.ShardMember // initial members of each shard created by AddShard; append-only
 	audit       auditlog.Log            // audit log of changes to users and organizations
 
@@ -104,7 +104,7 @@ func New(cfg Config) *Machine {
 // an *invariant.Error if the entry is damaged or has a command that is meant for another shard.
 func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(index > m.index, "entry %d came after entry %d", index, m.index)
-	e, err := command.OpenEntry(entry)
+	e, err := command.OpenLogEntry(entry)
 	invariant.Require(err == nil, "entry %d: %v", index, err)
 
 	m.index = index
@@ -313,7 +313,7 @@ func (m *Machine) finishEvents(ids []holdfast.EventID) {
 	}
 }
 
-// reassign records the shard to which an event has moved.
+// reassign records the shard to which an event has migrated.
 func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 	a, ok := m.ByID(c.Event)
 	switch {
@@ -321,13 +321,13 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case int(c.To) > m.shardCount:
 		return holdfast.EventConflict
-	case c.MoveNumber > a.MoveCount:
+	case c.MigrationNumber > a.MigrationCount:
 		if a.FirstSpec != nil {
 			m.eventsPerShard[a.Shard-1]--
 			m.eventsPerShard[c.To-1]++
 		}
 		a.Shard = c.To
-		a.MoveCount = c.MoveNumber
+		a.MigrationCount = c.MigrationNumber
 		m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
 		m.assignments[a.Event-1] = a
 		m.changes.Add(a.Event)

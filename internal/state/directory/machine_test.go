@@ -16,11 +16,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
-func spec(name string, places uint32) eventspec.Spec {
+func spec(name string, capacity uint32) eventspec.Spec {
 	return eventspec.Spec{
 		Name: name, Title: "The " + name, Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: 4900}},
-		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: capacity}},
 	}
 }
 
@@ -37,7 +37,7 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	for _, c := range cmds {
 		packed = command.Append(packed, c)
 	}
-	entry := command.FinishEntry(append(command.BeginEntry(nil), packed...), 1000,
+	entry := command.FinishLogEntry(append(command.BeginLogEntry(nil), packed...), 1000,
 		1_700_000_000_000+int64(len(d.entries)), len(cmds))
 	d.entries = append(d.entries, entry)
 	out := command.Output{WantResults: true}
@@ -204,7 +204,7 @@ func TestHashRequestLastsOneEntry(t *testing.T) {
 }
 
 func TestApplyHaltsOnImpossibleEntries(t *testing.T) {
-	good := command.FinishEntry(command.BeginEntry(nil), 0, 0, 0)
+	good := command.FinishLogEntry(command.BeginLogEntry(nil), 0, 0, 0)
 	hold := &command.Hold{
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
 	}
@@ -214,10 +214,10 @@ func TestApplyHaltsOnImpossibleEntries(t *testing.T) {
 	}{
 		"a repeated entry":            {5, good},
 		"a damaged entry":             {6, append(slices.Clone(good[:len(good)-1]), good[len(good)-1]^1)},
-		"a command for a shard":       {6, command.FinishEntry(command.Append(command.BeginEntry(nil), hold), 0, 0, 1)},
-		"fewer commands than counted": {6, command.FinishEntry(command.BeginEntry(nil), 0, 0, 1)},
-		"more commands than counted":  {6, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 0)},
-		"a truncated assignment":      {6, command.FinishEntry(append(command.BeginEntry(nil), 0xFF, 0xFF, 1, 0, 0, 0, 64), 0, 0, 1)},
+		"a command for a shard":       {6, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), hold), 0, 0, 1)},
+		"fewer commands than counted": {6, command.FinishLogEntry(command.BeginLogEntry(nil), 0, 0, 1)},
+		"more commands than counted":  {6, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), &command.HashState{}), 0, 0, 0)},
+		"a truncated assignment":      {6, command.FinishLogEntry(append(command.BeginLogEntry(nil), 0xFF, 0xFF, 1, 0, 0, 0, 64), 0, 0, 1)},
 	} {
 		m := New(Config{Shards: 1})
 		m.Apply(5, good, &command.Output{})

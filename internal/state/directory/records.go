@@ -116,7 +116,7 @@ func (m *Machine) Invitations(name string) []organization.Invitation {
 func (m *Machine) putInvitation(c *command.PutInvitation, author string) holdfast.Outcome {
 	r := m.recordsOf(c.User.Organization)
 	r.Invitations = slices.DeleteFunc(slices.Clone(r.Invitations),
-		func(i organization.Invitation) bool { return i.User.Mail == c.User.Mail })
+		func(i organization.Invitation) bool { return i.User.Email == c.User.Email })
 	if c.User.Role == holdfast.NoRole {
 		return m.store(r)
 	}
@@ -131,14 +131,14 @@ func (m *Machine) putInvitation(c *command.PutInvitation, author string) holdfas
 
 func (m *Machine) answerInvitation(c *command.AnswerInvitation) holdfast.Outcome {
 	all := m.Invitations(c.Organization)
-	at := slices.IndexFunc(all, func(i organization.Invitation) bool { return i.User.Mail == c.Mail })
+	at := slices.IndexFunc(all, func(i organization.Invitation) bool { return i.User.Email == c.Email })
 	switch {
 	case !c.Accept:
-		m.dropInvitations(c.Organization, c.Mail)
+		m.dropInvitations(c.Organization, c.Email)
 		return holdfast.OK
 	case at >= 0 && all[at].ExpiresMs > m.wallMs:
 		return m.putUser(all[at].User, all[at].Author).Outcome
-	case m.Role(c.Organization, c.Mail) != holdfast.NoRole: // a repeat
+	case m.Role(c.Organization, c.Email) != holdfast.NoRole: // a repeat
 		return holdfast.OK
 	}
 	return holdfast.InvitationUnknown
@@ -149,7 +149,7 @@ func (m *Machine) answerInvitation(c *command.AnswerInvitation) holdfast.Outcome
 func (m *Machine) dropInvitations(name, mail string) {
 	if r := m.recordsOf(name); len(r.Invitations) > 0 {
 		r.Invitations = slices.DeleteFunc(slices.Clone(r.Invitations),
-			func(i organization.Invitation) bool { return i.User.Mail == mail || !m.isOwnerOrProgram(i.Author) })
+			func(i organization.Invitation) bool { return i.User.Email == mail || !m.isOwnerOrProgram(i.Author) })
 		m.store(r) // it cannot fail, because the records do not grow
 	}
 }

@@ -15,9 +15,9 @@ import (
 // expect applies a command of an author, and checks its outcome and the invariants.
 func (d *driver) expect(want holdfast.Outcome, author string, c command.Command) {
 	d.t.Helper()
-	b := command.AppendAuthors(command.Append(command.BeginEntry(nil), c), []command.AuthorRange{{Author: author}})
+	b := command.AppendAuthors(command.Append(command.BeginLogEntry(nil), c), []command.AuthorRange{{Author: author}})
 	out := command.Output{WantResults: true}
-	d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 5000, 1), &out)
+	d.m.Apply(d.m.Index()+1, command.FinishLogEntry(b, 0, 5000, 1), &out)
 	var got command.Result
 	if _, err := command.DecodeResult(out.Results, &got); err != nil || got.Outcome != want {
 		d.t.Fatalf("%s: %v, %v; want %v", command.KindOfCommand(c), got.Outcome, err, want)
@@ -81,12 +81,12 @@ func TestProfilesAndTranslations(t *testing.T) {
 func TestInvitations(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	user := func(name string, role holdfast.UserRole) holdfast.User {
-		return holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}
+		return holdfast.User{Organization: "acme", Email: name + "@example.org", Role: role}
 	}
 	answer := func(want holdfast.Outcome, in, name string, accept bool) {
 		t.Helper()
-		d.expect(want, "settlement/f1",
-			&command.AnswerInvitation{Organization: in, Mail: name + "@example.org", Accept: accept})
+		d.expect(want, "payment/f1",
+			&command.AnswerInvitation{Organization: in, Email: name + "@example.org", Accept: accept})
 	}
 	d.expect(holdfast.OK, operator, &command.PutUser{User: user("anna", holdfast.RoleOwner)})
 	for _, name := range []string{"accepts", "declines", "revoked", "second"} {
@@ -120,7 +120,7 @@ func TestFailedDeliveriesOutlastSuccesses(t *testing.T) {
 		&command.PutWebhook{Organization: "acme", Webhook: hook, Secret: organization.EncryptedSecret{7}})
 	record := func(want holdfast.Outcome, in, message string, at int64, delivered bool) {
 		t.Helper()
-		d.expect(want, "settlement/f1", &command.RecordDelivery{Organization: in, Webhook: "hook",
+		d.expect(want, "payment/f1", &command.RecordDelivery{Organization: in, Webhook: "hook",
 			Delivery: organization.Delivery{Message: message, AtMs: at, Delivered: delivered}})
 	}
 	record(holdfast.WebhookUnknown, "beta", "failed", 1, false)
@@ -150,7 +150,7 @@ func TestKeysAndWebhooksHaveNamesOfTheirOwn(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	key := func(in, name string) *command.PutUser {
 		_, address, _ := apikey.Parse(apikey.New(in, name))
-		return &command.PutUser{User: holdfast.User{Organization: in, Mail: address, Role: holdfast.RoleViewer}}
+		return &command.PutUser{User: holdfast.User{Organization: in, Email: address, Role: holdfast.RoleViewer}}
 	}
 	hook := func(in, id string) *command.PutWebhook {
 		return &command.PutWebhook{Organization: in, Secret: organization.EncryptedSecret{7},

@@ -14,7 +14,7 @@ import (
 
 func startOf(name, id string) *command.StartRehearsal {
 	return &command.StartRehearsal{Organization: name, Rehearsal: id, Original: name + "-gala", Key: make([]byte, 16),
-		Plan: organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1}}
+		Plan: organization.RehearsalPlan{Visitors: 100, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1}}
 }
 
 func hostOf(id, process string) *command.HostRehearsal {
@@ -83,7 +83,7 @@ func TestARehearsalEndsWithTheRoleOfItsMaker(t *testing.T) {
 	_, key, _ := apikey.Parse(apikey.New("acme", "first"))
 	_, nextKey, _ := apikey.Parse(apikey.New("acme", "next"))
 	put := func(address string, role holdfast.UserRole) *command.PutUser {
-		return &command.PutUser{User: holdfast.User{Organization: "acme", Mail: address, Role: role}}
+		return &command.PutUser{User: holdfast.User{Organization: "acme", Email: address, Role: role}}
 	}
 	for name, c := range map[string]struct {
 		maker, author string

@@ -23,22 +23,22 @@ const (
 )
 
 func compareSessions(a, b organization.Session) int {
-	return cmp.Or(cmp.Compare(a.Mail, b.Mail), cmp.Compare(a.UntilMs, b.UntilMs), slices.Compare(b.ID[:], a.ID[:]))
+	return cmp.Or(cmp.Compare(a.Email, b.Email), cmp.Compare(a.UntilMs, b.UntilMs), slices.Compare(b.ID[:], a.ID[:]))
 }
 
 // endedOf returns the part of a sorted list that belongs to a person, and where it begins.
 func endedOf(all []organization.Session, mail string) (own []organization.Session, from int) {
 	from, _ = slices.BinarySearchFunc(all, mail,
-		func(s organization.Session, mail string) int { return cmp.Compare(s.Mail, mail) })
+		func(s organization.Session, mail string) int { return cmp.Compare(s.Email, mail) })
 	to := from
-	for to < len(all) && all[to].Mail == mail {
+	for to < len(all) && all[to].Email == mail {
 		to++
 	}
 	return all[from:to], from
 }
 
 func (m *Machine) hasEnded(s organization.Session) bool {
-	own, _ := endedOf(m.endedSessions, s.Mail)
+	own, _ := endedOf(m.endedSessions, s.Email)
 	return slices.ContainsFunc(own, func(ended organization.Session) bool {
 		return ended == s || ended.ID == [16]byte{} && s.UntilMs <= ended.UntilMs
 	})
@@ -55,9 +55,9 @@ func (m *Machine) endSession(s organization.Session) holdfast.Outcome {
 		func(ended organization.Session) bool { return ended.UntilMs < m.wallMs-clockSkewMaxMs })
 	at, _ := slices.BinarySearchFunc(all, s, compareSessions)
 	all = slices.Insert(all, at, s)
-	own, from := endedOf(all, s.Mail)
+	own, from := endedOf(all, s.Email)
 	if len(own) > endedPerPersonMax {
-		merged := organization.Session{Mail: s.Mail, UntilMs: own[1].UntilMs}
+		merged := organization.Session{Email: s.Email, UntilMs: own[1].UntilMs}
 		covered := 0
 		for covered < len(own) && own[covered].UntilMs <= merged.UntilMs {
 			covered++
@@ -74,9 +74,9 @@ func (m *Machine) endSession(s organization.Session) holdfast.Outcome {
 // endSessionsWithoutRole ends all sign-ins so far of a person who has lost their last role, so that a new invitation does
 // not bring them back. If the table is full, they stay useless for as long as the person has no role.
 func (m *Machine) endSessionsWithoutRole(mail string) {
-	hasRole := slices.ContainsFunc(m.users, func(u organization.Member) bool { return u.Mail == mail })
+	hasRole := slices.ContainsFunc(m.users, func(u organization.Member) bool { return u.Email == mail })
 	if !hasRole && organization.IsPerson(mail) {
-		m.endSession(organization.Session{Mail: mail, UntilMs: m.wallMs + organization.SignInLifeMs - 1})
+		m.endSession(organization.Session{Email: mail, UntilMs: m.wallMs + organization.SignInLifeMs - 1})
 	}
 }
 
@@ -91,10 +91,10 @@ func (m *Machine) checkSessions(broken func(rule, format string, args ...any)) {
 			broken(ruleUsers, "an ended session: %v", err)
 		}
 		if i > 0 && compareSessions(all[i-1], s) >= 0 {
-			broken(ruleUsers, "the ended sessions of %s are out of order", s.Mail)
+			broken(ruleUsers, "the ended sessions of %s are out of order", s.Email)
 		}
-		if i >= endedPerPersonMax && all[i-endedPerPersonMax].Mail == s.Mail {
-			broken(ruleLimits, "%s has more than %d ended sessions", s.Mail, endedPerPersonMax)
+		if i >= endedPerPersonMax && all[i-endedPerPersonMax].Email == s.Email {
+			broken(ruleLimits, "%s has more than %d ended sessions", s.Email, endedPerPersonMax)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 func TestEndedSessionsAreBoundedAndStayEnded(t *testing.T) {
 	m := New(Config{Shards: 1})
 	session := func(mail string, n int) organization.Session {
-		return organization.Session{Mail: mail, ID: [16]byte{1, byte(n)}, UntilMs: int64(1000 + n/3)}
+		return organization.Session{Email: mail, ID: [16]byte{1, byte(n)}, UntilMs: int64(1000 + n/3)}
 	}
 	const count = 5 * endedPerPersonMax
 	for n := range count {
@@ -38,7 +38,7 @@ func TestEndedSessionsAreBoundedAndStayEnded(t *testing.T) {
 	}
 
 	m.wallMs = 2000 + clockSkewMaxMs
-	m.endSession(organization.Session{Mail: "ben@example.org", ID: [16]byte{1}, UntilMs: m.wallMs})
+	m.endSession(organization.Session{Email: "ben@example.org", ID: [16]byte{1}, UntilMs: m.wallMs})
 	if len(m.endedSessions) != 1 {
 		t.Errorf("expired sessions are kept: %+v", m.endedSessions)
 	}
@@ -48,11 +48,11 @@ func TestTheLastRemovalEndsASessionForGood(t *testing.T) {
 	m := New(Config{Shards: 1})
 	put := func(name string, role holdfast.UserRole) {
 		m.wallMs++
-		m.putUser(holdfast.User{Organization: name, Mail: "anna@example.org", Role: role}, "operator/otto")
+		m.putUser(holdfast.User{Organization: name, Email: "anna@example.org", Role: role}, "operator/otto")
 	}
 	signIn := func() organization.Session {
 		until := m.wallMs + organization.SignInLifeMs
-		return organization.Session{Mail: "anna@example.org", ID: [16]byte{1}, UntilMs: until}
+		return organization.Session{Email: "anna@example.org", ID: [16]byte{1}, UntilMs: until}
 	}
 	put("acme", holdfast.RoleViewer)
 	put("rival", holdfast.RoleViewer)

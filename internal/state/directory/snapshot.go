@@ -23,7 +23,7 @@ import (
 // A snapshot has this layout, with little-endian integers:
 //
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
-//	count × (shard uint16 | moves uint16 | state uint8 | bytes uint32 | content)
+//	count × (shard uint16 | migrations uint16 | state uint8 | bytes uint32 | content)
 //	bytes uint32 | the struct snapshotTables, in CBOR
 //	crc32c uint32, over everything before it
 //
@@ -117,7 +117,7 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 		return err
 	}
 	for _, a := range v.assignments {
-		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.MoveCount)
+		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.MigrationCount)
 		b = append(b, a.state())
 		at := len(b)
 		b = a.appendContent(append(b, 0, 0, 0, 0))
@@ -164,7 +164,7 @@ func (a *Assignment) appendContent(b []byte) []byte {
 	return append(b, a.Name+"\n"+a.Organization+"\n"+a.Show...)
 }
 
-// decodeAssignment returns an assignment without its id, shard and moves.
+// decodeAssignment returns an assignment without its id, shard and migrations.
 func decodeAssignment(state byte, content []byte) (Assignment, error) {
 	if state == stateUnfinished {
 		spec, err := eventspec.Decode(content)
@@ -234,7 +234,7 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 		return err
 	}
 	shard := binary.LittleEndian.Uint16(b)
-	moves := binary.LittleEndian.Uint16(b[2:])
+	migrations := binary.LittleEndian.Uint16(b[2:])
 	state := b[4]
 	size := binary.LittleEndian.Uint32(b[5:])
 	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
@@ -248,11 +248,11 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 		return err
 	}
 	if _, twice := m.byName[a.Name]; twice && !a.Deleted {
-		return damaged("%q stands twice", a.Name)
+		return damaged("%q appears twice", a.Name)
 	}
 	a.Event = holdfast.EventID(len(m.assignments) + 1)
 	a.Shard = holdfast.ShardID(shard)
-	a.MoveCount = moves
+	a.MigrationCount = migrations
 	m.add(a)
 	return nil
 }

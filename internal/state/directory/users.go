@@ -15,8 +15,8 @@ import (
 // putUserFor is putUser for the author of a PutUser command. A person joins only by accepting an invitation, unless a
 // program adds them.
 func (m *Machine) putUserFor(u holdfast.User, author string) command.Result {
-	isNew := u.Role != holdfast.NoRole && m.Role(u.Organization, u.Mail) == holdfast.NoRole
-	if isNew && organization.IsPerson(u.Mail) && auditlog.OrganizationOf(author) != "" {
+	isNew := u.Role != holdfast.NoRole && m.Role(u.Organization, u.Email) == holdfast.NoRole
+	if isNew && organization.IsPerson(u.Email) && auditlog.OrganizationOf(author) != "" {
 		return command.Result{Outcome: holdfast.InvitationUnknown}
 	}
 	return m.putUser(u, author)
@@ -25,11 +25,11 @@ func (m *Machine) putUserFor(u holdfast.User, author string) command.Result {
 // putUser adds, changes or removes a user.
 func (m *Machine) putUser(u holdfast.User, author string) command.Result {
 	member := organization.Member{User: u, SinceIndex: m.index, SinceMs: m.wallMs}
-	if !organization.IsPerson(u.Mail) {
+	if !organization.IsPerson(u.Email) {
 		member.Maker = validAuthor(author)
 	}
 	users := slices.Clone(m.users) // copy, because views still read the old slice
-	at, found := m.findUser(u.Organization, u.Mail)
+	at, found := m.findUser(u.Organization, u.Email)
 	switch {
 	case found && u.Role == holdfast.NoRole:
 		m.handOver(users, users[at], author)
@@ -49,9 +49,9 @@ func (m *Machine) putUser(u holdfast.User, author string) command.Result {
 	m.users = users
 	if found {
 		m.endOrphans(u.Organization, author)
-		m.endSessionsWithoutRole(u.Mail)
+		m.endSessionsWithoutRole(u.Email)
 	}
-	m.dropInvitations(u.Organization, u.Mail)
+	m.dropInvitations(u.Organization, u.Email)
 	return command.Result{Outcome: holdfast.OK}
 }
 
@@ -63,11 +63,11 @@ func validAuthor(author string) string { return strings.Clone(strings.ToValidUTF
 // old key's maker, and becomes the maker of its other keys, links, webhooks, payment accounts and rehearsal. users is a
 // copy of m.users.
 func (m *Machine) handOver(users []organization.Member, old organization.Member, author string) {
-	oldAuthor := old.Organization + "/" + old.Mail
+	oldAuthor := old.Organization + "/" + old.Email
 	successor := slices.IndexFunc(users, func(u organization.Member) bool {
-		return u.Maker == oldAuthor && u.Organization+"/"+u.Mail == author
+		return u.Maker == oldAuthor && u.Organization+"/"+u.Email == author
 	})
-	if successor < 0 || organization.IsPerson(old.Mail) {
+	if successor < 0 || organization.IsPerson(old.Email) {
 		return
 	}
 	for i := range users {
@@ -107,7 +107,7 @@ func (m *Machine) endOrphans(name, author string) {
 		if at < 0 {
 			break
 		}
-		m.auditConsequence(author, &command.PutUser{User: holdfast.User{Organization: name, Mail: m.users[at].Mail}})
+		m.auditConsequence(author, &command.PutUser{User: holdfast.User{Organization: name, Email: m.users[at].Email}})
 		m.users = slices.Delete(m.users, at, at+1)
 	}
 	for _, e := range m.recordsOf(name).Endpoints {
@@ -133,25 +133,25 @@ func (m *Machine) auditConsequence(author string, c command.Command) {
 
 // noteKeyUse does nothing if the key was revoked meanwhile.
 func (m *Machine) noteKeyUse(c *command.NoteKeyUse) {
-	if at, found := m.findUser(c.Organization, c.Mail); found {
+	if at, found := m.findUser(c.Organization, c.Email); found {
 		m.users = slices.Clone(m.users) // copy, because views still read the old slice
 		m.users[at].UsedMs = m.wallMs
 	}
 }
 
 func (m *Machine) findUser(name, mail string) (at int, found bool) {
-	return slices.BinarySearchFunc(m.users, holdfast.User{Organization: name, Mail: mail},
+	return slices.BinarySearchFunc(m.users, holdfast.User{Organization: name, Email: mail},
 		func(a organization.Member, b holdfast.User) int { return compareUsers(a.User, b) })
 }
 
 // hasKeyNamedLike reports whether u stands for an API key whose name a key of its organization has.
 func (m *Machine) hasKeyNamedLike(u holdfast.User) bool {
-	name, _, isKey := apikey.Describe(u.Mail)
+	name, _, isKey := apikey.Describe(u.Email)
 	return isKey && slices.ContainsFunc(m.users, func(other organization.Member) bool {
 		if other.Organization != u.Organization {
 			return false
 		}
-		otherName, _, _ := apikey.Describe(other.Mail)
+		otherName, _, _ := apikey.Describe(other.Email)
 		return otherName == name
 	})
 }
@@ -179,7 +179,7 @@ func (m *Machine) undoCommand(cmd []byte) (undo []byte, organization string) {
 	switch c := decoded.(type) {
 	case *command.PutUser:
 		old := c.User
-		old.Role = m.Role(old.Organization, old.Mail)
+		old.Role = m.Role(old.Organization, old.Email)
 		if old.Role != holdfast.NoRole {
 			undo = command.Encode(&command.PutUser{User: old})
 		}
@@ -202,12 +202,12 @@ func (m *Machine) AuditOf(organization string, fromMs int64, limit uint32) []*au
 	return m.audit.OfOrganization(organization, fromMs, limit)
 }
 
-// compareUsers orders users by organization and mail address.
+// compareUsers orders users by organization and email address.
 func compareUsers(a, b holdfast.User) int {
-	return cmp.Or(cmp.Compare(a.Organization, b.Organization), cmp.Compare(a.Mail, b.Mail))
+	return cmp.Or(cmp.Compare(a.Organization, b.Organization), cmp.Compare(a.Email, b.Email))
 }
 
-// Users returns all users, ordered by organization and mail address. The slice is never modified.
+// Users returns all users, ordered by organization and email address. The slice is never modified.
 func (m *Machine) Users() []organization.Member { return m.users }
 
 // checkUsers verifies the stored users, and calls broken for each violated invariant.
@@ -220,10 +220,10 @@ func (m *Machine) checkUsers(broken func(rule, format string, args ...any)) {
 			broken(ruleUsers, "user %+v: %v", u, err)
 		}
 		if !m.isOwnerOrProgram(u.Maker) {
-			broken(ruleUsers, "%s of %s has outlived its maker %s", u.Mail, u.Organization, u.Maker)
+			broken(ruleUsers, "%s of %s has outlived its maker %s", u.Email, u.Organization, u.Maker)
 		}
 		if i > 0 && compareUsers(m.users[i-1].User, u.User) >= 0 {
-			broken(ruleUsers, "%s of %s is out of order or appears twice", u.Mail, u.Organization)
+			broken(ruleUsers, "%s of %s is out of order or appears twice", u.Email, u.Organization)
 		}
 	}
 }

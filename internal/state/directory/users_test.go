@@ -12,7 +12,7 @@ import (
 
 func (d *driver) putUser(organization, mail string, role holdfast.UserRole) holdfast.Outcome {
 	d.t.Helper()
-	return d.apply(&command.PutUser{User: holdfast.User{Organization: organization, Mail: mail, Role: role}})[0].Outcome
+	return d.apply(&command.PutUser{User: holdfast.User{Organization: organization, Email: mail, Role: role}})[0].Outcome
 }
 
 func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
@@ -25,8 +25,8 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 	d.putUser("acme", "b@example.org", holdfast.NoRole)
 	d.putUser("acme", "nobody@example.org", holdfast.NoRole)
 	want := []holdfast.User{
-		{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleAuditor},
-		{Organization: "beta", Mail: "a@example.org", Role: holdfast.RoleOwner},
+		{Organization: "acme", Email: "a@example.org", Role: holdfast.RoleAuditor},
+		{Organization: "beta", Email: "a@example.org", Role: holdfast.RoleOwner},
 	}
 	if !slices.Equal(usersOf(d.m.Users()), want) || len(before) != 3 || before[0].Role != holdfast.RoleViewer {
 		t.Errorf("the users are %+v, and an earlier view %+v", d.m.Users(), before)
@@ -41,11 +41,11 @@ func TestUsersAreLimited(t *testing.T) {
 	for i := range holdfast.UsersMax {
 		m.users = append(m.users, organization.Member{User: holdfast.User{
 			Organization: "acme",
-			Mail:         string(rune('a'+i%26)) + "@example.org",
+			Email:        string(rune('a'+i%26)) + "@example.org",
 			Role:         holdfast.RoleViewer,
 		}})
 	}
-	u := holdfast.User{Organization: "zoo", Mail: "new@example.org", Role: holdfast.RoleViewer}
+	u := holdfast.User{Organization: "zoo", Email: "new@example.org", Role: holdfast.RoleViewer}
 	if r := m.putUser(u, ""); r.Outcome != holdfast.UsersFull || len(m.Users()) != holdfast.UsersMax {
 		t.Errorf("%s, %d users", r.Outcome, len(m.Users()))
 	}
@@ -54,10 +54,10 @@ func TestUsersAreLimited(t *testing.T) {
 func TestChangesOfUsersAreAudited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	put := func(role holdfast.UserRole) {
-		c := &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "a@example.org", Role: role}}
-		b := command.AppendAuthors(command.Append(command.BeginEntry(nil), c),
+		c := &command.PutUser{User: holdfast.User{Organization: "acme", Email: "a@example.org", Role: role}}
+		b := command.AppendAuthors(command.Append(command.BeginLogEntry(nil), c),
 			[]command.AuthorRange{{Author: "operator/anna"}})
-		d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 1), &command.Output{})
+		d.m.Apply(d.m.Index()+1, command.FinishLogEntry(b, 0, 7, 1), &command.Output{})
 	}
 	put(holdfast.RoleOwner)
 	put(holdfast.NoRole)
@@ -77,13 +77,13 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 // The owner's command passed the node's check before the removal, and is executed after it.
 func TestRemovedOwnerCannotUndoTheRemoval(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
-	anna := holdfast.User{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleOwner}
-	d.putUser(anna.Organization, anna.Mail, anna.Role)
-	b := command.Append(command.BeginEntry(nil),
-		&command.PutUser{User: holdfast.User{Organization: "acme", Mail: anna.Mail}})
+	anna := holdfast.User{Organization: "acme", Email: "a@example.org", Role: holdfast.RoleOwner}
+	d.putUser(anna.Organization, anna.Email, anna.Role)
+	b := command.Append(command.BeginLogEntry(nil),
+		&command.PutUser{User: holdfast.User{Organization: "acme", Email: anna.Email}})
 	b = command.AppendAuthors(command.Append(b, &command.PutUser{User: anna}),
 		[]command.AuthorRange{{Author: "operator/ben"}, {FirstCommand: 1, Author: "acme/a@example.org"}})
-	d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 2), &command.Output{})
+	d.m.Apply(d.m.Index()+1, command.FinishLogEntry(b, 0, 7, 2), &command.Output{})
 	if records := d.m.Audit(); len(d.m.Users()) != 0 || records[1].Outcome != holdfast.NotAnOwner {
 		t.Errorf("the users are %+v after %+v", d.m.Users(), records[1])
 	}
@@ -104,8 +104,8 @@ func TestOrganizationsAndTheFirstSaltAreKept(t *testing.T) {
 // The operation invites instead. This is the rule for a command that is sent past it.
 func TestAnOwnerAddsNoPerson(t *testing.T) {
 	m := New(Config{Shards: 1})
-	anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
-	ben := holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}
+	anna := holdfast.User{Organization: "acme", Email: "anna@example.org", Role: holdfast.RoleOwner}
+	ben := holdfast.User{Organization: "acme", Email: "ben@example.org", Role: holdfast.RoleViewer}
 	m.putUserFor(anna, "operator/root")
 	if r := m.putUserFor(ben, "acme/anna@example.org"); r.Outcome != holdfast.InvitationUnknown || len(m.Users()) != 1 {
 		t.Errorf("%s, and the users are %+v", r.Outcome, m.Users())

@@ -16,16 +16,16 @@ import (
 type Profile struct {
 	Name   string `cbor:"1,keyasint,omitzero" audit:"display_name"`
 	Colour string `cbor:"2,keyasint,omitzero"` // #rrggbb
-	Mail   string `cbor:"3,keyasint,omitzero"` // where replies to mails go
+	Email  string `cbor:"3,keyasint,omitzero"` // where replies to emails go
 
 	Welcome   string `cbor:"4,keyasint,omitzero"` // above the list of events
-	OrderNote string `cbor:"5,keyasint,omitzero"` // with the tickets, on their page and in their mail
-	Signature string `cbor:"6,keyasint,omitzero"` // ends every mail
-	Footer    string `cbor:"7,keyasint,omitzero"` // below every page and mail
+	OrderNote string `cbor:"5,keyasint,omitzero"` // with the tickets, on their page and in their email
+	Signature string `cbor:"6,keyasint,omitzero"` // ends every email
+	Footer    string `cbor:"7,keyasint,omitzero"` // below every page and email
 
-	ImprintURL string `cbor:"8,keyasint,omitzero"`
-	PrivacyURL string `cbor:"9,keyasint,omitzero"`
-	TermsURL   string `cbor:"10,keyasint,omitzero"`
+	LegalNoticeURL string `cbor:"8,keyasint,omitzero"`
+	PrivacyURL     string `cbor:"9,keyasint,omitzero"`
+	TermsURL       string `cbor:"10,keyasint,omitzero"`
 
 	Logo Logo `cbor:"11,keyasint,omitzero" audit:"-"`
 
@@ -41,7 +41,7 @@ type Defaults struct {
 
 	TaxPercent       string `cbor:"4,keyasint,omitzero"`
 	TaxPercentFees   string `cbor:"5,keyasint,omitzero"`
-	TaxPercentExtras string `cbor:"6,keyasint,omitzero"`
+	TaxPercentAddOns string `cbor:"6,keyasint,omitzero"`
 	TaxIncluded      bool   `cbor:"7,keyasint,omitzero"`
 
 	Currency    string `cbor:"8,keyasint,omitzero"` // of the fees
@@ -55,7 +55,7 @@ type Defaults struct {
 	TermsURL string `cbor:"15,keyasint,omitzero" audit:"terms_link"`
 }
 
-// Logo describes a picture, whose bytes are stored beside the profile. The zero value means no logo.
+// Logo describes an image, whose bytes are stored beside the profile. The zero value means no logo.
 type Logo struct {
 	Hash string `cbor:"1,keyasint,omitzero"` // changes with the bytes
 	// Width and Height are in pixels. They are 0 for an SVG file.
@@ -115,12 +115,12 @@ type Member struct {
 }
 
 // IsPerson reports whether a user's address is that of a person. API keys and read-only links have addresses that
-// cannot get mail (RFC 2606).
+// cannot get email (RFC 2606).
 func IsPerson(address string) bool { return !strings.HasSuffix(address, ".invalid") }
 
 // Session names one sign-in of a person.
 type Session struct {
-	Mail    string   `cbor:"1,keyasint,omitzero"`
+	Email   string   `cbor:"1,keyasint,omitzero"`
 	ID      [16]byte `cbor:"2,keyasint,omitzero"` // random
 	UntilMs int64    `cbor:"3,keyasint,omitzero"` // when all its tokens have expired, in Unix milliseconds
 }
@@ -128,15 +128,15 @@ type Session struct {
 // SignInLifeMs is the time from the start of a sign-in to Session.UntilMs: that of its link, and then of its session.
 const SignInLifeMs = 36 * 3_600_000
 
-// Invitation offers a role to the person with a mail address. It has no secret: the person answers with the signed
-// link in its mail, or after signing in.
+// Invitation offers a role to the person with an email address. It has no secret: the person answers with the signed
+// link in its email, or after signing in.
 type Invitation struct {
 	User      holdfast.User `cbor:"1,keyasint,omitzero"`
 	ExpiresMs int64         `cbor:"2,keyasint,omitzero"` // Unix milliseconds
 	Author    string        `cbor:"3,keyasint,omitzero"` // as in the audit log
 }
 
-// Webhook is an address to which the changes of the organization's orders are posted.
+// Webhook is a URL to which the changes of the organization's orders are posted.
 type Webhook struct {
 	ID           string   `cbor:"1,keyasint,omitzero"`
 	URL          string   `cbor:"2,keyasint,omitzero"`
@@ -208,7 +208,7 @@ type StoredAccount struct {
 
 // Limits of payment accounts. An organization has at most holdfast.PaymentAccountsMax.
 const (
-	// AllPaymentAccountsMax is for all organizations together, because each settlement frontend has a worker for each.
+	// AllPaymentAccountsMax is for all organizations together, because each payment frontend has a worker for each.
 	AllPaymentAccountsMax  = 200
 	PublishableKeyBytesMax = 255
 	MethodsMax             = 32

@@ -3,7 +3,7 @@ package organization
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
 // A Rehearsal is the sale of a hidden copy of an event to simulated buyers. An owner or an operator starts it, and one
-// settlement frontend, its host, carries it out. A site has at most one that has not ended.
+// payment frontend, its host, carries it out. A site has at most one that has not ended.
 type Rehearsal struct {
 	ID           string        `cbor:"1,keyasint,omitzero"`
 	Organization string        `cbor:"2,keyasint,omitzero"` // empty for an event that only operators manage
@@ -28,7 +28,7 @@ type Rehearsal struct {
 // RehearsalPlan is what was agreed to: organizer.RehearsalPlan describes the fields.
 type RehearsalPlan struct {
 	Visitors       uint32 `cbor:"1,keyasint,omitzero"`
-	Machines       uint32 `cbor:"2,keyasint,omitzero"`
+	Generators     uint32 `cbor:"2,keyasint,omitzero"`
 	ArrivalSeconds uint32 `cbor:"3,keyasint,omitzero"`
 	SaleSeconds    uint32 `cbor:"4,keyasint,omitzero"`
 	ProviderLimit  uint32 `cbor:"5,keyasint,omitzero"`
@@ -45,7 +45,7 @@ var RehearsalAttackers = []string{"one-card", "farm", "idle", "hoard", "idle-far
 type RehearsalHost struct {
 	Process string `cbor:"1,keyasint,omitzero"` // differs after each start of a frontend
 	URL     string `cbor:"2,keyasint,omitzero"` // at which the other frontends reach it
-	// The rest is set when the copy exists: its dates, and the requests a second that the test provider allows.
+	// The rest is set when the copy exists: its dates, and the requests per second that the test provider allows.
 	Copies        []holdfast.EventID `cbor:"3,keyasint,omitempty"`
 	ProviderLimit uint32             `cbor:"4,keyasint,omitzero"`
 }
@@ -53,7 +53,7 @@ type RehearsalHost struct {
 // The limits of rehearsals.
 const (
 	RehearsalVisitorsMax       = 1_000_000
-	RehearsalMachinesMax       = 64
+	RehearsalGeneratorsMax     = 64
 	RehearsalArrivalSecondsMax = 10 * 60
 	RehearsalSaleSecondsMax    = 30 * 60
 	RehearsalKeyBytes          = 16

@@ -26,7 +26,7 @@ func (g *geometry) releasesAccessible(z *zone) bool {
 	return z.allocation == holdfast.Public || g.soldAs != nil && z.allocation == g.soldAs[holdfast.Public]
 }
 
-// MayTake reports whether a request for seats of the allocation may take the seat, if it is free.
+// MayTake reports whether a request for seats of the allocation may take the seat, if it is available.
 func (inv *Inventory) MayTake(allocation holdfast.AllocationIndex, u holdfast.SeatIndex) bool {
 	return inv.geometry.allocation(u) == allocation || inv.mayCrossAllocation(allocation, u)
 }
@@ -76,15 +76,15 @@ func (inv *Inventory) OnSale() Counts {
 	return sum
 }
 
-// HasReleasedSeats reports whether some free accessible seats are on general sale.
+// HasReleasedSeats reports whether some available accessible seats are on general sale.
 func (inv *Inventory) HasReleasedSeats() bool {
-	return inv.OnSale()[holdfast.Free] > inv.sums.public[holdfast.Free]
+	return inv.OnSale()[holdfast.Available] > inv.sums.public[holdfast.Available]
 }
 
 // anySpaces asks pickWheelchair for at least one wheelchair space.
 const anySpaces = 0
 
-// pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If
+// pickWheelchair finds sel.Count adjacent available seats that include a wheelchair space, and appends them to units. If
 // there are no such seats, it appends nothing. It uses the first section that has a match. Within that section it picks
 // the match with the fewest wheelchair spaces; on a tie, the one nearest the front. Unless spaces is anySpaces, a
 // match has exactly that many.
@@ -122,13 +122,13 @@ func (inv *Inventory) pickWheelchair(
 		}
 	}
 	for u := bestFirst; u < bestFirst+count && fewestWheelchairs <= count; u++ {
-		inv.free.clear(u)
+		inv.available.clear(u)
 		units = append(units, holdfast.SeatIndex(u))
 	}
 	return units
 }
 
-// wheelchairRun searches one stretch of a row (segment s) for count adjacent free seats that include a wheelchair
+// wheelchairRun searches one stretch of a row (segment s) for count adjacent available seats that include a wheelchair
 // space. It prefers the group with the fewest wheelchair spaces, and returns that group's first seat and its number of
 // wheelchair spaces. If there is no such group, it returns wheelchairs = count+1.
 func (inv *Inventory) wheelchairRun(s, count, spaces uint32) (first, wheelchairs uint32) {
@@ -139,7 +139,7 @@ func (inv *Inventory) wheelchairRun(s, count, spaces uint32) (first, wheelchairs
 		n := uint32(0)
 		for i := u; i < u+count; i++ {
 			inv.steps++
-			if !inv.free.has(i) {
+			if !inv.available.has(i) {
 				n = count + 1
 				break
 			}

@@ -68,7 +68,7 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 		{"one companion", nil, any, 2, []holdfast.SeatIndex{4, 5}},
 		{"an aisle is not crossed", []holdfast.SeatIndex{4}, any, 2, []holdfast.SeatIndex{8, 9}},
 		{"three companions fit only in the circle", nil, any, 4, []holdfast.SeatIndex{10, 11, 12, 13}},
-		{"companion seats without a free space are no offer", []holdfast.SeatIndex{4, 8}, 0, 1, nil},
+		{"companion seats without an available space are no offer", []holdfast.SeatIndex{4, 8}, 0, 1, nil},
 		{"more companions than seats beside any space", nil, any, 5, nil},
 	} {
 		inv := newInventory(t, accessibleVenue(0))

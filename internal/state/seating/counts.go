@@ -67,13 +67,13 @@ func (c *Counts) move(from, to holdfast.SeatState) {
 
 // Public returns the counts in the form that views have.
 func (c Counts) Public() holdfast.Counts {
-	return holdfast.Counts{Free: int(c[holdfast.Free]), Held: int(c[holdfast.Held]), Paying: int(c[holdfast.Paying]),
+	return holdfast.Counts{Available: int(c[holdfast.Available]), Held: int(c[holdfast.Held]), Paying: int(c[holdfast.Paying]),
 		Sold: int(c[holdfast.Sold]), Blocked: int(c[holdfast.Blocked])}
 }
 
 // VisibleCounts returns the counts that people see, for the spec that the inventory was last given. They leave out the
 // units that the organizer has removed, which the inventory keeps as blocked. The total counts tickets only, without
-// extras such as parking.
+// add-ons such as parking.
 func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts,
 	sections, tiers, allocations []holdfast.Counts) {
 	bySection := inv.BySection()
@@ -83,13 +83,13 @@ func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts
 		uncount := func(c *Counts) { c[holdfast.Blocked] -= min(c[holdfast.Blocked], uint32(units)) }
 		uncount(&bySection[z.section])
 		uncount(&byTier[z.tier])
-		if !spec.IsExtra(z.section) {
+		if !spec.IsAddOn(z.section) {
 			uncount(&byAllocation[z.allocation])
 		}
 	}
 	var tickets Counts
 	for i := range bySection {
-		if !spec.IsExtra(holdfast.SectionIndex(i)) {
+		if !spec.IsAddOn(holdfast.SectionIndex(i)) {
 			tickets.add(&bySection[i])
 		}
 	}

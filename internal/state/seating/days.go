@@ -37,20 +37,20 @@ func (inv *Inventory) Stock() []eventspec.TierStock {
 	}
 	for i := range g.zones {
 		z := &g.zones[i]
-		switch free := int(inv.zoneCounts[i][holdfast.Free]); {
+		switch available := int(inv.zoneCounts[i][holdfast.Available]); {
 		case z.allocation == holdfast.Public:
-			stock[z.tier].Free += free
+			stock[z.tier].Unsold += available
 		case g.reserves(z.allocation):
-			stock[z.tier].Reserved += free
+			stock[z.tier].Reserved += available
 		}
 	}
 	for _, u := range inv.returned {
 		n := &stock[inv.Tier(u)]
-		switch isFree := inv.State(u) == holdfast.Free; {
+		switch isAvailable := inv.State(u) == holdfast.Available; {
 		case inv.IsTaken(u):
-		case isFree && inv.Allocation(u) == holdfast.Public:
+		case isAvailable && inv.Allocation(u) == holdfast.Public:
 			n.Returned++
-		case isFree && g.reserves(inv.Allocation(u)):
+		case isAvailable && g.reserves(inv.Allocation(u)):
 			n.Reserved--
 			n.Withheld++
 		default:
@@ -66,11 +66,11 @@ func (g *geometry) reserves(soldAs holdfast.AllocationIndex) bool {
 	return soldAs != holdfast.Public && int(soldAs) <= g.specAllocationCount
 }
 
-// Sellable is OnSale without the free units for which the days have no room.
+// Sellable is OnSale without the unsold units for which the days have no room.
 func (inv *Inventory) Sellable() Counts {
 	counts := inv.OnSale()
 	if inv.HasDayLimits() {
-		counts[holdfast.Free] = uint32(inv.geometry.days.Availability(inv.Stock(), 0).Total.Tickets)
+		counts[holdfast.Available] = uint32(inv.geometry.days.Availability(inv.Stock(), 0).Total.Tickets)
 	}
 	return counts
 }
@@ -146,15 +146,15 @@ func (inv *Inventory) addsEnded(units []holdfast.SeatIndex, req *Request) bool {
 	})
 }
 
-// pickReturned appends up to count free places of a section that wait for their resale. They come first in an event with
+// pickReturned appends up to count available places of a section that wait for their resale. They come first in an event with
 // day limits, because the days may have room for no others.
 func (inv *Inventory) pickReturned(
 	units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32,
 ) []holdfast.SeatIndex {
 	inv.steps += len(inv.returned)
 	for _, u := range inv.returned {
-		if count > 0 && inv.free.has(uint32(u)) && inv.Section(u) == s && inv.Allocation(u) == a {
-			inv.free.clear(uint32(u))
+		if count > 0 && inv.available.has(uint32(u)) && inv.Section(u) == s && inv.Allocation(u) == a {
+			inv.available.clear(uint32(u))
 			units = append(units, u)
 			count--
 		}
@@ -169,14 +169,14 @@ func (inv *Inventory) Availability(spec *eventspec.Spec, tiers, allocations []ho
 	stock := inv.Stock()
 	kept := make([]eventspec.TierStock, len(stock)) // as the allocations' buyers see it
 	for _, u := range inv.returned {
-		if inv.State(u) == holdfast.Free && inv.geometry.reserves(inv.Allocation(u)) {
+		if inv.State(u) == holdfast.Available && inv.geometry.reserves(inv.Allocation(u)) {
 			kept[inv.Tier(u)].Returned++
 		}
 	}
 	for tier, n := range stock {
-		kept[tier].Free = n.Reserved + kept[tier].Returned
+		kept[tier].Unsold = n.Reserved + kept[tier].Returned
 		kept[tier].Taken = n.Taken + n.Returned + n.Withheld - kept[tier].Returned
-		stock[tier].Free = tiers[tier].Free - kept[tier].Free
+		stock[tier].Unsold = tiers[tier].Available - kept[tier].Unsold
 	}
 	all = spec.Availability(stock, nowMs)
 	reserved := spec.Availability(kept, nowMs)
@@ -185,7 +185,7 @@ func (inv *Inventory) Availability(spec *eventspec.Spec, tiers, allocations []ho
 		if soldAs := inv.geometry.soldAs; soldAs == nil && i > 0 || soldAs != nil && inv.geometry.reserves(soldAs[i]) {
 			limit = reserved.Total.Tickets
 		}
-		byAllocation = append(byAllocation, min(n.Free, limit))
+		byAllocation = append(byAllocation, min(n.Available, limit))
 	}
 	add := func(to *eventspec.Available, more eventspec.Available) {
 		if more.Tickets > 0 {

@@ -15,7 +15,7 @@ import (
 // A unit's number never changes. When an update of the spec adds rows, their units are numbered after all existing
 // ones. The numbering therefore depends on both the spec and the order in which rows were added (growthSteps).
 type geometry struct {
-	growthSteps         []eventspec.Growth // the rows and general-admission places, in the order they were added
+	growthSteps         []eventspec.Growth // the rows and general-admission tickets, in the order they were added
 	rows                []row              // ordered by first unit
 	segments            []segment          // ordered by first unit; an extra last element marks the end
 	zones               []zone             // sorted by zoneKey
@@ -27,14 +27,14 @@ type geometry struct {
 	isGeneralAdmission  []bool // indexed by section
 	allocationCount     int    // includes Public
 	specAllocationCount int    // without Public
-	hasExtras           bool
+	hasAddOns           bool
 	accessible          eventspec.Accessible // how wheelchair spaces and companion seats are sold
 	days                eventspec.DayLimits
 	afterAisle          unitSet // seats with an aisle between them and the seat before
 	wheelchairs         unitSet // wheelchair spaces
 
 	// removedUnits counts the units that the organizer has removed (see removal.go), by section, tier and the spec's
-	// allocation. Only those fields are set in the map's keys. Removed general-admission places count as public.
+	// allocation. Only those fields are set in the map's keys. Removed general-admission tickets count as public.
 	removedUnits map[zone]int
 
 	// soldAs redirects allocations (seats set aside for a group): the seats of allocation i are currently sold as part
@@ -82,7 +82,7 @@ type zone struct {
 	allocation         holdfast.AllocationIndex
 	isGeneralAdmission bool
 	from, to           uint32 // the zone's segments are geometry.searchOrder[from:to]
-	firstGroup         uint32 // index of the zone's first segment group in freeIndex.groupBounds
+	firstGroup         uint32 // index of the zone's first segment group in availableIndex.groupBounds
 }
 
 const (
@@ -90,7 +90,7 @@ const (
 	// larger one slows lookups down. 16 is about the length of a row, and needs 250 KB for a million units.
 	unitsPerHint = 16
 
-	// unitsPerGeneralRow is the number of places per artificial row. General-admission sections are divided into such
+	// unitsPerGeneralRow is the number of units per artificial row. General-admission sections are divided into such
 	// rows internally, so that a search can skip the full ones.
 	unitsPerGeneralRow = eventspec.RowSeatsMax
 )
@@ -117,7 +117,7 @@ func newGeometry(spec *eventspec.Spec, old *geometry, soldAs []holdfast.Allocati
 	return buildGeometry(spec, growthSteps, soldAs)
 }
 
-// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the rows and places in growthSteps do not
+// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the rows and units in growthSteps do not
 // add up to the section sizes in spec.
 func restoreGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth) (*geometry, bool) {
 	for _, g := range growthSteps {
@@ -136,7 +136,7 @@ func restoreGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth) (*geo
 	return buildGeometry(spec, growthSteps, nil), true
 }
 
-// sectionSize returns the number of rows, or of places for general admission.
+// sectionSize returns the number of rows, or of units for general admission.
 func sectionSize(s *eventspec.Section) uint32 {
 	if s.General() {
 		return s.Capacity
@@ -194,11 +194,11 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 			g.allocationCount = max(g.allocationCount, 1+int(soldAs[inSpec]))
 		}
 	}
-	for _, section := range spec.Extras() {
-		g.hasExtras = true
+	for _, section := range spec.AddOns() {
+		g.hasAddOns = true
 		for _, r := range bySection[section] {
 			for i := range uint32(g.rows[r].count) {
-				allocation[g.rows[r].first+i] = Extras
+				allocation[g.rows[r].first+i] = AddOns
 			}
 		}
 	}

@@ -17,8 +17,8 @@ const (
 	groupRunMin = 2
 )
 
-// SpreadOverRows replaces a request's selection of many adjacent seats by free seats in as few consecutive rows of one
-// section as possible, the first such rows of the hall. It reports whether it has found any. It looks at no more than
+// SpreadOverRows replaces a request's selection of many adjacent seats by available seats in as few consecutive rows of one
+// section as possible, the first such rows of the seating plan. It reports whether it has found any. It looks at no more than
 // StepsMax rows and seats, and does not change the slice of the selections.
 func (inv *Inventory) SpreadOverRows(req *Request) bool {
 	at := slices.IndexFunc(req.Selections, func(s command.SeatSelection) bool {
@@ -61,7 +61,7 @@ func (inv *Inventory) SpreadOverRows(req *Request) bool {
 	return true
 }
 
-// seatRun is free seats side by side.
+// seatRun is available seats side by side.
 type seatRun struct {
 	row   *row
 	first holdfast.SeatIndex
@@ -85,7 +85,7 @@ func (inv *Inventory) longestRun(r *row, req *Request, tier holdfast.TierIndex) 
 	run := longest
 	for u := holdfast.SeatIndex(r.first); u < holdfast.SeatIndex(r.first)+holdfast.SeatIndex(r.count); u++ {
 		isNamed := func(s command.SeatSelection) bool { return slices.Contains(s.Seats, u) }
-		fits := inv.State(u) == holdfast.Free && inv.Allocation(u) == req.Allocation &&
+		fits := inv.State(u) == holdfast.Available && inv.Allocation(u) == req.Allocation &&
 			(tier == holdfast.AnyTier || inv.Tier(u) == tier) && !slices.ContainsFunc(req.Selections, isNamed)
 		if !fits || inv.geometry.afterAisle.has(uint32(u)) {
 			run.count = 0

@@ -15,7 +15,7 @@ import (
 type Counts [holdfast.SeatStateCount]uint32
 
 // Inventory holds the state of every unit of one event, in a copy-on-write array with 16 bytes per unit. The counters
-// and the index of free units are derived from that array. All state changes go through Transition, which keeps them in
+// and the index of available units are derived from that array. All state changes go through Transition, which keeps them in
 // sync. The zero value is ready for SetSpec or Read.
 type Inventory struct {
 	units    container.Array[unit]
@@ -24,7 +24,7 @@ type Inventory struct {
 	// These fields are derived by Recompute. They are empty in a copy returned by Freeze.
 	zoneCounts []Counts // indexed by zone; all other counts are sums of these
 	sums       sums
-	free       freeIndex
+	available  availableIndex
 
 	returned []holdfast.SeatIndex // sorted: see SetReturned
 
@@ -35,7 +35,7 @@ type Inventory struct {
 // stored side by side to avoid CPU cache misses.
 type unit struct {
 	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of
-	// the seat's hold or order, or 0 for a free or blocked seat.
+	// the seat's hold or order, or 0 for an available or blocked seat.
 	stateAndOwner uint32
 	// next chains the seats of one hold into a list. Its lowest linkBits bits hold the next seat's index plus one, or 0
 	// at the end of the list. The higher bits hold the seat's price type. The field is 0 if the seat is not in a hold.
@@ -62,9 +62,9 @@ const (
 // Compile-time check: every state fits into stateBits.
 const _ = uint(stateMask + 1 - holdfast.SeatStateCount)
 
-// pack combines a unit's state and its owner. Free and blocked units have no owner.
+// pack combines a unit's state and its owner. Available and blocked units have no owner.
 func pack(s holdfast.SeatState, owner uint32) uint32 {
-	if s == holdfast.Free || s == holdfast.Blocked {
+	if s == holdfast.Available || s == holdfast.Blocked {
 		owner = 0
 	}
 	return owner<<stateBits | uint32(s)
@@ -72,14 +72,14 @@ func pack(s holdfast.SeatState, owner uint32) uint32 {
 
 // allowedTransitions[from] is a bit set of the states that a unit may enter from that state.
 var allowedTransitions = [holdfast.SeatStateCount]uint8{
-	holdfast.Free:    1<<holdfast.Held | 1<<holdfast.Blocked,
-	holdfast.Held:    1<<holdfast.Free | 1<<holdfast.Paying | 1<<holdfast.Sold,
-	holdfast.Paying:  1<<holdfast.Free | 1<<holdfast.Held | 1<<holdfast.Sold,
-	holdfast.Sold:    1 << holdfast.Free,
-	holdfast.Blocked: 1 << holdfast.Free,
+	holdfast.Available: 1<<holdfast.Held | 1<<holdfast.Blocked,
+	holdfast.Held:      1<<holdfast.Available | 1<<holdfast.Paying | 1<<holdfast.Sold,
+	holdfast.Paying:    1<<holdfast.Available | 1<<holdfast.Held | 1<<holdfast.Sold,
+	holdfast.Sold:      1 << holdfast.Available,
+	holdfast.Blocked:   1 << holdfast.Available,
 }
 
-// SetSpec applies new or changed event settings. Added seats start out free.
+// SetSpec applies new or changed event settings. Added seats start out available.
 //
 // soldAs redirects allocations (seats set aside for a group): the seats of allocation i are sold as part of allocation
 // soldAs[i]. For example, the sponsors' allocation maps to Public once its seats go on general sale. Nil means no
@@ -97,21 +97,21 @@ func (inv *Inventory) setGeometry(g *geometry) {
 	inv.recomputeFor(g)
 }
 
-// recomputeFor switches to the seat layout g, and rebuilds the counters and the index of free seats. This takes a few
+// recomputeFor switches to the seat layout g, and rebuilds the counters and the index of available seats. This takes a few
 // milliseconds per million seats.
 func (inv *Inventory) recomputeFor(g *geometry) {
 	invariant.Require(inv.Len() == g.len(), "the inventory and the geometry have different numbers of units")
 	inv.geometry = g
 	inv.zoneCounts = make([]Counts, len(g.zones))
-	inv.free = newFreeIndex(g)
+	inv.available = newAvailableIndex(g)
 	for s := range g.segments[:len(g.segments)-1] {
 		counts := &inv.zoneCounts[g.segments[s].zone]
 		for u := g.segments[s].first; u < g.segmentEnd(uint32(s)); u++ {
 			state := inv.State(holdfast.SeatIndex(u))
 			invariant.Require(state < holdfast.SeatStateCount, "a unit has an unknown state")
 			counts[state]++
-			if state == holdfast.Free {
-				inv.free.set(u)
+			if state == holdfast.Available {
+				inv.available.set(u)
 			}
 		}
 		inv.computeBounds(uint32(s))
@@ -119,7 +119,7 @@ func (inv *Inventory) recomputeFor(g *geometry) {
 	inv.sums = sumsOf(g, inv.zoneCounts)
 }
 
-// Recompute rebuilds the counters and the index of free units, which a snapshot does not store. Call it after Read.
+// Recompute rebuilds the counters and the index of available units, which a snapshot does not store. Call it after Read.
 func (inv *Inventory) Recompute() { inv.recomputeFor(inv.geometry) }
 
 // Freeze returns a read-only copy of the inventory that later changes do not affect. Another goroutine may call Len,
@@ -159,7 +159,7 @@ func (inv *Inventory) AppendStates(b []byte) []byte {
 	return b
 }
 
-// Transition changes a seat's state. owner is the index of the seat's hold or order, or 0 for a change between Free and
+// Transition changes a seat's state. owner is the index of the seat's hold or order, or 0 for a change between Available and
 // Blocked. It panics if the seat does not have the expected state and owner, because continuing could sell the seat
 // twice.
 func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
@@ -170,14 +170,14 @@ func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatSta
 	if allowedTransitions[from]>>to&1 == 0 {
 		invariant.Fail("unit %d cannot change from %s to %s", u, from, to)
 	}
-	involvesFree := from == holdfast.Free || to == holdfast.Free
+	involvesAvailable := from == holdfast.Available || to == holdfast.Available
 	involvesBlocked := from == holdfast.Blocked || to == holdfast.Blocked
-	if owner > ownerMax || (owner == 0) != (involvesFree && involvesBlocked) {
+	if owner > ownerMax || (owner == 0) != (involvesAvailable && involvesBlocked) {
 		invariant.Fail("unit %d cannot change from %s to %s with owner %d", u, from, to, owner)
 	}
 	stored := inv.units.Edit(uint32(u))
 	stored.stateAndOwner = pack(to, owner)
-	if to == holdfast.Free {
+	if to == holdfast.Available {
 		stored.next = 0
 		stored.priceMinor = 0
 	}
@@ -189,10 +189,10 @@ func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatSta
 	counts.move(from, to)
 	inv.sums.move(inv.geometry, &inv.geometry.zones[zoneIndex], from, to)
 	switch {
-	case from == holdfast.Free:
-		inv.free.clear(uint32(u))
-	case to == holdfast.Free:
-		inv.markFree(uint32(u), s)
+	case from == holdfast.Available:
+		inv.available.clear(uint32(u))
+	case to == holdfast.Available:
+		inv.markAvailable(uint32(u), s)
 	}
 }
 
@@ -238,7 +238,7 @@ func (inv *Inventory) SpecAllocation(u holdfast.SeatIndex) holdfast.AllocationIn
 	return inv.geometry.specAllocations[u]
 }
 
-// GrowthSteps lists the event's rows and general-admission places in the order they were added. That order determines
+// GrowthSteps lists the event's rows and general-admission tickets in the order they were added. That order determines
 // the unit numbers: see eventspec.NewLayout.
 func (inv *Inventory) GrowthSteps() []eventspec.Growth { return inv.geometry.growthSteps }
 
@@ -298,7 +298,7 @@ func (inv *Inventory) TakenInTier(t holdfast.TierIndex) uint32 {
 func (inv *Inventory) ByAllocation() []Counts {
 	sums := make([]Counts, inv.geometry.allocationCount)
 	for zoneIndex := range inv.zoneCounts {
-		if a := inv.geometry.zones[zoneIndex].allocation; a != Extras {
+		if a := inv.geometry.zones[zoneIndex].allocation; a != AddOns {
 			sums[a].add(&inv.zoneCounts[zoneIndex])
 		}
 	}
@@ -314,7 +314,7 @@ func (inv *Inventory) BySpecAllocation() []Counts {
 	}
 	sums := make([]Counts, len(inv.geometry.soldAs))
 	for u, allocation := range inv.geometry.specAllocations {
-		if !inv.IsExtra(holdfast.SeatIndex(u)) {
+		if !inv.IsAddOn(holdfast.SeatIndex(u)) {
 			sums[allocation][inv.State(holdfast.SeatIndex(u))]++
 		}
 	}
@@ -327,7 +327,7 @@ func (c *Counts) add(d *Counts) {
 	}
 }
 
-// Check recomputes the counters and the index of free units from the unit states. It returns a message for each
+// Check recomputes the counters and the index of available units from the unit states. It returns a message for each
 // difference from the values in use.
 func (inv *Inventory) Check() (problems []string) {
 	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
@@ -345,11 +345,11 @@ func (inv *Inventory) Check() (problems []string) {
 				continue
 			}
 			counts[seg.zone][state]++
-			if inv.free.has(u) != (state == holdfast.Free) {
-				report("unit %d is %s, but its bit in the index of free units is wrong", u, state)
+			if inv.available.has(u) != (state == holdfast.Available) {
+				report("unit %d is %s, but its bit in the index of available units is wrong", u, state)
 			}
 			if owned := inv.Owner(
-				holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
+				holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Available || state == holdfast.Blocked) {
 				report("unit %d is %s with owner %d", u, state, inv.Owner(holdfast.SeatIndex(u)))
 			} else if !owned &&
 				inv.units.At(u).next != 0 {
@@ -357,11 +357,11 @@ func (inv *Inventory) Check() (problems []string) {
 			}
 		}
 		z := &inv.geometry.zones[seg.zone]
-		longest := uint8(inv.free.longestRun(seg.first, inv.geometry.segmentEnd(uint32(s)), runLengthMax))
-		if segmentBound, groupBound, zoneBound := inv.free.segmentBounds[seg.searchPosition], inv.free.groupBounds[z.group(seg.searchPosition)], inv.free.zoneBounds[seg.zone]; segmentBound < longest ||
+		longest := uint8(inv.available.longestRun(seg.first, inv.geometry.segmentEnd(uint32(s)), runLengthMax))
+		if segmentBound, groupBound, zoneBound := inv.available.segmentBounds[seg.searchPosition], inv.available.groupBounds[z.group(seg.searchPosition)], inv.available.zoneBounds[seg.zone]; segmentBound < longest ||
 			groupBound < segmentBound ||
 			zoneBound < groupBound {
-			report("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d",
+			report("segment %d has %d adjacent available units; the bounds of segment, group and zone are %d, %d and %d",
 				s, longest, segmentBound, groupBound, zoneBound)
 		}
 	}

@@ -18,31 +18,31 @@ import (
 // request.
 func TestTransitionPanicsOnUnexpectedState(t *testing.T) {
 	const (
-		free    = holdfast.Free
-		held    = holdfast.Held
-		paying  = holdfast.Paying
-		sold    = holdfast.Sold
-		blocked = holdfast.Blocked
+		available = holdfast.Available
+		held      = holdfast.Held
+		paying    = holdfast.Paying
+		sold      = holdfast.Sold
+		blocked   = holdfast.Blocked
 	)
 	for _, c := range []struct {
 		what     string
-		is       holdfast.SeatState // the seat's actual state; unless free or blocked, it belongs to hold 7
+		is       holdfast.SeatState // the seat's actual state; unless available or blocked, it belongs to hold 7
 		from, to holdfast.SeatState
 		owner    uint32
 	}{
-		{"a held seat is held again", held, free, held, 8},
+		{"a held seat is held again", held, available, held, 8},
 		{"a seat of another hold is sold", held, held, sold, 8},
-		{"a seat of another hold is freed", held, held, free, 8},
+		{"a seat of another hold is released", held, held, available, 8},
 		{"a seat in payment is moved as if held", paying, held, sold, 7},
 		{"a sold seat is held again", sold, sold, held, 7},
-		{"a free seat is sold without a hold", free, free, sold, 7},
-		{"a free seat goes into payment without a hold", free, free, paying, 7},
+		{"an available seat is sold without a hold", available, available, sold, 7},
+		{"an available seat goes into payment without a hold", available, available, paying, 7},
 		{"a held seat is blocked", held, held, blocked, 7},
 		{"a blocked seat is held", blocked, blocked, held, 7},
-		{"a seat is held without an owner", free, free, held, 0},
-		{"a seat is blocked with an owner", free, free, blocked, 7},
-		{"a free seat is freed", free, free, free, 0},
-		{"an owner number above the maximum", free, free, held, ownerMax + 1},
+		{"a seat is held without an owner", available, available, held, 0},
+		{"a seat is blocked with an owner", available, available, blocked, 7},
+		{"an available seat is released", available, available, available, 0},
+		{"an owner number above the maximum", available, available, held, ownerMax + 1},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			inv := newInventory(t, stadium(1, 1))
@@ -58,14 +58,14 @@ func TestTransitionPanicsOnUnexpectedState(t *testing.T) {
 	}
 }
 
-// putInState puts a free unit into the given state, using only valid transitions.
+// putInState puts an available unit into the given state, using only valid transitions.
 func putInState(inv *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint32) {
 	switch to {
-	case holdfast.Free:
+	case holdfast.Available:
 	case holdfast.Blocked:
-		inv.Transition(u, holdfast.Free, holdfast.Blocked, 0)
+		inv.Transition(u, holdfast.Available, holdfast.Blocked, 0)
 	default:
-		inv.Transition(u, holdfast.Free, holdfast.Held, owner)
+		inv.Transition(u, holdfast.Available, holdfast.Held, owner)
 		if to != holdfast.Held {
 			inv.Transition(u, holdfast.Held, to, owner)
 		}
@@ -109,7 +109,7 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 	}
 	units := []holdfast.SeatIndex{7, 3, 0, 12}
 	for _, u := range units {
-		inv.Transition(u, holdfast.Free, holdfast.Held, 1)
+		inv.Transition(u, holdfast.Available, holdfast.Held, 1)
 	}
 	inv.Link(units)
 	if got := follow(7); !slices.Equal(got, units) {
@@ -117,7 +117,7 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 	}
 	swapped := []holdfast.SeatIndex{12, 7}
 	for _, u := range []holdfast.SeatIndex{3, 0} {
-		inv.Transition(u, holdfast.Held, holdfast.Free, 1)
+		inv.Transition(u, holdfast.Held, holdfast.Available, 1)
 	}
 	inv.Link(swapped)
 	if got := follow(12); !slices.Equal(got, swapped) {
@@ -145,21 +145,21 @@ func TestFrozenInventoryDoesNotChange(t *testing.T) {
 
 func TestCheckFindsEveryDamage(t *testing.T) {
 	for what, damage := range map[string]func(inv *Inventory){
-		"a bit of a state flips in memory":          func(inv *Inventory) { inv.units.Edit(3).stateAndOwner ^= 1 },
-		"an unknown state":                          func(inv *Inventory) { inv.units.Edit(3).stateAndOwner = 6 },
-		"a held seat loses its owner":               func(inv *Inventory) { inv.units.Edit(1).stateAndOwner = pack(holdfast.Held, 0) },
-		"a free seat has an owner":                  func(inv *Inventory) { inv.units.Edit(3).stateAndOwner = 9 << stateBits },
-		"a free seat is in a chain":                 func(inv *Inventory) { inv.units.Edit(3).next = 2 },
-		"a free seat is missing from the index":     func(inv *Inventory) { inv.free.clear(3) },
-		"a held seat is in the index of free seats": func(inv *Inventory) { inv.free.set(1) },
-		"a bound is too low for its row":            func(inv *Inventory) { inv.free.segmentBounds[0] = 1 },
-		"a bound is too low for a block":            func(inv *Inventory) { inv.free.groupBounds[0] = 1 },
-		"a bound is too low for a class":            func(inv *Inventory) { inv.free.zoneBounds[0] = 1 },
-		"a counter is wrong":                        func(inv *Inventory) { inv.zoneCounts[0][holdfast.Sold]++ },
-		"a unit is missing":                         func(inv *Inventory) { inv.units = container.Array[unit]{} },
+		"a bit of a state flips in memory":               func(inv *Inventory) { inv.units.Edit(3).stateAndOwner ^= 1 },
+		"an unknown state":                               func(inv *Inventory) { inv.units.Edit(3).stateAndOwner = 6 },
+		"a held seat loses its owner":                    func(inv *Inventory) { inv.units.Edit(1).stateAndOwner = pack(holdfast.Held, 0) },
+		"an available seat has an owner":                 func(inv *Inventory) { inv.units.Edit(3).stateAndOwner = 9 << stateBits },
+		"an available seat is in a chain":                func(inv *Inventory) { inv.units.Edit(3).next = 2 },
+		"an available seat is missing from the index":    func(inv *Inventory) { inv.available.clear(3) },
+		"a held seat is in the index of available seats": func(inv *Inventory) { inv.available.set(1) },
+		"a bound is too low for its row":                 func(inv *Inventory) { inv.available.segmentBounds[0] = 1 },
+		"a bound is too low for a block":                 func(inv *Inventory) { inv.available.groupBounds[0] = 1 },
+		"a bound is too low for a class":                 func(inv *Inventory) { inv.available.zoneBounds[0] = 1 },
+		"a counter is wrong":                             func(inv *Inventory) { inv.zoneCounts[0][holdfast.Sold]++ },
+		"a unit is missing":                              func(inv *Inventory) { inv.units = container.Array[unit]{} },
 	} {
 		inv := newInventory(t, stadium(1, 1))
-		inv.Transition(1, holdfast.Free, holdfast.Held, 7)
+		inv.Transition(1, holdfast.Available, holdfast.Held, 7)
 		inv.check(t)
 		damage(inv)
 		if len(inv.Check()) == 0 {
@@ -168,7 +168,7 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 	}
 }
 
-// TestAMillionUnitsFitIn20MB measures how much memory an event with a million seats or standing places needs, not
+// TestAMillionUnitsFitIn20MB measures how much memory an event with a million seats or standing tickets needs, not
 // counting holds.
 func TestAMillionUnitsFitIn20MB(t *testing.T) {
 	spec := stadium(10, 5000)

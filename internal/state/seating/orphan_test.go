@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// TestOrphanRule checks that a buyer cannot leave an isolated free seat if another choice in the same row avoids it.
+// TestOrphanRule checks that a buyer cannot leave an isolated available seat if another choice in the same row avoids it.
 // Each case draws the rows as explained in pick_test.go. An asterisk marks the buyer's choice in the field "named", and
 // the suggested alternative in the field "instead". If the choice is allowed, "instead" is nil.
 func TestOrphanRule(t *testing.T) {
@@ -23,17 +23,17 @@ func TestOrphanRule(t *testing.T) {
 		{"orphan beside a taken seat", []string{"h......."}, []string{"..**...."}, []string{"h**....."}},
 		{"orphan beside a blocked seat", []string{"b......."}, []string{"..**...."}, []string{"b**....."}},
 		{"orphan between two named seats", []string{"......"}, []string{"*.*..."}, []string{"**...."}},
-		{"two free seats between the named ones", []string{"......"}, []string{"*..*.."}, nil},
+		{"two available seats between the named ones", []string{"......"}, []string{"*..*.."}, nil},
 		{"a seat that was single before is no new orphan", []string{".s...."}, []string{"..**.."}, nil},
 		{"allowed if every choice orphans a seat", []string{"s...s"}, []string{".**.."}, nil},
 		{"refused if another part of the row avoids orphans", []string{"...s..s"}, []string{"**....."}, []string{"...s**s"}},
 		{"other rows do not count as an alternative", []string{"...", "...."}, []string{"**.", "...."}, nil},
 		{"one of three seats: the middle orphans two, an end none", []string{"s...s"}, []string{"..*.."}, []string{"s*..s"}},
 		{"one of two seats always orphans the other", []string{"s..s"}, []string{".*.."}, nil},
-		{"a free seat of another allocation counts as a neighbour", []string{"a......."}, []string{"..**...."}, nil},
-		{"a free seat of another allocation must not be orphaned", []string{"sa......"}, []string{"..**...."}, []string{"sa.**..."}},
+		{"an available seat of another allocation counts as a neighbour", []string{"a......."}, []string{"..**...."}, nil},
+		{"an available seat of another allocation must not be orphaned", []string{"sa......"}, []string{"..**...."}, []string{"sa.**..."}},
 		{"suggested seats have the same allocation", []string{"...aa"}, []string{".**.."}, []string{"**..."}},
-		{"the buyer's own seats count as free", []string{"oo..s"}, []string{".**.."}, []string{"**..."}},
+		{"the buyer's own seats count as available", []string{"oo..s"}, []string{".**.."}, []string{"**..."}},
 		{"the buyer keeps their own seats", []string{"oo...s"}, []string{"***..."}, nil},
 		{"two rows, one with an orphan: suggestions for both", []string{"....", "......"}, []string{"**..", ".**..."}, []string{"**..", "**...."}},
 	} {
@@ -84,7 +84,7 @@ func TestBestSeatsAvoidOrphans(t *testing.T) {
 	}{
 		{"away from the middle", []string{"......."}, []string{"*****.."}, 5},
 		{"at equal distance, the lower number", []string{"....."}, []string{"**..."}, 2},
-		{"in another free run of the row", []string{"..s...s"}, []string{"**s...s"}, 2},
+		{"in another available run of the row", []string{"..s...s"}, []string{"**s...s"}, 2},
 		{"but not in another row", []string{"...", "...."}, []string{"**.", "...."}, 2},
 	} {
 		t.Run(c.rule, func(t *testing.T) {

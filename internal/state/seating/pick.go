@@ -12,26 +12,26 @@ import (
 // replica picks the same seats.
 //
 // A request consists of selections (command.SeatSelection). A selection of specific seats gets exactly those. A
-// general-admission selection gets the lowest-numbered free places in its section and the request's allocation.
+// general-admission selection gets the lowest-numbered available units in its section and the request's allocation.
 //
 // A best-available selection is limited to the request's allocation and, optionally, to a section and tier. It gets
-// adjacent free seats, chosen as follows:
+// adjacent available seats, chosen as follows:
 //
 //  1. Search the sections in the order of the spec, and each section from its front row. The first row with enough
-//     adjacent free seats wins.
-//  2. Within that row, if NoOrphans is set, prefer seats that leave no single free seat beside them (see orphan.go).
+//     adjacent available seats wins.
+//  2. Within that row, if NoOrphans is set, prefer seats that leave no single available seat beside them (see orphan.go).
 //  3. Then prefer the seats nearest to the middle of the row. Ties go to the lower unit numbers.
-//  4. If no row has enough adjacent free seats and the buyer accepts separate seats, take the longest run there is,
+//  4. If no row has enough adjacent available seats and the buyer accepts separate seats, take the longest run there is,
 //     and repeat the search for the remaining seats. Rules 1 to 3 decide between equally long runs.
 //
 // Seats do not count as adjacent across an aisle, or if they differ in allocation or tier. Rows that an update of the
 // spec adds to a section count as its back rows.
 
-// A Request describes the seats, standing places and extras that a buyer wants for one hold.
+// A Request describes the seats, standing tickets and add-ons that a buyer wants for one hold.
 type Request struct {
 	Allocation    holdfast.AllocationIndex // the allocation to pick from
 	Selections    []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
-	NoOrphans     bool                     // apply the rule against leaving single free seats: see orphan.go
+	NoOrphans     bool                     // apply the rule against leaving single available seats: see orphan.go
 	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 	AnyAllocation bool                     // specific seats may be in any allocation
 	EndedTiers    holdfast.TierSet         // none of their units may be added: see eventspec.Spec.EndedTiers
@@ -62,20 +62,20 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	p.Units = p.Units[:0]
 	p.Alternatives = p.Alternatives[:0]
 	inv.steps = req.StepsUsed
-	inv.treatAsFree(req.CurrentUnits)
+	inv.treatAsAvailable(req.CurrentUnits)
 	outcome := p.pickSpecificSeats(inv, req)
 	leavesOrphan := outcome == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
 	for i := range req.Selections {
 		if sel := &req.Selections[i]; outcome == holdfast.OK && sel.Kind != command.SelectSeats &&
-			sel.Kind != command.SelectExtra {
+			sel.Kind != command.SelectAddOn {
 			outcome = p.pickByQuantity(inv, req, sel)
 		}
 	}
 	if outcome == holdfast.OK && leavesOrphan {
 		outcome = holdfast.SeatOrphaned
 	}
-	if outcome == holdfast.OK && inv.geometry.hasExtras {
-		outcome = p.pickExtras(inv, req)
+	if outcome == holdfast.OK && inv.geometry.hasAddOns {
+		outcome = p.pickAddOns(inv, req)
 	}
 	if outcome == holdfast.OK && req.EndedTiers != 0 && inv.addsEnded(p.Units, req) {
 		outcome = holdfast.SoldOut
@@ -87,8 +87,8 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	if inv.outOfSteps() {
 		outcome = holdfast.SearchTooLong
 	}
-	inv.resyncFreeBits(p.Units)
-	inv.resyncFreeBits(req.CurrentUnits)
+	inv.resyncAvailableBits(p.Units)
+	inv.resyncAvailableBits(req.CurrentUnits)
 	if outcome != holdfast.OK {
 		p.Units = p.Units[:0]
 	}
@@ -125,39 +125,39 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 			p.suggestNear(inv, req, p.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:
-		inv.treatAsFree(req.CurrentUnits)
+		inv.treatAsAvailable(req.CurrentUnits)
 		orphaned := p.pickSpecificSeats(inv, req) == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
 		if !orphaned || inv.outOfSteps() {
 			p.Alternatives = p.Alternatives[:0]
 		}
-		inv.resyncFreeBits(p.Units)
-		inv.resyncFreeBits(req.CurrentUnits)
+		inv.resyncAvailableBits(p.Units)
+		inv.resyncAvailableBits(req.CurrentUnits)
 	}
 	p.StepsUsed = inv.steps
 }
 
-// treatAsFree temporarily marks a hold's own seats as free in the bitmap, so that a swap can pick them again.
-// resyncFreeBits undoes this.
-func (inv *Inventory) treatAsFree(own []holdfast.SeatIndex) {
+// treatAsAvailable temporarily marks a hold's own seats as available in the bitmap, so that a swap can pick them again.
+// resyncAvailableBits undoes this.
+func (inv *Inventory) treatAsAvailable(own []holdfast.SeatIndex) {
 	for _, u := range own {
-		inv.markFree(uint32(u), inv.geometry.segmentOf(u))
+		inv.markAvailable(uint32(u), inv.geometry.segmentOf(u))
 	}
 }
 
-// resyncFreeBits undoes the picker's temporary changes to the bitmap of free seats, for the given seats.
-func (inv *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
+// resyncAvailableBits undoes the picker's temporary changes to the bitmap of available seats, for the given seats.
+func (inv *Inventory) resyncAvailableBits(units []holdfast.SeatIndex) {
 	for _, u := range units {
-		inv.resyncFreeBit(u)
+		inv.resyncAvailableBit(u)
 	}
 }
 
 // availability returns OK if the unit is available to the request, and otherwise the reason why not.
 func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.Outcome {
 	if inv.geometry.allocation(u) != req.Allocation && !inv.mayCrossAllocation(req.Allocation, u) &&
-		(!req.AnyAllocation || inv.IsExtra(u)) {
+		(!req.AnyAllocation || inv.IsAddOn(u)) {
 		return holdfast.SeatRestricted
 	}
-	if inv.free.has(uint32(u)) {
+	if inv.available.has(uint32(u)) {
 		return holdfast.OK
 	}
 	switch inv.State(u) {
@@ -170,7 +170,7 @@ func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.
 	case holdfast.Blocked:
 		return holdfast.SeatRestricted
 	}
-	invariant.Fail("unit %d is named twice, or is missing in the index of free units", u)
+	invariant.Fail("unit %d is named twice, or is missing in the index of available units", u)
 	return 0
 }
 
@@ -182,7 +182,7 @@ func (p *Picker) pickSpecificSeats(inv *Inventory, req *Request) holdfast.Outcom
 		for _, u := range req.Selections[i].Seats {
 			switch outcome := inv.availability(u, req); {
 			case outcome == holdfast.OK:
-				inv.free.clear(uint32(u))
+				inv.available.clear(uint32(u))
 				p.Units = append(p.Units, u)
 			case refusal == holdfast.OK || outcome < refusal:
 				refusal = outcome
@@ -227,7 +227,7 @@ func (inv *Inventory) pickBestOnSale(
 	return inv.pickBest(units, &fallback, sel)
 }
 
-// shortageOutcome returns the reason for refusing a selection that has too few free units. The reason is NotEnough if
+// shortageOutcome returns the reason for refusing a selection that has too few available units. The reason is NotEnough if
 // the selection could succeed once other buyers' holds end, and otherwise SoldOut. The picked argument lists the units
 // already picked for this request.
 func (inv *Inventory) shortageOutcome(
@@ -239,7 +239,7 @@ func (inv *Inventory) shortageOutcome(
 	for zoneIndex := from; zoneIndex < to && !inv.outOfSteps(); zoneIndex++ {
 		if inv.geometry.zones[zoneIndex].matches(sel) {
 			held := int(inv.zoneCounts[zoneIndex][holdfast.Held] + inv.zoneCounts[zoneIndex][holdfast.Paying])
-			obtainable += int(inv.zoneCounts[zoneIndex][holdfast.Free]) + held
+			obtainable += int(inv.zoneCounts[zoneIndex][holdfast.Available]) + held
 			heldByOthers += held
 		}
 	}
@@ -273,7 +273,7 @@ func (z *zone) matches(sel *command.SeatSelection) bool {
 	return !z.isGeneralAdmission && (sel.Tier == holdfast.AnyTier || sel.Tier == z.tier)
 }
 
-// pickGeneral appends up to count free standing places of section s to units.
+// pickGeneral appends up to count available standing tickets of section s to units.
 func (inv *Inventory) pickGeneral(
 	units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32,
 ) []holdfast.SeatIndex {
@@ -291,11 +291,11 @@ func (inv *Inventory) pickGeneral(
 			break
 		}
 		end := inv.geometry.segmentEnd(seg)
-		u := inv.free.nextFree(inv.geometry.segments[seg].first, end)
+		u := inv.available.nextAvailable(inv.geometry.segments[seg].first, end)
 		for ; u < end && count > 0; count-- {
-			inv.free.clear(u)
+			inv.available.clear(u)
 			units = append(units, holdfast.SeatIndex(u))
-			u = inv.free.nextFree(u+1, end)
+			u = inv.available.nextAvailable(u+1, end)
 		}
 	}
 	return units
@@ -324,9 +324,9 @@ func (inv *Inventory) pickBest(
 			doubledMidpoint: r.doubledMidpoint(),
 			noOrphans:       req.NoOrphans,
 		})
-		invariant.Require(run.found, "the bounds promised a run of free seats that the row does not have")
+		invariant.Require(run.found, "the bounds promised a run of available seats that the row does not have")
 		for u := run.first; u < run.first+n; u++ {
-			inv.free.clear(u)
+			inv.available.clear(u)
 			units = append(units, holdfast.SeatIndex(u))
 		}
 		left -= n
@@ -334,7 +334,7 @@ func (inv *Inventory) pickBest(
 	return units
 }
 
-// bestRow finds the longest run of adjacent free seats for a selection, and returns its length and the first row that
+// bestRow finds the longest run of adjacent available seats for a selection, and returns its length and the first row that
 // has such a run. Runs shorter than minLength are ignored, and runs longer than maxLength count as maxLength.
 func (inv *Inventory) bestRow(
 	req *Request, sel *command.SeatSelection, minLength, maxLength uint32,
@@ -354,7 +354,7 @@ func (inv *Inventory) bestRow(
 			if inv.outOfSteps() {
 				return 0, 0
 			}
-			if uint32(inv.free.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
+			if uint32(inv.available.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
 				req.SkippedTiers.Has(zones[from].tier) || req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) {
 				continue
 			}
@@ -383,7 +383,7 @@ type runTarget struct {
 	noOrphans       bool   // prefer seats that leave no orphan
 }
 
-// A candidate is a group of adjacent free seats in one row that could be offered to the buyer.
+// A candidate is a group of adjacent available seats in one row that could be offered to the buyer.
 type candidate struct {
 	found        bool
 	first        uint32 // the lowest unit number among the seats
@@ -391,10 +391,10 @@ type candidate struct {
 	offCenter    uint32 // distance from the seats' midpoint to the preferred one, doubled
 }
 
-// bestRunInRow finds the best target.count adjacent free seats in a row.
+// bestRunInRow finds the best target.count adjacent available seats in a row.
 func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 	g := inv.geometry
-	f := &inv.free
+	f := &inv.available
 	for s, end := r.firstSegment, r.first+uint32(r.count); g.segments[s].first < end; s++ {
 		inv.steps += zoneSteps
 		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation ||
@@ -402,14 +402,14 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 			continue
 		}
 		segmentEnd := g.segmentEnd(s)
-		for u := f.nextFree(g.segments[s].first, segmentEnd); u < segmentEnd; {
+		for u := f.nextAvailable(g.segments[s].first, segmentEnd); u < segmentEnd; {
 			next := f.nextTaken(u+1, segmentEnd)
 			inv.steps += runSteps
 			if next-u >= target.count {
 				inv.steps += candidateSteps
 				best = betterCandidate(best, inv.bestRunBetween(r, target, u, next))
 			}
-			u = f.nextFree(next+1, segmentEnd)
+			u = f.nextAvailable(next+1, segmentEnd)
 		}
 	}
 	return best
@@ -424,11 +424,11 @@ func betterCandidate(a, b candidate) candidate {
 	return a
 }
 
-// bestRunBetween picks the best target.count adjacent seats within [begin, end). All seats in that range must be free.
+// bestRunBetween picks the best target.count adjacent seats within [begin, end). All seats in that range must be available.
 func (inv *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32) (best candidate) {
 	last := end - target.count // the last possible start
 	ideal := min(max((int64(target.doubledMidpoint)-int64(target.count)+1)>>1, int64(begin)), int64(last))
-	// The most central choice starts at `ideal`, but it may leave a single free seat at an end of the range. Only two
+	// The most central choice starts at `ideal`, but it may leave a single available seat at an end of the range. Only two
 	// starts do that (begin+1 and last-1), so the best choice starts at most two seats away from `ideal`.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
 		run := candidate{
@@ -453,23 +453,23 @@ func (p *Picker) sortSpecificSeats(req *Request) {
 	slices.Sort(p.specificSeats)
 }
 
-// suggestNear suggests alternatives when the requested seat u is unavailable. It looks for as many adjacent free seats
+// suggestNear suggests alternatives when the requested seat u is unavailable. It looks for as many adjacent available seats
 // as the buyer asked for, first in the same row and then in the nearest row with the same section and tier. For general
-// admission, it suggests any free places of the section.
+// admission, it suggests any available units of the section.
 func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex) {
 	g := inv.geometry
 	count := uint32(len(p.specificSeats))
-	if count > holdfast.UnitsPerHoldMax || inv.IsExtra(u) {
+	if count > holdfast.UnitsPerHoldMax || inv.IsAddOn(u) {
 		return
 	}
 	r := g.rowOf(u)
 	if g.isGeneralAdmission[r.section] {
 		p.Alternatives = inv.pickGeneral(p.Alternatives, req.Allocation, r.section, count)
 		if len(p.Alternatives) < int(count) || inv.CheckDays(p.Alternatives, nil) != holdfast.OK {
-			inv.resyncFreeBits(p.Alternatives)
+			inv.resyncAvailableBits(p.Alternatives)
 			p.Alternatives = p.Alternatives[:0]
 		}
-		inv.resyncFreeBits(p.Alternatives)
+		inv.resyncAvailableBits(p.Alternatives)
 		return
 	}
 	target := runTarget{
@@ -500,12 +500,12 @@ func (p *Picker) doubledMidpointOfChoice(r *row) uint32 {
 	return uint32(p.specificSeats[from] + p.specificSeats[to-1])
 }
 
-// nearestRow returns the row closest to r, in the same section, that has count adjacent free seats in allocation a and
+// nearestRow returns the row closest to r, in the same section, that has count adjacent available seats in allocation a and
 // tier t. Of two equally close rows, it prefers the one further forward. It returns nil if there is none.
 func (inv *Inventory) nearestRow(r *row, a holdfast.AllocationIndex, t holdfast.TierIndex, count uint32) *row {
 	g := inv.geometry
 	zoneIndex, ok := slices.BinarySearch(g.zoneKeys, zoneKey(a, r.section, t))
-	if !ok || uint32(inv.free.zoneBounds[zoneIndex]) < count {
+	if !ok || uint32(inv.available.zoneBounds[zoneIndex]) < count {
 		return nil
 	}
 	z := &g.zones[zoneIndex]

@@ -44,11 +44,11 @@ func (inv *Inventory) check(t *testing.T) {
 	}
 }
 
-// hold changes each free seat u to Held if taken(u) is true.
+// hold changes each available seat u to Held if taken(u) is true.
 func (inv *Inventory) hold(taken func(u uint32) bool) {
 	for u := range uint32(inv.Len()) {
-		if inv.State(holdfast.SeatIndex(u)) == holdfast.Free && taken(u) {
-			inv.Transition(holdfast.SeatIndex(u), holdfast.Free, holdfast.Held, 1)
+		if inv.State(holdfast.SeatIndex(u)) == holdfast.Available && taken(u) {
+			inv.Transition(holdfast.SeatIndex(u), holdfast.Available, holdfast.Held, 1)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func BenchmarkBest(b *testing.B) {
 }
 
 // BenchmarkBestOfManySections picks the best seats in a venue with the maximum number of sections. Only the last
-// section has free seats.
+// section has available seats.
 func BenchmarkBestOfManySections(b *testing.B) {
 	inv := newInventory(b, stadium(eventspec.SectionsMax, 2))
 	inv.hold(func(u uint32) bool { return int(u) < inv.Len()-10 })
@@ -113,7 +113,7 @@ func wishFor(count uint8, sections ...holdfast.SectionIndex) *Request {
 		{Kind: command.SelectWish, Count: count, Adjacent: true, Wish: &command.Wish{Sections: sections}}}}
 }
 
-// BenchmarkWishUnmet searches seven sections and then all of 90,000 seats, of which only single ones are free.
+// BenchmarkWishUnmet searches seven sections and then all of 90,000 seats, of which only single ones are available.
 func BenchmarkWishUnmet(b *testing.B) {
 	inv := newInventory(b, stadium(180, 25))
 	inv.hold(func(u uint32) bool { return u%2 == 0 })
@@ -125,7 +125,7 @@ func BenchmarkWishUnmet(b *testing.B) {
 	}
 }
 
-// BenchmarkNear searches for alternatives to two taken seats in the first row, when only the last row has free seats.
+// BenchmarkNear searches for alternatives to two taken seats in the first row, when only the last row has available seats.
 func BenchmarkNear(b *testing.B) {
 	inv := newInventory(b, stadium(1, 5000))
 	inv.hold(func(u uint32) bool { return u < 99_990 })
@@ -151,16 +151,16 @@ func BenchmarkNamed(b *testing.B) {
 		seats[1] = seats[0] + 1
 		c.Pick(inv, req)
 		for _, u := range c.Units {
-			inv.Transition(u, holdfast.Free, holdfast.Held, 1)
+			inv.Transition(u, holdfast.Available, holdfast.Held, 1)
 		}
 		inv.Link(c.Units)
 		for _, u := range c.Units {
-			inv.Transition(u, holdfast.Held, holdfast.Free, 1)
+			inv.Transition(u, holdfast.Held, holdfast.Available, 1)
 		}
 	}
 }
 
-// BenchmarkSellThrough repeatedly holds the best pair of free seats until all 1,000,000 seats are held. It reports the
+// BenchmarkSellThrough repeatedly holds the best pair of available seats until all 1,000,000 seats are held. It reports the
 // time per pair.
 func BenchmarkSellThrough(b *testing.B) {
 	inv := newInventory(b, stadium(10, 5000))
@@ -174,7 +174,7 @@ func BenchmarkSellThrough(b *testing.B) {
 			b.StartTimer()
 		}
 		for _, u := range c.Units {
-			inv.Transition(u, holdfast.Free, holdfast.Held, 1)
+			inv.Transition(u, holdfast.Available, holdfast.Held, 1)
 		}
 		inv.Link(c.Units)
 	}

@@ -14,8 +14,8 @@ import (
 // These tests describe venues as ASCII drawings. Each character is a seat, each line is a row, and an empty line starts
 // a new section:
 //
-// 	.  free                 h p s b  held, in payment, sold, blocked
-// 	o  held by the buyer    a        free, of allocation 1
+// 	.  available            h p s b  held, in payment, sold, blocked
+// 	o  held by the buyer    a        available, of allocation 1
 // 	*  selected, or chosen by the picker
 //
 // Rows are in the first price tier (index 0). The prefix "2" puts a row in the second tier (index 1).
@@ -149,15 +149,15 @@ func TestBestSeats(t *testing.T) {
 		{"adjacent if possible, even if not required", apart, 3, []string{"..s.", "...."}, []string{"..s.", "***."}},
 		{"the longest run first, then the rest", apart, 4, []string{".s..s", ".s.s.", "s..ss"}, []string{".s**s", ".s.s.", "s**ss"}},
 		{"the longest run first, whole, then one seat", apart, 3, []string{"s.s", "..s"}, []string{"s*s", "**s"}},
-		{"adjacent seats may become free", any, 2, []string{".h.", "s.s"}, []string{holdfast.NotEnough.String()}},
-		{"adjacent seats cannot become free", any, 2, []string{".s.", "s.s"}, []string{holdfast.SoldOut.String()}},
-		{"seats in payment may become free", apart, 3, []string{".p.s"}, []string{holdfast.NotEnough.String()}},
-		{"too few even if all become free", apart, 4, []string{".p.s"}, []string{holdfast.SoldOut.String()}},
-		{"blocked seats and other allocations cannot become free", apart, 3, []string{".b.a"}, []string{holdfast.SoldOut.String()}},
+		{"adjacent seats may become available", any, 2, []string{".h.", "s.s"}, []string{holdfast.NotEnough.String()}},
+		{"adjacent seats cannot become available", any, 2, []string{".s.", "s.s"}, []string{holdfast.SoldOut.String()}},
+		{"seats in payment may become available", apart, 3, []string{".p.s"}, []string{holdfast.NotEnough.String()}},
+		{"too few even if all become available", apart, 4, []string{".p.s"}, []string{holdfast.SoldOut.String()}},
+		{"blocked seats and other allocations cannot become available", apart, 3, []string{".b.a"}, []string{holdfast.SoldOut.String()}},
 		{"held seats in other sections do not count", in(1), 2, []string{".hh.", "", ".s"}, []string{holdfast.SoldOut.String()}},
-		{"own seats count as free", any, 3, []string{"h.oos", "....h"}, []string{"h***s", "....h"}},
-		{"own seats join a free run", any, 3, []string{".oos"}, []string{"***s"}},
-		{"own seats do not count as seats that may become free", any, 3, []string{"oos."}, []string{holdfast.SoldOut.String()}},
+		{"own seats count as available", any, 3, []string{"h.oos", "....h"}, []string{"h***s", "....h"}},
+		{"own seats join an available run", any, 3, []string{".oos"}, []string{"***s"}},
+		{"own seats do not count as seats that may become available", any, 3, []string{"oos."}, []string{holdfast.SoldOut.String()}},
 		{"own seats are not counted twice", any, 4, []string{".oos"}, []string{holdfast.SoldOut.String()}},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
@@ -202,7 +202,7 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 		{"sold has precedence over in payment", []string{"hps..."}, []string{"***..."}, []string{"***..."}, []string{"hps***"}, sold},
 		{"in payment has precedence over held", []string{"hp...."}, []string{"**...."}, []string{"**...."}, []string{"hp**.."}, paying},
 		{"a blocked seat is restricted", []string{"b.."}, []string{"*.."}, []string{"*.."}, []string{"b*."}, notForYou},
-		{"a free seat of another allocation is restricted", []string{"a.."}, []string{"*.."}, []string{"*.."}, []string{"a*."}, notForYou},
+		{"an available seat of another allocation is restricted", []string{"a.."}, []string{"*.."}, []string{"*.."}, []string{"a*."}, notForYou},
 		{"own seats are neither unavailable nor suggested", []string{"ooh..."}, []string{".**..."}, []string{"..*..."}, []string{"ooh**."}, held},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
@@ -274,8 +274,8 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 		}
 	}
 
-	// General-admission places can also be requested by index. If one is unavailable, the picker suggests other free
-	// places of the section.
+	// General-admission tickets can also be requested by index. If one is unavailable, the picker suggests other available
+	// units of the section.
 	var got Picker
 	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}}}
 	got.Explain(inv, req, got.Pick(inv, req))

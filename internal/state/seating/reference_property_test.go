@@ -142,7 +142,7 @@ func drawTier(t *rapid.T, tiers []eventspec.Tier) holdfast.TierIndex {
 
 func drawRows(t *rapid.T, tiers []eventspec.Tier, have, least int) (rows []eventspec.Row) {
 	if rapid.IntRange(0, 9).Draw(t, "deep") == 0 {
-		// Occasionally generate many rows, so that the free-seat index has to split them into several groups.
+		// Occasionally generate many rows, so that the available-seat index has to split them into several groups.
 		seats := rapid.IntRange(1, 3).Draw(t, "few seats")
 		for i := range 3*segmentsPerGroup + seats {
 			rows = append(rows, eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Seats: uint16(seats + i%2)})

@@ -26,8 +26,8 @@ type referenceInventory struct {
 	units  []referenceUnit
 	rows   [][][]int // seat indexes, by section, row and position
 	state  []holdfast.SeatState
-	own    []bool // units of the buyer's own hold, which count as free
-	picked []bool // units that are already chosen, which do not count as free
+	own    []bool // units of the buyer's own hold, which count as available
+	picked []bool // units that are already chosen, which do not count as available
 }
 
 // newReferenceInventory builds the reference inventory from successive versions of an event description, oldest first.
@@ -87,21 +87,21 @@ func referenceAllocation(spec *eventspec.Spec, u referenceUnit) holdfast.Allocat
 	return holdfast.Public
 }
 
-func (h *referenceInventory) free(u int) bool {
-	return !h.picked[u] && (h.own[u] || h.state[u] == holdfast.Free)
+func (h *referenceInventory) available(u int) bool {
+	return !h.picked[u] && (h.own[u] || h.state[u] == holdfast.Available)
 }
 
-// freeAt reports whether a row has a free seat at a position.
-func (h *referenceInventory) freeAt(row []int, p int) bool {
-	return p >= 0 && p < len(row) && h.free(row[p])
+// availableAt reports whether a row has an available seat at a position.
+func (h *referenceInventory) availableAt(row []int, p int) bool {
+	return p >= 0 && p < len(row) && h.available(row[p])
 }
 
 func (h *referenceInventory) isOrphan(row []int, p int) bool {
-	return h.freeAt(row, p) && (h.units[row[p]].aisle || !h.freeAt(row, p-1)) &&
-		(!h.freeAt(row, p+1) || h.units[row[p+1]].aisle)
+	return h.availableAt(row, p) && (h.units[row[p]].aisle || !h.availableAt(row, p-1)) &&
+		(!h.availableAt(row, p+1) || h.units[row[p+1]].aisle)
 }
 
-// createsOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free
+// createsOrphan reports whether taking the given seats would newly isolate an available seat, leaving it without an available
 // neighbour.
 func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 	before := make([]bool, len(row))
@@ -121,7 +121,7 @@ func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 	return found
 }
 
-// bestRun returns the n adjacent free seats of the given tier that are closest to a target position in the row, or nil.
+// bestRun returns the n adjacent available seats of the given tier that are closest to a target position in the row, or nil.
 // The argument `middle` is twice that position, so that the target can lie between two seats.
 func (h *referenceInventory) bestRun(
 	row []int, req *Request, tier holdfast.TierIndex, n, middle int,
@@ -131,7 +131,7 @@ func (h *referenceInventory) bestRun(
 		run := row[first : first+n]
 		if slices.ContainsFunc(run, func(u int) bool {
 			at := &h.units[u]
-			return !h.free(u) || at.allocation != req.Allocation || at.aisle && u != run[0] ||
+			return !h.available(u) || at.allocation != req.Allocation || at.aisle && u != run[0] ||
 				at.tier != h.units[run[0]].tier ||
 				tier != holdfast.AnyTier && tier != at.tier
 		}) {
@@ -208,7 +208,7 @@ func (h *referenceInventory) availability(u int, req *Request) holdfast.Outcome 
 	switch {
 	case h.units[u].allocation != req.Allocation || h.state[u] == holdfast.Blocked:
 		return holdfast.SeatRestricted
-	case h.free(u):
+	case h.available(u):
 		return holdfast.OK
 	case h.state[u] == holdfast.Sold:
 		return holdfast.SeatSold
@@ -221,7 +221,7 @@ func (h *referenceInventory) availability(u int, req *Request) holdfast.Outcome 
 func (h *referenceInventory) pickByQuantity(req *Request, sel *command.SeatSelection) (got []int) {
 	if sel.Kind == command.SelectGeneral {
 		for u := range h.units {
-			if len(got) < int(sel.Count) && h.fits(req, sel, u) && h.free(u) {
+			if len(got) < int(sel.Count) && h.fits(req, sel, u) && h.available(u) {
 				got = append(got, u)
 				h.picked[u] = true
 			}
@@ -247,7 +247,7 @@ func (h *referenceInventory) pickByQuantity(req *Request, sel *command.SeatSelec
 	return got
 }
 
-// firstRowWithRun returns the first row that has n adjacent free seats matching the selection.
+// firstRowWithRun returns the first row that has n adjacent available seats matching the selection.
 func (h *referenceInventory) firstRowWithRun(req *Request, sel *command.SeatSelection, n int) []int {
 	for _, section := range h.rows {
 		for _, row := range section {
@@ -276,7 +276,7 @@ func (h *referenceInventory) shortage(req *Request, sel *command.SeatSelection, 
 		}
 		mine := slices.Contains(req.CurrentUnits, holdfast.SeatIndex(u))
 		switch s := h.state[u]; {
-		case s == holdfast.Free || mine:
+		case s == holdfast.Available || mine:
 			left++
 		case s == holdfast.Held || s == holdfast.Paying:
 			left++
@@ -289,7 +289,7 @@ func (h *referenceInventory) shortage(req *Request, sel *command.SeatSelection, 
 	return holdfast.SoldOut
 }
 
-// breaksOrphanRule reports whether the buyer's chosen seats would leave a single free seat isolated, which the
+// breaksOrphanRule reports whether the buyer's chosen seats would leave a single available seat isolated, which the
 // NoOrphans rule forbids. If so, it suggests other seats.
 func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near []int, broken bool) {
 	for s := range h.rows {

@@ -10,7 +10,7 @@ import (
 
 // An organizer can remove seats from an event. Unit numbers must not shift, so removed seats stay in the inventory as
 // Blocked units. Removed units are counted per removal key (eventspec.Layout.RemovalKey). Each numbered seat has its own
-// key. All places of a general-admission section share one key, because they are interchangeable.
+// key. All units of a general-admission section share one key, because they are interchangeable.
 
 // Layout returns the mapping between unit numbers and seat names. spec must be the event's current spec.
 func (inv *Inventory) Layout(spec *eventspec.Spec) *eventspec.Layout {
@@ -46,10 +46,10 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 	layout := inv.Layout(spec)
 	keyOf := layout.RemovalKey
 	units := unitsNear(layout, toRemove)
-	// Go backwards, so that the highest-numbered free units are removed first.
+	// Go backwards, so that the highest-numbered available units are removed first.
 	for _, unit := range slices.Backward(units) {
 		switch key, state := keyOf(unit), inv.State(unit); {
-		case state == holdfast.Free && toRemove[key] > 0:
+		case state == holdfast.Available && toRemove[key] > 0:
 			r.Block = append(r.Block, unit)
 			toRemove[key]--
 		case state == holdfast.Blocked && toRemove[key] < 0:
@@ -57,7 +57,7 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 			toRemove[key]++
 		}
 	}
-	// If there are not enough free units to remove, those that are blocked but not removed go instead.
+	// If there are not enough available units to remove, those that are blocked but not removed go instead.
 	units = unitsNear(layout, toRemove)
 	for _, unit := range units {
 		switch key := keyOf(unit); {

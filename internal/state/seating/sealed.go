@@ -7,12 +7,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file makes the copy of a hall in which a ballot allocates its seats, and describes it for the ballot's record.
+// This file makes the copy of a seating plan in which a ballot allocates its seats, and describes it for the ballot's record.
 
 // sealedOwner owns every unit that is taken in a sealed copy, which has no holds.
 const sealedOwner = 1
 
-// Sealed returns a copy whose units are free, held or blocked. A unit that is taken or waits for its resale is held, and a free
+// Sealed returns a copy whose units are available, held or blocked. A unit that is taken or waits for its resale is held, and an available
 // one of an ended tier is blocked. Since none is sold, accessible seats never go on general sale. Call SetSpec on the copy.
 func (inv *Inventory) Sealed(ended holdfast.TierSet) Inventory {
 	sealed := Inventory{geometry: inv.geometry}
@@ -40,9 +40,9 @@ func (inv *Inventory) IsSealed() bool {
 	return true
 }
 
-// Award takes a free unit of a sealed copy.
+// Award takes an available unit of a sealed copy.
 func (inv *Inventory) Award(u holdfast.SeatIndex) {
-	inv.Transition(u, holdfast.Free, holdfast.Held, sealedOwner)
+	inv.Transition(u, holdfast.Available, holdfast.Held, sealedOwner)
 }
 
 // RowOfRuns is a row of seats, or a part of a general-admission section.
@@ -59,7 +59,7 @@ type Run struct {
 	Tier       holdfast.TierIndex
 	Pool       holdfast.AllocationIndex // as part of which allocation they are sold now
 	Allocation holdfast.AllocationIndex // in which the spec lists them
-	Free       bool
+	Available  bool
 	Wheelchair bool
 	Aisle      bool // before the first unit
 }
@@ -82,7 +82,7 @@ func (inv *Inventory) runsOf(r *row) (runs []Run) {
 	for s := r.firstSegment; g.segments[s].first < r.first+uint32(r.count); s++ {
 		z := &g.zones[g.segments[s].zone]
 		for u := g.segments[s].first; u < g.segmentEnd(s); u++ {
-			run := Run{Tier: z.tier, Pool: z.allocation, Allocation: z.allocation, Free: inv.free.has(u)}
+			run := Run{Tier: z.tier, Pool: z.allocation, Allocation: z.allocation, Available: inv.available.has(u)}
 			if g.soldAs != nil {
 				run.Allocation = g.specAllocations[u]
 			}

@@ -4,7 +4,7 @@ package seating
 // up with holdfast.SearchTooLong when a command has used more than StepsMax.
 //
 // The count decides an outcome, so it must be equal on all replicas. It may depend on the geometry and on the states of
-// the seats, but never on the bounds of freeIndex, which differ between replicas. So a zone costs the same whether or not
+// the seats, but never on the bounds of availableIndex, which differ between replicas. So a zone costs the same whether or not
 // its bound lets the search skip it, and a scan of a segment costs only if it finds a longer run. A scan in vain lowers the
 // segment's bound, and is not repeated until another command has changed that segment.
 
@@ -17,7 +17,7 @@ const (
 	zoneSteps        = 2  // to look at a zone's bound or counters
 	generalSaleSteps = 6  // to decide whether a zone of accessible seats is on general sale
 	lookupSteps      = 16 // to find the zones of a section, or to begin the scan of a segment
-	runSteps         = 2  // to find the ends of a run of free seats
+	runSteps         = 2  // to find the ends of a run of available seats
 	candidateSteps   = 12 // to choose the best seats in a run
 )
 

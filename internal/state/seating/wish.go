@@ -8,14 +8,14 @@ import (
 // This file picks the units for a seat wish, as a series of ordinary selections. The first of the wish's sections that
 // has all the tickets wins:
 //
-//   - A section of seats gives its best available seats, and a general-admission section its first free places.
-//   - "Any section" gives the best available seats of the event, or else the places of the first general-admission
+//   - A section of seats gives its best available seats, and a general-admission section its first available units.
+//   - "Any section" gives the best available seats of the event, or else the units of the first general-admission
 //     section that has enough.
 //   - A party with wheelchairs gets adjacent accessible seats with exactly the wished number of spaces. If it accepts
 //     separate seats, it can instead get each space with one companion seat, and the section's best ordinary seats for
 //     the others.
 //
-// Prices are not known here. The caller keeps to a wish's highest price with Request.SkippedTiers.
+// Prices are not known here. The caller keeps to a wish's maximum price with Request.SkippedTiers.
 
 var everywhere = []holdfast.SectionIndex{holdfast.AnySection}
 
@@ -48,12 +48,12 @@ func (p *Picker) keepIfAll(inv *Inventory, units []holdfast.SeatIndex, count uin
 		return true
 	}
 	inv.steps += lookupSteps * (len(units) - before)
-	inv.treatAsFree(units[before:])
+	inv.treatAsAvailable(units[before:])
 	p.Units = units[:before]
 	return false
 }
 
-// pickStanding picks the places of the first general-admission section in sel.Section that has enough.
+// pickStanding picks the units of the first general-admission section in sel.Section that has enough.
 func (p *Picker) pickStanding(inv *Inventory, req *Request, sel *command.SeatSelection) bool {
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
 	inv.steps += lookupSteps
@@ -65,7 +65,7 @@ func (p *Picker) pickStanding(inv *Inventory, req *Request, sel *command.SeatSel
 		}
 		units := inv.pickGeneral(p.Units, req.Allocation, z.section, uint32(sel.Count))
 		if len(units) > len(p.Units) && inv.CheckDays(units, req.CurrentUnits) != holdfast.OK {
-			inv.treatAsFree(units[len(p.Units):])
+			inv.treatAsAvailable(units[len(p.Units):])
 		} else if p.keepIfAll(inv, units, sel.Count) {
 			return true
 		}

@@ -22,13 +22,13 @@ func TestWishes(t *testing.T) {
 		sold               []holdfast.SeatIndex
 		want               string
 	}{
-		"seats come before standing places": {count: 4, want: "[0 1 2 3]"},
-		"the first of the wished sections":  {count: 1, sections: sections{1, 0}, want: "[14]"},
-		"the next if it has too few":        {count: 4, apart: true, sections: sections{1, 0}, want: "[0 1 2 3]"},
-		"no row is long enough":             {count: 5, want: "[17 18 19 20 21]"},
-		"the first floor with room":         {count: 2, skipped: holdfast.TierSet(0).With(0).With(1), want: "[15 16]"},
-		"the floors are too dear":           {count: 5, skipped: holdfast.TierSet(0).With(2), want: unmet},
-		"seats are no standing places":      {count: 5, sections: sections{0}, want: unmet},
+		"seats come before standing tickets": {count: 4, want: "[0 1 2 3]"},
+		"the first of the wished sections":   {count: 1, sections: sections{1, 0}, want: "[14]"},
+		"the next if it has too few":         {count: 4, apart: true, sections: sections{1, 0}, want: "[0 1 2 3]"},
+		"no row is long enough":              {count: 5, want: "[17 18 19 20 21]"},
+		"the first floor with room":          {count: 2, skipped: holdfast.TierSet(0).With(0).With(1), want: "[15 16]"},
+		"the floors are too expensive":       {count: 5, skipped: holdfast.TierSet(0).With(2), want: unmet},
+		"seats are no standing tickets":      {count: 5, sections: sections{0}, want: unmet},
 
 		"a wheelchair":                      {count: 2, wheelchairs: 1, want: "[4 5]"},
 		"no two spaces side by side":        {count: 4, wheelchairs: 2, want: unmet},

@@ -43,7 +43,7 @@ func newSale(seed uint64, entries int) *sale {
 	ids := uint64(0)
 	clock := holdfast.Clock(0)
 	add := func(stepMs uint32, cmds ...command.Command) {
-		b := command.BeginEntry(nil)
+		b := command.BeginLogEntry(nil)
 		for _, c := range cmds {
 			var r [10]byte
 			ids++
@@ -56,7 +56,7 @@ func newSale(seed uint64, entries int) *sale {
 		index += 1 + random.Uint64N(2)
 		clock += holdfast.Clock(stepMs) * 1000
 		s.indexes = append(s.indexes, index)
-		s.entries = append(s.entries, command.FinishEntry(b, stepMs*1000, int64(index)*10, len(cmds)))
+		s.entries = append(s.entries, command.FinishLogEntry(b, stepMs*1000, int64(index)*10, len(cmds)))
 	}
 	add(10, &command.PutEvent{Spec: eventspec.Spec{
 		Name:      "hall",
@@ -417,10 +417,10 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	head.ID[15]++
 	// AssignEvent is valid only on shard 0. On this shard, replaying it violates an assertion.
 	assign := command.AssignEvent{Header: head}
-	b := command.Append(command.Append(command.BeginEntry(nil), &release), &release)
+	b := command.Append(command.Append(command.BeginLogEntry(nil), &release), &release)
 	b = command.Append(command.Append(b, &assign), &release)
 	bad := s.indexes[49] + 5
-	disktest.Must(t, a.Append(bad, 1, command.FinishEntry(b, 0, 0, 4)))
+	disktest.Must(t, a.Append(bad, 1, command.FinishLogEntry(b, 0, 0, 4)))
 	disktest.Must(t, a.Close())
 	_, err := archive.VerifyDir(dir, "", nil)
 	var broken *archive.VerifyError
@@ -462,7 +462,7 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 			Tiers:    []eventspec.Tier{{Name: "t"}},
 			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 10}},
 		}}
-		e := command.FinishEntry(command.Append(command.BeginEntry(nil), &assign), 0, 0, 1)
+		e := command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), &assign), 0, 0, 1)
 		m.Apply(i, e, &command.Output{})
 		disktest.Must(t, a.Append(i, 1, e))
 		if i%4 == 0 {

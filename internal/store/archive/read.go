@@ -24,7 +24,7 @@ func (a *Archive) ReadAfter(after uint64, visit func(Record) error) error {
 		return err
 	}
 	missing := &holdfast.Error{Kind: holdfast.NotFound, Shard: a.files.shard,
-		Message: fmt.Sprintf("this member does not have all entries after %d", after)}
+		Message: fmt.Sprintf("this node does not have all entries after %d", after)}
 	_, err := readDir(a.files.dir, after, func(r Record, before uint64) error {
 		switch {
 		case r.Index <= after:

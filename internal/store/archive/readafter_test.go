@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
-// A member that has received a snapshot instead of some entries must not hide the gap from a backup.
+// A node that has received a snapshot instead of some entries must not hide the gap from a backup.
 func TestReadAfterSkipsNoEntry(t *testing.T) {
 	a, err := Open(disk.OSDir(t.TempDir()), 1, 1, Limits{})
 	if err != nil {

@@ -43,7 +43,7 @@ func Replay(path string, until time.Time) (State, error) {
 }
 
 // checkTime returns errTimeReached if the entry was written after the requested point in time.
-func (v *verifier) checkTime(entry command.Entry) error {
+func (v *verifier) checkTime(entry command.LogEntry) error {
 	at := time.UnixMilli(entry.WallMs)
 	switch {
 	case v.until.IsZero() || !at.After(v.until):

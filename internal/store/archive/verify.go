@@ -374,7 +374,7 @@ func (v *verifier) apply(rec Record) error {
 	if rec.Index <= v.machine.Index() {
 		return nil // already included in the checkpoint that the replay started from
 	}
-	entry, err := command.OpenEntry(rec.Entry)
+	entry, err := command.OpenLogEntry(rec.Entry)
 	if err != nil {
 		return &VerifyError{Index: rec.Index, CommandIndex: -1, Violations: []string{err.Error()}}
 	}
@@ -446,7 +446,7 @@ func (v *verifier) locateViolation() error {
 		return len(v.violationsAfter(v.recordsSinceCheck, i+1)) > 0
 	})
 	rec := v.recordsSinceCheck[n-1]
-	entry, err := command.OpenEntry(rec.Entry)
+	entry, err := command.OpenLogEntry(rec.Entry)
 	if err != nil {
 		return err
 	}
@@ -477,7 +477,7 @@ func (v *verifier) violationsAfter(records []Record, n int) []string {
 }
 
 // truncateEntry returns an entry with only its first n commands.
-func truncateEntry(rec Record, entry command.Entry, n int) Record {
+func truncateEntry(rec Record, entry command.LogEntry, n int) Record {
 	rest := entry.Commands
 	for range n {
 		_, after, err := command.Split(rest)
@@ -487,12 +487,12 @@ func truncateEntry(rec Record, entry command.Entry, n int) Record {
 		rest = after
 	}
 	b := append(
-		command.BeginEntryAtVersion(nil, entry.ClusterVersion),
+		command.BeginLogEntryAtVersion(nil, entry.ClusterVersion),
 		entry.Commands[:len(entry.Commands)-len(rest)]...)
 	authors := slices.DeleteFunc(slices.Clone(entry.Authors), func(a command.AuthorRange) bool {
 		return int(a.FirstCommand) >= n
 	})
-	rec.Entry = command.FinishEntry(command.AppendAuthors(b, authors), entry.ClockDeltaMicros, entry.WallMs, n)
+	rec.Entry = command.FinishLogEntry(command.AppendAuthors(b, authors), entry.ClockDeltaMicros, entry.WallMs, n)
 	return rec
 }
 

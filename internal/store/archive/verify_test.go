@@ -18,7 +18,7 @@ type counter struct {
 }
 
 func (c *counter) Apply(index uint64, entry []byte, _ *command.Output) {
-	e, err := command.OpenEntry(entry)
+	e, err := command.OpenLogEntry(entry)
 	if err != nil {
 		panic(err)
 	}
@@ -77,11 +77,11 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 			}
 			before += n
 			mark := command.HashState{}
-			b := command.BeginEntry(nil)
+			b := command.BeginLogEntry(nil)
 			for range n {
 				b = command.Append(b, &mark)
 			}
-			err = errors.Join(err, v.apply(Record{Index: uint64(i + 1), Entry: command.FinishEntry(b, 0, 0, n)}))
+			err = errors.Join(err, v.apply(Record{Index: uint64(i + 1), Entry: command.FinishLogEntry(b, 0, 0, n)}))
 			if i == checkAfter && err == nil {
 				err = v.checkInvariants()
 			}
@@ -103,7 +103,7 @@ func TestVerifyKeepsNoMoreThanWhatIsBetweenTwoChecks(t *testing.T) {
 	if err := v.startMachine(nil); err != nil {
 		t.Fatal(err)
 	}
-	empty := command.FinishEntry(command.BeginEntry(nil), 0, 0, 0)
+	empty := command.FinishLogEntry(command.BeginLogEntry(nil), 0, 0, 0)
 	for i := range uint64(commandsPerCheck) {
 		if err := v.apply(Record{Index: i + 1, Entry: empty}); err != nil {
 			t.Fatal(err)

@@ -168,7 +168,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	personal := newKey(t)
 	options := backup.Options{Recipient: key.Recipient(), PersonalRecipient: personal.Recipient()}
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
-	s.openHall(t, 1)
+	s.openSeatingPlan(t, 1)
 	first, err := backup.Create(t.Context(), s.Client, to, options)
 	must(t, err)
 	kept := s.sell(t, 1, 3)
@@ -225,7 +225,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 	if shard, err := admin.Of(s.Client).AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
 	}
-	s.openHall(t, 2)
+	s.openSeatingPlan(t, 2)
 	s.sell(t, 1, 3)
 	m, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient()})
 	must(t, err)
@@ -241,17 +241,17 @@ func TestAddedShardIsRestored(t *testing.T) {
 		} else if shard, err := admin.Of(restored.Client).AddShard(t.Context()); err != nil || shard != 2 {
 			t.Errorf("adding the shard again: %s, %v", shard, err)
 		} else {
-			restored.openHall(t, 2)
+			restored.openSeatingPlan(t, 2)
 			restored.sell(t, 1, 3)
 		}
 		restored.stop()
 	}
 }
 
-// An event was moved to another shard before the backup. After a restore, it must be on the new shard and be movable
-// again. A restore to a time just before the move must be refused, because the restored list of events would already
+// An event was migrated to another shard before the backup. After a restore, it must be on the new shard and be migratable
+// again. A restore to a time just before the migration must be refused, because the restored list of events would already
 // name the new shard.
-func TestMovedEventIsRestored(t *testing.T) {
+func TestMigratedEventIsRestored(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	key := newKey(t)
@@ -260,14 +260,14 @@ func TestMovedEventIsRestored(t *testing.T) {
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
-	s.openHall(t, 1)
+	s.openSeatingPlan(t, 1)
 	s.sell(t, 1, 3)
 	_, err = admin.Of(s.Client).AddShard(ctx)
 	must(t, err)
 	must(t, conn.Of(s).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
 	before := time.Now()
 	time.Sleep(5 * time.Millisecond)
-	_, err = admin.Of(s.Client).MoveEvent(ctx, event, 2)
+	_, err = admin.Of(s.Client).MigrateEvent(ctx, event, 2)
 	must(t, err)
 	quick := time.Since(before) < 2*time.Second
 	must(t, conn.Of(s).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
@@ -280,7 +280,7 @@ func TestMovedEventIsRestored(t *testing.T) {
 
 	err = restore(t, to, m, backup.RestoreOptions{At: before, Key: key}, nodeConfig(t, filepath.Join(dir, "early")))
 	if quick && !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("restore to the moment of the move: %v", err)
+		t.Errorf("restore to the moment of the migration: %v", err)
 	}
 	cfg := nodeConfig(t, filepath.Join(dir, "new"))
 	must(t, restore(t, to, m, backup.RestoreOptions{Key: key}, cfg))
@@ -292,15 +292,15 @@ func TestMovedEventIsRestored(t *testing.T) {
 	must(t, conn.Of(s).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
 	_, err = admin.Of(s.Client).AddShard(ctx)
 	must(t, err)
-	_, err = admin.Of(s.Client).MoveEvent(ctx, event, 3)
+	_, err = admin.Of(s.Client).MigrateEvent(ctx, event, 3)
 	must(t, err)
 	if got := s.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3, 7}) {
 		t.Errorf("sold: %v", got)
 	}
 }
 
-// openHall creates the event and opens its sale. It checks that the event is on the given shard.
-func (s server) openHall(t testing.TB, shard holdfast.ShardID) {
+// openSeatingPlan creates the event and opens its sale. It checks that the event is on the given shard.
+func (s server) openSeatingPlan(t testing.TB, shard holdfast.ShardID) {
 	t.Helper()
 	event, err := eventplan.Put(t.Context(), s.Client, hall)
 	if err != nil || event.Shard != shard {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 )
 
-// offloadHall returns when the node has the hall only in a file.
+// offloadHall returns when the node has the seating plan only in a file.
 func (s server) offloadHall(t *testing.T) {
 	t.Helper()
 	must(t, admin.Of(s.Client).OffloadEvent(t.Context(), client.Named("hall")))
@@ -75,7 +75,7 @@ func TestOffloadedEventsAreRestored(t *testing.T) {
 
 	// The event is offloaded after the backup, so only the copied log can bring it back.
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
-	s.openHall(t, 1)
+	s.openSeatingPlan(t, 1)
 	first := s.sell(t, 1, 3)
 	s.sell(t, 2, 7)
 	must(t, conn.Of(s).Send(ctx, client.Named("hall"), &command.SetSale{State: holdfast.SaleClosed}))

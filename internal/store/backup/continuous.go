@@ -33,7 +33,7 @@ type Config struct {
 	Location Location
 	Options  Options       // callbacks that are nil write to Log
 	Every    time.Duration // between two full backups; 0 means an hour
-	// CopyEvery is the time between two copies of the new log entries, keys and erasures, and thus about what a restore
+	// CopyEvery is the log shipping interval, keys and erasures, and thus about what a restore
 	// loses. 0 means CopyEveryDefault.
 	CopyEvery time.Duration
 	Log       *slog.Logger // nil discards
@@ -51,14 +51,14 @@ const (
 
 // Run makes a backup at once and then at each interval, and copies the new log entries, keys to personal data and
 // erasures every few seconds. It logs failures and tries again. When ctx ends it copies once more and returns, so end it
-// before the cluster stops. The members export the age of what was copied as metrics.
+// before the cluster stops. The nodes export the age of what was copied as metrics.
 func Run(ctx context.Context, cfg Config) {
 	cfg.Every = cmp.Or(cfg.Every, time.Hour)
 	cfg.CopyEvery = cmp.Or(cfg.CopyEvery, CopyEveryDefault)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	if cfg.Options.OnMemberSkipped == nil {
 		cfg.Options.OnMemberSkipped = func(member string, err error) {
-			cfg.Log.Warn("a member could not send its archive for the backup", "member", member, "error", err)
+			cfg.Log.Warn("a node could not send its archive for the backup", "node", member, "error", err)
 		}
 	}
 	if cfg.Options.OnUnreadable == nil {
@@ -164,7 +164,7 @@ func (s *service) copyLog(ctx context.Context) {
 	}
 }
 
-// copyNew stores what the cluster has acknowledged since the last call, and tells the members.
+// copyNew stores what the cluster has acknowledged since the last call, and tells the nodes.
 func (s *service) copyNew(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -81,7 +81,7 @@ func TestCopiedLogIsRestored(t *testing.T) {
 	old.SnapshotEntries = 2
 	s := start(t, old)
 	stop := s.run(t, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: personal.Recipient()})
-	s.openHall(t, 1)
+	s.openSeatingPlan(t, 1)
 	kept := s.sell(t, 1, 3)
 	s.awaitCopy(t)
 	between := time.Now()
@@ -175,7 +175,7 @@ func TestLogIsNotContinuedAfterANewShardOrARestore(t *testing.T) {
 	cfg := nodeConfig(t, filepath.Join(dir, "old"))
 	s := start(t, cfg)
 	stop := s.run(t, to, backup.Options{Recipient: key.Recipient(), KeepCount: 1})
-	s.openHall(t, 1)
+	s.openSeatingPlan(t, 1)
 	_, err = admin.Of(s.Client).AddShard(t.Context())
 	must(t, err)
 	s.awaitCopy(t)

@@ -30,8 +30,8 @@ type Options struct {
 	PersonalRecipient age.Recipient
 	PersonalRetention time.Duration // how long to keep those keys; 0 means PersonalRetentionDefault
 	KeepCount         int           // number of backups to keep; 0 keeps all
-	// OnMemberSkipped is optional. It is called when a member could not send its archive of a shard, for example
-	// because it is down or the archive is damaged. Create then tries the next member. It may be called from another
+	// OnMemberSkipped is optional. It is called when a node could not send its archive of a shard, for example
+	// because it is down or the archive is damaged. Create then tries the next node. It may be called from another
 	// goroutine.
 	OnMemberSkipped func(member string, err error)
 	// OnUnreadable is optional. It is called for each backup in the location whose manifest cannot be used.
@@ -96,7 +96,7 @@ func create(
 		return m, keys, err
 	}
 	m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts)
-	for try := 1; try < copyTriesMax && errors.Is(err, errEventMoved) && timing.Sleep(ctx, time.Second); try++ {
+	for try := 1; try < copyTriesMax && errors.Is(err, errEventMigrated) && timing.Sleep(ctx, time.Second); try++ {
 		m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts)
 	}
 	if err == nil {
@@ -160,17 +160,17 @@ func (m *Manifest) follow(existing Listing) (since map[holdfast.ShardID]uint64, 
 	return since, nil
 }
 
-// copyTriesMax is how often the shards are copied if events keep moving meanwhile.
+// copyTriesMax is how often the shards are copied if events keep migrating meanwhile.
 const copyTriesMax = 5
 
-var errEventMoved = &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup",
-	Message: "events kept moving to other shards while the shards were copied; no backup was made: try again"}
+var errEventMigrated = &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup",
+	Message: "events kept migrating to other shards while the shards were copied; no backup was made: try again"}
 
 // copyShards copies the archive of every shard to the backup location. The since map gives, for each shard, the log
 // index at which the previous backup ended.
 func copyShards(ctx context.Context, c *client.Client, to Location, name string, routes *api.RoutesResponse,
 	since map[holdfast.ShardID]uint64, opts Options) (files []File, err error) {
-	before, err := moveProgress(ctx, c, len(routes.GetShards()))
+	before, err := migrationProgress(ctx, c, len(routes.GetShards()))
 	if err != nil {
 		return nil, err
 	}
@@ -188,9 +188,9 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 		files = append(files, f)
 	}
 	slices.SortFunc(files, func(a, b File) int { return cmp.Compare(a.Shard, b.Shard) })
-	after, err := moveProgress(ctx, c, len(shards))
+	after, err := migrationProgress(ctx, c, len(shards))
 	if err == nil && after != before {
-		err = errEventMoved
+		err = errEventMigrated
 	}
 	return files, err
 }

@@ -56,7 +56,7 @@ func TestBackupOfAnotherFormatIsRefused(t *testing.T) {
 	}
 }
 
-// syncArchives downloads the shard's archive from every member, which makes each of them write it to disk.
+// syncArchives downloads the shard's archive from every node, which makes each of them write it to disk.
 func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	at, err := admin.Of(s.Client).HashState(t.Context(), shard)
 	routes, routesErr := admin.Of(s.Client).Routes(t.Context())
@@ -67,13 +67,13 @@ func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	must(t, errors.Join(err, routesErr))
 }
 
-// A member whose archive is damaged is skipped and reported. If all are damaged, there is no backup.
+// A node whose archive is damaged is skipped and reported. If all are damaged, there is no backup.
 func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	key := newKey(t)
 	s := startThree(t, dir)
-	s.openHall(t, 1)
+	s.openSeatingPlan(t, 1)
 	s.sell(t, 1, 3)
 	s.syncArchives(t, 1)
 	flip := func(members ...string) { // a second call repairs the damage
@@ -102,11 +102,11 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	flip("n1", "n2", "n3")
 	to, _, err := create("none")
 	if all := list(t, to).Backups; err == nil || len(all) > 0 || len(skipped) != 3 {
-		t.Fatalf("without a good member: %v; backups %v; skipped %v", err, all, skipped)
+		t.Fatalf("without a good node: %v; backups %v; skipped %v", err, all, skipped)
 	}
 
-	// Repair one member's archive; the next backup must succeed by copying it. The test does not check which damaged
-	// members are tried first, because a new leader may change that order.
+	// Repair one node's archive; the next backup must succeed by copying it. The test does not check which damaged
+	// nodes are tried first, because a new leader may change that order.
 	good := skipped[1]
 	flip(good)
 	skipped = nil
@@ -115,7 +115,7 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 		err = restore(t, to, m, backup.RestoreOptions{Key: key}, nodeConfig(t, filepath.Join(dir, "restored")))
 	}
 	if err != nil || slices.Contains(skipped, good) {
-		t.Errorf("with the good member %s: %v; skipped %v", good, err, skipped)
+		t.Errorf("with the good node %s: %v; skipped %v", good, err, skipped)
 	}
 }
 

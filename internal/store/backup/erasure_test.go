@@ -48,7 +48,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 	}
 	erased := map[record]bool{}
 	store := func(organization, mail string, hold holdfast.HoldID) {
-		blob, err := vault.Encrypt(ctx, events[organization].ID, hold, person.Person{Mail: email.MustParse(mail)})
+		blob, err := vault.Encrypt(ctx, events[organization].ID, hold, person.Person{Email: email.MustParse(mail)})
 		must(t, err)
 		must(t, person.StoreOf(s.Client).PutPerson(ctx, events[organization], hold, blob))
 		erased[record{organization, mail, hold, string(blob)}] = false
@@ -70,7 +70,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 		return h.ID
 	}
 	erase := func(organization, mail string, orders int) {
-		holds, err := vault.FindByMail(ctx, s.Client, events[organization], email.MustParse(mail))
+		holds, err := vault.FindByEmail(ctx, s.Client, events[organization], email.MustParse(mail))
 		if err != nil || len(holds) != orders {
 			t.Fatalf("%s has the holds %v at %s: %v", mail, holds, organization, err)
 		}
@@ -126,10 +126,10 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 		for r := range b.has {
 			event := events[r.organization].ID
 			p, err := vault.Decrypt(ctx, event, r.hold, []byte(r.blob))
-			if erased[r] && !errors.Is(err, holdfast.ErrErased) || !erased[r] && (err != nil || p.Mail.String() != r.mail) {
+			if erased[r] && !errors.Is(err, holdfast.ErrErased) || !erased[r] && (err != nil || p.Email.String() != r.mail) {
 				t.Errorf("%s: %s at %s (erased: %t): %v", name, r.mail, r.organization, erased[r], err)
 			}
-			if _, err := vault.Encrypt(ctx, event, r.hold, person.Person{Mail: email.MustParse(r.mail)}); errors.Is(err,
+			if _, err := vault.Encrypt(ctx, event, r.hold, person.Person{Email: email.MustParse(r.mail)}); errors.Is(err,
 				holdfast.ErrErased) != erased[r] {
 				t.Errorf("%s: storing %s at %s again (erased: %t): %v", name, r.mail, r.organization, erased[r], err)
 			}

@@ -33,7 +33,7 @@ type Location interface {
 	Delete(ctx context.Context, name string) error
 }
 
-// Open returns the Location for an address, which is either a folder path or a URL of this form:
+// Open returns the Location for a URL, which is either a folder path or a URL of this form:
 //
 //	s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=REGION
 //
@@ -44,13 +44,13 @@ func Open(address string) (Location, error) {
 	rest, isS3 := strings.CutPrefix(address, "s3://")
 	if !isS3 {
 		if address == "" || strings.Contains(address, "://") {
-			return nil, invalid("location", "%q is neither a path nor an address such as s3://bucket/prefix", address)
+			return nil, invalid("location", "%q is neither a path nor a URL such as s3://bucket/prefix", address)
 		}
 		return folder(address), nil
 	}
 	u, err := url.Parse("s3://" + rest)
 	if err != nil || u.Host == "" || u.User != nil {
-		return nil, invalid("location", "an address in S3 has the form s3://bucket/prefix, without keys")
+		return nil, invalid("location", "an S3 URL has the form s3://bucket/prefix, without keys")
 	}
 	options := &minio.Options{Secure: true, Creds: credentials.NewChainCredentials([]credentials.Provider{
 		&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{},

@@ -23,7 +23,7 @@ import (
 func keysPath(backup string) string     { return personKeysDir + backup + ageSuffix }
 func laterKeysDir(backup string) string { return personKeysDir + backup + "/" }
 
-// writeKeys writes each key once, except those of erased holds, which a member that is behind may still have sent.
+// writeKeys writes each key once, except those of erased holds, which a node that is behind may still have sent.
 func writeKeys(w io.Writer, from admin.PersonKeys) error {
 	erased := setOf(from.Erased)
 	seen := make(map[holdfast.PersonKey]bool, len(from.Keys))

@@ -118,7 +118,7 @@ func Restore(ctx context.Context, from Location, m Manifest, opts RestoreOptions
 	if content.Shards, reached, err = replay(ctx, from, m, opts, filepath.Join(cfg.Dir, "unpacked")); err != nil {
 		return time.Time{}, err
 	}
-	if err := checkMoves(content.Shards); err != nil {
+	if err := checkMigrations(content.Shards); err != nil {
 		return time.Time{}, err
 	}
 	// Look again, because a node may have been started on the folder during the download.

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// This file has the requests between members. A connection carries one:
+// This file has the requests between nodes. A connection carries one:
 //
 //	request:  operation uint8 | count uint16 | count hashes
-//	answer:   1 if the member has all these files, or else 0 | for opFetch, the content of the first
+//	answer:   1 if the node has all these files, or else 0 | for opFetch, the content of the first
 
 // HashesPerRequestMax is how many files one request can ask about.
 const HashesPerRequestMax = 4096
@@ -25,7 +25,7 @@ const (
 	idleTimeout = 10 * time.Second // the longest time for each read or write of a file's content
 )
 
-// Serve answers one request of another member. The caller closes the connection.
+// Serve answers one request of another node. The caller closes the connection.
 func (s *Store) Serve(conn net.Conn) error {
 	conn = idleConn{conn, idleTimeout}
 	var head [3]byte
@@ -59,13 +59,13 @@ func (s *Store) HasAll(hashes []Hash) bool {
 	return !slices.ContainsFunc(hashes, func(h Hash) bool { return !s.Has(h) })
 }
 
-// PeerHas reports whether the member at the other end has all these files, of which there must be 1 to
-// HashesPerRequestMax. It returns false if the member does not answer.
+// PeerHas reports whether the node at the other end has all these files, of which there must be 1 to
+// HashesPerRequestMax. It returns false if the node does not answer.
 func PeerHas(conn net.Conn, hashes []Hash) bool {
 	return request(idleConn{conn, hasTimeout}, opHas, hashes) == nil
 }
 
-// Fetch returns an export from the member at the other end, and checks it as Decompress does.
+// Fetch returns an export from the node at the other end, and checks it as Decompress does.
 func Fetch(conn net.Conn, hash Hash, length int) ([]byte, error) {
 	conn = idleConn{conn, idleTimeout}
 	if err := request(conn, opFetch, []Hash{hash}); err != nil {
@@ -85,10 +85,10 @@ func request(conn net.Conn, operation byte, hashes []Hash) error {
 	if _, err := io.ReadFull(conn, b[:1]); err != nil || b[0] == 1 {
 		return err
 	}
-	return fmt.Errorf("the member lacks %s", FileName(hashes[0]))
+	return fmt.Errorf("the node lacks %s", FileName(hashes[0]))
 }
 
-// idleConn limits the time of each read and write, so that a large file may take long, but a silent member may not.
+// idleConn limits the time of each read and write, so that a large file may take long, but a silent node may not.
 type idleConn struct {
 	net.Conn
 	timeout time.Duration

@@ -1,10 +1,10 @@
-// Package disk is the interface through which a member of the cluster accesses its files.
+// Package disk is the interface through which a node of the cluster accesses its files.
 //
-// The interfaces Disk, Dir and File cover what a member needs from a file system. folder.go implements them on the
+// The interfaces Disk, Dir and File cover what a node needs from a file system. folder.go implements them on the
 // operating system. Package internal/testkit/memcluster implements them in memory, and can simulate power failures and full disks.
 //
 // The other files work on any Disk. checksummed.go writes files that appear only once they are complete. failstop.go
-// stops the member at the first write error, and space.go monitors the free space.
+// stops the node at the first write error, and space.go monitors the free space.
 package disk
 
 import (

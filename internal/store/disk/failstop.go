@@ -27,7 +27,7 @@ func (s *FailStop) Fail(err error) error {
 	return s.err
 }
 
-// Failed returns the error that stopped the member, or nil.
+// Failed returns the error that stopped the node, or nil.
 func (s *FailStop) Failed() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,10 +46,10 @@ func (s *FailStop) Run(f func() error) error {
 	return nil
 }
 
-// Guard returns a wrapper around dir that stops the member if any write fails.
+// Guard returns a wrapper around dir that stops the node if any write fails.
 func (s *FailStop) Guard(dir Dir) Dir { return failStopDir{dir, s} }
 
-// failStopDir is a Dir that stops the member when a write or other change to the disk fails. Read errors do not stop
+// failStopDir is a Dir that stops the node when a write or other change to the disk fails. Read errors do not stop
 // it, because only the caller knows whether a missing file is a problem.
 type failStopDir struct {
 	Dir

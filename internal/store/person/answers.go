@@ -112,7 +112,7 @@ func AnswersOf(o *holdfast.Order, seats []holdfast.SeatIndex, buyer Person, frie
 func (p Person) AfterChange(old []holdfast.Ticket, seats []holdfast.SeatIndex) Person {
 	var before []holdfast.SeatIndex
 	for _, t := range old {
-		if !t.Extra {
+		if !t.AddOn {
 			before = append(before, t.Seat)
 		}
 	}
@@ -122,7 +122,7 @@ func (p Person) AfterChange(old []holdfast.Ticket, seats []holdfast.SeatIndex) P
 			answers[i].Seat = seats[at]
 		}
 	}
-	buyer := Person{Mail: p.Mail, Name: p.Name, Language: p.Language, Billing: p.Billing}
+	buyer := Person{Email: p.Email, Name: p.Name, Language: p.Language, Billing: p.Billing}
 	buyer.Answers, _ = NewAnswers(answers) // cannot fail: they are no more than before
 	return buyer
 }

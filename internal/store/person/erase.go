@@ -16,21 +16,21 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// FindByMail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
-// tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
+// FindByEmail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
+// tickets to it (see holdfast.TransferID.Hold). Most orders are found by their EmailHash, a hash of the address.
 // Open holds and the entries of waitlists and ballots lack that hash, so their addresses are decrypted and compared.
-func (v *Vault) FindByMail(
+func (v *Vault) FindByEmail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address,
 ) (found []holdfast.HoldID, err error) {
-	want, err := v.mailHashIn(ctx, c, event, mail)
+	want, err := v.emailHashIn(ctx, c, event, mail)
 	if err != nil {
 		return nil, err
 	}
-	if want == (holdfast.MailHash{}) {
+	if want == (holdfast.EmailHash{}) {
 		return nil, errNoAddress
 	}
 	seen := map[holdfast.HoldID]bool{}
-	for match, err := range conn.Items(ctx, c, event, query.PersonsOf, query.PersonsOfRequest{MailHash: want}) {
+	for match, err := range conn.Items(ctx, c, event, query.PersonsOf, query.PersonsOfRequest{EmailHash: want}) {
 		if err != nil {
 			return nil, err
 		}
@@ -43,7 +43,7 @@ func (v *Vault) FindByMail(
 			if err != nil {
 				return nil, err
 			}
-			if p.Mail != mail {
+			if p.Email != mail {
 				continue
 			}
 		}
@@ -98,7 +98,7 @@ func (all Records) Events() (events []holdfast.EventID) {
 	return events
 }
 
-// FindEverywhere is FindByMail for all events of an organization, or of the site if that is empty.
+// FindEverywhere is FindByEmail for all events of an organization, or of the site if that is empty.
 func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email.Address, organization string) (
 	found Records, _ error,
 ) {
@@ -107,7 +107,7 @@ func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email
 		return nil, err
 	}
 	for _, event := range events {
-		holds, err := v.FindByMail(ctx, c, event, mail)
+		holds, err := v.FindByEmail(ctx, c, event, mail)
 		if err != nil {
 			return nil, err
 		}
@@ -117,13 +117,13 @@ func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email
 }
 
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
-// order, and no pending payment could still create one. Offers of tickets that have ended without being accepted count
+// order, and no pending payment could still create one. Transfers of tickets that have ended without being accepted count
 // too. It examines at most max holds. Beyond those, it returns all entries of ballots that were withdrawn, refused or have ended.
 func AbandonedHolds(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, max int,
 ) (abandoned []holdfast.HoldID, err error) {
 	sold := map[holdfast.HoldID]bool{}
-	offered := map[holdfast.HoldID]holdfast.OrderID{}
+	orderOfTransfer := map[holdfast.HoldID]holdfast.OrderID{}
 	holds, _, err := StoreOf(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
 		return nil, err
@@ -135,7 +135,7 @@ func AbandonedHolds(
 		sold[o.ID.Hold()] = true
 		for _, t := range o.Transfers {
 			sold[t.ID.Hold()] = needsFriend(t)
-			offered[t.ID.Hold()] = o.ID
+			orderOfTransfer[t.ID.Hold()] = o.ID
 		}
 	}
 	holds, err = withoutWaiting(ctx, c, event, slices.DeleteFunc(holds, func(hold holdfast.HoldID) bool { return sold[hold] }))
@@ -152,7 +152,7 @@ func AbandonedHolds(
 			continue
 		}
 		if hold.IsTransfer() {
-			ended, err := offerHasEnded(ctx, c, event, holdfast.TransferID(hold), offered[hold])
+			ended, err := transferHasEnded(ctx, c, event, holdfast.TransferID(hold), orderOfTransfer[hold])
 			if err != nil {
 				return nil, err
 			} else if ended {
@@ -181,9 +181,9 @@ func needsFriend(t holdfast.Transfer) bool {
 	return !t.AcceptedAt.IsZero() || t.IsOpen(time.Now().Add(-sweepEvery))
 }
 
-// offerHasEnded reports, from linearizable reads, whether the offer of a ticket was refused or has ended without being
-// accepted. order is zero if a stale read did not show the offer.
-func offerHasEnded(ctx context.Context, c *client.Client, event holdfast.EventRef, id holdfast.TransferID,
+// transferHasEnded reports, from linearizable reads, whether the transfer of a ticket was refused or has ended without being
+// accepted. order is zero if a stale read did not show the transfer.
+func transferHasEnded(ctx context.Context, c *client.Client, event holdfast.EventRef, id holdfast.TransferID,
 	order holdfast.OrderID) (bool, error) {
 	if order == (holdfast.OrderID{}) {
 		blob, err := StoreOf(c).Person(ctx, event, id.Hold())
@@ -201,7 +201,7 @@ func withoutWaiting(ctx context.Context, c *client.Client, event holdfast.EventR
 ) {
 	var mayWait []holdfast.HoldID
 	for _, id := range ids {
-		if !id.IsMailedOffer() && !id.IsBallotEntry() {
+		if !id.IsEmailedOffer() && !id.IsBallotEntry() {
 			rest = append(rest, id)
 		} else if time.Since(id.WaitlistJoinTime()) >= sweepEvery {
 			mayWait = append(mayWait, id)
@@ -272,7 +272,7 @@ func (s *Sweeper) Run(ctx context.Context) {
 }
 
 // Sweep erases the personal data of abandoned holds in all events, and returns the number of those holds. A cluster
-// member that is unreachable learns of the erasure from the other members later.
+// node that is unreachable learns of the erasure from the other nodes later.
 func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	began := time.Now()
 	events, err := s.Client.FindEvents(ctx, holdfast.EventFilter{InMemory: true}, client.AllowStale())

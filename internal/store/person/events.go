@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// EventsOf returns the events in which an address has bought or was offered a ticket, the newest first, from the shards'
+// EventsOf returns the events in which an address has bought or was sent a ticket, the newest first, from the shards'
 // indexes. It reads no event. Very rarely, an event of the list does not have the address. If q names no organization,
 // it asks with the address's hash in each one that has orders.
 func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail email.Address, q query.EventsRequest,
@@ -26,10 +26,10 @@ func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail email.Addre
 			return nil, err
 		}
 	}
-	for some := range slices.Chunk(organizations, query.MailHashesMax) {
+	for some := range slices.Chunk(organizations, query.EmailHashesMax) {
 		request := query.AddressRequest{EventsRequest: q}
 		for _, organization := range some {
-			request.MailHashes = append(request.MailHashes, v.MailHash(organization, mail))
+			request.EmailHashes = append(request.EmailHashes, v.EmailHash(organization, mail))
 		}
 		requestBefore := func(id holdfast.EventID) query.AddressRequest {
 			request.Before = cmp.Or(id, q.Before)
@@ -46,7 +46,7 @@ func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail email.Addre
 	return slices.Compact(events), nil
 }
 
-// EventsToErase returns the events in which FindByMail may find an address, sorted by id: those of EventsOf, and all that
+// EventsToErase returns the events in which FindByEmail may find an address, sorted by id: those of EventsOf, and all that
 // are not offloaded, because open holds and waitlists are in no index. An empty organization stands for all.
 func (v *Vault) EventsToErase(ctx context.Context, c *client.Client, mail email.Address, organization string) (
 	events []holdfast.EventRef, _ error,
@@ -80,10 +80,10 @@ func sellers(ctx context.Context, c *client.Client, opts []conn.ReadOption) (all
 	return slices.Compact(all), err
 }
 
-// mailHashIn is MailHash for the organization of an event.
-func (v *Vault) mailHashIn(ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address) (
-	holdfast.MailHash, error,
+// emailHashIn is EmailHash for the organization of an event.
+func (v *Vault) emailHashIn(ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address) (
+	holdfast.EmailHash, error,
 ) {
 	e, err := c.Event(ctx, event)
-	return v.MailHash(e.Spec.Organization, mail), err
+	return v.EmailHash(e.Spec.Organization, mail), err
 }

@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -110,7 +110,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	w := newWorld(t)
 	defer w.close()
 	ctx := t.Context()
-	buyer := person.Person{Mail: email.MustParse("Quirina.Zwetschge@obstgarten.example"), Name: "Quirina Zwetschge"}
+	buyer := person.Person{Email: email.MustParse("Quirina.Zwetschge@obstgarten.example"), Name: "Quirina Zwetschge"}
 	masters := person.RandomMasterKeys()
 	vault := person.NewVault(masters, person.StoreOf(w.client))
 	event, blob, order := buy(t, w, vault, buyer)
@@ -166,10 +166,10 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	}
 }
 
-// lease takes pending effects of the given kinds from the outbox, as a settlement worker would.
+// lease takes pending effects of the given kinds from the outbox, as a payment worker would.
 func (w *world) lease(t *testing.T, event holdfast.EventRef, kinds ...holdfast.EffectKind) []holdfast.Effect {
 	t.Helper()
-	lease, err := settlement.Lease(t.Context(), w.client, query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
+	lease, err := paymentworker.Lease(t.Context(), w.client, query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
 	if err != nil || len(lease.Effects) == 0 {
 		t.Fatalf("%v are leased as %+v, %v", kinds, lease, err)
 	}
@@ -224,12 +224,12 @@ func buy(
 	must(t, err)
 	must(t, person.StoreOf(w.client).PutPerson(ctx, event, h.ID, blob))
 	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{
-		Event:    event,
-		Buyer:    h.Buyer,
-		Hold:     h.ID,
-		Attempt:  1,
-		Amount:   h.Amount,
-		MailHash: vault.MailHash("", buyer.Mail),
+		Event:     event,
+		Buyer:     h.Buyer,
+		Hold:      h.ID,
+		Attempt:   1,
+		Amount:    h.Amount,
+		EmailHash: vault.EmailHash("", buyer.Email),
 	})
 	must(t, err)
 	_, err = w.client.Sell(ctx, client.SellRequest{
@@ -257,7 +257,7 @@ func buy(
 	return event, blob, h.ID.Order()
 }
 
-// tellAll sends the receipt mail and the webhook twice each; one delivery succeeds and one is refused. The mail
+// tellAll sends the receipt email and the webhook twice each; one delivery succeeds and one is refused. The email
 // server's refusal quotes the buyer's address, which must not reach the logs.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note holdfast.Effect) {
 	t.Helper()
@@ -280,13 +280,13 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 			OrderLink:    func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" },
 		})
 		must(t, err)
-		var carry settlement.EffectHandler = receipts.Handle
+		var carry paymentworker.EffectHandler = receipts.Handle
 		must(t, carry(t.Context(), receipt))
 		server.SetReply("RCPT", "550 5.1.1 <Quirina.Zwetschge@obstgarten.example> is unknown")
 		fmt.Fprintf(&w.said, "refused: %v\n", carry(t.Context(), receipt))
 	}
-	if n := len(server.Mails()); n != 1 || !strings.Contains(server.Mails()[0].To[0], "quirina") {
-		t.Fatalf("%d mails, want one to the buyer: otherwise the test proves nothing", n)
+	if n := len(server.Emails()); n != 1 || !strings.Contains(server.Emails()[0].To[0], "quirina") {
+		t.Fatalf("%d emails, want one to the buyer: otherwise the test proves nothing", n)
 	}
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(t, os.WriteFile(secret, []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600))
@@ -307,7 +307,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	})
 	must(t, err)
 	defer hooks.Close()
-	var carry settlement.EffectHandler = hooks.Handle
+	var carry paymentworker.EffectHandler = hooks.Handle
 	must(t, carry(t.Context(), note))
 	status = http.StatusInternalServerError
 	fmt.Fprintf(&w.said, "refused: %v\n", carry(t.Context(), note))

@@ -27,7 +27,7 @@ type MasterKeys struct {
 type derivedKeys struct {
 	from       *secretfile.Set
 	keys       []masterKey
-	contactKey []byte // key for hashing mail addresses into ContactIDs; derived from the oldest secret
+	contactKey []byte // key for hashing email addresses into ContactIDs; derived from the oldest secret
 	accountKey []byte // see Vault.AccountKey; derived from the oldest secret
 }
 

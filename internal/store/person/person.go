@@ -26,17 +26,17 @@ import (
 
 // Person is a buyer's personal data. Printing or logging a Person does not reveal it.
 type Person struct {
-	Mail email.Address
-	Name string // may be empty
+	Email email.Address
+	Name  string // may be empty
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
 	Billing  Billing
-	// TicketVersionMin is set when Mail is corrected. The order's ticket version must then be raised to at least this
+	// TicketVersionMin is set when Email is corrected. The order's ticket version must then be raised to at least this
 	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
 	TicketVersionMin uint16
-	// PreviousMail is the address before the latest correction, which gets a notice of it; may be zero.
-	PreviousMail email.Address
+	// PreviousEmail is the address before the latest correction, which gets a notice of it; may be zero.
+	PreviousEmail email.Address
 }
 
 // Billing is the addressee of an invoice. The zero value means that the buyer has asked for none.
@@ -71,18 +71,18 @@ const (
 	languageBytesMax = 35 // room for a language tag (RFC 5646, 4.4.1)
 )
 
-var errNoAddress = invalidField("mail", "the email address is missing")
+var errNoAddress = invalidField("email", "the email address is missing")
 
 // Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
 // its value.
 func Clean(p Person) (Person, error) {
-	if p.Mail.IsZero() {
+	if p.Email.IsZero() {
 		return Person{}, errNoAddress
 	}
-	return cleanWithoutMail(p)
+	return cleanWithoutEmail(p)
 }
 
-func cleanWithoutMail(p Person) (Person, error) {
+func cleanWithoutEmail(p Person) (Person, error) {
 	p.Name = strings.TrimSpace(strings.Map(plainSpace, p.Name))
 	switch {
 	case len(p.Language) > languageBytesMax || !printable(p.Language):
@@ -151,19 +151,19 @@ const (
 	plaintextBytesMax = 1 + 2 + 2*8 + 2*email.BytesMax + 4*nameBytesMax + languageBytesMax + answersBytesMax + padBytes
 )
 
-// texts lists the stored texts in their order. mail and previousMail stand for the addresses.
-func (p *Person) texts(mail, previousMail *string) []*string {
-	return []*string{mail, &p.Name, &p.Language, &p.Answers.packed, previousMail,
+// texts lists the stored texts in their order. email and previousEmail stand for the addresses.
+func (p *Person) texts(mail, previousEmail *string) []*string {
+	return []*string{mail, &p.Name, &p.Language, &p.Answers.packed, previousEmail,
 		&p.Billing.Name, &p.Billing.Address, &p.Billing.TaxID}
 }
 
 func (p Person) pack() []byte {
 	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
-	for _, text := range p.texts(new(p.Mail.String()), new(p.PreviousMail.String())) {
+	for _, text := range p.texts(new(p.Email.String()), new(p.PreviousEmail.String())) {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(*text))), *text...)
 	}
 	size := padBytes
-	if p == (Person{Mail: p.Mail, Language: p.Language}) && len(b) <= padBytes/2 {
+	if p == (Person{Email: p.Email, Language: p.Language}) && len(b) <= padBytes/2 {
 		size = padBytes / 2
 	}
 	return append(b, make([]byte, (size-len(b)%size)%size)...)
@@ -176,8 +176,8 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	p.TicketVersionMin = binary.LittleEndian.Uint16(b[1:])
 	b = b[3:]
-	var mail, previousMail string
-	for _, text := range p.texts(&mail, &previousMail) {
+	var mail, previousEmail string
+	for _, text := range p.texts(&mail, &previousEmail) {
 		if len(b) < 2 {
 			return Person{}, errMalformed
 		}
@@ -192,7 +192,7 @@ func unpack(b []byte) (p Person, err error) {
 		return Person{}, errMalformed
 	}
 	// An address that was stored under other rules counts as none. The order must stay usable, and staff can correct it.
-	p.Mail, _ = email.Parse(mail)
-	p.PreviousMail, _ = email.Parse(previousMail)
+	p.Email, _ = email.Parse(mail)
+	p.PreviousEmail, _ = email.Parse(previousEmail)
 	return p, nil
 }

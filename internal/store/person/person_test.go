@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	anna  = person.Person{Mail: email.MustParse("Anna@example.org"), Name: "Anna Ångström"}
+	anna  = person.Person{Email: email.MustParse("Anna@example.org"), Name: "Anna Ångström"}
 	event = holdfast.EventID(7)
 	hold  = holdfast.HoldID{1, 2, 3}
 )
@@ -50,8 +50,8 @@ func TestPaddingHidesTheLengthOfUsualAddresses(t *testing.T) {
 		must(t, err)
 		return len(blob)
 	}
-	short := person.Person{Mail: email.MustParse("a@example.org"), Language: "de"}
-	long := person.Person{Mail: email.MustParse("annabelle.oberhuber-smith@example.org"), Language: "de"}
+	short := person.Person{Email: email.MustParse("a@example.org"), Language: "de"}
+	long := person.Person{Email: email.MustParse("annabelle.oberhuber-smith@example.org"), Language: "de"}
 	alone := size(short)
 	if size(long) != alone {
 		t.Errorf("addresses alone take %d and %d bytes", alone, size(long))
@@ -72,7 +72,7 @@ func TestEncryptBindsToEventAndHold(t *testing.T) {
 		t.Errorf("the ciphertext is %q", blob)
 	}
 	if got, err := v.Decrypt(ctx, event, hold, blob); err != nil || got != anna {
-		t.Errorf("decrypted as %q %q, %v", got.Mail, got.Name, err)
+		t.Errorf("decrypted as %q %q, %v", got.Email, got.Name, err)
 	}
 	if _, err := v.Decrypt(ctx, event+1, hold, blob); err == nil {
 		t.Error("the data can be decrypted for another event")
@@ -103,7 +103,7 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	var copies [][]byte
 	// The buyer corrects a typo, which leaves two encrypted copies for the same hold.
 	for _, mail := range []string{"ana@example.org", "anna@example.org"} {
-		blob, err := v.Encrypt(ctx, event, hold, person.Person{Mail: email.MustParse(mail)})
+		blob, err := v.Encrypt(ctx, event, hold, person.Person{Email: email.MustParse(mail)})
 		must(t, err)
 		copies = append(copies, blob)
 	}
@@ -189,7 +189,7 @@ func TestReplaceMasterKey(t *testing.T) {
 			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
 		}
 	}
-	if old.MailHash("acme", email.MustParse("a@b.c")) != both.MailHash("acme", email.MustParse("a@b.c")) {
+	if old.EmailHash("acme", email.MustParse("a@b.c")) != both.EmailHash("acme", email.MustParse("a@b.c")) {
 		t.Error("after the key rotation orders are no longer found by email address")
 	}
 	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
@@ -203,17 +203,17 @@ func TestReplaceMasterKey(t *testing.T) {
 
 func TestContactIDDiffersByOrganization(t *testing.T) {
 	v := person.NewVault(person.RandomMasterKeys(), nil)
-	c := v.MailHash("acme", email.MustParse("anna@example.org"))
-	if c != v.MailHash("acme", email.MustParse(" ANNA@Example.org ")) {
+	c := v.EmailHash("acme", email.MustParse("anna@example.org"))
+	if c != v.EmailHash("acme", email.MustParse(" ANNA@Example.org ")) {
 		t.Error("capital letters change the contact ID")
 	}
-	if c == v.MailHash("rival", email.MustParse("anna@example.org")) || c == v.MailHash("acme", email.MustParse("anne@example.org")) {
+	if c == v.EmailHash("rival", email.MustParse("anna@example.org")) || c == v.EmailHash("acme", email.MustParse("anne@example.org")) {
 		t.Error("two contacts have the same ID")
 	}
-	if v.MailHash("acme", email.Address{}) != (holdfast.MailHash{}) || c == (holdfast.MailHash{}) {
+	if v.EmailHash("acme", email.Address{}) != (holdfast.EmailHash{}) || c == (holdfast.EmailHash{}) {
 		t.Error("the zero address has a contact ID, or a valid one has none")
 	}
-	if other := person.NewVault(person.RandomMasterKeys(), nil); other.MailHash("acme", email.MustParse("anna@example.org")) == c {
+	if other := person.NewVault(person.RandomMasterKeys(), nil); other.EmailHash("acme", email.MustParse("anna@example.org")) == c {
 		t.Error("the contact ID does not depend on the master key")
 	}
 }
@@ -231,7 +231,7 @@ func TestPersonIsNotPrinted(t *testing.T) {
 	if strings.Contains(out.String(), "example") || strings.Contains(out.String(), "Ångström") {
 		t.Errorf("the formatted value contains personal data: %s", out.String())
 	}
-	_, err := person.Clean(person.Person{Mail: anna.Mail, Name: "anna\nanna"})
+	_, err := person.Clean(person.Person{Email: anna.Email, Name: "anna\nanna"})
 	if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "anna") {
 		t.Errorf("the error repeats the input: %v", err)
 	}
@@ -243,7 +243,7 @@ func TestCleanRefusesInvalidPersons(t *testing.T) {
 		t.Error("a person without an address was accepted")
 	}
 	for _, name := range []string{long, "a\nb", "a\x00b", "a\u202eb"} {
-		if _, err := person.Clean(person.Person{Mail: email.MustParse("a@b.c"), Name: name}); err == nil {
+		if _, err := person.Clean(person.Person{Email: email.MustParse("a@b.c"), Name: name}); err == nil {
 			t.Errorf("name %q was accepted", name)
 		}
 	}
@@ -254,8 +254,8 @@ func TestEncryptDecryptRoundTrip(t *testing.T) {
 	hold := holdfast.HoldID{}
 	rapid.Check(t, func(t *rapid.T) {
 		p := person.Person{
-			Mail: email.MustParse(rapid.StringMatching(`[a-z0-9+]{1,64}`).Draw(t, "local") + "@example.org"),
-			Name: rapid.StringN(0, 200, 200).Draw(t, "name"),
+			Email: email.MustParse(rapid.StringMatching(`[a-z0-9+]{1,64}`).Draw(t, "local") + "@example.org"),
+			Name:  rapid.StringN(0, 200, 200).Draw(t, "name"),
 		}
 		p, err := person.Clean(p)
 		if err != nil {
@@ -289,10 +289,10 @@ func FuzzOpen(f *testing.F) {
 // Copied text may contain unusual spaces and invisible characters.
 func TestCleanAcceptsCopiedText(t *testing.T) {
 	p, err := person.Clean(person.Person{
-		Mail: anna.Mail,
-		Name: "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4",
+		Email: anna.Email,
+		Name:  "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4",
 	})
 	if err != nil || p.Name != "Anna M B \U0001F469\u200d\U0001F3A4" {
-		t.Errorf("%q, %q, %v", p.Mail, p.Name, err)
+		t.Errorf("%q, %q, %v", p.Email, p.Name, err)
 	}
 }

@@ -40,11 +40,11 @@ func (s Store) Person(ctx context.Context, event holdfast.EventRef, hold holdfas
 	return conn.Ask(ctx, s.client, event, query.Person, query.HoldRequest{Hold: hold})
 }
 
-// The keys that encrypt personal data are stored on every member, outside the Raft log. PutPersonKey writes to a
-// majority of the members and PersonKey reads from a majority. Any two majorities overlap, so a read always finds a
-// stored key, or learns that it was erased. An erasure is complete only when every member has confirmed it.
+// The keys that encrypt personal data are stored on every node, outside the Raft log. PutPersonKey writes to a
+// quorum of the nodes and PersonKey reads from a quorum. Any two quorums overlap, so a read always finds a
+// stored key, or learns that it was erased. An erasure is complete only when every node has confirmed it.
 
-// Concurrent calls of PutPersonKey share a request to each member, and so do those of PersonKey.
+// Concurrent calls of PutPersonKey share a request to each node, and so do those of PersonKey.
 var (
 	putKeys = &conn.BatchMethod[*api.PutPersonKeyRequest, *api.PersonKeyResponse]{
 		RequestsMax: keysPerCall,
@@ -66,11 +66,11 @@ var (
 
 const keysPerCall = 1000
 
-// PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
+// PutPersonKey stores an encryption key for personal data on the disks of a quorum of the nodes. Storing the same
 // key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
 func (s Store) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
-	answers, err := conn.AskMajority(ctx, conn.Of(s.client),
+	answers, err := conn.AskQuorum(ctx, conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
 			answer, err := putKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
 			if failure := answer.GetFailure(); failure != nil {
@@ -94,7 +94,7 @@ func (s Store) PersonKey(
 ) (holdfast.PersonKey, error) {
 	k := holdfast.PersonKey{Hold: hold, Salt: salt}
 	q := &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
-	answers, err := conn.AskMajority(ctx, conn.Of(s.client),
+	answers, err := conn.AskQuorum(ctx, conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
 			return getKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
 		})
@@ -112,7 +112,7 @@ func (s Store) PersonKey(
 	return k, nil
 }
 
-// mergeKeyAnswers combines the answers of several members. If any member has erased the key, it counts as erased.
+// mergeKeyAnswers combines the answers of several nodes. If any node has erased the key, it counts as erased.
 func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResponse, err error) {
 	for _, a := range answers {
 		if a.GetErased() {
@@ -129,25 +129,25 @@ func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResp
 	return found, nil
 }
 
-// Erasure is the result of ErasePersons. It shows which members have destroyed the encryption keys.
+// Erasure is the result of ErasePersons. It shows which nodes have destroyed the encryption keys.
 type Erasure struct {
 	Members []MemberErasure
 }
 
-// MemberErasure says whether one cluster member has destroyed the keys that encrypt the personal data to be erased.
+// MemberErasure says whether one cluster node has destroyed the keys that encrypt the personal data to be erased.
 type MemberErasure struct {
-	ID, Name, Address string // Address is empty if the member's client address is not known
-	Err               error  // nil if the member has destroyed the keys
+	ID, Name, Address string // Address is empty if the node's client address is not known
+	Err               error  // nil if the node has destroyed the keys
 }
 
-// Complete reports whether every member has destroyed the keys that encrypt the erased personal data.
+// Complete reports whether every node has destroyed the keys that encrypt the erased personal data.
 func (f Erasure) Complete() bool {
 	return len(f.Members) > 0 && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
 }
 
-// CheckMajority returns an error of kind holdfast.Unavailable unless most members have destroyed the keys. Only then is the
+// CheckQuorum returns an error of kind holdfast.Unavailable unless most nodes have destroyed the keys. Only then is the
 // data certainly unreadable.
-func (f Erasure) CheckMajority() error {
+func (f Erasure) CheckQuorum() error {
 	confirmed := slices.DeleteFunc(slices.Clone(f.Members), func(m MemberErasure) bool { return m.Err != nil })
 	if 2*len(confirmed) <= len(f.Members) {
 		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "erase persons", Message: "too few nodes have answered: try again"}
@@ -156,8 +156,8 @@ func (f Erasure) CheckMajority() error {
 }
 
 // ErasePersons permanently erases the buyers' personal data for the given holds and their orders, by destroying the
-// encryption keys. It sends one request to each member and reports which members succeeded. An unreachable member
-// learns of the erasure from the others later. To confirm that all members have erased the keys, call ErasePersons
+// encryption keys. It sends one request to each node and reports which nodes succeeded. An unreachable node
+// learns of the erasure from the others later. To confirm that all nodes have erased the keys, call ErasePersons
 // again or use AwaitErasure.
 func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	const op = "erase persons"
@@ -176,7 +176,7 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 	f := Erasure{}
 	for _, m := range members {
 		f.Members = append(f.Members, MemberErasure{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress(),
-			Err: &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the member has not answered yet"}})
+			Err: &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the node has not answered yet"}})
 	}
 	for range members {
 		select {
@@ -192,10 +192,10 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 	return f, nil
 }
 
-// PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
-// members. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
+// PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a quorum of the
+// nodes. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
 func (s Store) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
-	answers, err := conn.AskMajority(ctx, conn.Of(s.client),
+	answers, err := conn.AskQuorum(ctx, conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
 			for from := uint32(0); len(page) <= PersonHoldsMax; {
 				answer, err := api.NewPersonsClient(cc).Holds(ctx, &api.PersonHoldsRequest{
@@ -222,7 +222,7 @@ func (s Store) PersonHolds(ctx context.Context, event holdfast.EventID) (holds [
 				return nil, false, &holdfast.Error{
 					Kind:    holdfast.Internal,
 					Op:      "persons",
-					Message: "a member returned an id of the wrong size",
+					Message: "a node returned an id of the wrong size",
 				}
 			}
 			if hold := holdfast.HoldID(b); !known[hold] {
@@ -243,7 +243,7 @@ const PersonHoldsMax = holdfast.BallotEntriesMax + 1<<18
 // erasePollInterval is the time between the requests of AwaitErasure.
 const erasePollInterval = 500 * time.Millisecond
 
-// AwaitErasure repeats ErasePersons until all members have confirmed or ctx ends. When ctx ends it returns the
+// AwaitErasure repeats ErasePersons until all nodes have confirmed or ctx ends. When ctx ends it returns the
 // results so far and no error: check Erasure.Complete.
 func (s Store) AwaitErasure(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	for {
@@ -267,11 +267,11 @@ func (s Store) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) er
 	ask := func(ctx context.Context, cc *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
 		m, err := api.NewPersonsClient(cc).Keys(ctx, q)
 		if err == nil && len(m.GetKeys()) != len(q.Keys) {
-			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of keys"}
+			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a node returned the wrong number of keys"}
 		}
 		return m.GetKeys(), err
 	}
-	members, err := conn.AskMajority(ctx, conn.Of(s.client), ask)
+	members, err := conn.AskQuorum(ctx, conn.Of(s.client), ask)
 	if err != nil {
 		return conn.WithOp("get person keys", err)
 	}

@@ -55,9 +55,9 @@ func TestStoredPersonalDataIsReadable(t *testing.T) {
 	copy(key.Wrapped[:], s.Wrapped)
 	v := person.NewVault(masterKeys(t, s.Master), &oneKey{key})
 	if got, err := v.Decrypt(t.Context(), event, hold, s.Blob); err != nil || got != anna {
-		t.Errorf("decrypted as %q %q, %v", got.Mail, got.Name, err)
+		t.Errorf("decrypted as %q %q, %v", got.Email, got.Name, err)
 	}
-	if contact := v.MailHash("acme", anna.Mail); contact != holdfast.MailHash(s.Contact) {
+	if contact := v.EmailHash("acme", anna.Email); contact != holdfast.EmailHash(s.Contact) {
 		t.Errorf("the address has the contact ID %x, and had %x: its orders are not found", contact[:], s.Contact)
 	}
 }
@@ -69,7 +69,7 @@ func writeStored(t *testing.T, file string) {
 	v := person.NewVault(masterKeys(t, s.Master), &key)
 	blob, err := v.Encrypt(t.Context(), event, hold, anna)
 	must(t, err)
-	contact := v.MailHash("acme", anna.Mail)
+	contact := v.EmailHash("acme", anna.Email)
 	s.Blob = blob
 	s.Salt = key.kept.Salt[:]
 	s.Wrapped = key.kept.Wrapped[:]

@@ -39,7 +39,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 			Selections: []client.Selection{client.General{Count: 1}},
 		})
 		must(t, err)
-		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: email.MustParse("anna@example.org")})
+		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Email: email.MustParse("anna@example.org")})
 		must(t, err)
 		must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 		return h
@@ -116,11 +116,11 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	yesterday := time.Now().Add(-24 * time.Hour)
 	joining := holdfast.NewOfferID(1, time.Now(), [6]byte{1})
 	refused := holdfast.NewOfferID(1, yesterday, [6]byte{2})
-	join := command.JoinWaitlist{WithoutEntry: true, Count: 2,
+	join := command.JoinWaitlist{WithoutQueueEntry: true, Count: 2,
 		Offer: holdfast.NewOfferID(1, yesterday, [6]byte{3})}
 	var err error
 	for _, id := range []holdfast.HoldID{joining, refused, join.Offer} {
-		if join.Person, err = vault.Encrypt(ctx, event.ID, id, person.Person{Mail: email.MustParse("anna@example.org")}); err != nil {
+		if join.Person, err = vault.Encrypt(ctx, event.ID, id, person.Person{Email: email.MustParse("anna@example.org")}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -146,9 +146,9 @@ func TestEntrantsAreFoundAndSwept(t *testing.T) {
 	var ids []holdfast.HoldID
 	for i, mail := range []string{"anna@example.org", "ben@example.org", "cleo@example.org"} {
 		enter := command.EnterBallot{Buyer: holdfast.BuyerID{byte(1 + i)}, Wish: holdfast.BallotWish{Count: 1},
-			Entry: holdfast.NewBallotEntryID(event.ID, yesterday, [6]byte{byte(i)}), MailHash: vault.MailHash("", email.MustParse(mail))}
+			Entry: holdfast.NewBallotEntryID(event.ID, yesterday, [6]byte{byte(i)}), EmailHash: vault.EmailHash("", email.MustParse(mail))}
 		var err error
-		if enter.Person, err = vault.Encrypt(ctx, event.ID, enter.Entry, person.Person{Mail: email.MustParse(mail)}); err != nil {
+		if enter.Person, err = vault.Encrypt(ctx, event.ID, enter.Entry, person.Person{Email: email.MustParse(mail)}); err != nil {
 			t.Fatal(err)
 		}
 		if err := conn.Of(c).Send(ctx, event, &enter); err != nil {
@@ -156,7 +156,7 @@ func TestEntrantsAreFoundAndSwept(t *testing.T) {
 		}
 		ids = append(ids, enter.Entry)
 	}
-	if got, err := vault.FindByMail(ctx, c, event, email.MustParse("Ben@example.org")); err != nil || !slices.Equal(got, ids[1:2]) {
+	if got, err := vault.FindByEmail(ctx, c, event, email.MustParse("Ben@example.org")); err != nil || !slices.Equal(got, ids[1:2]) {
 		t.Errorf("Ben's entries: %v, %v", got, err)
 	}
 	if err := conn.Of(c).Send(ctx, event, &command.LeaveBallot{Buyer: holdfast.BuyerID{1}}); err != nil {

@@ -8,9 +8,9 @@ import (
 )
 
 func TestStoredAddressThatDoesNotParseCountsAsNone(t *testing.T) {
-	stored := Person{Mail: email.MustParse("a.b@example.org"), Name: "Anna"}.pack()
+	stored := Person{Email: email.MustParse("a.b@example.org"), Name: "Anna"}.pack()
 	got, err := unpack(bytes.Replace(stored, []byte("a.b@"), []byte("a%b@"), 1))
 	if err != nil || got != (Person{Name: "Anna"}) {
-		t.Errorf("got %q with the address %q, %v; want Anna without one", got.Name, got.Mail, err)
+		t.Errorf("got %q with the address %q, %v; want Anna without one", got.Name, got.Email, err)
 	}
 }

@@ -51,15 +51,15 @@ const (
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 
-// Encrypt encrypts a buyer's personal data with a new data key, and stores that key on a majority of the nodes. It
+// Encrypt encrypts a buyer's personal data with a new data key, and stores that key on a quorum of the nodes. It
 // returns the ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be
 // unreadable without it.
 func (v *Vault) Encrypt(
 	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person,
 ) (blob []byte, err error) {
 	clean := Clean
-	if p.Mail.IsZero() && p != (Person{}) { // a box office customer need not give an email address
-		clean = cleanWithoutMail
+	if p.Email.IsZero() && p != (Person{}) { // a box office customer need not give an email address
+		clean = cleanWithoutEmail
 	}
 	if p, err = clean(p); err != nil {
 		return nil, err
@@ -231,17 +231,17 @@ func (v *Vault) Lookup(
 	return p, err == nil, err
 }
 
-// ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
-// Client.MailOrder. The buyer's other data, such as the name and the previous address, is preserved only if c has
+// ChangeEmail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
+// Client.EmailOrder. The buyer's other data, such as the name and the previous address, is preserved only if c has
 // permission to read it.
-func (v *Vault) ChangeMail(
+func (v *Vault) ChangeEmail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail email.Address,
-) (contact holdfast.MailHash, err error) {
-	p, err := Clean(Person{Mail: mail})
+) (contact holdfast.EmailHash, err error) {
+	p, err := Clean(Person{Email: mail})
 	if err != nil {
 		return contact, err
 	}
-	if contact, err = v.mailHashIn(ctx, c, event, p.Mail); err != nil {
+	if contact, err = v.emailHashIn(ctx, c, event, p.Email); err != nil {
 		return contact, err
 	}
 	old, _, err := v.Lookup(ctx, StoreOf(c), event, order.Hold())
@@ -252,9 +252,9 @@ func (v *Vault) ChangeMail(
 	p.Language = old.Language
 	p.Answers = old.Answers
 	p.Billing = old.Billing
-	p.PreviousMail = old.Mail
-	if old.Mail == p.Mail {
-		p.PreviousMail = old.PreviousMail // a retry
+	p.PreviousEmail = old.Email
+	if old.Email == p.Email {
+		p.PreviousEmail = old.PreviousEmail // a retry
 	}
 	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)
 	if err != nil {
@@ -263,9 +263,9 @@ func (v *Vault) ChangeMail(
 	return contact, StoreOf(c).PutPerson(ctx, event, order.Hold(), blob)
 }
 
-// MailHash returns a keyed hash of an email address, by which its orders are found in all events of an organization. The
+// EmailHash returns a keyed hash of an email address, by which its orders are found in all events of an organization. The
 // hash differs between organizations, so that a buyer cannot be tracked across them. It is zero for the zero address.
-func (v *Vault) MailHash(organization string, mail email.Address) (contact holdfast.MailHash) {
+func (v *Vault) EmailHash(organization string, mail email.Address) (contact holdfast.EmailHash) {
 	if mail.IsZero() {
 		return contact
 	}
@@ -277,7 +277,7 @@ func (v *Vault) MailHash(organization string, mail email.Address) (contact holdf
 	return contact
 }
 
-// AccountKey returns the key from which the ids of an event's signed-in visitors are derived. Like MailHash it depends only on
+// AccountKey returns the key from which the ids of an event's signed-in visitors are derived. Like EmailHash it depends only on
 // the first master key, so a person stays the same when the frontends' secret is replaced.
 func (v *Vault) AccountKey(event holdfast.EventID) []byte {
 	mac := hmac.New(sha256.New, v.masterKeys.current().accountKey)

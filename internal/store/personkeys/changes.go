@@ -13,7 +13,7 @@ import (
 type recentChanges struct {
 	holds []holdfast.HoldID
 	// first is the position of holds[0]. It starts at a random number, so that a position from before a restart, or from
-	// another member, is out of range.
+	// another node, is out of range.
 	first uint64
 }
 

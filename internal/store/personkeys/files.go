@@ -184,7 +184,7 @@ func readSegment(dir disk.Dir, name string, visit func(record []byte)) error {
 
 func damagedFileError(name string) error {
 	return fmt.Errorf(
-		"%s/%s is damaged: stop the node and move the folder %s away; the node then copies the keys from the other members",
+		"%s/%s is damaged: stop the node and move the folder %s away; the node then copies the keys from the other nodes",
 		personKeysDir,
 		name,
 		personKeysDir,

@@ -14,7 +14,7 @@ import (
 
 // keyIndex finds the encryption keys for personal data. It has two kinds of records: keys, which never change, and
 // erasures, which cancel all past and future keys of a hold. The order in which records arrive does not affect the
-// result, so members can replicate them without Raft.
+// result, so nodes can replicate them without Raft.
 //
 // Orders are kept for ever, so most keys stay on disk: the index knows which segment files have a hold's keys, and
 // caches a few of these files. Only one goroutine may add and erase.
@@ -68,7 +68,7 @@ func newKeyIndex() *keyIndex {
 // The digests type holds one checksum for each hash bucket of keys. Members compare them to find differences.
 type digests = [bucketCount]uint64
 
-// digestSeed is the same on all members. A start hashes every key, so the hash is a fast one.
+// digestSeed is the same on all nodes. A start hashes every key, so the hash is a fast one.
 const digestSeed = 0x9E3779B97F4A7C15
 
 func bucketOf(hold holdfast.HoldID) int { return int(container.HashID(digestSeed, hold) % bucketCount) }
@@ -367,7 +367,7 @@ func (x *keyIndex) updateBucket(hold holdfast.HoldID, digest uint64, count int32
 	x.counts[b] += count
 }
 
-// Status summarizes the encryption keys and erasures that one member stores. Equal Digests mean equal contents.
+// Status summarizes the encryption keys and erasures that one node stores. Equal Digests mean equal contents.
 type Status struct {
 	Keys, Erased int
 	Digest       [32]byte
@@ -390,8 +390,8 @@ func (x *keyIndex) bucketDigests() digests {
 	return x.digests
 }
 
-// syncBatch carries encryption keys and erasures to a member that may lack them. It has all records from some of the
-// hash buckets in which the two members differ.
+// syncBatch carries encryption keys and erasures to a node that may lack them. It has all records from some of the
+// hash buckets in which the two nodes differ.
 type syncBatch struct {
 	erased []holdfast.HoldID
 	keys   []holdfast.PersonKey
@@ -399,12 +399,12 @@ type syncBatch struct {
 	more   bool   // true if more buckets differ than fit into this batch
 }
 
-// syncBatchRecords limits how many records one member sends to another in one batch, to about 1 MiB. Records are
+// syncBatchRecords limits how many records one node sends to another in one batch, to about 1 MiB. Records are
 // grouped in hash buckets that are never split, so a batch with a single large bucket may exceed the limit.
 const syncBatchRecords = 8192
 
-// diff returns one batch of records that another member may lack. Records are grouped in buckets; diff picks the
-// buckets whose digest differs from the other member's, starting at the given bucket number.
+// diff returns one batch of records that another node may lack. Records are grouped in buckets; diff picks the
+// buckets whose digest differs from the other node's, starting at the given bucket number.
 func (x *keyIndex) diff(theirs *digests, from uint16) (syncBatch, error) {
 	out := syncBatch{next: from % bucketCount}
 	var chosen [bucketCount]bool

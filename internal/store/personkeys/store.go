@@ -1,6 +1,6 @@
 // Package personkeys stores the encryption keys (holdfast.PersonKey) for buyers' personal data. The encrypted data is
 // in the Raft log, from which it cannot be deleted. The keys are kept outside the log, so that destroying them on every
-// member erases the data.
+// node erases the data.
 //
 // Each key belongs to one hold (a reservation, or the order that it became). A hold can have several keys, for example
 // if its buyer corrects their name; a salt tells them apart. To erase a hold means to destroy all its keys.
@@ -22,14 +22,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
-// Store keeps one member's encryption keys for personal data. A single goroutine makes all changes, so that concurrent
+// Store keeps one node's encryption keys for personal data. A single goroutine makes all changes, so that concurrent
 // changes share one disk sync.
 type Store struct {
 	Config
 	index *keyIndex
 	files *keyFiles // used only by the Run goroutine
 
-	synced atomic.Bool // true once the keys of the other members have been copied
+	synced atomic.Bool // true once the keys of the other nodes have been copied
 
 	requests chan changeRequest
 	stopped  chan struct{} // closed when Run returns
@@ -40,7 +40,7 @@ type changeRequest struct {
 	keys      []holdfast.PersonKey // new keys, from PutAll
 	refusals  []error              // Run sets refusals[i] if it does not store keys[i]
 	erase     []holdfast.HoldID
-	mergeKeys []holdfast.PersonKey // keys that another member has acknowledged, from Merge
+	mergeKeys []holdfast.PersonKey // keys that another node has acknowledged, from Merge
 	done      chan error
 }
 
@@ -145,8 +145,8 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			pending[k.Hold]++
 		}
 		for j := range req.mergeKeys {
-			// Accept a key replicated from another member even if its hold already has the maximum number of keys.
-			// Otherwise the members would never end up with the same keys.
+			// Accept a key replicated from another node even if its hold already has the maximum number of keys.
+			// Otherwise the nodes would never end up with the same keys.
 			if status := s.index.status(&req.mergeKeys[j]); status == keyUnknown || status == holdFull {
 				newKeys = append(newKeys, req.mergeKeys[j])
 			} else if status == keyUnreadable {
@@ -185,7 +185,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 		return &holdfast.Error{
 			Kind: holdfast.Overloaded,
 			Message: fmt.Sprintf(
-				"this member stores the maximum of %d keys to personal data: erase buyers of past events", keysMax),
+				"this node stores the maximum of %d keys to personal data: erase buyers of past events", keysMax),
 		}
 	case s.IsDiskLow() && k.Hold.IsBallotEntry(): // buyers who have seats must still be able to pay
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}
@@ -203,7 +203,7 @@ var errErased = &holdfast.Error{
 
 var errUnreadable = &holdfast.Error{
 	Kind:    holdfast.Unavailable,
-	Message: "this member cannot read its keys to personal data",
+	Message: "this node cannot read its keys to personal data",
 }
 
 func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
@@ -274,7 +274,7 @@ func (s *Store) diskFailed(err error) error {
 	s.Log.Error("cannot use the files of the keys to personal data", "error", err)
 	return &holdfast.Error{
 		Kind:    holdfast.Unavailable,
-		Message: "this member cannot use the files of its keys to personal data",
+		Message: "this node cannot use the files of its keys to personal data",
 		Err:     s.FailStop.Fail(err),
 	}
 }
@@ -282,7 +282,7 @@ func (s *Store) diskFailed(err error) error {
 // Close closes the files. Run must have ended.
 func (s *Store) Close() error { return s.files.Close() }
 
-// Put stores a key on this member, and returns nil once the key is on disk. If the hold was erased, the error wraps
+// Put stores a key on this node, and returns nil once the key is on disk. If the hold was erased, the error wraps
 // holdfast.ErrErased.
 func (s *Store) Put(ctx context.Context, k holdfast.PersonKey) error {
 	refusals, err := s.PutAll(ctx, []holdfast.PersonKey{k})
@@ -302,7 +302,7 @@ func (s *Store) PutAll(ctx context.Context, keys []holdfast.PersonKey) (refusals
 	return refusals, nil
 }
 
-// Get returns this member's copy of the key with the given hold and salt.
+// Get returns this node's copy of the key with the given hold and salt.
 func (s *Store) Get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error) {
 	k, status := s.index.get(hold, salt)
 	switch status {
@@ -313,12 +313,12 @@ func (s *Store) Get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (
 	case keyUnreadable:
 		return k, errUnreadable
 	}
-	return k, &holdfast.Error{Kind: holdfast.NotFound, Message: "this member has no such key"}
+	return k, &holdfast.Error{Kind: holdfast.NotFound, Message: "this node has no such key"}
 }
 
-// Erase destroys this member's keys for the given holds, and refuses any future keys for them. It returns nil once the
+// Erase destroys this node's keys for the given holds, and refuses any future keys for them. It returns nil once the
 // keys are gone from the disk. Members replicate erasures in the background; to be sure that all copies are gone, call
-// Erase on every member.
+// Erase on every node.
 func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	if len(holds) > EraseMax {
 		return invalid("holds", "%d holds, at most %d at once", len(holds), EraseMax)
@@ -329,12 +329,12 @@ func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	return s.submit(ctx, changeRequest{erase: holds})
 }
 
-// Merge stores the encryption keys, and applies the erasures, that come from another member or a backup.
+// Merge stores the encryption keys, and applies the erasures, that come from another node or a backup.
 func (s *Store) Merge(ctx context.Context, keys []holdfast.PersonKey, erased []holdfast.HoldID) error {
 	return s.submit(ctx, changeRequest{mergeKeys: keys, erase: erased})
 }
 
-// HoldsOfEvent returns one page of the event's holds that have encryption keys on this member. Pass next as the
+// HoldsOfEvent returns one page of the event's holds that have encryption keys on this node. Pass next as the
 // argument `from` to get the following page. next is 0 after the last page.
 func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdfast.HoldID, next uint32, err error) {
 	return s.index.holdsOfEvent(event, from)
@@ -362,10 +362,10 @@ func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.Hold
 	return nil
 }
 
-// Status summarizes the keys of this member.
+// Status summarizes the keys of this node.
 func (s *Store) Status() Status { return s.index.summary() }
 
-// errSyncTooLong is returned if a batch of keys from another member declares more records than allowed.
+// errSyncTooLong is returned if a batch of keys from another node declares more records than allowed.
 var errSyncTooLong = errors.New("the sync batch is too long")
 
 func invalid(field, format string, args ...any) error {

@@ -76,7 +76,7 @@ func TestDamagedKeyFileIsRefused(t *testing.T) {
 	}
 }
 
-// A key store that is too large to send to another member in one batch must still be copied completely.
+// A key store that is too large to send to another node in one batch must still be copied completely.
 func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 	const many = 20_000
 	teacher := newKeyIndex()

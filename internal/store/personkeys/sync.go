@@ -13,35 +13,35 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
-// This file replicates the encryption keys of personal data, and their erasures, between members. The records are
-// divided into buckets by hash. Each member regularly sends a digest of every bucket to the others, which reply with
-// their records from the buckets that differ. In this way, even a member that was offline eventually learns of every
+// This file replicates the encryption keys of personal data, and their erasures, between nodes. The records are
+// divided into buckets by hash. Each node regularly sends a digest of every bucket to the others, which reply with
+// their records from the buckets that differ. In this way, even a node that was offline eventually learns of every
 // key and erasure. The message formats are:
 //
 //	request:  from uint16 | digests [1024] uint64
 //	answer:   next uint16 | more uint8 | erased uint32 | keys uint32 | holds | keys
 const (
-	syncPause      = 100 * time.Millisecond // pause between two syncs while the members differ
+	syncPause      = 100 * time.Millisecond // pause between two syncs while the nodes differ
 	firstSyncPause = time.Second            // pause between attempts at the initial full sync
 	syncTimeout    = 10 * time.Second       // timeout for one request and its answer
 
 	syncRequestBytes   = 2 + bucketCount*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
-	// syncAnswerRecordsMax is the maximum number of key records accepted in one answer from another member. It exceeds
+	// syncAnswerRecordsMax is the maximum number of key records accepted in one answer from another node. It exceeds
 	// the usual size, syncBatchRecords, because records in the same hash bucket are always sent together.
 	syncAnswerRecordsMax = 4 * syncBatchRecords
 )
 
-// Member is another member of the cluster.
+// Member is another node of the cluster.
 type Member struct {
 	ID   string
 	Dial func() (net.Conn, error)
 }
 
-// RunSync copies encryption keys and erasures from the other members until ctx is cancelled. interval is the time
-// between two syncs while all members have the same records.
+// RunSync copies encryption keys and erasures from the other nodes until ctx is cancelled. interval is the time
+// between two syncs while all nodes have the same records.
 func (s *Store) RunSync(ctx context.Context, interval time.Duration, members func() []Member) {
-	from := map[string]uint16{} // by member id: the bucket at which the next request starts
+	from := map[string]uint16{} // by node id: the bucket at which the next request starts
 	for pause := syncPause; timing.Sleep(ctx, pause); {
 		pause = timing.UntilTick(interval)
 		others := members()
@@ -54,7 +54,7 @@ func (s *Store) RunSync(ctx context.Context, interval time.Duration, members fun
 			from[m.ID] = next
 			complete = complete && err == nil && !more
 			if err != nil {
-				s.Log.Debug("could not sync keys to personal data from a member", "peer", m.ID, "error", err)
+				s.Log.Debug("could not sync keys to personal data from a node", "peer", m.ID, "error", err)
 			} else if more {
 				pause = syncPause
 			}
@@ -67,10 +67,10 @@ func (s *Store) RunSync(ctx context.Context, interval time.Duration, members fun
 	}
 }
 
-// Synced reports whether this member has copied all keys of the other members since it was started.
+// Synced reports whether this node has copied all keys of the other nodes since it was started.
 func (s *Store) Synced() bool { return s.synced.Load() }
 
-// syncFrom fetches one batch of encryption keys and erasures from member m, and merges it into the store. It returns
+// syncFrom fetches one batch of encryption keys and erasures from node m, and merges it into the store. It returns
 // where to continue, and whether m has more records that differ from ours.
 func (s *Store) syncFrom(ctx context.Context, m Member, from uint16) (next uint16, more bool, err error) {
 	conn, err := m.Dial()
@@ -131,7 +131,7 @@ func readSyncBatch(r io.Reader) (batch syncBatch, err error) {
 	return batch, nil
 }
 
-// ServeSync answers one request from another member for the keys and erasures that it may lack. The caller closes the
+// ServeSync answers one request from another node for the keys and erasures that it may lack. The caller closes the
 // connection.
 func (s *Store) ServeSync(conn net.Conn) error {
 	conn.SetDeadline(time.Now().Add(syncTimeout))

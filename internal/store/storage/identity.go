@@ -26,7 +26,7 @@ type Identity struct {
 	Shards  int    `json:"shards"` // number of shards with which the cluster was created
 	// Founders lists the cluster's initial members. It is set only on the member that created the cluster.
 	Founders []Member `json:"founders,omitempty"`
-	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
+	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A node with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
 	// ClusterVersion determines which commands the log may contain (see package upgrade). It is zero until the

@@ -32,8 +32,8 @@ func benchmarkLog(b *testing.B, store disk.LogStore) {
 			})
 			must(b, err)
 			one := openShard(b, s, 1)
-			data := append(command.BeginEntry(nil), make([]byte, 64*commands)...)
-			data = command.FinishEntry(data, 0, 0, 0)
+			data := append(command.BeginLogEntry(nil), make([]byte, 64*commands)...)
+			data = command.FinishLogEntry(data, 0, 0, 0)
 			before := one.Syncs()
 			for i := uint64(1); b.Loop(); i++ {
 				must(b, one.Log.StoreLogs([]*raft.Log{{Index: i, Term: 1, Data: data}}))

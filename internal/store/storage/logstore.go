@@ -52,7 +52,7 @@ func (s *logStore) GetLog(index uint64, out *raft.Log) error {
 		err = fmt.Errorf("the entry has the index %d", out.Index)
 	}
 	if err == nil && out.Type == raft.LogCommand {
-		_, err = command.OpenEntry(out.Data)
+		_, err = command.OpenLogEntry(out.Data)
 	}
 	if err != nil {
 		return s.failStop.Fail(fmt.Errorf("read entry %d of the log: %w", index, err))

@@ -1,8 +1,8 @@
-// Package storage manages a cluster member's persistent data. Store holds the member's identity (node.json), and
+// Package storage manages a cluster node's persistent data. Store holds the node's identity (node.json), and
 // Store.OpenShard opens the stores of a shard: the Raft log, the stable store with Raft's term and vote, the snapshots,
 // the archive, which is a copy of every applied log entry, and the cold files of offloaded events.
 //
-// After a failed write, the content of the disk is unknown. So the first write error stops all stores of the member.
+// After a failed write, the content of the disk is unknown. So the first write error stops all stores of the node.
 package storage
 
 import (

@@ -27,7 +27,7 @@ var (
 	entries = disktest.Entries
 )
 
-// open opens the storage of a member. The test fails if a write to the disk fails.
+// open opens the storage of a node. The test fails if a write to the disk fails.
 func open(t testing.TB, c disktest.Computer, name string) *storage.Store {
 	t.Helper()
 	s, err := tryOpen(t, c, name)

@@ -44,19 +44,19 @@ func (s *ballotShop) closeEntries() { s.SetTime(s.closes) }
 // drawSoon moves the clocks to a few seconds before the draw, which the frontend then sends.
 func (s *ballotShop) drawSoon() { s.SetTime(s.closes.Add(drawDelay - 3*time.Second)) }
 
-// openMail waits for a mail to the visitor with a link that matches a pattern, and opens that.
-func (s *ballotShop) openMail(v *tab, pattern string) {
+// openEmail waits for an email to the visitor with a link that matches a pattern, and opens that.
+func (s *ballotShop) openEmail(v *tab, pattern string) {
 	s.t.Helper()
 	link := regexp.MustCompile(pattern)
 	for end := time.Now().Add(*stepTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		for _, mail := range s.Mailbox.Messages() {
-			if mail.To.Mail.String() == s.addresses[v] && link.MatchString(mail.Text) {
+			if mail.To.Email.String() == s.addresses[v] && link.MatchString(mail.Text) {
 				v.open(link.FindString(mail.Text))
 				return
 			}
 		}
 	}
-	s.t.Fatalf("no mail to %s has a link like %s", s.addresses[v], pattern)
+	s.t.Fatalf("no email to %s has a link like %s", s.addresses[v], pattern)
 }
 
 // enter takes a new visitor from the event's page to an entry for two tickets.
@@ -68,8 +68,8 @@ func (s *ballotShop) enter(address string) *tab {
 	v.check("ballot-1-event")
 	v.do("go to the ballot", click(`.action a[href$="/ballot"]`), whenShown("#sign-in"))
 	v.check("ballot-2-address")
-	v.do("ask for the link", chromedp.SendKeys(chromedp.CSS("#link-mail"), address), click("#sign-in button"), whenShown(".notice"))
-	s.openMail(v, `/signin/link\S+`)
+	v.do("ask for the link", chromedp.SendKeys(chromedp.CSS("#link-email"), address), click("#sign-in button"), whenShown(".notice"))
+	s.openEmail(v, `/signin/link\S+`)
 	v.do("the form is there", whenShown("#enter"))
 	v.check("ballot-3-wish")
 	v.do("enter", click("#enter button"))
@@ -85,7 +85,7 @@ func (v *tab) untilBallot(screen string) {
 }
 
 func TestBallotEnterWinAndPay(t *testing.T) {
-	s := newBallotShop(t, func(spec *eventspec.Spec) { spec.AddExtra("Parking", 800, 3, 2) })
+	s := newBallotShop(t, func(spec *eventspec.Spec) { spec.AddAddOn("Parking", 800, 3, 2) })
 	v := s.enter("ada@example.org")
 	v.open("/e/" + eventName + "/seats")
 	v.check("ballot-seat-map")
@@ -106,7 +106,7 @@ func TestBallotEnterWinAndPay(t *testing.T) {
 	v.do("go to the checkout", click("#ballot button.main"), whenShown("#pay"))
 	v.untilText("the deadline", "main", "Reserved for you until")
 	v.check("ballot-7-checkout")
-	v.eval("add parking", `{ const e = document.querySelector('.extras select'); e.value = 1; e.dispatchEvent(new Event('change', { bubbles: true })) }`)
+	v.eval("add parking", `{ const e = document.querySelector('.add-ons select'); e.value = 1; e.dispatchEvent(new Event('change', { bubbles: true })) }`)
 	v.untilText("the total has it", "#pay-total", "275.00")
 	v.payWith("pm_card_visa", "ada@example.org")
 	v.orderShown()
@@ -143,9 +143,9 @@ func TestBallotLoseAndGetReturnedSeats(t *testing.T) {
 	loser.openUntil("/e/"+eventName+"/ballot", "the offer", `document.querySelector('#ballot').dataset.screen === 'offered'`)
 	loser.untilText("they are returned seats", "h1", "have become available")
 	loser.check("ballot-returned-seats")
-	s.openMail(loser, `/e/\S+/offer\?\S+`)
+	s.openEmail(loser, `/e/\S+/offer\?\S+`)
 	loser.do("see the offer", click("main button.main"), whenShown(".turn"))
-	loser.check("ballot-mailed-offer")
+	loser.check("ballot-emailed-offer")
 	loser.do("go to the checkout", click(".turn a.main"))
 	loser.payWith("pm_card_visa", "ben@example.org")
 	loser.orderShown()
@@ -159,7 +159,7 @@ func TestBallotWithAPuzzleAndATypedCode(t *testing.T) {
 	})
 	v := visit(t, s.URL, phone)
 	v.open("/e/" + eventName + "/ballot")
-	v.do("ask for a code", chromedp.SendKeys(chromedp.CSS("#link-mail"), "ada@example.org"), click("#sign-in button"),
+	v.do("ask for a code", chromedp.SendKeys(chromedp.CSS("#link-email"), "ada@example.org"), click("#sign-in button"),
 		whenShown("#confirmation"))
 	v.check("ballot-code")
 	code := regexp.MustCompile(`[0-9A-Z]{5}-[0-9A-Z]{5}`).FindString(s.Mailbox.Messages()[0].Text)

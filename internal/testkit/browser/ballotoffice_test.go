@@ -19,7 +19,7 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 	link, _ := startServe(t, t.TempDir(), addresses[0], "/setup/")
 	o := &organizerTab{tab: visit(t, site, screen{name: "1280", width: 1280, height: 900})}
 	o.open(strings.TrimPrefix(link, site))
-	o.fill("organization", "City Theatre", "mail", "olga@example.org")
+	o.fill("organization", "City Theatre", "email", "olga@example.org")
 	o.press("main button", "Create an event")
 	day := func(days int) string { return time.Now().AddDate(0, 0, days).Format("2006-01-02T") + "10:00" }
 	o.press(`a[href$="/new"]`, "New event")
@@ -38,7 +38,7 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 	o.press(".save [name=stay]", "The draw, then winners pay")
 	o.look("ballot-phases")
 
-	o.press(`.steps a[href$="/publish"]`, "ends before the winners' time to pay")
+	o.press(`.steps a[href$="/publish"]`, "ends before the winners' payment deadline")
 	o.look("ballot-publish")
 	o.press("#publish", "where its ballot stands")
 	o.press(`header a[href$="/ballot"]`, "People can enter until")

@@ -348,7 +348,7 @@ func click(selector string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// openUntil opens a page again and again until a JavaScript expression is true. Mails are sent in the background, and
+// openUntil opens a page again and again until a JavaScript expression is true. Emails are sent in the background, and
 // frontends learn of a change to an event within seconds.
 func (v *tab) openUntil(path, what, expression string) {
 	v.t.Helper()

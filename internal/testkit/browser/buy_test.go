@@ -25,7 +25,7 @@ func TestBuyTicket(t *testing.T) {
 			v.enterShop(v.check)
 			v.openFirstSection()
 			v.check("buy-4-section")
-			v.do("press an available seat", click(".plan .seat.free"))
+			v.do("press an available seat", click(".plan .seat.available"))
 			v.until("the seat is reserved",
 				`!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`)
 			v.until("the countdown runs", `/^\d+:\d\d$/.test(document.querySelector('#timer .countdown').textContent)`)
@@ -34,7 +34,7 @@ func TestBuyTicket(t *testing.T) {
 			v.do("go to the checkout", click(`#held a[href$="/checkout"]`), whenShown("#pay"))
 			v.check("buy-6-checkout")
 			v.do("fill in and pay",
-				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+				chromedp.SendKeys(chromedp.CSS("#email"), "ada@example.org"),
 				chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
 				click(`#pay button.large`),
 				whenShown(".tickets .ticket"))
@@ -47,25 +47,25 @@ func TestBuyTicket(t *testing.T) {
 	}
 }
 
-// When the buyer adds an extra such as parking, the page must update the total without losing what was typed. The
+// When the buyer adds an add-on such as parking, the page must update the total without losing what was typed. The
 // answers to the organizer's questions must be submitted with the order.
-func TestBuyWithAnExtraAndAnswers(t *testing.T) {
+func TestBuyWithAnAddOnAndAnswers(t *testing.T) {
 	v := visit(t, testShop(t, func(s *eventspec.Spec) {
-		s.AddExtra("Parking", 800, 5, 1)
+		s.AddAddOn("Parking", 800, 5, 1)
 		s.Questions = []eventspec.Question{{Name: "guest", Label: "Guest", PerTicket: true},
 			{Name: "terms", Label: "I accept the terms", Kind: eventspec.AskConsent, Required: true}}
 	}).URL, phone)
 	v.joinAndWait()
 	v.do("reserve and fill in", click("#best button"), whenShown("#pay"),
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
+		chromedp.SendKeys(chromedp.CSS("#email"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
 		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"), click(`[name="answers.terms"]`))
 	v.until("the script runs", `!document.querySelector('#update-prices').offsetParent`)
 	v.eval("add parking",
-		`{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
+		`{ const s = document.querySelector('.add-ons select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
 	v.until("the total has it", `document.querySelector('#quote').textContent.includes('Parking')`)
-	v.check("extras-checkout")
+	v.check("add-ons-checkout")
 	v.do("pay", click(`#pay button.large`), whenShown(".tickets .ticket"))
-	v.until("the tickets have the answer and the voucher",
+	v.until("the tickets have the answer and the add-on",
 		`/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
 	v.wellBehaved()
 }
@@ -116,7 +116,7 @@ func (v *tab) openFirstSection() {
 	for _, index := range eval[[]int](v, `[...document.querySelectorAll('.sections a')].map(a => +a.dataset.section)`) {
 		v.openSection(index)
 		if eval[bool](v,
-			`document.querySelector('#unavailable').hidden && !!document.querySelector('.plan .seat.free')`) {
+			`document.querySelector('#unavailable').hidden && !!document.querySelector('.plan .seat.available')`) {
 			return
 		}
 	}
@@ -144,7 +144,7 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 		t.Errorf("a screen reader calls the map %q", name)
 	}
 	v.do("go to a seat", chromedp.KeyEvent(kb.Enter))
-	v.until("a seat has the focus", `document.activeElement.matches('.seat.free')`)
+	v.until("a seat has the focus", `document.activeElement.matches('.seat.available')`)
 	if name := v.spoken(); !regexp.MustCompile(`^button: .+, row \w+, seat \d+, .+, €[\d.]+, available$`).
 		MatchString(name) {
 		t.Errorf("a screen reader calls the seat %q", name)
@@ -158,7 +158,7 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	v.until("it is said", `document.querySelector('#announcer').textContent.includes('reserved')`)
 	v.tabTo("the checkout", `document.activeElement.matches('#held a.main')`)
 	v.do("go there", chromedp.KeyEvent(kb.Enter), whenShown("#pay"))
-	v.tabTo("the mail address", `document.activeElement.id === 'mail'`)
+	v.tabTo("the email address", `document.activeElement.id === 'email'`)
 	v.do("type", chromedp.KeyEvent("ada@example.org"), chromedp.KeyEvent(kb.Tab), chromedp.KeyEvent("Ada Lovelace"),
 		chromedp.KeyEvent(kb.Enter))
 	v.do("the ticket", whenShown(".tickets .ticket"))
@@ -166,7 +166,7 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 }
 
 // stepAsideAndBack checks that one of two opposite arrow keys leaves the seat, and that the other returns to it. The arrows
-// follow the screen, so one of them leads nowhere from the edge of a hall.
+// follow the screen, so one of them leads nowhere from the edge of a venue.
 func (v *tab) stepAsideAndBack(what, aside, back string) {
 	v.t.Helper()
 	from := v.focused()
@@ -237,7 +237,7 @@ func TestBuyTicketWithoutJavaScript(t *testing.T) {
 		click("#best button"))
 	v.do("the checkout", whenShown("#pay"))
 	v.shoot("no-js-checkout")
-	v.do("say who buys", chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+	v.do("say who buys", chromedp.SendKeys(chromedp.CSS("#email"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"), click("#pay button.large"), whenShown("#pay-again"))
 	v.shoot("no-js-pay")
 	v.do("pay, at the bank's own address, and come back", click("#pay-again button.large"),

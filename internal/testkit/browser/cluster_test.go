@@ -38,14 +38,14 @@ func (v *tab) hold() {
 	v.t.Helper()
 	v.joinAndWait()
 	v.openFirstSection()
-	v.do("press an available seat", click(".plan .seat.free"))
+	v.do("press an available seat", click(".plan .seat.available"))
 	v.until("the seat is reserved", `!document.querySelector('#held').hidden`)
 }
 
 // payWith fills in the checkout and pays with a test card of the sandbox.
 func (v *tab) payWith(card, mail string) {
 	v.t.Helper()
-	v.do("fill in and pay", whenShown("#pay"), chromedp.SetValue(chromedp.CSS("#mail"), mail),
+	v.do("fill in and pay", whenShown("#pay"), chromedp.SetValue(chromedp.CSS("#email"), mail),
 		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"), chooseCard(card), click(`#pay button.large`))
 }
 
@@ -122,10 +122,10 @@ func TestTabsShareHold(t *testing.T) {
 	second.open("/e/rows/seats?section=0")
 	second.until("the second tab shows the reservation of the first",
 		`document.querySelectorAll('.plan .seat.mine').length === 1 && !document.querySelector('#held').hidden`)
-	second.do("reserve another seat in the second tab", click(".plan .seat.free"))
+	second.do("reserve another seat in the second tab", click(".plan .seat.available"))
 	second.until("two seats are reserved there", `document.querySelectorAll('.plan .seat.mine').length === 2`)
 	v.do("reserve a third seat in the first tab, which does not know of the second",
-		click(`.plan .seat.free:last-child`))
+		click(`.plan .seat.available:last-child`))
 	v.until("the first tab has reserved seats", `document.querySelectorAll('.plan .seat.mine').length > 0`)
 	v.open("/e/rows/checkout")
 	second.open("/e/rows/checkout")
@@ -152,7 +152,7 @@ func TestCards(t *testing.T) {
 	t.Run("another card after a declined one", func(t *testing.T) {
 		v := atCheckout(t, s.Addresses[0], desktop)
 		v.payWith("pm_card_visa_chargeDeclined", "nobody")
-		if !eval[bool](v, `document.querySelector('#mail:invalid') !== null`) {
+		if !eval[bool](v, `document.querySelector('#email:invalid') !== null`) {
 			t.Error("an email address without @ was sent")
 		}
 		v.payWith("pm_card_visa_chargeDeclined", "ada@example.org")
@@ -278,10 +278,10 @@ func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	second.check("cluster-sold-out")
 	second.open("/e/pair/waitlist")
 	second.check("cluster-returns")
-	second.do("join the waitlist", chromedp.SetValue(chromedp.CSS("#w-mail"), "bob@example.org"),
+	second.do("join the waitlist", chromedp.SetValue(chromedp.CSS("#w-email"), "bob@example.org"),
 		click(`form[action$="/waitlist"] button.main`))
 	second.untilText("the page says that a link was sent", ".notice", "We have sent you a link")
-	second.open(s.mailedLink("to get offers", `/e/pair/waitlist\?[^\s"<]+`))
+	second.open(s.emailedLink("to get offers", `/e/pair/waitlist\?[^\s"<]+`))
 	second.do("confirm the address", click("main form button.main"))
 	second.untilText("the page shows the position", "main", "You're next")
 	second.check("cluster-returns-joined")
@@ -362,7 +362,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 	s.must("queue", "verify-draw", file)
 }
 
-// TestWaitingRoomShowsPauseAndOutage pauses the queue, and later stalls a majority of the nodes. The waiting room page
+// TestWaitingRoomShowsPauseAndOutage pauses the queue, and later stalls a quorum of the nodes. The waiting room page
 // must report both the pause and the outage within 2 s.
 func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 	s := startDemo(t)
@@ -391,7 +391,7 @@ func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 	leader := s.leader("rows")
 	var resume []func()
 	within("the page shows the outage", `document.querySelector('#queue .notice')`, func() {
-		// Stall two of the three members. If only the leader stalled, the others would replace it too quickly for the
+		// Stall two of the three nodes. If only the leader stalled, the others would replace it too quickly for the
 		// page to show an outage.
 		for _, member := range []string{leader, map[bool]string{true: "n2", false: "n1"}[leader == "n1"]} {
 			resume = append(resume, s.stall(member))
@@ -408,7 +408,7 @@ func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 	v.wellBehaved()
 }
 
-// leader returns the member that leads an event's shard.
+// leader returns the node that leads an event's shard.
 func (s *demoCluster) leader(event string) string {
 	s.t.Helper()
 	shown := answer[struct{ Shard int }](s, "event", "show", event)
@@ -436,22 +436,22 @@ func TestFindOrderByEmail(t *testing.T) {
 	order := v.buy("pm_card_visa", "ada@example.org")
 	stranger := visit(t, s.Addresses[1], desktop)
 	stranger.open("/find")
-	stranger.do("enter an invalid address", chromedp.SendKeys(chromedp.CSS("#mail"), "ada"), click("form button.main"))
+	stranger.do("enter an invalid address", chromedp.SendKeys(chromedp.CSS("#email"), "ada"), click("form button.main"))
 	stranger.untilText("the address is refused", ".error", "Please enter an email address")
-	stranger.do("ask", chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"), click("form button.main"))
+	stranger.do("ask", chromedp.SetValue(chromedp.CSS("#email"), "ada@example.org"), click("form button.main"))
 	stranger.untilText("the page asks to check the email", ".notice", "Check your email")
 	stranger.check("cluster-find")
-	stranger.open(s.mailedLink("You asked for your orders", `/o/[^\s"<]+`))
+	stranger.open(s.emailedLink("You asked for your orders", `/o/[^\s"<]+`))
 	if found := stranger.orderShown(); found != order {
 		t.Errorf("the link leads to %s, not to %s", found, order)
 	}
-	s.until("the receipt has arrived", func() bool { return len(s.mails.Mails()) >= 2 })
+	s.until("the receipt has arrived", func() bool { return len(s.emails.Emails()) >= 2 })
 }
 
-// mailedLink waits for a mail that has these words, and returns what the pattern matches in it.
-func (s *demoCluster) mailedLink(words, pattern string) (link string) {
-	s.until("a mail that says "+words, func() bool {
-		for _, m := range s.mails.Mails() {
+// emailedLink waits for an email that has these words, and returns what the pattern matches in it.
+func (s *demoCluster) emailedLink(words, pattern string) (link string) {
+	s.until("an email that says "+words, func() bool {
+		for _, m := range s.emails.Emails() {
 			text, err := io.ReadAll(quotedprintable.NewReader(bytes.NewReader(m.Raw)))
 			if err == nil && bytes.Contains(text, []byte(words)) {
 				link = regexp.MustCompile(pattern).FindString(string(text))

@@ -18,7 +18,7 @@ func serveCompany(t *testing.T, size company.Size) (*companytest.Site, *companyt
 	return s, s.Serve()
 }
 
-// An owner goes from the first page to a mail to tonight's guests, repeats that date, finds last winter's show and copies
+// An owner goes from the first page to an email to tonight's guests, repeats that date, finds last winter's show and copies
 // it, and looks at the defaults.
 func TestAnOrganizersWeek(t *testing.T) {
 	s, site := serveCompany(t, companytest.Small)
@@ -37,7 +37,7 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.press(`.tonight a[href$="/write"]`, "Write to the holders")
 	o.fill("subject", "Tonight we start at 20:00", "text", "The ferry is late, and so are we.\nThe bar is open.")
 	o.press("#write button", "Not sent yet")
-	o.look("week-mail")
+	o.look("week-email")
 	o.press("#send button", "on its way")
 
 	o.open("/dashboard/events/" + s.Tonight.Name + "/edit/copy")

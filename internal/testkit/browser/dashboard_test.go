@@ -35,13 +35,13 @@ func figuresOf(m *fsm.Machine) []int64 {
 	queue, _ := m.Queue(e.ID)
 	n := e.Total
 	all := []int64{int64(n.Sold), m.Ledger(e.ID).NetSales, int64(e.Orders),
-		int64(n.Held + n.Paying), int64(n.Free), int64(queue.Tail - queue.CalledUpTo)}
+		int64(n.Held + n.Paying), int64(n.Available), int64(queue.Tail - queue.CalledUpTo)}
 	for i, n := range e.Tiers {
 		if n.Capacity() == 0 {
 			continue // the dashboard omits tiers without seats, which a small demo can have
 		}
 		sold := int64(n.Sold)
-		all = append(all, sold, int64(n.Held+n.Paying), int64(n.Free), sold*e.Spec.Tiers[i].PriceMinor)
+		all = append(all, sold, int64(n.Held+n.Paying), int64(n.Available), sold*e.Spec.Tiers[i].PriceMinor)
 	}
 	return all
 }
@@ -56,7 +56,7 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	v.open(demo.readUntil("dashboard: "))
 	v.eval("record the figures", recordFigures)
 	if *shots != "" { // take a screenshot in the middle of the sale
-		v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, free]) => sold > held + free)`)
+		v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, available]) => sold > held + available)`)
 		v.shoot("dashboard")
 	}
 	demo.readUntil("The cluster stays up")

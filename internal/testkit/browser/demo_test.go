@@ -21,7 +21,7 @@ import (
 )
 
 // demoCluster is a running `holdfast demo --no-crowd`: three nodes, two frontends and the payment sandbox. The nodes
-// and frontends are processes that the test can kill. Emails are delivered to a test mail server.
+// and frontends are processes that the test can kill. Emails are delivered to a test email server.
 type demoCluster struct {
 	t         testing.TB
 	Event     string   `json:"event"`
@@ -30,7 +30,7 @@ type demoCluster struct {
 	Sandbox   string   `json:"sandbox"`
 	Endpoints []string `json:"endpoints"`
 	Processes []process
-	mails     *mailtest.Server
+	emails    *mailtest.Server
 
 	mu      sync.Mutex // guards running
 	running map[string]process
@@ -47,14 +47,14 @@ func startDemo(t testing.TB, flags ...string) *demoCluster {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
 	}
-	s := &demoCluster{t: t, mails: mailtest.New(t), running: map[string]process{}}
-	config := filepath.Join(t.TempDir(), "mail.yaml")
+	s := &demoCluster{t: t, emails: mailtest.New(t), running: map[string]process{}}
+	config := filepath.Join(t.TempDir(), "email.yaml")
 	text := fmt.Sprintf("{host: %s, port: %d, tls: none, from: Tickets <tickets@example.org>}\n",
-		s.mails.Host, s.mails.Port)
+		s.emails.Host, s.emails.Port)
 	must(t, os.WriteFile(config, []byte(text), 0o600))
 	cmd := exec.Command(
 		*binary,
-		append([]string{"demo", "--no-crowd", "--mail-config", config, "-o", "json"}, flags...)...)
+		append([]string{"demo", "--no-crowd", "--email-config", config, "-o", "json"}, flags...)...)
 	errs := &bytes.Buffer{}
 	cmd.Stderr = errs
 	lines, err := cmd.StdoutPipe()

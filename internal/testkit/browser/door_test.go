@@ -50,7 +50,7 @@ type venue struct {
 }
 
 func newVenue(t *testing.T) *venue {
-	if *pictures == "" {
+	if *images == "" {
 		skipIfExternal(t)
 	}
 	spec := moonlight()
@@ -70,7 +70,7 @@ func newVenue(t *testing.T) *venue {
 	v.event = v.cluster.LoadEvent(spec)
 	v.client = v.cluster.Client()
 	v.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(v.client))
-	must(t, conn.Of(v.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}}))
+	must(t, conn.Of(v.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Email: "door@example.org", Role: holdfast.RoleCheckIn}}))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	v.url = &url.URL{Scheme: "http", Host: listener.Addr().String()}
@@ -88,11 +88,11 @@ func (v *venue) sell(name string, seats ...holdfast.SeatIndex) (holdfast.Order, 
 	h, err := v.client.Hold(ctx, client.HoldRequest{Event: v.event, Buyer: holdfast.BuyerOf(name),
 		Selections: []client.Selection{client.SeatIndexes(seats)}})
 	must(v, err)
-	blob, err := v.vault.Encrypt(ctx, v.event.ID, h.ID, person.Person{Name: name, Mail: email.MustParse("buyer@example.org")})
+	blob, err := v.vault.Encrypt(ctx, v.event.ID, h.ID, person.Person{Name: name, Email: email.MustParse("buyer@example.org")})
 	must(v, err)
 	must(v, person.StoreOf(v.client).PutPerson(ctx, v.event, h.ID, blob))
 	_, err = v.client.Sell(ctx, client.SellRequest{Event: v.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: h.Amount, MailHash: v.vault.MailHash("acme", email.MustParse("buyer@example.org"))})
+		Amount: h.Amount, EmailHash: v.vault.EmailHash("acme", email.MustParse("buyer@example.org"))})
 	must(v, err)
 	return v.read(h.ID.Order())
 }
@@ -108,18 +108,18 @@ func (v *venue) read(id holdfast.OrderID) (o holdfast.Order, codes []string) {
 	return o, codes
 }
 
-// passOn gives a ticket to a friend, and returns its new code.
-func (v *venue) passOn(order holdfast.OrderID, number holdfast.TicketNumber, friend string) string {
+// transferTicket gives a ticket to a friend, and returns its new code.
+func (v *venue) transferTicket(order holdfast.OrderID, number holdfast.TicketNumber, friend string) string {
 	ctx := v.Context()
-	transfer, err := v.client.OfferTicket(ctx, client.OfferRequest{
+	transfer, err := v.client.StartTransfer(ctx, client.TransferRequest{
 		TicketRequest: client.TicketRequest{Event: v.event, Ticket: holdfast.TicketID{Order: order, Number: number}}})
 	must(v, err)
 	blob, err := v.vault.Encrypt(ctx, v.event.ID, transfer.Hold(), person.Person{
-		Name: friend,
-		Mail: email.MustParse("friend@example.org"),
+		Name:  friend,
+		Email: email.MustParse("friend@example.org"),
 	})
 	must(v, err)
-	must(v, v.client.AcceptTicket(ctx, client.AcceptRequest{
+	must(v, v.client.AcceptTransfer(ctx, client.AcceptRequest{
 		Event:    v.event,
 		Order:    order,
 		Transfer: transfer,
@@ -262,22 +262,22 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	_, others := v.sell("Grace Hopper", 120, 121)
 	_, err := conn.Of(v.client).Submit(t.Context(), v.event, &command.Refund{Order: order.ID, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{96}})
 	must(t, err)
-	ofFriend := v.passOn(order.ID, 3, "Charles Babbage")
+	ofFriend := v.transferTicket(order.ID, 3, "Charles Babbage")
 	s := v.openScanner("North", "127.0.0.1")
 	s.check("scanner-ready")
 
 	s.film(codes[0])
 	s.says("Welcome", "good", "Stalls centre, row B, seat 4")
-	screens := []image.Image{s.picture("body")}
+	screens := []image.Image{s.image("body")}
 	s.check("scanner-welcome")
 	s.film(codes[1])
 	s.says("Refunded", "bad")
 	s.check("scanner-refunded")
 	s.film(codes[2])
-	s.says("Passed on", "bad")
+	s.says("Transferred", "bad")
 	s.film(codes[0])
 	s.says("Already in", "warn", "Entered at North")
-	screens = append(screens, s.picture("body"))
+	screens = append(screens, s.image("body"))
 	s.check("scanner-already-in")
 
 	s.do("stop the camera", click("#camera-stop"))
@@ -300,11 +300,11 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.says("Welcome", "good", "seat 7")
 	s.find(order.Code.String())
 	s.untilText("the friend is named", "#guests", "Charles Babbage")
-	screens = append(screens, s.picture("body"))
+	screens = append(screens, s.image("body"))
 	s.check("scanner-search")
 	s.wellBehaved()
-	if *pictures != "" {
-		writePicture(t, "scanner.png", sideBySide(screens))
+	if *images != "" {
+		writeImage(t, "scanner.png", sideBySide(screens))
 	}
 }
 
@@ -312,7 +312,7 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	v := newVenue(t)
 	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
 	must(t, conn.Of(v.client).Send(t.Context(), v.event, &command.ReseatOrder{Order: order.ID, From: []holdfast.SeatIndex{96}, To: []holdfast.SeatIndex{0}}))
-	v.passOn(order.ID, 3, "Charles Babbage")
+	v.transferTicket(order.ID, 3, "Charles Babbage")
 	north := v.openScanner("North", "127.0.0.1")
 	south := v.openScanner("South", plainHost)
 	north.until("the page is stored", `navigator.serviceWorker.controller`)
@@ -333,7 +333,7 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	north.press(codes[1], german)
 	north.says("Replaced", "bad")
 	north.press(codes[2], american)
-	north.says("Passed on", "bad")
+	north.says("Transferred", "bad")
 	north.press(codes[2][:60]+codes[3][60:], american)
 	north.says("Not a valid code", "bad")
 	north.press(later[0], german)

@@ -42,19 +42,19 @@ func shows(text string) string {
 	return fmt.Sprintf("document.body.innerText.includes(%q)", text)
 }
 
-// invitation waits for the mail that invites a colleague, and returns the path of its link.
+// invitation waits for the email that invites a colleague, and returns the path of its link.
 func (o *organizerTab) invitation() string {
 	o.t.Helper()
 	const link = `document.querySelector('a[href*="/invitations/"]')`
-	o.openUntil("/dashboard/mail", "the invitation", link)
+	o.openUntil("/dashboard/email", "the invitation", link)
 	return eval[string](o.tab, link+".pathname")
 }
 
-// signInCode waits for the mail with a colleague's sign-in code, and returns the code.
+// signInCode waits for the email with a colleague's sign-in code, and returns the code.
 func (o *organizerTab) signInCode() string {
 	o.t.Helper()
 	const code = `document.body.textContent.match(/[A-Z2-7]{5}-[A-Z2-7]{5}/)`
-	o.openUntil("/dashboard/mail", "the sign-in code", code)
+	o.openUntil("/dashboard/email", "the sign-in code", code)
 	return eval[string](o.tab, code+"[0]")
 }
 
@@ -91,7 +91,7 @@ func (o *organizerTab) look(name string) {
 
 // With nothing but a browser, an organizer sets up a theatre with three dates, child prices, a presale with codes, a
 // general sale with a waiting room and its own logo, and invites a colleague. Then a member buys tickets for the second
-// date, and the colleague finds the order. The organizer moves it to another date, refunds a ticket and reads the ledger.
+// date, and the colleague finds the order. The organizer exchanges it for another date, refunds a ticket and reads the ledger.
 func TestServeAnEventFromTheEditor(t *testing.T) {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
@@ -103,7 +103,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	link, _ := startServe(t, dir, addresses[0], "/setup/")
 	o := &organizerTab{tab: visit(t, site, screen{name: "1280", width: 1280, height: 900})}
 	o.open(strings.TrimPrefix(link, site))
-	o.fill("organization", "City Theatre", "mail", "olga@example.org")
+	o.fill("organization", "City Theatre", "email", "olga@example.org")
 	o.press("main button", "Create an event")
 	o.clicks = 0
 	o.fields = 0
@@ -112,8 +112,8 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		return today.AddDate(0, 0, days).Format("2006-01-02T") + clock
 	}
 	forDocs := func(name, top string) {
-		if *pictures != "" {
-			writePicture(t, name, o.picture(top))
+		if *images != "" {
+			writeImage(t, name, o.image(top))
 		}
 	}
 
@@ -124,18 +124,18 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	forDocs("editor-new.png", "body")
 	o.press("#continue", "The draft is created")
 
-	picture, err := filepath.Abs("../../office/eventexample/lighthouse.jpg")
+	image, err := filepath.Abs("../../office/eventexample/lighthouse.jpg")
 	must(t, err)
 	o.fields++
-	o.do("choose a picture", chromedp.SetUploadFiles(chromedp.CSS(named("picture")), []string{picture}))
-	o.until("the picture shows", `document.querySelector('.is-picture canvas')`)
+	o.do("choose an image", chromedp.SetUploadFiles(chromedp.CSS(named("image")), []string{image}))
+	o.until("the image shows", `document.querySelector('.is-image canvas')`)
 	o.fill("description", "A **musical for everyone from eight years**, with a storm on stage.")
 	clicks := o.clicks
 	fields := o.fields
-	o.fill("contact.mail", "box office", "doors", day(91, "18:45"))
+	o.fill("contact.email", "box office", "doors", day(91, "18:45"))
 	o.press("#continue", "these 2 things")
 	o.look("2-mistakes")
-	o.fill("contact.mail", "", "doors", "")
+	o.fill("contact.email", "", "doors", "")
 	// The mistakes do not count.
 	o.clicks = clicks
 	o.fields = fields
@@ -145,7 +145,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	}
 	o.look("2-dates")
 	o.formForDocs("editor-dates.png", "dates[")
-	o.press("#continue", "456 places")
+	o.press("#continue", "capacity 456")
 	o.look("3-hall")
 	o.press("#continue", "Price types")
 
@@ -190,7 +190,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	forDocs("editor-publish.png", "body")
 	preview := o.anotherTab()
 	preview.open(eval[string](o.tab, `document.querySelector('.steps p a').pathname`))
-	preview.until("the picture", `document.querySelector('img.picture').naturalWidth`)
+	preview.until("the image", `document.querySelector('img.image').naturalWidth`)
 	preview.check("editor-8-preview")
 	preview.open("/")
 	o.toFront()
@@ -206,13 +206,13 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.until("the logo is drawn", `document.getElementById('logo').files[0]?.type === 'image/png'`)
 	o.press(".save button", "Saved")
 	o.press(`nav a[href*="/people"]`, "Invite a colleague")
-	o.fill("mail", "sam@example.org", "role", "box-office")
+	o.fill("email", "sam@example.org", "role", "box-office")
 	o.press("[value=invite]", "on its way")
 	t.Logf("with the logo and the invitation: %d clicks and %d fields", o.clicks, o.fields)
 	sam := &organizerTab{tab: visit(t, site, phone)}
 	sam.open(o.invitation())
 	sam.press("[name=accept]", "You have joined")
-	sam.fill("mail", "sam@example.org")
+	sam.fill("email", "sam@example.org")
 	sam.press("main form button", "Ask for a new code")
 	sam.fill("code", o.signInCode())
 	sam.click("main form button")
@@ -246,7 +246,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	sam.wellBehaved()
 
 	o.open(eval[string](sam.tab, `document.querySelector('.orders a').pathname`))
-	o.press(`#move a[href$="/change"]`, "Tickets to exchange")
+	o.press(`#reseat-exchange a[href$="/change"]`, "Tickets to exchange")
 	o.eval("choose another date", `void (document.querySelector('#date select').value =
 		document.querySelector('#date option:not([selected])').value)`)
 	o.press("#date button", "Tickets to exchange")
@@ -255,7 +255,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#change button", "No longer valid")
 	o.eval("settle any difference", `void document.querySelector('[value=waive]')?.click()`)
 	o.press("#confirm-change button", "These tickets replace those of")
-	o.press(`#move a[href$="/move"]`, "New seats")
+	o.press(`#reseat-exchange a[href$="/reseat"]`, "New seats")
 	o.look("order-reseat")
 	o.press("#reseat a.plain", "History")
 	o.click("#refund [name=ticket]")
@@ -278,7 +278,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	forDocs("editor-phases.png", "body")
 	o.press(`.steps a[href$="/details"]`, "About the event")
 	o.fill("venue.name", "Town Hall")
-	o.press("#continue", "Every buyer gets a mail")
+	o.press("#continue", "Every buyer gets an email")
 	o.look("10-review")
 	o.press("[name=confirm]", "Saved")
 	o.press(`.steps a[href$="/website"]`, "Sell on your own website")
@@ -298,7 +298,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		o.fill("title", "Arena")
 		o.click(`[value=arena]`)
 		o.press("#continue", "The draft is created")
-		o.press(`.steps a[href$="/hall"]`, "places")
+		o.press(`.steps a[href$="/seating"]`, "capacity")
 		o.look("12-arena")
 	}
 

@@ -79,7 +79,7 @@ func (v *tab) reserveInFrame(shop *frontendtest.Shop) {
 func (v *tab) payInFrame() {
 	v.t.Helper()
 	v.eval("fill in",
-		`{ const f = document.forms.pay.elements; f.mail.value = 'ada@example.org'; f.name.value = 'Ada'; }`)
+		`{ const f = document.forms.pay.elements; f.email.value = 'ada@example.org'; f.name.value = 'Ada'; }`)
 	v.pressWhenThere("#pay button.large")
 }
 
@@ -108,7 +108,7 @@ func TestBuyOnAnotherSite(t *testing.T) {
 	site.wellBehaved()
 }
 
-// With Stripe, a way of payment that leads to a bank's site continues in a tab, with the same payment.
+// With Stripe, a payment method that leads to a bank's site continues in a tab, with the same payment.
 func TestStripeLeavesAFrameForTheBank(t *testing.T) {
 	shop, site, frame := embeddedShop(t, func(p *checkout.ProviderInfo) {
 		p.Name = "stripe"

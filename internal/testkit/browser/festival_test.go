@@ -22,8 +22,8 @@ func venueOf(t *testing.T, s *frontendtest.Shop) *venue {
 	must(t, err)
 	for _, c := range []command.Command{
 		&command.PutOrganization{Organization: holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_sandbox"}}},
-		&command.PutUser{User: holdfast.User{Organization: "acme", Mail: "olga@example.org", Role: holdfast.RoleOwner}},
-		&command.PutUser{User: holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}},
+		&command.PutUser{User: holdfast.User{Organization: "acme", Email: "olga@example.org", Role: holdfast.RoleOwner}},
+		&command.PutUser{User: holdfast.User{Organization: "acme", Email: "door@example.org", Role: holdfast.RoleCheckIn}},
 	} {
 		must(t, conn.Of(s.Client()).SubmitToDirectory(t.Context(), c))
 	}
@@ -40,7 +40,7 @@ func (v *venue) signIn(browser *tab, mail string) {
 // With nothing but browsers, an organizer sets up a festival, a guest buys a pass, a day ticket and camping in one order,
 // and the doors scan them on three days, the second without a network.
 func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
-	if *pictures == "" {
+	if *images == "" {
 		skipIfExternal(t)
 	}
 	other := moonlight()
@@ -60,7 +60,7 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	o.formForDocs("editor-days.png", "days[")
 	o.fill("days["+day(1)+"].capacity", "5")
 	o.look("festival-days")
-	o.press("#continue", "places")
+	o.press("#continue", "capacity")
 	o.press("#continue", "Price types")
 	o.look("festival-prices")
 	o.press(`.steps a[href$="/checkout"]`, "Entrances")
@@ -78,10 +78,10 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	guest.do("take a pass and the second day", click(plus("0")), click(plus("2")))
 	guest.untilText("the running total", "#total", "€170.00")
 	guest.check("festival-list")
-	screens := []image.Image{guest.picture("body")}
+	screens := []image.Image{guest.image("body")}
 	guest.do("go on", click("#tickets .main"), whenShown("#pay"))
 	guest.until("the script runs", `!document.querySelector('#update-prices').offsetParent`)
-	guest.eval("add camping", `{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
+	guest.eval("add camping", `{ const s = document.querySelector('.add-ons select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
 	guest.until("one order has all three", shows("€195.00"))
 	guest.check("festival-checkout")
 	guest.payWith("pm_card_visa", "ada@example.org")
@@ -89,7 +89,7 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	guest.untilText("the day ticket names its day", ".ticket:nth-child(2)", "Valid on: "+day(1))
 	guest.check("festival-tickets")
 	guest.wellBehaved()
-	screens = append(screens, guest.picture(".tickets"))
+	screens = append(screens, guest.image(".tickets"))
 	codes := eval[[]string](guest, `[...document.querySelectorAll('.ticket [data-code]')].map(code => code.dataset.code)`)
 	pass := codes[0]
 	dayTicket := codes[1]
@@ -112,11 +112,11 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	scan("Main gate", pass, "Welcome", "good")
 	scan("Main gate", dayTicket, "Not for today", "bad")
 	gate.check("festival-wrong-day")
-	screens = append(screens, gate.picture("body"))
+	screens = append(screens, gate.image("body"))
 	gate.find("Ada")
 	gate.eval("let the camper in", `void [...document.querySelectorAll('#guests li')].find(li => /camping/i.test(li.textContent)).
 		querySelector('button').click()`)
-	gate.says("Voucher, not a ticket", "warn")
+	gate.says("Add-on, not valid for entry", "warn")
 	gate.open(doorPages + "/scanner")
 	gate.untilText("the scanner is online", "#inside", "inside")
 	scan("Camp site", pass, "Not for this door", "warn")
@@ -149,8 +149,8 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	o.look("festival-door")
 	o.open(doorPages)
 	o.look("festival-overview")
-	if *pictures != "" {
-		writePicture(t, "festival.png", sideBySide(screens))
+	if *images != "" {
+		writeImage(t, "festival.png", sideBySide(screens))
 	}
 }
 

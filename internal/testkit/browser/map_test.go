@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
-// hallOf gives the test event the hall and the prices of an example.
-func hallOf(t testing.TB, example []byte) func(*eventspec.Spec) {
+// seatingPlanOf gives the test event the venue and the prices of an example.
+func seatingPlanOf(t testing.TB, example []byte) func(*eventspec.Spec) {
 	file, err := eventfile.ParseIn(eventexample.Files, "example.yaml", example)
 	must(t, err)
 	return func(s *eventspec.Spec) {
@@ -66,7 +66,7 @@ const (
 
 // A family on a phone zooms into the theatre with two fingers, takes two seats, and makes one of them a child's.
 func TestBuyOnTheMapByTouch(t *testing.T) {
-	v := visit(t, testShop(t, hallOf(t, eventexample.Theatre)).URL, phone)
+	v := visit(t, testShop(t, seatingPlanOf(t, eventexample.Theatre)).URL, phone)
 	v.joinAndWait()
 	if !eval[bool](v, `document.querySelector('#best button').getBoundingClientRect().bottom < innerHeight / 3 &&
 		document.querySelector('.plan').clientHeight > innerHeight * 0.6 && document.querySelector('.to-stage').hidden`) {
@@ -75,7 +75,7 @@ func TestBuyOnTheMapByTouch(t *testing.T) {
 	v.touch("pinch", []float64{175, 520, 215, 520}, []float64{165, 520, 225, 520}, []float64{150, 520, 240, 520},
 		[]float64{60, 520, 330, 520})
 	v.until("seats can be pressed, and rows and the stage are named at the edges",
-		`document.querySelector('.seat.free') && document.querySelector('.letters span') &&
+		`document.querySelector('.seat.available') && document.querySelector('.letters span') &&
 		!document.querySelector('.to-stage').hidden`)
 	before := eval[float64](v, mapX)
 	v.touch("drag", []float64{200, 500}, []float64{230, 500}, []float64{260, 500})
@@ -85,7 +85,7 @@ func TestBuyOnTheMapByTouch(t *testing.T) {
 	}
 	for n := 1; n <= 2; n++ {
 		v.until("the map rests", `!document.querySelector('.seat-layer').style.contentVisibility`)
-		seat := eval[int](v, `+[...document.querySelectorAll('.seat.free')].find(seat => {
+		seat := eval[int](v, `+[...document.querySelectorAll('.seat.available')].find(seat => {
 			const { x, y } = seat.getBoundingClientRect(); return x > 100 && x < 300 && y > 300; }).dataset.u`)
 		// A click, because a slow machine would turn a touch into a long press.
 		v.do("press a seat", click(seatSelector(seat)))
@@ -103,7 +103,7 @@ func TestBuyOnTheMapByTouch(t *testing.T) {
 }
 
 func TestMapZoomsByWheelAndKeyboard(t *testing.T) {
-	v := visit(t, testShop(t, hallOf(t, eventexample.Arena)).URL, desktop)
+	v := visit(t, testShop(t, seatingPlanOf(t, eventexample.Arena)).URL, desktop)
 	v.joinAndWait()
 	whole := eval[float64](v, mapScale)
 	v.do("turn the wheel", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -119,7 +119,7 @@ func TestMapZoomsByWheelAndKeyboard(t *testing.T) {
 	v.do("move", chromedp.KeyEvent(kb.ArrowRight))
 	v.until("the map has moved", fmt.Sprint(mapX, " < ", before))
 	v.do("leave", chromedp.KeyEvent(kb.Escape))
-	v.until("the whole hall is shown", fmt.Sprint(mapScale, " === ", whole))
+	v.until("the whole seat map is shown", fmt.Sprint(mapScale, " === ", whole))
 	v.wellBehaved()
 }
 
@@ -130,15 +130,15 @@ func TestMapFiltersByPriceAndSeatsTogether(t *testing.T) {
 	v := visit(t, s.URL, desktop)
 	v.joinAndWait()
 	v.openSection(0)
-	v.untilText("all free seats have a neighbour", `[data-free="0"]`, "69 available")
+	v.untilText("all available seats have a neighbour", `[data-available="0"]`, "69 available")
 	v.eval("ask for four", `{ const s = document.querySelector('#best-count');
 		s.value = 4; s.dispatchEvent(new Event('change', { bubbles: true })); }`)
-	v.untilText("three seats fewer match", `[data-free="0"]`, "66 available")
+	v.untilText("three seats fewer match", `[data-available="0"]`, "66 available")
 	v.until("the map shows which",
 		fmt.Sprintf(`document.querySelector('%s:not(.match)') && document.querySelector('%s.match')`,
 			seatSelector(2), seatSelector(4)))
 	v.do("choose the price of the circle", click(`[name=tier][value="1"]`))
-	v.untilText("the stalls do not match", `[data-free="0"]`, "No seats match")
+	v.untilText("the stalls do not match", `[data-available="0"]`, "No seats match")
 	v.do("take the best", click("#best button"), whenShown("#pay"))
 	v.untilText("four seats of the circle are reserved", "#quote", "€256.00")
 }

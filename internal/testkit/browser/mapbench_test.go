@@ -14,8 +14,8 @@ import (
 
 var compare = flag.String("compare", "", "another holdfast binary, whose seat map BenchmarkSeatMap measures too")
 
-// largeHalls are two halls with 90,000 seats.
-var largeHalls = []struct{ name, sections string }{
+// largeVenues are two venues with 90,000 seats.
+var largeVenues = []struct{ name, sections string }{
 	{"blocks", `[{names: 101-124, tier: a, rows: "1-30 x 50"}, {names: 201-236, tier: b, rows: "1-30 x 50"}]`},
 	{"stands", `[{names: 1-2, tier: a, rows: "1-75 x 300"}, {names: 3-4, tier: b, rows: "1-75 x 300"}]`},
 }
@@ -26,7 +26,7 @@ const timeTheMap = `window.timed = (async () => {
 	const shown = async ready => { while (!ready()) await frame(); await frame(); await frame(); return performance.now(); };
 	const map = await shown(() => document.body?.dataset.ready === 'seats');
 	document.querySelector('.sections a').click();
-	return [map, await shown(() => document.querySelector('.plan .seat.free')) - map];
+	return [map, await shown(() => document.querySelector('.plan .seat.available')) - map];
 })()`
 
 // BenchmarkSeatMap measures the seat map of 90,000 seats in Chromium without a GPU, on a phone's and a desktop's screen:
@@ -47,7 +47,7 @@ func BenchmarkSeatMap(b *testing.B) {
 		b.Run(build.name, func(b *testing.B) {
 			*binary = build.path
 			s := startDemo(b)
-			for _, hall := range largeHalls {
+			for _, hall := range largeVenues {
 				s.sell(hall.name,
 					"queue: {}\ntiers: [{name: a, price: 80}, {name: b, price: 50}]\nsections: "+hall.sections+"\n")
 				for _, screen := range []screen{phone, desktop} {

@@ -47,7 +47,7 @@ func TestTicketsOpenOffline(t *testing.T) {
 		case silent:
 			<-r.Context().Done()
 		default:
-			if to := r.FormValue("redirect"); to != "" { // as a mail program's link does
+			if to := r.FormValue("redirect"); to != "" { // as an email program's link does
 				http.Redirect(w, r, to, http.StatusFound)
 				return
 			}
@@ -66,7 +66,7 @@ func TestTicketsOpenOffline(t *testing.T) {
 	must(t, err)
 	paid, err := buyer.Buy(ctx, visitor.Purchase{
 		Seats: visitor.SeatSelection{Seats: []uint32{0, 1}},
-		Buyer: visitor.Buyer{Mail: "ada@example.org", Name: "Ada Lovelace"},
+		Buyer: visitor.Buyer{Email: "ada@example.org", Name: "Ada Lovelace"},
 	})
 	must(t, err)
 	order, err := buyer.Order(ctx, paid.Order)
@@ -80,7 +80,7 @@ func TestTicketsOpenOffline(t *testing.T) {
 	showsCopy := func(state int32, codes int) {
 		t.Helper()
 		network.Store(state)
-		v.open(link + "&from=mail")
+		v.open(link + "&from=email")
 		v.untilText("the copy says what it is", "#copy:not([hidden])", "These are your tickets as of")
 		saved() // its scripts run
 		n := eval[int](v, `[...document.querySelectorAll('.stub img')].filter(i => i.naturalWidth).length`)
@@ -131,8 +131,8 @@ func TestTicketsOpenOffline(t *testing.T) {
 	site.CloseClientConnections()
 
 	network.Store(online)
-	must(t, s.Client().MailOrder(ctx, s.Event, id, holdfast.MailHash{1}))
+	must(t, s.Client().EmailOrder(ctx, s.Event, id, holdfast.EmailHash{1}))
 	v.open(link)
-	v.untilText("the link is revoked", "main", "address of this order was changed")
+	v.untilText("the link is revoked", "main", "address for this order was changed")
 	showsNothing(link)
 }

@@ -14,7 +14,7 @@ currency: eur
 checkout: {mode: test, account: acct_demo, fees: {per_seat: "2.00"}, tax: {percent: 19, included: true}}
 tiers: [{name: Circle, price: "30.00"}, {name: Stalls, price: "45.00"}]
 sections: [{name: Circle, tier: Circle, rows: "A-B x 12"}, {name: Stalls, tier: Stalls, rows: "A-C x 12"}]
-extras: [{name: Parking, price: "8.00", stock: 20}]
+add_ons: [{name: Parking, price: "8.00", stock: 20}]
 exchanges: {enabled: true}
 `
 
@@ -51,7 +51,7 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 
 	buyer.until("the page has settled", shows("Saved on this device"))
 	buyer.press("#change-order", "Add-ons")
-	buyer.eval("choose parking", `void (document.querySelector('.extras select').value = 1)`)
+	buyer.eval("choose parking", `void (document.querySelector('.add-ons select').value = 1)`)
 	buyer.press("#change button", "€8.00")
 	buyer.press("#change-review .main", "Card number")
 	pay("pm_card_visa", "belongs to the same purchase")
@@ -78,7 +78,7 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 	cashier := &organizerTab{tab: visit(t, s.Addresses[0], screen{name: "1280", width: 1280, height: 900})}
 	cashier.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
 	cashier.open("/dashboard/events/quartet/orders/" + order)
-	cashier.press(`#move a[href$="/change"]`, "Tickets to exchange")
+	cashier.press(`#reseat-exchange a[href$="/change"]`, "Tickets to exchange")
 	cashier.click("[name=ticket]")
 	cashier.eval("mark a seat in the stalls", `void [...document.querySelectorAll('.seatmap input:enabled')].at(-1).click()`)
 	cashier.check("change-7-counter")
@@ -88,7 +88,7 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 	cashier.cardForDocs("exchange-review.png", "#confirm-change")
 	cashier.press("#confirm-change button", "Payment: Cash")
 	cashier.check("change-9-counter-order")
-	cashier.open("/dashboard/events/quartet/sell/takings")
+	cashier.open("/dashboard/events/quartet/sell/cash-report")
 	cashier.untilText("the cash is counted", "main", "€15.00")
 	cashier.open("/dashboard/events/quartet/reports/statement")
 	// Two tickets at 45.00 with fees of 2.00, and parking at 8.00.

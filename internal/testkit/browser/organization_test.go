@@ -29,7 +29,7 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	link, _ := startServe(t, dir, addresses[0], "/setup/")
 	o := &organizerTab{tab: visit(t, site, screen{name: "1280", width: 1280, height: 900})}
 	o.open(strings.TrimPrefix(link, site))
-	o.fill("organization", "City Theatre", "mail", "olga@example.org")
+	o.fill("organization", "City Theatre", "email", "olga@example.org")
 	o.press("main button", "Create an event")
 	o.press(`[action$="/example"] button`, "Lighthouse")
 
@@ -38,14 +38,14 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	must(t, os.WriteFile(logo, []byte(logoSVG), 0o600))
 	o.do("choose a logo", chromedp.SetUploadFiles(chromedp.CSS(named("logo")), []string{logo}))
 	o.until("the logo is drawn", `document.getElementById('logo').files[0]?.type === 'image/png'`)
-	o.fill("colour", "#f5c400", "imprint_url", "our imprint", "mail", "box office", "privacy_url",
+	o.fill("colour", "#f5c400", "legal_notice_url", "our legal notice", "email", "box office", "privacy_url",
 		"example.org/privacy", "terms_url", "example.org/terms", "signature", "See you soon\nThe City Theatre",
 		"footer", "City Theatre, 1 Market Street", "order_note", "The bar opens an hour before the show.")
 	o.press(".save button", "these 2 things")
 	o.look("organization-mistakes")
-	o.fill("imprint_url", "example.org/imprint", "mail", "tickets@example.org")
+	o.fill("legal_notice_url", "example.org/legal-notice", "email", "tickets@example.org")
 	o.press(".save button", "Saved")
-	o.until("the mail has the logo", `document.querySelector('iframe').contentDocument.images[0]?.naturalWidth > 0`)
+	o.until("the email has the logo", `document.querySelector('iframe').contentDocument.images[0]?.naturalWidth > 0`)
 	o.look("organization")
 
 	o.press(`nav a[href*="/translations"]`, "Note with the tickets")
@@ -71,7 +71,7 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	o.look("payment-checks")
 
 	o.press(`nav a[href*="/people"]`, "Invite a colleague")
-	o.fill("mail", "sam@example.org")
+	o.fill("email", "sam@example.org")
 	o.press("[value=invite]", "on its way")
 	o.look("people")
 	sam := &organizerTab{tab: visit(t, site, dark)}

@@ -103,7 +103,7 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`)
 	v.until("the script is loaded", `!!window.m`)
 	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, DeferredEntries: 7000, Joined: 200_000, CalledUpTo: 9000,
-		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, FreeSeats: 50_000, HeldSeats: 3000}
+		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, AvailableSeats: 50_000, HeldSeats: 3000}
 	d.SetPollIntervals(queue.PollBudgetDefault, time.Minute, 0)
 	document, err := json.Marshal(d)
 	must(t, err)

@@ -37,7 +37,7 @@ func seatSelector(seat int) string { return fmt.Sprintf(`.seat[data-u="%d"]`, se
 func TestSeatMapShowsOtherBuyersReservation(t *testing.T) {
 	v, s := openSeatMap(t)
 	v.until("the seat is available",
-		fmt.Sprintf(`document.querySelector('%s').matches('.free')`, seatSelector(firstSeat)))
+		fmt.Sprintf(`document.querySelector('%s').matches('.available')`, seatSelector(firstSeat)))
 	takeSeat(t, s, firstSeat)
 	v.until("the seat is reserved", fmt.Sprintf(
 		`document.querySelector('%s').matches('.held[aria-disabled=true][aria-label*="reserved by another buyer"]')`,
@@ -101,7 +101,7 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.until("it is reserved", `document.querySelectorAll('.plan .seat.mine').length === 1`)
 	v.open("/e/" + *event + "/checkout")
 	v.payWith("pm_card_visa_chargeDeclined", "ada")
-	if !eval[bool](v, `document.querySelector('#mail:invalid') !== null`) {
+	if !eval[bool](v, `document.querySelector('#email:invalid') !== null`) {
 		t.Error("an email address without @ was sent")
 	}
 	v.payWith("pm_card_visa_chargeDeclined", "ada@example.org")

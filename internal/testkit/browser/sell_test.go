@@ -37,27 +37,27 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	v.check("sell-sold")
 
 	// Three quick clicks, of which the last takes back the first.
-	v.until("the map is drawn", `!!document.querySelector('#hall[data-ready]')`)
+	v.until("the map is drawn", `!!document.querySelector('#seating[data-ready]')`)
 	v.eval("go to the map", `document.querySelector('.plan').focus()`)
 	v.do("go to a seat", chromedp.KeyEvent(kb.Enter))
-	v.until("seats can be pressed", `document.querySelectorAll('.plan .seat.free').length > 1`)
-	if name := eval[string](v, `document.querySelector('.plan .seat.free').ariaLabel`); !strings.Contains(name, ", seat ") ||
+	v.until("seats can be pressed", `document.querySelectorAll('.plan .seat.available').length > 1`)
+	if name := eval[string](v, `document.querySelector('.plan .seat.available').ariaLabel`); !strings.Contains(name, ", seat ") ||
 		!strings.Contains(name, ".00") {
 		t.Errorf("a seat is called %q", name)
 	}
 	v.eval("click seats",
-		`{ const [a, b] = document.querySelectorAll('.plan .seat.free'); a.click(); b.click(); a.click() }`)
+		`{ const [a, b] = document.querySelectorAll('.plan .seat.available'); a.click(); b.click(); a.click() }`)
 	basketHas("1")
 	v.check("sell-map")
 	v.eval("click twice",
 		`{ const card = document.querySelector('[value=card]'); card.click(); setTimeout(() => card.click(), 5) }`)
 	v.untilText("the sale is confirmed", "#sold", "Card")
-	v.open(page + "/takings")
+	v.open(page + "/cash-report")
 	if rows := eval[string](v, `[...document.querySelectorAll('tr:has(td)')].map(
 		row => [...row.cells].slice(0, 3).map(cell => cell.innerText.trim())).join(';')`); rows != "Card on your terminal,1,1;Cash,1,2" {
 		t.Errorf("the totals are %s", rows)
 	}
-	v.check("sell-takings")
+	v.check("sell-cash-report")
 	v.wellBehaved()
 
 	small := visit(t, s.Addresses[0], phone)

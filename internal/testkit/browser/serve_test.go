@@ -70,7 +70,7 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	sees(owner, "1-setup", "Welcome")
 	owner.do("name the organization",
 		chromedp.SendKeys(chromedp.CSS("[name=organization]"), "City Theatre"),
-		chromedp.SendKeys(chromedp.CSS("[name=mail]"), "olga@example.org"))
+		chromedp.SendKeys(chromedp.CSS("[name=email]"), "olga@example.org"))
 	press(owner, "main button")
 	sees(owner, "2-empty", "Publish the example event")
 	press(owner, `form[action$="/example"] button`)
@@ -85,7 +85,7 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	press(buyer, "#best button")
 	buyer.until("the checkout", shows("Card number"))
 	buyer.do("fill in",
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+		chromedp.SendKeys(chromedp.CSS("#email"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"))
 	sees(buyer, "5-checkout", "Card number")
 	press(buyer, "#test-cases summary")
@@ -97,9 +97,9 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	buyer.do("the tickets", whenShown(".tickets .ticket"))
 	sees(buyer, "6-tickets", "Your tickets")
 
-	owner.openUntil("/dashboard/mail", "the receipt", shows("ada@example.org"))
-	sees(owner, "7-mail", "The Lighthouse Keeper")
-	mailed := eval[string](owner, `document.querySelector('.letter a[href*="/o/"]').href`)
+	owner.openUntil("/dashboard/email", "the receipt", shows("ada@example.org"))
+	sees(owner, "7-email", "The Lighthouse Keeper")
+	emailed := eval[string](owner, `document.querySelector('.letter a[href*="/o/"]').href`)
 
 	owner.open("/")
 	sees(owner, "8-shop", "holdfast")
@@ -109,6 +109,6 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	owner.openUntil("/dashboard/events/city-theatre-example/orders", "the order", shows("Ada Lovelace"))
 	sees(owner, "9-order", "Ada Lovelace")
 	stranger := visit(t, site, desktop)
-	stranger.open(strings.TrimPrefix(mailed, site))
-	stranger.do("the mailed link shows the tickets", whenShown(".tickets .ticket"))
+	stranger.open(strings.TrimPrefix(emailed, site))
+	stranger.do("the emailed link shows the tickets", whenShown(".tickets .ticket"))
 }

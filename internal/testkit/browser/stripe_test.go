@@ -41,11 +41,11 @@ func stripeCheckout(t *testing.T, methods payment.Methods) (*frontendtest.Shop, 
 	v.openFirstSection()
 	v.do(
 		"reserve a seat",
-		click(".plan .seat.free"),
+		click(".plan .seat.available"),
 		whenShown(`#held a[href$="/checkout"]`),
 		click(`#held a[href$="/checkout"]`),
 		whenShown("#pay"),
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+		chromedp.SendKeys(chromedp.CSS("#email"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
 	)
 	return shop, v

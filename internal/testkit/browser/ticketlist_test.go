@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// asFestival replaces the hall with three kinds of ticket.
+// asFestival replaces the venue with three ticket types.
 func asFestival(e *eventspec.Spec) {
 	e.Queue = eventspec.QueueRules{}
 	e.Tiers = []eventspec.Tier{
@@ -79,11 +79,11 @@ func TestAFreeEventAsksToRegister(t *testing.T) {
 	v.mustOrder("Tickets × 2")
 }
 
-func TestStandingPlacesJoinTheSeats(t *testing.T) {
+func TestStandingTicketsJoinTheSeats(t *testing.T) {
 	v, _ := openSeatMap(t)
 	v.do("reserve a seat", click(seatSelector(firstSeat)))
 	v.until("it is reserved", `document.querySelectorAll('.plan .seat.mine').length === 1`)
-	v.do("add standing places", click(`.sections a[data-section="3"]`), click("#unavailable .main"))
+	v.do("add standing tickets", click(`.sections a[data-section="3"]`), click("#unavailable .main"))
 	v.mustOrder("Stalls × 1", "Standing × 2")
 }
 

@@ -100,7 +100,7 @@ func (v *tour) purchase(s *demoCluster) {
 	seat := eval[string](
 		v.tab,
 		`{ const far = e => { const r = e.getBoundingClientRect(); return Math.hypot(r.x - 195, r.y - 480) };
-		[...document.querySelectorAll('.plan .seat.free')].sort((a, b) => far(a) - far(b))[0].dataset.u }`,
+		[...document.querySelectorAll('.plan .seat.available')].sort((a, b) => far(a) - far(b))[0].dataset.u }`,
 	)
 	v.press(`.seat[data-u="` + seat + `"]`)
 	v.until("the seat is reserved", `!document.querySelector('#held').hidden`)
@@ -108,7 +108,7 @@ func (v *tour) purchase(s *demoCluster) {
 	v.reserveBest()
 	v.step("checkout", "body")
 	v.eval("fill in", `document.querySelectorAll('#pay [type=checkbox]').forEach(box => { box.checked = true; })`)
-	v.do("fill in", chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"),
+	v.do("fill in", chromedp.SetValue(chromedp.CSS("#email"), "ada@example.org"),
 		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"))
 	v.step("payment", "#pay .card:last-child")
 	v.payWith("pm_card_visa_chargeDeclinedInsufficientFunds", "ada@example.org")
@@ -175,9 +175,9 @@ func (v *tour) step(name, selector string) {
 			chromedp.EvalAwaitPromise))
 		cancel()
 		must(v.t, err)
-		picture := v.picture(selector)
-		v.shots[s.name] = append(v.shots[s.name], picture)
-		v.write(filepath.Join(v.name, fmt.Sprintf("%02d-%s-%s.png", len(v.shots[s.name]), name, s.name)), picture)
+		img := v.image(selector)
+		v.shots[s.name] = append(v.shots[s.name], img)
+		v.write(filepath.Join(v.name, fmt.Sprintf("%02d-%s-%s.png", len(v.shots[s.name]), name, s.name)), img)
 		v.wellBehaved()
 		if *axe != "" && s.mobile != s.dark { // a light phone and a dark desktop
 			// axe takes a link that has scrolled under the header for one that is too close to the header's links.
@@ -215,9 +215,9 @@ func (v *tour) writeSheets() {
 	}
 }
 
-func (v *tour) write(name string, picture image.Image) {
+func (v *tour) write(name string, img image.Image) {
 	var file bytes.Buffer
-	must(v.t, (&png.Encoder{CompressionLevel: png.BestSpeed}).Encode(&file, picture))
+	must(v.t, (&png.Encoder{CompressionLevel: png.BestSpeed}).Encode(&file, img))
 	name = filepath.Join(*tourFolder, name)
 	must(v.t, os.MkdirAll(filepath.Dir(name), 0o755))
 	must(v.t, os.WriteFile(name, file.Bytes(), 0o644))

@@ -41,7 +41,7 @@ func (o *organizerTab) dragOver(first, last int) {
 // With nothing but browsers, an organizer sets up a tour of three venues in two time zones with one ballot, marks seats on
 // the map, adds a date and postpones one. A fan wins a wheelchair space in the city of their choice, and pays on a phone.
 func TestATourFromItsVenuesToATicket(t *testing.T) {
-	if *pictures == "" {
+	if *images == "" {
 		skipIfExternal(t)
 	}
 	other := moonlight()
@@ -56,13 +56,13 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	o.saveVenue("City Hall", "Leeds", "Europe/London")
 	o.press("#continue", "plan is saved")
 	o.saveVenue("Cable Hall", "Helsinki", "Europe/Helsinki")
-	o.fill("hall.rows", "6")
+	o.fill("seating.rows", "6")
 	o.press("#continue", "plan is saved")
 	o.saveVenue("Usher Hall", "Edinburgh", "Europe/London")
 	plan := filepath.Join(t.TempDir(), "usher.yaml")
 	must(t, os.WriteFile(plan, []byte("{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-F x 20}]}"), 0o600))
 	o.click("[value=own]")
-	o.do("choose the plan", chromedp.SetUploadFiles(chromedp.CSS(named("hall.plan")), []string{plan}))
+	o.do("choose the plan", chromedp.SetUploadFiles(chromedp.CSS(named("seating.plan")), []string{plan}))
 	o.press("#continue", "plan is saved")
 	o.open("/dashboard/organization/venues")
 	o.look("tour-1-venues")
@@ -134,8 +134,8 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	fan.openUntil("/e/"+eventName+"/dates", "four dates", `document.querySelectorAll('.dates li').length === 4`)
 	fan.check("tour-8-cities")
 	fan.do("go to the ballot", click(`a[href$="/ballot"]`), whenShown("#sign-in"),
-		chromedp.SendKeys(chromedp.CSS("#link-mail"), "ada@example.org"), click("#sign-in button"), whenShown(".notice"))
-	s.openMail(fan.tab, `/signin/link\S+`)
+		chromedp.SendKeys(chromedp.CSS("#link-email"), "ada@example.org"), click("#sign-in button"), whenShown(".notice"))
+	s.openEmail(fan.tab, `/signin/link\S+`)
 	fan.until("no other city is ticked", `document.querySelector('[name=any_date]')?.checked === false`)
 	fan.fill("date", edinburgh, "wheelchairs", "1")
 	fan.check("tour-9-entry")

@@ -36,7 +36,7 @@ func Of(kind command.Kind, seed uint64) command.Command {
 		}
 		if start, ok := c.(*command.StartRehearsal); ok { // random numbers would rarely all be within their limits
 			start.Key = bytes.Repeat([]byte{byte(random.Uint32())}, organization.RehearsalKeyBytes)
-			start.Plan = organization.RehearsalPlan{Visitors: 10 + random.Uint32N(1000), Machines: 1, ArrivalSeconds: 1,
+			start.Plan = organization.RehearsalPlan{Visitors: 10 + random.Uint32N(1000), Generators: 1, ArrivalSeconds: 1,
 				SaleSeconds: 1, ProviderLimit: oneOf[uint32](random, 0, 25), Wishes: random.Uint32N(101),
 				LoseLeader: start.Plan.LoseLeader, Seed: start.Plan.Seed, Attacker: oneOf(random, "", "farm")}
 		}
@@ -142,7 +142,7 @@ func selections(random *rand.Rand) []command.SeatSelection {
 	all := make([]command.SeatSelection, 1+random.IntN(command.SelectionsMax))
 	for i := range all {
 		s := &all[i]
-		s.Kind = command.SelectSeats + command.SelectionKind(random.IntN(int(command.SelectExtra)))
+		s.Kind = command.SelectSeats + command.SelectionKind(random.IntN(int(command.SelectAddOn)))
 		s.Count = uint8(1 + random.IntN(holdfast.UnitsPerHoldMax/len(all)))
 		switch s.Kind {
 		case command.SelectSeats:
@@ -168,7 +168,7 @@ func selections(random *rand.Rand) []command.SeatSelection {
 	return all
 }
 
-// ballotWish returns a wish for seats or for standing places, which names nothing twice.
+// ballotWish returns a wish for seats or for standing tickets, which names nothing twice.
 func ballotWish(random *rand.Rand) holdfast.BallotWish {
 	w := holdfast.BallotWish{OrAnyDate: random.IntN(2) == 0}
 	for _, date := range random.Perm(9)[:random.IntN(holdfast.BallotDatesMax+1)] {

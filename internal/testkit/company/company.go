@@ -50,7 +50,7 @@ type Config struct {
 	// Operator is a client of an empty cluster, whose wall clock is not later than Founded(Now). No frontend may run its
 	// effects yet.
 	Operator *client.Client
-	// Frontend and Identity are the client and the certificate of a settlement frontend, if the cluster has certificates.
+	// Frontend and Identity are the client and the certificate of a payment frontend, if the cluster has certificates.
 	Frontend *client.Client
 	Identity *identity.Identity
 	Secrets  *clustersecret.Secrets // of the frontends that will serve the company; they are its master keys too
@@ -77,8 +77,8 @@ type Company struct {
 	Finished   *Event    // a few days ago, with guests checked in
 	Tonight    *Event    // its first guests are inside
 	Cancelled  *Event    // all its orders are refunded
-	Show       [2]*Event // two coming dates; tickets were moved from the first to the second
-	Everything *Event    // on sale, postponed, with every feature of an event file and an order of every Fate but Moved
+	Show       [2]*Event // two coming dates; tickets of the first were exchanged for the second
+	Everything *Event    // on sale, postponed, with every feature of an event file and an order of every Fate but Exchanged
 	Queued     *Event    // its waiting room is open, before the draw
 	SoldOut    *Event
 	Draft      *Event

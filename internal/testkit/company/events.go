@@ -32,7 +32,7 @@ type show struct {
 	dates        []*Event
 	random       *rand.Rand
 	file         organizer.EventFile
-	seated       int // how many orders of each date get seats; further ones get standing places
+	seated       int // how many orders of each date get seats; further ones get standing tickets
 }
 
 // newShow adds the dates of a show to the company. Without a title it makes one up.
@@ -80,7 +80,7 @@ func (b *builder) planTenEvents() {
 	s = b.newShow(theatre, "The Glass Harbour", starts)
 	b.Tonight = s.dates[0]
 	b.announce(s, -30, b.standardFile(s, OrdersDefault))
-	b.planSales(s, b.Tonight, b.regularOrders(s, Paid, Cash, Paid, Card, Complimentary, PassedOn), recently...)
+	b.planSales(s, b.Tonight, b.regularOrders(s, Paid, Cash, Paid, Card, Complimentary, Transferred), recently...)
 	b.plan(b.Now, s, func(ctx context.Context) error { return b.admit(ctx, b.Tonight, 30) })
 
 	s = b.newShow(theatre, "Open Air on the Pier", evening(20))
@@ -94,7 +94,7 @@ func (b *builder) planTenEvents() {
 	s = b.newShow(theatre, "Storm Warning", evening(6), evening(7))
 	b.Show = [2]*Event(s.dates)
 	b.announce(s, -30, b.standardFile(s, OrdersDefault))
-	b.planSales(s, b.Show[0], b.regularOrders(s, Paid, Moved, Cash), recently...)
+	b.planSales(s, b.Show[0], b.regularOrders(s, Paid, Exchanged, Cash), recently...)
 	b.planSales(s, b.Show[1], b.regularOrders(s, Paid, Card), recently...)
 
 	b.planEverything(recently)

@@ -21,7 +21,7 @@ import (
 func local(t time.Time) string { return t.Format(time.RFC3339) }
 
 // describe returns the part of a show's file that says what, where and when it is, and how buyers pay. Seller, tax
-// and fees are the organization's defaults. A show that is still to come gets a picture.
+// and fees are the organization's defaults. A show that is still to come gets an image.
 func (b *builder) describe(s *show, checkout ...string) string {
 	o := s.organization
 	var text strings.Builder
@@ -30,7 +30,7 @@ title: %q
 description: %q
 performers: [%q]
 venue: {name: %q, address: %q, time_zone: %s}
-contact: {name: %[8]q, mail: %[9]s}
+contact: {name: %[8]q, email: %[9]s}
 currency: eur
 transfers: {enabled: true}
 exchanges: {enabled: true}
@@ -57,14 +57,14 @@ checkout:
 		}
 	}
 	if s.dates[0].Starts.After(b.Now) {
-		fmt.Fprintln(&text, "picture: poster.jpg")
+		fmt.Fprintln(&text, "image: poster.jpg")
 		s.file.Files = map[string][]byte{"poster.jpg": pick(s.random, posters)()}
 	}
 	return text.String()
 }
 
-// standardFile returns the file of a show in a small hall, with room for this many orders on each date. Its gallery
-// stays empty, for tickets that staff move.
+// standardFile returns the file of a show in a small venue, with room for this many orders on each date. Its gallery
+// stays empty, for tickets that staff exchange.
 func (b *builder) standardFile(s *show, orders int) string {
 	price := 18 + 2*s.random.IntN(15)
 	return b.describe(s) + fmt.Sprintf(`tiers: [{name: Stalls, price: %d}, {name: Gallery, price: %d}, {name: Standing, price: 12}]
@@ -119,7 +119,7 @@ allocations:
 phases:
   - {name: Members' presale, opens: %s, closes: %s, audience: codes, seats_per_order: 4, waiting_room: true}
   - {name: General sale, opens: %s}
-extras:
+add_ons:
   - {name: Parking, price: 8, stock: 50, per_order: 1}
   - {name: Programme, price: "4.50", stock: 200}
 entrances: [{name: Foyer}, {name: Car park, admits: [Parking]}]
@@ -136,7 +136,7 @@ questions:
 	b.plan(b.officeHour(-50), s,
 		call(owner, organizer.BlockSeats, organizer.SeatsRequest{EventAction: event, Seats: []string{"Gallery/B/20"}}))
 	b.planSales(s, b.Everything, b.regularOrders(s, append(settledFates, openFates...)...), days...)
-	b.plan(b.officeHour(-4), s, call(owner, organizer.MailHolders, organizer.HolderMail{EventAction: event, Confirm: true,
+	b.plan(b.officeHour(-4), s, call(owner, organizer.EmailHolders, organizer.HolderEmail{EventAction: event, Confirm: true,
 		Subject: "Come by ferry", Text: "The car park is being rebuilt. Your ticket is also valid on the harbour ferry."}))
 	b.plan(b.officeHour(-10), s, call(owner, organizer.PostponeEvent,
 		organizer.Postponement{EventAction: event, Starts: b.day(37, 19, 30).Format("2006-01-02 15:04"), Confirm: true}))
@@ -148,10 +148,10 @@ var posters = []func() []byte{
 	poster(480, 270, 0x5f0f40, 0xfb8b24), poster(480, 270, 0x1d3557, 0xa8dadc), poster(240, 340, 0x22223b, 0xc9ada7),
 }
 
-// poster returns a function that draws a JPEG picture. The colours are 0xRRGGBB.
+// poster returns a function that draws a JPEG image. The colours are 0xRRGGBB.
 func poster(width, height int, sky, horizon uint32) func() []byte {
 	return sync.OnceValue(func() []byte {
-		picture := image.NewRGBA(image.Rect(0, 0, width, height))
+		img := image.NewRGBA(image.Rect(0, 0, width, height))
 		sea := height * 2 / 3
 		for y := range height {
 			light := 255 * y / sea
@@ -166,11 +166,11 @@ func poster(width, height int, sky, horizon uint32) func() []byte {
 				if y < sea && math.Hypot(float64(x-width*int(3+sky%5)/10), float64(y-sea+20)) < 48 {
 					c = color.RGBA{R: 255, G: 244, B: 214, A: 255}
 				}
-				picture.SetRGBA(x, y, c)
+				img.SetRGBA(x, y, c)
 			}
 		}
 		var file bytes.Buffer
-		_ = jpeg.Encode(&file, picture, &jpeg.Options{Quality: 90}) // it cannot fail on a buffer
+		_ = jpeg.Encode(&file, img, &jpeg.Options{Quality: 90}) // it cannot fail on a buffer
 		return file.Bytes()
 	})
 }

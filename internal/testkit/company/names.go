@@ -56,13 +56,13 @@ func randomPerson(random *rand.Rand) person.Person {
 	first := pick(random, firstNames)
 	last := pick(random, lastNames)
 	return person.Person{Name: first + " " + last,
-		Mail: email.MustParse(fmt.Sprintf("%s.%s%d@example.org", slug(first), slug(last), random.IntN(100)))}
+		Email: email.MustParse(fmt.Sprintf("%s.%s%d@example.org", slug(first), slug(last), random.IntN(100)))}
 }
 
 func regulars() (all []person.Person) {
 	for _, name := range regularNames {
 		address := email.MustParse(strings.ReplaceAll(slug(name), "-", ".") + "@example.net")
-		all = append(all, person.Person{Name: name, Mail: address})
+		all = append(all, person.Person{Name: name, Email: address})
 	}
 	return all
 }

@@ -30,31 +30,31 @@ const (
 	InvoiceOpen      Fate = "invoice open"
 	InvoicePaid      Fate = "invoice paid"
 	InvoiceCancelled Fate = "invoice cancelled"
-	WithExtras       Fate = "with extras" // and a child's ticket and a promotion code; its email has bounced
-	Unpaid           Fate = "unpaid"      // the capture has failed
+	WithAddOns       Fate = "with add-ons" // and a child's ticket and a promotion code; its email has bounced
+	Unpaid           Fate = "unpaid"       // the capture has failed
 	PartlyRefunded   Fate = "partly refunded"
 	Refunded         Fate = "refunded"
 	RefundFailed     Fate = "refund failed"
 	Disputed         Fate = "disputed"
 	ChargedBack      Fate = "charged back"
-	Offered          Fate = "offered" // to a friend, who has not answered
-	PassedOn         Fate = "passed on"
+	TransferPending  Fate = "transfer pending" // to a friend, who has not answered
+	Transferred      Fate = "transferred"
 	Returned         Fate = "returned" // for resale
 	Reseated         Fate = "reseated"
-	Moved            Fate = "moved" // to another date
+	Exchanged        Fate = "exchanged" // for another date
 )
 
 var (
 	// settledFates leave no work, so their event can be offloaded.
 	settledFates = []Fate{
-		Paid, Cash, Card, Complimentary, InvoicePaid, InvoiceCancelled, PartlyRefunded, Refunded, ChargedBack, PassedOn,
+		Paid, Cash, Card, Complimentary, InvoicePaid, InvoiceCancelled, PartlyRefunded, Refunded, ChargedBack, Transferred,
 		Reseated,
 	}
 	// openFates are only for Company.Everything. Returned is last, so that no later order buys its seat.
-	openFates = []Fate{WithExtras, InvoiceOpen, Unpaid, RefundFailed, Disputed, Offered, Paid, Paid, Returned}
+	openFates = []Fate{WithAddOns, InvoiceOpen, Unpaid, RefundFailed, Disputed, TransferPending, Paid, Paid, Returned}
 
-	// boxOfficeWays has the way of payment of each fate that begins at the box office.
-	boxOfficeWays = map[Fate]string{Cash: "cash", Card: "card", Complimentary: "complimentary", InvoiceOpen: "invoice",
+	// boxOfficeMethods has the payment method of each fate that begins at the box office.
+	boxOfficeMethods = map[Fate]string{Cash: "cash", Card: "card", Complimentary: "complimentary", InvoiceOpen: "invoice",
 		InvoicePaid: "invoice", InvoiceCancelled: "invoice"}
 )
 
@@ -78,7 +78,7 @@ func randomOrders(random *rand.Rand, count int) (orders []*Order) {
 	for range count {
 		o := &Order{Buyer: randomPerson(random), Fate: Paid, tickets: 1 + random.IntN(ticketsMax)}
 		if random.IntN(10) == 0 {
-			o.Fate = pick(random, []Fate{Cash, Cash, Card, InvoicePaid, Complimentary, PartlyRefunded, Refunded, PassedOn})
+			o.Fate = pick(random, []Fate{Cash, Cash, Card, InvoicePaid, Complimentary, PartlyRefunded, Refunded, Transferred})
 			o.tickets = 2
 		}
 		orders = append(orders, o)
@@ -100,7 +100,7 @@ func (b *builder) planSales(s *show, e *Event, orders []*Order, days ...int) {
 			}
 		}
 		sell := b.sellOnline
-		if boxOfficeWays[o.Fate] != "" {
+		if boxOfficeMethods[o.Fate] != "" {
 			sell = b.sellAtBoxOffice
 		}
 		b.plan(b.officeHour(day), s, about(func(ctx context.Context) error { return sell(ctx, e, o, i < s.seated) }))
@@ -114,9 +114,9 @@ func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seate
 	request := organizer.SellRequest{
 		EventAction:   organizer.EventAction{Event: e.Name},
 		Selection:     organizer.Selection{General: o.tickets},
-		By:            boxOfficeWays[o.Fate],
+		By:            boxOfficeMethods[o.Fate],
 		Name:          o.Buyer.Name,
-		Mail:          o.Buyer.Mail.String(),
+		Email:         o.Buyer.Email.String(),
 		SkipQuestions: true,
 	}
 	if seated {
@@ -132,13 +132,13 @@ func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seate
 
 // sellOnline sends the commands of a frontend's checkout.
 func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated bool) error {
-	wanted := client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerOf(o.Buyer.Mail.String()),
+	wanted := client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerOf(o.Buyer.Email.String()),
 		Selections: []client.Selection{client.General{Count: o.tickets}}}
 	if seated {
 		wanted.Selections[0] = client.Best{Count: o.tickets, Section: "Stalls", AllowSplit: true}
 	}
-	if o.Fate == WithExtras {
-		wanted.Selections = append(wanted.Selections, client.Extra{Name: "Parking", Count: 1})
+	if o.Fate == WithAddOns {
+		wanted.Selections = append(wanted.Selections, client.AddOn{Name: "Parking", Count: 1})
 	}
 	hold, err := b.Frontend.Hold(ctx, wanted)
 	if err != nil {
@@ -146,7 +146,7 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 	}
 
 	request := client.PaymentRequest{Event: e.EventRef, Buyer: wanted.Buyer, Hold: hold.ID, Attempt: 1, Amount: hold.Total(),
-		CaptureMethod: holdfast.CaptureAutomatic, MailHash: b.vault.MailHash(e.Organization.Name, o.Buyer.Mail)}
+		CaptureMethod: holdfast.CaptureAutomatic, EmailHash: b.vault.EmailHash(e.Organization.Name, o.Buyer.Email)}
 	buyer := o.Buyer
 	if e == b.Everything {
 		// Its buyers share an office's network, so that the review has a group.
@@ -160,7 +160,7 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 	switch o.Fate {
 	case Unpaid:
 		request.CaptureMethod = holdfast.CaptureManual
-	case WithExtras:
+	case WithAddOns:
 		if err := b.bringChildAndCode(ctx, &request, hold.Seats[0]); err != nil {
 			return err
 		}
@@ -201,7 +201,7 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 	support := b.as(e.Organization, holdfast.RoleSupport)
 	first := client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: 1}}
 	switch o.Fate {
-	case WithExtras:
+	case WithAddOns:
 		return conn.Of(b.Frontend).Send(ctx, e.EventRef, &command.ReportBounce{Order: o.ID, Reason: holdfast.NotificationPaid})
 	case InvoicePaid:
 		return call(cashier, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order})(ctx)
@@ -216,33 +216,33 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 			return err
 		}
 		return b.dispute(ctx, e, o, holdfast.DisputeLost)
-	case Offered, PassedOn:
-		return b.passOn(ctx, e, first, randomPerson(s.random), o.Fate == PassedOn)
+	case TransferPending, Transferred:
+		return b.transferTicket(ctx, e, first, randomPerson(s.random), o.Fate == Transferred)
 	case Returned:
 		return b.Frontend.ReturnTicket(ctx, first)
 	case Reseated:
 		return call(cashier, organizer.Reseat,
 			organizer.ReseatRequest{OrderAction: order, Tickets: []string{"1"}, To: []string{"Gallery/A/1"}})(ctx)
-	case Moved:
+	case Exchanged:
 		return call(support, organizer.ChangeDate, organizer.DateChange{OrderAction: order, Date: s.dates[1].Name,
 			Seats: []string{"Gallery/A/1", "Gallery/A/2"}})(ctx)
 	}
 	return nil
 }
 
-// passOn offers a ticket to a friend, who may accept it.
-func (b *builder) passOn(
+// transferTicket starts the transfer of a ticket to a friend, who may accept it.
+func (b *builder) transferTicket(
 	ctx context.Context, e *Event, ticket client.TicketRequest, friend person.Person, accepts bool,
 ) (err error) {
 	event := ticket.Event
-	offer := client.OfferRequest{TicketRequest: ticket, Transfer: client.NewTransferID(event.ID),
-		MailHash: b.vault.MailHash(e.Organization.Name, friend.Mail)}
-	if offer.Person, err = b.vault.Encrypt(ctx, event.ID, offer.Transfer.Hold(), friend); err != nil {
+	started := client.TransferRequest{TicketRequest: ticket, Transfer: client.NewTransferID(event.ID),
+		EmailHash: b.vault.EmailHash(e.Organization.Name, friend.Email)}
+	if started.Person, err = b.vault.Encrypt(ctx, event.ID, started.Transfer.Hold(), friend); err != nil {
 		return err
 	}
-	if _, err := b.Frontend.OfferTicket(ctx, offer); err != nil || !accepts {
+	if _, err := b.Frontend.StartTransfer(ctx, started); err != nil || !accepts {
 		return err
 	}
-	return b.Frontend.AcceptTicket(ctx,
-		client.AcceptRequest{Event: event, Order: ticket.Ticket.Order, Transfer: offer.Transfer, Person: offer.Person})
+	return b.Frontend.AcceptTransfer(ctx,
+		client.AcceptRequest{Event: event, Order: ticket.Ticket.Order, Transfer: started.Transfer, Person: started.Person})
 }

@@ -38,7 +38,7 @@ type Organization struct {
 
 // Staff returns the person who has this role, such as box-office@harbour-theatre.example.
 func (o *Organization) Staff(role holdfast.UserRole) holdfast.User {
-	return holdfast.User{Organization: o.Name, Mail: o.mail(role.String()), Role: role}
+	return holdfast.User{Organization: o.Name, Email: o.mail(role.String()), Role: role}
 }
 
 func (o *Organization) mail(user string) string { return user + "@" + o.Name + ".example" }
@@ -90,7 +90,7 @@ func (b *builder) planOrganizations() {
 		Items:    []organizer.Translation{{Original: "Stalls", Text: "Parkett"}, {Original: "Child", Text: "Kind"}},
 	}))
 	b.plan(b.officeHour(-1), theatre, call(owner, organizer.Invite,
-		organizer.InvitationRequest{Mail: theatre.mail("trainee"), Role: holdfast.RoleBoxOffice}))
+		organizer.InvitationRequest{Email: theatre.mail("trainee"), Role: holdfast.RoleBoxOffice}))
 }
 
 // found does what an operator does for a new organization, and then what its owner does first.
@@ -116,7 +116,7 @@ func (b *builder) found(ctx context.Context, o *Organization) error {
 	return call(owner, organizer.UpdateProfile, organizer.ProfileUpdate{
 		Name:      &o.Title,
 		Colour:    &o.colour,
-		Mail:      new(o.mail("tickets")),
+		Email:     new(o.mail("tickets")),
 		Welcome:   new("Welcome to " + o.Title + "."),
 		OrderNote: new("The doors open 45 minutes before the start."),
 		Signature: new("See you soon, your " + o.Title),

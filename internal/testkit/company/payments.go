@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
-// This file plays the banks and the frontends' workers, and tells Config.Sandbox what they do. No mail or webhook is sent.
+// This file plays the banks and the frontends' workers, and tells Config.Sandbox what they do. No email or webhook is sent.
 
 // connectSandbox makes the client of Config.Sandbox, if there is one.
 func (b *builder) connectSandbox() (err error) {

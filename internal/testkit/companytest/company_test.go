@@ -84,7 +84,7 @@ func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
 func checkEveryFeature(t *testing.T, s *Site) {
 	e, err := s.Operator.Event(t.Context(), s.Everything.EventRef)
 	s.must(err)
-	// The first three are for shows. Days cannot limit a hall with seats. The others are other ways to write what it has,
+	// The first three are for shows. Days cannot limit a venue with seats. The others are other ways to write what it has,
 	// or have no effect. TicketCodes would hide its tickets from all other tests.
 	elsewhere := []string{"Show", "Dates", "Plans", "Days", "DescriptionFile", "Plan", "SkipDefaults", "Notify", "TicketCodes"}
 	for field, value := range reflect.Indirect(reflect.ValueOf(eventfile.Describe(&e.Spec))).Fields() {
@@ -100,7 +100,7 @@ func story(s *Site) (lines []string) {
 		for _, o := range e.Orders {
 			sold, err := s.Operator.GetOrder(s.tb.Context(), e.EventRef, o.ID)
 			s.must(err)
-			lines = append(lines, fmt.Sprint(e.Name, o.Buyer.Mail, sold.Seats, sold.Amount, sold.State))
+			lines = append(lines, fmt.Sprint(e.Name, o.Buyer.Email, sold.Seats, sold.Amount, sold.State))
 		}
 	}
 	return lines

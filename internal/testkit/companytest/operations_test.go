@@ -148,7 +148,7 @@ func (c *caller) tryAsRival(row *organizer.Row) {
 	} else {
 		s.must(json.NewEncoder(&answer).Encode(out))
 	}
-	for _, secret := range []string{company.Theatre, "Harbour Theatre", s.Everything.Name, s.Offloaded.Name, s.Regulars[0].Mail.String()} {
+	for _, secret := range []string{company.Theatre, "Harbour Theatre", s.Everything.Name, s.Offloaded.Name, s.Regulars[0].Email.String()} {
 		if strings.Contains(answer.String(), secret) {
 			c.Errorf("%s shows %q to another organization", row.Name, secret)
 		}
@@ -204,25 +204,25 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 	if len(e.Orders) > 0 {
 		order = e.Orders[0]
 	}
-	fates := map[*organizer.Row]company.Fate{organizer.RecallTicket.Row: company.PassedOn,
+	fates := map[*organizer.Row]company.Fate{organizer.RecallTicket.Row: company.Transferred,
 		organizer.RecordPayment.Row: company.InvoiceOpen, organizer.CancelInvoice.Row: company.InvoiceOpen,
 		organizer.CorrectPayment.Row: company.Cash, organizer.PayOutRefund.Row: company.RefundFailed,
 		organizer.ChangeOrder.Row: company.Card, organizer.PreviewChange.Row: company.Reseated,
 		organizer.EraseBuyer.Row: company.Refunded}
 	order = cmp.Or(e.Order(fates[row]), order)
-	var picture bytes.Buffer
-	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
+	var img bytes.Buffer
+	s.must(png.Encode(&img, image.NewGray(image.Rect(0, 0, 4, 3))))
 	file := fmt.Sprintf("{name: new-%d, title: New, currency: eur, tiers: [{name: all, price: 0}], "+
 		"sections: [{name: Floor, tier: all, capacity: 9}]}", c.made)
 	samples := map[string]any{
 		"event": e.Name, "order": order.ID.String(), "date": s.Show[1].Name, "ticket": 1,
 		"day": time.Now().Format(time.DateOnly), "period": s.Finished.Starts.Format("2006"), "report": "guests",
-		"language": "de", "mail": "anna@example.org", "role": "viewer", "name": fmt.Sprint("name-", c.made),
+		"language": "de", "email": "anna@example.org", "role": "viewer", "name": fmt.Sprint("name-", c.made),
 		"seats": []string{"Gallery/A/9"}, "to": "public", "codes": []string{"CODE-123456"}, "text": "Zwirnemann",
 		"starts": "2041-05-02 19:30", "by": "cash", "url": fmt.Sprint("https://hooks.example.invalid/", c.made),
-		"data": picture.Bytes(), "door": "North", "price_type": "Child", "value": 5, "reference": "SEPA 47",
+		"data": img.Bytes(), "door": "North", "price_type": "Child", "value": 5, "reference": "SEPA 47",
 		"exportLedger.report": "receipts", "getReport.format": "csv", "revokeAPIKey.name": "website",
-		"createEvent.file": file, "planEvent.file": file, "findOrders.query": s.Regulars[0].Mail.String(),
+		"createEvent.file": file, "planEvent.file": file, "findOrders.query": s.Regulars[0].Email.String(),
 		"sellTickets.best": 1, "sellTickets.skip_questions": true, "createHold.best": 1, "holdAtBoxOffice.best": 1,
 		"refund.amount_minor": 1_00, "previewRefund.all": true, "retryEffects.all": true, "changeBuyer.name": "Anna",
 		"reseat.tickets": []string{"1"}, "reseat.to": []string{"Gallery/A/7"}, "changeDate.tickets": []string{"1"},
@@ -230,7 +230,7 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"changeOrder.tickets": []string{"2"}, "changeOrder.best": 1, "changeOrder.waive": true,
 		"previewChange.tickets": []string{"2"}, "previewChange.best": 1,
 		"postponeEvent.confirm": true, "changeVenue.confirm": true,
-		"cancelEvent.confirm": true, "mailHolders.confirm": true, "repeatDate.weeks": 1,
+		"cancelEvent.confirm": true, "emailHolders.confirm": true, "repeatDate.weeks": 1,
 		"venue": "studio", "plan": "Seated", "time_zone": "UTC", "saveSeatingPlan.type": "csv",
 		"saveSeatingPlan.data": []byte("section,row,seat\nStalls,A,1\n"),
 		"copyShow.starts":      []string{"2041-05-02 19:30"},

@@ -15,7 +15,7 @@ import (
 
 // This file reads the links and buttons of a page, as a browser without JavaScript does.
 
-// action is a link, a picture, or a button with the fields of its form.
+// action is a link, an image, or a button with the fields of its form.
 type action struct {
 	method    string
 	to        *url.URL

@@ -14,11 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -46,11 +46,11 @@ type Site struct {
 	Secrets  *clustersecret.Secrets
 	Vault    *person.Vault
 	Sandbox  *sandbox.Server // has all payments of the year
-	Mailbox  *mail.Mailbox   // has the mails that the frontends send themselves, such as sign-in codes
+	Mailbox  *mail.Mailbox   // has the emails that the frontends send themselves, such as sign-in codes
 
-	tb         testing.TB
-	authority  *authority.Authority
-	settlement *identity.Identity
+	tb              testing.TB
+	ca              *ca.CA
+	paymentFrontend *identity.Identity
 }
 
 // New makes a company of this size.
@@ -58,13 +58,13 @@ func New(tb testing.TB, size company.Size) *Site {
 	tb.Helper()
 	s := &Site{tb: tb, Secrets: clustersecret.New(secretfile.Secret{1}), Mailbox: &mail.Mailbox{}}
 	var err error
-	s.authority, err = authority.Create(tb.TempDir(), "tickets.example.org")
+	s.ca, err = ca.Create(tb.TempDir(), "tickets.example.org")
 	s.must(err)
 	now := time.Now()
 	s.Cluster = testcluster.New(tb,
 		testcluster.Config{Identity: s.Identity(identity.Member), Loopback: true, Wall: company.Founded(now)})
 	s.Operator = s.client(s.Identity(identity.Operator))
-	s.settlement = s.Identity(identity.Settlement)
+	s.paymentFrontend = s.Identity(identity.Payment)
 	s.Vault = s.vault(s.Operator)
 	const limit = 100_000
 	s.Sandbox, err = sandbox.New(
@@ -75,8 +75,8 @@ func New(tb testing.TB, size company.Size) *Site {
 	s.Company, err = company.Build(tb.Context(), company.Config{
 		Size:     size,
 		Operator: s.Operator,
-		Frontend: s.client(s.settlement),
-		Identity: s.settlement,
+		Frontend: s.client(s.paymentFrontend),
+		Identity: s.paymentFrontend,
 		Secrets:  s.Secrets,
 		Account:  Account,
 		Sandbox:  s.Sandbox,
@@ -93,7 +93,7 @@ func New(tb testing.TB, size company.Size) *Site {
 // Identity issues a certificate.
 func (s *Site) Identity(role identity.Role) *identity.Identity {
 	dir := s.tb.TempDir()
-	_, err := s.authority.Issue(role, "n1", dir, time.Hour)
+	_, err := s.ca.Issue(role, "n1", dir, time.Hour)
 	s.must(err)
 	i, err := identity.Load(dir, nil)
 	s.must(err)
@@ -118,16 +118,16 @@ type Frontend struct {
 	provider checkout.ProviderInfo
 }
 
-// Serve starts a settlement frontend, which also serves the sandbox. Its worker captures and refunds payments, and sends
+// Serve starts a payment frontend, which also serves the sandbox. Its worker captures and refunds payments, and sends
 // no receipts or webhooks. The changes are applied to its configuration.
 func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
 	s.tb.Helper()
-	c := s.client(s.settlement)
+	c := s.client(s.paymentFrontend)
 	secret, publishable := s.Sandbox.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://127.0.0.1", Transport: s.Sandbox.Transport()})
 	s.must(err)
-	worker, err := settlement.New(s.tb.Context(),
-		settlement.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1,
+	worker, err := paymentworker.New(s.tb.Context(),
+		paymentworker.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1,
 			Traits: s.vault(c).AccountKey})
 	s.must(err)
 	var running sync.WaitGroup
@@ -143,7 +143,7 @@ func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
 			info.TestCards = append(info.TestCards, checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description})
 		}
 	}
-	cfg := frontend.Config{Client: c, Identity: s.settlement, Persons: s.vault(c), Mail: s.Mailbox, Mailbox: s.Mailbox,
+	cfg := frontend.Config{Client: c, Identity: s.paymentFrontend, Persons: s.vault(c), Email: s.Mailbox, Mailbox: s.Mailbox,
 		Payments: checkout.NewDirectPayments(c, provider, worker, info), Sandbox: s.Sandbox.Handler()}
 	for _, change := range changes {
 		change(&cfg)
@@ -151,18 +151,18 @@ func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
 	return s.serve(cfg, info)
 }
 
-// Edge starts an edge frontend that uses this settlement frontend.
+// Edge starts an edge frontend that uses this payment frontend.
 func (f *Frontend) Edge() *Frontend {
 	s := f.site
 	s.tb.Helper()
 	info := f.provider
 	info.SandboxURL = f.URL
-	forwarded, err := checkout.NewForwardedPayments(s.Secrets.SettlementKeys, []string{f.URL}, info)
+	forwarded, err := checkout.NewForwardedPayments(s.Secrets.ForwardingKeys, []string{f.URL}, info)
 	s.must(err)
 	edge := s.Identity(identity.Edge)
 	c := s.client(edge)
-	return s.serve(frontend.Config{Client: c, Identity: edge, Persons: s.vault(c), Mail: s.Mailbox, Payments: forwarded,
-		Settlement: forwarded}, info)
+	return s.serve(frontend.Config{Client: c, Identity: edge, Persons: s.vault(c), Email: s.Mailbox, Payments: forwarded,
+		PaymentFrontends: forwarded}, info)
 }
 
 func (s *Site) serve(cfg frontend.Config, provider checkout.ProviderInfo) *Frontend {
@@ -188,7 +188,7 @@ func (s *Site) serve(cfg frontend.Config, provider checkout.ProviderInfo) *Front
 
 // SignInLink returns a link that signs a member of staff in to the dashboard.
 func (f *Frontend) SignInLink(user holdfast.User) string {
-	link, err := officehttp.DashboardLink(f.site.Secrets, f.site.settlement, f.URL, user.Mail, time.Hour)
+	link, err := officehttp.DashboardLink(f.site.Secrets, f.site.paymentFrontend, f.URL, user.Email, time.Hour)
 	f.site.must(err)
 	return link
 }
@@ -201,7 +201,7 @@ func (f *Frontend) SignIn(user holdfast.User) *http.Client {
 	f.site.must(err)
 	response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		f.site.tb.Fatalf("%s cannot sign in: %s", user.Mail, response.Status)
+		f.site.tb.Fatalf("%s cannot sign in: %s", user.Email, response.Status)
 	}
 	return browser
 }

@@ -32,11 +32,11 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	s := New(t, Small)
 	site := s.Serve()
 	edge := site.Edge()
-	withoutMail := s.Serve(func(cfg *frontend.Config) { cfg.Mail = nil })
+	withoutEmail := s.Serve(func(cfg *frontend.Config) { cfg.Email = nil })
 
 	var walkers []*walker
-	for i, f := range []*Frontend{withoutMail, edge, site} {
-		w := newWalker(t, f, "a visitor"+[]string{" without mail", " at an edge", ""}[i])
+	for i, f := range []*Frontend{withoutEmail, edge, site} {
+		w := newWalker(t, f, "a visitor"+[]string{" without email", " at an edge", ""}[i])
 		w.thorough = f == site
 		w.start("/", "/find")
 		w.start(w.expand("GET /e/{event}", func(e *company.Event) bool { return e != s.Draft })...)
@@ -71,7 +71,7 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 // buyWithPromoCode buys through the API for buyers, because the payment form needs JavaScript.
 func buyWithPromoCode(t *testing.T, f *Frontend, sandboxURL string) {
 	v := visitor.New(visitor.Config{Frontends: []string{f.URL}, Event: f.site.Everything.Name})
-	buyer := visitor.Buyer{Name: "Anna", Mail: "anna@example.org", Promo: company.PromoCode,
+	buyer := visitor.Buyer{Name: "Anna", Email: "anna@example.org", Promo: company.PromoCode,
 		Answers: map[string]string{"terms": "yes"}}
 	sold, err := v.Buy(t.Context(),
 		visitor.Purchase{Seats: visitor.SeatSelection{Best: &visitor.Best{Count: 2}}, Buyer: buyer, Provider: sandboxURL})
@@ -133,7 +133,7 @@ func newWalker(t *testing.T, f *Frontend, name string) *walker {
 func (w *walker) signIn() {
 	user := w.site.Organizations[0].Staff(w.role)
 	if w.requests > 0 {
-		user.Mail = fmt.Sprint("z", w.requests, "-", user.Mail)
+		user.Email = fmt.Sprint("z", w.requests, "-", user.Email)
 		w.site.must(conn.Of(w.site.Operator).SubmitToDirectory(w.Context(), &command.PutUser{User: user}))
 	}
 	w.browser = w.SignIn(user)
@@ -154,7 +154,7 @@ func (w *walker) start(paths ...string) {
 	}
 }
 
-// orderLinks returns the links that buyers have in their mails.
+// orderLinks returns the links that buyers have in their emails.
 func (w *walker) orderLinks() (paths []string) {
 	for _, e := range w.site.Events {
 		for _, o := range sampleOrders(w.site, e) {
@@ -189,7 +189,7 @@ var (
 	// ending matches the buttons after which others have less to work on.
 	ending = regexp.MustCompile(`(?i)sign out|cancel|delete|remove|revoke|close|pause|publish|empty|leave|×`)
 	// deadEnd matches what a page says if the link or button that led to it should not have been there.
-	deadEnd = regexp.MustCompile(`(?i)there is no such|has no waitlist|role does not allow|role may not|form is too old|` +
+	deadEnd = regexp.MustCompile(`(?i)there is no such|has no waitlist|role does not allow|role (?:may not|cannot view)|form is too old|` +
 		`something went wrong|internal error`)
 	// programmersWord matches words of our code, names of fields and ids of the provider, which all have an underscore,
 	// and times that are written for programs.
@@ -204,7 +204,7 @@ func (w *walker) kindOf(a *action) string {
 	e, order, path := w.site.parse(a.to.Path)
 	isStaff := w.role != holdfast.NoRole
 	switch {
-	case strings.Contains(route, "/signin"): // a walker does not read mail
+	case strings.Contains(route, "/signin"): // a walker does not read email
 		return ""
 	case order != nil && !slices.Contains(sampleOrders(w.site, e), order):
 		return ""

@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -46,7 +46,7 @@ type Shop struct {
 	Provider    *sandbox.Server
 	ProviderURL string
 	Secrets     *clustersecret.Secrets
-	// Mailbox has the mails of the frontends and the outbox. Only a shop with a ballot sends any.
+	// Mailbox has the emails of the frontends and the outbox. Only a shop with a ballot sends any.
 	Mailbox mail.Mailbox
 
 	tb        testing.TB
@@ -107,10 +107,10 @@ func (s *Shop) start(proxy string, spec eventspec.Spec, options []func(*checkout
 		Now:     s.Now,
 		Persons: person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
 	}
-	var handlers map[holdfast.EffectKind]settlement.EffectHandler
+	var handlers map[holdfast.EffectKind]paymentworker.EffectHandler
 	if spec.BallotPhaseAt(0) >= 0 {
-		cfg.Mail = &s.Mailbox
-		handlers = s.mailHandlers(cfg.Persons)
+		cfg.Email = &s.Mailbox
+		handlers = s.emailHandlers(cfg.Persons)
 	}
 	cfg.Payments = s.payments(options, handlers, cfg.Persons)
 	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
@@ -180,8 +180,8 @@ func (s *Shop) Requests(route string) (count int) {
 	return count
 }
 
-// mailHandlers returns the handlers that put the outbox's mails into the Mailbox. Of their links, only the paths are real.
-func (s *Shop) mailHandlers(vault *person.Vault) map[holdfast.EffectKind]settlement.EffectHandler {
+// emailHandlers returns the handlers that put the outbox's emails into the Mailbox. Of their links, only the paths are real.
+func (s *Shop) emailHandlers(vault *person.Vault) map[holdfast.EffectKind]paymentworker.EffectHandler {
 	const site = "http://shop.test"
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{
 		Orders:       ordersummary.NewOrderReader(s.client),
@@ -197,12 +197,12 @@ func (s *Shop) mailHandlers(vault *person.Vault) map[holdfast.EffectKind]settlem
 		},
 	})
 	s.must(err)
-	return map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
+	return map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
 }
 
 // The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
 func (s *Shop) payments(options []func(*checkout.ProviderInfo),
-	handlers map[holdfast.EffectKind]settlement.EffectHandler, vault *person.Vault) checkout.Payments {
+	handlers map[holdfast.EffectKind]paymentworker.EffectHandler, vault *person.Vault) checkout.Payments {
 	sandboxServer, err := sandbox.New(sandbox.Config{
 		ReadsPerSecond:  s.providerLimits.ReadsPerSecond,
 		WritesPerSecond: s.providerLimits.WritesPerSecond,
@@ -218,7 +218,7 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo),
 	secret, publishable := sandboxServer.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	s.must(err)
-	worker, err := settlement.New(s.tb.Context(), settlement.Config{
+	worker, err := paymentworker.New(s.tb.Context(), paymentworker.Config{
 		Client:         s.client,
 		Provider:       provider,
 		Name:           "frontendtest",

@@ -52,7 +52,7 @@ func TestTenantsAreApart(t *testing.T) {
 	for _, name := range []string{"acme", "rival"} {
 		w.must(
 			admin.Of(w.client).PutOrganization(t.Context(), holdfast.Organization{Name: name, PaymentAccounts: []string{"acct_" + name},
-				Quotas: holdfast.Quotas{Pictures: 100}}),
+				Quotas: holdfast.Quotas{Images: 100}}),
 		)
 	}
 	tr := &trial{world: w, victim: w.tenant("acme"), eve: w.user("eve", "rival", holdfast.RoleOwner),
@@ -114,7 +114,7 @@ var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields
 // that look like ids but that it does not know.
 func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Type) {
-	values := []any{t.event, t.buyer, t.hold, t.order, t.orderCode, t.effect, t.code, t.promo, t.mailHash, t.spec}
+	values := []any{t.event, t.buyer, t.hold, t.order, t.orderCode, t.effect, t.code, t.promo, t.emailHash, t.spec}
 	if i := slices.IndexFunc(values, func(x any) bool { return reflect.TypeOf(x) == v.Type() }); i >= 0 {
 		v.Set(reflect.ValueOf(values[i]))
 		return []reflect.Type{v.Type()}, nil
@@ -299,9 +299,9 @@ func (t *tenant) secrets() []string {
 		string(t.code[:]),
 		string(t.invited[:]),
 		string(t.promo[:]),
-		string(t.mailHash[:]),
+		string(t.emailHash[:]),
 		t.person.Name,
-		t.person.Mail.String(),
+		t.person.Email.String(),
 		"pi_" + t.spec.Name,
 		"acct_" + t.spec.Organization,
 		"staff-owner",
@@ -382,7 +382,7 @@ func (tr *trial) tryHashes(staff map[holdfast.UserRole]caller) {
 			name   string
 			bytes  [16]byte
 			needed bool
-		}{{"an invited address", v.invited, edits}, {"a promotion code", v.promo, searches}, {"a buyer's address", v.mailHash, searches}} {
+		}{{"an invited address", v.invited, edits}, {"a promotion code", v.promo, searches}, {"a buyer's address", v.emailHash, searches}} {
 			if seen := bytes.Contains(all, hash.bytes[:]); seen != hash.needed {
 				tr.Errorf("%s sees the hash of %s: %t", c.name, hash.name, seen)
 			}
@@ -433,7 +433,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"effect":    {objectsOf.effect.String()},
 			"file":      {"tickets.csv"},
 			"report":    {"tickets"},
-			"mail":      {objectsOf.person.Mail.String()},
+			"email":     {objectsOf.person.Email.String()},
 			"name":      {"shop"},
 			"venue":     {"barn"},
 			"plan":      {"Seated"},

@@ -179,14 +179,14 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 	update.EventFile = file
 	refused(s, owner, organizer.UpdateEvent, update, holdfast.EventChanged, "")
 
-	var picture, stored bytes.Buffer
-	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
-	do(s, owner, organizer.PutPicture, organizer.PictureRequest{
+	var img, stored bytes.Buffer
+	s.must(png.Encode(&img, image.NewGray(image.Rect(0, 0, 4, 3))))
+	do(s, owner, organizer.PutImage, organizer.ImageRequest{
 		EventAction: organizer.EventAction{Event: "gala"},
-		Data:        picture.Bytes(),
+		Data:        img.Bytes(),
 	})
-	s.must(do(s, owner, organizer.GetPicture, event).Write(&stored))
-	s.equal("the picture", stored.Bytes(), picture.Bytes())
+	s.must(do(s, owner, organizer.GetImage, event).Write(&stored))
+	s.equal("the image", stored.Bytes(), img.Bytes())
 	exported := organizer.EventFile{File: do(s, owner, organizer.ExportEvent, event).File}
 	s.equal("the plan of the export", do(s, owner, organizer.PlanEvent, exported).Action, "none")
 
@@ -332,9 +332,9 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	refused(s, owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "viewer", Role: holdfast.RoleOwner},
 		holdfast.Invalid, "name")
 	refused(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "viewer"}, holdfast.NotFound, "")
-	sam := holdfast.User{Organization: "acme", Mail: "sam@example.org", Role: holdfast.RoleViewer}
+	sam := holdfast.User{Organization: "acme", Email: "sam@example.org", Role: holdfast.RoleViewer}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: sam}))
-	do(s, owner, organizer.PutUser, organizer.UserRequest{Mail: "Sam@example.org", Role: holdfast.RoleSupport})
+	do(s, owner, organizer.PutUser, organizer.UserRequest{Email: "Sam@example.org", Role: holdfast.RoleSupport})
 	s.equal("the users", do(s, owner, organizer.ListUsers, organizer.ListRequest{}).Items,
 		"[{acme sam@example.org support}]")
 	keys := do(s, owner, organizer.ListAPIKeys, organizer.ListRequest{}).Items
@@ -352,7 +352,7 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	rival.Token = do(s, rival, organizer.CreateAPIKey, second).Key
 	do(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "owner"}) // frees the name
 	s.must(
-		conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: stored[0].Mail, Role: holdfast.RoleOwner}}))
+		conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Email: stored[0].Email, Role: holdfast.RoleOwner}}))
 	owner.Organization = "rival"
 	refused(s, owner, organizer.ListUsers, organizer.ListRequest{}, holdfast.Denied, "")
 	owner.Organization = ""

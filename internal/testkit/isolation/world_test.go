@@ -47,7 +47,7 @@ func newWorld(t *testing.T) *world {
 	site := companytest.New(t, companytest.Small)
 	w := &world{T: t, company: site, cluster: site.Cluster, client: site.Operator, vault: site.Vault}
 	w.operator = w.program(identity.Operator)
-	w.frontend = site.Identity(identity.Settlement)
+	w.frontend = site.Identity(identity.Payment)
 	return w
 }
 
@@ -74,11 +74,11 @@ func (w *world) program(role identity.Role) caller {
 
 // user gives a person a role, and returns a caller with a token for that organization.
 func (w *world) user(name, organization string, role holdfast.UserRole) caller {
-	u := holdfast.User{Organization: organization, Mail: name + "@example.org", Role: role}
+	u := holdfast.User{Organization: organization, Email: name + "@example.org", Role: role}
 	w.must(conn.Of(w.client).SubmitToDirectory(w.Context(), &command.PutUser{User: u}))
 	token, _, err := w.frontend.SignUser(u)
 	w.must(err)
-	c := w.program(identity.Settlement)
+	c := w.program(identity.Payment)
 	c.name = fmt.Sprintf("%s, %s of %s", name, role, organization)
 	c.ctx = metadata.AppendToOutgoingContext(c.ctx, "authorization", "Bearer "+token)
 	return c
@@ -143,7 +143,7 @@ type tenant struct {
 	code      holdfast.AccessCode
 	invited   holdfast.AccessCode
 	promo     holdfast.PromoCode
-	mailHash  holdfast.MailHash
+	emailHash holdfast.EmailHash
 	rehearsal string // exists after world.rehearse
 }
 
@@ -155,9 +155,9 @@ func (w *world) imaginary(organization string) *tenant {
 		buyer:     holdfast.BuyerID{1, byte(w.events)},
 		code:      eventspec.AccessCodeOf(name),
 		promo:     eventspec.PromoOf(name),
-		person:    person.Person{Name: "Buyer of " + name, Mail: email.MustParse("buyer@" + name + ".example")},
+		person:    person.Person{Name: "Buyer of " + name, Email: email.MustParse("buyer@" + name + ".example")},
 		invited:   email.MustParse("guest@" + name + ".example").AccessCode(),
-		mailHash:  holdfast.MailHash{1},
+		emailHash: holdfast.EmailHash{1},
 		effect:    1 << 40,
 		orderCode: 1,
 		rehearsal: fmt.Sprintf("rh_%d", w.events),
@@ -175,8 +175,8 @@ func (w *world) imaginary(organization string) *tenant {
 		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 20_00}},
 		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 20}},
 		Details: eventspec.Details{
-			Show:    name + "-show",
-			Picture: eventspec.Picture{Hash: sha256.Sum256([]byte(name)), Width: 1, Height: 1},
+			Show:  name + "-show",
+			Image: eventspec.Image{Hash: sha256.Sum256([]byte(name)), Width: 1, Height: 1},
 		},
 		Queue:     eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink},
 		HoldRules: eventspec.HoldRules{ManyOpenHolds: true},
@@ -206,7 +206,7 @@ func (w *world) tenant(name string) *tenant {
 	applied, err := eventplan.Put(ctx, w.client, t.spec)
 	w.must(err)
 	t.event = applied.ID
-	t.mailHash = w.vault.MailHash(name, t.person.Mail)
+	t.emailHash = w.vault.EmailHash(name, t.person.Email)
 	do := func(cmd command.Command) command.Result {
 		w.Helper()
 		result, err := w.operator.submit(t.event, cmd)
@@ -222,7 +222,7 @@ func (w *world) tenant(name string) *tenant {
 		}).Hold
 	}
 	do(&command.SetSale{State: holdfast.SaleOpen})
-	do(&command.PutPicture{Data: []byte(t.spec.Name)})
+	do(&command.PutImage{Data: []byte(t.spec.Name)})
 	do(&command.PutCodes{Codes: []holdfast.AccessCode{t.code}})
 	sold := hold(0, 1)
 	amount := holdfast.Money{AmountMinor: 20_00, Currency: "eur"}
@@ -232,13 +232,13 @@ func (w *world) tenant(name string) *tenant {
 	w.must(err)
 	do(&command.PutPerson{Hold: sold, Ciphertext: blob})
 	do(&command.BeginPayment{
-		Buyer:    t.buyer,
-		Hold:     sold,
-		Attempt:  1,
-		Amount:   amount,
-		Promo:    t.promo,
-		MailHash: t.mailHash,
-		Capture:  holdfast.CaptureAutomatic,
+		Buyer:     t.buyer,
+		Hold:      sold,
+		Attempt:   1,
+		Amount:    amount,
+		Promo:     t.promo,
+		EmailHash: t.emailHash,
+		Capture:   holdfast.CaptureAutomatic,
 	})
 	do(&command.Sell{
 		Hold:     sold,
@@ -259,7 +259,7 @@ func (w *world) tenant(name string) *tenant {
 	w.must(err)
 	t.orderCode = order.Code
 	do(&command.PutInvitation{ExpiresMs: math.MaxInt64,
-		User: holdfast.User{Organization: name, Mail: "invited@" + name + ".example", Role: holdfast.RoleViewer}})
+		User: holdfast.User{Organization: name, Email: "invited@" + name + ".example", Role: holdfast.RoleViewer}})
 	do(&command.PutVenue{Organization: name, Slug: "barn", Venue: eventspec.Venue{Name: "Barn of " + name}, TimeZone: "UTC"})
 	do(&command.PutSeatingPlan{Organization: name, Slug: "barn", Plan: organization.NewSavedPlan("Seated", &t.spec)})
 	do(&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
@@ -278,6 +278,6 @@ func (w *world) rehearse(t *tenant) {
 		Rehearsal:    t.rehearsal,
 		Original:     t.spec.Name,
 		Key:          make([]byte, organization.RehearsalKeyBytes),
-		Plan:         organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
+		Plan:         organization.RehearsalPlan{Visitors: 100, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1},
 	}))
 }

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -47,9 +47,9 @@ type Cluster struct {
 	Spares  []*Process // nodes that are not started; they join the cluster instead of creating it
 	Others  []*Process // processes that are not nodes, such as frontends
 
-	cfg       Config
-	authority *authority.Authority // nil without TLS
-	operator  *identity.Identity   // nil without TLS
+	cfg      Config
+	ca       *ca.CA             // nil without TLS
+	operator *identity.Identity // nil without TLS
 }
 
 const (
@@ -85,7 +85,7 @@ func (c *Cluster) prepare() (err error) {
 		}
 	}
 	if c.cfg.TLS {
-		return c.createAuthority()
+		return c.createCA()
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func loopbackMachines(dir string, nodes int) (machines []Machine, _ error) {
 	return machines, nil
 }
 
-// peers returns the Raft addresses of the members.
+// peers returns the Raft addresses of the nodes.
 func (c *Cluster) peers() (addresses []string) {
 	for _, peer := range c.cfg.Machines[:c.cfg.Nodes] {
 		addresses = append(addresses, peer.RaftAddress)
@@ -190,12 +190,12 @@ func (c *Cluster) startOther(name string, machine Machine, args []string) (*Proc
 	return p, nil
 }
 
-// createAuthority creates the cluster's certificate authority, and the operator's certificate that Connect uses.
-func (c *Cluster) createAuthority() (err error) {
-	if c.authority, err = authority.Create(filepath.Join(c.cfg.Dir, "ca"), "local"); err != nil {
+// createCA creates the cluster's certificate authority, and the operator's certificate that Connect uses.
+func (c *Cluster) createCA() (err error) {
+	if c.ca, err = ca.Create(filepath.Join(c.cfg.Dir, "ca"), "local"); err != nil {
 		return err
 	}
-	if _, err := c.authority.Issue(identity.Operator, "operator", c.OperatorDir(), certificateLife); err != nil {
+	if _, err := c.ca.Issue(identity.Operator, "operator", c.OperatorDir(), certificateLife); err != nil {
 		return err
 	}
 	c.operator, err = identity.Load(c.OperatorDir(), nil)
@@ -213,7 +213,7 @@ func (c *Cluster) IdentityDir(role identity.Role, name string) string {
 
 // identityFlags issues a certificate and returns the flags that name it. Without TLS there are none.
 func (c *Cluster) identityFlags(role identity.Role, name string) ([]string, error) {
-	if c.authority == nil {
+	if c.ca == nil {
 		return nil, nil
 	}
 	return []string{"--identity", c.IdentityDir(role, name)}, c.Issue(role, name)
@@ -222,11 +222,11 @@ func (c *Cluster) identityFlags(role identity.Role, name string) ([]string, erro
 // Issue puts a new certificate into IdentityDir. A machine needs one to come back after its removal. The cluster must
 // have TLS.
 func (c *Cluster) Issue(role identity.Role, name string) error {
-	_, err := c.authority.Issue(role, name, c.IdentityDir(role, name), certificateLife)
+	_, err := c.ca.Issue(role, name, c.IdentityDir(role, name), certificateLife)
 	return err
 }
 
-// Endpoints returns the addresses at which clients reach the members.
+// Endpoints returns the addresses at which clients reach the nodes.
 func (c *Cluster) Endpoints() (addresses []string) {
 	for _, m := range c.Members {
 		addresses = append(addresses, m.Endpoint)

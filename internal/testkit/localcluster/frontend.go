@@ -20,7 +20,7 @@ import (
 type FrontendConfig struct {
 	Name    string
 	Address string        // listen address for HTTP; default: a free one on loopback
-	Role    identity.Role // of its certificate, if the cluster has TLS; default: identity.Settlement
+	Role    identity.Role // of its certificate, if the cluster has TLS; default: identity.Payment
 	Flags   []string      // added to "frontend run"; a flag that is repeated overrides the default
 }
 
@@ -32,7 +32,7 @@ func (c *Cluster) StartFrontend(cfg FrontendConfig) (*Process, error) {
 		return nil, err
 	}
 	machine := Machine{ClientAddress: cmp.Or(cfg.Address, free[0]), AdminAddress: free[1]}
-	certificate, err := c.identityFlags(cmp.Or(cfg.Role, identity.Settlement), cfg.Name)
+	certificate, err := c.identityFlags(cmp.Or(cfg.Role, identity.Payment), cfg.Name)
 	if err != nil {
 		return nil, err
 	}

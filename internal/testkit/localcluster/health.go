@@ -21,8 +21,8 @@ import (
 const (
 	pollInterval  = 20 * time.Millisecond
 	statusTimeout = 3 * time.Second
-	// lagMax is how many entries behind the leader a healthy member may be. With more, the next fault could leave only
-	// one member that is up to date.
+	// lagMax is how many entries behind the leader a healthy node may be. With more, the next fault could leave only
+	// one node that is up to date.
 	lagMax = 200
 )
 
@@ -69,7 +69,7 @@ func (c *Cluster) Ready(ctx context.Context, cl *client.Client) error {
 	}
 }
 
-// CheckHealth returns the highest id of a shard if every member runs, is ready, votes in every shard and has caught up
+// CheckHealth returns the highest id of a shard if every node runs, is ready, votes in every shard and has caught up
 // with its leader. Otherwise the error says what is missing.
 func (c *Cluster) CheckHealth(ctx context.Context, cl *client.Client) (lastShard holdfast.ShardID, _ error) {
 	leaders := map[uint32]*api.ShardStatus{}
@@ -96,7 +96,7 @@ func (c *Cluster) CheckHealth(ctx context.Context, cl *client.Client) (lastShard
 	members := len(c.Members)
 	for id, replicas := range applied {
 		if voters := len(leaders[id].GetVoters()); voters != members || len(replicas) != members {
-			return 0, fmt.Errorf("shard %d: %d of %d members have it, and %d are voters",
+			return 0, fmt.Errorf("shard %d: %d of %d nodes have it, and %d are voters",
 				id, len(replicas), members, voters)
 		}
 		for i, at := range replicas {
@@ -116,14 +116,14 @@ func (p *Process) Status(ctx context.Context, cl *client.Client) (*api.StatusRes
 	return admin.Of(cl).Status(ctx, p.Endpoint)
 }
 
-// Leader returns the first member that says it leads a shard. It does not ask paused members, and does not wait for an
+// Leader returns the first node that says it leads a shard. It does not ask paused nodes, and does not wait for an
 // election.
 func (c *Cluster) Leader(ctx context.Context, cl *client.Client, id holdfast.ShardID) (*Process, error) {
 	for _, m := range c.Members {
 		if !m.Responsive() {
 			continue
 		}
-		status, _ := m.Status(ctx, cl) // a member that does not answer has no shards
+		status, _ := m.Status(ctx, cl) // a node that does not answer has no shards
 		for _, shard := range status.GetShards() {
 			if shard.GetShard() == uint32(id) && shard.GetRole() == "leader" {
 				return m, nil

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -45,7 +45,7 @@ type ShopConfig struct {
 type Shop struct {
 	Frontends  []*Process
 	Addresses  []string // frontend URLs, such as http://127.0.0.1:20001
-	SandboxURL string   // address of the sandbox
+	SandboxURL string   // URL of the sandbox
 	Keys       ShopKeys
 
 	// One of these two is set: see ShopConfig.SandboxFlags.
@@ -295,19 +295,19 @@ func Download(ctx context.Context, url string) ([]byte, error) {
 }
 
 // Reconcile compares an event's payments in the payment sandbox with the cluster's records.
-func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event holdfast.EventRef) (settlement.Report, error) {
+func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event holdfast.EventRef) (paymentworker.Report, error) {
 	provider, err := stripe.New(stripe.Config{APIKey: payment.NewSecret(s.Keys.Secret), BaseURL: s.SandboxURL})
 	if err != nil {
-		return settlement.Report{}, err
+		return paymentworker.Report{}, err
 	}
 	defer provider.Close()
-	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: "audit",
+	w, err := paymentworker.New(ctx, paymentworker.Config{Client: c, Provider: provider, Name: "audit",
 		RateLimits: s.limits})
 	if err != nil {
-		return settlement.Report{}, err
+		return paymentworker.Report{}, err
 	}
 	defer w.Close()
-	return w.Reconcile(ctx, event, settlement.ReconcileOptions{})
+	return w.Reconcile(ctx, event, paymentworker.ReconcileOptions{})
 }
 
 // Close stops the payment sandbox in this process. Cluster.Stop stops the processes.

@@ -27,7 +27,7 @@ func (s *Shop) SignInLink(ctx context.Context, c *client.Client, user holdfast.U
 	if err != nil {
 		return "", err
 	}
-	return officehttp.DashboardLink(secrets, nil, s.Addresses[0], user.Mail, 24*time.Hour)
+	return officehttp.DashboardLink(secrets, nil, s.Addresses[0], user.Email, 24*time.Hour)
 }
 
 // SignIn adds a user, and returns a session for the organizers' API.
@@ -50,5 +50,5 @@ func (s *Shop) SignIn(ctx context.Context, c *client.Client, user holdfast.User)
 			return cookie.Value, nil
 		}
 	}
-	return "", fmt.Errorf("%s cannot sign in: %s", user.Mail, response.Status)
+	return "", fmt.Errorf("%s cannot sign in: %s", user.Email, response.Status)
 }

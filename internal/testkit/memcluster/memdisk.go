@@ -149,7 +149,7 @@ func (d *Disk) Fill(free uint64) {
 	d.capacity = d.used() + free
 }
 
-// Remove deletes a file, or the Raft log in a folder, as an operator might do by hand.
+// Remove deletes a file, or the Raft log in a folder, as an operator might do manually.
 func (d *Disk) Remove(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,7 +17,7 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 	})
 	switch {
 	case len(unknown) < len(c.Codes) && e.isSealed():
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	case c.Revoked && len(unknown) > 0:
 		return holdfast.CodeInvalid
 	case int(c.Phase) > len(e.spec.Phases),

@@ -15,7 +15,7 @@ import (
 
 // modelBallot exists from its first entry on.
 type modelBallot struct {
-	host  *modelEvent // the date of the first entry; its outbox has the mails
+	host  *modelEvent // the date of the first entry; its outbox has the emails
 	key   eventspec.BallotKey
 	state holdfast.BallotState
 	ended bool
@@ -24,19 +24,19 @@ type modelBallot struct {
 	lines []*modelEntrant
 	gaps  []int
 
-	sealedDates []*modelEvent
-	halls       []*modelEvent // a copy of each of the sealedDates
-	digest      [32]byte      // the model does not write the record, so the test sets this
+	sealedDates  []*modelEvent
+	seatingPlans []*modelEvent // a copy of each of the sealedDates
+	digest       [32]byte      // the model does not write the record, so the test sets this
 
 	sealedMs, drawnMs, decidedMs, abandonedMs, remindedMs int64
 
 	networks uint32 // at the close
 	crowded  map[holdfast.Trait]bool
 
-	seed       draw.Hash
-	drawn      []*modelEntrant // by position
-	mailGap    holdfast.Clock
-	nextMailAt holdfast.Clock
+	seed        draw.Hash
+	drawn       []*modelEntrant // by position
+	emailGap    holdfast.Clock
+	nextEmailAt holdfast.Clock
 
 	steppedAt                                           holdfast.Clock
 	searchIsDue, losersAreTold, remindersAreDue, erased bool
@@ -52,7 +52,7 @@ type modelEntrant struct {
 	crowd  holdfast.Trait // its network at the seal, if that is crowded
 
 	excluded, banned, withdrawn bool
-	// codeIn has the sealed halls in which it may buy, each with the access code that it uses there, or zero.
+	// codeIn has the sealed seating plans in which it may buy, each with the access code that it uses there, or zero.
 	codeIn map[*modelEvent]holdfast.AccessCode
 
 	awardedOn holdfast.EventID // in the first allocation
@@ -112,13 +112,13 @@ func (b *modelBallot) dates() []*modelEvent {
 	return dates
 }
 
-func (b *modelBallot) sealsItsHalls() bool {
+func (b *modelBallot) sealsItsSeatingPlans() bool {
 	return b.state == holdfast.BallotClosed || b.state == holdfast.BallotSealed || b.state == holdfast.BallotDrawing
 }
 
 func (e *modelEvent) isSealed() bool {
 	return slices.ContainsFunc(e.ballotsOfShow(), func(b *modelBallot) bool {
-		return b.sealsItsHalls() && slices.Contains(b.sealedDates, e)
+		return b.sealsItsSeatingPlans() && slices.Contains(b.sealedDates, e)
 	})
 }
 
@@ -249,10 +249,10 @@ func wishedDates(wish *holdfast.BallotWish, dates []*modelEvent) (wished []*mode
 	return append(wished, filter(dates, isOther)...)
 }
 
-// ticketSection returns the section with a name, or AnySection if there is none or it has extras.
+// ticketSection returns the section with a name, or AnySection if there is none or it has add-ons.
 func (e *modelEvent) ticketSection(name string) holdfast.SectionIndex {
 	for i := range holdfast.SectionIndex(len(e.spec.Sections)) {
-		if e.spec.Sections[i].Name == name && !e.spec.IsExtra(i) {
+		if e.spec.Sections[i].Name == name && !e.spec.IsAddOn(i) {
 			return i
 		}
 	}
@@ -309,8 +309,8 @@ func (m *model) drawBallot(e *modelEvent, c *command.DrawBallot) holdfast.Outcom
 
 	b.seed = draw.Seed(c.Secret, b.digest, uint32(len(b.entries())), round)
 	b.drawnMs = m.wallMs
-	mailsPerMinute := max(cmp.Or(c.OrdersPerMinute, 1200)/2, 1)
-	b.mailGap = holdfast.Clock(60_000_000 / mailsPerMinute)
+	emailsPerMinute := max(cmp.Or(c.OrdersPerMinute, 1200)/2, 1)
+	b.emailGap = holdfast.Clock(60_000_000 / emailsPerMinute)
 	b.setState(holdfast.BallotDrawing)
 	return holdfast.OK
 }
@@ -381,22 +381,22 @@ func (m *model) followBallots(e *modelEvent) {
 	}
 }
 
-// ballotsConflict reports whether the next description changes the terms on which people have entered, or a sealed hall.
+// ballotsConflict reports whether the next description changes the terms on which people have entered, or a sealed seating plan.
 func (e *modelEvent) ballotsConflict(next *eventspec.Spec) bool {
 	for _, b := range e.ballotsOfShow() {
 		if e.takesPartIn(b) && b.state != holdfast.BallotAbandoned && next.PhaseOfBallot(&b.key) < 0 {
 			return true
 		}
 	}
-	hallOf := func(s *eventspec.Spec) eventspec.Spec {
+	seatingPlanOf := func(s *eventspec.Spec) eventspec.Spec {
 		return eventspec.Spec{Sections: s.Sections, Removed: s.Removed, Allocations: s.Allocations, Accessible: s.Accessible,
 			Tiers: s.Tiers, Prices: s.Prices, Currency: s.Currency}
 	}
 	sameName := func(a, b eventspec.Phase) bool { return a.Name == b.Name } // codes refer to phases by their numbers
 	sameCapacity := func(a, b eventspec.Day) bool { return a.Capacity == b.Capacity }
-	sameHall := eventspec.Equal(hallOf(&e.spec), hallOf(next)) && slices.EqualFunc(e.spec.Phases, next.Phases, sameName) &&
+	sameSeatingPlan := eventspec.Equal(seatingPlanOf(&e.spec), seatingPlanOf(next)) && slices.EqualFunc(e.spec.Phases, next.Phases, sameName) &&
 		slices.EqualFunc(e.spec.Days, next.Days, sameCapacity)
-	return e.isSealed() && !sameHall
+	return e.isSealed() && !sameSeatingPlan
 }
 
 // keepsEntrants reports whether a ballot of the event itself may still have addresses.

@@ -36,13 +36,13 @@ func (m *model) ballotsWithWork() (all []*modelBallot) {
 	return all
 }
 
-// mayBeErased reports whether the ballot has ended, and its entrants have got their mails.
+// mayBeErased reports whether the ballot has ended, and its entrants have got their emails.
 func (b *modelBallot) mayBeErased() bool {
-	return b.ended && b.losersAreTold && !slices.ContainsFunc(b.host.effects, isMailToLoser)
+	return b.ended && b.losersAreTold && !slices.ContainsFunc(b.host.effects, isEmailToLoser)
 }
 
-// isMailToLoser reports whether an effect is a pending mail to an entrant without seats.
-func isMailToLoser(x *modelEffect) bool {
+// isEmailToLoser reports whether an effect is a pending email to an entrant without seats.
+func isEmailToLoser(x *modelEffect) bool {
 	return x.reason == holdfast.NotificationBallotLost && !x.dead
 }
 
@@ -83,16 +83,16 @@ func (m *model) stepBallot() {
 
 func (m *model) seal(b *modelBallot) {
 	for _, date := range b.sealedDates {
-		b.halls = append(b.halls, date.sealedCopy(b.key.ClosesMs-1))
+		b.seatingPlans = append(b.seatingPlans, date.sealedCopy(b.key.ClosesMs-1))
 	}
 	for _, x := range b.entries() {
 		x.codeIn = map[*modelEvent]holdfast.AccessCode{}
 		for i, date := range b.sealedDates {
 			present := date.phase
-			date.phase = b.halls[i].phase // the ballot's rules apply, even if the next phase has begun
+			date.phase = b.seatingPlans[i].phase // the ballot's rules apply, even if the next phase has begun
 			x.excluded = x.excluded || !m.mayHoldMore(date, x)
 			if code, mayBuy := m.accessOf(date, x); mayBuy {
-				x.codeIn[b.halls[i]] = code
+				x.codeIn[b.seatingPlans[i]] = code
 			}
 			date.phase = present
 		}
@@ -109,22 +109,22 @@ func (m *model) seal(b *modelBallot) {
 // sealedCopy returns the event's seats, rules and codes, on a shard of their own whose wall clock stands at a time. Taken seats,
 // and those that wait for their resale, are held there.
 func (e *modelEvent) sealedCopy(atMs int64) *modelEvent {
-	hall := &modelEvent{id: e.id, shard: &model{wallMs: atMs}, phase: phaseAt(&e.spec, atMs), codes: maps.Clone(e.codes)}
-	hall.units = slices.Clone(e.units)
-	hall.spec = e.spec
+	seatingPlan := &modelEvent{id: e.id, shard: &model{wallMs: atMs}, phase: phaseAt(&e.spec, atMs), codes: maps.Clone(e.codes)}
+	seatingPlan.units = slices.Clone(e.units)
+	seatingPlan.spec = e.spec
 	for _, section := range e.rows {
 		var rows []*modelRow
 		for _, row := range section {
 			rows = append(rows, &modelRow{row.units, row.taken})
 		}
-		hall.rows = append(hall.rows, rows)
+		seatingPlan.rows = append(seatingPlan.rows, rows)
 	}
-	hall.shard.updateAllocations(hall)
-	hall.setUnits(e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.isTaken(u) || e.isReturnedSeat(u) }), &modelHold{},
+	seatingPlan.shard.updateAllocations(seatingPlan)
+	seatingPlan.setUnits(e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.isTaken(u) || e.isReturnedSeat(u) }), &modelHold{},
 		holdfast.Held)
-	hall.setUnits(hall.unitsWhere(func(u holdfast.SeatIndex) bool { return !hall.isTaken(u) && hall.daysAreOver(u) }), nil,
+	seatingPlan.setUnits(seatingPlan.unitsWhere(func(u holdfast.SeatIndex) bool { return !seatingPlan.isTaken(u) && seatingPlan.daysAreOver(u) }), nil,
 		holdfast.Blocked)
-	return hall
+	return seatingPlan
 }
 
 // mayHoldMore reports whether the limits of a person let an entry's buyer have a hold for its tickets.
@@ -162,11 +162,11 @@ func (b *modelBallot) shuffle() {
 	b.drawn = append(b.drawn, deferred...)
 }
 
-// allocateSeats makes the first allocation in the sealed halls, and offers the awards that are still possible.
+// allocateSeats makes the first allocation in the sealed seating plans, and offers the awards that are still possible.
 func (m *model) allocateSeats(b *modelBallot) {
 	b.shuffle()
 	for _, x := range filter(b.drawn, func(x *modelEntrant) bool { return !x.excluded }) {
-		h := x.awardIn(b.halls)
+		h := x.awardIn(b.seatingPlans)
 		if h == nil {
 			continue
 		}
@@ -176,8 +176,8 @@ func (m *model) allocateSeats(b *modelBallot) {
 
 		e := m.events[h.event.id]
 		h.event = e
-		isFree := len(filter(h.units, func(u holdfast.SeatIndex) bool { return e.units[u].state != holdfast.Free })) == 0
-		isPossible := e.sale != holdfast.SaleClosed && isFree && e.checkDays(h.units, nil) == holdfast.OK &&
+		isAvailable := len(filter(h.units, func(u holdfast.SeatIndex) bool { return e.units[u].state != holdfast.Available })) == 0
+		isPossible := e.sale != holdfast.SaleClosed && isAvailable && e.checkDays(h.units, nil) == holdfast.OK &&
 			!m.codeIsUsedUp(e, h.code)
 		if isPossible && m.mayOfferTo(e, x) {
 			x.won = true
@@ -190,11 +190,11 @@ func (m *model) allocateSeats(b *modelBallot) {
 	m.followBallots(b.host)
 }
 
-// awardIn returns the hold that the entry gets in the first sealed hall that has seats for it, or nil.
-func (x *modelEntrant) awardIn(halls []*modelEvent) *modelHold {
-	for _, hall := range wishedDates(&x.wish, halls) {
-		if code, mayBuy := x.codeIn[hall]; mayBuy {
-			if h := x.bestHold(hall, code); h != nil {
+// awardIn returns the hold that the entry gets in the first sealed seating plan that has seats for it, or nil.
+func (x *modelEntrant) awardIn(seatingPlans []*modelEvent) *modelHold {
+	for _, seatingPlan := range wishedDates(&x.wish, seatingPlans) {
+		if code, mayBuy := x.codeIn[seatingPlan]; mayBuy {
+			if h := x.bestHold(seatingPlan, code); h != nil {
 				return h
 			}
 		}
@@ -202,7 +202,7 @@ func (x *modelEntrant) awardIn(halls []*modelEvent) *modelHold {
 	return nil
 }
 
-// bestHold returns the hold that the entry's wish would get on a date or in a sealed hall, or nil.
+// bestHold returns the hold that the entry's wish would get on a date or in a sealed seating plan, or nil.
 func (x *modelEntrant) bestHold(e *modelEvent, code holdfast.AccessCode) *modelHold {
 	asked := holdfast.Public
 	if x.wish.Wheelchairs > 0 {
@@ -247,19 +247,19 @@ func (m *model) mayOfferTo(e *modelEvent, x *modelEntrant) bool {
 		!e.hasUsedQueueEntry(x.buyer) && !m.isOfferIDInUse(x.id.BallotOffer(e.id))
 }
 
-// offerToEntry adds an entry's hold, and its mail. The time to pay begins when the mail has its turn.
+// offerToEntry adds an entry's hold, and its email. The time to pay begins when the email has its turn.
 func (m *model) offerToEntry(b *modelBallot, x *modelEntrant, h *modelHold) {
 	e := h.event
 	x.offeredOn = e
 	x.offerCancelled = false
 	mail := m.addEffect(b.host,
 		modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotOffer, offer: x.id, urgent: true})
-	mail.notBefore = max(b.nextMailAt, m.clock)
-	b.nextMailAt = mail.notBefore + b.mailGap
+	mail.notBefore = max(b.nextEmailAt, m.clock)
+	b.nextEmailAt = mail.notBefore + b.emailGap
 
 	usualMs := e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
-	mailMs := m.wallMs + m.clock.Until(mail.notBefore).Milliseconds()
-	m.addOffer(h, mail.notBefore.Add(e.mailedOfferTime(mailMs, usualMs)))
+	emailMs := m.wallMs + m.clock.Until(mail.notBefore).Milliseconds()
+	m.addOffer(h, mail.notBefore.Add(e.emailedOfferTime(emailMs, usualMs)))
 }
 
 func (m *model) tellLosers(b *modelBallot) {
@@ -279,8 +279,8 @@ func (m *model) sendReminders(b *modelBallot) {
 	for _, x := range b.drawn {
 		if b.remindersAreDue && !b.ended && m.unpaidOffer(x) != nil {
 			mail := m.addEffect(b.host, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotReminder, offer: x.id})
-			mail.notBefore = max(b.nextMailAt, m.clock)
-			b.nextMailAt = mail.notBefore + b.mailGap
+			mail.notBefore = max(b.nextEmailAt, m.clock)
+			b.nextEmailAt = mail.notBefore + b.emailGap
 		}
 	}
 	b.remindersAreDue = false
@@ -307,7 +307,7 @@ func (m *model) takeBackOffers(e *modelEvent) {
 	}
 }
 
-// getsSeatsOf reports whether the waiting entries are offered a date's free seats now.
+// getsSeatsOf reports whether the waiting entries are offered a date's available seats now.
 func (b *modelBallot) getsSeatsOf(e *modelEvent) bool {
 	phase := e.spec.PhaseOfBallot(&b.key)
 	isLaterSale := e.phase > phase && !e.inBallotPhase() && e.audience() == eventspec.ForEveryone
@@ -330,7 +330,7 @@ func (e *modelEvent) mayHaveSeatsForEntries(cares func(*modelBallot) bool) {
 	}
 }
 
-// serveEntries offers free seats to the waiting entries, by position, if a search is due.
+// serveEntries offers available seats to the waiting entries, by position, if a search is due.
 func (m *model) serveEntries(b *modelBallot) {
 	if !b.searchIsDue || b.ended {
 		return

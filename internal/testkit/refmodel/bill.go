@@ -15,8 +15,8 @@ type modelBill struct {
 	price, discount                  int64
 	feePerSeat, percentFee, orderFee int64
 	fees, tax                        int64
-	extras, extrasDiscount           int64 // parts of price and discount
-	ticketBps, extraBps, feeBps      uint16
+	addOns, addOnsDiscount           int64 // parts of price and discount
+	ticketBps, addOnBps, feeBps      uint16
 	taxIncluded                      bool
 }
 
@@ -53,7 +53,7 @@ func (h *modelHold) seatsPrice() (sum int64) {
 }
 
 func (h *modelHold) incursSeatFee(u holdfast.SeatIndex) bool {
-	return !h.event.isExtra(u) && h.prices[u].AmountMinor > 0
+	return !h.event.isAddOn(u) && h.prices[u].AmountMinor > 0
 }
 
 // bill returns the totals of an unsold hold by the event's current rules. An unknown promotion code gives no discount.
@@ -66,19 +66,19 @@ func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
 }
 
 func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBill {
-	b := modelBill{price: h.seatsPrice(), discount: discount, ticketBps: rules.TaxBps, extraBps: rules.TaxBps, feeBps: rules.TaxBps,
+	b := modelBill{price: h.seatsPrice(), discount: discount, ticketBps: rules.TaxBps, addOnBps: rules.TaxBps, feeBps: rules.TaxBps,
 		taxIncluded: rules.TaxIncluded}
-	if rules.ExtraTax.Set {
-		b.extraBps = rules.ExtraTax.Bps
+	if rules.AddOnTax.Set {
+		b.addOnBps = rules.AddOnTax.Bps
 	}
 	if rules.FeeTax.Set {
 		b.feeBps = rules.FeeTax.Bps
 	}
-	for _, u := range filter(h.units, h.event.isExtra) {
-		b.extras += h.prices[u].AmountMinor
+	for _, u := range filter(h.units, h.event.isAddOn) {
+		b.addOns += h.prices[u].AmountMinor
 	}
 	currency, _ := h.event.spec.Currency.Rule()
-	b.extrasDiscount = spread(b.discount/currency.ChargeStep, []int64{b.price - b.extras, b.extras})[1] * currency.ChargeStep
+	b.addOnsDiscount = spread(b.discount/currency.ChargeStep, []int64{b.price - b.addOns, b.addOns})[1] * currency.ChargeStep
 	if b.price > b.discount {
 		b.feePerSeat = rules.FeePerUnitMinor
 		b.orderFee = rules.FeePerOrderMinor
@@ -91,9 +91,9 @@ func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBi
 	return b
 }
 
-// rates returns the bill's different tax rates, in the order tickets, extras, fees.
+// rates returns the bill's different tax rates, in the order tickets, add-ons, fees.
 func (b modelBill) rates() (all []uint16) {
-	for _, bps := range []uint16{b.ticketBps, b.extraBps, b.feeBps} {
+	for _, bps := range []uint16{b.ticketBps, b.addOnBps, b.feeBps} {
 		if !slices.Contains(all, bps) {
 			all = append(all, bps)
 		}
@@ -104,8 +104,8 @@ func (b modelBill) rates() (all []uint16) {
 // taxAt returns the bill's tax at one rate.
 func (b modelBill) taxAt(bps uint16) int64 {
 	taxed := map[uint16]int64{b.feeBps: b.fees}
-	taxed[b.extraBps] += b.extras - b.extrasDiscount
-	taxed[b.ticketBps] += b.price - b.extras - (b.discount - b.extrasDiscount)
+	taxed[b.addOnBps] += b.addOns - b.addOnsDiscount
+	taxed[b.ticketBps] += b.price - b.addOns - (b.discount - b.addOnsDiscount)
 	if b.taxIncluded {
 		return taxIn(taxed[bps], bps)
 	}
@@ -131,25 +131,25 @@ func (b modelBill) totals() holdfast.Amounts {
 
 // split returns the hold's tickets with their parts of the bill, and the fee for the whole order.
 func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfast.Amounts) {
-	var prices, ofTickets, ofExtras, discounted, taxed []int64
+	var prices, ofTickets, ofAddOns, discounted, taxed []int64
 	var rates []uint16
 	for _, u := range h.units {
 		price := h.prices[u].AmountMinor
 		prices = append(prices, price)
-		if h.event.isExtra(u) {
+		if h.event.isAddOn(u) {
 			ofTickets = append(ofTickets, 0)
-			ofExtras = append(ofExtras, price)
-			rates = append(rates, b.extraBps, b.feeBps)
+			ofAddOns = append(ofAddOns, price)
+			rates = append(rates, b.addOnBps, b.feeBps)
 		} else {
 			ofTickets = append(ofTickets, price)
-			ofExtras = append(ofExtras, 0)
+			ofAddOns = append(ofAddOns, 0)
 			rates = append(rates, b.ticketBps, b.feeBps)
 		}
 	}
 	currency, _ := h.event.spec.Currency.Rule()
-	offExtras := spread(b.extrasDiscount/currency.ChargeStep, ofExtras)
-	for i, steps := range spread((b.discount-b.extrasDiscount)/currency.ChargeStep, ofTickets) {
-		discounted = append(discounted, prices[i]-(steps+offExtras[i])*currency.ChargeStep)
+	offAddOns := spread(b.addOnsDiscount/currency.ChargeStep, ofAddOns)
+	for i, steps := range spread((b.discount-b.addOnsDiscount)/currency.ChargeStep, ofTickets) {
+		discounted = append(discounted, prices[i]-(steps+offAddOns[i])*currency.ChargeStep)
 	}
 	fees := spread(b.percentFee, discounted)
 	for i, u := range h.units {
@@ -175,7 +175,7 @@ func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfas
 	for i, u := range h.units {
 		amounts := holdfast.Amounts{PriceMinor: prices[i], DiscountMinor: discounted[i] - prices[i], FeesMinor: fees[i]}
 		tickets = append(tickets, &modelTicket{feeTax: taxes[2*i+1], Ticket: holdfast.Ticket{
-			Number: holdfast.TicketNumber(i + 1), Seat: u, Extra: h.event.isExtra(u), Tier: h.event.units[u].tier,
+			Number: holdfast.TicketNumber(i + 1), Seat: u, AddOn: h.event.isAddOn(u), Tier: h.event.units[u].tier,
 			Type: h.prices[u].Type, Amounts: b.withTax(amounts, taxes[2*i]+taxes[2*i+1]), TaxBps: rates[2*i]}})
 	}
 	return tickets, b.withTax(holdfast.Amounts{FeesMinor: b.orderFee}, taxes[len(taxes)-1])

@@ -39,9 +39,9 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 	}
 	req := e.staffRequest(c, h.units)
 	req.replaced = h.change.seatsOn(e)
-	var extras []command.SeatSelection
-	req.selections, extras = splitSelections(c.Selections)
-	pick := e.pickAll(req, extras)
+	var addOns []command.SeatSelection
+	req.selections, addOns = splitSelections(c.Selections)
+	pick := e.pickAll(req, addOns)
 	if pick.outcome != holdfast.OK {
 		return pick.outcome
 	}
@@ -49,7 +49,7 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 	next.units = pick.units
 	for i, u := range next.units {
 		next.setType(u, 0)
-		if types := h.change.typesOn(e); i < len(types) && !e.isExtra(u) {
+		if types := h.change.typesOn(e); i < len(types) && !e.isAddOn(u) {
 			next.setType(u, types[i])
 		}
 		if i < len(c.Types) {
@@ -68,7 +68,7 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 		m.addHold(next, deadline)
 		return holdfast.OK
 	}
-	e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Free)
+	e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Available)
 	*h = *next
 	e.setUnits(h.units, h, holdfast.Held)
 	m.setDeadline(h, deadline)
@@ -101,8 +101,8 @@ func (m *model) fillStaffHold(e *modelEvent, c *command.StaffHold, r *command.Re
 func (h *modelHold) saleBill(c *command.Sell) modelBill {
 	b := h.bill(c.Promo)
 	if c.SaleKind == holdfast.SoldComplimentary {
-		return modelBill{price: b.price, discount: b.price, extras: b.extras, extrasDiscount: b.extras,
-			ticketBps: b.ticketBps, extraBps: b.extraBps, feeBps: b.feeBps, taxIncluded: b.taxIncluded}
+		return modelBill{price: b.price, discount: b.price, addOns: b.addOns, addOnsDiscount: b.addOns,
+			ticketBps: b.ticketBps, addOnBps: b.addOnBps, feeBps: b.feeBps, taxIncluded: b.taxIncluded}
 	}
 	return b
 }
@@ -141,7 +141,7 @@ func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.
 	case len(h.order.payments) >= holdfast.PaymentsPerOrderMax:
 		return holdfast.LedgerFull
 	}
-	m.addPayment(h.order, holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByTransfer), AmountMinor: message.amount,
+	m.addPayment(h.order, holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByBankTransfer), AmountMinor: message.amount,
 		Reference: c.Reference})
 	m.notifyBuyer(h, message)
 	return holdfast.OK

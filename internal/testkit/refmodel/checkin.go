@@ -137,7 +137,7 @@ func (m *model) advanceWallClock(wallMs int64) {
 func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	atMs := holdfast.WallMs(s.At)
 	unchanged := []holdfast.Verdict{holdfast.ScanWelcome, holdfast.ScanGoodbye, holdfast.ScanAlreadyIn, holdfast.ScanNotIn,
-		holdfast.ScanVoucher, holdfast.ScanNotVoucher, holdfast.ScanEventOver, holdfast.ScanWrongDay, holdfast.ScanWrongDoor,
+		holdfast.ScanAddOn, holdfast.ScanNotAddOn, holdfast.ScanEventOver, holdfast.ScanWrongDay, holdfast.ScanWrongDoor,
 		holdfast.ScanUnknownDoor}
 	if slices.Contains(unchanged, s.Verdict) || atMs == m.wallMs || e.spec.EndMs() != 0 && atMs >= e.spec.EndMs() {
 		return false
@@ -155,17 +155,17 @@ func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	return then.valid && (s.Ticket.Check == 0 || s.Ticket.Version == then.version)
 }
 
-// enteredUnnoticed handles a ticket that has changed between its entry and the arrival of that scan.
+// enteredUnnoticed handles a ticket that has changed between its check-in and the arrival of that scan.
 func (m *model) enteredUnnoticed(e *modelEvent, s *modelScan) {
 	t := s.ticket
 	h := e.orderOf(t)
-	if h.statusOf(t) == holdfast.TicketReturned && e.units[t.Seat].state == holdfast.Free && !m.suspended {
+	if h.statusOf(t) == holdfast.TicketReturned && e.units[t.Seat].state == holdfast.Available && !m.suspended {
 		m.takeBackReturn(h, t)
 	}
 	if t.SeatReturned {
 		e.keepSeatOfGuest(t)
 	}
-	s.GivenUp = t.SeatReturned || s.Ticket.Check != 0 && s.Ticket.Version < t.PassedOnVersion
+	s.GivenUp = t.SeatReturned || s.Ticket.Check != 0 && s.Ticket.Version < t.TransferredVersion
 }
 
 func (e *modelEvent) orderOf(t *modelTicket) *modelHold {
@@ -173,7 +173,7 @@ func (e *modelEvent) orderOf(t *modelTicket) *modelHold {
 }
 
 func (e *modelEvent) keepSeatOfGuest(t *modelTicket) {
-	if e.units[t.Seat].state == holdfast.Free && !e.isReturnedSeat(t.Seat) {
+	if e.units[t.Seat].state == holdfast.Available && !e.isReturnedSeat(t.Seat) {
 		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
 	}
 }
@@ -225,18 +225,18 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 	case !c.Out && c.OfflineMs == 0 && !slices.Contains(e.spec.Entrances, c.Door) &&
 		slices.ContainsFunc(e.spec.Entrances, func(other string) bool { return e.admits(other) != nil }):
 		return holdfast.ScanUnknownDoor, t
-	case admits == nil && t.Extra && !c.Vouchers:
-		return holdfast.ScanVoucher, t
-	case admits == nil && !t.Extra && c.Vouchers:
-		return holdfast.ScanNotVoucher, t
-	case admits != nil && !slices.Contains(admits, e.units[t.Seat].tier) && (!c.Out || t.Extra):
+	case admits == nil && t.AddOn && !c.AddOns:
+		return holdfast.ScanAddOn, t
+	case admits == nil && !t.AddOn && c.AddOns:
+		return holdfast.ScanNotAddOn, t
+	case admits != nil && !slices.Contains(admits, e.units[t.Seat].tier) && (!c.Out || t.AddOn):
 		return holdfast.ScanWrongDoor, t
 	case isOtherDay && isOver:
 		return holdfast.ScanEventOver, t
 	case isOtherDay:
 		return holdfast.ScanWrongDay, t
-	case hasCode && code.Version < t.PassedOnVersion:
-		return holdfast.ScanPassedOn, t
+	case hasCode && code.Version < t.TransferredVersion:
+		return holdfast.ScanTransferred, t
 	case hasCode && code.Version < t.Version:
 		return holdfast.ScanReplaced, t
 	case c.Out && t.Inside:

@@ -14,7 +14,7 @@ import (
 func (e *modelEvent) daysOf(u holdfast.SeatIndex) (days holdfast.DaySet) {
 	tier := e.spec.Tiers[e.units[u].tier]
 	for day := range e.spec.DayEnds() {
-		if tier.Days.Has(day) || tier.Days == 0 && !tier.Extra {
+		if tier.Days.Has(day) || tier.Days == 0 && !tier.AddOn {
 			days = days.With(day)
 		}
 	}
@@ -65,13 +65,13 @@ func (e *modelEvent) limitsDays() bool {
 }
 
 func (e *modelEvent) isTaken(u holdfast.SeatIndex) bool {
-	return e.units[u].state != holdfast.Free && e.units[u].state != holdfast.Blocked
+	return e.units[u].state != holdfast.Available && e.units[u].state != holdfast.Blocked
 }
 
 // placesOn counts the places of a day that would be in use if these units were taken.
 func (e *modelEvent) placesOn(day int, taken func(holdfast.SeatIndex) bool) int {
 	return len(e.unitsWhere(func(u holdfast.SeatIndex) bool {
-		return !e.isExtra(u) && e.daysOf(u).Has(day) && (taken(u) || e.isReturnedSeat(u))
+		return !e.isAddOn(u) && e.daysOf(u).Has(day) && (taken(u) || e.isReturnedSeat(u))
 	}))
 }
 
@@ -88,7 +88,7 @@ func (e *modelEvent) checkDays(next, own []holdfast.SeatIndex) holdfast.Outcome 
 			needed := e.placesOn(day, func(u holdfast.SeatIndex) bool { return after(u) || isKept(u) })
 			heldByOthers := e.unitsWhere(func(u holdfast.SeatIndex) bool {
 				isHeld := e.isTaken(u) && e.units[u].state != holdfast.Sold && !slices.Contains(own, u)
-				return isHeld && !e.isExtra(u) && e.daysOf(u).Has(day) && !isKept(u)
+				return isHeld && !e.isAddOn(u) && e.daysOf(u).Has(day) && !isKept(u)
 			})
 			switch excess := needed - int(d.Capacity); {
 			case d.Capacity == 0, excess <= 0, needed <= before:
@@ -102,7 +102,7 @@ func (e *modelEvent) checkDays(next, own []holdfast.SeatIndex) holdfast.Outcome 
 	return outcome
 }
 
-// reservesDays reports whether a unit keeps its places even while it is unsold.
+// reservesDays reports whether a unit keeps its share of capacity even while it is unsold.
 func (e *modelEvent) reservesDays(u holdfast.SeatIndex) bool {
 	unit := e.units[u]
 	return unit.state != holdfast.Blocked && unit.specAllocation != holdfast.Public && unit.allocation == unit.specAllocation
@@ -111,16 +111,16 @@ func (e *modelEvent) reservesDays(u holdfast.SeatIndex) bool {
 // oversells reports whether a description has fewer places on some day than are in use.
 func (e *modelEvent) oversells(next *eventspec.Spec) bool {
 	for day, d := range next.Days {
-		if d.Capacity > 0 && e.placesOn(day, e.isTaken)-e.placesInBothOf(day) > int(d.Capacity) {
+		if d.Capacity > 0 && e.placesOn(day, e.isTaken)-e.ticketsInBothOf(day) > int(d.Capacity) {
 			return true
 		}
 	}
 	return false
 }
 
-// placesInBothOf counts the places of a day that both the old and the new tickets of a pending exchange use.
-func (e *modelEvent) placesInBothOf(day int) (n int) {
-	counts := func(u holdfast.SeatIndex) bool { return !e.isExtra(u) && e.daysOf(u).Has(day) }
+// ticketsInBothOf counts the places of a day that both the old and the new tickets of a pending exchange use.
+func (e *modelEvent) ticketsInBothOf(day int) (n int) {
+	counts := func(u holdfast.SeatIndex) bool { return !e.isAddOn(u) && e.daysOf(u).Has(day) }
 	for _, from := range e.orders {
 		if h := from.order.pending; h != nil && h.event == e {
 			old := filter(h.change.tickets, func(t *modelTicket) bool { return counts(t.Seat) })
@@ -136,7 +136,7 @@ func (e *modelEvent) placesInOrder() []holdfast.SeatIndex {
 	return slices.Concat(e.unitsWhere(comesFirst), e.unitsWhere(func(u holdfast.SeatIndex) bool { return !comesFirst(u) }))
 }
 
-// sellable returns the units on public sale that are not free, and as many free ones as the days have room for. It sells
+// sellable returns the units on public sale that are not available, and as many available ones as the days have room for. It sells
 // those with the fewest limited days first.
 func (e *modelEvent) sellable() []holdfast.SeatIndex {
 	all := filter(e.placesInOrder(), e.onSale)
@@ -152,7 +152,7 @@ func (e *modelEvent) sellable() []holdfast.SeatIndex {
 	slices.SortStableFunc(all, func(a, b holdfast.SeatIndex) int { return rank(a) - rank(b) })
 	var sold []holdfast.SeatIndex
 	return filter(all, func(u holdfast.SeatIndex) bool {
-		if e.units[u].state != holdfast.Free {
+		if e.units[u].state != holdfast.Available {
 			return true
 		}
 		fits := e.checkDays(append(sold, u), nil) == holdfast.OK

@@ -15,7 +15,7 @@ import (
 // tiers and price types are added or dropped at the end. It does not know rows that change their seats, parts that are
 // renamed, or questions.
 
-// seatName identifies a seat or a general-admission place across descriptions.
+// seatName identifies a seat or a general-admission ticket across descriptions.
 type seatName struct {
 	section, row string
 	position     int
@@ -43,7 +43,7 @@ func seatsOf(s *eventspec.Spec, described bool) (names []seatName, at map[seatNa
 	return names, at
 }
 
-// removedFrom returns how many seats of a row, or places of a section, are removed.
+// removedFrom returns how many seats of a row, or units of a section, are removed.
 func removedFrom(s *eventspec.Spec, section, row int) int {
 	for _, r := range s.Removed {
 		if int(r.Section) == section && int(r.Row) == row {
@@ -129,11 +129,11 @@ func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _
 	}, holdfast.OK
 }
 
-// merged returns the written description with all sections, rows, tiers and price types at their stored places.
+// merged returns the written description with all sections, rows, tiers and price types at their stored units.
 func merged(stored, written eventspec.Spec) eventspec.Spec {
 	next := written.Clone()
 	for _, t := range stored.Tiers[min(len(next.Tiers), len(stored.Tiers)):] {
-		t.Removed = !t.Extra
+		t.Removed = !t.AddOn
 		t.Days = 0
 		t.Entrances = 0
 		next.Tiers = append(next.Tiers, t)
@@ -288,11 +288,11 @@ func (e *modelEvent) changeSeats(next eventspec.Spec, anew bool, toBlock map[sea
 	for s, rows := range e.rows {
 		for r, row := range rows {
 			more := removedFrom(&next, s, r) - removedFrom(&e.spec, s, r)
-			free := inState(row.units, holdfast.Free)
+			available := inState(row.units, holdfast.Available)
 			blocked := inState(row.units, holdfast.Blocked)
-			e.setUnits(blocked[len(blocked)-max(-more, 0):], nil, holdfast.Free)
-			e.setUnits(free[len(free)-min(max(more, 0), len(free)):], nil, holdfast.Blocked)
-			for _, u := range blocked[:max(more-len(free), 0)] {
+			e.setUnits(blocked[len(blocked)-max(-more, 0):], nil, holdfast.Available)
+			e.setUnits(available[len(available)-min(max(more, 0), len(available)):], nil, holdfast.Blocked)
+			for _, u := range blocked[:max(more-len(available), 0)] {
 				e.removedBlocks[e.nameOf(u).group()]++
 			}
 		}
@@ -304,7 +304,7 @@ func (e *modelEvent) changeSeats(next eventspec.Spec, anew bool, toBlock map[sea
 			grown[name.group()]++
 		}
 	}
-	for _, u := range slices.Backward(e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free })) {
+	for _, u := range slices.Backward(e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Available })) {
 		group := e.nameOf(u).group()
 		if !toBlock[e.nameOf(u)] {
 			if e.removedBlocks[group] == 0 || grown[group] == 0 {
@@ -334,7 +334,7 @@ func (e *modelEvent) keepAllocated(next *eventspec.Spec) (allocated map[seatName
 		unit, described := at[seat]
 		switch in, to := allocationIn(next, unit), allocationNamed(next, name); {
 		case !described, in == to && to != holdfast.Public:
-		case in != holdfast.Public, slices.Contains(next.Extras(), holdfast.SectionIndex(unit.section)):
+		case in != holdfast.Public, slices.Contains(next.AddOns(), holdfast.SectionIndex(unit.section)):
 			delete(allocated, seat)
 		case to == holdfast.Public:
 			delete(allocated, seat)
@@ -395,7 +395,7 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 	_, described := seatsOf(&e.spec, true)
 	moves := map[seatName]holdfast.AllocationIndex{}
 	for _, u := range c.Seats {
-		if _, ok := described[e.nameOf(u)]; !ok || e.isExtra(u) || e.isAccessible(e.units[u].specAllocation) {
+		if _, ok := described[e.nameOf(u)]; !ok || e.isAddOn(u) || e.isAccessible(e.units[u].specAllocation) {
 			return holdfast.EventInvalid
 		}
 		moves[e.nameOf(u)] = to

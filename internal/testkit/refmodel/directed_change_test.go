@@ -28,7 +28,7 @@ const (
 func changeSpec(name string) eventspec.Spec {
 	spec := eventspec.Spec{Name: name, Currency: "eur", Details: eventspec.Details{Show: "gala"},
 		Tiers: []eventspec.Tier{{Name: "day", PriceMinor: 1000}, {Name: "pass", PriceMinor: 2500}, {Name: "stalls", PriceMinor: 1020},
-			{Name: "parking", PriceMinor: 500, Extra: true, PerOrderMax: 2}},
+			{Name: "parking", PriceMinor: 500, AddOn: true, PerOrderMax: 2}},
 		Sections: []eventspec.Section{{Name: "day", Tier: eventspec.TierOf(0), Capacity: 40},
 			{Name: "pass", Tier: eventspec.TierOf(1), Capacity: 40},
 			{Name: "stalls", Tier: eventspec.TierOf(2), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 5}}},
@@ -73,7 +73,7 @@ func (s *changeScene) money(minor int64) holdfast.Money {
 
 func placesOf(section holdfast.SectionIndex, n uint8) []command.SeatSelection {
 	if section == parkingSection {
-		return []command.SeatSelection{{Kind: command.SelectExtra, Section: section, Count: n}}
+		return []command.SeatSelection{{Kind: command.SelectAddOn, Section: section, Count: n}}
 	}
 	return []command.SeatSelection{{Kind: command.SelectGeneral, Section: section, Count: n}}
 }
@@ -89,7 +89,7 @@ func (s *changeScene) begin(want holdfast.Outcome, id holdfast.HoldID, minor int
 	s.t.Helper()
 	h := s.model.holds[id]
 	s.do(want, h.event.id, &command.BeginPayment{Hold: id, Buyer: h.buyer, Attempt: h.attempt + 1, Amount: s.money(minor),
-		Capture: holdfast.CaptureAutomatic, MailHash: holdfast.MailHash{1}, Traits: traits})
+		Capture: holdfast.CaptureAutomatic, EmailHash: holdfast.EmailHash{1}, Traits: traits})
 }
 
 func (s *changeScene) charge(want holdfast.Outcome, id holdfast.HoldID, minor int64, traits holdfast.Traits) {
@@ -157,7 +157,7 @@ func (s *changeScene) refuseSeats() {
 	best := []command.SeatSelection{{Kind: command.SelectBest, Section: stallsSection, Tier: holdfast.AnyTier, Count: 3}}
 	s.hold(holdfast.SeatHeld, 1, order, stalls(0), 1)
 	s.hold(holdfast.NotEnough, 1, order, best, 1, 2, 3)
-	s.hold(holdfast.ExtraUnavailable, 1, order, placesOf(parkingSection, 2))
+	s.hold(holdfast.AddOnUnavailable, 1, order, placesOf(parkingSection, 2))
 	s.begin(ok, other, 4060, holdfast.Traits{})
 	s.hold(holdfast.SeatInPayment, 1, order, stalls(0), 1)
 	s.charge(ok, other, 4060, holdfast.Traits{})
@@ -301,7 +301,7 @@ func (s *changeScene) chargeBackAChain() {
 	s.charge(ok, second, 3000, holdfast.Traits{})
 	third := s.hold(ok, 1, second, placesOf(daySection, 1), 1)
 	s.free(ok, third)
-	s.do(ok, 2, &command.MailOrder{Order: second.Order(), MailHash: holdfast.MailHash{2}})
+	s.do(ok, 2, &command.EmailOrder{Order: second.Order(), EmailHash: holdfast.EmailHash{2}})
 	s.do(ok, 2, &command.CorrectPerson{Order: second.Order(), Ciphertext: []byte{1},
 		Linked: []command.LinkedPerson{{Order: first.Order(), Ciphertext: []byte{2}}}})
 	dispute := func(state holdfast.DisputeState) {

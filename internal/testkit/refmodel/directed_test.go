@@ -70,12 +70,12 @@ func directedRun(t *dice, reached reachedPairs) {
 	})
 
 	// The id of an offer serves once. A snapshot can still be read after that refusal, and an unmatched payment of
-	// another event does not erase the mail address that is stored under the id.
+	// another event does not erase the email address that is stored under the id.
 	send(1, ok, &command.Hold{Buyer: people[1], Selections: place})
 	send(1, ok, &command.Hold{Buyer: people[2], Selections: place})
 	offer := holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1})
 	d.holdIDs = append(d.holdIDs, offer)
-	join := command.JoinWaitlist{Proof: command.Proof{Key: keyOf(peopleNames[3])}, Count: 1, WithoutEntry: true,
+	join := command.JoinWaitlist{Proof: command.Proof{Key: keyOf(peopleNames[3])}, Count: 1, WithoutQueueEntry: true,
 		Offer: offer, Person: []byte{1}}
 	send(1, ok, new(join))
 	join.IdempotencyKey = holdfast.IdempotencyKey{1}
@@ -133,7 +133,7 @@ func directedRun(t *dice, reached reachedPairs) {
 	// An order has one wheelchair space here, and a code for these places gives no other seats.
 	spec = eventspec.Spec{Name: "third", Currency: "eur", Tiers: spec.Tiers, Sections: spec.Sections,
 		HoldRules: eventspec.HoldRules{HoldTTLMs: 1000, PayWindowMs: 1000}}
-	addWheelchairPlaces(t, &spec)
+	addWheelchairSpaces(t, &spec)
 	spec.Accessible.SpacesPerOrder = 1
 	send(3, ok, &command.PutEvent{Spec: spec})
 	send(3, ok, &command.SetSale{State: holdfast.SaleOpen})
@@ -194,7 +194,7 @@ func directedRun(t *dice, reached reachedPairs) {
 	})
 	offer = holdfast.NewOfferID(4, time.UnixMilli(transcriptStart), [6]byte{2})
 	d.holdIDs = append(d.holdIDs, offer)
-	send(4, ok, &command.JoinWaitlist{Proof: command.Proof{Key: join.Key}, Count: 1, WithoutEntry: true, Offer: offer,
+	send(4, ok, &command.JoinWaitlist{Proof: command.Proof{Key: join.Key}, Count: 1, WithoutQueueEntry: true, Offer: offer,
 		Person: []byte{1}})
 	send(4, ok, &command.Release{Buyer: people[1], Hold: other})
 	send(4, holdfast.BuyerHasHold, &command.ClaimOffer{Hold: offer, Buyer: people[0]})

@@ -79,7 +79,7 @@ func directedLimits(t *dice, reached reachedPairs) {
 
 	// The ban of a domain reaches the card of its order, but not an allowed mailbox.
 	third := hold(2)
-	wait := &command.JoinWaitlist{WithoutEntry: true, Proof: command.Proof{Key: keyOf("p3")}, Count: 2, Tier: holdfast.AnyTier,
+	wait := &command.JoinWaitlist{WithoutQueueEntry: true, Proof: command.Proof{Key: keyOf("p3")}, Count: 2, Tier: holdfast.AnyTier,
 		Offer: holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1}), Person: []byte("address"), Traits: personWith(4, 1, 0)}
 	d.expect(t, ok, 1, wait)
 	d.expect(t, ok, 1, decide(holdfast.Domain, 1, holdfast.BannedAndCancelled))
@@ -153,7 +153,7 @@ func directedNetworks(t *dice, reached reachedPairs) {
 	deferred := 0
 	for _, p := range flood {
 		d.send(t, &command.StartSession{Header: d.header(1), Proof: p})
-		if e.queue.visitors[p.Key.Buyer()].state == holdfast.EntryRequeued {
+		if e.queue.visitors[p.Key.Buyer()].state == holdfast.QueueEntryRequeued {
 			deferred++
 		}
 	}

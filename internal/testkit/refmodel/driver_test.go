@@ -30,7 +30,7 @@ type driver struct {
 	ballotPhases []eventspec.Phase                     // if there are any, new events have them
 	serial       uint64                                // makes command ids unique
 	written      map[holdfast.EventID][]eventspec.Spec // the descriptions that each event has accepted
-	offers       int                                   // makes the ids of mailed offers unique
+	offers       int                                   // makes the ids of emailed offers unique
 	out          command.Output
 
 	coldExports map[[32]byte]exportPair // by the hash of the first
@@ -194,17 +194,17 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 
 	d.model.learnDigests(t.T, d.answering)
 	d.learnColdExports(t)
-	for id, move := range d.model.moves { // tell the model which bytes stand for an event that has just been exported
-		if move.parcel != nil && move.parcel.data == nil {
-			move.parcel.data = d.answering.Moves().Of(id).Data
-			exported, err := fsm.Restore(fsm.Config{Shard: move.to}, bytes.NewReader(move.parcel.data))
+	for id, migration := range d.model.migrations { // tell the model which bytes stand for an event that has just been exported
+		if migration.parcel != nil && migration.parcel.data == nil {
+			migration.parcel.data = d.answering.Migrations().Of(id).Data
+			exported, err := fsm.Restore(fsm.Config{Shard: migration.to}, bytes.NewReader(migration.parcel.data))
 			if err != nil {
 				t.Fatalf("the exported %s cannot be read: %v", id, err)
 			}
 			for _, v := range exported.Check() {
 				t.Fatalf("the exported %s: %s", id, v)
 			}
-			d.model.exports[string(move.parcel.data)] = move.parcel
+			d.model.exports[string(migration.parcel.data)] = migration.parcel
 		}
 	}
 }
@@ -272,7 +272,7 @@ func (d *driver) follow(t *dice, changes []fsm.Change) {
 		}
 		w.sale = c.Sale
 		for len(w.states) < len(e.units) {
-			w.states = append(w.states, holdfast.Free)
+			w.states = append(w.states, holdfast.Available)
 		}
 		if c.Seat == fsm.NoSeat {
 			continue
@@ -382,11 +382,11 @@ func (d *driver) checkAlternatives(t *dice, c command.Command, r command.Result)
 }
 
 func (d *driver) pack(step uint32, wall int64, cmds ...command.Command) []byte {
-	b := command.BeginEntry(nil)
+	b := command.BeginLogEntry(nil)
 	for _, c := range cmds {
 		b = command.Append(b, c)
 	}
-	return command.FinishEntry(b, step, wall, len(cmds))
+	return command.FinishLogEntry(b, step, wall, len(cmds))
 }
 
 // applyTo applies an entry and decodes the results.

@@ -21,38 +21,38 @@ func (m *model) choose(h *modelHold, asked holdfast.AllocationIndex, code holdfa
 	return m.chooseWithout(nil, h, asked, code, selections)
 }
 
-// chooseWithout is choose with some tiers left out, and without the highest price of a wish.
-func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked holdfast.AllocationIndex,
+// chooseWithout is choose with some tiers left out, and without the maximum price of a wish.
+func (m *model) chooseWithout(tooExpensive []holdfast.TierIndex, h *modelHold, asked holdfast.AllocationIndex,
 	code holdfast.AccessCode, selections []command.SeatSelection) (*modelHold, holdfast.Outcome) {
 	e := h.event
 	req := e.newSeatRequest(e.allocationFor(asked, code), selections, h.units)
-	req.tooDear = tooDear
+	req.tooExpensive = tooExpensive
 	req.replaced = h.change.seatsOn(e)
 	req.ordinary = e.allocationFor(holdfast.Public, code)
-	tickets, extras := splitSelections(selections)
+	tickets, addOns := splitSelections(selections)
 	req.selections = tickets
 	if len(tickets) > 0 && e.isSealed() {
-		return nil, holdfast.HallSealed
+		return nil, holdfast.SeatingPlanSealed
 	}
-	if only := e.codes[code].Seats; len(only) > 0 && len(tickets) > 0 { // any n seats are the code's first free ones
+	if only := e.codes[code].Seats; len(only) > 0 && len(tickets) > 0 { // any n seats are the code's first available ones
 		named := req.namedSeats()
-		free := filter(only, e.freeFor(req, req.namedSeats()))
+		available := filter(only, e.availableFor(req, req.namedSeats()))
 		more := ticketsRequested(tickets) - len(named)
-		if more > len(free) {
+		if more > len(available) {
 			return nil, holdfast.SeatRestricted
 		}
-		req.selections = []command.SeatSelection{{Kind: command.SelectSeats, Seats: append(named, free[:more]...)}}
+		req.selections = []command.SeatSelection{{Kind: command.SelectSeats, Seats: append(named, available[:more]...)}}
 	}
-	judged := e.withoutExtras(req.namedSeats())
+	judged := e.withoutAddOns(req.namedSeats())
 	if len(tickets) == 0 && code != h.code {
-		judged = e.withoutExtras(h.units)
+		judged = e.withoutAddOns(h.units)
 	}
 	for _, u := range judged {
 		if code != (holdfast.AccessCode{}) && !e.codeAllows(code, asked, u) {
 			return nil, holdfast.SeatRestricted
 		}
 	}
-	pick := e.pickAll(req, extras)
+	pick := e.pickAll(req, addOns)
 	if pick.outcome != holdfast.OK {
 		return nil, pick.outcome
 	}
@@ -112,9 +112,9 @@ func (h *modelHold) setType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex) {
 func (h *modelHold) setTypes(before *modelHold) {
 	e := h.event
 	otherCode := h.code != before.code
-	tickets := e.withoutExtras(h.units)
+	tickets := e.withoutAddOns(h.units)
 	added := filter(tickets, func(u holdfast.SeatIndex) bool { return !before.has(u) })
-	givenUp := filter(e.withoutExtras(before.units), func(u holdfast.SeatIndex) bool { return !h.has(u) })
+	givenUp := filter(e.withoutAddOns(before.units), func(u holdfast.SeatIndex) bool { return !h.has(u) })
 	for _, u := range h.units {
 		if !before.has(u) || otherCode && h.lacksCodeFor(u, h.prices[u].Type) {
 			h.setType(u, 0)
@@ -136,7 +136,7 @@ func (h *modelHold) setTypes(before *modelHold) {
 func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
 	e := h.event
 	rules := h.event.rules()
-	switch others := m.ticketsInShow(e, h.buyer) - len(e.withoutExtras(h.units)); {
+	switch others := m.ticketsInShow(e, h.buyer) - len(e.withoutAddOns(h.units)); {
 	case tickets > int(rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
 	case tickets > 0 && rules.SeatsPerBuyer > 0 && others+tickets > int(rules.SeatsPerBuyer):
@@ -148,8 +148,8 @@ func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
 // checkAndPrice judges the final tickets of a hold, and prices those that are new or have another type.
 func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 	e := h.event
-	tickets := e.withoutExtras(h.units)
-	had := e.withoutExtras(before.units)
+	tickets := e.withoutAddOns(h.units)
+	had := e.withoutAddOns(before.units)
 	if len(tickets) != len(had) || len(filter(tickets, before.has)) != len(had) {
 		if outcome := e.checkAccessible(tickets); outcome != holdfast.OK {
 			return outcome
@@ -199,7 +199,7 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		return nil
 	}
 	empty := e.newHold(p.hold, old.buyer)
-	seats := e.withoutExtras(old.units)
+	seats := e.withoutAddOns(old.units)
 	promo, promoKnown := e.promo(p.promo)
 	if m.hasOtherHold(e, old.buyer) || m.checkNumber(empty, len(seats)) != holdfast.OK || !promoKnown ||
 		m.promoUsedUp(empty, promo) {
@@ -211,23 +211,23 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 	}) {
 		asked = e.spec.Accessible.Allocation
 	}
-	var extras []command.SeatSelection
-	for _, u := range filter(old.units, e.isExtra) {
+	var addOns []command.SeatSelection
+	for _, u := range filter(old.units, e.isAddOn) {
 		section := holdfast.SectionIndex(e.units[u].section)
-		if len(extras) == 0 || extras[len(extras)-1].Section != section {
-			extras = append(extras, command.SeatSelection{Kind: command.SelectExtra, Section: section})
+		if len(addOns) == 0 || addOns[len(addOns)-1].Section != section {
+			addOns = append(addOns, command.SeatSelection{Kind: command.SelectAddOn, Section: section})
 		}
-		extras[len(extras)-1].Count++
+		addOns[len(addOns)-1].Count++
 	}
 	pick := e.pickAll(e.newSeatRequest(asked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}, nil),
-		extras)
+		addOns)
 	h := empty.clone()
 	h.units = pick.units
 	for _, u := range seats {
 		h.setType(u, old.prices[u].Type)
 	}
-	if !e.validSelections(asked, extras) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK ||
-		h.seatsPrice() != p.bill.price || h.bill(p.promo).extras != p.bill.extras || m.checkPersonOf(h, p.traits) != holdfast.OK {
+	if !e.validSelections(asked, addOns) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK ||
+		h.seatsPrice() != p.bill.price || h.bill(p.promo).addOns != p.bill.addOns || m.checkPersonOf(h, p.traits) != holdfast.OK {
 		return nil
 	}
 	m.addHold(h, m.clock+1)
@@ -282,5 +282,5 @@ func (e *modelEvent) offers(a holdfast.AllocationIndex, u holdfast.SeatIndex) bo
 	return in == a || e.isAccessible(a) && in == holdfast.Public || a == holdfast.Public && e.isReleased(u)
 }
 
-// onSale reports whether the public can buy the unit, if it is free.
+// onSale reports whether the public can buy the unit, if it is available.
 func (e *modelEvent) onSale(u holdfast.SeatIndex) bool { return e.offers(holdfast.Public, u) }

@@ -17,8 +17,8 @@ type modelEvent struct {
 	overrides      *eventspec.Date  // nil unless it follows record
 	record         modelRecord
 	season         holdfast.EventID // the same for dates that have been on sale together
-	shard          *model           // where it is or, during a move, where it last was
-	parcel         *parcel          // of its latest move
+	shard          *model           // where it is or, during a migration, where it last was
+	parcel         *parcel          // of its latest migration
 	spec           eventspec.Spec
 	version        uint32            // counts the changes of spec
 	revision       holdfast.Revision // counts the changes that watchers are told about
@@ -56,13 +56,13 @@ type modelEvent struct {
 	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them
 }
 
-// modelRow is a row of seats, or all places of a general-admission section.
+// modelRow is a row of seats, or all units of a general-admission section.
 type modelRow struct {
 	units []holdfast.SeatIndex
-	taken int // how many of the units are not free
+	taken int // how many of the units are not available
 }
 
-// modelUnit is one thing that can be sold: a seat, a general-admission place, or an extra such as parking.
+// modelUnit is one thing that can be sold: a seat, a general-admission ticket, or an add-on such as parking.
 type modelUnit struct {
 	section, row, position int // in general admission, row is 0 and position counts the section's units
 	tier                   holdfast.TierIndex
@@ -117,40 +117,40 @@ func (m *model) addEvent(e *modelEvent) {
 func (m *model) specChanged(e *modelEvent) {
 	e.version++
 	e.revision++
-	m.dropUnusedPictures()
+	m.dropUnusedImages()
 	m.updateAllocations(e)
 	e.mayHaveOffers()
 	m.applySchedule(e)
 	m.updateTurnClocks(e)
 }
 
-func (m *model) putPicture(e *modelEvent, c *command.PutPicture) holdfast.Outcome {
+func (m *model) putImage(e *modelEvent, c *command.PutImage) holdfast.Outcome {
 	hash := sha256.Sum256(c.Data)
 	switch {
-	case hash != e.spec.Details.Picture.Hash:
+	case hash != e.spec.Details.Image.Hash:
 		return holdfast.EventChanged
-	case m.pictures[hash] == nil && !m.hasRoomForPicture():
-		return holdfast.PicturesFull
+	case m.images[hash] == nil && !m.hasRoomForImage():
+		return holdfast.ImagesFull
 	}
-	m.pictures[hash] = c.Data
+	m.images[hash] = c.Data
 	return holdfast.OK
 }
 
-// hasRoomForPicture leaves the pictures of finished events out, until there are eight times as many as the limit.
-func (m *model) hasRoomForPicture() bool {
+// hasRoomForImage leaves the images of finished events out, until there are eight times as many as the limit.
+func (m *model) hasRoomForImage() bool {
 	inUse := map[[32]byte]bool{}
 	for _, e := range m.events {
-		if hash := e.spec.Details.Picture.Hash; m.pictures[hash] != nil && !e.isFinished() {
+		if hash := e.spec.Details.Image.Hash; m.images[hash] != nil && !e.isFinished() {
 			inUse[hash] = true
 		}
 	}
-	return len(inUse) < m.limits.pictures && len(m.pictures) < 8*m.limits.pictures
+	return len(inUse) < m.limits.images && len(m.images) < 8*m.limits.images
 }
 
-func (m *model) dropUnusedPictures() {
-	for hash := range m.pictures {
-		if !slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return e.spec.Details.Picture.Hash == hash }) {
-			delete(m.pictures, hash)
+func (m *model) dropUnusedImages() {
+	for hash := range m.images {
+		if !slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return e.spec.Details.Image.Hash == hash }) {
+			delete(m.images, hash)
 		}
 	}
 }
@@ -192,14 +192,14 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 		}
 	}
 	if !c.Unblock && e.isSealed() {
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	}
 	if len(e.takenOf(c.Seats)) > 0 {
 		return holdfast.SeatTaken
 	}
 	to := holdfast.Blocked
 	if c.Unblock {
-		to = holdfast.Free
+		to = holdfast.Available
 	}
 	e.setUnits(c.Seats, nil, to)
 	return holdfast.OK
@@ -302,16 +302,16 @@ func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state ho
 		e.revision++
 		row := e.rows[at.section][at.row]
 		switch {
-		case before == holdfast.Free:
+		case before == holdfast.Available:
 			row.taken++
-		case state == holdfast.Free:
+		case state == holdfast.Available:
 			row.taken--
 		}
 		mayReleaseAccessible := e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held
-		if state == holdfast.Free || mayReleaseAccessible {
+		if state == holdfast.Available || mayReleaseAccessible {
 			e.queueOffers()
 			e.mayHaveSeatsForEntries(func(b *modelBallot) bool {
-				return (state == holdfast.Free || len(e.unitsWhere(e.isReleased)) > 0) && !e.isExtra(u) && !b.cameAfter(e, u)
+				return (state == holdfast.Available || len(e.unitsWhere(e.isReleased)) > 0) && !e.isAddOn(u) && !b.cameAfter(e, u)
 			})
 		}
 	}

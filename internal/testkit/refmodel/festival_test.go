@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
-// festivalKinds is the number of a festival's kinds of ticket: one for each of three days, and two passes.
-const festivalKinds = 5
+// festivalTicketTypes is the number of a festival's ticket types: one for each of three days, and two passes.
+const festivalTicketTypes = 5
 
 // drawFestival returns a festival whose kinds have far more places than its days.
 func drawFestival(t *dice) eventspec.Spec {
@@ -32,40 +32,40 @@ func drawFestival(t *dice) eventspec.Spec {
 		s.Days = append(s.Days, eventspec.Day{Name: fmt.Sprint("day ", day), Starts: at(day), Ends: at(day + 1),
 			Capacity: one[uint32](t, "places", 5, 6, 8)})
 	}
-	for i, days := range [festivalKinds]holdfast.DaySet{0b001, 0b010, 0b100, 0b110, 0} {
+	for i, days := range [festivalTicketTypes]holdfast.DaySet{0b001, 0b010, 0b100, 0b110, 0} {
 		name := fmt.Sprint("kind ", i)
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: name, PriceMinor: 5000, Days: days})
 		s.Sections = append(s.Sections, eventspec.Section{Name: name, Tier: eventspec.TierOf(holdfast.TierIndex(i)), Capacity: 8})
 	}
 	if often(t, "sponsor", 1, 2) {
-		s.Allocations = []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: festivalKinds - 1, First: 6, Last: 7}}}}
+		s.Allocations = []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: festivalTicketTypes - 1, First: 6, Last: 7}}}}
 	}
-	s.AddExtra("camping", 1000, 4, 2)
-	s.Tiers[festivalKinds].Days = one[holdfast.DaySet](t, "nights", 0, 0b011)
-	s.Tiers[festivalKinds].Entrances = 0b10
-	s.Tiers[festivalKinds-1].Entrances = 0b10
+	s.AddAddOn("camping", 1000, 4, 2)
+	s.Tiers[festivalTicketTypes].Days = one[holdfast.DaySet](t, "nights", 0, 0b011)
+	s.Tiers[festivalTicketTypes].Entrances = 0b10
+	s.Tiers[festivalTicketTypes-1].Entrances = 0b10
 	return s
 }
 
 // observeDays checks the event's availability against the model.
 func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
-	isFree := func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free }
-	canSell := func(u holdfast.SeatIndex) bool { return isFree(u) && !e.daysAreOver(u) }
+	isAvailable := func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Available }
+	canSell := func(u holdfast.SeatIndex) bool { return isAvailable(u) && !e.daysAreOver(u) }
 	var reserved []holdfast.SeatIndex
 	for _, u := range filter(filter(e.placesInOrder(), canSell), e.reservesDays) {
 		if e.checkDays(append(reserved, u), nil) == holdfast.OK {
 			reserved = append(reserved, u)
 		}
 	}
-	must(t, "free places", got.Available.Total.Tickets, len(filter(e.sellable(), canSell))+len(reserved))
-	for tier := range holdfast.TierIndex(min(festivalKinds, len(e.spec.Tiers))) {
+	must(t, "available places", got.Available.Total.Tickets, len(filter(e.sellable(), canSell))+len(reserved))
+	for tier := range holdfast.TierIndex(min(festivalTicketTypes, len(e.spec.Tiers))) {
 		var bought []holdfast.SeatIndex
-		for _, u := range filter(e.placesInOrder(), isFree) {
+		for _, u := range filter(e.placesInOrder(), isAvailable) {
 			if e.units[u].tier == tier && canSell(u) && e.checkDays(append(bought, u), nil) == holdfast.OK {
 				bought = append(bought, u)
 			}
 		}
-		must(t, "free places of a kind", got.Available.Tiers[tier].Tickets, len(bought))
+		must(t, "available places of a kind", got.Available.Tiers[tier].Tickets, len(bought))
 	}
 	want.Stock = got.Stock
 }

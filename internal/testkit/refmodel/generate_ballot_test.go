@@ -109,7 +109,7 @@ func drawBallotPhases(t *dice) (phases []eventspec.Phase) {
 	return phases
 }
 
-// addBallots gives a new event the run's phases, with limits and an end of its own. Its hall is usually too small for all
+// addBallots gives a new event the run's phases, with limits and an end of its own. Its seating plan is usually too small for all
 // entrants, and shares some names of sections with the other dates.
 func (d *driver) addBallots(t *dice, s *eventspec.Spec) {
 	if often(t, "a festival", 1, 8) {
@@ -163,9 +163,9 @@ func (d *driver) helpBallot(t *dice, e *modelEvent) {
 		d.restore(t)
 	case often(t, "a restore from a backup", 1, 12):
 		d.send(t, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: d.model.epoch + 1})
-	case b.sealsItsHalls() && often(t, "draw", 1, 2):
+	case b.sealsItsSeatingPlans() && often(t, "draw", 1, 2):
 		d.send(t, d.drawBallot(t, d.header(e.id), e))
-	case b.sealsItsHalls():
+	case b.sealsItsSeatingPlans():
 		for range 3 {
 			d.commands(t, e, word(t, "meanwhile", "holds holds event event orders tickets payments ballot"), 4)
 		}
@@ -183,7 +183,7 @@ func (d *driver) enterBallot(t *dice, h command.Header, e *modelEvent) command.C
 	d.offers++
 	c := &command.EnterBallot{Header: h, Buyer: drawBuyer(t), Wish: d.ballotWish(t, e), Code: drawCode(t, e),
 		Entry:  holdfast.NewBallotEntryID(h.Event, time.UnixMilli(transcriptStart), [6]byte{0xBA, byte(d.offers >> 8), byte(d.offers)}),
-		Person: []byte(fmt.Sprint("entrant ", d.offers)), MailHash: holdfast.MailHash{1}, Traits: drawTraits(t)}
+		Person: []byte(fmt.Sprint("entrant ", d.offers)), EmailHash: holdfast.EmailHash{1}, Traits: drawTraits(t)}
 	if often(t, "an own mailbox", 7, 8) {
 		c.Traits[holdfast.Mailbox] = holdfast.Trait(c.Buyer[:])
 	}
@@ -212,7 +212,7 @@ func (d *driver) ballotWish(t *dice, e *modelEvent) (w holdfast.BallotWish) {
 	var sections, standing []string
 	for _, i := range t.Perm(len(date.spec.Sections)) {
 		section := &date.spec.Sections[i]
-		if date.spec.IsExtra(holdfast.SectionIndex(i)) && often(t, "no extra", 15, 16) {
+		if date.spec.IsAddOn(holdfast.SectionIndex(i)) && often(t, "no add-on", 15, 16) {
 			continue
 		}
 		sections = append(sections, section.Name)
@@ -220,7 +220,7 @@ func (d *driver) ballotWish(t *dice, e *modelEvent) (w holdfast.BallotWish) {
 			standing = append(standing, section.Name)
 		}
 	}
-	if len(standing) > 0 && often(t, "standing places", 1, 4) {
+	if len(standing) > 0 && often(t, "standing tickets", 1, 4) {
 		for _, name := range standing[:between(t, "kinds", 1, min(len(standing), 2))] {
 			w.Tickets = append(w.Tickets, holdfast.BallotTickets{Section: name, Count: between[uint8](t, "count", 1, 3)})
 		}
@@ -283,8 +283,8 @@ func directedBallot(t *dice, reached reachedPairs) {
 	t.wallMs = in(1500).UnixMs
 	d.enterEveryone(t, holdfast.BallotWish{Count: 4, OrAnyDate: true})
 	t.wallMs = in(3500).UnixMs
-	d.expect(t, holdfast.HallSealed, 1, &command.Hold{Buyer: people[1], Selections: places})
-	d.expect(t, holdfast.HallSealed, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: places})
+	d.expect(t, holdfast.SeatingPlanSealed, 1, &command.Hold{Buyer: people[1], Selections: places})
+	d.expect(t, holdfast.SeatingPlanSealed, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: places})
 	d.expect(t, holdfast.BallotNotOpen, 1, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
 	later := func(at eventspec.LocalTime) eventspec.LocalTime {
 		return eventspec.LocalTime{UnixMs: at.UnixMs + dayMs}
@@ -323,15 +323,15 @@ func directedBallotForWheelchairs(t *dice, reached reachedPairs) {
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
 		Phases: []eventspec.Phase{{Name: "ballot", Opens: in(-1000), Ballot: eventspec.BallotRules{Closes: in(1000)}},
 			{Name: "late", Opens: in(3000)}}}
-	addWheelchairPlaces(t, &spec)
+	addWheelchairSpaces(t, &spec)
 	d.expect(t, holdfast.OK, 1, &command.PutEvent{Spec: spec})
 	d.expect(t, holdfast.CompanionAlone, 1, &command.EnterBallot{Buyer: people[0], Person: []byte("address"),
 		Wish:  holdfast.BallotWish{Count: 5, Wheelchairs: 1},
 		Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{1})})
 }
 
-// directedBallotMove cancels a festival after its ballot, and moves it to the other shard with its record and its mails.
-func directedBallotMove(t *dice, reached reachedPairs) {
+// directedBallotMigration cancels a festival after its ballot, and migrates it to the other shard with its record and its emails.
+func directedBallotMigration(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{}, reached)
 	const ok = holdfast.OK
 	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
@@ -354,7 +354,7 @@ func directedBallotMove(t *dice, reached reachedPairs) {
 	won := d.model.holdsIn(e)[0].id
 	d.expect(t, ok, 1, &command.Sell{Hold: won, SaleKind: holdfast.SoldWithoutCharge, Amount: e.money(0)})
 	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SalePaused})
-	d.expect(t, holdfast.EventNotMovable, 1, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
+	d.expect(t, holdfast.EventNotMigratable, 1, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: 4})
 
 	// The refund of a returned ticket, after the commands of the log entry, gives its days' places back.
 	t.wallMs = in(2500).UnixMs
@@ -362,14 +362,14 @@ func directedBallotMove(t *dice, reached reachedPairs) {
 	d.expect(t, ok, 1, &command.ReturnTicket{Order: won.Order(), Ticket: 1})
 	d.expect(t, ok, 1, &command.CancelEvent{Confirm: true})
 	d.idle(t, 1)
-	d.expect(t, holdfast.EventNotMovable, 1, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
-	for _, x := range filter(d.model.allEffects(), isMailToLoser) { // their addresses wait for these
+	d.expect(t, holdfast.EventNotMigratable, 1, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: 4})
+	for _, x := range filter(d.model.allEffects(), isEmailToLoser) { // their addresses wait for these
 		d.expect(t, ok, 1, &command.AckEffect{Effect: x.id, Result: holdfast.EffectDone, Amount: e.money(0)})
 	}
 
 	for steps := 0; e.shard == d.shards[0].model; steps++ {
-		must(t, "the move has ended", steps < 100, true)
-		d.continueMove(t, e)
+		must(t, "the migration has ended", steps < 100, true)
+		d.continueMigration(t, e)
 	}
 	d.restore(t)
 	for range 30 { // the record is checked only now and then

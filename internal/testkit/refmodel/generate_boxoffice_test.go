@@ -14,7 +14,7 @@ func (d *driver) staffHold(t *dice, h command.Header, e *modelEvent) command.Com
 	c.Allocation = drawAllocation(t, e, c.Selections)
 	if often(t, "change", 1, 2) {
 		held := d.holdOf(t, e, func(h *modelHold) bool { return h.buyer == h.id.StaffBuyer() })
-		if kept := held.event.withoutExtras(held.units); len(kept) > 0 && often(t, "keep seats", 1, 2) {
+		if kept := held.event.withoutAddOns(held.units); len(kept) > 0 && often(t, "keep seats", 1, 2) {
 			c.Selections = append(c.Selections[:1], command.SeatSelection{Kind: command.SelectSeats, Seats: kept})
 		}
 		c.Hold = held.id
@@ -33,13 +33,13 @@ func hasOpenInvoice(h *modelHold) bool { return isOrder(h) && h.order.invoiceDue
 
 func (d *driver) recordPayment(t *dice, h command.Header, e *modelEvent) command.Command {
 	return &command.RecordPayment{Header: h, Order: d.holdOf(t, e, hasOpenInvoice).id.Order(), Reference: one(t, "reference", "", "R 1"),
-		AmountMinor: one[int64](t, "amount", 0, 0, 100, 500, 1_000_000), Method: between(t, "method", 0, holdfast.ByTransfer)}
+		AmountMinor: one[int64](t, "amount", 0, 0, 100, 500, 1_000_000), Method: between(t, "method", 0, holdfast.ByBankTransfer)}
 }
 
 func (d *driver) correctPayment(t *dice, h command.Header, e *modelEvent) command.Command {
 	hasPayments := func(h *modelHold) bool { return isOrder(h) && len(h.order.payments) > 0 }
 	return &command.CorrectPayment{Header: h, Order: d.holdOf(t, e, hasPayments).id.Order(),
-		Payment: one[uint16](t, "payment", 0, 1, 1, 1, 2, 3), Method: between(t, "method", 0, holdfast.ByTransfer)}
+		Payment: one[uint16](t, "payment", 0, 1, 1, 1, 2, 3), Method: between(t, "method", 0, holdfast.ByBankTransfer)}
 }
 
 func (d *driver) setAccount(t *dice, h command.Header, e *modelEvent) command.Command {

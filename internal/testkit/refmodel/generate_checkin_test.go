@@ -17,8 +17,8 @@ func (d *driver) scan(t *dice, h command.Header, e *modelEvent) command.Command 
 			Order:  held.shortCode(),
 			Number: one[holdfast.TicketNumber](t, "number", 1, 1, 1, 2, 3),
 		},
-		Out:      often(t, "out", 1, 4),
-		Vouchers: often(t, "vouchers", 1, 12),
+		Out:    often(t, "out", 1, 4),
+		AddOns: often(t, "add_ons", 1, 12),
 	}
 	if often(t, "with a code", 3, 4) {
 		c.Ticket.Event = one(t, "event", e.id, e.id, e.id, e.id, e.id, unknownEvent)

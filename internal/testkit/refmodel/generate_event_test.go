@@ -36,8 +36,8 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 		addSection(t, &s)
 	}
 	s.Allocations = drawAllocations(t, &s)
-	if often(t, "wheelchair places", 1, 2) {
-		addWheelchairPlaces(t, &s)
+	if often(t, "wheelchair spaces", 1, 2) {
+		addWheelchairSpaces(t, &s)
 	}
 	s.Queue = drawQueueRules(t)
 	for range one(t, "price types", 0, 2, 3, 3) {
@@ -45,9 +45,9 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 	}
 	s.Prices.Steps = drawSteps(t, &s)
 	drawPhases(t, &s)
-	for i := range one(t, "extras", 0, 1, 2, 2) {
+	for i := range one(t, "add_ons", 0, 1, 2, 2) {
 		stock := between[uint32](t, "stock", 1, 4)
-		s.AddExtra(fmt.Sprint("extra ", i), drawPrice(t), stock, one[uint8](t, "per order", 2, 3))
+		s.AddAddOn(fmt.Sprint("add-on ", i), drawPrice(t), stock, one[uint8](t, "per order", 2, 3))
 	}
 	if often(t, "payment rules", 4, 5) {
 		s.PaymentRules = drawPaymentRules(t, s.Organization)
@@ -60,9 +60,9 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 	return s
 }
 
-// drawDetails gives the event a picture and a date.
+// drawDetails gives the event an image and a date.
 func drawDetails(t *dice, s *eventspec.Spec) {
-	s.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(drawPicture(t)), Width: 1, Height: 1}
+	s.Details.Image = eventspec.Image{Hash: sha256.Sum256(drawImage(t)), Width: 1, Height: 1}
 	s.TimeZone.Name = "UTC"
 	s.Details.Venue.Name = one(t, "venue", "Hall", "Hall", "Tent", "")
 	s.Details.Performers = one(t, "performers", []string{"Ann"}, []string{"Ann", "Bob"})
@@ -72,7 +72,7 @@ func drawDetails(t *dice, s *eventspec.Spec) {
 	s.Details.Ends.UnixMs = s.Details.Starts.UnixMs + one[int64](t, "ends", 300, 600)
 }
 
-func drawPicture(t *dice) []byte { return []byte{between[byte](t, "picture", 1, 3)} }
+func drawImage(t *dice) []byte { return []byte{between[byte](t, "image", 1, 3)} }
 
 // The promotion codes of events with payment rules, and one that no event has.
 var (
@@ -94,7 +94,7 @@ func drawPaymentRules(t *dice, account string) eventspec.PaymentRules {
 		KeepFees:            often(t, "keep fees", 1, 2),
 		TaxBps:              one[uint16](t, "tax", 0, 700, 1925),
 		FeeTax:              one(t, "tax on fees", ownRates...),
-		ExtraTax:            one(t, "tax on extras", ownRates...),
+		AddOnTax:            one(t, "tax on add-ons", ownRates...),
 		TaxIncluded:         often(t, "tax included", 1, 2),
 		MinimumTotalMinor:   one[int64](t, "least", 0, 0, 1400),
 		PayAgainMs:          one[uint32](t, "pay again", 0, 3000, 20_000),
@@ -108,8 +108,8 @@ func drawPaymentRules(t *dice, account string) eventspec.PaymentRules {
 	}
 }
 
-// addWheelchairPlaces adds a section whose rows begin with wheelchair spaces and companion seats.
-func addWheelchairPlaces(t *dice, s *eventspec.Spec) {
+// addWheelchairSpaces adds a section whose rows begin with wheelchair spaces and companion seats.
+func addWheelchairSpaces(t *dice, s *eventspec.Spec) {
 	section := eventspec.Section{Name: t.newName(), Tier: eventspec.TierOf(drawTier(t, s))}
 	allocation := eventspec.Allocation{Name: "accessible"}
 	access := map[rune]eventspec.SeatAccess{'w': eventspec.WheelchairSpace, 'c': eventspec.CompanionSeat}
@@ -129,7 +129,7 @@ func addWheelchairPlaces(t *dice, s *eventspec.Spec) {
 		Release: between(t, "release", eventspec.ReleaseVenue, eventspec.ReleaseNever)}
 }
 
-// invited are the mail addresses that may buy in a phase for addresses.
+// invited are the email addresses that may buy in a phase for addresses.
 var invited = []holdfast.AccessCode{{8}, {9}}
 
 // drawPhases gives two of five events sale phases, and dates on which allocations are released.
@@ -278,7 +278,7 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 		drawDetails(t, s)
 	case "remove":
 		switch {
-		case s.IsExtra(holdfast.SectionIndex(at)), len(section.Rows) > 0 && len(section.Rows[0].Runs) > 0:
+		case s.IsAddOn(holdfast.SectionIndex(at)), len(section.Rows) > 0 && len(section.Rows[0].Runs) > 0:
 		case section.General():
 			section.Capacity = between(t, "places", 1, section.Capacity)
 		default:

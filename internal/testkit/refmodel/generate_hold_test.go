@@ -17,7 +17,7 @@ func (d *driver) hold(t *dice, h command.Header, e *modelEvent) command.Command 
 	return c
 }
 
-// buyersSelections returns a wish, sometimes with extras, or else what staff can select too.
+// buyersSelections returns a wish, sometimes with add-ons, or else what staff can select too.
 func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelection {
 	selections := d.selections(t, e)
 	if !often(t, "a wish", 1, 4) {
@@ -35,8 +35,8 @@ func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelectio
 	if e.spec.Accessible.Allocation != holdfast.Public && often(t, "wheelchairs", 1, 2) || often(t, "none", 1, 50) {
 		w.Wheelchairs = min(count, one[uint8](t, "wheelchairs", 1, 1, 2, 3))
 	}
-	_, extras := splitSelections(selections)
-	return append(extras,
+	_, addOns := splitSelections(selections)
+	return append(addOns,
 		command.SeatSelection{Kind: command.SelectWish, Count: count, Adjacent: often(t, "adjacent", 1, 2), Wish: w})
 }
 
@@ -56,7 +56,7 @@ func (d *driver) swap(t *dice, h command.Header, e *modelEvent) command.Command 
 		c.Code = drawCode(t, e)
 	}
 	if len(held.units) > 0 && command.WishIn(c.Selections) == nil && often(t, "keep seats", 1, 4) {
-		kept := held.event.withoutExtras(held.units)
+		kept := held.event.withoutAddOns(held.units)
 		if kept = kept[:min(len(kept), between(t, "kept", 1, 4))]; len(kept) > 0 {
 			c.Selections = append(c.Selections[:1], command.SeatSelection{Kind: command.SelectSeats, Seats: kept})
 		}
@@ -202,17 +202,17 @@ func (d *driver) ownerOf(t *dice, h *modelHold) holdfast.BuyerID {
 
 func (d *driver) selections(t *dice, e *modelEvent) (selections []command.SeatSelection) {
 	for n := one(t, "wants", 1, 1, 1, 1, 2, 2, 3); len(selections) < n; {
-		switch word(t, "want", "row row seats best best best general extra extra wheelchair") {
+		switch word(t, "want", "row row seats best best best general add-on add-on wheelchair") {
 		case "wheelchair":
 			if e.spec.Accessible.Allocation != holdfast.Public || often(t, "none", 1, 20) {
 				selections = append(selections, command.SeatSelection{Kind: command.SelectWheelchair,
 					Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: between[uint8](t, "count", 1, 3)})
 			}
-		case "extra":
-			if extras := e.spec.Extras(); len(extras) > 0 {
+		case "add-on":
+			if addOns := e.spec.AddOns(); len(addOns) > 0 {
 				selections = append(selections, command.SeatSelection{
-					Kind:    command.SelectExtra,
-					Section: one(t, "extra", extras...),
+					Kind:    command.SelectAddOn,
+					Section: one(t, "add-on", addOns...),
 					Count:   between[uint8](t, "count", 0, 3),
 				})
 			}

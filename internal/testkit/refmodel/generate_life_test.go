@@ -34,8 +34,8 @@ func (d *driver) changeVenue(t *dice, h command.Header, _ *modelEvent) command.C
 		Venue: eventspec.Venue{Name: one(t, "venue", "Hall", "Tent"), Address: one(t, "address", "", "Park 1")}}
 }
 
-func (d *driver) mailHolders(t *dice, h command.Header, _ *modelEvent) command.Command {
-	return &command.MailHolders{Header: h, Subject: "News", Text: one(t, "text", "Rain", "Snow", "Sun"),
+func (d *driver) emailHolders(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.EmailHolders{Header: h, Subject: "News", Text: one(t, "text", "Rain", "Snow", "Sun"),
 		Confirm: often(t, "confirm", 4, 5)}
 }
 

@@ -24,7 +24,7 @@ func (d *driver) beginPayment(t *dice, h command.Header, e *modelEvent) command.
 		c.Amount = e.money(p.total)
 		c.Capture = p.capture
 		c.Promo = p.promo
-		c.MailHash = p.mail
+		c.EmailHash = p.mail
 	case often(t, "another attempt", 1, 6):
 		c.Attempt = one(t, "attempt", max(held.attempt, 1), held.attempt+2)
 	}
@@ -34,7 +34,7 @@ func (d *driver) beginPayment(t *dice, h command.Header, e *modelEvent) command.
 // nextAttempt returns the command with which the buyer begins to pay, or tries again.
 func (d *driver) nextAttempt(t *dice, h command.Header, held *modelHold) *command.BeginPayment {
 	c := &command.BeginPayment{Header: h, Buyer: held.buyer, Hold: held.id, Attempt: held.attempt + 1,
-		Capture: between(t, "capture", 0, holdfast.CaptureAutomatic), Promo: drawPromo(t), MailHash: drawMail(t),
+		Capture: between(t, "capture", 0, holdfast.CaptureAutomatic), Promo: drawPromo(t), EmailHash: drawEmail(t),
 		Traits: drawTraits(t)}
 	c.Amount = held.event.money(held.due(c.Promo))
 	return c
@@ -47,7 +47,9 @@ func drawPromo(t *dice) holdfast.PromoCode {
 	return one(t, "promotion", promoPercent, promoPercent, promoAmount, promoAmount, promoFree, promoUnknown)
 }
 
-func drawMail(t *dice) holdfast.MailHash { return holdfast.MailHash{one[byte](t, "mail", 0, 1, 1, 2)} }
+func drawEmail(t *dice) holdfast.EmailHash {
+	return holdfast.EmailHash{one[byte](t, "email", 0, 1, 1, 2)}
+}
 
 func drawPerson(t *dice) []byte {
 	return slices.Repeat([]byte{between[byte](t, "person", 1, 99)}, one(t, "bytes", 1, 300))
@@ -122,7 +124,7 @@ func saleKindFor(t *dice, held *modelHold) holdfast.SaleKind {
 	return holdfast.SoldByPayment
 }
 
-// sale returns the command that sells the hold in the given way.
+// sale returns the command that sells the hold with the given payment method.
 func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.SaleKind) *command.Sell {
 	e := held.event
 	c := &command.Sell{Header: h, Hold: held.id, SaleKind: kind, Traits: drawTraits(t)}
@@ -134,7 +136,7 @@ func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.
 		c.CaptureBeforeMs = one(t, "capture before", 0, t.wallMs-1, t.wallMs+dayMs, t.wallMs+7*dayMs)
 	} else {
 		c.Promo = drawPromo(t)
-		c.MailHash = drawMail(t)
+		c.EmailHash = drawEmail(t)
 	}
 	c.Amount = e.money(held.due(c.Promo))
 	if p := held.attemptInProgress(); p != nil {
@@ -307,7 +309,7 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 		Order:           held.id.Order(),
 		ReturnSeats:     often(t, "return the seats", 1, 2),
 		Reason:          one(t, "reason", holdfast.RefundBuyer, holdfast.RefundOrganizer),
-		ManualReference: one(t, "by hand", "", "", "cash"),
+		ManualReference: one(t, "manually", "", "", "cash"),
 		EvenIfUsed:      often(t, "even if used", 1, 2),
 		Method:          one(t, "method", 0, 0, 0, 0, 0, holdfast.InCash),
 	}
@@ -326,8 +328,8 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 	return c
 }
 
-func (d *driver) mailOrder(t *dice, h command.Header, e *modelEvent) command.Command {
-	return &command.MailOrder{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), MailHash: drawMail(t)}
+func (d *driver) emailOrder(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.EmailOrder{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), EmailHash: drawEmail(t)}
 }
 
 func (d *driver) reseatOrder(t *dice, h command.Header, e *modelEvent) command.Command {
@@ -357,7 +359,7 @@ func (d *driver) putPerson(t *dice, h command.Header, e *modelEvent) command.Com
 
 func (d *driver) correctPerson(t *dice, h command.Header, e *modelEvent) command.Command {
 	return &command.CorrectPerson{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Ciphertext: drawPerson(t),
-		Mail: often(t, "mail", 1, 2), MailHash: drawMail(t)}
+		Email: often(t, "email", 1, 2), EmailHash: drawEmail(t)}
 }
 
 func (d *driver) erasePerson(t *dice, h command.Header, e *modelEvent) command.Command {

@@ -166,8 +166,8 @@ func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.
 		c.Tier = drawTier(t, &e.spec)
 	}
 	c.Wheelchair = often(t, "a wheelchair space", 1, 8)
-	c.WithoutEntry = often(t, "without an entry", 1, 5) || e.queue == nil && often(t, "no queue", 4, 5)
-	if c.WithoutEntry || often(t, "by mail", 1, 3) {
+	c.WithoutQueueEntry = often(t, "without an entry", 1, 5) || e.queue == nil && often(t, "no queue", 4, 5)
+	if c.WithoutQueueEntry || often(t, "by email", 1, 3) {
 		if often(t, "a used id", 19, 20) || d.offers == 0 {
 			d.offers++
 		}
@@ -184,7 +184,7 @@ func (d *driver) leaveWaitlist(t *dice, h command.Header, _ *modelEvent) command
 }
 
 func (d *driver) claimOffer(t *dice, h command.Header, e *modelEvent) command.Command {
-	held := d.holdOf(t, e, func(h *modelHold) bool { return h.id.IsMailedOffer() })
+	held := d.holdOf(t, e, func(h *modelHold) bool { return h.id.IsEmailedOffer() })
 	c := &command.ClaimOffer{Header: h, Hold: held.id, Buyer: drawBuyer(t), Entrant: drawBuyer(t)}
 	if x := e.entrantOffered(held.id); x != nil && often(t, "the winner", 3, 4) {
 		c.Entrant = x.buyer

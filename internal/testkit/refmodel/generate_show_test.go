@@ -29,7 +29,7 @@ func (d *driver) drawChange(t *dice, e *modelEvent) (c command.OrderChange, sele
 	if hasTickets(from) {
 		for _, ticket := range filter(from.order.openTickets(), func(*modelTicket) bool { return often(t, "ends", 2, 3) }) {
 			c.Tickets = append(c.Tickets, ticket.Number)
-			if !ticket.Extra {
+			if !ticket.AddOn {
 				count++
 			}
 		}
@@ -41,14 +41,14 @@ func (d *driver) drawChange(t *dice, e *modelEvent) (c command.OrderChange, sele
 		selection := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count}
 		if section := holdfast.SectionIndex(below(t, "section", len(e.spec.Sections))); !e.spec.Sections[section].General() {
 			selection.Section = section
-		} else if !e.spec.IsExtra(section) {
+		} else if !e.spec.IsAddOn(section) {
 			selection = command.SeatSelection{Kind: command.SelectGeneral, Section: section, Count: count}
 		}
 		selections = append(selections, selection)
 	}
 	for section := range holdfast.SectionIndex(len(e.spec.Sections)) {
-		if e.spec.IsExtra(section) && (count == 0 || often(t, "add-on", 1, 3)) {
-			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: 1})
+		if e.spec.IsAddOn(section) && (count == 0 || often(t, "add-on", 1, 3)) {
+			selections = append(selections, command.SeatSelection{Kind: command.SelectAddOn, Section: section, Count: 1})
 		}
 	}
 	if len(selections) == 0 || often(t, "any seats", 1, 5) {
@@ -74,7 +74,7 @@ func (d *driver) changeOrder(t *dice, h command.Header, e *modelEvent) command.C
 }
 
 func (d *driver) completing(t *dice, h command.Header, held *modelHold) command.Command {
-	c := &command.ChangeOrder{Header: h, Hold: held.id, Waive: often(t, "waive", 1, 3), Method: between(t, "method", 0, holdfast.ByTransfer)}
+	c := &command.ChangeOrder{Header: h, Hold: held.id, Waive: often(t, "waive", 1, 3), Method: between(t, "method", 0, holdfast.ByBankTransfer)}
 	if held.change != nil && often(t, "fitting", 9, 10) {
 		price, _ := d.model.priceChange(held, c.Waive)
 		c.Order = held.change.from.id.Order()

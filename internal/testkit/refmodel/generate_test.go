@@ -88,7 +88,7 @@ var generators = []generator{
 	{command.KindFor[command.RetryEffect](), "orders", 1, (*driver).retryEffect},
 	{command.KindFor[command.MarkRefunded](), "orders", 1, (*driver).markRefunded},
 	{command.KindFor[command.ReportBounce](), "orders", 1, (*driver).reportBounce},
-	{command.KindFor[command.MailOrder](), "orders", 1, (*driver).mailOrder},
+	{command.KindFor[command.EmailOrder](), "orders", 1, (*driver).emailOrder},
 	{command.KindFor[command.ReseatOrder](), "orders", 2, (*driver).reseatOrder},
 	{command.KindFor[command.StaffHold](), "orders", 2, (*driver).staffChange},
 	{command.KindFor[command.HoldChange](), "orders", 2, (*driver).holdChange},
@@ -103,9 +103,9 @@ var generators = []generator{
 	{command.KindFor[command.CorrectPerson](), "orders", 1, (*driver).correctPerson},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 
-	{command.KindFor[command.OfferTicket](), "tickets", 6, (*driver).offerTicket},
-	{command.KindFor[command.WithdrawOffer](), "tickets", 1, (*driver).withdrawOffer},
-	{command.KindFor[command.AcceptTicket](), "tickets", 5, (*driver).acceptTicket},
+	{command.KindFor[command.StartTransfer](), "tickets", 6, (*driver).startTransfer},
+	{command.KindFor[command.CancelTransfer](), "tickets", 1, (*driver).cancelTransfer},
+	{command.KindFor[command.AcceptTransfer](), "tickets", 5, (*driver).acceptTransfer},
 	{command.KindFor[command.RecallTicket](), "tickets", 1, (*driver).recallTicket},
 	{command.KindFor[command.GiveOutTickets](), "tickets", 1, (*driver).giveOutTickets},
 	{command.KindFor[command.ReturnTicket](), "tickets", 6, (*driver).returnTicket},
@@ -135,13 +135,13 @@ var generators = []generator{
 	{command.KindFor[command.PublishEvent](), "event", 1, (*driver).publishEvent},
 	{command.KindFor[command.PostponeEvent](), "event", 3, (*driver).postponeEvent},
 	{command.KindFor[command.ChangeVenue](), "event", 1, (*driver).changeVenue},
-	{command.KindFor[command.MailHolders](), "event", 2, (*driver).mailHolders},
+	{command.KindFor[command.EmailHolders](), "event", 2, (*driver).emailHolders},
 	{command.KindFor[command.CancelEvent](), "event", 1, (*driver).cancelEvent},
 	{command.KindFor[command.DeleteEvent](), "event", 1, (*driver).deleteEvent},
 	{command.KindFor[command.Allocate](), "event", 3, (*driver).allocate},
 	{command.KindFor[command.SetSale](), "event", 2, (*driver).setSale},
-	{command.KindFor[command.PutPicture](), "event", 2, (*driver).putPicture},
-	{command.KindFor[command.MoveEvent](), "event", 2, (*driver).moveEvent},
+	{command.KindFor[command.PutImage](), "event", 2, (*driver).putImage},
+	{command.KindFor[command.MigrateEvent](), "event", 2, (*driver).migrateEvent},
 	{command.KindFor[command.OffloadEvent](), "event", 1, (*driver).offloadEvent},
 	{command.KindFor[command.FinishOffload](), "event", 1, (*driver).finishOffload},
 	{command.KindFor[command.ReloadEvent](), "event", 1, (*driver).reloadEvent},
@@ -232,8 +232,8 @@ func (d *driver) setSale(t *dice, h command.Header, _ *modelEvent) command.Comma
 	}
 }
 
-func (d *driver) putPicture(t *dice, h command.Header, _ *modelEvent) command.Command {
-	return &command.PutPicture{Header: h, Data: drawPicture(t)}
+func (d *driver) putImage(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.PutImage{Header: h, Data: drawImage(t)}
 }
 
 func (d *driver) setRestoreEpoch(t *dice, h command.Header, _ *modelEvent) command.Command {
@@ -242,25 +242,25 @@ func (d *driver) setRestoreEpoch(t *dice, h command.Header, _ *modelEvent) comma
 		Reconciled: often(t, "reconciled", 1, 2)}
 }
 
-// moveEvent generates a step of the event's latest or next move, whether or not it is due. Its data is never the
-// event's: see driver.continueMove for that.
-func (d *driver) moveEvent(t *dice, h command.Header, e *modelEvent) command.Command {
-	c := &command.MoveEvent{Header: h, Step: between(t, "step", command.MoveExport, command.MoveFinish),
-		MoveNumber: 1, To: d.other(e.shard).model.shard}
-	if last := e.shard.moves[e.id]; last.to != 0 {
-		c.MoveNumber = last.number
+// migrateEvent generates a step of the event's latest or next migration, whether or not it is due. Its data is never the
+// event's: see driver.continueMigration for that.
+func (d *driver) migrateEvent(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.MigrateEvent{Header: h, Step: between(t, "step", command.MigrationExport, command.MigrationFinish),
+		MigrationNumber: 1, To: d.other(e.shard).model.shard}
+	if last := e.shard.migrations[e.id]; last.to != 0 {
+		c.MigrationNumber = last.number
 		c.To = last.to
 	}
 	switch {
 	case h.Event != e.id, e.hasOtherDates():
 		c.Event = unknownEvent
-		c.Step = command.MoveExport
-		c.MoveNumber = 1
+		c.Step = command.MigrationExport
+		c.MigrationNumber = 1
 		c.To = d.other(d.model).model.shard
-	case c.Step == command.MoveExport && d.model == e.shard:
-		c.MoveNumber = c.MoveNumber + one[uint16](t, "later", 0, 1, 2)
+	case c.Step == command.MigrationExport && d.model == e.shard:
+		c.MigrationNumber = c.MigrationNumber + one[uint16](t, "later", 0, 1, 2)
 		c.To = one(t, "to", d.shards[:]...).model.shard
-	case c.Step == command.MoveReceive:
+	case c.Step == command.MigrationReceive:
 		c.Offset = one[uint32](t, "offset", 0, 1<<30)
 		c.Data = slices.Repeat([]byte{0xAA}, 3)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file generates the commands that pass tickets on and return them.
+// This file generates the commands that transfer tickets and return them.
 
 func drawHandover(t *dice) eventspec.Handover {
 	return eventspec.Handover{
@@ -44,24 +44,24 @@ func (d *driver) newTransfer(event holdfast.EventID) holdfast.TransferID {
 	return id
 }
 
-// transferOf picks a transfer: usually one of the event that is offered.
+// transferOf picks a transfer: usually one of the event that is pending.
 func (d *driver) transferOf(t *dice, e *modelEvent) (holdfast.OrderID, holdfast.TransferID) {
-	offered := func(x *holdfast.Transfer) bool { return x.State == holdfast.TransferOffered }
+	isPending := func(x *holdfast.Transfer) bool { return x.State == holdfast.TransferPending }
 	held := d.holdOf(t, e, func(h *modelHold) bool {
-		return isOrder(h) && slices.ContainsFunc(h.order.transfers, offered)
+		return isOrder(h) && slices.ContainsFunc(h.order.transfers, isPending)
 	})
 	if isOrder(held) {
-		if x, ok := preferring(t, held.order.transfers, offered); ok {
+		if x, ok := preferring(t, held.order.transfers, isPending); ok {
 			return held.id.Order(), x.ID
 		}
 	}
 	return held.id.Order(), holdfast.TransferID{1}
 }
 
-func (d *driver) offerTicket(t *dice, h command.Header, e *modelEvent) command.Command {
+func (d *driver) startTransfer(t *dice, h command.Header, e *modelEvent) command.Command {
 	order, ticket := d.ticketOf(t, e, isUsable)
-	c := &command.OfferTicket{Header: h, Order: order, Ticket: ticket.Number, Version: ticket.Version,
-		Transfer: d.newTransfer(e.id), MailHash: holdfast.MailHash{one[byte](t, "mail", 0, 1, 7, 7, 8)}}
+	c := &command.StartTransfer{Header: h, Order: order, Ticket: ticket.Number, Version: ticket.Version,
+		Transfer: d.newTransfer(e.id), EmailHash: holdfast.EmailHash{one[byte](t, "email", 0, 1, 7, 7, 8)}}
 	if _, used := d.transferOf(t, e); used.Hold().IsTransfer() && often(t, "an id in use", 1, 12) {
 		c.Transfer = used
 	}
@@ -71,14 +71,14 @@ func (d *driver) offerTicket(t *dice, h command.Header, e *modelEvent) command.C
 	return c
 }
 
-func (d *driver) withdrawOffer(t *dice, h command.Header, e *modelEvent) command.Command {
+func (d *driver) cancelTransfer(t *dice, h command.Header, e *modelEvent) command.Command {
 	order, transfer := d.transferOf(t, e)
-	return &command.WithdrawOffer{Header: h, Order: order, Transfer: transfer}
+	return &command.CancelTransfer{Header: h, Order: order, Transfer: transfer}
 }
 
-func (d *driver) acceptTicket(t *dice, h command.Header, e *modelEvent) command.Command {
+func (d *driver) acceptTransfer(t *dice, h command.Header, e *modelEvent) command.Command {
 	order, transfer := d.transferOf(t, e)
-	return &command.AcceptTicket{
+	return &command.AcceptTransfer{
 		Header:   h,
 		Order:    order,
 		Transfer: transfer,
@@ -149,9 +149,9 @@ func directedHandovers(t *dice, reached reachedPairs) {
 	send(ok, &command.WithdrawReturn{Order: order, Ticket: 1})
 	send(holdfast.ReturnNotAllowed, &command.ReturnTicket{Order: order, Ticket: 1})
 
-	offer := func(want holdfast.Outcome, ticket holdfast.TicketNumber, version uint32) holdfast.TransferID {
+	startTransfer := func(want holdfast.Outcome, ticket holdfast.TicketNumber, version uint32) holdfast.TransferID {
 		id := d.newTransfer(1)
-		send(want, &command.OfferTicket{
+		send(want, &command.StartTransfer{
 			Order:    order,
 			Ticket:   ticket,
 			Version:  version,
@@ -161,21 +161,21 @@ func directedHandovers(t *dice, reached reachedPairs) {
 		return id
 	}
 	for range holdfast.TransfersPerTicketMax - 1 {
-		send(ok, &command.WithdrawOffer{Order: order, Transfer: offer(ok, 1, 0)})
+		send(ok, &command.CancelTransfer{Order: order, Transfer: startTransfer(ok, 1, 0)})
 	}
-	expired := offer(ok, 1, 0)
+	expired := startTransfer(ok, 1, 0)
 	t.wallMs += 8 * dayMs
-	send(holdfast.TransferEnded, &command.AcceptTicket{Order: order, Transfer: expired})
-	offer(holdfast.TransferLimit, 1, 0)
+	send(holdfast.TransferEnded, &command.AcceptTransfer{Order: order, Transfer: expired})
+	startTransfer(holdfast.TransferLimit, 1, 0)
 
-	send(ok, &command.AcceptTicket{Order: order, Transfer: offer(ok, 2, 0)})
-	next := offer(ok, 2, 1)
+	send(ok, &command.AcceptTransfer{Order: order, Transfer: startTransfer(ok, 2, 0)})
+	next := startTransfer(ok, 2, 1)
 	for number := range holdfast.TicketNumber(2) {
 		ticket := holdfast.TicketRef{Order: d.model.holds[order.Hold()].shortCode(), Number: 1 + number}
 		send(ok, &command.Scan{Scan: holdfast.ScanID{1, byte(number)}, Ticket: ticket, Door: "north"})
 	}
-	offer(holdfast.TicketUsed, 1, 0)
-	send(holdfast.TicketUsed, &command.AcceptTicket{Order: order, Transfer: next})
+	startTransfer(holdfast.TicketUsed, 1, 0)
+	send(holdfast.TicketUsed, &command.AcceptTransfer{Order: order, Transfer: next})
 	send(holdfast.TicketUsed, &command.RecallTicket{Order: order, Ticket: 2})
 	last := hold(people[2], 3)
 	send(ok, &command.Sell{Hold: last, SaleKind: holdfast.SoldWithoutCharge, Amount: d.events[0].money(0)})
@@ -187,8 +187,8 @@ func directedHandovers(t *dice, reached reachedPairs) {
 	send(holdfast.TicketUsed, &command.ReturnTicket{Order: last.Order(), Ticket: 1})
 	send(holdfast.TicketUsed, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
 	send(ok, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, EvenIfUsed: true})
-	send(holdfast.TicketNotValid, &command.AcceptTicket{Order: order, Transfer: next})
+	send(holdfast.TicketNotValid, &command.AcceptTransfer{Order: order, Transfer: next})
 	send(holdfast.TicketNotValid, &command.RecallTicket{Order: order, Ticket: 2})
 	send(ok, &command.CancelEvent{Confirm: true})
-	send(holdfast.TransferNotAllowed, &command.AcceptTicket{Order: order, Transfer: next})
+	send(holdfast.TransferNotAllowed, &command.AcceptTransfer{Order: order, Transfer: next})
 }

@@ -176,7 +176,7 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	}
 	next, o := m.choose(h, c.Allocation, code, c.Selections)
 	if o == holdfast.OK {
-		e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Free)
+		e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Available)
 		*h = *next
 		e.setUnits(h.units, h, holdfast.Held)
 	}
@@ -240,7 +240,7 @@ func (m *model) expireHolds() {
 				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 				continue
 			}
-			if m.isMailQueued(h) {
+			if m.isEmailQueued(h) {
 				h.deadline = m.clock.Add(time.Minute)
 				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 				continue
@@ -311,7 +311,7 @@ func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
 		h.change.from.order.pending = nil
 	}
 	m.abandonAttempt(h)
-	h.event.setUnits(h.units, nil, holdfast.Free)
+	h.event.setUnits(h.units, nil, holdfast.Available)
 	delete(m.holds, h.id)
 	m.dropUnneededPerson(h.event, h.id)
 	h.event.holdsOf[h.buyer] = slices.DeleteFunc(h.event.holdsOf[h.buyer], func(x *modelHold) bool { return x == h })
@@ -329,17 +329,17 @@ func (m *model) unsoldHolds(e *modelEvent, buyer holdfast.BuyerID) (unsold []*mo
 	return unsold
 }
 
-// ticketCount counts the tickets that a buyer holds, is paying for, or has bought. Extras such as parking do not count.
+// ticketCount counts the tickets that a buyer holds, is paying for, or has bought. Add-ons such as parking do not count.
 func (m *model) ticketCount(e *modelEvent, buyer holdfast.BuyerID) (n int) {
 	for _, h := range e.holdsOf[buyer] {
-		n += len(e.withoutExtras(h.units))
+		n += len(e.withoutAddOns(h.units))
 	}
 	return n
 }
 
 func ticketsRequested(selections []command.SeatSelection) (n int) {
 	for _, selection := range selections {
-		if selection.Kind != command.SelectExtra {
+		if selection.Kind != command.SelectAddOn {
 			n += max(int(selection.Count), len(selection.Seats))
 		}
 	}

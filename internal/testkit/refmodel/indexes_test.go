@@ -24,20 +24,20 @@ const quarterMs = 15 * 60 * 1000
 
 // indexComparisons has the comparison for each read that is answered from the index.
 var indexComparisons = map[*query.Row]func(*fullScan){
-	query.Ledger.Row:            (*fullScan).compareDocuments,
-	query.DailySales.Row:        (*fullScan).compareCounts,
-	query.EventsWithTakings.Row: (*fullScan).compareCashReports,
-	query.EventsWithOrders.Row:  (*fullScan).compareEvents,
-	query.EventsOfOrder.Row:     (*fullScan).compareCodes,
-	query.EventsOfAddress.Row:   (*fullScan).compareEventsOfAddresses,
-	query.OrdersOf.Row:          (*fullScan).compareOrdersOfAddresses,
-	query.Sellers.Row:           (*fullScan).compareSellers,
-	query.OrderChanges.Row:      (*fullScan).compareFeed,
-	query.Attention.Row:         (*fullScan).compareAttention,
+	query.Ledger.Row:               (*fullScan).compareDocuments,
+	query.DailySales.Row:           (*fullScan).compareCounts,
+	query.EventsWithCashReport.Row: (*fullScan).compareCashReports,
+	query.EventsWithOrders.Row:     (*fullScan).compareEvents,
+	query.EventsOfOrder.Row:        (*fullScan).compareCodes,
+	query.EventsOfAddress.Row:      (*fullScan).compareEventsOfAddresses,
+	query.OrdersOf.Row:             (*fullScan).compareOrdersOfAddresses,
+	query.Sellers.Row:              (*fullScan).compareSellers,
+	query.OrderChanges.Row:         (*fullScan).compareFeed,
+	query.Attention.Row:            (*fullScan).compareAttention,
 }
 
 // readsWithoutOrders are the other reads of a whole shard.
-var readsWithoutOrders = []*query.Row{query.HoldObstacle.Row, query.Effects.Row, query.LeaseEffects.Row, query.Move.Row,
+var readsWithoutOrders = []*query.Row{query.HoldObstacle.Row, query.Effects.Row, query.LeaseEffects.Row, query.Migration.Row,
 	query.ColdFiles.Row, query.ColdFile.Row}
 
 func TestEveryReadAcrossEventsIsComparedWithAFullScan(t *testing.T) {
@@ -53,7 +53,7 @@ func TestEveryReadAcrossEventsIsComparedWithAFullScan(t *testing.T) {
 // can hide that another is missing. Here each command after the sale has a quarter of its own.
 func TestIndexesAgainstAFullScan(t *testing.T) {
 	results, isComplete := playSeeds(t, soak.Pick(8, 500), indexRun)
-	for _, want := range []string{"only a payout for an online order", "offloaded orders", "orders of a moved event",
+	for _, want := range []string{"only a payout for an online order", "offloaded orders", "orders of a migrated event",
 		"an exchanged ticket", "an address of a friend"} {
 		if isComplete && !slices.ContainsFunc(results, func(seen map[string]bool) bool { return seen[want] }) {
 			t.Errorf("no run has reached this: %s", want)
@@ -88,24 +88,24 @@ func indexRun(t *dice) (seen map[string]bool) {
 	}
 	d.collectGarbage(t)
 
-	moved := d.events[1] // it has no other dates
-	d.send(t, &command.SetSale{Header: d.header(moved.id), State: holdfast.SalePaused})
+	migrated := d.events[1] // it has no other dates
+	d.send(t, &command.SetSale{Header: d.header(migrated.id), State: holdfast.SalePaused})
 	for range 8 {
-		if moved.shard == d.shards[0].model {
-			d.continueMove(t, moved)
+		if migrated.shard == d.shards[0].model {
+			d.continueMigration(t, migrated)
 		}
 	}
-	if moved.shard == d.shards[1].model {
-		d.continueMove(t, moved) // the old shard deletes its copy
+	if migrated.shard == d.shards[1].model {
+		d.continueMigration(t, migrated) // the old shard deletes its copy
 	}
 	for _, d.shard = range d.shards {
 		d.restore(t)
 	}
-	d.goTo(moved.shard)
-	if d.finishAndOffload(t, moved) {
+	d.goTo(migrated.shard)
+	if d.finishAndOffload(t, migrated) {
 		d.restore(t)
-		for i := 0; i < 20 && d.model.cold[moved.id] != nil; i++ {
-			d.continueOffload(t, moved)
+		for i := 0; i < 20 && d.model.cold[migrated.id] != nil; i++ {
+			d.continueOffload(t, migrated)
 		}
 		d.compareIndexes(t)
 	}
@@ -148,7 +148,7 @@ type fullScan struct {
 	events  []scannedEvent
 }
 
-// compareIndexes runs all indexComparisons on the shard, unless a move keeps it from answering. It draws no random numbers.
+// compareIndexes runs all indexComparisons on the shard, unless a migration keeps it from answering. It draws no random numbers.
 func (d *driver) compareIndexes(t *dice) {
 	s := &fullScan{t: t, d: d, machine: d.answering, view: d.answering.StateView()}
 	defer s.view.Release()
@@ -184,7 +184,7 @@ func (s *fullScan) add(id holdfast.EventID, m *fsm.Machine, view *fsm.StateView)
 		Orders: len(e.orders), Offloaded: m != s.machine}
 	s.events = append(s.events, e)
 	s.note("offloaded orders", e.Offloaded && e.Orders > 0)
-	s.note("orders of a moved event", s.d.model.moves[id].number > 0 && e.Orders > 0)
+	s.note("orders of a migrated event", s.d.model.migrations[id].number > 0 && e.Orders > 0)
 }
 
 func (s *fullScan) note(what string, hasHappened bool) {
@@ -276,7 +276,7 @@ func (s *fullScan) compareCounts() {
 			scan.add(1, quarterOf(o.SoldAt.UnixMilli()), "orders")
 			for _, entry := range o.Entries {
 				tickets := filter(entry.Parts, func(p holdfast.LedgerPart) bool {
-					return p.Kind == holdfast.PartTicket && !o.Tickets[p.Ticket-1].Extra
+					return p.Kind == holdfast.PartTicket && !o.Tickets[p.Ticket-1].AddOn
 				})
 				name := "tickets back"
 				if entry.Kind == holdfast.LedgerSale {
@@ -294,7 +294,7 @@ func (s *fullScan) compareCashReports() {
 	for _, e := range s.events {
 		for _, o := range filter(e.orders, func(o holdfast.Order) bool { return o.SaleKind == holdfast.SoldByPayment }) {
 			for _, r := range filter(o.Refunds, func(r holdfast.Refund) bool { return r.Method.IsManual() }) {
-				report := e.view.Takings(e.ID, quarterOf(r.PaidAt.UnixMilli()), quarterOf(r.PaidAt.UnixMilli())+quarterMs)
+				report := e.view.CashReport(e.ID, quarterOf(r.PaidAt.UnixMilli()), quarterOf(r.PaidAt.UnixMilli())+quarterMs)
 				s.note("only a payout for an online order", len(report) == 1 && report[0].Orders == 0)
 			}
 		}
@@ -302,7 +302,7 @@ func (s *fullScan) compareCashReports() {
 		// Take out the quarters that the index names. The rest of time must have empty reports.
 		fromMs := int64(0)
 		isEmptyUntil := func(untilMs int64) {
-			if report := e.view.Takings(e.ID, fromMs, untilMs); len(report) > 0 {
+			if report := e.view.CashReport(e.ID, fromMs, untilMs); len(report) > 0 {
 				s.t.Fatalf("the index has no booking by staff for %s from %d until %d, but its cash report has %+v",
 					e.Name, fromMs, untilMs, report)
 			}
@@ -375,7 +375,7 @@ func (s *fullScan) compareOverdueInvoices(e *scannedEvent) {
 	}
 }
 
-// compareSellers allows for organizations whose events have moved away.
+// compareSellers allows for organizations whose events have migrated away.
 func (s *fullScan) compareSellers() {
 	sellers := ask(s.t.T, s.machine, 0, query.Sellers, query.None{})[0].Answer
 	for _, e := range s.eventsWith("", anyOrder) {
@@ -398,16 +398,16 @@ func (s *fullScan) compareCodes() {
 }
 
 // addresses has the hashes that the generators use, and one that they do not.
-var addresses = []holdfast.MailHash{{1}, {2}, {7}, {8}, {200}}
+var addresses = []holdfast.EmailHash{{1}, {2}, {7}, {8}, {200}}
 
 func (s *fullScan) compareEventsOfAddresses() {
 	for _, address := range addresses {
 		hasAddress := func(o holdfast.Order) bool {
-			return o.MailHash == address ||
-				slices.ContainsFunc(o.Transfers, func(x holdfast.Transfer) bool { return x.MailHash == address })
+			return o.EmailHash == address ||
+				slices.ContainsFunc(o.Transfers, func(x holdfast.Transfer) bool { return x.EmailHash == address })
 		}
 		for _, organization := range organizations {
-			request := query.AddressRequest{MailHashes: []holdfast.MailHash{address}}
+			request := query.AddressRequest{EmailHashes: []holdfast.EmailHash{address}}
 			request.Organization = organization
 			part := ask(s.t.T, s.machine, 0, query.EventsOfAddress, request)[0]
 			s.same(fmt.Sprint("the events of the address ", address[0]), part.Answer, s.eventsWith(organization, hasAddress))
@@ -425,13 +425,13 @@ func (s *fullScan) compareOrdersOfAddresses() {
 	for _, e := range s.events {
 		for _, address := range addresses {
 			isAccepted := func(x holdfast.Transfer) bool {
-				return x.MailHash == address && x.State == holdfast.TransferAccepted
+				return x.EmailHash == address && x.State == holdfast.TransferAccepted
 			}
-			bought := filter(e.orders, func(o holdfast.Order) bool { return o.MailHash == address })
+			bought := filter(e.orders, func(o holdfast.Order) bool { return o.EmailHash == address })
 			received := filter(e.orders, func(o holdfast.Order) bool { return slices.ContainsFunc(o.Transfers, isAccepted) })
 			s.note("an address of a friend", len(received) > 0)
 			for i, scan := range [][]holdfast.Order{bought, received} {
-				request := query.OrdersOfRequest{MailHash: address, AsHolder: i == 1}
+				request := query.OrdersOfRequest{EmailHash: address, AsHolder: i == 1}
 				index := slices.Concat(ask(s.t.T, e.view, e.ID, query.OrdersOf, request)...)
 				s.same(fmt.Sprintf("the orders of %s for %+v", e.Name, request), idsOf(index), idsOf(scan))
 			}
@@ -439,7 +439,7 @@ func (s *fullScan) compareOrdersOfAddresses() {
 	}
 }
 
-// compareFeed checks that the feed has the latest change of each order. After a move, that may be in the other shard's.
+// compareFeed checks that the feed has the latest change of each order. After a migration, that may be in the other shard's.
 func (s *fullScan) compareFeed() {
 	type order struct {
 		event    holdfast.EventID

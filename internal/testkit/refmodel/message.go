@@ -5,14 +5,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file has the organizer's mails to the holders of an event: see docs/reference/rules.md.
+// This file has the organizer's emails to the holders of an event: see docs/reference/rules.md.
 
 type modelMessage struct {
 	subject, text string
 	atMs          int64
 }
 
-func (m *model) mailHolders(e *modelEvent, c *command.MailHolders) holdfast.Outcome {
+func (m *model) emailHolders(e *modelEvent, c *command.EmailHolders) holdfast.Outcome {
 	today := filter(e.messages, func(x modelMessage) bool { return m.wallMs-x.atMs < dayMs })
 	switch {
 	case len(today) > 0 && today[len(today)-1].subject == c.Subject && today[len(today)-1].text == c.Text:
@@ -28,22 +28,22 @@ func (m *model) mailHolders(e *modelEvent, c *command.MailHolders) holdfast.Outc
 	return holdfast.OK
 }
 
-// sweepMessage mails each address that holds a ticket, once.
+// sweepMessage emails each address that holds a ticket, once.
 func (m *model) sweepMessage(e *modelEvent) {
 	const reason = holdfast.NotificationMessage
-	mailed := map[holdfast.MailHash]bool{{}: true}
+	emailed := map[holdfast.EmailHash]bool{{}: true}
 	for _, h := range e.orders[:e.toTell[reason]] {
 		holds := map[holdfast.TransferID]bool{} // the buyer has the id zero
 		for _, t := range h.order.openTickets() {
 			holds[t.Holder] = holds[t.Holder] || !h.awaitsResale(t)
 		}
-		if holds[holdfast.TransferID{}] && e.persons[h.id] != nil && !mailed[h.order.mail] {
-			mailed[h.order.mail] = true
+		if holds[holdfast.TransferID{}] && e.persons[h.id] != nil && !emailed[h.order.mail] {
+			emailed[h.order.mail] = true
 			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
 		}
 		for _, x := range h.order.transfers {
-			if holds[x.ID] && e.persons[x.ID.Hold()] != nil && !mailed[x.MailHash] {
-				mailed[x.MailHash] = true
+			if holds[x.ID] && e.persons[x.ID.Hold()] != nil && !emailed[x.EmailHash] {
+				emailed[x.EmailHash] = true
 				m.tellFriend(h, x, reason)
 			}
 		}

@@ -37,12 +37,12 @@ type model struct {
 	disconnected map[string]bool // payment accounts
 	suspended    bool            // after a restore, until it is reconciled
 
-	events    map[holdfast.EventID]*modelEvent
-	arrived   []*modelEvent // the same events, in the order in which they were created or moved here
-	offersDue []*modelEvent // events that may have seats for their waitlists
-	moves     map[holdfast.EventID]modelMove
-	cold      map[holdfast.EventID]*modelCold // offloaded events
-	pictures  map[[32]byte][]byte
+	events     map[holdfast.EventID]*modelEvent
+	arrived    []*modelEvent // the same events, in the order in which they were created or migrated here
+	offersDue  []*modelEvent // events that may have seats for their waitlists
+	migrations map[holdfast.EventID]modelMigration
+	cold       map[holdfast.EventID]*modelCold // offloaded events
+	images     map[[32]byte][]byte
 
 	holds            map[holdfast.HoldID]*modelHold       // open holds and orders
 	earliestDeadline holdfast.Clock                       // no hold has an earlier deadline
@@ -60,7 +60,7 @@ type model struct {
 }
 
 // modelLimits has the sizes of the shard's tables.
-type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, ballotEntries, scans, unknownScans, decisions int }
+type modelLimits struct{ outcomes, events, images, codes, joinBatches, waitlist, ballotEntries, scans, unknownScans, decisions int }
 
 // modelOutcome is one record of the deduplication table.
 type modelOutcome struct {
@@ -85,8 +85,8 @@ type modelRequest struct {
 func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 	return &model{
 		shard: shard, limits: limits,
-		events: map[holdfast.EventID]*modelEvent{}, moves: map[holdfast.EventID]modelMove{},
-		pictures: map[[32]byte][]byte{}, holds: map[holdfast.HoldID]*modelHold{},
+		events: map[holdfast.EventID]*modelEvent{}, migrations: map[holdfast.EventID]modelMigration{},
+		images: map[[32]byte][]byte{}, holds: map[holdfast.HoldID]*modelHold{},
 		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
@@ -149,7 +149,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 	}
 	request, repeated := m.requests[key]
 	if !repeated {
-		if r, refused := m.refuseMoved(c, contents); refused {
+		if r, refused := m.refuseMigrated(c, contents); refused {
 			return r
 		}
 	}
@@ -249,11 +249,11 @@ func requestOf(c command.Command) string {
 		again.Traits = holdfast.Traits{}
 	case *command.Sell:
 		again.Traits = holdfast.Traits{}
-	case *command.OfferTicket:
+	case *command.StartTransfer:
 		again.Version = 0
 		again.Transfer = holdfast.TransferID{}
 		again.Person = nil
-	case *command.WithdrawOffer:
+	case *command.CancelTransfer:
 		again.Transfer = holdfast.TransferID{}
 	case *command.ReturnTicket:
 		again.Version = 0

@@ -143,7 +143,7 @@ func (m *model) grant(h *modelHold, funds []modelFund, tickets []*modelTicket, h
 		case how.byStaff && r.Method.IsManual():
 			m.paidOut(r, cmp.Or(how.method, r.Method), how.reference)
 		case how.manual:
-			m.paidOut(r, cmp.Or(how.method, holdfast.ByTransfer), how.reference)
+			m.paidOut(r, cmp.Or(how.method, holdfast.ByBankTransfer), how.reference)
 		}
 		refunds = append(refunds, r)
 	}
@@ -232,9 +232,9 @@ func (m *model) latest(refunds []*modelRefund, amount int64) []*modelRefund {
 	return refunds
 }
 
-func (m *model) tellOfRefund(r *modelRefund, reason holdfast.NotificationReason, mails bool) {
+func (m *model) tellOfRefund(r *modelRefund, reason holdfast.NotificationReason, emails bool) {
 	message := modelEffect{reason: reason, amount: r.AmountMinor, tickets: r.Tickets, refund: r.Number}
-	if mails && r.order != nil {
+	if emails && r.order != nil {
 		m.notifyBuyer(r.order, message)
 	} else {
 		m.callWebhook(r.order, message)
@@ -256,8 +256,8 @@ func (m *model) sendInOneEffect(p *modelPayment, refunds []*modelRefund) *modelE
 
 // giveUp dead-letters an effect. The failure of a refund is booked and announced.
 func (m *model) giveUp(x *modelEffect) {
-	if x.mailsBuyer() && !x.dead {
-		x.order.order.mailFailed = x.order.hasAddress()
+	if x.emailsBuyer() && !x.dead {
+		x.order.order.emailFailed = x.order.hasAddress()
 	}
 	if isRefund(x) && !x.dead {
 		for _, r := range filter(x.refunds(), func(r *modelRefund) bool { return r.order != nil }) {
@@ -344,7 +344,7 @@ func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Ou
 	}
 	x := named[0].effect
 	for _, r := range named {
-		m.paidOut(r, cmp.Or(c.Method, holdfast.ByTransfer), c.Reference)
+		m.paidOut(r, cmp.Or(c.Method, holdfast.ByBankTransfer), c.Reference)
 		m.tellOfRefund(r, holdfast.NotificationRefunded, true)
 	}
 	if x == nil {

@@ -201,7 +201,7 @@ var ballotMilestones = []string{
 	"record of a ballot that is sealed", "record of a ballot that is decided", "record of a ballot that is abandoned",
 	"beacon", "several dates", "erasure", "excluded entry", "award without an offer", "award with a code",
 	"banned entry",
-	"award with a wheelchair", "award of standing places", "award on a second choice of date", "offer of returned seats",
+	"award with a wheelchair", "award of standing tickets", "award on a second choice of date", "offer of returned seats",
 }
 
 // noteBallot notes the milestones that a ballot has reached.
@@ -209,7 +209,7 @@ func (d *driver) noteBallot(b *modelBallot) {
 	note := func(what string, isReached bool) { d.seen[what] = d.seen[what] || isReached }
 	note(fmt.Sprint("ballot ", b.state), true)
 	note("beacon", b.drawn != nil && b.key.Beacon.Kind != holdfast.BeaconNone)
-	note("several dates", b.drawn != nil && len(b.halls) > 1)
+	note("several dates", b.drawn != nil && len(b.seatingPlans) > 1)
 	note("erasure", b.erased)
 	for _, x := range b.drawn {
 		note("excluded entry", x.excluded)
@@ -219,7 +219,7 @@ func (d *driver) noteBallot(b *modelBallot) {
 			note("award without an offer", !x.won)
 			note("award with a code", x.code != holdfast.AccessCode{})
 			note("award with a wheelchair", x.wish.Wheelchairs > 0)
-			note("award of standing places", len(x.wish.Tickets) > 0)
+			note("award of standing tickets", len(x.wish.Tickets) > 0)
 			note("award on a second choice of date", len(x.wish.Dates) > 0 && x.wish.Dates[0] != x.awardedOn)
 		}
 	}

@@ -80,10 +80,10 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 	}
 	for _, e := range d.events {
 		_, here := m.Event(e.id)
-		to, moved := m.MovedTo(e.id)
-		wantTo, wantMoved := model.movedTo(e.id)
-		must(t, "where "+e.id.String()+" is", []any{here, to, moved},
-			[]any{model.events[e.id] != nil, wantTo, wantMoved})
+		to, migrated := m.MigratedTo(e.id)
+		wantTo, wantMigrated := model.migratedTo(e.id)
+		must(t, "where "+e.id.String()+" is", []any{here, to, migrated},
+			[]any{model.events[e.id] != nil, wantTo, wantMigrated})
 	}
 	for _, id := range d.holdIDs {
 		if model.holds[id] == nil {
@@ -126,14 +126,14 @@ func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	if e.limitsDays() {
 		observeDays(t, e, &got, &want)
 	} else if len(e.spec.Days) == 0 {
-		must(t, "available", got.Available.Total.Tickets, want.Total.Free)
+		must(t, "available", got.Available.Total.Tickets, want.Total.Available)
 	}
 	got.Available = eventspec.Availability{}
 	got.AvailableByAllocation = nil
 	must(t, "event", got, want)
 	must(t, "revision", revision, e.revision)
 	must(t, "seats", states, e.states())
-	must(t, "picture", m.Picture(e.id), d.model.pictures[e.spec.Details.Picture.Hash])
+	must(t, "image", m.Image(e.id), d.model.images[e.spec.Details.Image.Hash])
 	codes := slices.Collect(stateView.Codes(e.id, query.Range{}))
 	must(t, "codes", len(codes), len(e.codes))
 	for _, code := range codes {
@@ -277,7 +277,7 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		Revision: e.revision,
 		Spec:     e.spec,
 		Dates:    d.model.datesView(e), FirstDate: e.firstDate,
-		Total: shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
+		Total: shown(func(u holdfast.SeatIndex) bool { return !e.isAddOn(u) }),
 	}
 	if e.queueSpec().Enabled {
 		v.Queue = new(d.model.queueView(e).QueueSummary)
@@ -294,7 +294,7 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 	}
 	for i := range 1 + len(e.spec.Allocations) {
 		v.Allocations = append(v.Allocations,
-			e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isExtra(u) }))
+			e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isAddOn(u) }))
 	}
 	for _, h := range d.model.holds {
 		switch {

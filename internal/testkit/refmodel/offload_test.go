@@ -176,7 +176,7 @@ func (d *driver) offloadAtTheEnd(t *dice, e *modelEvent) {
 	d.commands(t, e, "orders", 10)
 }
 
-// directedOffload meets the refusals of offloading and moving that random runs reach too seldom.
+// directedOffload meets the refusals of offloading and migrating that random runs reach too seldom.
 func directedOffload(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{}, reached)
 	send := func(want holdfast.Outcome, c command.Command) {
@@ -189,7 +189,7 @@ func directedOffload(t *dice, reached reachedPairs) {
 	send(holdfast.OK, &command.SetSale{Header: d.header(1), State: holdfast.SaleClosed})
 	send(holdfast.OK, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: 1})
 	send(holdfast.PaymentsPaused, &command.OffloadEvent{Header: d.header(1)})
-	send(holdfast.PaymentsPaused, &command.MoveEvent{Header: d.header(1), Step: command.MoveExport, MoveNumber: 1,
+	send(holdfast.PaymentsPaused, &command.MigrateEvent{Header: d.header(1), Step: command.MigrationExport, MigrationNumber: 1,
 		To: d.other(d.model).model.shard})
 	send(holdfast.OK, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: 1, Reconciled: true})
 	send(holdfast.OK, &command.OffloadEvent{Header: d.header(1)})

@@ -19,9 +19,9 @@ type modelOrder struct {
 	ref         string
 	payment     *modelPayment // nil if the provider has no money for it
 	promo       holdfast.PromoCode
-	mail        holdfast.MailHash
+	mail        holdfast.EmailHash
 	traits      holdfast.Traits
-	corrections uint16 // of the mail address
+	corrections uint16 // of the email address
 	soldMs      int64
 	invoiced    bool // sold with an open invoice
 
@@ -45,8 +45,8 @@ type modelOrder struct {
 	credits   []*modelCredit
 	exchanged int64 // what it has given to the orders that replace its tickets
 
-	mailRound  uint16
-	mailFailed bool
+	emailRound  uint16
+	emailFailed bool
 }
 
 type modelTicket struct {
@@ -161,7 +161,7 @@ func (m *model) captureFailed(p *modelPayment) {
 	m.notify(h, modelEffect{reason: holdfast.NotificationUnpaid})
 }
 
-// paidAgain gives an unpaid order the id and the mail address of its new payment.
+// paidAgain gives an unpaid order the id and the email address of its new payment.
 func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 	o := h.order
 	delete(h.event.paidWith, o.ref)
@@ -197,7 +197,7 @@ func (m *model) returnSeats(h *modelHold, tickets []*modelTicket) {
 		if !t.SeatReturned {
 			t.SeatReturned = true
 			h.units = without(h.units, t.Seat)
-			h.event.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Free)
+			h.event.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Available)
 		}
 	}
 }
@@ -209,18 +209,18 @@ func (m *model) findOrder(e *modelEvent, id holdfast.OrderID) *modelHold {
 	return nil
 }
 
-func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.MailHash{} }
+func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.EmailHash{} }
 
-func (o *modelOrder) setAddress(mail holdfast.MailHash) {
-	if o.mail != mail && o.mail != (holdfast.MailHash{}) {
-		o.nextMailRound()
+func (o *modelOrder) setAddress(mail holdfast.EmailHash) {
+	if o.mail != mail && o.mail != (holdfast.EmailHash{}) {
+		o.nextEmailRound()
 	}
 	o.mail = mail
 }
 
-func (o *modelOrder) nextMailRound() {
-	o.mailRound++
-	o.mailFailed = false
+func (o *modelOrder) nextEmailRound() {
+	o.emailRound++
+	o.emailFailed = false
 }
 
 func (m *model) reportBounce(e *modelEvent, c *command.ReportBounce) holdfast.Outcome {
@@ -228,8 +228,8 @@ func (m *model) reportBounce(e *modelEvent, c *command.ReportBounce) holdfast.Ou
 	if h == nil {
 		return holdfast.OrderUnknown
 	}
-	if c.Round == h.order.mailRound {
-		h.order.mailFailed = h.hasAddress()
+	if c.Round == h.order.emailRound {
+		h.order.emailFailed = h.hasAddress()
 	}
 	return holdfast.OK
 }
@@ -242,35 +242,35 @@ func (m *model) giveOutTickets(e *modelEvent, c *command.GiveOutTickets) holdfas
 	return holdfast.OK
 }
 
-func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome {
+func (m *model) emailOrder(e *modelEvent, c *command.EmailOrder) holdfast.Outcome {
 	h := m.findOrder(e, c.Order)
-	given := c.MailHash != holdfast.MailHash{}
+	given := c.EmailHash != holdfast.EmailHash{}
 	switch {
 	case h == nil:
 		return holdfast.OrderUnknown
 	case !h.hasAddress() && !given:
-		return holdfast.OrderWithoutMail
+		return holdfast.OrderWithoutEmail
 	}
-	var alsoMailed []*modelHold
-	if old := h.order.mail; given && old != c.MailHash {
-		m.changeAddress(h, c.MailHash)
-		if old != (holdfast.MailHash{}) {
+	var alsoEmailed []*modelHold
+	if old := h.order.mail; given && old != c.EmailHash {
+		m.changeAddress(h, c.EmailHash)
+		if old != (holdfast.EmailHash{}) {
 			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
 		}
 		for _, other := range filter(h.order.linked, func(other *modelHold) bool { return other.order.mail == old }) {
-			m.changeAddress(other, c.MailHash)
+			m.changeAddress(other, c.EmailHash)
 			if len(other.order.openTickets()) > 0 {
-				alsoMailed = append(alsoMailed, other)
+				alsoEmailed = append(alsoEmailed, other)
 			}
 		}
 	}
-	for _, mailed := range append(alsoMailed, h) {
-		m.mailAgain(mailed)
+	for _, emailed := range append(alsoEmailed, h) {
+		m.emailAgain(emailed)
 	}
 	return holdfast.OK
 }
 
-func (m *model) changeAddress(h *modelHold, mail holdfast.MailHash) {
+func (m *model) changeAddress(h *modelHold, mail holdfast.EmailHash) {
 	o := h.order
 	if o.pending != nil {
 		m.endHold(o.pending, holdfast.HoldReleased)
@@ -281,13 +281,13 @@ func (m *model) changeAddress(h *modelHold, mail holdfast.MailHash) {
 		for _, t := range own {
 			t.Version++
 		}
-		h.endOffers(own)
+		h.endTransfers(own)
 	}
 	m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
 	o.setAddress(mail)
 }
 
-func (m *model) mailAgain(h *modelHold) {
+func (m *model) emailAgain(h *modelHold) {
 	e := h.event
 	o := h.order
 	reason := holdfast.NotificationPaid
@@ -309,7 +309,7 @@ func (m *model) mailAgain(h *modelHold) {
 	case o.state == holdfast.OrderCancelled:
 		reason = holdfast.NotificationCancelled
 	}
-	o.nextMailRound()
+	o.nextEmailRound()
 	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
 }
 
@@ -321,11 +321,11 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	case !e.areSeats(c.From) || !e.areSeats(c.To):
 		return holdfast.SelectionInvalid
 	case e.isSealed():
-		return holdfast.HallSealed
+		return holdfast.SeatingPlanSealed
 	case h == nil:
 		return holdfast.OrderUnknown
 	}
-	var tickets, moved []*modelTicket
+	var tickets, reseated []*modelTicket
 	for _, seat := range c.From {
 		t := h.order.ticketFor(seat)
 		if t == nil || t.Refunded || t.SeatReturned {
@@ -339,7 +339,7 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	if len(e.takenDestinations(c)) > 0 {
 		return holdfast.SeatTaken
 	}
-	e.setUnits(c.From, nil, holdfast.Free)
+	e.setUnits(c.From, nil, holdfast.Available)
 	if c.Block {
 		e.setUnits(filter(c.From, func(u holdfast.SeatIndex) bool { return !slices.Contains(c.To, u) }), nil,
 			holdfast.Blocked)
@@ -351,7 +351,7 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 			t.Seat = c.To[i]
 			t.reseated = true
 			t.Version = t.Version + 1
-			moved = append(moved, t)
+			reseated = append(reseated, t)
 		}
 	}
 	h.units = nil
@@ -360,19 +360,19 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 			h.units = append(h.units, t.Seat)
 		}
 	}
-	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationMoved, tickets: numbersOf(moved)})
-	m.tellHolders(h, moved, holdfast.NotificationMoved)
+	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationReseated, tickets: numbersOf(reseated)})
+	m.tellHolders(h, reseated, holdfast.NotificationReseated)
 	return holdfast.OK
 }
 
-// areSeats reports whether the units exist, differ from each other, and are no extras.
+// areSeats reports whether the units exist, differ from each other, and are not add-ons.
 func (e *modelEvent) areSeats(units []holdfast.SeatIndex) bool {
 	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: units}}) &&
-		!slices.ContainsFunc(units, e.isExtra)
+		!slices.ContainsFunc(units, e.isAddOn)
 }
 
 func (e *modelEvent) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	return filter(c.To, func(u holdfast.SeatIndex) bool {
-		return (e.units[u].state != holdfast.Free || e.checkDays(c.To, c.From) != holdfast.OK) && !slices.Contains(c.From, u)
+		return (e.units[u].state != holdfast.Available || e.checkDays(c.To, c.From) != holdfast.OK) && !slices.Contains(c.From, u)
 	})
 }

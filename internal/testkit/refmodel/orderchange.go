@@ -73,7 +73,7 @@ func (c *modelChange) typesOn(e *modelEvent) (types []holdfast.PriceTypeIndex) {
 	if c == nil {
 		return nil
 	}
-	for _, t := range filter(c.tickets, func(t *modelTicket) bool { return !t.Extra }) {
+	for _, t := range filter(c.tickets, func(t *modelTicket) bool { return !t.AddOn }) {
 		types = append(types, 0)
 		for i, other := range slices.Backward(e.spec.Prices.Types) {
 			if t.Type != 0 && !other.Removed && other.Name == c.from.event.spec.Prices.Types[t.Type].Name {
@@ -101,11 +101,11 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	e := h.event
 	c := h.change
 	o := c.from.order
-	tickets := len(e.withoutExtras(h.units))
+	tickets := len(e.withoutAddOns(h.units))
 	switch {
 	case c.from.mayGiveUp(c.tickets) != holdfast.OK:
 		return p, c.from.mayGiveUp(c.tickets)
-	case tickets != len(c.typesOn(e)), tickets+len(e.withoutExtras(c.keptOn(e))) == 0, e.spec.Currency != c.from.event.spec.Currency:
+	case tickets != len(c.typesOn(e)), tickets+len(e.withoutAddOns(c.keptOn(e))) == 0, e.spec.Currency != c.from.event.spec.Currency:
 		return p, holdfast.ChangeNotAllowed
 	}
 	last := len(c.tickets) > 0 && len(c.tickets) == len(o.openTickets())
@@ -136,7 +136,7 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	tooMany := func(u holdfast.SeatIndex) bool {
 		tier := e.units[u].tier
 		same := filter(append(c.keptOn(e), h.units...), func(other holdfast.SeatIndex) bool { return e.units[other].tier == tier })
-		return e.isExtra(u) && len(same) > int(e.spec.Tiers[tier].PerOrderMax)
+		return e.isAddOn(u) && len(same) > int(e.spec.Tiers[tier].PerOrderMax)
 	}
 	switch limit := int(e.rules().SeatsPerBuyer); {
 	case needsStaff(firstOf(c.from.funds(), max(-p.difference(), 0))), p.difference() > 0 && (!e.takesPayments() || m.lacksAccount(e)):
@@ -150,7 +150,7 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	case limit > 0 && m.ticketsInShow(e, c.from.buyer) > limit:
 		return p, holdfast.BuyerOverLimit
 	}
-	return p, m.checkPerson(e, o.traits, len(c.from.event.withoutExtras(c.from.units)), c.from)
+	return p, m.checkPerson(e, o.traits, len(c.from.event.withoutAddOns(c.from.units)), c.from)
 }
 
 // priceBuyersChange is priceChange for a step that only buyers take.
@@ -354,7 +354,7 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 func (m *model) exchangeTickets(c *modelChange, price changePrice) {
 	o := c.from.order
 	_, lines, _ := o.lines(c.tickets, len(c.tickets) == len(o.openTickets()))
-	c.from.endOffers(c.tickets)
+	c.from.endTransfers(c.tickets)
 	for _, t := range c.tickets {
 		t.exchanged = true
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // A feedReader follows the feed of each event's orders with a cursor, as an organizer's program does. It keeps its
-// cursors when an event moves or is offloaded.
+// cursors when an event migrates or is offloaded.
 type feedReader struct {
 	cursors map[holdfast.EventID]uint64
 	orders  map[holdfast.OrderID]string
@@ -51,7 +51,7 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 
 // fedFields returns the fields whose changes the feed promises.
 func fedFields(o *holdfast.Order) string {
-	text := fmt.Sprint(o.State, o.SaleKind, o.Payment, o.Amount, o.Ledger, o.Disputed, o.MailHash, o.TicketVersion,
+	text := fmt.Sprint(o.State, o.SaleKind, o.Payment, o.Amount, o.Ledger, o.Disputed, o.EmailHash, o.TicketVersion,
 		len(o.Entries), o.Status, o.Balance, len(o.Payments), len(o.Links))
 	for _, r := range o.Refunds {
 		text += fmt.Sprint(" ", r.AmountMinor, r.State)

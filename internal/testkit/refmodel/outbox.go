@@ -23,10 +23,10 @@ type modelEffect struct {
 	id       holdfast.EffectID
 	event    *modelEvent
 	kind     holdfast.EffectKind
-	payment  *modelPayment // nil for a mail or a webhook
+	payment  *modelPayment // nil for an email or a webhook
 	order    *modelHold
 	offer    holdfast.HoldID
-	transfer holdfast.TransferID // of the friend who gets a mail
+	transfer holdfast.TransferID // of the friend who gets an email
 	reason   holdfast.NotificationReason
 	amount   int64
 	tickets  []holdfast.TicketNumber
@@ -97,7 +97,7 @@ func (m *model) deadLetter(x *modelEffect) {
 	x.dead = true
 }
 
-func (x *modelEffect) mailsBuyer() bool {
+func (x *modelEffect) emailsBuyer() bool {
 	toOthers := !x.transfer.IsZero() || x.reason == holdfast.NotificationAddressChanged
 	return x.kind == holdfast.EffectReceipt && x.order != nil && !toOthers
 }
@@ -181,7 +181,7 @@ func (m *model) effectDone(x *modelEffect) {
 	p := x.payment
 	switch x.kind {
 	case holdfast.EffectReceipt:
-		m.offerMailed(x)
+		m.offerEmailed(x)
 	case holdfast.EffectCapture:
 		m.captured(p, x.amount)
 		m.orderPaid(p.order)
@@ -242,8 +242,8 @@ func (m *model) retryEffect(e *modelEvent, c *command.RetryEffect) holdfast.Outc
 }
 
 func (m *model) retry(x *modelEffect) {
-	if x.mailsBuyer() && x.dead {
-		x.order.order.nextMailRound()
+	if x.emailsBuyer() && x.dead {
+		x.order.order.nextEmailRound()
 	}
 	m.revive(x)
 	if isRefund(x) {
@@ -273,7 +273,7 @@ func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdf
 	return holdfast.OK
 }
 
-// notify adds a mail to the order's buyer, if there is an address, and a call of the organizer's webhook, if there
+// notify adds an email to the order's buyer, if there is an address, and a call of the organizer's webhook, if there
 // is one.
 func (m *model) notify(h *modelHold, message modelEffect) {
 	m.notifyBuyer(h, message)
@@ -330,7 +330,7 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 
 // isDone reports whether nothing keeps a visitor's entry.
 func (m *model) isDone(e *modelEvent, buyer holdfast.BuyerID, v *modelVisitor) bool {
-	return v.state != holdfast.EntryAdmitted && len(e.holdsOf[buyer]) == 0 && e.waitlistRank(buyer) < 0 &&
+	return v.state != holdfast.QueueEntryAdmitted && len(e.holdsOf[buyer]) == 0 && e.waitlistRank(buyer) < 0 &&
 		e.coolDownUntil[buyer] <= m.clock
 }
 

@@ -14,13 +14,13 @@ import (
 const everyCommand = "ok command_expired command_id_in_future command_reused dedup_table_full"
 
 const (
-	ofEvent   = " event_unknown event_moved "
+	ofEvent   = " event_unknown event_migrated "
 	notOnSale = " event_not_open event_paused event_closed "
 	ofHold    = ofEvent + " hold_unknown hold_expired hold_released "
 	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold "
-	ofSeats   = notOnSale + ` ballot_only hall_sealed event_changed session_required code_required code_invalid code_used_up selection_invalid
+	ofSeats   = notOnSale + ` ballot_only seating_plan_sealed event_changed session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
-		wish_unmet seat_orphaned extra_unavailable wheelchair_limit companion_alone `
+		wish_unmet seat_orphaned add_on_unavailable wheelchair_limit companion_alone `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "
 	ofPerson = " buyer_banned mailbox_over_limit "
 	ofChange = " order_unknown seat_not_in_order order_not_paid ticket_not_valid ticket_used change_not_allowed "
@@ -37,7 +37,7 @@ var possibleOutcomes = map[string]string{
 	"release":         ofOwnHold,
 
 	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
-		seat_held not_enough sold_out extra_unavailable hall_sealed` + ofChange,
+		seat_held not_enough sold_out add_on_unavailable seating_plan_sealed` + ofChange,
 	"record_payment":  ofEvent + "order_unknown invoice_not_open amount_mismatch ledger_full",
 	"correct_payment": ofEvent + "order_unknown payment_fixed ledger_full",
 	"cancel_invoice":  ofEvent + "order_unknown invoice_not_open ticket_used",
@@ -56,28 +56,28 @@ var possibleOutcomes = map[string]string{
 	"ack_effect":        ofEvent + "amount_mismatch payment_reused payment_unknown effect_unknown",
 	"retry_effect":      ofEvent + "order_disputed effect_unknown account_disconnected",
 	"mark_refunded":     ofEvent + "order_disputed effect_unknown refund_pending order_unknown refund_unknown",
-	"set_account":       "event_moved",
-	"subscribe":         "event_moved",
-	"set_restore_epoch": "event_moved restore_epoch_stale",
+	"set_account":       "event_migrated",
+	"subscribe":         "event_migrated",
+	"set_restore_epoch": "event_migrated restore_epoch_stale",
 
 	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_owed ticket_not_valid refund_too_large
 		ledger_full ticket_used`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
-	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken hall_sealed reseat_changes_days",
+	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken seating_plan_sealed reseat_changes_days",
 	"hold_change": ofEvent + notOnSale + ofChange + ofPerson + `event_changed ballot_only selection_invalid hold_too_large
 		buyer_over_limit card_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out seat_orphaned
-		extra_unavailable amount_too_small hall_sealed`,
+		add_on_unavailable amount_too_small seating_plan_sealed`,
 	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required",
-	"mail_order":     ofEvent + "order_unknown order_without_mail",
+	"email_order":    ofEvent + "order_unknown order_without_email",
 	"put_person":     ofHold,
 	"correct_person": ofEvent + "order_unknown",
 	"erase_person":   ofEvent,
 
 	"scan":             ofEvent + "scan_id_reused scans_full",
 	"undo_scan":        ofEvent + "scan_unknown",
-	"offer_ticket":     ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_used",
-	"withdraw_offer":   ofEvent + "order_unknown transfer_ended",
-	"accept_ticket":    ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
+	"start_transfer":   ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_used",
+	"cancel_transfer":  ofEvent + "order_unknown transfer_ended",
+	"accept_transfer":  ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
 	"recall_ticket":    ofTicket + "ticket_used",
 	"report_bounce":    ofEvent + " order_unknown",
 	"give_out_tickets": ofEvent + " order_unknown",
@@ -88,16 +88,16 @@ var possibleOutcomes = map[string]string{
 	"put_show":       ofEvent + "event_changed event_conflict confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",
 	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",
-	"mail_holders":   ofEvent + "event_conflict confirmation_required",
+	"email_holders":  ofEvent + "event_conflict confirmation_required",
 	"change_venue":   ofEvent + "event_conflict confirmation_required",
 	"cancel_event":   ofEvent + "event_conflict confirmation_required",
 	"delete_event":   ofEvent + "event_conflict",
 	"allocate":       ofEvent + "event_conflict event_invalid seat_taken",
 	"set_sale":       ofEvent + "event_not_open event_closed",
-	"block":          ofEvent + "selection_invalid seat_taken hall_sealed",
-	"put_codes":      ofEvent + "codes_full code_invalid selection_invalid hall_sealed",
-	"put_picture":    ofEvent + "event_changed pictures_full",
-	"move_event":     "event_unknown event_changed event_conflict events_full event_not_movable payments_paused",
+	"block":          ofEvent + "selection_invalid seat_taken seating_plan_sealed",
+	"put_codes":      ofEvent + "codes_full code_invalid selection_invalid seating_plan_sealed",
+	"put_image":      ofEvent + "event_changed images_full",
+	"migrate_event":  "event_unknown event_changed event_conflict events_full event_not_migratable payments_paused",
 
 	"open_queue":    ofEvent + "event_closed queue_not_open queue_conflict",
 	"join_batch":    ofQueue + "event_closed queue_full code_required",
@@ -121,10 +121,10 @@ var possibleOutcomes = map[string]string{
 	"draw_ballot":    ofEvent + "event_paused ballot_not_open beacon_pending beacon_invalid",
 
 	"offload_event":  ofEvent + "event_not_finished payments_paused",
-	"finish_offload": "event_moved event_changed",
-	"reload_event":   "event_moved event_changed event_conflict", // and events_full, but the model's tables are larger
+	"finish_offload": "event_migrated event_changed",
+	"reload_event":   "event_migrated event_changed event_conflict", // and events_full, but the model's tables are larger
 
-	"hash_state": "event_moved",
+	"hash_state": "event_migrated",
 }
 
 // notOfAShard lists the outcomes that only the directory or a leader gives.
@@ -134,7 +134,7 @@ var notOfAShard = []holdfast.Outcome{
 	holdfast.NameTaken, holdfast.OrganizationFull, holdfast.UpgradePending,
 }
 
-// beyondTheModel lists the outcomes that need a far larger hall than the model can search. So the machine must never give
+// beyondTheModel lists the outcomes that need a far larger seating plan than the model can search. So the machine must never give
 // them here. fsm/hold_wish_test.go reaches them.
 var beyondTheModel = []holdfast.Outcome{holdfast.SearchTooLong, holdfast.SearchDeferred}
 

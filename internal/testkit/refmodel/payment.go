@@ -26,7 +26,7 @@ type modelPayment struct {
 	total    int64
 	bill     modelBill
 	promo    holdfast.PromoCode
-	mail     holdfast.MailHash
+	mail     holdfast.EmailHash
 	traits   holdfast.Traits
 	ledger   holdfast.Ledger // only what does not follow from its order and its refunds: see books
 	refunded []*modelRefund
@@ -122,7 +122,7 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 	if e.takesPayments() {
 		m.abandonAttempt(h)
 		p := &modelPayment{event: e, hold: h.id, attempt: c.Attempt, state: holdfast.PaymentBegun, epoch: m.epoch,
-			capture: cmp.Or(c.Capture, holdfast.CaptureManual), total: c.Amount.AmountMinor, mail: c.MailHash,
+			capture: cmp.Or(c.Capture, holdfast.CaptureManual), total: c.Amount.AmountMinor, mail: c.EmailHash,
 			traits: h.buyersTraits(c.Traits), startedMs: m.wallMs}
 		if h.order == nil {
 			p.bill = h.bill(c.Promo)
@@ -189,7 +189,7 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 		return holdfast.AmountMismatch
 	case m.suspended:
 		return holdfast.PaymentsPaused
-	case again && p != nil && (p.promo != c.Promo || p.mail != c.MailHash || p.capture != cmp.Or(c.Capture, holdfast.CaptureManual)):
+	case again && p != nil && (p.promo != c.Promo || p.mail != c.EmailHash || p.capture != cmp.Or(c.Capture, holdfast.CaptureManual)):
 		return holdfast.AttemptStale
 	case again && (p == nil || p.state != holdfast.PaymentBegun):
 		return holdfast.AttemptOver
@@ -387,7 +387,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, mail: p.mail, traits: traits}, p.bill)
 	default:
 		h.usesPromo = c.Promo
-		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.MailHash,
+		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.EmailHash,
 			traits: traits, invoiced: c.InvoiceOpen}, h.saleBill(c))
 	}
 	m.ticketsIssued(h)

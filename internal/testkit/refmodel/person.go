@@ -30,14 +30,14 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 			m.callWebhook(h, modelEffect{reason: holdfast.NotificationDetailsChanged})
 		}
 	}
-	if c.Mail {
-		m.mailOrder(e, &command.MailOrder{Header: c.Header, Order: c.Order, MailHash: c.MailHash})
+	if c.Email {
+		m.emailOrder(e, &command.EmailOrder{Header: c.Header, Order: c.Order, EmailHash: c.EmailHash})
 	}
 	return holdfast.OK
 }
 
 func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
-	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byMail() && w.offer == c.Hold }); w != nil {
+	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byEmail() && w.offer == c.Hold }); w != nil {
 		m.removeFromWaitlist(e, w.buyer)
 	}
 	if b, x := m.findEntry(c.Hold); x != nil && c.Hold.Event() == e.id {
@@ -56,28 +56,28 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 	byID := func(a, b *modelHold) int { return bytes.Compare(a.id[:], b.id[:]) }
 	for _, h := range slices.SortedFunc(slices.Values(e.orders), byID) {
 		for _, x := range h.order.transfers {
-			if x.ID.Hold() == c.Hold && x.MailHash != (holdfast.MailHash{}) && !x.AcceptedAt.IsZero() {
+			if x.ID.Hold() == c.Hold && x.EmailHash != (holdfast.EmailHash{}) && !x.AcceptedAt.IsZero() {
 				m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased, tickets: []holdfast.TicketNumber{x.Ticket}})
 			}
 		}
 	}
 	delete(e.persons, c.Hold)
-	e.eraseMailHash(c.Hold)
+	e.eraseEmailHash(c.Hold)
 	return holdfast.OK
 }
 
-// eraseMailHash erases the hash of the address of an order's buyer, or of a transfer's friend.
-func (e *modelEvent) eraseMailHash(id holdfast.HoldID) {
+// eraseEmailHash erases the hash of the address of an order's buyer, or of a transfer's friend.
+func (e *modelEvent) eraseEmailHash(id holdfast.HoldID) {
 	for _, h := range e.orders {
 		if x := first(h.order.transfers, func(x *holdfast.Transfer) bool { return x.ID.Hold() == id }); x != nil {
-			x.MailHash = holdfast.MailHash{}
+			x.EmailHash = holdfast.EmailHash{}
 		}
 		if h.id != id {
 			continue
 		}
-		h.order.setAddress(holdfast.MailHash{})
+		h.order.setAddress(holdfast.EmailHash{})
 		for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == id }) {
-			p.mail = holdfast.MailHash{}
+			p.mail = holdfast.EmailHash{}
 		}
 	}
 }

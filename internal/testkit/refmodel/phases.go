@@ -148,7 +148,7 @@ func (m *model) updateAllocations(e *modelEvent) {
 	e.soldAs = m.computeSoldAs(e)
 	for u := range e.units {
 		e.units[u].allocation = e.soldAs[e.units[u].specAllocation]
-		if e.isExtra(holdfast.SeatIndex(u)) {
+		if e.isAddOn(holdfast.SeatIndex(u)) {
 			e.units[u].allocation = noAllocation
 		}
 	}
@@ -159,8 +159,8 @@ func (m *model) changePhase(e *modelEvent) {
 	next := phaseAt(&e.spec, m.wallMs)
 	changed := next != e.phase || !slices.Equal(m.computeSoldAs(e), e.soldAs)
 	if changed {
-		if next != e.phase && e.queue != nil { // those on the waitlist who can be told by mail stay, at its front
-			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byMail() })
+		if next != e.phase && e.queue != nil { // those on the waitlist who can be told by email stay, at its front
+			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byEmail() })
 			e.queue = nil
 		}
 		for _, w := range e.waitlist {

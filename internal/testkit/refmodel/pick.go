@@ -14,7 +14,7 @@ import (
 // validSelections reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
 func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
 	named := map[holdfast.SeatIndex]bool{}
-	extras := map[holdfast.SectionIndex]bool{}
+	addOns := map[holdfast.SectionIndex]bool{}
 	for _, selection := range selections {
 		known := int(selection.Section) < len(e.spec.Sections)
 		switch selection.Kind {
@@ -35,19 +35,19 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 				return false
 			}
 		case command.SelectGeneral:
-			if !known || e.spec.Sections[selection.Section].Capacity == 0 || e.spec.IsExtra(selection.Section) {
+			if !known || e.spec.Sections[selection.Section].Capacity == 0 || e.spec.IsAddOn(selection.Section) {
 				return false
 			}
 		case command.SelectWish:
 			if !e.validWish(allocation, selection.Wish) {
 				return false
 			}
-		case command.SelectExtra:
-			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] ||
+		case command.SelectAddOn:
+			if !e.spec.IsAddOn(selection.Section) || addOns[selection.Section] ||
 				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
 				return false
 			}
-			extras[selection.Section] = true
+			addOns[selection.Section] = true
 		}
 	}
 	return int(allocation) <= len(e.spec.Allocations)
@@ -55,15 +55,15 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 
 // seatRequest describes the seats that a Hold or Swap command asks for.
 type seatRequest struct {
-	allocation holdfast.AllocationIndex
-	selections []command.SeatSelection
-	ownSeats   []holdfast.SeatIndex     // for a Swap, the seats that the hold has now
-	replaced   []holdfast.SeatIndex     // for a change, the seats that it gives up on this date
-	released   bool                     // take only accessible seats that are on general sale
-	noOrphans  bool                     // avoid leaving single free seats (the event's NoOrphans rule)
-	byStaff    bool                     // named seats may be in any allocation
-	tooDear    []holdfast.TierIndex     // for a wish, the tiers to leave out
-	ordinary   holdfast.AllocationIndex // for a wish, the buyer's allocation of ordinary seats
+	allocation   holdfast.AllocationIndex
+	selections   []command.SeatSelection
+	ownSeats     []holdfast.SeatIndex     // for a Swap, the seats that the hold has now
+	replaced     []holdfast.SeatIndex     // for a change, the seats that it gives up on this date
+	released     bool                     // take only accessible seats that are on general sale
+	noOrphans    bool                     // avoid leaving single available seats (the event's NoOrphans rule)
+	byStaff      bool                     // named seats may be in any allocation
+	tooExpensive []holdfast.TierIndex     // for a wish, the tiers to leave out
+	ordinary     holdfast.AllocationIndex // for a wish, the buyer's allocation of ordinary seats
 }
 
 func (e *modelEvent) newSeatRequest(
@@ -128,7 +128,7 @@ func (e *modelEvent) pickNamed(req seatRequest) modelPick {
 // unavailableReason returns the reason why a unit is unavailable, or OK.
 func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) holdfast.Outcome {
 	switch {
-	case !e.offers(req.allocation, u) && (!req.byStaff || e.isExtra(u)):
+	case !e.offers(req.allocation, u) && (!req.byStaff || e.isAddOn(u)):
 		return holdfast.SeatRestricted
 	case slices.Contains(req.ownSeats, u):
 		return holdfast.OK
@@ -137,7 +137,7 @@ func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) ho
 }
 
 var outcomeOfState = [holdfast.SeatStateCount]holdfast.Outcome{
-	holdfast.Free: holdfast.OK, holdfast.Held: holdfast.SeatHeld, holdfast.Paying: holdfast.SeatInPayment,
+	holdfast.Available: holdfast.OK, holdfast.Held: holdfast.SeatHeld, holdfast.Paying: holdfast.SeatInPayment,
 	holdfast.Sold: holdfast.SeatSold, holdfast.Blocked: holdfast.SeatRestricted,
 }
 
@@ -151,55 +151,55 @@ func (e *modelEvent) unavailableSeats(req seatRequest) (units []holdfast.SeatInd
 	return units
 }
 
-// freeFor returns a function that reports whether the request can still take a seat: the seat must be free or already
+// availableFor returns a function that reports whether the request can still take a seat: the seat must be available or already
 // in the buyer's hold, and must not be in the list `chosen`. It does not check the seat's allocation.
-func (e *modelEvent) freeFor(req seatRequest, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
+func (e *modelEvent) availableFor(req seatRequest, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
 	return func(u holdfast.SeatIndex) bool {
-		return (e.units[u].state == holdfast.Free || slices.Contains(req.ownSeats, u)) && !slices.Contains(chosen, u)
+		return (e.units[u].state == holdfast.Available || slices.Contains(req.ownSeats, u)) && !slices.Contains(chosen, u)
 	}
 }
 
 // fits reports whether seat u matches the allocation (group of reserved seats), section and tier of a request that does
-// not name specific seats. It does not check whether the seat is free.
+// not name specific seats. It does not check whether the seat is available.
 func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u holdfast.SeatIndex) bool {
 	return e.units[u].allocation == req.allocation && (!req.released || e.isReleased(u)) &&
-		!slices.Contains(req.tooDear, e.units[u].tier) &&
+		!slices.Contains(req.tooExpensive, e.units[u].tier) &&
 		e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
 		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
 }
 
-// shortageOutcome returns the refusal for a request that found too few free seats. It is NotEnough if the request could
+// shortageOutcome returns the refusal for a request that found too few available seats. It is NotEnough if the request could
 // succeed once other buyers release their holds, and SoldOut otherwise.
 func (e *modelEvent) shortageOutcome(
 	req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex,
 ) holdfast.Outcome {
-	free := 0
+	available := 0
 	others := 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		switch state := e.units[u].state; {
 		case !e.fits(req, selection, u) || slices.Contains(chosen, u):
-		case e.freeFor(req, chosen)(u):
-			free++
+		case e.availableFor(req, chosen)(u):
+			available++
 		case state == holdfast.Held || state == holdfast.Paying:
 			others++
 		}
 	}
-	if others > 0 && free+others >= int(selection.Count) {
+	if others > 0 && available+others >= int(selection.Count) {
 		return holdfast.NotEnough
 	}
 	return holdfast.SoldOut
 }
 
-// pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are free.
+// pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are available.
 func (e *modelEvent) pickAny(
 	req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex,
 ) (units []holdfast.SeatIndex) {
-	free := e.freeFor(req, chosen)
+	available := e.availableFor(req, chosen)
 	switch selection.Kind {
 	case command.SelectGeneral:
 		for _, u := range e.placesInOrder() {
-			if len(units) < int(selection.Count) && e.fits(req, selection, u) && free(u) {
+			if len(units) < int(selection.Count) && e.fits(req, selection, u) && available(u) {
 				units = append(units, u)
 			}
 		}
@@ -222,8 +222,8 @@ func (e *modelEvent) pickAny(
 	return units
 }
 
-// pickBest chooses the best available seats, from the first row that has enough adjacent free seats. If no row has
-// enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent free seats.
+// pickBest chooses the best available seats, from the first row that has enough adjacent available seats. If no row has
+// enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent available seats.
 func (e *modelEvent) pickBest(
 	req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex,
 ) (units []holdfast.SeatIndex) {
@@ -264,7 +264,7 @@ func (e *modelEvent) pickWheelchair(
 		for _, row := range section {
 			runs = append(
 				runs,
-				filter(e.freeRuns(req, row.units, int(selection.Count), chosen), func(run []holdfast.SeatIndex) bool {
+				filter(e.availableRuns(req, row.units, int(selection.Count), chosen), func(run []holdfast.SeatIndex) bool {
 					return spaces(run) > 0 && (exactly == 0 || spaces(run) == exactly) && e.fits(req, selection, run[0])
 				})...)
 		}
@@ -283,14 +283,14 @@ func (e *modelEvent) fitsRow(req seatRequest, selection command.SeatSelection, r
 
 func (e *modelEvent) row(section, row int) []holdfast.SeatIndex { return e.rows[section][row].units }
 
-// freeRuns lists every group of n adjacent seats in the row that are free and in the requested allocation.
-func (e *modelEvent) freeRuns(
+// availableRuns lists every group of n adjacent seats in the row that are available and in the requested allocation.
+func (e *modelEvent) availableRuns(
 	req seatRequest, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex,
 ) (runs [][]holdfast.SeatIndex) {
-	free := e.freeFor(req, chosen)
+	available := e.availableFor(req, chosen)
 	for i := 0; i+n <= len(row); i++ {
 		if !slices.ContainsFunc(row[i:i+n], func(u holdfast.SeatIndex) bool {
-			return !free(u) || e.units[u].allocation != req.allocation
+			return !available(u) || e.units[u].allocation != req.allocation
 		}) {
 			runs = append(runs, row[i:i+n])
 		}
@@ -298,13 +298,13 @@ func (e *modelEvent) freeRuns(
 	return runs
 }
 
-// bestRun returns the best group of n adjacent free seats within one row. Under the NoOrphans rule, it prefers groups
-// that leave no isolated free seat. Next it prefers the group closest to the position twiceMiddle/2, which may lie
+// bestRun returns the best group of n adjacent available seats within one row. Under the NoOrphans rule, it prefers groups
+// that leave no isolated available seat. Next it prefers the group closest to the position twiceMiddle/2, which may lie
 // between two seats, and then lower seat numbers.
 func (e *modelEvent) bestRun(
 	req seatRequest, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex,
 ) []holdfast.SeatIndex {
-	runs := e.freeRuns(req, row, n, chosen)
+	runs := e.availableRuns(req, row, n, chosen)
 	if len(runs) == 0 {
 		return nil
 	}
@@ -324,14 +324,14 @@ func (e *modelEvent) bestRun(
 	})
 }
 
-// leavesOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free
+// leavesOrphan reports whether taking the given seats would newly isolate an available seat, leaving it without an available
 // neighbour.
 func (e *modelEvent) leavesOrphan(req seatRequest, row, take, chosen []holdfast.SeatIndex) bool {
-	alone := func(i int, free func(holdfast.SeatIndex) bool) bool {
-		return free(row[i]) && (i == 0 || !free(row[i-1])) && (i == len(row)-1 || !free(row[i+1]))
+	alone := func(i int, available func(holdfast.SeatIndex) bool) bool {
+		return available(row[i]) && (i == 0 || !available(row[i-1])) && (i == len(row)-1 || !available(row[i+1]))
 	}
-	before := e.freeFor(req, chosen)
-	after := e.freeFor(req, slices.Concat(chosen, take))
+	before := e.availableFor(req, chosen)
+	after := e.availableFor(req, slices.Concat(chosen, take))
 	for i := range row {
 		if alone(i, after) && !alone(i, before) {
 			return true
@@ -341,7 +341,7 @@ func (e *modelEvent) leavesOrphan(req seatRequest, row, take, chosen []holdfast.
 }
 
 // orphanFreeAlternative suggests other seats if the buyer's choice breaks the NoOrphans rule by leaving an isolated
-// free seat. It returns nil if the choice is allowed.
+// available seat. It returns nil if the choice is allowed.
 func (e *modelEvent) orphanFreeAlternative(req seatRequest) (instead []holdfast.SeatIndex) {
 	if !req.noOrphans {
 		return nil
@@ -378,9 +378,9 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 	return rows
 }
 
-// nearbyAlternative suggests other seats in place of the unavailable seat `missed`. It looks for as many adjacent free
+// nearbyAlternative suggests other seats in place of the unavailable seat `missed`. It looks for as many adjacent available
 // seats as the buyer asked for: first nearby in the same row, then around the middle of the nearest row with the same
-// section and tier. In general admission, it accepts any free places of the section.
+// section and tier. In general admission, it accepts any available units of the section.
 func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	req.ownSeats = nil // do not suggest the buyer's own seats
 	named := req.namedSeats()
@@ -402,7 +402,7 @@ func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatInde
 	var others [][]holdfast.SeatIndex
 	for r := range e.spec.Sections[at.section].Rows {
 		other := e.row(at.section, r)
-		if e.units[other[0]].tier == at.tier && len(e.freeRuns(req, other, len(named), nil)) > 0 {
+		if e.units[other[0]].tier == at.tier && len(e.availableRuns(req, other, len(named), nil)) > 0 {
 			others = append(others, other)
 		}
 	}
@@ -416,7 +416,7 @@ func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatInde
 	return e.bestRun(req, nearest, len(named), nearest[0]+nearest[len(nearest)-1], nil)
 }
 
-// pickPlaces is pickAny for places without numbers, if their days have room.
+// pickPlaces is pickAny for units without numbers, if their days have room.
 func (e *modelEvent) pickPlaces(req seatRequest, places command.SeatSelection) []holdfast.SeatIndex {
 	if units := e.pickAny(req, places, nil); e.checkDays(units, req.ownSeats) == holdfast.OK {
 		return units

@@ -91,8 +91,8 @@ var precedenceCases = map[string][]precedenceStep{
 		// Switch to the buyer "ben", who has reached the seat limit. Unlike "ann", he has no expired hold that would
 		// make him wait (the cool-down).
 		{holdfast.BuyerOverLimit, "hold ben B3 A2", "filled = hold ben A1\nsell filled invoiced 1000eur"},
-		// After this setup, seats A1 and A2 are sold, A3 is being paid for, A4 is held, A5 is free and A6 is blocked.
-		// Taking A7 would leave A8 as an isolated free seat. Section "floor" has one free, one held and one sold place.
+		// After this setup, seats A1 and A2 are sold, A3 is being paid for, A4 is held, A5 is available and A6 is blocked.
+		// Taking A7 would leave A8 as an isolated available seat. Section "floor" has one available, one held and one sold place.
 		// Section "ring" is sold out.
 		{
 			holdfast.SeatRestricted,
@@ -355,7 +355,7 @@ var precedenceCases = map[string][]precedenceStep{
 			"join-waitlist ben 2",
 			changed("2", "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h"),
 		},
-		// Section "ring" has fewer than two free places, so the visitor "ben" may join the waitlist for two places
+		// Section "ring" has fewer than two available places, so the visitor "ben" may join the waitlist for two places
 		// there.
 		{holdfast.OK, "join-waitlist ben 2 in ring", ""},
 	},
@@ -367,27 +367,27 @@ var precedenceCases = map[string][]precedenceStep{
 	"wish": {
 		{
 			holdfast.HoldTooLarge,
-			"hold ann wish 4 and extra 2 parking",
-			"put 0\n  tier std 1000\n  section stalls std\n  row A 2\n  extra parking 800 1 2\n  rules per-hold=3\nopen",
+			"hold ann wish 4 and add-on 2 parking",
+			"put 0\n  tier std 1000\n  section stalls std\n  row A 2\n  add-on parking 800 1 2\n  rules per-hold=3\nopen",
 		},
-		{holdfast.WishUnmet, "hold ann wish 3 and extra 2 parking", ""},
-		{holdfast.ExtraUnavailable, "hold ann wish 2 and extra 2 parking", ""},
-		{holdfast.OK, "hold ann wish 2 and extra 1 parking", ""},
+		{holdfast.WishUnmet, "hold ann wish 3 and add-on 2 parking", ""},
+		{holdfast.AddOnUnavailable, "hold ann wish 2 and add-on 2 parking", ""},
+		{holdfast.OK, "hold ann wish 2 and add-on 1 parking", ""},
 	},
-	"extras": {
+	"add_ons": {
 		{
 			holdfast.SelectionInvalid,
-			"hold ann C2 and extra 3 parking",
-			baseEvent + "no-orphans\n  extra parking 800 1 2\nopen",
+			"hold ann C2 and add-on 3 parking",
+			baseEvent + "no-orphans\n  add-on parking 800 1 2\nopen",
 		},
-		{holdfast.SeatOrphaned, "hold ann C2 and extra 2 parking", ""},
-		{holdfast.ExtraUnavailable, "hold ann C1 and extra 2 parking", ""},
-		{holdfast.OK, "hold ann C1 and extra 1 parking", ""},
+		{holdfast.SeatOrphaned, "hold ann C2 and add-on 2 parking", ""},
+		{holdfast.AddOnUnavailable, "hold ann C1 and add-on 2 parking", ""},
+		{holdfast.OK, "hold ann C1 and add-on 1 parking", ""},
 	},
 	"accessible seats": {
-		{holdfast.ExtraUnavailable, "hold ann accessible: A1 A2 A3 A4 A5 A6 A7 A8 A9 and extra 2 parking",
+		{holdfast.AddOnUnavailable, "hold ann accessible: A1 A2 A3 A4 A5 A6 A7 A8 A9 and add-on 2 parking",
 			"put 0\n  tier std 1000\n  section stalls std\n  row A 9\n  accessible wwccccccc per-order=1\n" +
-				"  extra parking 800 1 2\n  rules per-hold=9\nopen"},
+				"  add-on parking 800 1 2\n  rules per-hold=9\nopen"},
 		{holdfast.WheelchairLimit, "hold ann accessible: A1 A2 A3 A4 A5 A6 A7 A8 A9", ""},
 		{holdfast.CompanionAlone, "hold ann accessible: A2 A3 A4 A5 A6", ""},
 		{holdfast.OK, "hold ann accessible: A2 A3 A4 A5", ""},
@@ -433,13 +433,13 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.BeaconInvalid, "draw-ballot round 1", "at 21s"},
 		{holdfast.OK, "draw-ballot", ""},
 	},
-	"a sealed hall": {
+	"a sealed seating plan": {
 		{holdfast.BallotOnly, "hold ann A9", ballotEvent + "\nat 10s\ncodes often\nenter ann 1 code=often\nstaff-hold A1\nat 20s"},
 		{holdfast.SelectionInvalid, "staff-hold A1 and best 1 in nowhere", ""},
 		{holdfast.SelectionInvalid, "block A1 A9", ""},
-		{holdfast.HallSealed, "staff-hold A1", ""},
-		{holdfast.HallSealed, "block A1", ""},
-		{holdfast.HallSealed, "codes often revoked", ""},
+		{holdfast.SeatingPlanSealed, "staff-hold A1", ""},
+		{holdfast.SeatingPlanSealed, "block A1", ""},
+		{holdfast.SeatingPlanSealed, "codes often revoked", ""},
 		{holdfast.OK, "codes another", ""},
 	},
 }
@@ -517,7 +517,7 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 	outcomes = outcomeCounts{}
 	serial := uint64(0)
 	do = func(cmds ...command.Command) {
-		b := command.BeginEntry(nil)
+		b := command.BeginLogEntry(nil)
 		for _, c := range cmds {
 			serial++
 			c.Head().ID = holdfast.NewCommandID(m.Clock().Add(holdfast.CommandValidityMax),
@@ -526,7 +526,7 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 			b = command.Append(b, c)
 		}
 		out := command.Output{WantResults: true}
-		m.Apply(m.Index()+1, command.FinishEntry(b, 500_000, 0, len(cmds)), &out)
+		m.Apply(m.Index()+1, command.FinishLogEntry(b, 500_000, 0, len(cmds)), &out)
 		var r command.Result
 		for rest := out.Results; len(rest) > 0; {
 			var err error

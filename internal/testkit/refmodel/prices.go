@@ -51,7 +51,7 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 	}
 	next := h.clone()
 	for u, t := range wanted {
-		if !h.has(u) || e.isExtra(u) {
+		if !h.has(u) || e.isAddOn(u) {
 			return holdfast.SeatRestricted
 		}
 		next.setType(u, t)

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
-// TestLargeEventAgainstTheModel compares the state machine with the reference model on a large venue. The index of free
+// TestLargeEventAgainstTheModel compares the state machine with the reference model on a large venue. The index of available
 // seats is divided into blocks, and the venues of the other tests fit into one block. This venue needs several, and its
-// rows are longer than any hold. The test both takes and frees seats, to cover both kinds of update to the index.
+// rows are longer than any hold. The test both takes and releases seats, to cover both kinds of update to the index.
 func TestLargeEventAgainstTheModel(t *testing.T) {
 	playSeeds(t, soak.Pick(10, 1000), func(d *dice) struct{} {
 		largeRun(d)

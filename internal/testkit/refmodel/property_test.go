@@ -31,7 +31,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed changes", func(t *testing.T) { directedChanges(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
-	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })
+	t.Run("directed ballot migration", func(t *testing.T) { directedBallotMigration(newDice(t, 0), reached) })
 	t.Run("directed ballot for wheelchairs", func(t *testing.T) { directedBallotForWheelchairs(newDice(t, 0), reached) })
 	t.Run("directed full ballot", func(t *testing.T) { directedFullBallot(newDice(t, 0), reached) })
 	t.Run("directed limits per person", func(t *testing.T) { directedLimits(newDice(t, 0), reached) })
@@ -138,20 +138,20 @@ func randomRun(t *dice) reachedPairs {
 	return d.reached
 }
 
-// visit gets an event back if it is offloaded or moving, and otherwise does something to it.
+// visit gets an event back if it is offloaded or migrating, and otherwise does something to it.
 func (d *driver) visit(t *dice, e *modelEvent) {
 	d.goTo(e.shard)
 	if d.model.cold[e.id] != nil {
 		d.continueOffload(t, e)
 		return
 	}
-	if d.model.events[e.id] == nil && often(t, "go on moving", 3, 4) {
-		d.continueMove(t, e)
+	if d.model.events[e.id] == nil && often(t, "go on migrating", 3, 4) {
+		d.continueMigration(t, e)
 		return
 	}
 	d.keepSelling(t, e)
 	d.step(t, e)
-	if d.hasShows && often(t, "move tickets", 1, 4) {
+	if d.hasShows && often(t, "exchange tickets", 1, 4) {
 		d.goTo(e.shard)
 		d.changeDates(t, e)
 	}
@@ -201,15 +201,15 @@ func (d *driver) step(t *dice, e *modelEvent) {
 }
 
 func (d *driver) rareStep(t *dice, e *modelEvent) {
-	switch word(t, "action", "restore restore view move move move stray epoch sell-out insist event") {
+	switch word(t, "action", "restore restore view migration migration migration stray epoch sell-out insist event") {
 	case "restore":
 		d.restore(t)
 	case "view":
 		d.takeView()
-	case "move":
+	case "migration":
 		d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SalePaused})
 		for range one(t, "steps", 1, 2, 6, 6) {
-			d.continueMove(t, e)
+			d.continueMigration(t, e)
 		}
 	case "stray": // commands reach the shard that does not have the event
 		d.shard = d.other(e.shard)
@@ -332,16 +332,16 @@ func (d *driver) simpleHold(t *dice, e *modelEvent) *command.Hold {
 			},
 		},
 	}
-	if extras := e.spec.Extras(); len(extras) > 0 && often(t, "an extra", 1, 3) {
+	if addOns := e.spec.AddOns(); len(addOns) > 0 && often(t, "an add-on", 1, 3) {
 		c.Selections = append(c.Selections, command.SeatSelection{
-			Kind:    command.SelectExtra,
-			Section: one(t, "extra", extras...),
+			Kind:    command.SelectAddOn,
+			Section: one(t, "add-on", addOns...),
 			Count:   1,
 		})
 	}
 	if e.limitsDays() {
 		c.Selections[0] = command.SeatSelection{Kind: command.SelectGeneral, Count: c.Selections[0].Count,
-			Section: between[holdfast.SectionIndex](t, "kind", 0, festivalKinds-1)}
+			Section: between[holdfast.SectionIndex](t, "kind", 0, festivalTicketTypes-1)}
 	}
 	return c
 }
@@ -372,19 +372,19 @@ func (d *driver) crowd(t *dice, e *modelEvent) {
 	})
 }
 
-// shortage takes all free seats off sale, lets buyers join the waitlist, and gives the seats back.
+// shortage takes all available seats off sale, lets buyers join the waitlist, and gives the seats back.
 func (d *driver) shortage(t *dice, e *modelEvent) {
-	free := e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free && !e.isExtra(u) })
-	if len(free) == 0 {
+	available := e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Available && !e.isAddOn(u) })
+	if len(available) == 0 {
 		return
 	}
-	d.send(t, &command.Block{Header: d.header(e.id), Seats: free})
+	d.send(t, &command.Block{Header: d.header(e.id), Seats: available})
 	d.commands(t, e, "waitlist", 8)
-	d.send(t, &command.Block{Header: d.header(e.id), Seats: free, Unblock: true})
+	d.send(t, &command.Block{Header: d.header(e.id), Seats: available, Unblock: true})
 	d.commands(t, e, "waitlist", 4)
 }
 
-// sellOut sells the ordinary seats or takes them off sale, so that wheelchair places can be released.
+// sellOut sells the ordinary seats or takes them off sale, so that wheelchair spaces can be released.
 func (d *driver) sellOut(t *dice, e *modelEvent) {
 	var last holdfast.HoldID
 	d.do(t, 0, 40, func() command.Command {
@@ -393,19 +393,19 @@ func (d *driver) sellOut(t *dice, e *modelEvent) {
 				return c
 			}
 		}
-		free := e.unitsWhere(func(u holdfast.SeatIndex) bool {
-			return e.units[u].state == holdfast.Free && !e.isExtra(u) && !e.isAccessible(e.units[u].specAllocation)
+		available := e.unitsWhere(func(u holdfast.SeatIndex) bool {
+			return e.units[u].state == holdfast.Available && !e.isAddOn(u) && !e.isAccessible(e.units[u].specAllocation)
 		})
-		if len(free) == 0 {
+		if len(available) == 0 {
 			return nil
 		}
 		h := d.header(e.id)
 		if often(t, "block", 1, 2) {
-			return &command.Block{Header: h, Seats: free[:min(len(free), 6)]}
+			return &command.Block{Header: h, Seats: available[:min(len(available), 6)]}
 		}
 		last = holdfast.HoldID(h.ID)
-		return &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Allocation: e.units[free[0]].specAllocation,
-			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: free[:min(len(free), 3)]}}}
+		return &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Allocation: e.units[available[0]].specAllocation,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: available[:min(len(available), 3)]}}}
 	})
 	d.commands(t, e, "holds", 12)
 }
@@ -486,35 +486,35 @@ func (d *driver) idle(t *dice, entries int) {
 	d.verify(t)
 }
 
-// continueMove applies the step that is due to move the event to the other shard.
-func (d *driver) continueMove(t *dice, e *modelEvent) {
+// continueMigration applies the step that is due to migrate the event to the other shard.
+func (d *driver) continueMigration(t *dice, e *modelEvent) {
 	home := e.shard
 	away := d.other(e.shard).model
-	c := &command.MoveEvent{Step: command.MoveExport, MoveNumber: home.moves[e.id].number, To: away.shard}
+	c := &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: home.migrations[e.id].number, To: away.shard}
 	at := home
-	switch received := away.moves[e.id]; {
+	switch received := away.migrations[e.id]; {
 	case home.cold[e.id] != nil, e.hasOtherDates():
 		return
 	case home.events[e.id] != nil && received.parcel != nil:
 		at = away
-		c.Step = command.MoveFinish
+		c.Step = command.MigrationFinish
 		c.To = home.shard
 	case home.events[e.id] != nil:
-		c.MoveNumber++
+		c.MigrationNumber++
 	case e.parcel.data == nil: // the source was told to finish too early, so the event is lost
 		return
 	case bytes.Equal(received.data, e.parcel.data):
 		at = away
-		c.Step = command.MoveImport
+		c.Step = command.MigrationImport
 	default:
 		at = away
-		c.Step = command.MoveReceive
-		if received.number == c.MoveNumber &&
+		c.Step = command.MigrationReceive
+		if received.number == c.MigrationNumber &&
 			bytes.HasPrefix(e.parcel.data, received.data) {
 			c.Offset = uint32(len(received.data))
 		}
 		c.Data = e.parcel.data[c.Offset:]
-		c.Data = c.Data[:min(len(c.Data), one(t, "part", 100, command.MovePartBytesMax, command.MovePartBytesMax))]
+		c.Data = c.Data[:min(len(c.Data), one(t, "part", 100, command.MigrationPartBytesMax, command.MigrationPartBytesMax))]
 	}
 	d.goTo(at)
 	c.Header = d.header(e.id)

@@ -73,10 +73,10 @@ type modelJoinBatch struct {
 
 // listedEntry finds a visitor's queue entry by key. It finds only visitors whose JoinBatch command contained their key,
 // rather than just a Merkle root.
-func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
+func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedQueueEntry, bool) {
 	for _, b := range e.queue.joinBatches {
 		if i := slices.Index(b.listed, key); i >= 0 {
-			return command.JoinedEntry{
+			return command.JoinedQueueEntry{
 				QueueNumber: holdfast.QueueNumber(b.base + uint32(i)),
 				Index:       uint16(i),
 				Network:     e.queue.networks[int(b.base)+i],
@@ -84,7 +84,7 @@ func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bo
 			}, true
 		}
 	}
-	return command.JoinedEntry{}, false
+	return command.JoinedQueueEntry{}, false
 }
 
 // modelCall is a range of queue positions whose visitors got their turn at the same time.
@@ -279,7 +279,7 @@ func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 	case holdfast.SaleOpen:
 		e.publishDraft()
 	case holdfast.SaleClosed:
-		m.dropWaiters(e, (*modelWaiter).byMail)
+		m.dropWaiters(e, (*modelWaiter).byEmail)
 		if e.queue != nil {
 			e.queue.closedMs = m.wallMs
 		}

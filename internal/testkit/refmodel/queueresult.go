@@ -122,18 +122,18 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 		unsold := m.unsoldHolds(e, p.Key.Buyer())
 		out.Rank = uint32(max(e.waitlistRank(p.Key.Buyer()), 0))
 		switch {
-		case (v.state == holdfast.EntryAdmitted || v.state == holdfast.EntryOffered) && len(unsold) > 0:
+		case (v.state == holdfast.QueueEntryAdmitted || v.state == holdfast.QueueEntryOffered) && len(unsold) > 0:
 			out.Until = unsold[len(unsold)-1].deadline
 		case v.away:
 			elsewhere := m.holdsElsewhere(e, p.Key.Buyer())
 			out.Until = elsewhere[len(elsewhere)-1].deadline
-		case v.state == holdfast.EntryAdmitted:
+		case v.state == holdfast.QueueEntryAdmitted:
 			out.Until = min(v.sessionEnd, v.idleDeadline)
 		case !q.drawn:
-		case v.state == holdfast.EntryWaiting,
-			v.state == holdfast.EntryRequeued,
-			v.state == holdfast.EntrySessionExpired:
-			if turn, until := m.turnState(e, v.position); turn != holdfast.EntryWaiting {
+		case v.state == holdfast.QueueEntryWaiting,
+			v.state == holdfast.QueueEntryRequeued,
+			v.state == holdfast.QueueEntrySessionExpired:
+			if turn, until := m.turnState(e, v.position); turn != holdfast.QueueEntryWaiting {
 				out.State = turn
 				out.Until = until
 			}

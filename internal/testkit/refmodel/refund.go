@@ -385,20 +385,20 @@ func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
 	}
 }
 
-// tellOfDispute calls the webhooks of the payment's order and of those that it has paid for, and perhaps mails their holders.
-func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReason, mails bool) {
+// tellOfDispute calls the webhooks of the payment's order and of those that it has paid for, and perhaps emails their holders.
+func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReason, emails bool) {
 	if p.order == nil {
 		return
 	}
 	message := modelEffect{reason: reason}
-	if mails {
+	if emails {
 		m.notify(p.order, message)
 	} else {
 		m.callWebhook(p.order, message)
 	}
 	for _, h := range p.paidFor() {
 		m.callWebhook(h, message)
-		if mails {
+		if emails {
 			m.tellHolders(h, h.order.tickets, reason)
 		}
 	}

@@ -15,7 +15,7 @@ type Replayer struct {
 	event *modelEvent
 }
 
-// NewReplayer returns a Replayer for a new event: its version is 1, its seats are free and its sale is open.
+// NewReplayer returns a Replayer for a new event: its version is 1, its seats are available and its sale is open.
 func NewReplayer(spec eventspec.Spec) *Replayer {
 	const id = 1
 	m := newModel(0, modelLimits{events: 1, scans: holdfast.ScansPerEventMax,

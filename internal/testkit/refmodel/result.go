@@ -17,7 +17,7 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 	case *command.HashState:
 		m.hashRequested = true
 	case *command.PutEvent, *command.SetSale, *command.PublishEvent, *command.PostponeEvent, *command.ChangeVenue,
-		*command.CancelEvent, *command.MailHolders, *command.DeleteEvent, *command.Allocate:
+		*command.CancelEvent, *command.EmailHolders, *command.DeleteEvent, *command.Allocate:
 		if e != nil {
 			r.Event = e.id
 			r.Shard = m.shard
@@ -64,7 +64,7 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.From) && e.areSeats(c.To) {
 			r.Unavailable = e.takenDestinations(c)
 			if e.checkDays(c.To, c.From) != holdfast.OK {
-				r.Reason = "a day of the new tickets has no places left"
+				r.Reason = "a day of the new tickets is sold out"
 			}
 		}
 	case *command.Scan:
@@ -163,7 +163,7 @@ func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask seatRe
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		r.Unavailable = e.unavailableSeats(ask)
-		if !m.noAlternatives && len(r.Unavailable) > 0 && !e.isExtra(r.Unavailable[0]) {
+		if !m.noAlternatives && len(r.Unavailable) > 0 && !e.isAddOn(r.Unavailable[0]) {
 			r.Alternatives = e.nearbyAlternative(ask, r.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:

@@ -23,14 +23,14 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	proven := m.validProof(e, &c.Proof)
 	v := q.visitors[buyer]
 	switch {
-	case proven && v != nil && v.state == holdfast.EntryAdmitted:
+	case proven && v != nil && v.state == holdfast.QueueEntryAdmitted:
 		m.requireSession(e, buyer)
 		return holdfast.OK
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	case !proven:
 		return holdfast.QueueProofInvalid
-	case v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft):
+	case v != nil && (v.state == holdfast.QueueEntryFinished || v.state == holdfast.QueueEntryLeft):
 		return holdfast.QueueEntryUsed
 	}
 	position := q.drawnPosition(&c.Proof)
@@ -39,21 +39,21 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	}
 	turn, _ := m.turnState(e, position)
 	switch {
-	case turn == holdfast.EntryWaiting:
+	case turn == holdfast.QueueEntryWaiting:
 		return holdfast.TurnPending
-	case (v == nil || v.state == holdfast.EntryWaiting) && e.givesWay(position, c.Network):
+	case (v == nil || v.state == holdfast.QueueEntryWaiting) && e.givesWay(position, c.Network):
 		q.answerCall(position)
 		v = m.ensureVisitor(e, &c.Proof)
 		q.moveToBack(v)
-		v.state = holdfast.EntryRequeued
+		v.state = holdfast.QueueEntryRequeued
 		q.changed = true
 		return holdfast.TurnDeferred
-	case turn == holdfast.EntryNoShow && (v == nil || v.state != holdfast.EntryOffered):
+	case turn == holdfast.QueueEntryNoShow && (v == nil || v.state != holdfast.QueueEntryOffered):
 		m.requeue(e, m.ensureVisitor(e, &c.Proof))
 		return holdfast.TurnMissed
 	case q.paused:
 		return holdfast.QueuePaused
-	case q.count(holdfast.EntryAdmitted) >= e.ceiling():
+	case q.count(holdfast.QueueEntryAdmitted) >= e.ceiling():
 		return holdfast.SessionsFull
 	case v == nil && len(e.spec.Phases) > 0 && len(m.unsoldHolds(e, buyer)) > 0:
 		return holdfast.BuyerHasHold
@@ -69,7 +69,7 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	}
 	q.totals.Arrived++
 	rules := e.queueRules()
-	v.state = holdfast.EntryAdmitted
+	v.state = holdfast.QueueEntryAdmitted
 	q.changed = true
 	v.sessionEnd = m.clock.Add(ms(rules.SessionMs))
 	v.idleDeadline = m.clock.Add(ms(rules.IdleMs))
@@ -89,7 +89,7 @@ func (q *modelQueue) answerCall(position holdfast.QueuePosition) {
 func (e *modelEvent) hasTurn(buyer holdfast.BuyerID) bool {
 	q := e.room().queue
 	return !e.queueSpec().Enabled ||
-		q != nil && q.visitors[buyer] != nil && q.visitors[buyer].state == holdfast.EntryAdmitted
+		q != nil && q.visitors[buyer] != nil && q.visitors[buyer].state == holdfast.QueueEntryAdmitted
 }
 
 // requireSession is like hasTurn, but also resets the session's idle timeout.
@@ -116,7 +116,7 @@ func (q *modelQueue) count(state holdfast.QueueEntryState) (n uint32) {
 // browsing returns the number of visitors who have a shopping session but hold no seats.
 func (m *model) browsing(e *modelEvent) (n uint32) {
 	for buyer, v := range e.queue.visitors {
-		if v.state == holdfast.EntryAdmitted && !v.away && len(m.unsoldHolds(e, buyer)) == 0 {
+		if v.state == holdfast.QueueEntryAdmitted && !v.away && len(m.unsoldHolds(e, buyer)) == 0 {
 			n++
 		}
 	}
@@ -129,17 +129,17 @@ func (m *model) turnState(e *modelEvent, p holdfast.QueuePosition) (holdfast.Que
 	q := e.queue
 	now := m.clock
 	if p >= q.calledUpTo {
-		return holdfast.EntryWaiting, 0
+		return holdfast.QueueEntryWaiting, 0
 	}
 	if q.turnClockStopped {
 		now = q.stoppedAt
 	}
 	for _, c := range q.calls {
 		if until := c.calledAt.Add(ms(e.queueRules().CallMs)); c.from <= p && p < c.end && !c.expired && until > now {
-			return holdfast.EntryCalled, until
+			return holdfast.QueueEntryCalled, until
 		}
 	}
-	return holdfast.EntryNoShow, 0
+	return holdfast.QueueEntryNoShow, 0
 }
 
 func (m *model) ensureVisitor(e *modelEvent, p *command.Proof) *modelVisitor {
@@ -173,7 +173,7 @@ func (m *model) requeue(e *modelEvent, v *modelVisitor) {
 		q.moveToBack(v)
 	}
 	v.missedTurns = min(v.missedTurns+1, 3)
-	v.state = holdfast.EntryRequeued
+	v.state = holdfast.QueueEntryRequeued
 	q.changed = true
 }
 
@@ -181,7 +181,7 @@ func (m *model) requeue(e *modelEvent, v *modelVisitor) {
 func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 	m.closeSession(e, v)
 	e.queue.moveToBack(v)
-	v.state = holdfast.EntrySessionExpired
+	v.state = holdfast.QueueEntrySessionExpired
 	e.queue.changed = true
 }
 
@@ -228,11 +228,11 @@ func (m *model) holdEndedIn(e *modelEvent, h *modelHold, endReason holdfast.Outc
 	updateAverage(&e.queue.payRate, 0, 1)
 	noOtherHold := !v.away && len(m.unsoldHolds(e, h.buyer)) == 0
 	switch {
-	case v.state == holdfast.EntryOffered && h.isOffer():
+	case v.state == holdfast.QueueEntryOffered && h.isOffer():
 		e.queue.moveToBack(v)
-		v.state = holdfast.EntrySessionExpired
+		v.state = holdfast.QueueEntrySessionExpired
 		e.queue.changed = true
-	case v.state != holdfast.EntryAdmitted:
+	case v.state != holdfast.QueueEntryAdmitted:
 	case endReason == holdfast.HoldExpired, noOtherHold && v.sessionEnd <= m.clock:
 		m.expireSession(e, v)
 	case noOtherHold:
@@ -256,11 +256,11 @@ func (m *model) holdSoldIn(e *modelEvent, h *modelHold) {
 	v := e.queue.visitors[h.buyer]
 	e.queue.totals.Payments += uint64(max(h.attempt, 1))
 	updateAverage(&e.queue.payRate, 1, 1)
-	updateAverage(&e.queue.unitsPerOrder, int64(len(h.event.withoutExtras(h.units))), 1)
-	if v.state == holdfast.EntryAdmitted {
+	updateAverage(&e.queue.unitsPerOrder, int64(len(h.event.withoutAddOns(h.units))), 1)
+	if v.state == holdfast.QueueEntryAdmitted {
 		m.closeSession(e, v)
 	}
-	v.state = holdfast.EntryFinished
+	v.state = holdfast.QueueEntryFinished
 	e.queue.changed = true
 }
 
@@ -277,7 +277,7 @@ func (m *model) expireSessions() {
 			continue
 		}
 		for buyer, v := range e.queue.visitors {
-			if v.state != holdfast.EntryAdmitted || v.away || len(m.unsoldHolds(e, buyer)) > 0 ||
+			if v.state != holdfast.QueueEntryAdmitted || v.away || len(m.unsoldHolds(e, buyer)) > 0 ||
 				min(v.sessionEnd, v.idleDeadline) > m.clock {
 				continue
 			}
@@ -378,7 +378,7 @@ func (m *model) recentlyCalled(e *modelEvent) (n uint32) {
 
 // countCallable returns how many waiting visitors may be given their turn now. It caps the number that the leader asked
 // for by three limits: the maximum number of sessions, the admission rate, and the number of buyers for whom there are
-// free seats.
+// available seats.
 func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, holdfast.LimitedBy) {
 	q := e.queue
 	public := e.roomStock()
@@ -386,22 +386,22 @@ func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, h
 	for _, n := range public {
 		all += int64(n)
 	}
-	free := int64(public[holdfast.Free])
-	sessions := int64(q.count(holdfast.EntryAdmitted))
+	available := int64(public[holdfast.Available])
+	sessions := int64(q.count(holdfast.QueueEntryAdmitted))
 	show := max(q.showRate, 65536/16)
 	units := max(q.unitsPerOrder, 65536)
 	expected := int64(m.recentlyCalled(e)) * show / 65536
-	buyersForStock := free * 65536 / units
-	// While more than 1% of the seats are free, admit 20% more visitors than there are seats for, since not all buy.
-	if free*100 > all {
-		buyersForStock = free * 65536 * 12 / 10 / units
+	buyersForStock := available * 65536 / units
+	// While more than 1% of the seats are available, admit 20% more visitors than there are seats for, since not all buy.
+	if available*100 > all {
+		buyersForStock = available * 65536 * 12 / 10 / units
 	}
 	recent := filter(q.arrivals, func(period uint64) bool { return q.period-period < 8 })
 	withoutHold := min(int64(m.browsing(e)), int64(len(recent))) + expected
 	forStock := max(buyersForStock-withoutHold, 0) * 65536 / show
 	// Deferred entries wait until those before them have chosen, unless everyone could have a full order.
 	toFront := int64(q.cohortSize-q.deferred) - int64(q.calledUpTo)
-	isEnough := free >= (withoutHold+int64(q.deferred))*int64(e.rules().SeatsPerHold)
+	isEnough := available >= (withoutHold+int64(q.deferred))*int64(e.rules().SeatsPerHold)
 	if q.deferred > 0 && !isEnough && (toFront > 0 || toFront == 0 && withoutHold > 0) {
 		forStock = min(forStock, toFront)
 	}
@@ -414,7 +414,7 @@ func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, h
 	case forStock:
 		by = holdfast.LimitedByStock
 	}
-	if n == 0 && free > 0 && withoutHold == 0 && sessions < int64(e.ceiling()) {
+	if n == 0 && available > 0 && withoutHold == 0 && sessions < int64(e.ceiling()) {
 		n = 1
 	}
 	if credit := int64(q.rateCredit / 1_000_000); e.rate() > 0 && credit < n {
@@ -438,9 +438,9 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 	}
 	v := q.visitors[c.Key.Buyer()]
 	switch {
-	case v != nil && v.state == holdfast.EntryLeft:
+	case v != nil && v.state == holdfast.QueueEntryLeft:
 		return holdfast.OK
-	case v != nil && v.state == holdfast.EntryFinished:
+	case v != nil && v.state == holdfast.QueueEntryFinished:
 		return holdfast.QueueEntryUsed
 	case len(m.unsoldHolds(e, c.Key.Buyer())) > 0, v != nil && v.away:
 		return holdfast.BuyerHasHold
@@ -448,11 +448,11 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 		return holdfast.OK
 	}
 	v = m.ensureVisitor(e, &c.Proof)
-	if v.state == holdfast.EntryAdmitted {
+	if v.state == holdfast.QueueEntryAdmitted {
 		m.closeSession(e, v)
 	}
 	m.removeFromWaitlist(e, c.Key.Buyer())
-	v.state = holdfast.EntryLeft
+	v.state = holdfast.QueueEntryLeft
 	q.changed = true
 	delete(q.joinedWith, c.Key)
 	return holdfast.OK

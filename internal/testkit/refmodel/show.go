@@ -65,7 +65,7 @@ func (m *model) needsColdDates(e *modelEvent, c command.Command) bool {
 		return false
 	}
 	switch c.(type) {
-	case *command.PutShow, *command.MoveEvent:
+	case *command.PutShow, *command.MigrateEvent:
 		return true
 	}
 	hasLinks := slices.ContainsFunc(e.orders, func(h *modelHold) bool {

@@ -69,7 +69,7 @@ func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, 
 		has := 0
 		for _, h := range without(m.ordersInShow(e), own) {
 			if shares(traits, h.order.traits, kind) {
-				has += len(h.event.withoutExtras(h.units))
+				has += len(h.event.withoutAddOns(h.units))
 			}
 		}
 		limit := int(e.rules().SeatsPerBuyer)
@@ -88,7 +88,7 @@ func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, 
 }
 
 func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Outcome {
-	return m.checkPerson(h.event, traits, len(h.event.withoutExtras(h.units)), h)
+	return m.checkPerson(h.event, traits, len(h.event.withoutAddOns(h.units)), h)
 }
 
 // buyersTraits replaces the traits from a checkout with those that a ballot's winner has entered with.

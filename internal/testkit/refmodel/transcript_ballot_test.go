@@ -24,7 +24,7 @@ import (
 //	draw-ballot round 7 rate 120        with the beacon's round; the provider takes 120 orders a minute
 //
 // The label "ann-evt_1" stands for the hold that her entry is offered on that date. The block "ballot" shows the ballot of the
-// first event, with its entries and mails.
+// first event, with its entries and emails.
 
 // parseBallot returns nil if verb is not a ballot's command.
 func (s *transcript) parseBallot(h command.Header, verb string, args []string) command.Command {
@@ -33,10 +33,10 @@ func (s *transcript) parseBallot(h command.Header, verb string, args []string) c
 		return s.parseEntry(h, args)
 	case "leave-ballot":
 		return &command.LeaveBallot{Header: h, Buyer: s.buyer(args[0])}
-	case "loser-mailed": // the first such mail
-		x := first(s.model.allEffects(), isMailToLoser)
+	case "loser-emailed": // the first such email
+		x := first(s.model.allEffects(), isEmailToLoser)
 		return &command.AckEffect{Header: h, Effect: x.id, Result: holdfast.EffectDone, Amount: x.event.money(0)}
-	case "winner-mailed":
+	case "winner-emailed":
 		x := first(s.model.allEffects(), func(x *modelEffect) bool { return x.reason == holdfast.NotificationBallotOffer })
 		return &command.AckEffect{Header: h, Effect: x.id, Result: holdfast.EffectDone, Amount: x.event.money(0)}
 	case "draw-ballot":
@@ -138,7 +138,7 @@ func (s *transcript) showBallotEntry(b *modelBallot, x *modelEntrant) string {
 	}
 	for _, mail := range s.machine.Effects(0, 1<<30) {
 		if mail.Hold == x.id {
-			parts = append(parts, fmt.Sprintf("mail %s at %s", mail.Reason, at(mail.NotBefore)))
+			parts = append(parts, fmt.Sprintf("email %s at %s", mail.Reason, at(mail.NotBefore)))
 		}
 	}
 	if _, isStored := s.machine.Person(x.id); !isStored {

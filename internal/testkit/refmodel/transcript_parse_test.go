@@ -236,9 +236,9 @@ func (s *transcript) wants(
 			selections = append(selections,
 				command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection,
 					Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))})
-		case "extra":
+		case "add-on":
 			selections = append(selections, command.SeatSelection{
-				Kind:    command.SelectExtra,
+				Kind:    command.SelectAddOn,
 				Count:   uint8(number(s.t, words[1])),
 				Section: sectionNamed(&spec, words[2]),
 			})
@@ -339,8 +339,8 @@ func (s *transcript) spec(event holdfast.EventID, lines []string) eventspec.Spec
 			}
 		case "needs-code": // the price type declared last requires an access code
 			spec.Prices.Types[len(spec.Prices.Types)-1].NeedsCode = true
-		case "extra": // arguments: name, price, stock, limit per order
-			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])),
+		case "add-on": // arguments: name, price, stock, limit per order
+			spec.AddAddOn(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])),
 				uint8(number(s.t, args[3])))
 		case "step":
 			step := eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(tierNamed(&spec, args[0]))}

@@ -262,7 +262,7 @@ func (s *transcript) showQueueEntry(name string) string {
 	p := s.proof(name)
 	v, ok := s.machine.QueueEntry(1, &p)
 	if !ok {
-		return "  no such place\n"
+		return "  no such queue entry\n"
 	}
 	if want := s.model.queueEntryView(s.model.events[1], &p); v != want {
 		s.t.Errorf("the queue entry of %s:\n got %+v\nwant %+v", name, v, want)

@@ -41,7 +41,7 @@ import (
 // Each of these must be the only line in its block:
 //
 //	wait 5s                              entries without commands, half a second each
-//	show                                 draws the seats: . free, h held, p paying, S sold, # blocked
+//	show                                 draws the seats: . available, h held, p paying, S sold, # blocked
 //	restart                              saves the machine and continues with a restored one
 //
 // Each command is also applied to the model, which must return the same results.
@@ -179,7 +179,7 @@ type answer struct {
 
 // apply parses the given transcript lines, and applies their commands to both the machine and the reference model.
 func (s *transcript) apply(step time.Duration, lines []string) (answers []answer) {
-	b := command.BeginEntry(nil)
+	b := command.BeginLogEntry(nil)
 	for len(lines) > 0 {
 		n := 1
 		for n < len(lines) && strings.HasPrefix(lines[n], " ") {
@@ -192,7 +192,7 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 	}
 	out := command.Output{WantResults: true}
 	s.machine.Apply(s.machine.Index()+1,
-		command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)
+		command.FinishLogEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)
 	s.model.beginEntry(s.machine.Index(), uint32(step/time.Microsecond), s.wallMs)
 	rest := out.Results
 	for i := range answers {
@@ -357,11 +357,11 @@ func (s *transcript) changes(changes []fsm.Change) string {
 	return b.String()
 }
 
-// counts formats the sum of all sections, which includes extras.
+// counts formats the sum of all sections, which includes add-ons.
 func counts(sections []holdfast.Counts) string {
 	var sum [holdfast.SeatStateCount]int
 	for _, c := range sections {
-		for state, n := range []int{c.Free, c.Held, c.Paying, c.Sold, c.Blocked} {
+		for state, n := range []int{c.Available, c.Held, c.Paying, c.Sold, c.Blocked} {
 			sum[state] += n
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file has the rules of "Passing a ticket on" and "Returning a ticket" in docs/concepts/money.md.
+// This file has the rules of "Transferring a ticket" and "Returning a ticket" in docs/concepts/money.md.
 
 // ticketNumbered returns an order and its ticket, or the reason for a refusal.
 func (m *model) ticketNumbered(e *modelEvent, id holdfast.OrderID,
@@ -50,11 +50,11 @@ func (h *modelHold) mayChangeHands(t *modelTicket) holdfast.Outcome {
 	return holdfast.OK
 }
 
-func (m *model) isOpenOffer(x *holdfast.Transfer) bool {
-	return x.State == holdfast.TransferOffered && m.wallMs < holdfast.WallMs(x.OfferedAt)+7*dayMs
+func (m *model) isPendingTransfer(x *holdfast.Transfer) bool {
+	return x.State == holdfast.TransferPending && m.wallMs < holdfast.WallMs(x.StartedAt)+7*dayMs
 }
 
-func (m *model) offerTicket(e *modelEvent, c *command.OfferTicket) holdfast.Outcome {
+func (m *model) startTransfer(e *modelEvent, c *command.StartTransfer) holdfast.Outcome {
 	if m.person(c.Transfer.Hold()) != nil {
 		return holdfast.CommandReused
 	}
@@ -74,20 +74,20 @@ func (m *model) offerTicket(e *modelEvent, c *command.OfferTicket) holdfast.Outc
 		return holdfast.TransferNotAllowed
 	case h.mayChangeHands(t) != holdfast.OK:
 		return h.mayChangeHands(t)
-	case slices.ContainsFunc(h.order.transfersOf(t), m.isOpenOffer):
-		return holdfast.TransferPending
+	case slices.ContainsFunc(h.order.transfersOf(t), m.isPendingTransfer):
+		return holdfast.TransferAlreadyPending
 	case len(h.order.transfersOf(t)) == holdfast.TransfersPerTicketMax:
 		return holdfast.TransferLimit
 	}
-	h.endOffer(t)
-	x := &holdfast.Transfer{ID: c.Transfer, Ticket: t.Number, State: holdfast.TransferOffered, MailHash: c.MailHash,
-		OfferedAt: holdfast.WallTime(m.wallMs)}
+	h.endTransfer(t)
+	x := &holdfast.Transfer{ID: c.Transfer, Ticket: t.Number, State: holdfast.TransferPending, EmailHash: c.EmailHash,
+		StartedAt: holdfast.WallTime(m.wallMs)}
 	h.order.transfers = append(h.order.transfers, x)
 	if len(c.Person) > 0 {
 		e.persons[x.ID.Hold()] = c.Person
 	}
-	m.callWebhook(h, about(t, holdfast.NotificationTransferOffered))
-	m.tellFriend(h, x, holdfast.NotificationTransferOffered)
+	m.callWebhook(h, about(t, holdfast.NotificationTransferStarted))
+	m.tellFriend(h, x, holdfast.NotificationTransferStarted)
 	return holdfast.OK
 }
 
@@ -96,27 +96,27 @@ func about(t *modelTicket, reason holdfast.NotificationReason) modelEffect {
 	return modelEffect{reason: reason, tickets: []holdfast.TicketNumber{t.Number}}
 }
 
-// endOffers is endOffer for several tickets, the latest offer first.
-func (h *modelHold) endOffers(tickets []*modelTicket) {
+// endTransfers is endTransfer for several tickets, the latest transfer first.
+func (h *modelHold) endTransfers(tickets []*modelTicket) {
 	for _, x := range slices.Backward(h.order.transfers) {
-		if t := h.order.tickets[x.Ticket-1]; x.State == holdfast.TransferOffered && slices.Contains(tickets, t) {
-			h.endOffer(t)
+		if t := h.order.tickets[x.Ticket-1]; x.State == holdfast.TransferPending && slices.Contains(tickets, t) {
+			h.endTransfer(t)
 		}
 	}
 }
 
-// endOffer withdraws the ticket's offer, if it has one.
-func (h *modelHold) endOffer(t *modelTicket) {
+// endTransfer cancels the ticket's transfer, if it has one.
+func (h *modelHold) endTransfer(t *modelTicket) {
 	for _, x := range h.order.transfersOf(t) {
-		if x.State == holdfast.TransferOffered {
-			x.State = holdfast.TransferWithdrawn
+		if x.State == holdfast.TransferPending {
+			x.State = holdfast.TransferCancelled
 			delete(h.event.persons, x.ID.Hold())
-			h.event.shard.callWebhook(h, about(t, holdfast.NotificationOfferWithdrawn))
+			h.event.shard.callWebhook(h, about(t, holdfast.NotificationTransferCancelled))
 		}
 	}
 }
 
-func (m *model) withdrawOffer(e *modelEvent, c *command.WithdrawOffer) holdfast.Outcome {
+func (m *model) cancelTransfer(e *modelEvent, c *command.CancelTransfer) holdfast.Outcome {
 	h := m.findOrder(e, c.Order)
 	if h == nil {
 		return holdfast.OrderUnknown
@@ -124,8 +124,8 @@ func (m *model) withdrawOffer(e *modelEvent, c *command.WithdrawOffer) holdfast.
 	switch x := h.order.transfer(c.Transfer); {
 	case x == nil, wasAccepted(x):
 		return holdfast.TransferEnded
-	case x.State == holdfast.TransferOffered:
-		h.endOffer(h.order.tickets[x.Ticket-1])
+	case x.State == holdfast.TransferPending:
+		h.endTransfer(h.order.tickets[x.Ticket-1])
 	}
 	return holdfast.OK
 }
@@ -134,7 +134,7 @@ func wasAccepted(x *holdfast.Transfer) bool {
 	return x.State == holdfast.TransferAccepted || x.State == holdfast.TransferPast
 }
 
-func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Outcome {
+func (m *model) acceptTransfer(e *modelEvent, c *command.AcceptTransfer) holdfast.Outcome {
 	h := m.findOrder(e, c.Order)
 	if h == nil {
 		return holdfast.OrderUnknown
@@ -143,7 +143,7 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 	switch {
 	case x != nil && wasAccepted(x):
 		return holdfast.OK
-	case x == nil || !m.isOpenOffer(x):
+	case x == nil || !m.isPendingTransfer(x):
 		return holdfast.TransferEnded
 	case !m.allows(e, e.spec.Transfers):
 		return holdfast.TransferNotAllowed
@@ -153,16 +153,16 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 		return outcome
 	}
 	from := h.takeBack(t)
-	message := about(t, holdfast.NotificationPassedOn)
+	message := about(t, holdfast.NotificationTransferred)
 	x.AcceptedAt = holdfast.WallTime(m.wallMs)
-	t.PassedOnVersion = t.Version
+	t.TransferredVersion = t.Version
 	if len(c.Person) > 0 {
 		e.persons[x.ID.Hold()] = c.Person
 	}
-	if h.hasAddress() && x.MailHash == h.order.mail {
+	if h.hasAddress() && x.EmailHash == h.order.mail {
 		x.State = holdfast.TransferPast
 		message.reason = holdfast.NotificationRecalled
-		m.tellFriend(h, from, holdfast.NotificationPassedOn)
+		m.tellFriend(h, from, holdfast.NotificationTransferred)
 		m.notifyBuyer(h, message)
 		return holdfast.OK
 	}
@@ -173,7 +173,7 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 		m.notifyBuyer(h, message)
 		return holdfast.OK
 	}
-	m.tellFriend(h, from, holdfast.NotificationPassedOn)
+	m.tellFriend(h, from, holdfast.NotificationTransferred)
 	m.callWebhook(h, message)
 	return holdfast.OK
 }
@@ -197,21 +197,21 @@ func (m *model) recallTicket(e *modelEvent, c *command.RecallTicket) holdfast.Ou
 	case h.mayChangeHands(t) != holdfast.OK:
 		return h.mayChangeHands(t)
 	}
-	h.endOffer(t)
+	h.endTransfer(t)
 	m.tellFriend(h, h.takeBack(t), holdfast.NotificationRecalled)
 	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRecalled, tickets: []holdfast.TicketNumber{t.Number}})
 	return holdfast.OK
 }
 
-// tellFriend mails the friend of a transfer, which may be nil.
+// tellFriend emails the friend of a transfer, which may be nil.
 func (m *model) tellFriend(h *modelHold, x *holdfast.Transfer, reason holdfast.NotificationReason) {
-	if x != nil && x.MailHash != (holdfast.MailHash{}) {
+	if x != nil && x.EmailHash != (holdfast.EmailHash{}) {
 		m.addEffect(h.event, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason, transfer: x.ID,
 			tickets: []holdfast.TicketNumber{x.Ticket}})
 	}
 }
 
-// tellHolders mails the friends who hold some of these tickets, unless the organizer has refunded them.
+// tellHolders emails the friends who hold some of these tickets, unless the organizer has refunded them.
 func (m *model) tellHolders(h *modelHold, tickets []*modelTicket, reason holdfast.NotificationReason) {
 	for _, x := range h.order.transfers {
 		if t := h.order.tickets[x.Ticket-1]; t.Holder == x.ID && slices.Contains(tickets, t) &&
@@ -237,7 +237,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 	case !m.publicCouldBuy(h, t):
 		return holdfast.ReturnUnsellable
 	}
-	h.endOffer(t)
+	h.endTransfer(t)
 	t.returns++
 	m.returnSeats(h, []*modelTicket{t})
 	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationReturned, tickets: []holdfast.TicketNumber{t.Number}})
@@ -249,7 +249,7 @@ func (m *model) mayResell(h *modelHold, t *modelTicket) bool {
 		t.Holder.IsZero() && t.returns < holdfast.ReturnsPerTicketMax
 }
 
-// publicCouldBuy reports whether a buyer without a code could get the ticket's seat, if it were free.
+// publicCouldBuy reports whether a buyer without a code could get the ticket's seat, if it were available.
 func (m *model) publicCouldBuy(h *modelHold, t *modelTicket) bool {
 	e := h.event
 	if e.isReturnedSeat(t.Seat) || !e.spec.SellsToEveryone(e.units[t.Seat].specAllocation, m.wallMs) {
@@ -285,10 +285,10 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		return holdfast.TicketNotValid
 	case t == nil || !h.awaitsResale(t):
 		return outcome
-	case !t.Extra && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit,
-		!t.Extra && m.checkPerson(e, h.order.traits, len(e.withoutExtras(h.units))+1, h) != holdfast.OK:
+	case !t.AddOn && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit,
+		!t.AddOn && m.checkPerson(e, h.order.traits, len(e.withoutAddOns(h.units))+1, h) != holdfast.OK:
 		return holdfast.BuyerOverLimit
-	case e.units[t.Seat].state != holdfast.Free:
+	case e.units[t.Seat].state != holdfast.Available:
 		return holdfast.SeatTaken
 	}
 	m.takeBackReturn(h, t)

@@ -20,7 +20,7 @@ func modelFor(cfg fsm.Config) *model {
 		decisions:    cmp.Or(cfg.TablesMax, holdfast.DecisionsMax),
 		outcomes:     cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
 		events:       cmp.Or(cfg.TablesMax, holdfast.EventsInMemoryMax),
-		pictures:     cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
+		images:       cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
 		codes:        cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
 		unknownScans: cmp.Or(cfg.TablesMax, holdfast.UnknownScansMax),
 		scans:        cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
@@ -64,7 +64,7 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) holdfast.Counts 
 			n[e.units[u].state]++
 		}
 	}
-	return holdfast.Counts{Free: n[holdfast.Free], Held: n[holdfast.Held], Paying: n[holdfast.Paying],
+	return holdfast.Counts{Available: n[holdfast.Available], Held: n[holdfast.Held], Paying: n[holdfast.Paying],
 		Sold: n[holdfast.Sold], Blocked: n[holdfast.Blocked]}
 }
 
@@ -81,7 +81,7 @@ func (m *model) queueEntryView(e *modelEvent, p *command.Proof) holdfast.QueueEn
 // The called method counts the visitors whose turn has started and not expired, and who have not entered the shop yet.
 func (m *model) called(e *modelEvent) (n uint32) {
 	for _, c := range e.queue.calls {
-		if turn, _ := m.turnState(e, c.end-1); turn == holdfast.EntryCalled {
+		if turn, _ := m.turnState(e, c.end-1); turn == holdfast.QueueEntryCalled {
 			n += uint32(c.end-c.from) - min(c.arrived, uint32(c.end-c.from))
 		}
 	}
@@ -125,7 +125,7 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.JoinBatches = uint32(len(q.joinBatches))
 	v.CalledUpTo = q.calledUpTo
 	v.Tail = q.tail
-	v.Sessions = q.count(holdfast.EntryAdmitted)
+	v.Sessions = q.count(holdfast.QueueEntryAdmitted)
 	v.Browsing = m.browsing(e)
 	v.Called = m.called(e)
 	v.Waitlisted = uint32(len(e.waitlist))
@@ -135,14 +135,14 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 		v.Counts[s] = q.count(s)
 	}
 	v.Message = q.message
-	v.Counts[holdfast.EntryPurged] = q.deleted
+	v.Counts[holdfast.QueueEntryPurged] = q.deleted
 	left := q.issued - q.deleted - uint32(len(q.visitors))
 	called := min(v.Called, left)
 	missed := min(max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(q.deleted+called), 0),
 		int(left-called))
-	v.Counts[holdfast.EntryCalled] += called
-	v.Counts[holdfast.EntryNoShow] += uint32(missed)
-	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
+	v.Counts[holdfast.QueueEntryCalled] += called
+	v.Counts[holdfast.QueueEntryNoShow] += uint32(missed)
+	v.Counts[holdfast.QueueEntryWaiting] += left - called - uint32(missed)
 	v.Admitted = q.totals.Arrived
 	v.Target = q.lastAdvance.Target
 	v.HoldP90Ms = q.lastAdvance.HoldP90Ms
@@ -160,10 +160,10 @@ func (m *model) sweepIsDue() bool {
 	return m.nextBallot() != nil || slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return len(e.toTell) > 0 })
 }
 
-// usesWaitlist reports whether a buyer is on the waitlist, or has last been offered seats by mail.
+// usesWaitlist reports whether a buyer is on the waitlist, or has last been offered seats by email.
 func (m *model) usesWaitlist(e *modelEvent, buyer holdfast.BuyerID) bool {
 	unsold := m.unsoldHolds(e, buyer)
-	return e.waitlistRank(buyer) >= 0 || len(unsold) > 0 && unsold[len(unsold)-1].id.IsMailedOffer()
+	return e.waitlistRank(buyer) >= 0 || len(unsold) > 0 && unsold[len(unsold)-1].id.IsEmailedOffer()
 }
 
 func (m *model) stats() fsm.Stats {
@@ -299,14 +299,14 @@ func (m *model) orderView(h *modelHold) holdfast.Order {
 		RemainingMinor: o.remaining,
 		Deadline:       h.deadline,
 		Promo:          o.promo,
-		MailHash:       o.mail,
+		EmailHash:      o.mail,
 		Payments:       o.allPayments(),
 		Disputed:       h.isSuspended(),
 		Links:          linksView(h),
 		EventVersion:   h.event.version,
 		TicketVersion:  o.corrections,
-		MailRound:      o.mailRound,
-		MailFailed:     o.mailFailed,
+		EmailRound:     o.emailRound,
+		EmailFailed:    o.emailFailed,
 		ReturnUntil:    holdfast.WallTime(h.returnUntilMs()),
 	}
 	for i, t := range o.tickets {
@@ -395,14 +395,14 @@ func (m *model) addActions(h *modelHold, v *holdfast.Order) {
 			holdfast.MayReturn:         slices.Contains(m.returnable(h), t) && !h.refundsWait(),
 			holdfast.MayExchange:       isExchangeable && mayHold && m.allows(e, e.spec.Exchanges),
 			holdfast.StaffMayExchange:  isExchangeable,
-			holdfast.StaffMayReseat:    isOpen && !t.SeatReturned && !t.Extra && goesOn,
+			holdfast.StaffMayReseat:    isOpen && !t.SeatReturned && !t.AddOn && goesOn,
 			holdfast.StaffMayRefund:    isOpen && !h.refundsWait(),
 		} {
 			if isAllowed {
 				v.Tickets[i].Actions |= action
 			}
 		}
-		v.MayBuyAddOns = v.MayBuyAddOns || !t.Extra && h.statusOf(t) == holdfast.TicketValid && len(e.spec.Extras()) > 0 &&
+		v.MayBuyAddOns = v.MayBuyAddOns || !t.AddOn && h.statusOf(t) == holdfast.TicketValid && len(e.spec.AddOns()) > 0 &&
 			mayHold && m.checkOnSale(e) == holdfast.OK && h.mayGiveUp(nil) == holdfast.OK
 	}
 	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(&e.spec))
@@ -516,7 +516,7 @@ func (m *model) dueEffects() []*modelEffect {
 		case x.kind == holdfast.EffectCheckStatus:
 			return -1, 0
 		case x.kind == holdfast.EffectReceipt:
-			return int(x.kind), int64(x.reason.MailPriority())
+			return int(x.kind), int64(x.reason.EmailPriority())
 		case x.urgent:
 			return 0, 0
 		case x.kind == holdfast.EffectCapture:

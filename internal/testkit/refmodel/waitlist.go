@@ -21,11 +21,11 @@ type modelWaiter struct {
 	tier       holdfast.TierIndex
 	count      uint8
 	wheelchair bool
-	offer      holdfast.HoldID // the id of the future offer, if it is to be mailed
+	offer      holdfast.HoldID // the id of the future offer, if it is to be emailed
 	traits     holdfast.Traits
 }
 
-func (w *modelWaiter) byMail() bool { return !w.offer.IsZero() }
+func (w *modelWaiter) byEmail() bool { return !w.offer.IsZero() }
 
 // selection returns the seats that the buyer waits for.
 func (w *modelWaiter) selection(e *modelEvent) []command.SeatSelection {
@@ -71,15 +71,15 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	if m.isBanned(e, w.traits) {
 		return holdfast.BuyerBanned
 	}
-	if !c.WithoutEntry {
+	if !c.WithoutQueueEntry {
 		m.ensureVisitor(e, &c.Proof)
 	}
-	if w.byMail() {
+	if w.byEmail() {
 		e.persons[w.offer] = c.Person
 	}
 	if rank := e.waitlistRank(w.buyer); rank >= 0 {
 		old := e.waitlist[rank]
-		if w.byMail() {
+		if w.byEmail() {
 			delete(e.persons, old.offer)
 		} else {
 			w.traits = old.traits
@@ -118,13 +118,13 @@ func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) hol
 		return e.saleRefusal()
 	case e.inBallotPhase():
 		return holdfast.BallotOnly
-	case c.WithoutEntry && !e.queueSpec().Enabled:
+	case c.WithoutQueueEntry && !e.queueSpec().Enabled:
 	case room.checkQueueDrawn() != holdfast.OK:
 		return room.checkQueueDrawn()
-	case !c.WithoutEntry && !m.validProof(e, &c.Proof):
+	case !c.WithoutQueueEntry && !m.validProof(e, &c.Proof):
 		return holdfast.QueueProofInvalid
 	case room != e && e.hasTurn(c.Key.Buyer()):
-	case c.WithoutEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(filter(e.sellable(), unsold)) > 0:
+	case c.WithoutQueueEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(filter(e.sellable(), unsold)) > 0:
 		return holdfast.SessionRequired
 	}
 	if e.hasUsedQueueEntry(c.Key.Buyer()) {
@@ -139,7 +139,7 @@ func (e *modelEvent) hasUsedQueueEntry(buyer holdfast.BuyerID) bool {
 		return false
 	}
 	state := e.queue.visitors[buyer].state
-	return state == holdfast.EntryFinished || state == holdfast.EntryLeft
+	return state == holdfast.QueueEntryFinished || state == holdfast.QueueEntryLeft
 }
 
 // checkWaiter returns why a buyer cannot wait for these seats, or 0.
@@ -148,7 +148,7 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 	case e.audience() != eventspec.ForEveryone:
 		return holdfast.CodeRequired
 	case w.isImpossible(e), !e.validSelections(w.allocation(e), w.selection(e)),
-		int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].Extra:
+		int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].AddOn:
 		return holdfast.SelectionInvalid
 	case number == holdfast.HoldTooLarge:
 		return number
@@ -182,7 +182,7 @@ func (m *model) removeFromWaitlist(e *modelEvent, buyer holdfast.BuyerID) {
 	}
 }
 
-// dropWaiters removes buyers from the waitlist, with their mail addresses.
+// dropWaiters removes buyers from the waitlist, with their email addresses.
 func (m *model) dropWaiters(e *modelEvent, goes func(*modelWaiter) bool) {
 	for _, w := range filter(e.waitlist, goes) {
 		e.waitlist = without(e.waitlist, w)
@@ -204,7 +204,7 @@ func (e *modelEvent) queueOffers() {
 	}
 }
 
-// offerWaitlists offers seats that have become free to the entries of ballots, and then to buyers on the waitlists.
+// offerWaitlists offers seats that have become available to the entries of ballots, and then to buyers on the waitlists.
 func (m *model) offerWaitlists() {
 	for len(m.offersDue) > 0 {
 		e := m.offersDue[0]
@@ -236,8 +236,8 @@ func (m *model) offerWaitlists() {
 func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	e := h.event
 	lasts := ms(e.queueRules().OfferMs)
-	if w.byMail() {
-		lasts = e.mailedOfferTime(m.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
+	if w.byEmail() {
+		lasts = e.emailedOfferTime(m.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		m.addEffect(e, modelEffect{
 			kind:   holdfast.EffectReceipt,
 			reason: holdfast.NotificationOffered,
@@ -256,11 +256,11 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	m.removeFromWaitlist(e, w.buyer)
 }
 
-// mailedOfferTime returns how long an offer lasts that is mailed at a time. Shortly before the event, the buyer gets half of
+// emailedOfferTime returns how long an offer lasts that is emailed at a time. Shortly before the event, the buyer gets half of
 // the time that is left.
-func (e *modelEvent) mailedOfferTime(mailMs int64, usualMs uint32) time.Duration {
+func (e *modelEvent) emailedOfferTime(emailMs int64, usualMs uint32) time.Duration {
 	if starts := e.spec.Details.Starts; starts.IsSet() {
-		return ms(uint32(min(int64(usualMs), max((starts.UnixMs-mailMs)/2, eventspec.OfferMsDefault))))
+		return ms(uint32(min(int64(usualMs), max((starts.UnixMs-emailMs)/2, eventspec.OfferMsDefault))))
 	}
 	return ms(usualMs)
 }
@@ -281,16 +281,16 @@ func (m *model) offeredBy(mail *modelEffect) (h *modelHold) {
 	return h
 }
 
-// isMailQueued reports whether the email of an offer waits, for less than a day and with at most 24 tries.
-func (m *model) isMailQueued(h *modelHold) bool {
-	return h.id.IsMailedOffer() && slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool {
+// isEmailQueued reports whether the email of an offer waits, for less than a day and with at most 24 tries.
+func (m *model) isEmailQueued(h *modelHold) bool {
+	return h.id.IsEmailedOffer() && slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool {
 		isLate := x.tries > 24 || x.notBefore.Add(24*time.Hour) <= m.clock
 		return m.sendsEmail && m.offeredBy(x) == h && !x.dead && !isLate
 	})
 }
 
-// offerMailed gives a buyer the whole time for an offer from when its email is sent.
-func (m *model) offerMailed(mail *modelEffect) {
+// offerEmailed gives a buyer the whole time for an offer from when its email is sent.
+func (m *model) offerEmailed(mail *modelEffect) {
 	h := m.offeredBy(mail)
 	if h == nil {
 		return
@@ -300,7 +300,7 @@ func (m *model) offerMailed(mail *modelEffect) {
 	if b, _ := m.findEntry(mail.offer); b != nil && e.spec.PhaseOfBallot(&b.key) >= 0 {
 		usualMs = e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
 	}
-	h.deadline = max(h.deadline, m.clock.Add(e.mailedOfferTime(m.wallMs, usualMs)))
+	h.deadline = max(h.deadline, m.clock.Add(e.emailedOfferTime(m.wallMs, usualMs)))
 }
 
 // addOffer is addHold for a buyer who has not asked for the seats just now.
@@ -311,8 +311,8 @@ func (m *model) addOffer(h *modelHold, deadline holdfast.Clock) {
 		return
 	}
 	q.changed = true
-	if v := q.visitors[h.buyer]; v != nil && v.state != holdfast.EntryAdmitted {
-		v.state = holdfast.EntryOffered
+	if v := q.visitors[h.buyer]; v != nil && v.state != holdfast.QueueEntryAdmitted {
+		v.state = holdfast.QueueEntryOffered
 	}
 }
 
@@ -323,7 +323,7 @@ func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcom
 	switch {
 	case outcome != holdfast.OK:
 		return outcome
-	case !h.id.IsMailedOffer(), e.entrantOffered(h.id) != nil && e.entrantOffered(h.id).buyer != c.Entrant:
+	case !h.id.IsEmailedOffer(), e.entrantOffered(h.id) != nil && e.entrantOffered(h.id).buyer != c.Entrant:
 		return holdfast.HoldNotYours
 	case h.order != nil:
 		return holdfast.HoldAlreadySold
@@ -332,7 +332,7 @@ func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcom
 	case h.attempt > 0:
 		return holdfast.HoldInPayment
 	}
-	if outcome := m.checkBuyer(e, c.Buyer, len(e.withoutExtras(h.units))); outcome != holdfast.OK {
+	if outcome := m.checkBuyer(e, c.Buyer, len(e.withoutAddOns(h.units))); outcome != holdfast.OK {
 		return outcome
 	}
 	e.holdsOf[h.buyer] = without(e.holdsOf[h.buyer], h)

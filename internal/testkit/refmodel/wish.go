@@ -12,7 +12,7 @@ import (
 
 func (e *modelEvent) validWish(allocation holdfast.AllocationIndex, w *command.Wish) bool {
 	for _, s := range w.Sections {
-		if s != holdfast.AnySection && (int(s) >= len(e.spec.Sections) || e.spec.IsExtra(s)) {
+		if s != holdfast.AnySection && (int(s) >= len(e.spec.Sections) || e.spec.IsAddOn(s)) {
 			return false
 		}
 	}
@@ -85,28 +85,28 @@ func (h *modelHold) fullPrice(u holdfast.SeatIndex) int64 {
 	return alone.bill(holdfast.PromoCode{}).totals().Total()
 }
 
-func (h *modelHold) dearestTicket() holdfast.SeatIndex {
-	return slices.MaxFunc(h.event.withoutExtras(h.units), func(a, b holdfast.SeatIndex) int {
+func (h *modelHold) mostExpensiveTicket() holdfast.SeatIndex {
+	return slices.MaxFunc(h.event.withoutAddOns(h.units), func(a, b holdfast.SeatIndex) int {
 		return cmp.Compare(h.fullPrice(a), h.fullPrice(b))
 	})
 }
 
-// chooseUpTo is choose for a wish. While a ticket costs more than priceMax, it adds the dearest one's tier to tooDear.
-func (m *model) chooseUpTo(priceMax int64, tooDear *[]holdfast.TierIndex, h *modelHold, asked holdfast.AllocationIndex,
+// chooseUpTo is choose for a wish. While a ticket costs more than priceMax, it adds the most expensive one's tier to tooExpensive.
+func (m *model) chooseUpTo(priceMax int64, tooExpensive *[]holdfast.TierIndex, h *modelHold, asked holdfast.AllocationIndex,
 	code holdfast.AccessCode, selections []command.SeatSelection) (*modelHold, holdfast.Outcome) {
-	next, o := m.chooseWithout(*tooDear, h, asked, code, selections)
+	next, o := m.chooseWithout(*tooExpensive, h, asked, code, selections)
 	if o == holdfast.SeatRestricted {
 		return nil, holdfast.WishUnmet
 	}
-	if o != holdfast.OK || priceMax == 0 || next.fullPrice(next.dearestTicket()) <= priceMax {
+	if o != holdfast.OK || priceMax == 0 || next.fullPrice(next.mostExpensiveTicket()) <= priceMax {
 		return next, o
 	}
-	tier := h.event.units[next.dearestTicket()].tier
-	if slices.Contains(*tooDear, tier) {
+	tier := h.event.units[next.mostExpensiveTicket()].tier
+	if slices.Contains(*tooExpensive, tier) {
 		return nil, holdfast.WishUnmet
 	}
-	*tooDear = append(*tooDear, tier)
-	return m.chooseUpTo(priceMax, tooDear, h, asked, code, selections)
+	*tooExpensive = append(*tooExpensive, tier)
+	return m.chooseUpTo(priceMax, tooExpensive, h, asked, code, selections)
 }
 
 // nearestChoices returns what a buyer is offered in place of the wish of a Hold that had this outcome.
@@ -118,7 +118,7 @@ func (m *model) nearestChoices(e *modelEvent, c *command.Hold, o holdfast.Outcom
 		return nil
 	}
 	const cheapest = -1
-	offer := func(count uint8, adjacent bool, sections []holdfast.SectionIndex, priceMax int64) bool {
+	suggest := func(count uint8, adjacent bool, sections []holdfast.SectionIndex, priceMax int64) bool {
 		choice, ok := m.choiceFor(e, c, priceMax == cheapest,
 			command.SeatSelection{Kind: command.SelectWish, Count: count,
 				Adjacent: adjacent, Wish: &command.Wish{Sections: sections, PriceMaxMinor: max(priceMax, 0),
@@ -134,23 +134,23 @@ func (m *model) nearestChoices(e *modelEvent, c *command.Hold, o holdfast.Outcom
 		fewer = append(fewer, n)
 	}
 	if len(w.Sections) > 0 {
-		offer(asked.Count, asked.Adjacent, nil, w.PriceMaxMinor)
+		suggest(asked.Count, asked.Adjacent, nil, w.PriceMaxMinor)
 	}
 	if asked.Adjacent {
-		offer(asked.Count, false, w.Sections, w.PriceMaxMinor)
+		suggest(asked.Count, false, w.Sections, w.PriceMaxMinor)
 	}
 	if w.PriceMaxMinor > 0 {
-		offer(asked.Count, asked.Adjacent, w.Sections, cheapest)
+		suggest(asked.Count, asked.Adjacent, w.Sections, cheapest)
 	}
 	for _, n := range fewer {
-		if offer(n, asked.Adjacent, w.Sections, w.PriceMaxMinor) {
+		if suggest(n, asked.Adjacent, w.Sections, w.PriceMaxMinor) {
 			break
 		}
 	}
 	for _, n := range slices.Concat([]uint8{asked.Count}, fewer) {
 		for _, adjacent := range []bool{asked.Adjacent, false} {
 			if len(all) == 0 {
-				offer(n, adjacent, nil, cheapest)
+				suggest(n, adjacent, nil, cheapest)
 			}
 		}
 	}
@@ -165,16 +165,16 @@ func (m *model) choiceFor(e *modelEvent, c *command.Hold, cheapest bool,
 	if _, known := e.codes[code]; !known {
 		code = holdfast.AccessCode{}
 	}
-	var tooDear []holdfast.TierIndex
+	var tooExpensive []holdfast.TierIndex
 	for priceMax := wish.Wish.PriceMaxMinor; m.checkNumber(empty, int(wish.Count)) == holdfast.OK; {
-		h, o := m.chooseUpTo(priceMax, &tooDear, empty, c.Allocation, code, []command.SeatSelection{wish})
+		h, o := m.chooseUpTo(priceMax, &tooExpensive, empty, c.Allocation, code, []command.SeatSelection{wish})
 		if o != holdfast.OK {
 			break
 		}
 		found = true
 		choice = holdfast.WishChoice{Count: wish.Count, Wheelchairs: wish.Wish.Wheelchairs,
 			Adjacent: wish.Adjacent, Section: holdfast.SectionIndex(e.units[h.units[0]].section),
-			PriceMinor: h.fullPrice(h.dearestTicket())}
+			PriceMinor: h.fullPrice(h.mostExpensiveTicket())}
 		for _, u := range h.units {
 			if e.units[u].section != e.units[h.units[0]].section {
 				choice.Section = holdfast.AnySection

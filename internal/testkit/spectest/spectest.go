@@ -92,7 +92,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	s.Embed = rapid.SampledFrom([][]string{nil, {"any"}, {"https://*.a.example", "http://b.example:81"}}).
 		Draw(t, "embed")
 	s.Prices = prices(t, len(s.Tiers))
-	extras(t, &s)
+	addOns(t, &s)
 	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.PaymentRules.Enabled() {
 		chargeable(&s)
 	}
@@ -133,7 +133,7 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 	c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "tax")
 	c.KeepFees = rapid.Bool().Draw(t, "keep")
 	c.TaxIncluded = rapid.Bool().Draw(t, "included")
-	for _, rate := range []*eventspec.OwnRate{&c.FeeTax, &c.ExtraTax} {
+	for _, rate := range []*eventspec.OwnRate{&c.FeeTax, &c.AddOnTax} {
 		rate.Set = rapid.Bool().Draw(t, "own rate")
 		if rate.Set {
 			rate.Bps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "rate")
@@ -144,7 +144,7 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 		c.TaxBps = 0
 		c.TaxIncluded = false
 		c.FeeTax = eventspec.OwnRate{}
-		c.ExtraTax = eventspec.OwnRate{}
+		c.AddOnTax = eventspec.OwnRate{}
 	}
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
 	c.PayAgainMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay again")
@@ -161,10 +161,10 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 	return c
 }
 
-// extras randomly adds a parking add-on and checkout questions to s, and makes some price types require an access code.
-func extras(t *rapid.T, s *eventspec.Spec) {
-	if rapid.Bool().Draw(t, "extra") {
-		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"),
+// addOns randomly adds a parking add-on and checkout questions to s, and makes some price types require an access code.
+func addOns(t *rapid.T, s *eventspec.Spec) {
+	if rapid.Bool().Draw(t, "add-on") {
+		s.AddAddOn("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"),
 			rapid.Uint8Range(1, 63).Draw(t, "per order"))
 	}
 	for i := 1; i < len(s.Prices.Types); i++ {
@@ -216,7 +216,7 @@ func days(t *rapid.T, s *eventspec.Spec) {
 	}
 }
 
-// removed randomly picks some of the event's seats and standing places, and marks them as removed from the event.
+// removed randomly picks some of the event's seats and standing tickets, and marks them as removed from the event.
 func removed(t *rapid.T, s *eventspec.Spec) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
@@ -473,15 +473,15 @@ func details(t *rapid.T) (d eventspec.Details) {
 	if len(d.Performers) == 0 {
 		d.Performers = nil
 	}
-	if rapid.Bool().Draw(t, "picture") {
-		d.Picture = eventspec.Picture{
+	if rapid.Bool().Draw(t, "image") {
+		d.Image = eventspec.Image{
 			Hash:   [32]byte{1},
 			Width:  rapid.Uint16Min(1).Draw(t, "width"),
 			Height: rapid.Uint16Min(1).Draw(t, "height"),
 		}
 	}
 	if rapid.Bool().Draw(t, "contact") {
-		d.Contact = eventspec.Contact{Name: text.Draw(t, "contact name"), Mail: "tickets@example.org"}
+		d.Contact = eventspec.Contact{Name: text.Draw(t, "contact name"), Email: "tickets@example.org"}
 	}
 	if rapid.Bool().Draw(t, "times") {
 		at := rapid.Int64Range(1, eventspec.InstantMsMax-2).Draw(t, "doors")
@@ -506,7 +506,7 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 	last := int64(0)
 	instant := func(label string) int64 {
 		ms := rapid.Int64Range(last, eventspec.InstantMsMax).Draw(t, label)
-		if rapid.Bool().Draw(t, "by hand") {
+		if rapid.Bool().Draw(t, "manually") {
 			return 0
 		}
 		last = ms

@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file moves the clocks of the members.
+// This file moves the clocks of the nodes.
 
 // wallStart is the wall-clock time at which a test cluster starts by default.
 var wallStart = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// clock is the node.Clock of all members.
+// clock is the node.Clock of all nodes.
 type clock struct {
 	elapsed   atomic.Int64 // a time.Duration
 	wallAhead atomic.Int64 // the time.Duration that SetWall and Leap have added
@@ -26,7 +26,7 @@ func (c *clock) Now() time.Time {
 	return wallStart.Add(c.Monotonic() + time.Duration(c.wallAhead.Load())).Local()
 }
 
-// Wall returns the members' time of day.
+// Wall returns the nodes' time of day.
 func (c *Cluster) Wall() time.Time { return c.clock.Now() }
 
 // SetWall moves the wall clock forward to the given time, and leaves the hold clocks alone. Anything scheduled up to
@@ -54,7 +54,7 @@ func (c *Cluster) Advance(d time.Duration) {
 	}
 }
 
-// Leap is Advance for tests that last for days, on a cluster of one member. It bypasses the log, so watchers miss the changes.
+// Leap is Advance for tests that last for days, on a cluster of one node. It bypasses the log, so watchers miss the changes.
 // The hold clocks advance by d even if nothing waits for them.
 func (c *Cluster) Leap(d time.Duration) {
 	if c.cfg.Members > 1 {

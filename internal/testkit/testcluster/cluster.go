@@ -1,7 +1,7 @@
 // Package testcluster runs real nodes and their gRPC servers in one process, on the disks and the network of package
 // memcluster. It works in real time and in the virtual time of testing/synctest. Package localcluster runs processes.
 //
-// A Launcher (launcher.go) starts, stops and crashes the members. The tests of Raft's behaviour and "jepsen sim" use it
+// A Launcher (launcher.go) starts, stops and crashes the nodes. The tests of Raft's behaviour and "jepsen sim" use it
 // directly, so their nodes have the timeouts of production, and clocks that run.
 //
 // A Cluster is a Launcher's cluster under the control of a test, for tests of the client, the frontend and the commands.
@@ -35,14 +35,14 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// Config describes the cluster. The zero value is one shard on one member, reached in memory and without TLS.
+// Config describes the cluster. The zero value is one shard on one node, reached in memory and without TLS.
 type Config struct {
 	Shards int // default: 1
 	// Members are named n1, n2 and so on. The default is 1. With more, a stale read may miss the latest writes.
 	Members int
 	// Loopback makes the members listen on TCP ports of 127.0.0.1, for benchmarks and for clients in other processes.
 	Loopback bool
-	// Identity is the members' certificate. Without it, the members do not check permissions.
+	// Identity is the nodes' certificate. Without it, the nodes do not check permissions.
 	Identity *identity.Identity
 	// Wall is the time at which the wall clock starts. The default is the beginning of 2026.
 	Wall time.Time
@@ -85,7 +85,7 @@ func New(tb testing.TB, cfg Config) *Cluster {
 	return c
 }
 
-// Start starts a cluster, and returns when the first member leads every shard. If this or a later method fails, it
+// Start starts a cluster, and returns when the first node leads every shard. If this or a later method fails, it
 // calls fail, which must not return. The caller must close the cluster.
 func Start(cfg Config, fail func(error)) *Cluster {
 	cfg.Shards = cmp.Or(cfg.Shards, 1)
@@ -118,19 +118,19 @@ func Start(cfg Config, fail func(error)) *Cluster {
 	})
 	c.must(c.members.StartAll())
 	first := c.members.Nodes[0] // it has the lowest address, so it creates the cluster
-	c.await("the members have joined", func() bool {
+	c.await("the nodes have joined", func() bool {
 		return !slices.ContainsFunc(c.members.Nodes, func(n *node.Node) bool { return n.Cluster() == "" })
 	})
 	for _, shard := range c.shards() {
 		c.await("a shard has voters", func() bool { return len(first.Status().Shards[shard].Voters) > 0 })
 		c.must(first.Campaign(shard))
 	}
-	c.await("the members are ready", c.members.Ready)
+	c.await("the nodes are ready", c.members.Ready)
 	return c
 }
 
 // timing returns timeouts under which leadership moves only when a test asks for it, even on a busy machine. A single
-// member has nobody to talk to, so it hardly wakes up, and days of virtual time pass quickly.
+// node has nobody to talk to, so it hardly wakes up, and days of virtual time pass quickly.
 func timing(members int) node.Timing {
 	t := node.Timing{HeartbeatTimeout: time.Hour, Commit: time.Hour, PeerPoll: time.Hour, Tick: holdfast.ClockDeltaMax,
 		SkewMax: never, RebalanceInterval: never, AdmissionInterval: never}
@@ -145,7 +145,7 @@ func timing(members int) node.Timing {
 	return t
 }
 
-// Close closes the clients that Client returned, and stops the members. It returns every violation of the state
+// Close closes the clients that Client returned, and stops the nodes. It returns every violation of the state
 // machines' invariants.
 func (c *Cluster) Close() error {
 	c.faults.close()
@@ -163,7 +163,7 @@ func (c *Cluster) Close() error {
 	for i, n := range c.members.Nodes {
 		errs = append(errs, check(Name(i), n, c.shards())...)
 	}
-	// A leader that closes would wait for a closed member to take over. So the followers close first, and the last member
+	// A leader that closes would wait for a closed node to take over. So the followers close first, and the last node
 	// starts elections that it cannot win.
 	last := c.leaderNode(holdfast.Directory)
 	for _, n := range c.members.Nodes {
@@ -174,7 +174,7 @@ func (c *Cluster) Close() error {
 	if c.cfg.Members > 1 {
 		for _, shard := range c.shards() {
 			errs = append(errs, last.Campaign(shard))
-			c.await("the last member has stepped down", func() bool { return !last.IsLeader(shard) })
+			c.await("the last node has stepped down", func() bool { return !last.IsLeader(shard) })
 		}
 	}
 	errs = append(errs, last.Close())
@@ -233,7 +233,7 @@ func (c *Cluster) shards() (ids []holdfast.ShardID) {
 	return ids
 }
 
-// leader returns the index of the member that leads a shard. It waits if there is none.
+// leader returns the index of the node that leads a shard. It waits if there is none.
 func (c *Cluster) leader(shard holdfast.ShardID) (i int) {
 	c.await("a shard has a leader", func() bool {
 		i = c.members.Leader(shard)
@@ -246,10 +246,10 @@ func (c *Cluster) leaderNode(shard holdfast.ShardID) *node.Node {
 	return c.members.Nodes[c.leader(shard)]
 }
 
-// Leader returns the address of the member that leads shard 1.
+// Leader returns the address of the node that leads shard 1.
 func (c *Cluster) Leader() string {
 	var i int
-	// A member that has just handed over still counts as serving for a moment.
+	// A node that has just handed over still counts as serving for a moment.
 	c.await("the leader knows that it leads", func() bool {
 		i = c.members.Leader(1)
 		if i < 0 {
@@ -261,7 +261,7 @@ func (c *Cluster) Leader() string {
 	return c.members.Processes[i].Address
 }
 
-// StepDown ends the term of every shard's leader, and returns when the next member leads. A single member is elected
+// StepDown ends the term of every shard's leader, and returns when the next node leads. A single node is elected
 // again. Either way, the new leader knows nothing of the workers' leases and the payment provider's budgets.
 func (c *Cluster) StepDown() {
 	c.turn <- struct{}{}
@@ -285,7 +285,7 @@ func (c *Cluster) StepDown() {
 		if c.cfg.Members == 1 {
 			c.must(from.Campaign(shard))
 		} else {
-			// A transfer is refused until the leader has heard from the member since the clock last moved. It runs in
+			// A transfer is refused until the leader has heard from the node since the clock last moved. It runs in
 			// the background, because it polls for its result more slowly than the loop below.
 			transfer.Go(func() {
 				for ctx.Err() == nil && from.TransferLeadership(ctx, shard, Name(next)) != nil {
@@ -293,13 +293,13 @@ func (c *Cluster) StepDown() {
 				}
 			})
 		}
-		c.await("the next member leads", func() bool { return term() > ended && to.IsLeader(shard) })
+		c.await("the next node leads", func() bool { return term() > ended && to.IsLeader(shard) })
 		cancel()
 		transfer.Wait()
 	}
 }
 
-// Endpoints returns the members' addresses. Pass them to client.New together with DialOption.
+// Endpoints returns the nodes' addresses. Pass them to client.New together with DialOption.
 func (c *Cluster) Endpoints() []string { return c.members.Endpoints() }
 
 // DialOption returns the option that a client needs to reach this cluster over in-memory connections.

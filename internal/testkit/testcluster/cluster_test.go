@@ -14,7 +14,7 @@ func TestNoStepWaitsForATimeout(t *testing.T) {
 				began := time.Now()
 				do()
 				if took := time.Since(began); took > 100*time.Millisecond {
-					t.Errorf("%d members: %s took %v", members, step, took)
+					t.Errorf("%d nodes: %s took %v", members, step, took)
 				}
 			}
 			var c *Cluster
@@ -24,7 +24,7 @@ func TestNoStepWaitsForATimeout(t *testing.T) {
 				timed("Advance", func() { c.Advance(time.Minute) })
 				timed("StepDown", c.StepDown)
 				if moved := c.Leader() != before; moved != (members > 1) {
-					t.Errorf("%d members: the leader was %s and is %s", members, before, c.Leader())
+					t.Errorf("%d nodes: the leader was %s and is %s", members, before, c.Leader())
 				}
 			}
 			timed("Close", func() {

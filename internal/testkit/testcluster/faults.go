@@ -16,7 +16,7 @@ import (
 
 // This file injects failures between the clients and the real handlers, with gRPC interceptors.
 
-// faults holds the failures that a test has ordered, for all members.
+// faults holds the failures that a test has ordered, for all nodes.
 type faults struct {
 	closed context.Context // ends when the cluster closes
 	close  context.CancelFunc
@@ -27,7 +27,7 @@ type faults struct {
 	stalls       int               // number of batches to ignore
 	stalled      sync.Cond         // signalled when stalls becomes 0
 	suspended    []*Suspended      // SuspendNext requests whose batch has not arrived yet
-	keyStoreDown map[int]bool      // by member
+	keyStoreDown map[int]bool      // by node
 	watches      context.Context   // ends the running watches
 	endWatches   context.CancelFunc
 }
@@ -62,7 +62,7 @@ func (c *Cluster) FailNext(failure *holdfast.Error, n int) {
 func (c *Cluster) DropReply(n int) { c.faults.locked(func() { c.faults.drops += n }) }
 
 // Stall makes the cluster ignore the next n batches of commands. They are neither executed nor answered, as if the
-// leader were cut off from the network.
+// leader were behind a network partition.
 func (c *Cluster) Stall(n int) { c.faults.locked(func() { c.faults.stalls += n }) }
 
 // AwaitStalled waits until the cluster has received all the batches that Stall told it to ignore.
@@ -83,7 +83,7 @@ func (c *Cluster) EndWatches() {
 	})
 }
 
-// SetKeyStoreDown makes a member's store of keys to personal data unavailable to clients, or available again.
+// SetKeyStoreDown makes a node's store of keys to personal data unavailable to clients, or available again.
 func (c *Cluster) SetKeyStoreDown(member int, down bool) {
 	c.faults.locked(func() { c.faults.keyStoreDown[member] = down })
 }
@@ -127,13 +127,13 @@ func unavailable(message string) error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Message: message}
 }
 
-// interceptors returns the options that inject the failures into a member's server.
+// interceptors returns the options that inject the failures into a node's server.
 func (f *faults) interceptors(member int) []grpc.ServerOption {
 	unary := func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 		down := false
 		f.locked(func() { down = f.keyStoreDown[member] })
 		if down && strings.Contains(info.FullMethod, ".Persons/") {
-			return nil, unavailable("the test has made this member's keys unavailable")
+			return nil, unavailable("the test has made this node's keys unavailable")
 		}
 		return handle(ctx, req)
 	}

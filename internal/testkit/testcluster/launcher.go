@@ -21,7 +21,7 @@ import (
 // DiskBytes is the default size of a simulated disk. It is only a limit: a disk uses as much memory as its files have.
 const DiskBytes = 4 << 30
 
-// LauncherConfig describes the members of a Launcher. Members is required.
+// LauncherConfig describes the nodes of a Launcher. Members is required.
 type LauncherConfig struct {
 	Members   int
 	Seed      uint64 // of the network's and the disks' faults
@@ -41,17 +41,17 @@ type LauncherConfig struct {
 }
 
 // Launcher starts, stops and crashes nodes and their gRPC servers, each on a simulated machine. Its slices have one
-// element for each member. It is not safe for concurrent use, except for Launch and DialOption.
+// element for each node. It is not safe for concurrent use, except for Launch and DialOption.
 type Launcher struct {
 	LauncherConfig
 	Network   *memcluster.Network
-	Hosts     []string // on the network; a member's host has its name, unless the test changes it
+	Hosts     []string // on the network; a node's host has its name, unless the test changes it
 	Disks     []*memcluster.Disk
-	Nodes     []*node.Node // nil while a member is stopped
+	Nodes     []*node.Node // nil while a node is stopped
 	Processes []*Process   // likewise
 }
 
-// NewLauncher returns a launcher whose members are stopped. They create a cluster when they have all been started.
+// NewLauncher returns a launcher whose nodes are stopped. They create a cluster when they have all been started.
 func NewLauncher(cfg LauncherConfig) *Launcher {
 	l := &Launcher{LauncherConfig: cfg, Network: memcluster.NewNetwork(cmp.Or(cfg.Seed, 1))}
 	var peers []string
@@ -63,7 +63,7 @@ func NewLauncher(cfg LauncherConfig) *Launcher {
 	return l
 }
 
-// Name returns the name of member i: "n1" for member 0, and so on.
+// Name returns the name of node i: "n1" for node 0, and so on.
 func Name(i int) string { return fmt.Sprintf("n%d", i+1) }
 
 func raftAddress(host string) string { return host + ":7000" }
@@ -71,7 +71,7 @@ func raftAddress(host string) string { return host + ":7000" }
 // ClientAddress returns the address of the gRPC server on a host of the simulated network.
 func ClientAddress(host string) string { return host + ":8000" }
 
-// AddMachine adds a stopped member with an empty disk, and returns its index. Members beyond LauncherConfig.Members
+// AddMachine adds a stopped node with an empty disk, and returns its index. Members beyond LauncherConfig.Members
 // join the cluster instead of creating it.
 func (l *Launcher) AddMachine() int {
 	i := len(l.Hosts)
@@ -82,7 +82,7 @@ func (l *Launcher) AddMachine() int {
 	return i
 }
 
-// NodeConfig returns the configuration for one run of node i. It mounts the member's disk. After a crash of the member,
+// NodeConfig returns the configuration for one run of node i. It mounts the node's disk. After a crash of the node,
 // its disk and its network no longer work.
 func (l *Launcher) NodeConfig(i int) node.Config {
 	cfg := l.Node
@@ -112,7 +112,7 @@ type Process struct {
 }
 
 // Launch opens node i and starts its server, but leaves the launcher's slices alone. It is for callers that start and
-// crash members concurrently; others use Start. If the node opens and its server does not, because the machine has
+// crash nodes concurrently; others use Start. If the node opens and its server does not, because the machine has
 // crashed meanwhile, Launch returns both the process and an error. The caller must close the process.
 func (l *Launcher) Launch(i int, cfg node.Config) (*Process, error) {
 	p := &Process{
@@ -185,10 +185,10 @@ func (p *Process) Close() error {
 	return p.Node.Close()
 }
 
-// Start starts member i with what its disk has.
+// Start starts node i with what its disk has.
 func (l *Launcher) Start(i int) error { return l.StartWith(i, l.NodeConfig(i)) }
 
-// StartWith starts member i with the given configuration.
+// StartWith starts node i with the given configuration.
 func (l *Launcher) StartWith(i int, cfg node.Config) error {
 	p, err := l.Launch(i, cfg)
 	if err != nil && p != nil {
@@ -202,7 +202,7 @@ func (l *Launcher) StartWith(i int, cfg node.Config) error {
 	return nil
 }
 
-// StartAll starts every member, and does not wait for an election.
+// StartAll starts every node, and does not wait for an election.
 func (l *Launcher) StartAll() error {
 	for i := range l.Hosts {
 		if err := l.Start(i); err != nil {
@@ -212,7 +212,7 @@ func (l *Launcher) StartAll() error {
 	return nil
 }
 
-// Stop shuts member i down, unless it is stopped.
+// Stop shuts node i down, unless it is stopped.
 func (l *Launcher) Stop(i int) error {
 	p := l.Processes[i]
 	if p == nil {
@@ -227,7 +227,7 @@ func (l *Launcher) Stop(i int) error {
 	return nil
 }
 
-// StopAll shuts every member down.
+// StopAll shuts every node down.
 func (l *Launcher) StopAll() (err error) {
 	for i := range l.Hosts {
 		err = errors.Join(err, l.Stop(i))
@@ -235,7 +235,7 @@ func (l *Launcher) StopAll() (err error) {
 	return err
 }
 
-// CutPower takes the network and the disk from member i at the same instant. The member gets a disk with the data that
+// CutPower takes the network and the disk from node i at the same instant. The node gets a disk with the data that
 // survives. The goroutines of its process go on until it is closed, and can still write to the old disk, because Raft
 // would panic at a disk error.
 func (l *Launcher) CutPower(i int) {
@@ -243,7 +243,7 @@ func (l *Launcher) CutPower(i int) {
 	l.Disks[i] = l.Disks[i].PowerOff()
 }
 
-// Kill cuts the power of the given members at the same instant, and ends their processes.
+// Kill cuts the power of the given nodes at the same instant, and ends their processes.
 func (l *Launcher) Kill(members ...int) {
 	for _, i := range members {
 		l.CutPower(i)
@@ -258,12 +258,12 @@ func (l *Launcher) Ready() bool {
 	return !slices.ContainsFunc(l.Nodes, func(n *node.Node) bool { return n != nil && !n.Ready() })
 }
 
-// Leader returns the index of the member that leads and serves a shard, or -1.
+// Leader returns the index of the node that leads and serves a shard, or -1.
 func (l *Launcher) Leader(shard holdfast.ShardID) int {
 	return slices.IndexFunc(l.Nodes, func(n *node.Node) bool { return n != nil && n.IsLeader(shard) })
 }
 
-// Endpoints returns the client addresses of the running members.
+// Endpoints returns the client addresses of the running nodes.
 func (l *Launcher) Endpoints() (all []string) {
 	for _, p := range l.Processes {
 		if p != nil {

@@ -58,7 +58,7 @@ func WithoutFaults(first, second Action) Result {
 		binary.BigEndian.PutUint64(random[2:], index)
 		c.Head().ID = holdfast.NewCommandID(m.Clock().Add(time.Second), random)
 		out := command.Output{WantResults: true}
-		m.Apply(index, command.FinishEntry(command.Append(command.BeginEntry(nil), c), 1, int64(1000*index), 1), &out)
+		m.Apply(index, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), c), 1, int64(1000*index), 1), &out)
 		_, err := command.DecodeResult(out.Results, &result)
 		invariant.Require(err == nil, "a result cannot be read: %v", err)
 		return result

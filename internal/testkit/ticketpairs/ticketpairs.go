@@ -35,12 +35,12 @@ var Actions = []Action{
 	{"scan", "its current code is shown at a door", (*play).scan},
 	{"late scan", "its first code had entered at an offline door before anything else, and that scan arrives", (*play).lateScan},
 	{"undo", "staff take back its latest scan", (*play).undo},
-	{"pass on", "it is offered to a friend, who accepts", (*play).passOn},
+	{"transfer", "it is sent to a friend, who accepts", (*play).transferTicket},
 	{"return", "its buyer returns it for resale", (*play).giveBack},
 	{"resell", "someone else tries to buy its first seat, at the same price", (*play).resell},
 	{"reseat", "staff give it another seat", (*play).reseat},
 	{"exchange", "staff exchange it for one of another date and waive any difference; what follows is done to that", (*play).exchange},
-	{"upgrade", "staff exchange it for a dearer one of its date, for the difference in cash; likewise", (*play).upgrade},
+	{"upgrade", "staff exchange it for a more expensive one of its date, for the difference in cash; likewise", (*play).upgrade},
 	{"refund", "staff refund it and put its seat on sale; if they are told that it has entered, they insist", (*play).refund},
 	{"dispute", "the buyer's bank disputes the payment", (*play).dispute},
 	{"postpone", "its date is postponed by a week", (*play).postpone},
@@ -218,14 +218,14 @@ func (p *play) undo() string {
 	return answer(p.site.Send(p.scannedAt, &command.UndoScan{Scan: p.scans[len(p.scans)-1]}).Outcome)
 }
 
-func (p *play) passOn() string {
+func (p *play) transferTicket() string {
 	t, _ := p.ticket()
 	id := holdfast.NewTransferID(p.date, starts, [6]byte{p.next()})
-	offered := p.site.Send(p.date, &command.OfferTicket{Order: p.order, Ticket: 1, Version: t.Version, Transfer: id})
-	if offered.Outcome != holdfast.OK {
-		return answer(offered.Outcome)
+	started := p.site.Send(p.date, &command.StartTransfer{Order: p.order, Ticket: 1, Version: t.Version, Transfer: id})
+	if started.Outcome != holdfast.OK {
+		return answer(started.Outcome)
 	}
-	return p.send(&command.AcceptTicket{Order: p.order, Transfer: id})
+	return p.send(&command.AcceptTransfer{Order: p.order, Transfer: id})
 }
 
 func (p *play) giveBack() string {

@@ -24,7 +24,7 @@ var foreignMessages = map[string]string{
 }
 
 var (
-	messageExpression = regexp.MustCompile(`(^(message|msg)|\.(Message|Problem|Advice|Error\(\)))$`)
+	messageExpression = regexp.MustCompile(`(^(message|msg)|\.(Message|Problem|Warning|Advice|Error\(\)))$`)
 	// readsText matches the functions that decide by a text: those of strings and regexp, and translation.
 	readsText = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut\w*|Index|Replace\w*|EqualFold)$|` +
 		`\.(MatchString|Find\w*String\w*|ReplaceAllString\w*|Replace|Text)$`)

@@ -55,7 +55,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 const machines = `fsm(/.*)?|internal/(state/.*|protocol/(codec|role|command|query)|input/suggest|testkit/refmodel)`
 
 // frontends matches the packages whose code runs in a frontend, and never in a node.
-const frontends = `internal/(web|office|document)/.*|internal/(payment/settlement|store/person|process/budget|protocol/apierror)`
+const frontends = `internal/(web|office|document)/.*|internal/(payment/paymentworker|store/person|process/budget|protocol/apierror)`
 
 // testSupport matches the packages that only tests import, and that may therefore start a whole cluster.
 const testSupport = `.*test|internal/testkit/testcluster`

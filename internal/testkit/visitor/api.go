@@ -192,7 +192,7 @@ func (v *Visitor) Release(ctx context.Context, id string) error {
 
 // Buyer is the buyer's contact details.
 type Buyer struct {
-	Mail  string `json:"mail"`
+	Email string `json:"email"`
 	Name  string `json:"name"`
 	Promo string `json:"promo,omitempty"`
 	// Answers has the answers to the event's questions, by their names.

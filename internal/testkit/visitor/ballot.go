@@ -52,7 +52,7 @@ func (v *Visitor) RequestCode(ctx context.Context, address string) (confirmation
 	var response struct {
 		Confirmation string `json:"confirmation"`
 	}
-	err := v.callWithChallenge(ctx, http.MethodPost, "/email-confirmation", fields{"mail": address}, &response)
+	err := v.callWithChallenge(ctx, http.MethodPost, "/email-confirmation", fields{"email": address}, &response)
 	return response.Confirmation, err
 }
 

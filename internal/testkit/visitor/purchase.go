@@ -40,15 +40,15 @@ func NumberedAddress(n int) string {
 
 // NumberedBuyer returns the contact details of buyer number n.
 func NumberedBuyer(n int) Buyer {
-	return Buyer{Mail: fmt.Sprintf(numberedMail, n), Name: fmt.Sprintf("Buyer %d", n)}
+	return Buyer{Email: fmt.Sprintf(numberedEmail, n), Name: fmt.Sprintf("Buyer %d", n)}
 }
 
-const numberedMail = "buyer-%d@example.org"
+const numberedEmail = "buyer-%d@example.org"
 
-// BuyerNumber returns the n for which NumberedBuyer has a mail address. ok is false if there is none.
+// BuyerNumber returns the n for which NumberedBuyer has an email address. ok is false if there is none.
 func BuyerNumber(address string) (n int, ok bool) {
-	_, err := fmt.Sscanf(address, numberedMail, &n)
-	return n, err == nil && n >= 0 && NumberedBuyer(n).Mail == address
+	_, err := fmt.Sscanf(address, numberedEmail, &n)
+	return n, err == nil && n >= 0 && NumberedBuyer(n).Email == address
 }
 
 // Step is one step of a purchase.

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -24,11 +24,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
 
-// OwnAccounts says how a settlement frontend serves the organizations' own accounts.
+// OwnAccounts says how a payment frontend serves the organizations' own accounts.
 type OwnAccounts struct {
 	Store *accounts.Store
 	// Worker and Info are for all accounts. Each adds its provider, limits, publishable key and methods.
-	Worker settlement.Config
+	Worker paymentworker.Config
 	Info   ProviderInfo
 }
 
@@ -93,8 +93,8 @@ func (a *Accounts) Limiters() (all []*overload.ServiceLimiter) {
 	return all
 }
 
-// Stats returns the counters of the settlement workers, or nil if this frontend has none.
-func (a *Accounts) Stats() *settlement.Stats {
+// Stats returns the counters of the payment workers, or nil if this frontend has none.
+func (a *Accounts) Stats() *paymentworker.Stats {
 	if direct, ok := a.cfg.Site.(*DirectPayments); ok {
 		return direct.Stats()
 	}
@@ -162,7 +162,7 @@ func (a *Accounts) HandleWebhook(ctx context.Context, name string, body []byte, 
 		if own.organization != name || own.payments == nil {
 			continue
 		}
-		// A settlement frontend tries all of the organization's accounts itself.
+		// A payment frontend tries all of the organization's accounts itself.
 		if err = own.payments.HandleWebhook(ctx, body, signature); !errors.Is(err, payment.Forged) {
 			break
 		}
@@ -262,7 +262,7 @@ func (a *Accounts) start(ctx context.Context, workers *sync.WaitGroup, stored or
 	cfg.Organization = account.Organization
 	cfg.Account = account.ID
 	cfg.Logger = a.cfg.Log.With("organization", account.Organization, "account", account.ID)
-	worker, err := settlement.New(ctx, cfg)
+	worker, err := paymentworker.New(ctx, cfg)
 	if err != nil {
 		return own, err
 	}

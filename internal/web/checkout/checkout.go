@@ -20,13 +20,13 @@ import (
 type Service struct {
 	Client   *client.Client
 	Accounts *Accounts     // an event whose account it lacks can sell only free orders
-	Vault    *person.Vault // encrypts buyers' names and mail addresses; nil means they are not stored
+	Vault    *person.Vault // encrypts buyers' names and email addresses; nil means they are not stored
 	Now      func() time.Time
 }
 
 // BuyerDetails is the data that a buyer enters at the checkout.
 type BuyerDetails struct {
-	Mail                      email.Address
+	Email                     email.Address
 	Name, PromoCode, Language string
 	Answers                   map[string]string // answers to the organizer's questions, keyed by AnswerKey
 	Billing                   person.Billing
@@ -90,7 +90,7 @@ func (s *Service) Begin(
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
 		Promo: hashPromoCode(details.PromoCode), Traits: details.Traits}
-	p.request.MailHash = s.MailHash(event.Spec().Organization, details.Mail) // lets the buyer find the order later
+	p.request.EmailHash = s.EmailHash(event.Spec().Organization, details.Email) // lets the buyer find the order later
 	err = p.begin(ctx)
 	return p.result, explainReusedKey(err)
 }
@@ -211,7 +211,7 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	// payment.
 	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
 		Event: r.Event, Hold: r.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: p.result.Quote.Total,
-		Promo: r.Promo, MailHash: r.MailHash, Person: r.Person, Traits: r.Traits})
+		Promo: r.Promo, EmailHash: r.EmailHash, Person: r.Person, Traits: r.Traits})
 	p.result.Order = &order
 	return err
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // DirectPayments implements Payments by calling the payment provider directly, with its secret key. It shares the
-// provider's rate limits with the settlement.Worker that captures and refunds payments in the background.
+// provider's rate limits with the paymentworker.Worker that captures and refunds payments in the background.
 type DirectPayments struct {
 	client   *client.Client
 	provider payment.Provider
-	worker   *settlement.Worker
+	worker   *paymentworker.Worker
 	info     ProviderInfo
 	log      *slog.Logger
 	// refs has the provider's payment id for each attempt, which saves a call to the provider on every status poll.
@@ -30,7 +30,7 @@ type DirectPayments struct {
 }
 
 // NewDirectPayments returns a DirectPayments. info holds the provider settings that are sent to browsers.
-func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worker, info ProviderInfo) *DirectPayments {
+func NewDirectPayments(c *client.Client, p payment.Provider, w *paymentworker.Worker, info ProviderInfo) *DirectPayments {
 	info.TestMode = p.Mode() != holdfast.ModeLive
 	s := &DirectPayments{client: c, provider: p, worker: w, info: info, log: w.Logger()}
 	s.refs.Max = refsMax
@@ -38,7 +38,7 @@ func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worke
 }
 
 // Stats returns the counters of the background worker.
-func (s *DirectPayments) Stats() *settlement.Stats { return s.worker.Stats() }
+func (s *DirectPayments) Stats() *paymentworker.Stats { return s.worker.Stats() }
 
 // ProviderInfo returns what browsers need to know about the provider.
 func (s *DirectPayments) ProviderInfo() ProviderInfo {

@@ -42,8 +42,8 @@ func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 	}
 }
 
-func TestSettlementAddressesAreChecked(t *testing.T) {
-	for _, address := range []string{"", "settle", "http://settle-1.internal", "ftp://127.0.0.1"} {
+func TestPaymentFrontendAddressesAreChecked(t *testing.T) {
+	for _, address := range []string{"", "settle", "http://payment-1.internal", "ftp://127.0.0.1"} {
 		if _, err := NewForwardedPayments(nil, []string{address}, ProviderInfo{}); err == nil {
 			t.Errorf("%q is accepted", address)
 		}

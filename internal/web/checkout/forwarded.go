@@ -22,7 +22,7 @@ import (
 )
 
 // ForwardedPayments implements Payments for a frontend without the provider's secret key. It sends each request over
-// HTTP to a settlement frontend, which has that key. Requests are signed with a key derived from the cluster secret,
+// HTTP to a payment frontend, which has that key. Requests are signed with a key derived from the cluster secret,
 // which all frontends share. It is safe for concurrent use.
 type ForwardedPayments struct {
 	addresses    []string
@@ -42,11 +42,11 @@ const (
 	MessageBytesMax = WebhookBytesMax * 2
 	// WebhookBytesMax is the maximum size of a webhook from the payment provider.
 	WebhookBytesMax = 256 << 10
-	// SettlementPath is the URL path to which payment requests are forwarded, followed by the action name. It is served
-	// by settlement frontends, which have the payment provider's secret key.
+	// ForwardingPath is the URL path to which payment requests are forwarded, followed by the action name. It is served
+	// by payment frontends, which have the payment provider's secret key.
 	//
 	// Do not change the strings below, because frontends of different versions talk to each other.
-	SettlementPath  = "/internal/payments/"
+	ForwardingPath  = "/internal/payments/"
 	signatureHeader = "Holdfast-Fleet"
 	actionBegin     = "begin"
 	actionCheck     = "look"
@@ -58,7 +58,7 @@ const (
 )
 
 // NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
-// such as https://settle-1.internal:8443. info holds the provider settings that are sent to browsers.
+// such as https://payment-1.internal:8443. info holds the provider settings that are sent to browsers.
 func NewForwardedPayments(keys func() mac.Keys, addresses []string, info ProviderInfo) (*ForwardedPayments, error) {
 	c := &ForwardedPayments{
 		signingKeys: keys,
@@ -75,14 +75,14 @@ func NewForwardedPayments(keys func() mac.Keys, addresses []string, info Provide
 		},
 	}
 	if len(addresses) == 0 {
-		return nil, apierror.Invalid("settlement", "give the address of a frontend that has the payment provider's key")
+		return nil, apierror.Invalid("payment-frontends", "give the URL of a frontend that has the payment provider's key")
 	}
 	for _, address := range addresses {
 		u, err := url.Parse(address)
 		if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback.Is(u.Hostname())) {
 			return nil, apierror.Invalid(
-				"settlement",
-				"%q is not an address like https://settle-1.internal:8443; without TLS it must be on this machine",
+				"payment-frontends",
+				"%q is not a URL like https://payment-1.internal:8443; without TLS it must be on this machine",
 				address,
 			)
 		}
@@ -232,7 +232,7 @@ func (c *ForwardedPayments) call(ctx context.Context, action string, request any
 		// Split the remaining time among the frontends, so that one that hangs cannot use all of it.
 		deadline, _ := ctx.Deadline()
 		callCtx, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(len(c.addresses)-i))
-		answered, callErr := c.callOne(callCtx, address+SettlementPath+action, body, response)
+		answered, callErr := c.callOne(callCtx, address+ForwardingPath+action, body, response)
 		cancel()
 		if answered {
 			return callErr
@@ -278,8 +278,8 @@ func (c *ForwardedPayments) callOne(
 	if json.Unmarshal(text, &errorBody) != nil || errorBody.Error.Code == "" {
 		return false, &holdfast.Error{
 			Kind:    holdfast.Unavailable,
-			Op:      "settlement",
-			Message: "the settlement frontend's answer cannot be read",
+			Op:      "payment frontend",
+			Message: "the payment frontend's answer cannot be read",
 		}
 	}
 	e := &errorBody.Error

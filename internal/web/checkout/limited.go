@@ -17,7 +17,7 @@ type LimitedPayments struct {
 }
 
 const (
-	// buyerTimeout is longer than settlement.ProviderCallTimeout, so that a slow call to the provider hits its own
+	// buyerTimeout is longer than paymentworker.ProviderCallTimeout, so that a slow call to the provider hits its own
 	// timeout first.
 	buyerTimeout   = 12 * time.Second
 	webhookTimeout = 4 * time.Second // short, since the provider repeats failed webhooks

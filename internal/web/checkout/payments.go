@@ -10,8 +10,8 @@
 // All state is in the shard and at the provider, so any frontend (web server) can retry any step.
 //
 // Service reaches an account at the provider through the interface Payments, and Accounts finds the one for an event. A
-// settlement frontend has the secret keys, and uses DirectPayments. An edge frontend faces the internet and has no such
-// key. It uses ForwardedPayments, which sends each request to a settlement frontend.
+// payment frontend has the secret keys, and uses DirectPayments. An edge frontend faces the internet and has no such
+// key. It uses ForwardedPayments, which sends each request to a payment frontend.
 package checkout
 
 import (
@@ -55,7 +55,7 @@ type ProviderInfo struct {
 	TestCards         []TestCard      // only for the sandbox
 	Methods           payment.Methods // what buyers can pay with; empty means cards
 	PaymentsPerSecond float64         // payments that the account's rate limits allow to begin; 0 if unknown
-	RequestsPerSecond uint32          // see settlement.Worker.RequestsPerSecond; 0 if unknown
+	RequestsPerSecond uint32          // see paymentworker.Worker.RequestsPerSecond; 0 if unknown
 }
 
 // Mode returns the mode of the publishable key, live or test; 0 if there is no key.

@@ -105,7 +105,7 @@ func checkAnswer(q *eventspec.Question, field, value string) (clean string, err 
 	switch {
 	case !ok:
 		err = apierror.InvalidInput(field, "answer_invalid",
-			"this answer is too long, or has characters that cannot be printed")
+			"this answer is too long, or contains unsupported characters")
 	case value == "" && !q.Required:
 	case q.Kind == eventspec.AskConsent && value != person.Yes:
 		err = apierror.InvalidInput(field, "consent_missing", "please tick this box to continue")

@@ -65,13 +65,13 @@ func hashPromoCode(code string) holdfast.PromoCode {
 	return eventspec.PromoOf(code)
 }
 
-// MailHash returns a keyed hash of an email address, by which the buyer's orders from an organization can be looked up.
+// EmailHash returns a keyed hash of an email address, by which the buyer's orders from an organization can be looked up.
 // It returns zero if s.Vault is nil.
-func (s *Service) MailHash(organization string, address email.Address) holdfast.MailHash {
+func (s *Service) EmailHash(organization string, address email.Address) holdfast.EmailHash {
 	if s.Vault == nil {
-		return holdfast.MailHash{}
+		return holdfast.EmailHash{}
 	}
-	return s.Vault.MailHash(organization, address)
+	return s.Vault.EmailHash(organization, address)
 }
 
 // encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: storing
@@ -93,7 +93,7 @@ func (s *Service) encryptDetails(
 	}
 	p, err := person.Clean(person.Person{
 		Name:     details.Name,
-		Mail:     details.Mail,
+		Email:    details.Email,
 		Language: details.Language,
 		Answers:  answers,
 		Billing:  details.Billing,

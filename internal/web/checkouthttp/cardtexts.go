@@ -13,9 +13,9 @@ import (
 
 var (
 	declinedByBank = locale.Message(
-		"The payment was declined, and your bank gave no reason. Try another card, or ask your bank.")
+		"The payment was declined, and your bank gave no reason. Try another card, or contact your bank.")
 	declinedForNow = locale.Message(
-		"The payment was declined because your bank did not answer. Wait a moment and try again, or use another card.")
+		"The payment was declined because your bank did not respond. Wait a moment and try again, or use another card.")
 	declinedNumber = locale.Message(
 		"The card was declined because its number is wrong. Check the number and try again.")
 	declinedDate = locale.Message(
@@ -23,10 +23,10 @@ var (
 	declinedCode = locale.Message(
 		"The card was declined because the security code is wrong. Check the digits on the card and try again.")
 	declinedIdentity = locale.Message(
-		"The payment was declined because your bank could not confirm that it is you. " +
+		"The payment was declined because your bank could not verify your identity. " +
 			"Try again, and approve the payment when your bank asks.")
 	declinedLimit = locale.Message(
-		"The card was declined because it has reached its limit. Use another card, or ask your bank.")
+		"The card was declined because it has reached its limit. Use another card, or contact your bank.")
 	declinedKind = locale.Message(
 		"The card was declined because it cannot be used for this purchase. Please use another card.")
 )
@@ -35,11 +35,11 @@ var (
 // and suspicious cards are left out on purpose: a thief must not learn them.
 var declineTexts = map[string]string{
 	"insufficient_funds": locale.Message(
-		"The payment was declined because there is not enough money in the account. Please use another card."),
+		"The payment was declined because of insufficient funds. Please use another card."),
 	"expired_card": locale.Message(
 		"The card was declined because it has expired. Please use another card."),
 	"incorrect_zip": locale.Message(
-		"The card was declined because the postcode is wrong. Enter the one that your bank has, and try again."),
+		"The card was declined because the postcode is wrong. Enter your billing postcode and try again."),
 	"incorrect_number":                      declinedNumber,
 	"invalid_number":                        declinedNumber,
 	"invalid_expiry_month":                  declinedDate,
@@ -66,21 +66,21 @@ func declinedText(l *locale.Locale, code string) string {
 var testCardTexts = map[string]string{
 	"pm_card_visa":                                 locale.Message("The payment succeeds"),
 	"pm_card_visa_chargeDeclined":                  locale.Message("The card is declined"),
-	"pm_card_visa_chargeDeclinedInsufficientFunds": locale.Message("Not enough money in the account"),
+	"pm_card_visa_chargeDeclinedInsufficientFunds": locale.Message("Insufficient funds"),
 	"pm_card_chargeDeclinedExpiredCard":            locale.Message("The card has expired"),
 	"pm_card_authenticationRequired":               locale.Message("The bank asks for approval"),
 	"pm_card_authenticationRequiredChargeDeclinedInsufficientFunds": locale.Message(
 		"The bank asks for approval, then declines"),
 	"pm_card_createDispute":         locale.Message("The buyer disputes the payment 30 seconds later"),
 	"pm_card_pendingRefund":         locale.Message("Refunds take 30 seconds"),
-	"pm_card_refundFail":            locale.Message("Refunds seem to work, and fail 30 seconds later"),
+	"pm_card_refundFail":            locale.Message("Refunds appear to succeed, then fail 30 seconds later"),
 	"pm_sandbox_refundPendingFail":  locale.Message("Refunds take 30 seconds, then fail"),
 	"pm_sandbox_late":               locale.Message("The bank takes 20 seconds"),
 	"pm_sandbox_lateDecline":        locale.Message("The bank takes 20 seconds, then declines"),
 	"pm_sandbox_captureFail":        locale.Message("The bank approves, but does not pay"),
 	"pm_sandbox_hang":               locale.Message("The bank's answer arrives 90 seconds late"),
-	"pm_sandbox_shortAuthorisation": locale.Message("The bank's approval ends after 2 minutes"),
-	"pm_sandbox_ideal":              locale.Message("Transfer on the bank's page"),
+	"pm_sandbox_shortAuthorisation": locale.Message("The authorization expires after 2 minutes"),
+	"pm_sandbox_ideal":              locale.Message("Bank redirect"),
 	"pm_sandbox_debit":              locale.Message("Direct debit that takes 20 seconds"),
 	"pm_sandbox_debitFail":          locale.Message("Direct debit that fails after 20 seconds"),
 }

@@ -34,7 +34,7 @@ func (s *Service) changePage(r *server.Request, order holdfast.Order) error {
 	v := page.ChangeView{Action: orders.ChangePath(order.ID, "", token), Token: token, Date: date.Ref.Name,
 		Order: clustersecret.OrderPagePath(order.ID, token)}
 	for _, t := range order.Tickets {
-		if order.Allows(t, holdfast.MayExchange, s.cfg.Now()) && (isOtherDate || !t.Extra) {
+		if order.Allows(t, holdfast.MayExchange, s.cfg.Now()) && (isOtherDate || !t.AddOn) {
 			v.Tickets = append(v.Tickets, page.Option{Value: strconv.Itoa(int(t.Number)), Price: money(order, t.Amounts.Total()),
 				Text: ordersummary.NewTicket(own.Layout, order.Code, t).LabelIn(r.Language())})
 		}
@@ -50,7 +50,7 @@ func (s *Service) changePage(r *server.Request, order holdfast.Order) error {
 	v.Event = present.EventHead(p)
 	v.Targets = exchangeTargets(p)
 	if order.MayBuyAddOns || isOtherDate {
-		v.Extras = present.Extras(p, nil)
+		v.AddOns = present.AddOns(p, nil)
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Change(w, v) })
 }
@@ -65,7 +65,7 @@ func (s *Service) datesToExchangeFor(r *server.Request) (options []page.Option, 
 	for _, date := range dates {
 		if date.ID == r.Event.Ref.ID || date.Sale == holdfast.SaleOpen && date.Spec.Exchanges.Enabled {
 			l := r.Language()
-			from, _ := present.PriceRange(&date, eventcache.OfferedTiers(&date.Spec))
+			from, _ := present.PriceRange(&date, eventcache.TiersOnSale(&date.Spec))
 			text := eventinfo.WhenAndWhere(&date.Spec, l) + " · " + l.Text("from {price}", "price", l.Money(from))
 			options = append(options, page.Option{Value: date.Name, Text: strings.Trim(text, " ·")})
 		}
@@ -109,7 +109,7 @@ func (s *Service) changeForm(r *server.Request, order holdfast.Order) error {
 		return err
 	}
 	c := change{order: order, token: s.cfg.Orders.LinkToken(r, order)}
-	in := ChangeRequest{Date: r.PostFormValue("date"), Extras: map[string]int{}}
+	in := ChangeRequest{Date: r.PostFormValue("date"), AddOns: map[string]int{}}
 	date, err := s.dateOfShow(r, in.Date)
 	if err != nil {
 		return err
@@ -124,9 +124,9 @@ func (s *Service) changeForm(r *server.Request, order holdfast.Order) error {
 		in.Section = strings.TrimPrefix(r.PostFormValue("target"), targetSection)
 	}
 	spec := date.Spec()
-	for _, section := range spec.Extras() {
-		count, _ := strconv.Atoi(r.PostFormValue(present.ExtraField(section)))
-		in.Extras[spec.Tiers[spec.Sections[section].Tier.Index()].Name] += max(count, 0)
+	for _, section := range spec.AddOns() {
+		count, _ := strconv.Atoi(r.PostFormValue(present.AddOnField(section)))
+		in.AddOns[spec.Tiers[spec.Sections[section].Tier.Index()].Name] += max(count, 0)
 	}
 	if c.Hold, err = s.holdChange(r, order, &in); err != nil {
 		r.SetErrorNotice(err)

@@ -22,7 +22,7 @@ import (
 )
 
 type CheckoutRequest struct {
-	Mail   string `json:"mail"`
+	Email  string `json:"email"`
 	Name   string `json:"name"`
 	Method string `json:"method,omitempty" jsonschema:"enum=card"` // optional: there is no other method yet
 	Promo  string `json:"promo,omitempty"`                         // promotion code
@@ -68,7 +68,7 @@ const paymentPollInterval = 1500 * time.Millisecond
 
 // buyer validates the fields of the request, and returns them as a checkout.BuyerDetails.
 func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
-	address, err := email.Parse(body.Mail)
+	address, err := email.Parse(body.Email)
 	switch {
 	case err != nil:
 		return checkout.BuyerDetails{}, err
@@ -89,7 +89,7 @@ func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, err
 	}
 	return checkout.BuyerDetails{
 		Billing:    billing,
-		Mail:       address,
+		Email:      address,
 		Name:       body.Name,
 		PromoCode:  body.Promo,
 		Language:   l.Tag,
@@ -125,8 +125,8 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
-	details.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, details.Mail, details.Name)
-	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Mail, &body.ChallengeAnswer) }
+	details.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, details.Email, details.Name)
+	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Email, &body.ChallengeAnswer) }
 	details.OnPromoAccepted = func() { done(false) }
 	p, err := s.cfg.Checkout.Begin(r.Context(), r.Event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)
 	done(checkout.IsPromoError(err))
@@ -151,7 +151,7 @@ func (s *Service) allowFreeOrder(r *server.Request, hold holdfast.HoldID, to ema
 
 // hasPassedChallenge reports whether the buyer of a hold has come through a waiting room, a waitlist or a ballot.
 func hasPassedChallenge(r *server.Request, hold holdfast.HoldID) bool {
-	return r.Event.Spec().Queue.Enabled || hold.IsMailedOffer()
+	return r.Event.Spec().Queue.Enabled || hold.IsEmailedOffer()
 }
 
 // newCheckoutResponse builds the API response for a payment. orders.LinkToken is the access token for the order's URL.
@@ -208,7 +208,7 @@ func (s *Service) newPaymentStatusResponse(
 		response.NextPollMs = 0
 	case status.State == checkout.PaymentFailed:
 		response.State = "failed"
-		response.Message = r.Language().Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way.")
+		response.Message = r.Language().Text("The payment did not go through. Nothing was charged. Please try again, or use another payment method.")
 		response.NextPollMs = 0
 	case status.DeclineCode != "":
 		response.State = "declined"

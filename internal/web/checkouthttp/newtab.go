@@ -40,7 +40,7 @@ func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) 
 }
 
 var errTabPass = apierror.New(http.StatusForbidden, "csrf",
-	"this tab cannot continue your purchase; nothing was charged: close it, and load the other page again").
+	"this tab cannot continue your purchase; nothing was charged: close it, and reload the original page").
 	WithSubcode("tab_expired")
 
 // continueInTab receives the form of newTabForm. With the field bank, it leads on to the sandbox's page of a bank.

@@ -28,9 +28,9 @@ type ChangeRequest struct {
 	Date    string               `json:"date,omitempty"`    // the name of another date of the show
 	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`   // one for each ticket
 	Tier    string               `json:"tier,omitempty"`    // the best seats of this price category, side by side
-	Section string               `json:"section,omitempty"` // places in this general-admission section
+	Section string               `json:"section,omitempty"` // tickets of this ticket type
 	// The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.
-	Extras map[string]int `json:"extras,omitempty"`
+	AddOns map[string]int `json:"add_ons,omitempty"`
 }
 
 // ChangeResponse is a change that is held, and not yet confirmed. The old tickets are still valid.
@@ -112,8 +112,8 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 // resolve returns the request without its date. spec is that of the order's event.
 func (in *ChangeRequest) resolve(order *holdfast.Order, spec *eventspec.Spec) (out client.ChangeRequest, _ error) {
 	out.Order = order.ID
-	extras := map[string]int{}
-	maps.Copy(extras, in.Extras)
+	addOns := map[string]int{}
+	maps.Copy(addOns, in.AddOns)
 	count := 0
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(in.Tickets))) {
 		if number < 1 || number > len(order.Tickets) || int(order.Tickets[number-1].Tier) >= len(spec.Tiers) {
@@ -121,8 +121,8 @@ func (in *ChangeRequest) resolve(order *holdfast.Order, spec *eventspec.Spec) (o
 		}
 		t := order.Tickets[number-1]
 		out.Replaces = append(out.Replaces, t.Number)
-		if t.Extra {
-			extras[spec.Tiers[t.Tier].Name]++
+		if t.AddOn {
+			addOns[spec.Tiers[t.Tier].Name]++
 		} else {
 			count++
 		}
@@ -138,9 +138,9 @@ func (in *ChangeRequest) resolve(order *holdfast.Order, spec *eventspec.Spec) (o
 	default:
 		return out, apierror.InvalidInput("tier", "change_without_seats", "say what the tickets are to be exchanged for")
 	}
-	for _, name := range slices.Sorted(maps.Keys(extras)) {
-		if extras[name] != 0 {
-			out.Selections = append(out.Selections, client.Extra{Name: name, Count: extras[name]})
+	for _, name := range slices.Sorted(maps.Keys(addOns)) {
+		if addOns[name] != 0 {
+			out.Selections = append(out.Selections, client.AddOn{Name: name, Count: addOns[name]})
 		}
 	}
 	if len(out.Selections) == 0 || count == 0 && len(in.Seats)+len(in.Section)+len(in.Tier) > 0 {

@@ -108,7 +108,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	v.Location = present.Location(p, h.Seats)
 	v.Bill = present.Bill(p, quote)
 	if v.State == page.CheckoutDetails {
-		v.Extras = present.Extras(p, h.Seats)
+		v.AddOns = present.AddOns(p, h.Seats)
 		v.Questions = questions(p, &v)
 		if quote.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
 			v.Billing = billingFields(p, v.Errors)
@@ -117,7 +117,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 			v.Challenge = s.cfg.Bots.View(p)
 		}
 		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
-			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
+			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.AddOn }))
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
@@ -160,12 +160,12 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 		return p.Redirect("/checkout")
 	}
 	body := CheckoutRequest{
-		Mail:            p.PostFormValue("mail"),
+		Email:           p.PostFormValue("email"),
 		Name:            p.PostFormValue("name"),
 		Promo:           p.PostFormValue("promo"),
 		ChallengeAnswer: *botcheck.FormAnswer(p.Request),
 	}
-	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
+	v := page.CheckoutView{State: page.CheckoutDetails, Email: body.Email, Name: body.Name, Promo: body.Promo}
 	body.Answers = checkout.FormAnswers(checkout.Questions(p.View.Event, h.Seats), p.PostFormValue)
 	body.Billing = &organizer.Billing{
 		Name:    p.PostFormValue("billing.name"),
@@ -174,8 +174,8 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	}
 	body.Seats, body.TotalMinor = shownInForm(p)
 	h, changed, err := s.changePriceTypes(p, h)
-	if extras := present.ChangedExtras(p, p.PostForm, h.Seats); err == nil && len(extras) > 0 {
-		h, err = s.cfg.Shop.SetExtras(p, h, extras)
+	if addOns := present.ChangedAddOns(p, p.PostForm, h.Seats); err == nil && len(addOns) > 0 {
+		h, err = s.cfg.Shop.SetAddOns(p, h, addOns)
 		changed = true
 	}
 	action := p.PostFormValue("action")

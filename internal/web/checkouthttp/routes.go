@@ -24,7 +24,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	webhooks := server.NewLimits(overload.Internal, server.WebhookRate, checkout.WebhookBytesMax).ReadByHandler()
 	routes.Add("POST "+accounts.WebhookPath, webhooks, s.webhook)
 	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), webhooks, s.webhook)
-	routes.Add("POST "+checkout.SettlementPath+"{action}", server.Forwarded, s.serveSettlement)
+	routes.Add("POST "+checkout.ForwardingPath+"{action}", server.Forwarded, s.serveForwarded)
 	routes.Add("GET /e/{event}/checkout", server.Buyer, server.Page(s.checkoutPage))
 	routes.Add("POST /e/{event}/checkout", server.Buyer, server.Form(s.checkoutForm))
 	routes.Add("POST /e/{event}/tab", server.Buyer, s.continueInTab)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file makes and checks the links of friends: the one that accepts an offered ticket, and the one that opens it.
+// This file makes and checks the links of friends: the one that accepts the ticket of a pending transfer, and the one that opens it.
 // A holder's page has the ticket's id where an order's page has the order's, so it never opens the order.
 
 // HolderPath returns the path, with its token, of the page on which a friend sees the ticket that they have accepted.
@@ -46,7 +46,7 @@ func (s *Secrets) VerifyHolderToken(token string,
 
 func holderPurpose(ticket holdfast.TicketID) string { return "holder link " + ticket.String() + "\x00" }
 
-// AcceptPath returns the path, with its token, of the page on which a friend accepts an offered ticket. The token has
+// AcceptPath returns the path, with its token, of the page on which a friend accepts the ticket of a pending transfer. The token has
 // the friend's address, encrypted, because an edge frontend stores it again with the name, and may not read it from the
 // shard.
 func (s *Secrets) AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address email.Address) string {

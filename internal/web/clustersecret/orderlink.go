@@ -13,8 +13,8 @@ import (
 // This file makes and checks the signed links with which buyers open their orders.
 
 // OrderToken returns the access token for an order's link. Anyone with the link can open the order. ticketVersion is a
-// counter in the order. Changing the order's mail address increments it, which revokes older links. Do not change the
-// MAC's input: that would invalidate all mailed links.
+// counter in the order. Changing the order's email address increments it, which revokes older links. Do not change the
+// MAC's input: that would invalidate all emailed links.
 func (s *Secrets) OrderToken(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
 	head := binary.LittleEndian.AppendUint16(nil, ticketVersion)
 	return b64.EncodeToString(s.Keys(forOrderLinks, event).Append(head, []byte("order link"), head, id[:]))
@@ -34,7 +34,7 @@ func IsTemporaryToken(token string) bool { return len(token) == b64.EncodedLen(8
 // The reasons why a request does not open an order.
 var (
 	ErrLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
-		"this order opens only with the complete link from your email, or in the browser in which you bought it").
+		"this order opens only with the complete link from your email, or in the browser you ordered from").
 		WithSubcode("order_link_missing")
 	ErrLinkExpired = apierror.New(http.StatusGone, "link_expired",
 		"this link worked for one hour; use the link in your receipt, or ask for a new one")
@@ -69,7 +69,7 @@ func (s *Secrets) VerifyOrderToken(token string, event holdfast.EventID, id hold
 	return binary.LittleEndian.Uint16(head[len(head)-2:]), nil
 }
 
-// OrderPath returns the path of an order's page, including its access token. The link is mailed in receipts, and works
+// OrderPath returns the path of an order's page, including its access token. The link is emailed in receipts, and works
 // on every frontend of the cluster. ticketVersion is the order's TicketVersion, which is 0 for a new order.
 func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
 	return OrderPagePath(id, s.OrderToken(event, id, ticketVersion))

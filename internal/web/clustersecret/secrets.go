@@ -1,5 +1,5 @@
 // Package clustersecret derives keys from the secret that all frontends of a cluster share. With them it signs cookies,
-// encrypts mail addresses, and makes the links that buyers get by mail. Any frontend can check what another has made.
+// encrypts email addresses, and makes the links that buyers get by email. Any frontend can check what another has made.
 package clustersecret
 
 import (
@@ -71,12 +71,12 @@ const (
 	ForQueueTokens Purpose = "poll"        // MACs of queue tokens
 	forCookies     Purpose = "cookie"      // MACs of cookies
 	ForChallenges  Purpose = "work"        // MACs of proof-of-work challenges
-	forContacts    Purpose = "contact"     // keyed hashes of mail addresses
+	forContacts    Purpose = "contact"     // keyed hashes of email addresses
 	forOrderLinks  Purpose = "ticket"      // MACs of order links
 	ForTicketCodes Purpose = "ticket code" // seeds of the keys that sign tickets
-	forAddresses   Purpose = "address"     // encryption of mail addresses in links and cookies
-	forSettlement  Purpose = "fleet"       // MACs of requests to settlement frontends
-	ForMailLinks   Purpose = "mail link"   // MACs of mailed sign-in links and codes
+	forAddresses   Purpose = "address"     // encryption of email addresses in links and cookies
+	forForwarding  Purpose = "fleet"       // MACs of requests to payment frontends
+	ForEmailLinks  Purpose = "mail link"   // MACs of emailed sign-in links and codes
 	forBounces     Purpose = "bounce"      // MACs of the tokens that come back in bounces
 	forBallots     Purpose = "ballot"      // derives the randomness of ballots without a beacon
 )
@@ -137,7 +137,7 @@ func deriveKey(secret secretfile.Secret, id keyID) []byte {
 	return key
 }
 
-// ContactHash is a keyed hash of a mail address.
+// ContactHash is a keyed hash of an email address.
 func (s *Secrets) ContactHash(address email.Address) (hash [16]byte) {
 	copy(hash[:], mac.Append(nil, s.OldestKey(forContacts, 0), []byte(address.String())))
 	return hash
@@ -151,8 +151,8 @@ func (s *Secrets) BallotSecret(digest []byte) holdfast.QueueSecret {
 	return holdfast.QueueSecret(hash.Sum(nil))
 }
 
-// SettlementKeys returns the keys with which frontends sign their payment requests to each other.
-func (s *Secrets) SettlementKeys() mac.Keys { return s.Keys(forSettlement, 0) }
+// ForwardingKeys returns the keys with which frontends sign their payment requests to each other.
+func (s *Secrets) ForwardingKeys() mac.Keys { return s.Keys(forForwarding, 0) }
 
 // BounceKeys returns the keys that sign a mail.Origin.
 func (s *Secrets) BounceKeys() mac.Keys { return s.Keys(forBounces, 0) }

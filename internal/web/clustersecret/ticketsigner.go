@@ -12,7 +12,7 @@ import (
 
 // TicketSigner returns the signer of ticket codes. Scanners verify a code offline, with the public key. The key is
 // derived from the cluster secret and from a salt in the directory. Edge frontends may not read the salt, and nodes
-// lack the secret, so neither can sign. c must be the client of a settlement frontend or of an operator.
+// lack the secret, so neither can sign. c must be the client of a payment frontend or of an operator.
 func (s *Secrets) TicketSigner(ctx context.Context, c *client.Client) (*ticketcode.Signer, error) {
 	salt, err := ticket.Salt(ctx, c)
 	if err != nil {

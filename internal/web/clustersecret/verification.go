@@ -19,7 +19,7 @@ const VerificationLife = 30 * time.Minute
 // VerificationCode returns a code such as K7M3Q-XA2BD. subject says what it is for, and who may use it. A guess is
 // right with a chance of 2^-45: the code has 50 bits, and about 30 are valid at a time.
 func (s *Secrets) VerificationCode(subject []byte, now time.Time) string {
-	code := verificationCode(s.Keys(ForMailLinks, 0)[0], subject, now)
+	code := verificationCode(s.Keys(ForEmailLinks, 0)[0], subject, now)
 	return code[:5] + "-" + code[5:]
 }
 
@@ -29,7 +29,7 @@ func (s *Secrets) IsVerificationCode(text string, subject []byte, now time.Time)
 	if len(typed) != verificationLength {
 		return false
 	}
-	for _, key := range s.Keys(ForMailLinks, 0) {
+	for _, key := range s.Keys(ForEmailLinks, 0) {
 		// The first minute lies ahead, because the clock of the frontend that made the code may.
 		for age := -time.Minute; age < VerificationLife; age += time.Minute {
 			want := verificationCode(key, subject, now.Add(-age))

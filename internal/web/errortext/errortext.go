@@ -20,7 +20,7 @@ func Of(l *locale.Locale, status int, code, subcode string) string {
 	}
 	switch {
 	case status == http.StatusNotFound:
-		return l.Text("The address may be mistyped, or the event is no longer offered.")
+		return l.Text("The URL may be mistyped, or the event is no longer available.")
 	case status == http.StatusTooManyRequests:
 		return l.Text("The shop is very busy. Please try again in a moment.")
 	case status < http.StatusInternalServerError:

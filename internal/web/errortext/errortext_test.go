@@ -27,7 +27,7 @@ func TestTheMostSpecificTextIsChosen(t *testing.T) {
 		status              int
 		code, subcode, want string
 	}{
-		{locale.English, http.StatusConflict, "event_paused", "", "The sale is paused. Try again when it continues."},
+		{locale.English, http.StatusConflict, "event_paused", "", "The sale is paused. Try again when it resumes."},
 		{german, http.StatusConflict, "ticket_not_valid", "", "Das Ticket ist nicht gültig. Es wurde nichts geändert."},
 		{locale.English, http.StatusConflict, "event_closed", "answer_missing", "Please answer this question."},
 		{locale.English, http.StatusConflict, "event_closed", "of_a_newer_frontend", "The sale has ended."},
@@ -103,8 +103,8 @@ var forPrograms = []string{"payment_forged", "too_large"}
 var staffOutcomes = []holdfast.Outcome{
 	holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
 	holdfast.SearchDeferred, holdfast.DecisionsFull,
-	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable, holdfast.EventOffloaded,
-	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull,
+	holdfast.UpgradePending, holdfast.EventMigrated, holdfast.EventNotMigratable, holdfast.EventOffloaded,
+	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.ImagesFull, holdfast.UsersFull,
 	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown,
 	holdfast.VenueUnknown,
 	holdfast.NameTaken, holdfast.OrganizationFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch,

@@ -39,7 +39,7 @@ func (a *accessibleCounts) add(g *Geometry, seat holdfast.SeatIndex, state holdf
 			a.seats[key] = &holdfast.Counts{}
 		}
 		addTo(a.seats[key], state, delta)
-	case !g.keptBack[seat] && !a.spec.Tiers[tier].Extra:
+	case !g.keptBack[seat] && !a.spec.Tiers[tier].AddOn:
 		addTo(&a.house, state, delta)
 		addTo(&a.sections[section], state, delta)
 		addTo(&a.tiers[tier], state, delta)
@@ -51,10 +51,10 @@ func (a *accessibleCounts) add(g *Geometry, seat holdfast.SeatIndex, state holdf
 func (a *accessibleCounts) addReleased(sections, tiers []holdfast.Counts) {
 	unblock := func(counts []holdfast.Counts, i int, n *holdfast.Counts) {
 		if i < len(counts) {
-			counts[i].Free += n.Free
+			counts[i].Available += n.Available
 			counts[i].Held += n.Held
 			counts[i].Paying += n.Paying
-			counts[i].Blocked -= n.Free + n.Held + n.Paying
+			counts[i].Blocked -= n.Available + n.Held + n.Paying
 		}
 	}
 	for key, n := range a.seats {

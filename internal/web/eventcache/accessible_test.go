@@ -11,7 +11,7 @@ import (
 )
 
 // Each of two sections has two ordinary seats and a wheelchair space. The second seat of the second is kept back.
-func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
+func TestAccessibleSeatsCountAsAvailableOnceReleased(t *testing.T) {
 	row := eventspec.NewRow("A", eventspec.TierRef{},
 		[]eventspec.Seat{{Label: "1"}, {Label: "2"}, {Label: "3", Access: eventspec.WheelchairSpace}})
 	rows := []eventspec.Row{row}
@@ -34,27 +34,27 @@ func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
 		t.Fatal(err)
 	}
 	const (
-		free    = holdfast.Free
-		held    = holdfast.Held
-		sold    = holdfast.Sold
-		blocked = holdfast.Blocked
+		available = holdfast.Available
+		held      = holdfast.Held
+		sold      = holdfast.Sold
+		blocked   = holdfast.Blocked
 	)
 	for _, c := range []struct {
 		release eventspec.ReleaseScope
 		states  []holdfast.SeatState
-		want    []int // free seats in each section, and in all
+		want    []int // available seats in each section, and in all
 	}{
-		{eventspec.ReleaseVenue, []holdfast.SeatState{sold, blocked, free, held, free, free}, []int{0, 0, 0}},
-		{eventspec.ReleaseVenue, []holdfast.SeatState{sold, blocked, free, sold, free, free}, []int{1, 1, 2}},
-		{eventspec.ReleaseSection, []holdfast.SeatState{sold, blocked, free, held, free, free}, []int{1, 0, 1}},
-		{eventspec.ReleaseNever, []holdfast.SeatState{sold, sold, free, sold, sold, free}, []int{0, 0, 0}},
+		{eventspec.ReleaseVenue, []holdfast.SeatState{sold, blocked, available, held, available, available}, []int{0, 0, 0}},
+		{eventspec.ReleaseVenue, []holdfast.SeatState{sold, blocked, available, sold, available, available}, []int{1, 1, 2}},
+		{eventspec.ReleaseSection, []holdfast.SeatState{sold, blocked, available, held, available, available}, []int{1, 0, 1}},
+		{eventspec.ReleaseNever, []holdfast.SeatState{sold, sold, available, sold, sold, available}, []int{0, 0, 0}},
 	} {
 		event.Spec.Accessible.Release = c.release
 		e := newEvent(event, time.Hour, noon)
 		e.apply(holdfast.Changes{Revision: 10, Full: true, States: c.states}, noon)
 		v := e.View(noon)
-		if got := []int{v.Sections[0].Free, v.Sections[1].Free, v.AvailableTickets()}; !slices.Equal(got, c.want) {
-			t.Errorf("release %d, seats %v: %v are free, want %v", c.release, c.states, got, c.want)
+		if got := []int{v.Sections[0].Available, v.Sections[1].Available, v.AvailableTickets()}; !slices.Equal(got, c.want) {
+			t.Errorf("release %d, seats %v: %v are available, want %v", c.release, c.states, got, c.want)
 		}
 	}
 }

@@ -12,19 +12,19 @@ import (
 // second they may send in total.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
 	d := queue.StatusDocument{
-		Screen:      "before_draw",
-		SaleState:   v.Sale.String(),
-		Leaderless:  v.Leaderless,
-		FreeSeats:   v.estimate(v.AvailableTickets()),
-		HeldSeats:   v.estimate(v.Stock.Held + v.Stock.Paying),
-		StockHidden: v.Event.Spec.HideStock,
-		Tiers:       make([]queue.TierStock, len(v.Tiers)),
+		Screen:         "before_draw",
+		SaleState:      v.Sale.String(),
+		Leaderless:     v.Leaderless,
+		AvailableSeats: v.estimate(v.AvailableTickets()),
+		HeldSeats:      v.estimate(v.Stock.Held + v.Stock.Paying),
+		StockHidden:    v.Event.Spec.HideStock,
+		Tiers:          make([]queue.TierStock, len(v.Tiers)),
 	}
 	for i := range v.Tiers {
-		free, isExact := v.Disclose(v.Available.Tiers[i].Tickets)
+		available, isExact := v.Disclose(v.Available.Tiers[i].Tickets)
 		d.Tiers[i] = queue.TierStock{
 			PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor,
-			Free:       free,
+			Available:  available,
 			OrMore:     !isExact,
 		}
 	}
@@ -65,7 +65,7 @@ func (v *View) estimate(tickets int) int {
 	return (tickets + unit/2) / unit * unit
 }
 
-// NoneLeft reports whether the event is known to have no seat on sale now that is free, held or being paid for.
+// NoneLeft reports whether the event is known to have no seat on sale now that is available, held or being paid for.
 func (v *View) NoneLeft() bool {
 	return v.SeatsKnown && v.AvailableTickets()+v.Stock.Held+v.Stock.Paying == 0 && v.Event.Spec.Units() > 0
 }

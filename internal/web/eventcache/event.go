@@ -26,7 +26,7 @@ type Event struct {
 	Joins *queue.JoinBatcher
 
 	WaitEstimator queue.WaitEstimator
-	picture       pictureCache
+	image         imageCache
 
 	// These fields record the latencies of buyers' requests. The time for uploading a request is excluded: otherwise a
 	// visitor could upload slowly on purpose, so that the shop would look overloaded and admit fewer visitors.
@@ -57,11 +57,11 @@ type Event struct {
 	countsBySection []holdfast.Counts
 	countsByTier    []holdfast.Counts
 	takenByTier     []int // held, in payment or sold, in any allocation
-	reservedByTier  []int // free, in an allocation that is not on public sale
+	reservedByTier  []int // available, in an allocation that is not on public sale
 	accessible      accessibleCounts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
-	clockShard    holdfast.ShardID // the shard that sent that message; it changes if the event moves
+	clockShard    holdfast.ShardID // the shard that sent that message; it changes if the event migrates
 	clockAt       time.Time        // when that message arrived
 	recent        recentChanges
 	changed       chan struct{} // closed at the next change
@@ -334,11 +334,11 @@ func (e *Event) applySeats(g *Geometry, update *holdfast.Changes) Changes {
 		changes.Seats = append(changes.Seats, seat)
 		changes.States = append(changes.States, state)
 	}
-	freeBefore := map[holdfast.SectionIndex]int{} // of the sections whose stock is hidden
+	availableBefore := map[holdfast.SectionIndex]int{} // of the sections whose stock is hidden
 	for i, seat := range update.Seats {
 		section, isHidden := g.hiddenSection(seat)
-		if _, seen := freeBefore[section]; isHidden && !seen {
-			freeBefore[section] = e.countsBySection[section].Free
+		if _, seen := availableBefore[section]; isHidden && !seen {
+			availableBefore[section] = e.countsBySection[section].Available
 		} else if !isHidden {
 			add(seat, g.publicState(seat, update.SeatStates[i]))
 		}
@@ -348,9 +348,9 @@ func (e *Event) applySeats(g *Geometry, update *holdfast.Changes) Changes {
 			e.addToCounts(g, seat, e.seatStates[seat], 1)
 		}
 	}
-	for section, before := range freeBefore {
+	for section, before := range availableBefore {
 		for i, unit := range g.placeholders[section] {
-			if state := placeholderState(i, e.countsBySection[section].Free); state != placeholderState(i, before) {
+			if state := placeholderState(i, e.countsBySection[section].Available); state != placeholderState(i, before) {
 				add(unit, state)
 			}
 		}
@@ -378,11 +378,11 @@ func (e *Event) waitReason(update holdfast.Changes) queue.WaitReason {
 	case update.Queue.Paused || update.Sale == holdfast.SalePaused && !e.SharesRoom():
 		return queue.WaitPaused
 	case e.SharesRoom() || e.settings.Load().days.Any():
-		if update.Queue.Units.Free == 0 {
-			return queue.WaitForFreeSeats
+		if update.Queue.Units.Available == 0 {
+			return queue.WaitForAvailableSeats
 		}
-	case e.seatStates != nil && e.ticketCounts(e.countsByTier).Free == 0:
-		return queue.WaitForFreeSeats
+	case e.seatStates != nil && e.ticketCounts(e.countsByTier).Available == 0:
+		return queue.WaitForAvailableSeats
 	}
 	return queue.WaitNormal
 }
@@ -412,10 +412,10 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 	if !ok {
 		return // the seat was just added to the event, and the cached layout does not include it yet
 	}
-	if state != holdfast.Free && state != holdfast.Blocked {
+	if state != holdfast.Available && state != holdfast.Blocked {
 		e.takenByTier[tier] += delta
 	}
-	if state == holdfast.Free && g.keptBack != nil && g.keptBack[seat] {
+	if state == holdfast.Available && g.keptBack != nil && g.keptBack[seat] {
 		e.reservedByTier[tier] += delta
 	}
 	e.accessible.add(g, seat, state, delta)
@@ -428,8 +428,8 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 
 func addTo(counts *holdfast.Counts, state holdfast.SeatState, delta int) {
 	switch state {
-	case holdfast.Free:
-		counts.Free += delta
+	case holdfast.Available:
+		counts.Available += delta
 	case holdfast.Held:
 		counts.Held += delta
 	case holdfast.Paying:

@@ -83,7 +83,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	}
 }
 
-// Only seats on public sale count as free. Two of the test event's seats are not on public sale.
+// Only seats on public sale count as available. Two of the test event's seats are not on public sale.
 func TestViewCountsPublicSeats(t *testing.T) {
 	b := testEvent(t)
 	states := make([]holdfast.SeatState, 46)
@@ -94,13 +94,13 @@ func TestViewCountsPublicSeats(t *testing.T) {
 		holdfast.Changes{
 			Revision:   12,
 			Seats:      []holdfast.SeatIndex{1, 21},
-			SeatStates: []holdfast.SeatState{holdfast.Held, holdfast.Free},
+			SeatStates: []holdfast.SeatState{holdfast.Held, holdfast.Available},
 		},
 		noon,
 	)
 	v := b.View(noon)
-	if v.Stock != (Stock{Held: 1, Sold: 1}) || v.AvailableTickets() != 42 || v.Sections[0].Free != 16 || v.Sections[0].Blocked != 2 ||
-		v.Tiers[1].Free != 26 ||
+	if v.Stock != (Stock{Held: 1, Sold: 1}) || v.AvailableTickets() != 42 || v.Sections[0].Available != 16 || v.Sections[0].Blocked != 2 ||
+		v.Tiers[1].Available != 26 ||
 		v.Tiers[0].Sold != 1 {
 		t.Errorf("%+v, %+v, %+v", v.Stock, v.Sections, v.Tiers)
 	}
@@ -109,7 +109,7 @@ func TestViewCountsPublicSeats(t *testing.T) {
 // If a browser's copy of the seat states is older than the cached change history, ChangesSince must return no changes.
 // The browser then reloads all seats, and old changes would overwrite the fresh states.
 func TestNoChangesAfterAGap(t *testing.T) {
-	e := &Event{seatStates: []holdfast.SeatState{holdfast.Free}, revision: 12, changed: make(chan struct{})}
+	e := &Event{seatStates: []holdfast.SeatState{holdfast.Available}, revision: 12, changed: make(chan struct{})}
 	e.recent = recentChanges{after: 10, list: []Changes{{Revision: 11}, {Revision: 12}}}
 	for from, want := range map[holdfast.Revision]int{5: 0, 10: 2, 11: 1, 12: 0} {
 		changes, current, _, ok := e.ChangesSince(from)

@@ -21,8 +21,8 @@ type Geometry struct {
 	Document *httpcache.Body
 	ETag     string
 	Plan     *floorplan.Plan
-	// Offered has the tiers of tickets that some seat has. A date of a show can have tiers that only other dates' plans use.
-	Offered holdfast.TierSet
+	// OnSale has the tiers of tickets that some seat has. A date of a show can have tiers that only other dates' plans use.
+	OnSale holdfast.TierSet
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
@@ -30,7 +30,7 @@ type Geometry struct {
 	keptBack   []bool   // true for each seat of an allocation that is not on public sale; nil if there is no allocation
 	accessible []bool   // true for each wheelchair space or companion seat; nil if there are none
 	// placeholders has the first units of each general-admission section, if the event hides its stock. Visitors see as many
-	// of them free as the section has free units, and all its other units sold.
+	// of them available as the section has available units, and all its other units sold.
 	placeholders map[holdfast.SectionIndex][]holdfast.SeatIndex
 }
 
@@ -39,16 +39,16 @@ type Geometry struct {
 type MapDocument struct {
 	Event    string    `json:"event"`
 	Version  uint32    `json:"version"`
-	Units    int       `json:"units"` // number of seats, standing places and extras
+	Units    int       `json:"units"` // number of seats, standing tickets and add-ons
 	Currency string    `json:"currency"`
 	Tiers    []Tier    `json:"tiers"`
 	Sections []Section `json:"sections"`
-	Shapes   []Shape   `json:"shapes,omitempty"` // areas in the drawing of the hall that are no seats
-	// The event does not say where its seats are, so the positions are those of a typical hall.
+	Shapes   []Shape   `json:"shapes,omitempty"` // areas in the drawing of the venue that are no seats
+	// The event does not say where its seats are, so the positions are those of a typical venue.
 	Schematic bool `json:"schematic,omitempty"`
 }
 
-// Area is a polygon in the drawing of the hall. X grows to the right and y downwards; neighbouring seats are 25 apart.
+// Area is a polygon in the drawing of the venue. X grows to the right and y downwards; neighbouring seats are 25 apart.
 type Area struct {
 	Points [][2]int `json:"points,omitempty"` // x and y of each corner
 	// Where a name fits: x and y of its middle, and the width and height that are free around that point.
@@ -90,10 +90,10 @@ type Tier struct {
 	// The full price: what an order of one ticket costs, with all fees and tax.
 	PriceMinor int64 `json:"price_minor"`
 	// About how many tickets are available, up to seats_per_hold if the stock is hidden; omitted from the static seat map.
-	Free *int `json:"free,omitempty"`
-	// No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.
-	Extra    bool  `json:"extra,omitempty"`
-	PerOrder uint8 `json:"per_order,omitempty"` // how many of the extra an order may have
+	Available *int `json:"available,omitempty"`
+	// An add-on instead of seats, such as parking: ask for it by name in add_ons; the same goes for its section.
+	AddOn    bool  `json:"add_on,omitempty"`
+	PerOrder uint8 `json:"per_order,omitempty"` // how many of the add-on an order may have
 	Removed  bool  `json:"removed,omitempty"`   // the organizer removed it during the sale: do not show it
 	// The full price of each price type, the default first; without price types there is none.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
@@ -106,16 +106,16 @@ type PriceType struct {
 	PriceMinor int64  `json:"price_minor"`
 }
 
-// Tiers returns the event's price categories. It does not fill in their counts of free seats.
+// Tiers returns the event's price categories. It does not fill in their counts of available seats.
 func Tiers(event *view.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
 		tier.Description = t.Description
-		tier.Extra = t.Extra
+		tier.AddOn = t.AddOn
 		tier.PerOrder = t.PerOrderMax
 		tier.Removed = t.Removed
 		for k, kind := range event.Spec.Prices.Types {
-			if t.Extra || kind.NeedsCode || kind.Removed {
+			if t.AddOn || kind.NeedsCode || kind.Removed {
 				continue
 			}
 			tier.PriceTypes = append(tier.PriceTypes, PriceType{
@@ -131,15 +131,15 @@ func Tiers(event *view.Event) (tiers []Tier) {
 
 // Section is a part of the venue in the API.
 type Section struct {
-	Index   int       `json:"index"`
-	Name    string    `json:"name"`
-	Tier    int       `json:"tier"`
-	General bool      `json:"general"` // general admission: the section has no numbered seats
-	Free    *int      `json:"free,omitempty"`
-	Total   int       `json:"total,omitempty"` // omitted from an event whose stock is hidden, but not from its map
-	Rows    []Row     `json:"rows,omitempty"`
-	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
-	Area              // only in the map, and not for extras or removed sections
+	Index     int       `json:"index"`
+	Name      string    `json:"name"`
+	Tier      int       `json:"tier"`
+	General   bool      `json:"general"` // general admission: the section has no numbered seats
+	Available *int      `json:"available,omitempty"`
+	Total     int       `json:"total,omitempty"` // omitted from an event whose stock is hidden, but not from its map
+	Rows      []Row     `json:"rows,omitempty"`
+	Runs      []SeatRun `json:"runs,omitempty"` // general-admission sections only
+	Area                // only in the map, and not for add-ons or removed sections
 	// Only in the map: the parts of the outline by price.
 	Zones []Zone `json:"zones,omitempty"`
 }
@@ -229,7 +229,7 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 		ETag:    fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices)),
 	}
 	g.Plan = floorplan.New(spec, event.Layout)
-	g.Offered = OfferedTiers(spec)
+	g.OnSale = TiersOnSale(spec)
 	g.placeholders = map[holdfast.SectionIndex][]holdfast.SeatIndex{}
 	placeholdersMax := stockShownMax(spec)
 	out := MapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency),
@@ -277,15 +277,15 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 	return g
 }
 
-// OfferedTiers computes Geometry.Offered.
-func OfferedTiers(spec *eventspec.Spec) (offered holdfast.TierSet) {
+// TiersOnSale computes Geometry.OnSale.
+func TiersOnSale(spec *eventspec.Spec) (onSale holdfast.TierSet) {
 	used := spec.UsedTiers()
 	for i, t := range spec.Tiers {
-		if tier := holdfast.TierIndex(i); used.Has(tier) && !t.Extra && !t.Removed {
-			offered = offered.With(tier)
+		if tier := holdfast.TierIndex(i); used.Has(tier) && !t.AddOn && !t.Removed {
+			onSale = onSale.With(tier)
 		}
 	}
-	return offered
+	return onSale
 }
 
 // hiddenSection returns a unit's section, and whether visitors see placeholders instead of its units.
@@ -295,9 +295,9 @@ func (g *Geometry) hiddenSection(unit holdfast.SeatIndex) (_ holdfast.SectionInd
 }
 
 // placeholderState returns the state of a section's i-th placeholder.
-func placeholderState(i, free int) holdfast.SeatState {
-	if i < free {
-		return holdfast.Free
+func placeholderState(i, available int) holdfast.SeatState {
+	if i < available {
+		return holdfast.Available
 	}
 	return holdfast.Sold
 }
@@ -325,7 +325,7 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 	if restricted(0) {
 		g.restricted = make([]bool, len(g.tier))
 		for unit, tier := range g.tier {
-			g.restricted[unit] = !event.Spec.Tiers[tier].Extra
+			g.restricted[unit] = !event.Spec.Tiers[tier].AddOn
 		}
 	}
 	if len(event.Spec.Allocations) == 0 {
@@ -378,8 +378,8 @@ const stateChars = "01234"
 type SeatsDocument struct {
 	Revision holdfast.Revision `json:"revision"`
 	Sale     string            `json:"sale" jsonschema_extras:"enumOf=SaleState"`
-	// One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked. If the stock is hidden, a
-	// general-admission section has at most seats_per_hold free units, which stand for any of its units.
+	// One character for each seat: 0 available, 1 held, 2 in payment, 3 sold, 4 blocked. If the stock is hidden, a
+	// general-admission section has at most seats_per_hold available units, which stand for any of its units.
 	States string `json:"states" jsonschema:"pattern=^[0-4]*$"`
 }
 
@@ -397,7 +397,7 @@ func (g *Geometry) seatsJSON(revision holdfast.Revision, sale holdfast.SaleState
 	for section, units := range g.placeholders {
 		for i, unit := range units {
 			if int(unit) < len(digits) {
-				digits[unit] = stateChars[placeholderState(i, bySection[section].Free)]
+				digits[unit] = stateChars[placeholderState(i, bySection[section].Available)]
 			}
 		}
 	}

@@ -117,7 +117,7 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 	event.FullPrices = slices.Clone(event.FullPrices)
 	event.Spec.Name = room.Ref.Name
 	event.Spec.Postponed = eventspec.Postponement{}
-	event.Spec.Details.Picture = room.Spec().Details.Picture
+	event.Spec.Details.Image = room.Spec().Details.Image
 	event.Spec.Details.Doors = eventspec.LocalTime{}
 	event.Spec.Details.Starts = eventspec.LocalTime{}
 	event.Spec.Details.Ends = eventspec.LocalTime{}
@@ -146,7 +146,7 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 				*lowest = price.AmountMinor
 			}
 			*available = eventspec.Available{Tickets: available.Tickets + other.Available.Tiers[at].Tickets}
-			geometry.Offered = geometry.Offered.With(holdfast.TierIndex(i))
+			geometry.OnSale = geometry.OnSale.With(holdfast.TierIndex(i))
 		}
 	}
 	v.Event = &event

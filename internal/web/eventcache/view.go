@@ -36,10 +36,10 @@ func (v *View) AvailableTickets() int { return v.Available.Total.Tickets }
 // AvailableIn returns how many tickets of a section the public can buy now. The view must have Sections.
 func (v *View) AvailableIn(section holdfast.SectionIndex) int {
 	spec := &v.Event.Spec
-	if spec.IsExtra(section) {
+	if spec.IsAddOn(section) {
 		return v.Available.Tiers[spec.Sections[section].Tier.Index()].Tickets
 	}
-	return v.Available.InSection(&spec.Sections[section], v.Sections[section].Free)
+	return v.Available.InSection(&spec.Sections[section], v.Sections[section].Available)
 }
 
 // Disclose returns a number of tickets as buyers may know it. If the event hides its stock, that is at most the limit per
@@ -117,7 +117,7 @@ func (e *Event) setAvailability(s *settings, v *View, now time.Time) {
 	stock := make([]eventspec.TierStock, len(v.Tiers))
 	copy(stock, s.Stock) // only the shard knows of returns
 	for tier := range stock {
-		stock[tier].Free = v.Tiers[tier].Free
+		stock[tier].Unsold = v.Tiers[tier].Available
 		stock[tier].Taken = e.takenByTier[tier]
 		stock[tier].Reserved = e.reservedByTier[tier]
 	}
@@ -133,9 +133,9 @@ func (e *Event) setAvailability(s *settings, v *View, now time.Time) {
 // ticketCounts sums counts by tier, without add-ons. The caller must hold e.mu.
 func (e *Event) ticketCounts(byTier []holdfast.Counts) (sum holdfast.Counts) {
 	for i, tier := range e.Spec().Tiers {
-		if !tier.Extra {
+		if !tier.AddOn {
 			n := byTier[i]
-			sum = holdfast.Counts{Free: sum.Free + n.Free, Held: sum.Held + n.Held, Paying: sum.Paying + n.Paying, Sold: sum.Sold + n.Sold}
+			sum = holdfast.Counts{Available: sum.Available + n.Available, Held: sum.Held + n.Held, Paying: sum.Paying + n.Paying, Sold: sum.Sold + n.Sold}
 		}
 	}
 	return sum

@@ -86,10 +86,10 @@ const (
 
 var (
 	twoSeats = bestSeats(2)
-	details  = checkouthttp.CheckoutRequest{Mail: "other@example.org", Name: "Otto Other"}
+	details  = checkouthttp.CheckoutRequest{Email: "other@example.org", Name: "Otto Other"}
 	noFields = url.Values{}
 	twoBest  = url.Values{"count": {"2"}}
-	payForm  = url.Values{"mail": {details.Mail}, "name": {details.Name}, "action": {"pay"}}
+	payForm  = url.Values{"email": {details.Email}, "name": {details.Name}, "action": {"pay"}}
 )
 
 // paymentOf builds the body of a request between frontends about the payment of buyer o.
@@ -136,7 +136,7 @@ var accessTable = map[string]access{
 		other:    own(200),
 		signedIn: own(200),
 		body: func(*accessTest, *seatOwner) any {
-			return map[string]string{"mail": strings.ToLower(rand.Text()) + "@example.org"} // a mailbox gets few
+			return map[string]string{"email": strings.ToLower(rand.Text()) + "@example.org"} // a mailbox gets few
 		},
 	},
 	"POST /api/v1/events/{event}/email-confirmation/code": everybody(refused(400)),
@@ -223,16 +223,16 @@ var accessTable = map[string]access{
 		other:    refused(404),
 		signedIn: refused(404),
 	},
-	"POST /api/v1/orders/{order}/tickets/{number}/offer":    onlyWithOrderLink,
-	"DELETE /api/v1/orders/{order}/tickets/{number}/offer":  onlyWithOrderLink,
-	"POST /api/v1/orders/{order}/tickets/{number}/return":   onlyWithOrderLink,
-	"DELETE /api/v1/orders/{order}/tickets/{number}/return": onlyWithOrderLink,
-	"POST /api/v1/orders/{order}/verification":              onlyWithOrderLink,
-	"POST /api/v1/orders/{order}/changes":                   onlyWithOrderLink,
-	"DELETE /api/v1/orders/{order}/changes/{change}":        onlyWithOrderLink,
-	"POST /api/v1/orders/{order}/changes/{change}/checkout": onlyWithOrderLink,
-	"POST /api/v1/orders/{order}/changes/{change}/confirm":  onlyWithOrderLink,
-	"POST /api/v1/orders/{order}/accept":                    everybody(refused(401)),
+	"POST /api/v1/orders/{order}/tickets/{number}/transfer":   onlyWithOrderLink,
+	"DELETE /api/v1/orders/{order}/tickets/{number}/transfer": onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/tickets/{number}/return":     onlyWithOrderLink,
+	"DELETE /api/v1/orders/{order}/tickets/{number}/return":   onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/verification":                onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/changes":                     onlyWithOrderLink,
+	"DELETE /api/v1/orders/{order}/changes/{change}":          onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/changes/{change}/checkout":   onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/changes/{change}/confirm":    onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/accept":                      everybody(refused(401)),
 	"POST /api/v1/orders/{order}/pay": {
 		stranger: refused(401),
 		token:    refused(401),
@@ -250,8 +250,8 @@ var accessTable = map[string]access{
 	"POST /api/v1/login/device":         everybody(refused(404)),
 	"POST /api/v1/login/device/session": everybody(refused(404)),
 	"POST /api/v1/logout":               everybody(refused(404)),
-	"POST /api/v1/login/mail":           everybody(refused(404)),
-	"POST /api/v1/login/mail/session":   everybody(refused(404)),
+	"POST /api/v1/login/email":          everybody(refused(404)),
+	"POST /api/v1/login/email/session":  everybody(refused(404)),
 	// Only ordinary visitors are tested here. The tests in package dashboard cover these routes with each staff role.
 	"GET /dashboard/":  everybody(refused(401)),
 	"POST /dashboard/": everybody(refused(405)),
@@ -260,9 +260,9 @@ var accessTable = map[string]access{
 	"GET /organizers/{organization}": everybody(refused(404)), // it has no published event
 	"GET /e/{event}":                 everybody(own(200)),
 
-	// The next two routes return 404 because the test event has no date and no picture.
+	// The next two routes return 404 because the test event has no date and no image.
 	"GET /e/{event}/calendar.ics": everybody(refused(404)),
-	"GET /e/{event}/picture":      everybody(refused(404)),
+	"GET /e/{event}/image":        everybody(refused(404)),
 
 	"GET /e/{event}/queue/shared": everybody(own(200)),
 	"GET /e/{event}/queue":        everybody(own(200)),
@@ -327,7 +327,7 @@ var accessTable = map[string]access{
 		signedIn: refused(401),
 		form:     noFields,
 	},
-	"POST /o/{order}/mail": {
+	"POST /o/{order}/email": {
 		stranger: refused(401),
 		other:    refused(404),
 		signedIn: refused(404),
@@ -358,7 +358,7 @@ var accessTable = map[string]access{
 		stranger: refused(403),
 		other:    public(200),
 		signedIn: public(200),
-		form:     url.Values{"mail": {details.Mail}},
+		form:     url.Values{"email": {details.Email}},
 	},
 
 	"GET /signin/oidc":          everybody(refused(404)), // no sign-in provider is configured
@@ -376,25 +376,25 @@ var accessTable = map[string]access{
 		stranger: refused(403),
 		other:    public(303),
 		signedIn: public(303),
-		form:     url.Values{"mail": {"otto@example.org"}},
+		form:     url.Values{"email": {"otto@example.org"}},
 	},
 
 	"POST /webhooks/bounces":               everybody(own(204)), // it ignores what has no signed token
 	"POST /webhooks/stripe":                everybody(refused(400)),
 	"POST /webhooks/stripe/{organization}": everybody(refused(404)), // it has no account
-	"POST " + checkout.SettlementPath + "{action}": {
+	"POST " + checkout.ForwardingPath + "{action}": {
 		stranger: refused(401),
 		other:    refused(401),
 		signedIn: refused(401),
 		body:     paymentOf,
 	},
-	"POST " + checkout.SettlementPath + checkout.ActionTickets: {
+	"POST " + checkout.ForwardingPath + checkout.ActionTickets: {
 		stranger: refused(401),
 		other:    refused(401),
 		signedIn: refused(401),
 		body:     paymentOf,
 	},
-	"POST " + checkout.SettlementPath + checkout.ActionCopyBuyer: {
+	"POST " + checkout.ForwardingPath + checkout.ActionCopyBuyer: {
 		stranger: refused(401),
 		other:    refused(401),
 		signedIn: refused(401),

@@ -68,14 +68,14 @@ type seatOwner struct {
 	entry   queue.EntryRef
 	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
-	secrets map[string]string // values that must not leak, keyed by a label such as mailOfOwner
+	secrets map[string]string // values that must not leak, keyed by a label such as emailOfOwner
 }
 
 // Keys of seatOwner.secrets that are used in several places.
 const (
-	mailOfOwner = "mail address"
-	nameOfOwner = "name"
-	rowOfSeats  = "row of the seats"
+	emailOfOwner = "email address"
+	nameOfOwner  = "name"
+	rowOfSeats   = "row of the seats"
 )
 
 // accessTest is the fixture of TestAccess: a frontend that serves one event, and the people who own its seats.
@@ -118,7 +118,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 		money:    newBank(g),
 		persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.cluster.Client())),
 	}
-	a.s = g.serve(a.money.payments, withMail(&mailbox{}), func(c *Config) {
+	a.s = g.serve(a.money.payments, withEmail(&mailbox{}), func(c *Config) {
 		c.Persons = a.persons
 		c.Limits = Limits{
 			AddressPerSecond:             1e6,
@@ -168,20 +168,20 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	a.signIn(o.browser, address)
 	p := o.browser.join(a.s)
 	o.entry = a.s.g.proof(a.T, p)
-	o.secrets[mailOfOwner] = address
+	o.secrets[emailOfOwner] = address
 	o.secrets[nameOfOwner] = fmt.Sprintf("Ann Vogel %d", len(a.owners))
 	o.secrets["key of the place"] = p.Key
 	a.owners = append(a.owners, o)
 	return o
 }
 
-// signIn signs the browser in with a mailed link, if the event requires a verified mail address.
+// signIn signs the browser in with an emailed link, if the event requires a verified email address.
 func (a *accessTest) signIn(b *browser, address string) {
 	a.Helper()
 	if a.identity == eventspec.Anonymous {
 		return
 	}
-	b.signInByMail(a.s, address)
+	b.signInByEmail(a.s, address)
 }
 
 // buy holds seats for an owner and pays with the given test card. If card is empty, the seats just stay held.
@@ -200,7 +200,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 		return
 	}
 	var c checkouthttp.CheckoutResponse
-	a.call(o.browser, beginPayment, o, checkouthttp.CheckoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).
+	a.call(o.browser, beginPayment, o, checkouthttp.CheckoutRequest{Email: o.secrets[emailOfOwner], Name: o.secrets[nameOfOwner]}).
 		want(http.StatusOK).
 		into(&c)
 	o.secrets["client secret of the payment"] = c.ClientSecret
@@ -245,10 +245,10 @@ func (a *accessTest) call(b *browser, pattern string, o *seatOwner, body any) an
 }
 
 // ownersSeeTheirSecrets checks that the leak detection works: it must find each secret in the owner's own responses.
-// Names and mail addresses are skipped because they appear only in mails.
+// Names and email addresses are skipped because they appear only in emails.
 func (a *accessTest) ownersSeeTheirSecrets() {
 	a.Helper()
-	seen := map[string]bool{nameOfOwner: true, mailOfOwner: true}
+	seen := map[string]bool{nameOfOwner: true, emailOfOwner: true}
 	for _, o := range a.owners {
 		for pattern, row := range accessTable {
 			method, path, ok := o.path(pattern)
@@ -456,7 +456,7 @@ func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 		for _, token := range queueToken.FindAllString(text, -1) {
 			parsed, err := queue.ParseToken(token, a.s.cfg.Secret.Keys(clustersecret.ForQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
 			if err != nil || parsed.Key == o.entry.Key {
-				a.Errorf("the answer contains a place token of the owner of the %s (%v): %s", o.what, err, about)
+				a.Errorf("the answer contains a queue token of the owner of the %s (%v): %s", o.what, err, about)
 			}
 		}
 	}

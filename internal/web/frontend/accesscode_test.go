@@ -40,11 +40,11 @@ func TestPresaleNeedsACode(t *testing.T) {
 	hold := theSeats(17, 18)
 	ann.requestHold(s, hold).wantError(403, "code_required")
 	ann.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"silver"}}).want(303)
-	ann.get(s, "/e/evening").want(200).wantText("This access code is not valid here now")
+	ann.get(s, "/e/evening").want(200).wantText("This access code is not currently valid for this event")
 	ann.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"gold 2027"}}).want(303)
 	ann.hold(s, hold)
 	ben.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"GOLD-2027"}}).want(303)
-	ben.get(s, "/e/evening").want(200).wantText("This access code was used already")
+	ben.get(s, "/e/evening").want(200).wantText("This access code has already been used")
 
 	g.clock.advance(2 * time.Hour)
 	g.cluster.Advance(2 * time.Hour)

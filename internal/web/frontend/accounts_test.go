@@ -24,8 +24,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -36,7 +36,7 @@ import (
 )
 
 // twoSellers is a site without an account of its own, on which two organizations sell with theirs. Buyers and webhooks
-// come to an edge frontend, and two settlement frontends are behind it.
+// come to an edge frontend, and two payment frontends are behind it.
 type twoSellers struct {
 	*testing.T
 	g          *testCluster
@@ -76,12 +76,12 @@ func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
 	info := checkout.ProviderInfo{Name: "sandbox", TestMode: true}
 	settles := func(cfg *Config) {
 		cfg.OwnAccounts = &checkout.OwnAccounts{Store: w.store, Info: info,
-			Worker: settlement.Config{Client: cfg.Client, Name: cfg.Name, Stats: &settlement.Stats{}}}
+			Worker: paymentworker.Config{Client: cfg.Client, Name: cfg.Name, Stats: &paymentworker.Stats{}}}
 	}
 	operations := operation.New(operation.Config{DataClient: c, Payments: operation.Payments{Accounts: w.store}})
 	t.Cleanup(operations.Close)
 	for _, s := range []*seller{w.acme, w.bolt} {
-		user := holdfast.User{Organization: s.name, Mail: "owner@example.org", Role: holdfast.RoleOwner}
+		user := holdfast.User{Organization: s.name, Email: "owner@example.org", Role: holdfast.RoleOwner}
 		must(t, conn.Of(c).SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
 		s.owner = operations.As([]holdfast.User{user}, "")
 		for err := error(holdfast.Unavailable); err != nil; { // the sandbox may have faults

@@ -24,7 +24,7 @@ func (m *mailbox) recipients() (all []string) {
 // askForLink requests a sign-in link, and returns the status of the response.
 func (b *browser) askForLink(s *testFrontend, typed string) int {
 	b.t.Helper()
-	return b.form(s, "/find", "/signin/link", url.Values{"mail": {typed}}).status
+	return b.form(s, "/find", "/signin/link", url.Values{"email": {typed}}).status
 }
 
 // signInThroughMailbox requests a sign-in link and opens it. It returns false if the request is refused.
@@ -43,16 +43,16 @@ func TestAnotherDomainGetsNothingOfAnOrder(t *testing.T) {
 	stranger := newBrowser(t)
 	// Searches run in order, so the stranger's has ended when Ann has her email.
 	for _, typed := range []string{lookalike, "Ann@Example.org"} {
-		stranger.form(w.s, "/find", "/find", url.Values{"mail": {typed}}).want(200)
+		stranger.form(w.s, "/find", "/find", url.Values{"email": {typed}}).want(200)
 	}
 	until(t, "Ann has her email", func() bool {
 		return slices.ContainsFunc(w.found.all(), func(text string) bool { return strings.Contains(text, w.order.String()) })
 	})
 	verification := apiOf(testSecrets.OrderPath(w.s.g.event.ID, order, 0), "/verification")
-	if got := stranger.api(w.s, "POST", verification, orders.VerificationRequest{Mail: lookalike}).status; got != 400 {
+	if got := stranger.api(w.s, "POST", verification, orders.VerificationRequest{Email: lookalike}).status; got != 400 {
 		t.Errorf("the request for a confirmation code has the status %d, want 400", got)
 	}
-	stranger.api(w.s, "POST", verification, orders.VerificationRequest{Mail: "Ada@\uff4dail.example"}).want(204)
+	stranger.api(w.s, "POST", verification, orders.VerificationRequest{Email: "Ada@\uff4dail.example"}).want(204)
 	if got, want := w.found.recipients(), []string{"ann@example.org", "ada@mail.example"}; !slices.Equal(got, want) {
 		t.Errorf("emails went to %q, want %q", got, want)
 	}
@@ -66,7 +66,7 @@ func TestBallotEntryBelongsToOneMailbox(t *testing.T) {
 		"ADA@MAIL.example":       200,
 		"ada@\uff4dail.example":  200, // a full-width letter
 		"ada@ma\u034fil.example": 200, // a character that IDNA ignores
-		"ada@mail\u3002example":  200, // an ideographic full stop
+		"ada@mail\u3002example": 200, // an ideographic full stop
 		"ada@mai\u217c.example":  200, // the Roman numeral fifty
 		lookalike:                404,
 	} {
@@ -92,7 +92,7 @@ func spelling(n int) string {
 
 func TestSpellingsOfAnAddressShareItsLimit(t *testing.T) {
 	box := &mailbox{}
-	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withMail(box), withPersons)
+	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withEmail(box), withPersons)
 	b := newBrowser(t)
 	for n := range 20 {
 		b.askForLink(s, spelling(n))
@@ -106,7 +106,7 @@ func TestSpellingsOfAnAddressShareItsLimit(t *testing.T) {
 func TestSearchesForASubaddressLockNobodyOut(t *testing.T) {
 	w := newHandoverShop(t)
 	for range 5 {
-		newBrowser(t).form(w.s, "/find", "/find", url.Values{"mail": {"ann+x@example.org"}})
+		newBrowser(t).form(w.s, "/find", "/find", url.Values{"email": {"ann+x@example.org"}})
 	}
-	newBrowser(t).form(w.s, "/find", "/find", url.Values{"mail": {"ann@example.org"}}).want(200)
+	newBrowser(t).form(w.s, "/find", "/find", url.Values{"email": {"ann@example.org"}}).want(200)
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -106,7 +107,7 @@ func playHistory(t *testing.T, seed int) (played []string) {
 	} else {
 		h.orders = []string{staffCall(h.fullShop, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{General: 3, Section: "Good"},
-			By: channel, Name: "Ann", Mail: "ann@example.org"}).Order}
+			By: channel, Name: "Ann", Email: "ann@example.org"}).Order}
 	}
 	h.compareMessages(historyStep{name: "the sale", emails: "paid invoiced", hooks: "? paid invoiced captured"})
 	h.compareAll()
@@ -211,7 +212,7 @@ func (h *history) exchangeAtCounter(o *holdfast.Order) error {
 
 func (h *history) sellAddOn(o *holdfast.Order) error {
 	return h.changeAtCounter(organizer.ChangeRequest{OrderAction: h.action(o.ID.String()), By: "cash",
-		Selection: organizer.Selection{Extras: map[string]int{"Parking": 1}}})
+		Selection: organizer.Selection{AddOns: map[string]int{"Parking": 1}}})
 }
 
 func (h *history) changeAtCounter(in organizer.ChangeRequest) error {
@@ -237,7 +238,7 @@ func (h *history) exchangeOnline(o *holdfast.Order) error {
 }
 
 func (h *history) buyAddOn(o *holdfast.Order) error {
-	return h.changeOnline(o, checkouthttp.ChangeRequest{Extras: map[string]int{"Parking": 1}})
+	return h.changeOnline(o, checkouthttp.ChangeRequest{AddOns: map[string]int{"Parking": 1}})
 }
 
 func (h *history) changeOnline(o *holdfast.Order, in checkouthttp.ChangeRequest) error {
@@ -384,7 +385,7 @@ func (h *history) compareAll() {
 			byMethod[r.Method.String()] -= r.AmountMinor
 		}
 		for _, ticket := range o.Tickets {
-			if !ticket.Extra && ticket.Status != holdfast.TicketExchanged {
+			if !ticket.AddOn && ticket.Status != holdfast.TicketExchanged {
 				valid++
 			}
 		}
@@ -396,8 +397,8 @@ func (h *history) compareAll() {
 		byMethod["online"] -= p.CapturedMinor - p.RefundedMinor
 	}
 	for _, day := range []time.Time{time.Now().Add(-24 * time.Hour), time.Now()} { // the test may pass midnight
-		for _, total := range staffCall(h.fullShop, organizer.GetTakings,
-			organizer.TakingsRequest{Day: day.UTC().Format(time.DateOnly)}).Totals {
+		for _, total := range staffCall(h.fullShop, organizer.GetCashReport,
+			organizer.CashReportRequest{Day: day.UTC().Format(time.DateOnly)}).Totals {
 			if total.By != "invoice" {
 				byMethod[total.By] -= total.NetMinor()
 			}
@@ -491,7 +492,7 @@ func (h *history) compareReport(o *holdfast.Order) {
 	want := map[string]any{"state": o.Status.String()}
 	if len(o.Payments) > 0 && o.SaleKind != holdfast.SoldByInvoice {
 		want["sold_by"] = map[holdfast.PaymentMethod]string{holdfast.InCash: "cash", holdfast.ByCard: "card",
-			holdfast.ByTransfer: "invoice", holdfast.Online: "payment"}[o.Payments[len(o.Payments)-1].Method]
+			holdfast.ByBankTransfer: "invoice", holdfast.Online: "payment"}[o.Payments[len(o.Payments)-1].Method]
 	}
 	var fees int64
 	for _, entry := range h.show(o.ID.String()).Ledger {
@@ -504,13 +505,13 @@ func (h *history) compareReport(o *holdfast.Order) {
 		want[column] = holdfast.Money{AmountMinor: minor, Currency: "eur"}.Decimal()
 	}
 	for column, value := range want {
-		if row[column] != value {
-			h.t.Errorf("the report has %s %q for %s, want %q", column, row[column], o.Code, value)
+		if got := row[sheet.Heading(column)]; got != value {
+			h.t.Errorf("the report has %s %q for %s, want %q", column, got, o.Code, value)
 		}
 	}
 }
 
-// reportRow returns an order's cells in the report of orders, by their columns.
+// reportRow returns an order's cells in the report of orders, by their headings.
 func (s *fullShop) reportRow(o *holdfast.Order) map[string]any {
 	file := staffCall(s, organizer.GetReport,
 		organizer.ReportRequest{EventRef: organizer.EventRef{Event: o.Event.ID.String()}, Report: "orders", Format: "csv"})

@@ -17,7 +17,7 @@ import (
 
 func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
 	box := &mailbox{}
-	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withMail(box), withPersons)
+	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withEmail(box), withPersons)
 	b := newBrowser(t)
 	for n := range 5 {
 		b.askForLink(s, fmt.Sprintf("ada+%d@mail.example", n))
@@ -30,14 +30,14 @@ func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
 
 // Whatever a limit allows for one address, its subaddresses together get no more. Mailer.AllowSearch says why it differs.
 func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
-	m := newTestCluster(t, hallSpec("evening")).serve(withMail(&mailbox{}), withPersons).mailer
-	var order holdfast.OrderID // another for each offer, so that only the address limits them
+	m := newTestCluster(t, hallSpec("evening")).serve(withEmail(&mailbox{}), withPersons).mailer
+	var order holdfast.OrderID // another for each transfer, so that only the address limits them
 	for name, allow := range map[string]func(email.Address) (time.Duration, bool){
 		"corrections": func(to email.Address) (time.Duration, bool) { return m.AllowTo(mailer.AddressChange, to) },
 		"invitations": func(to email.Address) (time.Duration, bool) { return m.AllowInvitation("acme", to) },
 		"transfers": func(to email.Address) (time.Duration, bool) {
 			order[0]++
-			return m.AllowOffer(netip.MustParseAddr("192.0.2.1"), to, order, holdfast.Ticket{})
+			return m.AllowTransfer(netip.MustParseAddr("192.0.2.1"), to, order, holdfast.Ticket{})
 		},
 	} {
 		var plain, suffixed int
@@ -73,7 +73,7 @@ func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
 		},
 		"waitlist": func(w *handoverShop, b *browser) func(*testFrontend) {
 			b.get(w.s, "/find")
-			join := shop.JoinWaitlistRequest{Count: 1, Mail: "bot@example.org"}
+			join := shop.JoinWaitlistRequest{Count: 1, Email: "bot@example.org"}
 			b.api(w.s, "POST", "/api/v1/events/"+w.s.g.event.Name+"/waitlist", join).want(200)
 			path, token, _ := strings.Cut(w.found.link(0), "?"+shop.WaitlistLinkField+"=")
 			return func(s *testFrontend) {
@@ -82,7 +82,7 @@ func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
 		},
 		"confirmation code": func(w *handoverShop, b *browser) func(*testFrontend) {
 			path := below(w.link, "/verify")
-			b.form(w.s, "/find", path, url.Values{"mail": {"ann@example.org"}}).want(200)
+			b.form(w.s, "/find", path, url.Values{"email": {"ann@example.org"}}).want(200)
 			code := regexp.MustCompile(`Your code is (\S+)`).FindStringSubmatch(w.found.all()[0])[1]
 			return func(s *testFrontend) {
 				b.form(s, "/find", path, url.Values{"action": {"code"}, "code": {code}}).want(303)
@@ -91,7 +91,7 @@ func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newHandoverShopOf(t, floorSpec(1), oneGeneralTicket) // sold out, for the waitlist
-			other := w.s.g.serve(withMail(w.found), func(c *Config) { c.Persons = w.vault })
+			other := w.s.g.serve(withEmail(w.found), func(c *Config) { c.Persons = w.vault })
 			use := flow(w, newBrowser(t))
 			for s, want := range map[*testFrontend]int{w.s: 1, other: 0} {
 				tokensLeft(s.mailer.UnusedLinks)

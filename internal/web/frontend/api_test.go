@@ -56,9 +56,9 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 	b.api(s, "PATCH", "/api/v1/holds/"+holdfast.HoldID{}.String(), bestSeats(1)).want(404)
 	var e shop.EventResponse
 	b.api(s, "GET", "/api/v1/events/evening", nil).into(&e)
-	if e.Free != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" ||
-		*e.Tiers[0].Free != 18 ||
-		*e.Sections[2].Free != 20 ||
+	if e.Available != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" ||
+		*e.Tiers[0].Available != 18 ||
+		*e.Sections[2].Available != 20 ||
 		e.IdentityStrength == "" {
 		t.Errorf("%+v", e)
 	}
@@ -130,7 +130,7 @@ func TestRefusedHolds(t *testing.T) {
 	bob.hold(s, theSeats(9))
 	bob.api(s, "GET", "/api/v1/holds/"+h.ID, nil).wantError(403, "hold_not_yours")
 	bob.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(403)
-	bob.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: "bob@example.org", Name: "Bob"}).want(403)
+	bob.requestCheckout(s, h, checkouthttp.CheckoutRequest{Email: "bob@example.org", Name: "Bob"}).want(403)
 	// Ann owns the hold, so she passes the access check. She gets 503 because no payment provider is configured.
 	ann.requestCheckout(s, h, annsDetails).want(503)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)

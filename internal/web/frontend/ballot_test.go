@@ -58,7 +58,7 @@ func pairSpec(name string) eventspec.Spec {
 		}}
 }
 
-// ballotShop is a frontend for events that share a ballot. It sends mail, and takes payments.
+// ballotShop is a frontend for events that share a ballot. It sends email, and takes payments.
 type ballotShop struct {
 	*testFrontend
 	t         *testing.T
@@ -84,7 +84,7 @@ func newBallotShop(t *testing.T, change func(*eventspec.Spec), specs ...eventspe
 		}
 	}
 	s.money = newBank(g)
-	s.testFrontend = g.serve(withMail(s.box), withPersons, s.money.payments)
+	s.testFrontend = g.serve(withEmail(s.box), withPersons, s.money.payments)
 	return s
 }
 
@@ -95,7 +95,7 @@ func withIdentity(identity eventspec.Identity) func(*eventspec.Spec) {
 // another starts a second frontend, with another configuration.
 func (s *ballotShop) another(change func(*Config)) *ballotShop {
 	other := *s
-	other.testFrontend = s.g.serve(withMail(s.box), func(c *Config) { c.Persons = s.cfg.Persons }, change)
+	other.testFrontend = s.g.serve(withEmail(s.box), func(c *Config) { c.Persons = s.cfg.Persons }, change)
 	return &other
 }
 
@@ -150,7 +150,7 @@ func (s *ballotShop) decide() {
 // visitor returns a browser that has confirmed an address.
 func (s *ballotShop) visitor(address string) *browser {
 	b := newBrowser(s.t)
-	b.signInByMail(s.testFrontend, address)
+	b.signInByEmail(s.testFrontend, address)
 	s.addresses[b] = address
 	return b
 }
@@ -212,10 +212,10 @@ func (s *ballotShop) winnerAndLoser() (winner, loser *browser) {
 	return ben, ann
 }
 
-// awaitMail returns the first mail that has all of some texts.
-func (s *ballotShop) awaitMail(texts ...string) (found string) {
+// awaitEmail returns the first email that has all of some texts.
+func (s *ballotShop) awaitEmail(texts ...string) (found string) {
 	s.t.Helper()
-	until(s.t, fmt.Sprint("a mail has ", texts), func() bool {
+	until(s.t, fmt.Sprint("an email has ", texts), func() bool {
 		for _, found = range s.box.all() {
 			if !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(found, text) }) {
 				return true
@@ -230,37 +230,37 @@ var twoTickets = seatwish.Wish{Count: 2}
 
 func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 	spec := pricedSpec()
-	spec.AddExtra("Parking", 800, 3, 2)
+	spec.AddAddOn("Parking", 800, 3, 2)
 	s := newBallotShop(t, nil, spec)
 	b := newBrowser(t)
 	s.page(b, "/ballot").wantText("Enter the ballot", "Send me a code").wantNoText(`id="enter"`)
 	s.submit(b, "count=2").wantRedirect("/e/evening/ballot")
 	s.page(b, "/ballot").wantText("Please confirm your email address first")
-	s.submit(b, "action=link&mail=ann@example.org").wantRedirect("/e/evening/ballot")
+	s.submit(b, "action=link&email=ann@example.org").wantRedirect("/e/evening/ballot")
 	b.get(s.testFrontend, s.box.link(0)).wantRedirect("/e/evening/ballot")
 
 	// A refused wish stays in the form.
-	s.submit(b, "count=2&wheelchairs=1&section=1").want(200).wantText("not on offer", `value="1" data-from="0" selected`)
+	s.submit(b, "count=2&wheelchairs=1&section=1").want(200).wantText("not on sale", `value="1" data-from="0" selected`)
 	s.submit(b, "count=2&together=1&section=0&section=0&section=&anywhere=1&date=evening&price=9000").want(303)
-	s.page(b, "/ballot").wantText("You're in the ballot", "We have emailed you its receipt", "2 tickets, next to each other",
+	s.page(b, "/ballot").wantText("You're in the ballot", "We have emailed you a receipt", "2 tickets, next to each other",
 		"Parkett · otherwise any other", "€90.00")
 	receipt := s.entry(b).Receipt
 	s.page(b, "/ballot/receipt.json").wantText(receipt)
-	s.awaitMail("ann@example.org", "Tickets: 2 tickets", "attached: "+receipt, "/e/evening/ballot")
+	s.awaitEmail("ann@example.org", "Tickets: 2 tickets", "attached: "+receipt, "/e/evening/ballot")
 
 	s.seal()
 	digest := s.g.ballot().Digest
 	s.page(b, "/ballot").wantText("The draw takes place on", hex.EncodeToString(digest[:]), `http-equiv="refresh"`,
 		"What this check does not prove").wantNoText(`id="enter"`)
 	s.submit(b, "count=1").want(303)
-	s.page(b, "/ballot").wantText("takes no entries", "2 tickets")
+	s.page(b, "/ballot").wantText("not open for entries", "2 tickets")
 
 	s.decide()
 	s.page(b, "/ballot").wantText("You've won tickets", "Parkett, row 1", "Reserved for you until").wantNoText("countdown", "refresh\"")
 	s.submit(b, "action=buy").wantRedirect("/e/evening/checkout")
-	s.page(b, "/checkout").wantText("Reserved for you until", "Give up the tickets").wantNoText("Change seats", `id="timer"`)
+	s.page(b, "/checkout").wantText("Reserved for you until", "Decline the tickets").wantNoText("Change seats", `id="timer"`)
 	pay := func() {
-		fields := url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}, "extra-3": {"1"}}
+		fields := url.Values{"email": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}, "add-on-3": {"1"}}
 		b.form(s.testFrontend, "/e/evening/checkout", "/e/evening/checkout", fields)
 	}
 	pay() // it shows the total with the parking
@@ -268,13 +268,13 @@ func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 	s.money.pay(s.page(b, "/checkout").find(clientSecretField), "pm_card_visa")
 	order := b.get(s.testFrontend, "/e/evening/checkout").want(303).header.Get("Location")
 	b.get(s.testFrontend, order).want(200).wantText("Parkett", "Parking")
-	s.page(b, "/ballot").wantText("Your tickets are bought")
+	s.page(b, "/ballot").wantText("Your purchase is complete")
 }
 
 func TestBallotOffersReturnedSeatsToTheNextEntry(t *testing.T) {
 	s := newBallotShop(t, nil, pairSpec("evening"))
 	winner, loser := s.winnerAndLoser()
-	s.page(loser, "/ballot").wantText("No tickets for you", "position 2 of 2", "still on the waitlist")
+	s.page(loser, "/ballot").wantText("You did not win tickets", "position 2 of 2", "still on the waitlist")
 	s.call(loser, "POST", "/offer", nil).wantError(409, "no_ballot_offer")
 
 	s.submit(winner, "action=decline").wantRedirect("/e/evening/ballot")
@@ -309,7 +309,7 @@ func TestBallotOfferOpensByItsLink(t *testing.T) {
 		phone.form(s.testFrontend, link, "/e/evening/offer", url.Values{"t": {token}}).wantRedirect("/e/evening/waitlist")
 	}
 	open()
-	s.page(phone, "/waitlist").wantText("Reserved for you until", "Give up the tickets").wantNoText("countdown", "Join the waitlist")
+	s.page(phone, "/waitlist").wantText("Reserved for you until", "Decline the tickets").wantNoText("countdown", "Join the waitlist")
 	s.page(phone, "").wantText("Reserved for you until", "Go to checkout").wantNoText(`id="timer"`)
 	s.page(winner, "/ballot").wantText("You've won tickets")
 
@@ -331,7 +331,7 @@ func TestOnePersonHasOneBallotEntry(t *testing.T) {
 		if entry := s.entry(laptop); entry.Wish.Count != 3 || entry.Ballot.Entries != 1 {
 			t.Errorf("after a change in another browser: %+v", entry)
 		}
-		s.awaitMail("ann@example.org", "3 tickets")
+		s.awaitEmail("ann@example.org", "3 tickets")
 
 		s.submit(phone, "action=leave").want(303)
 		s.call(laptop, "GET", "/entry", nil).want(404)
@@ -385,23 +385,23 @@ func TestBallotEntryOfAnAccount(t *testing.T) {
 	s.put(b, twoTickets, "").wantError(401, "identity_required")
 	s.page(b, "/ballot").wantText("/signin/oidc?to=%2Fe%2Fevening%2Fballot")
 	provider.signIn(b, s.testFrontend)
-	s.page(b, "/ballot?lang=de").wantText(`id="link-mail"`).wantNoText(`id="enter"`)
+	s.page(b, "/ballot?lang=de").wantText(`id="link-email"`).wantNoText(`id="enter"`)
 	s.put(b, twoTickets, "").want(401)
-	s.submit(b, "action=link&mail=ann@example.net").want(303)
-	code := url.Values{"code": {codeIn(s.awaitMail("ann@example.net"))}, "to": {"/e/evening/ballot"}}
+	s.submit(b, "action=link&email=ann@example.net").want(303)
+	code := url.Values{"code": {codeIn(s.awaitEmail("ann@example.net"))}, "to": {"/e/evening/ballot"}}
 	b.form(s.testFrontend, "/e/evening/ballot", "/signin/code", code).wantRedirect("/e/evening/ballot")
 	s.submit(b, "count=2").want(303)
 	s.page(b, "/ballot").wantText("Sie nehmen an der Verlosung teil", "2 Tickets, auch getrennt")
-	s.submit(b, "count=1&mail=eve@example.net").want(303)
-	s.awaitMail("ann@example.net", "Tickets: 1 Ticket", "angehängten Beleg")
+	s.submit(b, "count=1&email=eve@example.net").want(303)
+	s.awaitEmail("ann@example.net", "Tickets: 1 Ticket", "angehängten Beleg")
 
-	request := query.PersonsOfRequest{MailHash: s.cfg.Persons.MailHash("", email.MustParse("ann@example.net"))}
+	request := query.PersonsOfRequest{EmailHash: s.cfg.Persons.EmailHash("", email.MustParse("ann@example.net"))}
 	pages, err := conn.AllPages(t.Context(), s.g.client, s.g.event, query.PersonsOf, request)
 	must(t, err)
 	stored, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(s.g.client), s.g.event, pages[0][0].Hold)
 	must(t, err)
-	if stored != (person.Person{Mail: email.MustParse("ann@example.net"), Language: "de"}) || keys.put.Load() != 1 {
-		t.Errorf("%d keys were stored, and the address %s in %q", keys.put.Load(), stored.Mail, stored.Language)
+	if stored != (person.Person{Email: email.MustParse("ann@example.net"), Language: "de"}) || keys.put.Load() != 1 {
+		t.Errorf("%d keys were stored, and the address %s in %q", keys.put.Load(), stored.Email, stored.Language)
 	}
 }
 
@@ -432,7 +432,7 @@ func TestBallotOfATour(t *testing.T) {
 	}
 	want.OrAnyDate = true
 	ann.api(s.testFrontend, "PUT", path, shop.EnterBallotRequest{Wish: want}).want(200)
-	s.awaitMail("ann@example.org", "otherwise any other", "/e/rostock/ballot")
+	s.awaitEmail("ann@example.org", "otherwise any other", "/e/rostock/ballot")
 
 	s.decide()
 	s.page(ann, "/ballot").wantText("You've won tickets", "Hall of rostock", "Stalls, row 1, seat 1")
@@ -450,7 +450,7 @@ func TestBallotGoesOnWithoutACancelledDate(t *testing.T) {
 
 	until(t, "the page leads to the other date", func() bool { return ann.get(s.testFrontend, "/e/kiel/ballot").status == 303 })
 	ann.get(s.testFrontend, "/e/kiel/ballot").wantRedirect("/e/rostock/ballot")
-	ann.get(s.testFrontend, "/e/rostock/ballot").want(200).wantText("all dates of your wish are cancelled", "Change my wish")
+	ann.get(s.testFrontend, "/e/rostock/ballot").want(200).wantText("all the dates you chose are cancelled", "Change my wish")
 }
 
 func TestBallotForHoldersOfACode(t *testing.T) {
@@ -459,7 +459,7 @@ func TestBallotForHoldersOfACode(t *testing.T) {
 	ann := s.visitor("ann@example.org")
 	s.page(ann, "").wantText("Enter the ballot").wantNoText("/e/evening/code")
 	s.put(ann, twoTickets, "").wantError(403, "code_required")
-	s.submit(ann, "count=2&code=TIN").want(200).wantText("not valid", `value="TIN"`)
+	s.submit(ann, "count=2&code=TIN").want(200).wantText("not currently valid", `value="TIN"`)
 	s.submit(ann, "count=2&code=GOLD").want(303)
 	s.page(ann, "/ballot").wantText(`value="GOLD"`)
 	s.put(ann, seatwish.Wish{Count: 1}, "").want(200) // the browser has kept the code
@@ -495,7 +495,7 @@ func TestBallotForWheelchairSpaces(t *testing.T) {
 	b := s.visitor("ann@example.org")
 	s.page(b, "/ballot").wantText(`name="wheelchairs"`).wantNoText(`name="code"`)
 	s.submit(b, "count=1&wheelchairs=1&together=1").want(303)
-	s.page(b, "/ballot").wantText("<dt>Wheelchair spaces among the tickets</dt><dd>1</dd>")
+	s.page(b, "/ballot").wantText("<dt>Wheelchair spaces needed</dt><dd>1</dd>")
 	s.decide()
 	s.page(b, "/ballot").wantText("Block D, row 6, seat 13")
 }
@@ -534,7 +534,7 @@ func TestPagesLeadToTheBallot(t *testing.T) {
 	check("Ballot open", "Enter the ballot")
 	s.page(b, "/seats").wantText(`data-readonly="ballot"`, "Enter the ballot").wantNoText("Find best seats", "waiting room")
 	b.requestHold(s.testFrontend, bestSeats(1)).wantError(403, "ballot_only")
-	b.api(s.testFrontend, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Count: 1, Mail: "b@example.org"}).
+	b.api(s.testFrontend, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: "b@example.org"}).
 		wantError(403, "ballot_only")
 	var event shop.EventResponse
 	b.api(s.testFrontend, "GET", "/api/v1/events/evening", nil).want(200).into(&event)
@@ -569,7 +569,7 @@ func TestBallotsThatGiveNothing(t *testing.T) {
 	ann := abandoned.visitor("ann@example.org")
 	abandoned.put(ann, twoTickets, "").want(200)
 	closeSale(abandoned)
-	abandoned.page(ann, "/ballot").wantText("called off").wantNoText("Withdraw")
+	abandoned.page(ann, "/ballot").wantText("ballot was cancelled").wantNoText("Withdraw")
 
 	ended := newBallotShop(t, nil, pairSpec("evening"))
 	_, loser := ended.winnerAndLoser()
@@ -603,7 +603,7 @@ func TestBallotEntriesAreLimited(t *testing.T) {
 	for i := range 9 {
 		s.submit(ann, fmt.Sprint("count=", 3+i%2)).want(303)
 	}
-	s.page(ann, "/ballot").wantText("You can download its receipt below") // three mails were enough
+	s.page(ann, "/ballot").wantText("You can download your receipt below") // three emails were enough
 	s.put(ann, twoTickets, "").want(429).wantText("too_many_entry_changes")
 
 	withoutVault := s.another(func(c *Config) { c.Persons = nil })

@@ -72,13 +72,13 @@ func (s *testFrontend) decide(group, decision string) {
 	call(s, organizer.DecideGroup, in)
 }
 
-// tryToBuy pays for places in a new browser at a network of its own. It returns "sold", or why not.
+// tryToBuy pays for tickets in a new browser at a network of its own. It returns "sold", or why not.
 func tryToBuy(t *testing.T, s *testFrontend, money *bank, count int, address, card string) string {
 	t.Helper()
 	b := browserAt(t, fmt.Sprint("198.51.100.", len(money.Payments())))
 	h := b.hold(s, places(count))
 	defer b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil)
-	begun := b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: address, Name: address})
+	begun := b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Email: address, Name: address})
 	if begun.status != 200 {
 		return begun.code()
 	}
@@ -163,7 +163,7 @@ func TestAWinnersOrderStaysInTheGroupsOfItsEntry(t *testing.T) {
 		s.put(s.visitor("b@tout.example"), twoTickets, "").want(200)
 		s.decide()
 		h := s.call(winner, "POST", "/offer", nil).want(200).hold()
-		if c := winner.checkout(s.testFrontend, h, checkouthttp.CheckoutRequest{Mail: "clean@gmail.com", Name: "Ann"}); c.Order == "" {
+		if c := winner.checkout(s.testFrontend, h, checkouthttp.CheckoutRequest{Email: "clean@gmail.com", Name: "Ann"}); c.Order == "" {
 			s.money.pay(c.ClientSecret, "pm_card_visa")
 			winner.confirm(s.testFrontend, h).wantPayment("sold")
 		}
@@ -196,7 +196,7 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 	}
 	group := organizer.GroupRef{EventRef: event, Group: first.Group}
 	for _, member := range call(s, organizer.GetGroup, group).Members {
-		if member.Mail == "honest@tout.example" {
+		if member.Email == "honest@tout.example" {
 			s.decide(member.MailboxGroup, "allowed")
 		}
 	}
@@ -330,25 +330,25 @@ func TestAProgramConfirmsItsAddressAndEntersThroughTheGate(t *testing.T) {
 	}
 	solved := func(fields map[string]any) map[string]any { return newBrowser(t).solved(s.testFrontend, fields) }
 
-	send("POST", "email-confirmation", map[string]any{"mail": "ann@example.org"}).wantError(403, "challenge_required")
-	s.submit(newBrowser(t), "action=link&mail=ann@example.org")
-	newBrowser(t).form(s.testFrontend, pageWithForm, "/signin/link", url.Values{"mail": {"ann@example.org"}, "to": {"/e/evening/ballot"}})
+	send("POST", "email-confirmation", map[string]any{"email": "ann@example.org"}).wantError(403, "challenge_required")
+	s.submit(newBrowser(t), "action=link&email=ann@example.org")
+	newBrowser(t).form(s.testFrontend, pageWithForm, "/signin/link", url.Values{"email": {"ann@example.org"}, "to": {"/e/evening/ballot"}})
 	if sent := s.box.all(); len(sent) > 0 {
 		t.Fatalf("an email was sent without the challenge: %s", sent[0])
 	}
-	request := solved(map[string]any{"mail": "ann@example.org"})
+	request := solved(map[string]any{"email": "ann@example.org"})
 	var asked, askedByEve signin.ConfirmationResponse
 	send("POST", "email-confirmation", request).want(200).into(&asked)
-	request["mail"] = "eve@example.org"
+	request["email"] = "eve@example.org"
 	send("POST", "email-confirmation", request).wantError(403, "challenge_failed")
 	send("POST", "email-confirmation", solved(request)).want(200).into(&askedByEve)
 
-	code := codeIn(s.awaitMail("ann@example.org"))
+	code := codeIn(s.awaitEmail("ann@example.org"))
 	confirm := func(confirmation, code string) answer {
 		return send("POST", "email-confirmation/code", signin.ConfirmationCodeRequest{Confirmation: confirmation, Code: code})
 	}
 	confirm(askedByEve.Confirmation, code).want(400)
-	confirm(asked.Confirmation, codeIn(s.awaitMail("eve@example.org"))).want(400)
+	confirm(asked.Confirmation, codeIn(s.awaitEmail("eve@example.org"))).want(400)
 	var account signin.AccountResponse
 	confirm(asked.Confirmation, strings.ToLower(code)).want(200).into(&account)
 
@@ -371,9 +371,9 @@ func TestACodeConfirmsOnlyItsOwnAddress(t *testing.T) {
 	const path = "/api/v1/events/evening/email-confirmation"
 	eve := newBrowser(t)
 	var own, victims signin.ConfirmationResponse
-	eve.api(s.testFrontend, "POST", path, signin.ConfirmationRequest{Mail: "eve@example.org"}).want(200).into(&own)
-	eve.api(s.testFrontend, "POST", path, signin.ConfirmationRequest{Mail: "ann@example.org"}).want(200).into(&victims)
-	code := codeIn(s.awaitMail("eve@example.org"))
+	eve.api(s.testFrontend, "POST", path, signin.ConfirmationRequest{Email: "eve@example.org"}).want(200).into(&own)
+	eve.api(s.testFrontend, "POST", path, signin.ConfirmationRequest{Email: "ann@example.org"}).want(200).into(&victims)
+	code := codeIn(s.awaitEmail("eve@example.org"))
 	eve.api(s.testFrontend, "POST", path+"/code", signin.ConfirmationCodeRequest{Confirmation: victims.Confirmation, Code: code}).want(400)
 	eve.api(s.testFrontend, "POST", path+"/code", signin.ConfirmationCodeRequest{Confirmation: own.Confirmation, Code: code}).want(200)
 }
@@ -382,16 +382,16 @@ func TestFreeTicketsAndTheWaitlistNeedTheChallenge(t *testing.T) {
 	spec := pairSpec("evening")
 	withPuzzle(&spec)
 	box := &mailbox{}
-	s := newTestCluster(t, spec).serve(withMail(box), withPersons)
+	s := newTestCluster(t, spec).serve(withEmail(box), withPersons)
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
 	b.requestCheckout(s, h, annsDetails).wantError(403, "challenge_required")
-	details := b.solved(s, map[string]any{"mail": "ann@example.org", "name": "Ann"})
+	details := b.solved(s, map[string]any{"email": "ann@example.org", "name": "Ann"})
 	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", details).want(200).wantText(`"order"`)
 
 	late := newBrowser(t)
 	late.get(s, "/find")
-	wish := map[string]any{"count": 1, "mail": "ben@example.org"}
+	wish := map[string]any{"count": 1, "email": "ben@example.org"}
 	late.api(s, "POST", "/api/v1/events/evening/waitlist", wish).wantError(403, "challenge_required")
 	if len(box.all()) > 0 {
 		t.Fatal("an email was sent without the challenge")
@@ -431,9 +431,9 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 
 	ofBallot := organizer.BallotRequest{EventRef: event}
 	find := func(address string) []organizer.Entrant {
-		return call(s.testFrontend, organizer.FindEntrant, organizer.EntrantSearch{BallotRequest: ofBallot, Mail: address}).Items
+		return call(s.testFrontend, organizer.FindEntrant, organizer.EntrantSearch{BallotRequest: ofBallot, Email: address}).Items
 	}
-	if found := find("annlee+x@gmail.com"); len(found) != 1 || found[0].Mail != "ann.lee@gmail.com" || found[0].State != "offered" {
+	if found := find("annlee+x@gmail.com"); len(found) != 1 || found[0].Email != "ann.lee@gmail.com" || found[0].State != "offered" {
 		t.Errorf("Ann's entry: %+v", found)
 	}
 	if found := find("b@tout.example"); len(found) != 1 || found[0].Obstacle != "buyer_banned" || len(find("eve@gmail.com")) > 0 {
@@ -446,7 +446,7 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 	ben.confirm(s.testFrontend, h).wantPayment("sold")
 	states := map[string]string{}
 	for _, winner := range call(s.testFrontend, organizer.ListWinners, organizer.WinnersRequest{BallotRequest: ofBallot}).Items {
-		states[winner.Mail] = winner.State
+		states[winner.Email] = winner.State
 	}
 	if got := fmt.Sprint(states); got != "map[ann.lee@gmail.com:offered ben@gmail.com:bought]" {
 		t.Errorf("the winners: %s", got)
@@ -539,12 +539,12 @@ func TestWithheldCodesAppearInNoFormat(t *testing.T) {
 		c.Persons = w.vault
 		c.Wallets = keys
 	})
-	receipt, _ := w.mailTo("ann@example.org", "")
-	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
-	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	receipt, _ := w.emailTo("ann@example.org", "")
+	w.press(w.link, "2", url.Values{"action": {"transfer"}, "email": {"bob@example.org"}})
+	_, accept := w.emailTo("bob@example.org", "is being transferred to you")
 	bobs := w.ann.form(w.s, accept, accept, url.Values{"name": {"Bob"}}).want(303).header.Get("Location")
-	received, _ := w.mailTo("bob@example.org", "Your ticket for")
-	if receipt.Tickets != nil || received.Tickets != nil || !strings.Contains(receipt.Text, "The codes for entry appear on") {
+	received, _ := w.emailTo("bob@example.org", "Your ticket for")
+	if receipt.Tickets != nil || received.Tickets != nil || !strings.Contains(receipt.Text, "Your QR codes will be available on") {
 		t.Errorf("an email has a PDF, or reads:\n%s", receipt.Text)
 	}
 
@@ -574,12 +574,12 @@ func TestAFormerOwnersAccountTakesNoNewEvents(t *testing.T) {
 	w := newTwoSellers(t, sandbox.Config{})
 	var told []string
 	operations := operation.New(operation.Config{DataClient: w.g.client, Payments: operation.Payments{Accounts: w.store},
-		MailAboutAccount: func(_ context.Context, owner holdfast.User, a organizer.PaymentAccount) {
-			told = append(told, owner.Mail+" "+a.Account+" "+a.FormerOwner)
+		EmailAboutAccount: func(_ context.Context, owner holdfast.User, a organizer.PaymentAccount) {
+			told = append(told, owner.Email+" "+a.Account+" "+a.FormerOwner)
 		}})
 	t.Cleanup(operations.Close)
-	heir := holdfast.User{Organization: "acme", Mail: "heir@example.org", Role: holdfast.RoleOwner}
-	for _, user := range []holdfast.User{heir, {Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleSupport}} {
+	heir := holdfast.User{Organization: "acme", Email: "heir@example.org", Role: holdfast.RoleOwner}
+	for _, user := range []holdfast.User{heir, {Organization: "acme", Email: "door@example.org", Role: holdfast.RoleSupport}} {
 		must(t, conn.Of(w.g.client).SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
 	}
 	owner := operations.As([]holdfast.User{heir}, "")
@@ -602,7 +602,7 @@ sections: [{name: Floor, tier: A, capacity: 10}]`}
 		return err
 	}
 	must(t, errors.Join(create("before", paid), create("free", "")))
-	_, err := organizer.RemoveUser.Call(t.Context(), owner, organizer.UserRef{Mail: "owner@example.org"})
+	_, err := organizer.RemoveUser.Call(t.Context(), owner, organizer.UserRef{Email: "owner@example.org"})
 	must(t, err)
 	if got := fmt.Sprint(told); got != "[heir@example.org acct_acme owner@example.org]" {
 		t.Errorf("the emails: %s", got)

@@ -65,19 +65,19 @@ func TestStaffSeeTheAddressThatBounced(t *testing.T) {
 	s.owner.get(s.testFrontend, list).wantText("typo@example.org").wantNoText("bob@example.org")
 
 	s.settle()
-	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(order), Mail: "ann@example.org"})
+	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(order), Email: "ann@example.org"})
 	post("stale", "failed", token, false)
 	s.owner.get(s.testFrontend, "/dashboard/").want(200).wantNoText("Needs attention")
 	emails, _ = s.settle()
 	tokens := map[string]string{}
 	for _, email := range emails {
-		tokens[email.To.Mail.String()] = email.BounceToken
+		tokens[email.To.Email.String()] = email.BounceToken
 	}
 	post("the notice to the old address", "failed", tokens["typo@example.org"], false)
 	post("the new address", "failed", tokens["ann@example.org"], true)
 	var bounced []string
 	for _, entry := range staffCall(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "first", Order: order}).Items {
-		if entry.Kind == "mail_bounced" {
+		if entry.Kind == "email_bounced" {
 			bounced = append(bounced, entry.Address)
 		}
 	}
@@ -94,11 +94,11 @@ func TestAnOwnerGetsAFewTestEmails(t *testing.T) {
 	s := newFullShop(t, twoDatesFile+withoutFees)
 	const page = "/dashboard/organization"
 	for _, want := range []string{"was sent", "was sent", "was sent", "was not sent: too many"} {
-		s.owner.form(s.testFrontend, page, page+"/mail", url.Values{"mail": {"other@example.org"}}).want(303)
+		s.owner.form(s.testFrontend, page, page+"/email", url.Values{"email": {"other@example.org"}}).want(303)
 		s.owner.get(s.testFrontend, page).wantText("The test email " + want)
 	}
 	emails, _ := s.settle()
-	if len(emails) != 3 || emails[0].To.Mail.String() != "owner@example.org" {
+	if len(emails) != 3 || emails[0].To.Email.String() != "owner@example.org" {
 		t.Errorf("%d emails were sent, or not to the owner", len(emails))
 	}
 }

@@ -145,8 +145,8 @@ func newFormRequest(t testing.TB, address string, fields url.Values) *http.Reque
 	return r
 }
 
-// signInByMail signs the browser in as the given address, as if it had requested and opened a mailed sign-in link.
-func (b *browser) signInByMail(s *testFrontend, address string) {
+// signInByEmail signs the browser in as the given address, as if it had requested and opened an emailed sign-in link.
+func (b *browser) signInByEmail(s *testFrontend, address string) {
 	b.t.Helper()
 	secret := make([]byte, 32)
 	b.setCookie(s, &http.Cookie{Name: signin.CookieLink, Value: b64.EncodeToString(secret)})
@@ -184,7 +184,7 @@ func (b *browser) hold(s *testFrontend, in shop.CreateHoldRequest, headers ...st
 	return b.requestHold(s, in, headers...).want(201).hold()
 }
 
-var annsDetails = checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann"}
+var annsDetails = checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann"}
 
 func (b *browser) requestCheckout(s *testFrontend, h shop.HoldResponse, in checkouthttp.CheckoutRequest) answer {
 	b.t.Helper()

@@ -35,7 +35,7 @@ var storedRoutes = map[string]string{
 	"GET /api/v1/events/{event}/ballot/record": "public, max-age=10", // for ever with the digest of a decided ballot
 	"GET /e/{event}/queue/shared":              httpcache.ForOneSecond,
 	"GET /e/{event}":                           httpcache.ForOneSecond, // only for newcomers in a rush
-	"GET /e/{event}/picture":                   httpcache.Forever,
+	"GET /e/{event}/image":                     httpcache.Forever,
 	"GET /static/{file}":                       httpcache.Forever,
 }
 
@@ -69,7 +69,7 @@ func (c *cacheAudit) check(state string, s *testFrontend) {
 	}
 	for _, pattern := range patterns {
 		method, path, _ := strings.Cut(pattern, " ")
-		path = regexp.MustCompile(`picture$|{.*?}`).ReplaceAllStringFunc(path, func(p string) string {
+		path = regexp.MustCompile(`image$|{.*?}`).ReplaceAllStringFunc(path, func(p string) string {
 			return c.placeholders[p]
 		})
 		ask := func(b *browser, headers ...string) answer {
@@ -108,7 +108,7 @@ func (c *cacheAudit) checkHeaders(what, pattern string, a answer) {
 	allowed := []string{httpcache.Never}
 	if control := storedRoutes[pattern]; control != "" && (a.status == 200 || a.status == 304) {
 		allowed = []string{control}
-		if pattern == "GET /e/{event}" || pattern == "GET /e/{event}/picture" {
+		if pattern == "GET /e/{event}" || pattern == "GET /e/{event}/image" {
 			allowed = append(allowed, httpcache.Never)
 		}
 	}
@@ -132,8 +132,8 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	soak.Parallel(t)
 	g := newEmptyCluster(t, testcluster.Config{})
 	spec := queuedSpec("evening")
-	picture := []byte("\xff\xd8\xff first")
-	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}
+	image := []byte("\xff\xd8\xff first")
+	spec.Details.Image = eventspec.Image{Hash: sha256.Sum256(image), Width: 16, Height: 9}
 	spec.Phases = []eventspec.Phase{{Name: "early", WaitingRoom: true}, {Name: "general", WaitingRoom: true}}
 	spec.Phases[0].Opens.UnixMs = g.cluster.Wall().Add(time.Minute).UnixMilli()
 	spec.Phases[1].Opens.UnixMs = g.cluster.Wall().Add(3 * time.Hour).UnixMilli()
@@ -141,8 +141,8 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	c.buyer.header = http.Header{"Origin": {embeddingSite}, "Accept-Language": {"de"}}
 	s := c.frontend()
 	c.placeholders = map[string]string{"{event}": "evening", "{hold}": "none", "{order}": "none", "{action}": "none",
-		"picture": strings.TrimPrefix(eventinfo.PicturePath(&spec), "/e/evening/"),
-		"{file}":  c.buyer.get(s, "/find").find(`/static/(live-\w+\.js)`)}
+		"image":  strings.TrimPrefix(eventinfo.ImagePath(&spec), "/e/evening/"),
+		"{file}": c.buyer.get(s, "/find").find(`/static/(live-\w+\.js)`)}
 	for _, pattern := range []string{"GET /e/{event}", "GET /api/v1/events/{event}/queue"} {
 		path := strings.NewReplacer("GET ", "", "{event}", "evening").Replace(pattern)
 		c.checkHeaders("no event", pattern, c.buyer.get(s, path).want(404))
@@ -152,7 +152,7 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	must(t, err)
 	g.event = applied.EventRef
 	must(t, queue.Open(t.Context(), g.client, g.event))
-	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutPicture{Data: picture}))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutImage{Data: image}))
 	s = c.frontend()
 	c.buyer.header.Del("Origin") // requests that change something need cookies or an Origin, but not both
 	c.buyer.join(s)

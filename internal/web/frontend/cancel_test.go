@@ -184,7 +184,7 @@ func (q *cancellingBrowser) buyWithForms() {
 	q.post("/e/evening/seats", "/e/evening/hold", seat)
 	q.post("/e/evening/checkout", "/e/evening/release", nil)
 	q.post("/e/evening/seats", "/e/evening/hold", seat)
-	q.post("/e/evening/checkout", "/e/evening/checkout", url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}})
+	q.post("/e/evening/checkout", "/e/evening/checkout", url.Values{"email": {"ann@example.org"}, "name": {"Ann"}})
 	orders := 0
 	for _, err := range q.site.g.client.Orders(q.t.Context(), q.site.g.event) {
 		orders++

@@ -34,7 +34,7 @@ func TestAnotherCityIsSomethingThatAFanTicks(t *testing.T) {
 			t.Errorf("with another date in %s, want any date to be ticked: %t", otherCity, isTicked)
 		}
 		s.submit(b, "count=2&date=date-1").want(303)
-		s.awaitMail("ann@example.org", otherCity+", City Hall")
+		s.awaitEmail("ann@example.org", otherCity+", City Hall")
 		if text, _, _ := strings.Cut(s.box.all()[len(s.box.all())-1], "attached: "); strings.Contains(text, "{") {
 			t.Errorf("the email has JSON:\n%s", text)
 		}
@@ -167,8 +167,8 @@ func TestTheListsTotalIsWhatTheCheckoutAsks(t *testing.T) {
 		fields string
 		minor  int64 // with 1.50 for each ticket, and 2.00 for the order
 	}{
-		{"tickets-0=1&tickets-0-1=2&tickets-1=1&tickets-1-1=0&extra-2=2", 124_00},
-		{"tickets-0=2&tickets-0-1=1&tickets-1=0&tickets-1-1=0&extra-2=0", 101_50},
+		{"tickets-0=1&tickets-0-1=2&tickets-1=1&tickets-1-1=0&add-on-2=2", 124_00},
+		{"tickets-0=2&tickets-0-1=1&tickets-1=0&tickets-1-1=0&add-on-2=0", 101_50},
 	} {
 		b.get(s.testFrontend, "/e/first/total?"+c.fields).wantText(euros(c.minor))
 		form, err := url.ParseQuery(c.fields)

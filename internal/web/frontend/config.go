@@ -45,7 +45,7 @@ type Config struct {
 	TLS      *tls.Config            // nil means plain HTTP, for loopback and behind a proxy
 	Secret   *clustersecret.Secrets // the cluster secret, which all frontends share; required
 
-	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
+	// PublicURL is the URL of the site, like https://tickets.example.org; required for emailed links and sign-in.
 	PublicURL string
 	// TrustedProxies are the proxies whose X-Forwarded-For header is trusted.
 	TrustedProxies []netip.Prefix
@@ -55,30 +55,30 @@ type Config struct {
 	ReturnTo []string
 
 	// Identity is the certificate with which this frontend authenticates to the cluster, or nil if the cluster runs
-	// without certificates. Staff can sign in at this frontend only if Identity is nil or has the role "settlement".
+	// without certificates. Staff can sign in at this frontend only if Identity is nil or has the role "payment".
 	Identity *identity.Identity
 
 	OIDC    *signin.OIDCConfig  // lets visitors and staff sign in with OpenID Connect
 	Shops   []signin.ShopConfig // outside shops that may sign their customers in
 	Captcha *queue.Captcha      // needed for events whose challenge is a captcha
-	Mail    mail.Sender         // nil means that no mails are sent
-	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
-	// be found by mail address.
+	Email   mail.Sender         // nil means that no emails are sent
+	// Persons stores buyers' names and email addresses, encrypted. If it is nil, they are not stored, and orders cannot
+	// be found by email address.
 	Persons *person.Vault
 	// Payments is the site's own account at the payment provider. It may be nil.
 	Payments checkout.Payments
-	// OwnAccounts, which only a settlement frontend has, lets organizations sell with accounts of their own.
+	// OwnAccounts, which only a payment frontend has, lets organizations sell with accounts of their own.
 	OwnAccounts *checkout.OwnAccounts
-	// Settlement makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
-	Settlement *checkout.ForwardedPayments
+	// PaymentFrontends makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
+	PaymentFrontends *checkout.ForwardedPayments
 	// Wallets has the keys that sign passes; nil means none. An edge frontend must not have them.
 	Wallets *wallet.Keys
-	// Printer makes PDFs of tickets. Give the one of the mails, so that the metrics count those too.
+	// Printer makes PDFs of tickets. Give the one of the emails, so that the metrics count those too.
 	Printer *ticket.Printer
-	// Sandbox, if set, is the payment sandbox. It is served under this site's address, at /v1/ and /sandbox/, and
+	// Sandbox, if set, is the payment sandbox. It is served under this site's URL, at /v1/ and /sandbox/, and
 	// owners are offered an example event.
 	Sandbox http.Handler
-	// Mailbox, if set, holds the mails of a shop without a mail server. The dashboard shows them.
+	// Mailbox, if set, holds the emails of a shop without an email server. The dashboard shows them.
 	Mailbox *mail.Mailbox
 	// Setup, if set, lets the first owner create the first organization.
 	Setup *staff.Setup
@@ -170,15 +170,15 @@ func (c *Config) validate() error {
 	case c.PublicURL != "" && !IsOrigin(c.PublicURL):
 		return invalid("public-url",
 			"the site needs a host name of its own, without a path: https://tickets.example.org")
-	case c.Settlement == nil && c.Identity != nil && c.Identity.Name().Role == identity.Edge:
-		return invalid("settlement", "an edge frontend needs a settlement frontend, which signs the tickets")
-	case c.Settlement != nil && c.Wallets != nil:
+	case c.PaymentFrontends == nil && c.Identity != nil && c.Identity.Name().Role == identity.Edge:
+		return invalid("payment-frontends", "an edge frontend needs a payment frontend, which signs the tickets")
+	case c.PaymentFrontends != nil && c.Wallets != nil:
 		return invalid("wallets",
-			"an edge frontend must not have these keys: give them to the settlement frontends only")
+			"an edge frontend must not have these keys: give them to the payment frontends only")
 	case c.OIDC != nil && c.PublicURL == "":
-		return invalid("public-url", "sign-in needs the address of this site")
-	case c.Mail != nil && c.PublicURL == "":
-		return invalid("public-url", "mailed links need the address of this site")
+		return invalid("public-url", "sign-in needs the URL of this site")
+	case c.Email != nil && c.PublicURL == "":
+		return invalid("public-url", "emailed links need the URL of this site")
 	}
 	for _, shop := range c.Shops {
 		if shop.Issuer == "" || (shop.Ed25519 == nil) == (shop.HMAC == nil) || shop.HMAC != nil && len(shop.HMAC) < 32 {
@@ -238,7 +238,7 @@ type Limits struct {
 	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
 	// fraud. Each successful payment allows three more failures.
 	AddressFailedPaymentsPerHour float64 `yaml:"address_failed_payments_per_hour"`
-	// WorkMemoryMiB is the memory for pictures, files, PDFs, exports and searches (default 1,024). WorkTurns is how many of
+	// WorkMemoryMiB is the memory for images, files, PDFs, exports and searches (default 1,024). WorkTurns is how many of
 	// the first three are worked on at once (default: half of the cores, and at least 2). See package budget.
 	WorkMemoryMiB int `yaml:"work_memory_mib"`
 	WorkTurns     int `yaml:"work_turns"`

@@ -24,8 +24,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -49,10 +49,10 @@ type setting struct {
 	name     string
 	commands string // the directory's commands that change it
 	// values are set one after the other. Each is read, so that a process has it in its cache when the next is set.
-	values         []string
-	set            func(s *runningSite, value string)
-	read           func(s *runningSite, f *testFrontend) string
-	settlementOnly bool // edge frontends do not use it
+	values              []string
+	set                 func(s *runningSite, value string)
+	read                func(s *runningSite, f *testFrontend) string
+	paymentFrontendOnly bool // edge frontends do not use it
 }
 
 var directorySettings = []setting{
@@ -73,7 +73,7 @@ var directorySettings = []setting{
 		},
 	},
 	{
-		name: "payment account: SecretKey", values: []string{"sk_test_first", "sk_test_second"}, settlementOnly: true,
+		name: "payment account: SecretKey", values: []string{"sk_test_first", "sk_test_second"}, paymentFrontendOnly: true,
 		set: func(s *runningSite, value string) {
 			s.keys.SecretKey = payment.NewSecret(value)
 			s.connect()
@@ -86,7 +86,7 @@ var directorySettings = []setting{
 	},
 	{
 		name: "payment account: WebhookSecrets", values: []string{"whsec_a", "whsec_a whsec_b", "whsec_b"},
-		settlementOnly: true,
+		paymentFrontendOnly: true,
 		set: func(s *runningSite, value string) {
 			s.keys.WebhookSecrets = nil
 			for _, secret := range strings.Fields(value) {
@@ -116,7 +116,7 @@ var directorySettings = []setting{
 		read: func(_ *runningSite, f *testFrontend) string { return strings.Join(providerInfo(f).Methods, " ") },
 	},
 	{
-		name: "payment account: RequestsPerSecond", values: []string{"400", "200"}, settlementOnly: true,
+		name: "payment account: RequestsPerSecond", values: []string{"400", "200"}, paymentFrontendOnly: true,
 		set: func(s *runningSite, value string) {
 			_, err := fmt.Sscan(value, &s.keys.RequestsPerSecond)
 			must(s, err)
@@ -160,7 +160,7 @@ var directorySettings = []setting{
 	},
 
 	{
-		name: "webhook", commands: "put_webhook", values: []string{"/first", "/second", ""}, settlementOnly: true,
+		name: "webhook", commands: "put_webhook", values: []string{"/first", "/second", ""}, paymentFrontendOnly: true,
 		set: func(s *runningSite, path string) {
 			put := &command.PutWebhook{Organization: "acme", Webhook: organization.Webhook{ID: "wh_1"}}
 			if path != "" {
@@ -178,7 +178,7 @@ var directorySettings = []setting{
 
 	{
 		// Of all operations, only scans keep their sender's role for a moment.
-		name: "role", commands: "put_user", values: []string{"may scan", "may not scan"}, settlementOnly: true,
+		name: "role", commands: "put_user", values: []string{"may scan", "may not scan"}, paymentFrontendOnly: true,
 		set: func(s *runningSite, value string) {
 			var err error
 			if value == "may scan" {
@@ -223,13 +223,13 @@ var directorySettings = []setting{
 		},
 	},
 	{
-		// The sale opens again after a move. A frontend that still watched the old shard would miss that.
+		// The sale opens again after a migration. A frontend that still watched the old shard would miss that.
 		name: "shard of an event", commands: "reassign_event", values: []string{"paused", "open"},
 		set: func(s *runningSite, value string) {
 			sale := &command.SetSale{State: holdfast.SalePaused}
 			if value == "open" {
 				var err error
-				s.g.event, err = admin.Of(s.g.client).MoveEvent(s.Context(), s.g.event, 3-s.g.event.Shard)
+				s.g.event, err = admin.Of(s.g.client).MigrateEvent(s.Context(), s.g.event, 3-s.g.event.Shard)
 				must(s, err)
 				sale.State = holdfast.SaleOpen
 			}
@@ -299,7 +299,7 @@ func TestAChangedSettingReachesRunningFrontends(t *testing.T) {
 					setting.set(s, value)
 					time.Sleep(changeDelayMax)
 					for _, f := range s.frontends {
-						if setting.settlementOnly && f.cfg.Settlement != nil {
+						if setting.paymentFrontendOnly && f.cfg.PaymentFrontends != nil {
 							continue
 						}
 						if got := setting.read(s, f); got != value {
@@ -328,7 +328,7 @@ func newWebhookReceiver(t *testing.T) *webhookReceiver {
 	return receiver
 }
 
-// runningSite is a settlement frontend with a sender of webhooks, and an edge frontend. The organization acme has an event
+// runningSite is a payment frontend with a sender of webhooks, and an edge frontend. The organization acme has an event
 // with one order.
 type runningSite struct {
 	*testing.T
@@ -381,16 +381,16 @@ func newRunningSite(t *testing.T, receiver *webhookReceiver) *runningSite {
 	t.Cleanup(s.webhooks.Close)
 
 	info := checkout.ProviderInfo{Name: "sandbox", TestMode: true}
-	s.serve("settlement", func(cfg *Config) {
+	s.serve("payment", func(cfg *Config) {
 		cfg.Persons = s.vault
 		cfg.OwnAccounts = &checkout.OwnAccounts{Store: s.store(), Info: info,
-			Worker: settlement.Config{Client: cfg.Client, Name: cfg.Name, Stats: &settlement.Stats{}}}
+			Worker: paymentworker.Config{Client: cfg.Client, Name: cfg.Name, Stats: &paymentworker.Stats{}}}
 	})
-	forwarded, err := checkout.NewForwardedPayments(testSecrets.SettlementKeys, []string{"https://settlement"}, info)
+	forwarded, err := checkout.NewForwardedPayments(testSecrets.ForwardingKeys, []string{"https://payment"}, info)
 	must(t, err)
 	s.serve("edge", func(cfg *Config) {
 		cfg.Payments = forwarded
-		cfg.Settlement = forwarded
+		cfg.PaymentFrontends = forwarded
 	})
 	return s
 }
@@ -454,7 +454,7 @@ func (s *runningSite) setRehearsal(state string) {
 	s.rehearsal = fmt.Sprint(time.Now().Unix())
 	s.submit(&command.StartRehearsal{Organization: "acme", Rehearsal: s.rehearsal, Original: "evening",
 		Key:  make([]byte, organization.RehearsalKeyBytes),
-		Plan: organization.RehearsalPlan{Visitors: 10, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1}})
+		Plan: organization.RehearsalPlan{Visitors: 10, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1}})
 	s.submit(&command.HostRehearsal{Rehearsal: s.rehearsal, Host: organization.RehearsalHost{Process: "other",
 		URL: "http://other", Copies: []holdfast.EventID{99}, ProviderLimit: 100}})
 }

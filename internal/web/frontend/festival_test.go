@@ -44,28 +44,28 @@ func festivalSpec() eventspec.Spec {
 	return spec
 }
 
-func wishFor(kinds ...seatwish.Kind) shop.CreateHoldRequest {
+func wishFor(kinds ...seatwish.TicketQuantity) shop.CreateHoldRequest {
 	return shop.CreateHoldRequest{Wish: &seatwish.Wish{Tickets: kinds}}
 }
 
-func TestPassesAndDayTicketsShareThePlaces(t *testing.T) {
+func TestPassesAndDayTicketsShareTheCapacity(t *testing.T) {
 	s := newTestCluster(t, festivalSpec()).serve()
 	const list = "/e/dunes/seats"
 	b := newBrowser(t)
 	b.get(s, list).wantText("Friday, Saturday", `name="tickets-0" min="0" max="3"`, `name="tickets-1" min="0" max="5"`)
 
-	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
-	tooMany := wishFor(seatwish.Kind{Section: fridays, Count: 1}, seatwish.Kind{Section: passes, Count: 2})
+	newBrowser(t).hold(s, wishFor(seatwish.TicketQuantity{Section: passes, Count: 1}, seatwish.TicketQuantity{Section: saturdays, Count: 1}))
+	tooMany := wishFor(seatwish.TicketQuantity{Section: fridays, Count: 1}, seatwish.TicketQuantity{Section: passes, Count: 2})
 	newBrowser(t).requestHold(s, tooMany).want(http.StatusConflict)
-	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 1}))
+	newBrowser(t).hold(s, wishFor(seatwish.TicketQuantity{Section: saturdays, Count: 1}))
 	until(t, "only Friday is left", func() bool { return strings.Count(string(b.get(s, list).body), ">Sold out<") == 2 })
 	b.get(s, list).wantText(`name="tickets-1" min="0" max="4"`)
 
-	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: fridays, Count: 4}))
+	newBrowser(t).hold(s, wishFor(seatwish.TicketQuantity{Section: fridays, Count: 4}))
 	until(t, "nothing is left", func() bool { return s.cachedEvent().Summary(time.Now()).Available.Total.Tickets == 0 })
 
 	var refusal server.ErrorResponse
-	b.requestHold(s, wishFor(seatwish.Kind{Section: passes})).want(http.StatusBadRequest).into(&refusal)
+	b.requestHold(s, wishFor(seatwish.TicketQuantity{Section: passes})).want(http.StatusBadRequest).into(&refusal)
 	if refusal.Error.Field != "wish.tickets" {
 		t.Errorf("%+v", refusal.Error)
 	}
@@ -88,14 +88,14 @@ func TestAWishNamesKindsOfTicket(t *testing.T) {
 	visitors[0].form(s, room, room, nil).wantRedirect("/e/dunes/checkout")
 	visitors[0].get(s, "/e/dunes/checkout").wantText("Pass × 2", "First day × 1")
 	visitors[1].form(s, room, room, nil).wantRedirect("/e/dunes/seats?choices")
-	visitors[1].get(s, "/e/dunes/seats?choices").wantText("No free seats fit your wish.", "Please choose again.")
+	visitors[1].get(s, "/e/dunes/seats?choices").wantText("No available seats match your wish.", "Please choose again.")
 }
 
 func TestTicketAndCalendarNameTheirDays(t *testing.T) {
 	s := newTestCluster(t, festivalSpec()).serve()
 	b := newBrowser(t)
 	b.form(s, "/e/dunes/seats", "/e/dunes/hold", url.Values{"tickets-2": {"1"}}).wantRedirect("/e/dunes/checkout")
-	details := url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}}
+	details := url.Values{"email": {"ann@example.org"}, "name": {"Ann"}}
 	order := b.form(s, "/e/dunes/checkout", "/e/dunes/checkout", details).want(http.StatusSeeOther).header.Get("Location")
 	tickets := b.get(s, order).wantText("Valid on: Saturday")
 	tickets.wantNoText("Friday")
@@ -114,9 +114,9 @@ func TestTicketsOfAPastDayAreNotSold(t *testing.T) {
 	s.g.clock.advance(time.Until(saturday))
 	s.g.cluster.SetWall(saturday)
 	b := newBrowser(t)
-	b.requestHold(s, wishFor(seatwish.Kind{Section: fridays, Count: 1})).wantError(http.StatusConflict, "sold_out")
+	b.requestHold(s, wishFor(seatwish.TicketQuantity{Section: fridays, Count: 1})).wantError(http.StatusConflict, "sold_out")
 	until(t, "the list has no Friday", func() bool { return b.get(s, "/e/dunes/seats").has(`id="tickets-1">Sold out`) })
-	b.hold(s, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
+	b.hold(s, wishFor(seatwish.TicketQuantity{Section: passes, Count: 1}, seatwish.TicketQuantity{Section: saturdays, Count: 1}))
 }
 
 func TestCodesAndStaffCannotOversellADay(t *testing.T) {
@@ -125,7 +125,7 @@ func TestCodesAndStaffCannotOversellADay(t *testing.T) {
 	g := newTestCluster(t, spec)
 	g.putCode("CREW-2468", holdfast.CodeTerms{Allocation: 1})
 	s := g.serve()
-	crew := wishFor(seatwish.Kind{Section: passes, Count: 2})
+	crew := wishFor(seatwish.TicketQuantity{Section: passes, Count: 2})
 	crew.Code = "CREW-2468"
 	newBrowser(t).hold(s, crew)
 	newBrowser(t).requestHold(s, crew).wantError(http.StatusConflict, "not_enough")
@@ -145,24 +145,24 @@ func TestCodesAndStaffCannotOversellADay(t *testing.T) {
 	must(t, atTheCounter(4))
 }
 
-func TestMailsAndPagesOfOneTicketNameItsDays(t *testing.T) {
+func TestEmailsAndPagesOfOneTicketNameItsDays(t *testing.T) {
 	spec := festivalSpec()
 	spec.PaymentRules = pricedSpec().PaymentRules
 	for i := range spec.Tiers {
 		spec.Tiers[i].PriceMinor = 50_00
 	}
-	w := newHandoverShopOf(t, spec, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
-	if m, _ := w.mailTo("ann@example.org", "Your tickets"); !strings.Contains(m.Text, "Valid on: Friday, Saturday") {
-		t.Errorf("the buyer's mail does not name the days of the pass:\n%s", m.Text)
+	w := newHandoverShopOf(t, spec, wishFor(seatwish.TicketQuantity{Section: passes, Count: 1}, seatwish.TicketQuantity{Section: saturdays, Count: 1}))
+	if m, _ := w.emailTo("ann@example.org", "Your tickets"); !strings.Contains(m.Text, "Valid on: Friday, Saturday") {
+		t.Errorf("the buyer's email does not name the days of the pass:\n%s", m.Text)
 	}
 	w.ann.get(w.s, below(w.link, "/tickets/2")).wantText("2 September").wantNoText("14:00 –")
-	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
-	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	w.press(w.link, "2", url.Values{"action": {"transfer"}, "email": {"bob@example.org"}})
+	_, accept := w.emailTo("bob@example.org", "is being transferred to you")
 	w.ann.get(w.s, accept).wantText("2 September").wantNoText("14:00 –")
 	w.ann.form(w.s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303)
-	m, _ := w.mailTo("bob@example.org", "Your ticket for")
+	m, _ := w.emailTo("bob@example.org", "Your ticket for")
 	if strings.Contains(m.Text, "1 September") || strings.Contains(string(m.Calendar), "20900901") {
-		t.Errorf("the friend's mail has a day that their ticket is not for:\n%s\n%s", m.Text, m.Calendar)
+		t.Errorf("the friend's email has a day that their ticket is not for:\n%s\n%s", m.Text, m.Calendar)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestAnOldCheckoutPaysForNothingThatItDoesNotShow(t *testing.T) {
 	b.form(s, "/e/dunes/seats", "/e/dunes/hold", url.Values{"tickets-1": {"1"}}).wantRedirect("/e/dunes/checkout")
 	old := b.get(s, "/e/dunes/checkout")
 	shown := func(page answer) url.Values {
-		return url.Values{"mail": {"ann@example.org"}, "name": {"Ann"},
+		return url.Values{"email": {"ann@example.org"}, "name": {"Ann"},
 			"seats": {page.find(`name="seats" value="([^"]*)"`)}, "total": {page.find(`name="total" value="([^"]*)"`)}}
 	}
 	b.form(s, "/e/dunes/seats", "/e/dunes/hold", url.Values{"tickets-2": {"1"}}).wantRedirect("/e/dunes/checkout")
@@ -188,29 +188,29 @@ func TestACheckoutOverTheAPIBeginsOnlyForTheExpectedTotal(t *testing.T) {
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
 	path := "/api/v1/holds/" + h.ID + "/checkout"
-	b.api(s, "POST", path, map[string]any{"mail": "ann@example.org", "name": "Ann", "total_minor": 1}).
+	b.api(s, "POST", path, map[string]any{"email": "ann@example.org", "name": "Ann", "total_minor": 1}).
 		want(http.StatusConflict).wantText(`"hold_changed"`)
 	total := b.checkout(s, h, annsDetails).Quote.Total.AmountMinor
-	b.api(s, "POST", path, map[string]any{"mail": "ann@example.org", "name": "Ann", "total_minor": total}).want(http.StatusOK)
+	b.api(s, "POST", path, map[string]any{"email": "ann@example.org", "name": "Ann", "total_minor": total}).want(http.StatusOK)
 }
 
 func TestSoldOutKindsStayInTheListAndLeadToTheWaitlist(t *testing.T) {
 	g := newTestCluster(t, festivalSpec())
 	s := g.serve(withPersons)
 	first := newBrowser(t)
-	first.checkout(s, first.hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 3})), annsDetails)
-	s = g.serve(withMail(&mailbox{}), withPersons) // it reads the event as it is now
+	first.checkout(s, first.hold(s, wishFor(seatwish.TicketQuantity{Section: saturdays, Count: 3})), annsDetails)
+	s = g.serve(withEmail(&mailbox{}), withPersons) // it reads the event as it is now
 	b := newBrowser(t)
 	b.get(s, "/e/dunes/seats").wantText(`id="tickets-0">Sold out`, `href="/e/dunes/waitlist?count=1&amp;section=0"`)
 	b.get(s, "/e/dunes/waitlist?count=1&section=0").wantText(`<option value="0" selected>Pass`)
 
-	// A kind of ticket is chosen once, and the form begins with one that is sold out.
+	// A ticket type is chosen once, and the form begins with one that is sold out.
 	b.get(s, "/e/dunes/waitlist").wantText(`<option value="0" selected>Pass`).wantNoText(`name="tier"`, ">Any<")
-	mixed := shop.JoinWaitlistRequest{Count: 1, Tier: new(saturdays), Section: new(passes), Mail: "bob@example.org"}
+	mixed := shop.JoinWaitlistRequest{Count: 1, Tier: new(saturdays), Section: new(passes), Email: "bob@example.org"}
 	b.api(s, "POST", "/api/v1/events/dunes/waitlist", mixed).want(http.StatusBadRequest)
 }
 
-func TestAnAllocationAddsNoPlacesToTheDays(t *testing.T) {
+func TestAnAllocationAddsNoCapacityToTheDays(t *testing.T) {
 	spec := festivalSpec()
 	spec.Allocations = []eventspec.Allocation{{Name: "guests", Spans: []eventspec.Span{{First: 0, Last: 3}}}}
 	g := newTestCluster(t, spec)
@@ -230,7 +230,7 @@ func TestTheListExplainsSharedCapacity(t *testing.T) {
 	b := newBrowser(t)
 	until(t, "the days are known", func() bool { return b.get(s, list).has("Friday: 4 left in total") })
 	b.form(s, list, "/e/dunes/hold", url.Values{"tickets-0": {"2"}, "tickets-2": {"2"}}).want(http.StatusSeeOther)
-	b.get(s, list).wantText("Saturday: only 2 left, for all ticket types together")
-	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 2}))
+	b.get(s, list).wantText("Saturday: only 2 left across all ticket types")
+	newBrowser(t).hold(s, wishFor(seatwish.TicketQuantity{Section: saturdays, Count: 2}))
 	until(t, "the pass names its full day", func() bool { return b.get(s, list).has("Saturday is sold out.") })
 }

@@ -46,7 +46,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 			b := newBrowser(t)
 			h := b.hold(s, bestSeats(1))
 			before := len(money.Payments())
-			a := b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).
+			a := b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: c.promo}).
 				want(c.status)
 			var got checkouthttp.CheckoutResponse
 			a.into(&got)
@@ -80,7 +80,7 @@ func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	s, money := newPaidShop(t, spec)
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
-	who := url.Values{"mail": {"a@example.org"}, "name": {"Ann"}, "promo": {"PRESS"}, "action": {"pay"}}
+	who := url.Values{"email": {"a@example.org"}, "name": {"Ann"}, "promo": {"PRESS"}, "action": {"pay"}}
 	link := b.form(s, "/e/evening/checkout", "/e/evening/checkout", who).want(303).header.Get("Location")
 	name, _, _ := strings.Cut(strings.TrimPrefix(link, "/o/"), "?")
 	order, err := holdfast.ParseOrderID(name)
@@ -142,7 +142,7 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	})
 	t.Run("a code for the full price", func(t *testing.T) {
 		b, h, _ := declined(t)
-		c := b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "PRESS"})
+		c := b.checkout(s, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "PRESS"})
 		if c.Order == "" || c.Quote.Total.AmountMinor != 0 {
 			t.Errorf("%+v", c)
 		}

@@ -126,17 +126,17 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	s := g.serve()
 	b := newBrowser(t)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(http.StatusSeeOther)
-	free := func() []queue.TierStock { return b.poll(s).Tiers }
-	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing places.
+	available := func() []queue.TierStock { return b.poll(s).Tiers }
+	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing tickets.
 	until(t, "the seats are known", func() bool {
-		f := free()
-		return f[0] == queue.TierStock{PriceMinor: 5000, Free: 18} && f[1] == queue.TierStock{PriceMinor: 0, Free: 26}
+		f := available()
+		return f[0] == queue.TierStock{PriceMinor: 5000, Available: 18} && f[1] == queue.TierStock{PriceMinor: 0, Available: 26}
 	})
 	var all []holdfast.SeatIndex
 	for seat := range holdfast.SeatIndex(18) {
 		all = append(all, seat)
 	}
 	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.Block{Seats: all}))
-	until(t, "tier A is sold out", func() bool { return free()[0].Free == 0 })
-	b.get(s, "/e/evening/queue").want(200).wantText(`data-tier-free="0">none<`)
+	until(t, "tier A is sold out", func() bool { return available()[0].Available == 0 })
+	b.get(s, "/e/evening/queue").want(200).wantText(`data-tier-available="0">none<`)
 }

@@ -26,8 +26,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -42,7 +42,7 @@ organization: acme
 venue: {name: Hall, time_zone: UTC}
 currency: eur
 exchanges: {enabled: true}
-extras: [{name: Parking, price: "8.00", stock: 50, per_order: 4}]
+add_ons: [{name: Parking, price: "8.00", stock: 50, per_order: 4}]
 `
 
 // The shows of a fullShop. In both, Good costs 30 and Best 50.
@@ -121,20 +121,20 @@ func newFullShop(t *testing.T, file string) *fullShop {
 	s.bank.handlers = s.effectHandlers(g)
 	s.testFrontend = g.serve(s.bank.payments, func(c *Config) {
 		c.Persons = s.vault
-		c.Mail = s
+		c.Email = s
 		c.PublicURL = "http://" + c.Listener.Addr().String()
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
 	})
-	owner := holdfast.User{Organization: "acme", Mail: "owner@example.org", Role: holdfast.RoleOwner}
+	owner := holdfast.User{Organization: "acme", Email: "owner@example.org", Role: holdfast.RoleOwner}
 	must(t, conn.Of(g.client).SubmitToDirectory(ctx, &command.PutUser{User: owner}))
-	link, err := officehttp.DashboardLink(testSecrets, nil, "", owner.Mail, time.Hour)
+	link, err := officehttp.DashboardLink(testSecrets, nil, "", owner.Email, time.Hour)
 	must(t, err)
 	s.owner = newBrowser(t)
 	s.owner.get(s.testFrontend, link)
 	return s
 }
 
-func (s *fullShop) effectHandlers(g *testCluster) map[holdfast.EffectKind]settlement.EffectHandler {
+func (s *fullShop) effectHandlers(g *testCluster) map[holdfast.EffectKind]paymentworker.EffectHandler {
 	t := s.t
 	reader := ordersummary.NewOrderReader(g.client)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.client),
@@ -150,7 +150,7 @@ func (s *fullShop) effectHandlers(g *testCluster) map[holdfast.EffectKind]settle
 	must(t, err)
 	t.Cleanup(hooks.Close)
 	must(t, webhook.Subscribe(t.Context(), g.client, "acme"))
-	return map[holdfast.EffectKind]settlement.EffectHandler{
+	return map[holdfast.EffectKind]paymentworker.EffectHandler{
 		holdfast.EffectNotify: hooks.Handle,
 		holdfast.EffectReceipt: func(ctx context.Context, e holdfast.Effect) error {
 			return receipts.Handle(context.WithValue(ctx, effectKey{}, e), e)
@@ -214,14 +214,14 @@ func (s *fullShop) dashboard(id string) answer {
 	return s.owner.get(s.testFrontend, "/dashboard/events/"+s.show(id).EventName+"/orders/"+id).want(200)
 }
 
-// buy has a browser buy places of the section Good for the first date, and returns the order.
+// buy has a browser buy tickets of the section Good for the first date, and returns the order.
 func (s *fullShop) buy(b *browser, count int, address string) string {
 	s.t.Helper()
 	e := s.cachedEvent().Settings()
 	section := slices.IndexFunc(e.Spec.Sections, func(section eventspec.Section) bool { return section.Name == "Good" })
 	h := b.api(s.testFrontend, "POST", "/api/v1/events/first/holds",
 		shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: section, Count: count}}).want(201).hold()
-	c := b.checkout(s.testFrontend, h, checkouthttp.CheckoutRequest{Mail: address, Name: "Ann"})
+	c := b.checkout(s.testFrontend, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"})
 	s.bank.pay(c.ClientSecret, "pm_card_visa")
 	order := b.confirm(s.testFrontend, h).wantPayment("sold").Order
 	b.awaitOrder(s.testFrontend, order, "paid")
@@ -254,7 +254,7 @@ func (s *fullShop) atBank(id string, act sandbox.Act) {
 	s.t.Helper()
 	o := s.order(id)
 	must(s.t, s.bank.Act(payment.Ref(o.Payment), act, sandbox.ActArguments{}))
-	_, err := s.bank.worker.Reconcile(s.t.Context(), o.Event, settlement.ReconcileOptions{Repair: true})
+	_, err := s.bank.worker.Reconcile(s.t.Context(), o.Event, paymentworker.ReconcileOptions{Repair: true})
 	must(s.t, err)
 }
 

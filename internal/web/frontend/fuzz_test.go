@@ -144,7 +144,7 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.client))
 	for range 2 {
 		f.frontends = append(f.frontends,
-			f.g.serve(withoutLimits, behindProxy, withMail(f.box), f.money.payments, func(c *Config) {
+			f.g.serve(withoutLimits, behindProxy, withEmail(f.box), f.money.payments, func(c *Config) {
 				c.Persons = vault
 			}))
 	}
@@ -236,7 +236,7 @@ func (f *shopFuzzer) step() {
 	case n < 93:
 		f.edit(v.event)
 	case n < 95:
-		f.openMail(v)
+		f.openEmail(v)
 	case n < 97:
 		f.visitors[i] = f.newVisitor(v.event)
 	default:
@@ -256,7 +256,7 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 	}
 	switch {
 	case v.hold == "" && v.event.spec.BallotPhaseAt(0) >= 0:
-		v.signInByMail(f.frontends[0], fmt.Sprintf("entrant%d@example.org", slices.Index(f.visitors, v)))
+		v.signInByEmail(f.frontends[0], fmt.Sprintf("entrant%d@example.org", slices.Index(f.visitors, v)))
 		call(enterBallot, shop.EnterBallotRequest{Wish: seatwish.Wish{Count: 1 + f.IntN(4)}})
 		f.submit(v.event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
 		v.hold = call(takeBallotOffer, nil).hold().ID
@@ -269,14 +269,14 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 			call("GET /api/v1/events/{event}/queue/entry", nil)
 		}
 		if call(holdSeats, f.seats(v.event)).status == http.StatusConflict && f.oneIn(3) {
-			call(joinWaitlist, shop.JoinWaitlistRequest{Count: 1, Mail: pick(f, "", f.mail())})
+			call(joinWaitlist, shop.JoinWaitlistRequest{Count: 1, Email: pick(f, "", f.mail())})
 		}
 	case f.oneIn(5):
 		call("PATCH /api/v1/holds/{hold}", f.seats(v.event))
 	case f.oneIn(5):
 		var in shop.PriceTypesRequest
 		for _, seat := range call("GET /api/v1/holds/{hold}", nil).hold().Seats {
-			if !seat.Extra {
+			if !seat.AddOn {
 				in.Seats = append(in.Seats, shop.SeatPriceTypeRequest{
 					Index:     seat.Index,
 					PriceType: pick(f, "Adult", "Child"),
@@ -289,12 +289,12 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 		v.hold = ""
 		v.secret = ""
 	case v.secret == "":
-		in := checkouthttp.CheckoutRequest{Mail: f.mail(), Name: "Ann", Promo: pick(f, "", "", "FRIENDS")}
+		in := checkouthttp.CheckoutRequest{Email: f.mail(), Name: "Ann", Promo: pick(f, "", "", "FRIENDS")}
 		if a := call("GET /api/v1/holds/{hold}", nil); a.status == http.StatusOK && len(v.event.spec.Questions) > 0 {
 			in.Promo = ""
 			in.Answers = map[string]string{"terms": "yes"}
 			for _, seat := range a.hold().Seats {
-				if !seat.Extra {
+				if !seat.AddOn {
 					in.Answers[fmt.Sprint("guest.", seat.Index)] = "Ben"
 				}
 			}
@@ -318,7 +318,7 @@ func (f *shopFuzzer) seats(e *fuzzedEvent) shop.CreateHoldRequest {
 	}
 	seats := pick(f, bestSeats(1+f.IntN(2)), theSeats(holdfast.SeatIndex(f.IntN(12))))
 	if len(e.spec.Questions) > 0 {
-		seats.Extras = map[string]int{"Parking": f.IntN(2)}
+		seats.AddOns = map[string]int{"Parking": f.IntN(2)}
 	}
 	return seats
 }
@@ -425,7 +425,7 @@ func (f *shopFuzzer) text(name string) string {
 	switch {
 	case f.oneIn(10):
 		return pick(f, "", " ", "\x00", "\xff", "<b>%zz", "Grüße\r\n", strings.Repeat("x", 300))
-	case name == "mail":
+	case name == "email":
 		return f.mail()
 	case name == "code" || name == "promo":
 		return pick(f, "", "", "SESAME", "FRIENDS")
@@ -447,15 +447,15 @@ func (f *shopFuzzer) repeat() {
 	}
 }
 
-// openMail follows the link of a mail, and presses the button of a page that asks for a confirmation.
-func (f *shopFuzzer) openMail(v *fuzzedVisitor) {
+// openEmail follows the link of an email, and presses the button of a page that asks for a confirmation.
+func (f *shopFuzzer) openEmail(v *fuzzedVisitor) {
 	if count := len(f.box.all()); count > 0 {
 		link, err := url.Parse(f.box.link(count - 1 - f.IntN(min(count, 5))))
 		must(f.t, err)
-		f.send(fuzzedRequest{from: v, pattern: "mailed link", method: http.MethodGet, path: link.String()})
+		f.send(fuzzedRequest{from: v, pattern: "emailed link", method: http.MethodGet, path: link.String()})
 		form := link.Query()
 		form.Set("csrf", v.csrf)
-		f.send(fuzzedRequest{from: v, pattern: "mailed link", method: http.MethodPost, path: link.Path, form: form})
+		f.send(fuzzedRequest{from: v, pattern: "emailed link", method: http.MethodPost, path: link.Path, form: form})
 	}
 }
 

@@ -50,7 +50,7 @@ func (s *Server) AnnounceStop(delay time.Duration) {
 	}
 }
 
-// Ready returns an error if no visitors should be sent to this frontend: it is stopping, no member of the cluster
+// Ready returns an error if no visitors should be sent to this frontend: it is stopping, no node of the cluster
 // answers, or it cannot sell while another frontend can.
 func (s *Server) Ready() error {
 	if s.health.stopping.Load() || s.draining.Load() {
@@ -60,7 +60,7 @@ func (s *Server) Ready() error {
 		return err
 	}
 	if _, err := s.events.List(s.ctx); err != nil || s.cfg.Now().Sub(s.events.LoadedAt()) > clusterTimeout {
-		return errors.New("no member of the cluster answers")
+		return errors.New("no node of the cluster answers")
 	}
 	s.health.previousMs.Store(s.health.lastMs.Swap(s.cfg.Now().UnixMilli()))
 	return nil

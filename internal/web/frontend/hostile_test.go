@@ -33,11 +33,11 @@ func failedPaymentsPerHour(limit float64) func(*Config) {
 }
 
 // floorSpec is an event with one general-admission section and no waiting room.
-func floorSpec(places uint32) eventspec.Spec {
+func floorSpec(capacity uint32) eventspec.Spec {
 	spec := pricedSpec()
 	spec.Allocations = nil
 	spec.Sections = []eventspec.Section{
-		{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: places},
+		{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: capacity},
 	}
 	return spec
 }
@@ -50,7 +50,7 @@ func TestCampusPaysFromOneAddress(t *testing.T) {
 	for i := range 60 {
 		b := newBrowser(t)
 		h := b.hold(s, oneGeneralTicket)
-		b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
+		b.checkout(s, h, checkouthttp.CheckoutRequest{Email: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
 	}
 }
 
@@ -132,9 +132,9 @@ func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
 // Requests for a stranger's mailbox are limited, and do not keep its owner from signing in.
 func TestStrangersCannotLockAMailboxOut(t *testing.T) {
 	box := &mailbox{}
-	s := newTestCluster(t, hallSpec("evening")).serve(behindProxy, withMail(box), withPersons)
+	s := newTestCluster(t, hallSpec("evening")).serve(behindProxy, withEmail(box), withPersons)
 	ask := func(b *browser, from, action string) int {
-		r := b.formRequest(s, "/find", action, url.Values{"mail": {"ann@example.org"}, "count": {"1"}})
+		r := b.formRequest(s, "/find", action, url.Values{"email": {"ann@example.org"}, "count": {"1"}})
 		r.Header.Set("X-Forwarded-For", from)
 		return b.send(r).status
 	}
@@ -144,7 +144,7 @@ func TestStrangersCannotLockAMailboxOut(t *testing.T) {
 		ask(neighbour, "198.51.100.1", "/signin/link")
 	}
 	if sent := len(box.all()); sent != mailer.LinksPerNetworkBurst+3 {
-		t.Errorf("one network and one browser have sent %d mails", sent)
+		t.Errorf("one network and one browser have sent %d emails", sent)
 	}
 	for range mailer.LinksPerNetworkBurst {
 		ask(newBrowser(t), "198.51.100.1", "/find")
@@ -237,7 +237,7 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 	})
 	b := newBrowser(t)
 	h := b.hold(s, theSeats(0))
-	b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
+	b.checkout(s, h, checkouthttp.CheckoutRequest{Email: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
 	if left.Load() != codecheck.WrongCodesPerHour {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
@@ -323,8 +323,8 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	}
 }
 
-// Visitors from one IP network may together hold at most 20 of the event's 80 places. Each visitor holds 1 place,
-// enlarges the hold to 8, and then repeats the first request. After that repeat, the hold must still count as 8 places
+// Visitors from one IP network may together hold at most 20 of the event's 80 tickets. Each visitor holds 1 place,
+// enlarges the hold to 8, and then repeats the first request. After that repeat, the hold must still count as 8 tickets
 // towards the limit.
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
 	s := newTestCluster(t, floorSpec(80)).serve()
@@ -361,29 +361,29 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 }
 
 // The sign-in form must not be usable for spam. One IP network can request only a limited number of sign-in links that
-// nobody opens, and mails to the same mailbox are rate-limited.
-func TestMailsToStrangersAreLimited(t *testing.T) {
+// nobody opens, and emails to the same mailbox are rate-limited.
+func TestEmailsToStrangersAreLimited(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	box := &mailbox{}
-	s := g.serve(withoutLimits, withMail(box))
+	s := g.serve(withoutLimits, withEmail(box))
 	b := newBrowser(t)
 	token := b.get(s, "/e/evening/seats").find(csrfField)
 	ask := func(address string) int {
-		return b.send(newFormRequest(t, s.base+"/signin/link", url.Values{"csrf": {token}, "mail": {address}})).status
+		return b.send(newFormRequest(t, s.base+"/signin/link", url.Values{"csrf": {token}, "email": {address}})).status
 	}
 	for i := range 3 {
 		if status := ask("ann@example.org"); status != 303 {
-			t.Fatalf("mail %d to one mailbox: %d", i, status)
+			t.Fatalf("email %d to one mailbox: %d", i, status)
 		}
 	}
 	if status := ask("ann@example.org"); status != 429 {
-		t.Errorf("a fourth mail to one mailbox: %d", status)
+		t.Errorf("a fourth email to one mailbox: %d", status)
 	}
 	for i := range mailer.UnusedLinksPerHour {
 		ask(fmt.Sprintf("stranger%d@example.org", i))
 	}
 	if sent := len(box.all()); sent > mailer.UnusedLinksPerHour {
-		t.Errorf("%d mails were sent", sent)
+		t.Errorf("%d emails were sent", sent)
 	}
 }
 

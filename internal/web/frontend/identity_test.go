@@ -23,11 +23,11 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 	for _, who := range []eventspec.Identity{eventspec.Anonymous, eventspec.ByLink} {
 		t.Run(signin.IdentityNames[who], func(t *testing.T) {
 			g := newTestCluster(t, signInSpec(who))
-			s := g.serve(withMail(&mailbox{}))
+			s := g.serve(withEmail(&mailbox{}))
 			mallory := newBrowser(t)
 			victim := newBrowser(t)
 			if who == eventspec.ByLink {
-				mallory.signInByMail(s, "mallory@example.org")
+				mallory.signInByEmail(s, "mallory@example.org")
 			}
 			hers := mallory.join(s)
 			s.admit(1)
@@ -36,14 +36,14 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			victim.do("GET", link, nil).want(303)
 			// Put the attacker's token in the victim's cookie. In an earlier holdfast version, opening the attacker's
 			// link could do that.
-			victim.setCookie(s, &http.Cookie{Name: "hf_place_1", Value: hers.Token})
+			victim.setCookie(s, &http.Cookie{Name: "hf_queue_1", Value: hers.Token})
 			hold := bestSeats(1)
 			if a := victim.requestHold(s, hold); a.status < 400 {
 				t.Fatalf("the visitor holds seats in the sender's session: %s", a.body)
 			}
 			if who == eventspec.ByLink {
 				victim.get(s, "/e/evening/queue").want(200).wantText("Sign in to buy tickets")
-				victim.signInByMail(s, "victim@example.org")
+				victim.signInByEmail(s, "victim@example.org")
 			}
 			if p := victim.join(s); p.Number == hers.Number || p.Key == hers.Key {
 				t.Errorf("the visitor has the sender's entry: %+v", p)
@@ -61,18 +61,18 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 // If a browser with a queue entry opens a link to another entry, the visitor is asked before the entry is replaced.
 func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
-	s := g.serve(withMail(&mailbox{}))
+	s := g.serve(withEmail(&mailbox{}))
 	var entries []queuehttp.EntryResponse
 	for _, address := range []string{"ann@example.org", "bob@example.org"} {
 		b := newBrowser(t)
-		b.signInByMail(s, address)
+		b.signInByEmail(s, address)
 		entries = append(entries, b.join(s))
 	}
 	path := func(i int) string { return "/e/evening/queue?" + url.Values{"token": {entries[i].Token}}.Encode() }
 	phone := newBrowser(t)
 	phone.get(s, path(0)).want(303)
 	asked := phone.get(s, path(1)).want(200)
-	if !strings.Contains(string(asked.body), "Use this place in the queue?") ||
+	if !strings.Contains(string(asked.body), "Use this position in the queue?") ||
 		phone.poll(s).Number != entries[0].Number {
 		t.Errorf("the entry was replaced without a question: %s", asked.body)
 	}
@@ -81,7 +81,7 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 		t.Errorf("after the question: entry %d, want %d", p.Number, entries[1].Number)
 	}
 	carol := newBrowser(t)
-	carol.signInByMail(s, "carol@example.org")
+	carol.signInByEmail(s, "carol@example.org")
 	carol.get(s, path(0)).want(303)
 	// Carol is signed in to her own account, so opening another visitor's queue link must not give her that visitor's
 	// queue entry.
@@ -92,14 +92,14 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 // different sign-in method.
 func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
-	s := g.serve(withMail(&mailbox{}))
+	s := g.serve(withEmail(&mailbox{}))
 	b := newBrowser(t)
-	b.signInByMail(s, "ann@example.org")
+	b.signInByEmail(s, "ann@example.org")
 	p := b.join(s)
 	other := s.server.EncodeAccount(s.signIn.NewAccount(eventspec.ByAccount, "bob"), g.clock.now().Add(time.Hour))
 	b.setCookie(s, &http.Cookie{Name: server.CookieAccount, Value: other})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
-	b.signInByMail(s, "ann@example.org")
+	b.signInByEmail(s, "ann@example.org")
 	if q := b.poll(s); q.Number != p.Number {
 		t.Errorf("signed in again: %+v", q)
 	}
@@ -143,17 +143,17 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	box := &mailbox{}
-	s := g.serve(withMail(box))
+	s := g.serve(withEmail(box))
 	ann := newBrowser(t)
 	other := newBrowser(t)
-	ann.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{"mail": {"ann@example.org"}}).
+	ann.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{"email": {"ann@example.org"}}).
 		wantRedirect("/e/evening/queue")
 	path := box.link(0)
 	open := func(b *browser) answer {
 		b.get(s, path).want(303)
 		return b.get(s, "/e/evening/queue").want(200)
 	}
-	open(other).wantText("in the browser in which you asked for it", `name="mail"`)
+	open(other).wantText("in the browser you requested it from", `name="email"`)
 	open(ann)
 	ann.join(s)
 	open(ann).wantNoText("Not possible") // opening the link again where it was used is no error

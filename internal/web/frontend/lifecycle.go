@@ -42,7 +42,7 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })
 	s.wg.Go(func() { s.mailer.Run(s.ctx) })
-	if pacer, ok := s.cfg.Mail.(*mail.Pacer); ok {
+	if pacer, ok := s.cfg.Email.(*mail.Pacer); ok {
 		s.wg.Go(func() { pacer.Watch(s.ctx) })
 	}
 	s.wg.Go(func() {

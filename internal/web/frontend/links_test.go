@@ -113,7 +113,7 @@ func (c *crawler) addForm(n *html.Node, at string) {
 					break
 				}
 			}
-		case name == "mail" || name == "email":
+		case name == "email" || name == "email":
 			fields.Set(name, "ann@example.org")
 		case name == "name":
 			fields.Set(name, "Ann")
@@ -252,8 +252,8 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 		"ended, with an order":   {steps: "hold checkout pay close"},
 		"ended, with a queue":    {queue: queue, steps: "join close"},
 	} {
-		for _, mails := range soak.Pick([]bool{true}, []bool{false, true}) {
-			t.Run(fmt.Sprintf("%s, mails %t", name, mails), func(t *testing.T) {
+		for _, emails := range soak.Pick([]bool{true}, []bool{false, true}) {
+			t.Run(fmt.Sprintf("%s, emails %t", name, emails), func(t *testing.T) {
 				spec := pricedSpec()
 				newCluster := newTestCluster
 				spec.Queue = c.queue
@@ -263,8 +263,8 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 				g := newCluster(t, spec)
 				money := newBank(g)
 				options := []func(*Config){money.payments}
-				if mails {
-					options = append(options, withMail(&mailbox{}), withPersons)
+				if emails {
+					options = append(options, withEmail(&mailbox{}), withPersons)
 				}
 				s := g.serve(options...)
 				b := newBrowser(t)

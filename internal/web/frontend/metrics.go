@@ -16,30 +16,30 @@ func (s *Server) Metrics() *prometheus.Registry { return s.registry }
 func (s *Server) registerMetrics() {
 	s.gauge("unfinished_requests", "Requests whose body has not arrived completely.", nil,
 		func() float64 { return float64(s.server.Uploads()) })
-	s.gauge("in_flight", "Requests that are being answered.", nil,
+	s.gauge("in_flight", "In-flight requests.", nil,
 		func() float64 { return float64(s.gate.InFlight()) })
 	s.gauge("connections", "Open connections.", nil,
 		func() float64 { return float64(s.listener.Open()) })
 	s.counter("connections_refused_total", "Connections over the limit.", nil,
 		func() float64 { return float64(s.listener.Refused()) })
-	s.counter("limited_total", "Requests over a limit of an address or a buyer.", nil,
+	s.counter("limited_total", "Requests rejected by a per-IP or per-buyer rate limit.", nil,
 		func() float64 { return float64(s.server.OverLimit()) })
-	s.gauge("streams", "Open streams of changes.", nil,
+	s.gauge("streams", "Open change streams.", nil,
 		func() float64 { return float64(s.shop.Streams()) })
-	s.gauge("events", "Events that are watched.", nil,
+	s.gauge("events", "Events being watched.", nil,
 		func() float64 { return float64(len(s.events.Cached())) })
 
 	s.gauge("arrivals_waiting", "Requests of new visitors that are delayed because the machine's cores are saturated.", nil,
 		func() float64 { return float64(s.gate.WaitingArrivals()) })
-	s.gauge("joins_waiting", "Joins that wait for their batch.", nil,
+	s.gauge("joins_waiting", "Joins waiting for their batch.", nil,
 		s.sumOfJoins(func(j queue.JoinStats) uint64 { return uint64(j.Backlog) }))
 	s.counter("join_batches_total", "Committed batches of joins.", nil,
 		s.sumOfJoins(func(j queue.JoinStats) uint64 { return j.Batches }))
 	s.counter("joined_total", "Committed queue entries.", nil,
 		s.sumOfJoins(func(j queue.JoinStats) uint64 { return j.Entries }))
-	s.counter("beacon_draws_total", "Draws that were made with a beacon's round from here.", nil,
+	s.counter("beacon_draws_total", "Draws for which this frontend submitted the beacon round.", nil,
 		func() float64 { return float64(s.beaconFetcher.Draws()) })
-	s.counter("beacon_failures_total", "Failed attempts to make one.", nil,
+	s.counter("beacon_failures_total", "Failed attempts to submit a beacon round.", nil,
 		func() float64 { return float64(s.beaconFetcher.Failures()) })
 
 	s.counter("incomplete_pdfs_total", "PDFs of tickets with a character that the font lacks.", nil,
@@ -49,31 +49,31 @@ func (s *Server) registerMetrics() {
 
 	for _, kind := range budget.Kinds() {
 		labels := prometheus.Labels{"kind": kind.String()}
-		s.gauge("work_running", "Work of the budget that runs, by kind.", labels,
+		s.gauge("work_running", "Running jobs in the work budget, by kind.", labels,
 			func() float64 { return float64(s.budget.Stats(kind).Running) })
-		s.gauge("work_waiting", "Work that waits for a turn.", labels,
+		s.gauge("work_waiting", "Queued jobs.", labels,
 			func() float64 { return float64(s.budget.Stats(kind).Waiting) })
-		s.gauge("work_memory_bytes", "Estimated memory of the work that runs.", labels,
+		s.gauge("work_memory_bytes", "Estimated memory of running jobs.", labels,
 			func() float64 { return float64(s.budget.Stats(kind).Bytes) })
-		s.counter("work_seconds_total", "Time that finished work has run.", labels,
+		s.counter("work_seconds_total", "Total run time of finished jobs.", labels,
 			func() float64 { return s.budget.Stats(kind).Seconds })
-		s.counter("work_refused_total", "Work that the budget has refused.", labels,
+		s.counter("work_refused_total", "Jobs rejected by the work budget.", labels,
 			func() float64 { return float64(s.budget.Stats(kind).Refused) })
 	}
 	for _, class := range overload.SheddableClasses() {
-		s.counter("shed_total", "Requests that were refused because of load, by class.",
+		s.counter("shed_total", "Requests rejected by load shedding, by class.",
 			prometheus.Labels{"class": class.String()}, func() float64 { return float64(s.gate.Shed(class)) })
 	}
 	for _, service := range s.external {
 		labels := prometheus.Labels{"service": service.Name}
-		s.gauge("outside_waiting", "Requests that wait for an outside service.", labels,
+		s.gauge("outside_waiting", "Requests waiting for an external service.", labels,
 			func() float64 { return float64(service.Waiting()) })
-		s.counter("outside_refused_total", "Requests that were refused because too many wait for the same outside service.",
+		s.counter("outside_refused_total", "Requests rejected by the concurrency limit of an external service.",
 			labels, func() float64 { return float64(service.Refused()) })
 	}
 	s.registry.MustRegister(s.cfg.Dependencies.Collectors()...)
-	if settlement := s.accounts.Stats(); settlement != nil {
-		s.registry.MustRegister(settlement.Collectors()...)
+	if workers := s.accounts.Stats(); workers != nil {
+		s.registry.MustRegister(workers.Collectors()...)
 	}
 }
 

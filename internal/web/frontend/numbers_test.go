@@ -92,7 +92,7 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(200).into(&e)
 		return e.Held > 0
 	})
-	if e.Total != 46 || e.Free != 41 || e.Held != 3 || *e.Sold != 0 || *e.Tiers[0].Free != 15 || *e.Tiers[1].Free != 26 {
+	if e.Total != 46 || e.Available != 41 || e.Held != 3 || *e.Sold != 0 || *e.Tiers[0].Available != 15 || *e.Tiers[1].Available != 26 {
 		t.Errorf("46 units, 3 held, 2 restricted: %+v", e)
 	}
 	b.get(s, "/e/evening/checkout").want(200).wantText("€150.00", ">3:5")

@@ -83,7 +83,7 @@ starts: %d-03-14 20:00
 currency: %s
 price_types: [{name: adult}, {name: child}]
 sections: [{name: Stalls, tier: Stalls, rows: A x 20}, {name: Balcony, tier: Balcony, rows: A x 20}]
-extras: [{name: Parking, price: %s, stock: 20}]
+add_ons: [{name: Parking, price: %s, stock: 20}]
 tiers:
 `, t.name, t.earlyUntil.Year()+2, t.currency, amount(t.parking))
 	for tier := range 2 {
@@ -178,16 +178,16 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 		discount = min(t.promoMinor, sumOf(prices)) + rounded(sumOf(prices), t.promoRate, 10_000)
 	}
 	ofTickets := slices.Clone(prices)
-	ofExtras := make([]int64, len(prices))
+	ofAddOns := make([]int64, len(prices))
 	for i := range tickets {
 		if tickets[i].tier == 2 {
 			ofTickets[i] = 0
-			ofExtras[i] = prices[i]
+			ofAddOns[i] = prices[i]
 		}
 	}
-	off := spread(discount/t.step, []int64{sumOf(ofTickets), sumOf(ofExtras)})
+	off := spread(discount/t.step, []int64{sumOf(ofTickets), sumOf(ofAddOns)})
 	for i, steps := range spread(off[0], ofTickets) {
-		steps += spread(off[1], ofExtras)[i]
+		steps += spread(off[1], ofAddOns)[i]
 		o.tickets[i].price = prices[i]
 		o.tickets[i].discount = steps * t.step
 		discounted = append(discounted, prices[i]-steps*t.step)

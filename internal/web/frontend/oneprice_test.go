@@ -32,8 +32,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -48,7 +48,7 @@ import (
 )
 
 // TestOnePriceFromFileToReport checks I13. It follows random orders over four days, from the event file to the hold,
-// the checkout, the provider, the order's page, its tickets, mails and webhooks, refunds, and the reports. Every amount
+// the checkout, the provider, the order's page, its tickets, emails and webhooks, refunds, and the reports. Every amount
 // must be the one that oneprice_model_test.go works out. Early prices end after the first day, fees and tax change on
 // the third, and some events are cancelled on the last.
 func TestOnePriceFromFileToReport(t *testing.T) {
@@ -94,7 +94,7 @@ type priceWorld struct {
 	events []*pricedEvent
 
 	mu       sync.Mutex
-	mails    map[string]string       // the text of the last mail, by address
+	emails   map[string]string       // the text of the last email, by address
 	webhooks map[string]priceWebhook // the one that arrived last
 	granted  map[string]priceWebhook // the last order.refund_granted
 }
@@ -113,7 +113,7 @@ type followedOrder struct {
 	id            holdfast.OrderID
 	name, address string
 	payment       string
-	changed       bool  // there is a new mail and a new webhook
+	changed       bool  // there is a new email and a new webhook
 	lastRefund    int64 // what they should say was refunded; 0 if they are about something else
 	lastTickets   []int
 }
@@ -152,7 +152,7 @@ type priceWebhook struct {
 
 func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 	w := &priceWorld{t: t, random: rand.New(rand.NewPCG(seed, 13)), g: newEmptyCluster(t, testcluster.Config{}),
-		mails: map[string]string{}, webhooks: map[string]priceWebhook{}, granted: map[string]priceWebhook{}}
+		emails: map[string]string{}, webhooks: map[string]priceWebhook{}, granted: map[string]priceWebhook{}}
 	w.bank = newBank(w.g)
 	year, month, day := time.Now().Date()
 	w.setTime(time.Date(year, month, day+2, 12, 0, 0, 0, time.FixedZone("Tokyo", 9*3600)))
@@ -175,18 +175,18 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 		Endpoints: []webhook.Endpoint{{URL: receiver.URL, AllowPrivate: true, SecretFiles: []string{secret}}}}})
 	must(t, err)
 	t.Cleanup(hooks.Close)
-	w.bank.handlers = map[holdfast.EffectKind]settlement.EffectHandler{
+	w.bank.handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{
 		holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}
 	must(t, webhook.Subscribe(t.Context(), w.g.client, ""))
 	w.site = w.g.serve(w.bank.payments, withoutLimits, func(c *Config) { c.Persons = vault })
 	return w
 }
 
-// Deliver receives a mail.
+// Deliver receives an email.
 func (w *priceWorld) Deliver(_ context.Context, m mail.Message) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.mails[m.To.Mail.String()] = m.Text
+	w.emails[m.To.Email.String()] = m.Text
 	return nil
 }
 
@@ -329,7 +329,7 @@ func (w *priceWorld) checkAdvertised(e *pricedEvent) {
 
 func (w *priceWorld) buy(e *pricedEvent) {
 	b := newBrowser(w.t)
-	request := shop.CreateHoldRequest{Extras: map[string]int{"Parking": w.random.IntN(3)}}
+	request := shop.CreateHoldRequest{AddOns: map[string]int{"Parking": w.random.IntN(3)}}
 	var types []map[string]any
 	wanted := map[holdfast.SeatIndex]billLine{}
 	for range 1 + w.random.IntN(4) {
@@ -352,7 +352,7 @@ func (w *priceWorld) buy(e *pricedEvent) {
 			}
 			tickets = append(tickets, l)
 		}
-		w.same("tickets", len(tickets), len(wanted)+request.Extras["Parking"])
+		w.same("tickets", len(tickets), len(wanted)+request.AddOns["Parking"])
 		return newWantedOrder(e.terms, w.now, tickets, promo)
 	}
 	h := b.api(w.site, "POST", "/api/v1/events/"+e.name+"/holds", request).want(201).hold()
@@ -362,7 +362,7 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		address: fmt.Sprintf("%s-%d@example.org", e.name, len(e.orders))}
 	w.checkSeats("the hold", o.wantedOrder, h.Seats, h.OrderFeeMinor, h.Amount)
 
-	form := checkouthttp.CheckoutRequest{Mail: o.address, Name: "Ada"}
+	form := checkouthttp.CheckoutRequest{Email: o.address, Name: "Ada"}
 	const chargeMin = 100 // above the provider's minimum in each currency here
 	if cheaper := priced(h, true, true); w.random.IntN(2) == 0 && (cheaper.total == 0 || cheaper.total > chargeMin) {
 		o.wantedOrder = cheaper
@@ -509,7 +509,7 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 
 func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string) {
 	w.mu.Lock()
-	text := w.mails[o.address]
+	text := w.emails[o.address]
 	hook := w.webhooks[o.id.String()]
 	granted := w.granted[o.id.String()]
 	w.mu.Unlock()
@@ -518,23 +518,23 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
 		totals = append(totals, l.total)
 	}
-	w.printsBill("the mail's bill", e, bill, o, totals)
+	w.printsBill("the email's bill", e, bill, o, totals)
 	if o.lastRefund > 0 || len(o.lastTickets) > 0 {
 		sentences, _, _ := strings.Cut(letter, "What was refunded")
 		if o.lastRefund > 0 {
-			w.prints("the refund mail", e, sentences, o.lastRefund)
+			w.prints("the refund email", e, sentences, o.lastRefund)
 		} else {
-			w.prints("the mail of a refund without money", e, letter)
+			w.prints("the email of a refund without money", e, letter)
 		}
 		var names []string
 		for _, i := range o.lastTickets {
 			names = append(names, fmt.Sprint(code, "-", i+1))
 			if l := o.tickets[i]; !strings.Contains(letter, tierNames[l.tier]) ||
 				l.tier < 2 && !strings.Contains(letter, fmt.Sprintf("seat %d (", l.seat%20+1)) {
-				w.t.Errorf("the refund mail does not name ticket %d:\n%s", i+1, letter)
+				w.t.Errorf("the refund email does not name ticket %d:\n%s", i+1, letter)
 			}
 		}
-		w.same("tickets in the refund mail",
+		w.same("tickets in the refund email",
 			strings.Count(letter, ", seat ")+strings.Count(letter, "Parking"), len(names))
 		w.same("the refund's webhook", []any{hook.RefundMinor, hook.Tickets}, []any{o.lastRefund, names})
 		w.same("the webhook of its grant", []any{granted.RefundMinor, granted.Tickets}, []any{o.lastRefund, names})
@@ -636,7 +636,7 @@ func (w *priceWorld) checkReports(e *pricedEvent, codes map[string]string) {
 		w.t.Helper()
 		w.same("sales by "+what, w.sums(rows, "fees tax revenue"), []int64{want.fees, want.tax, want.revenue})
 	}
-	for _, by := range []string{"total", "tier,extra,other", "price type", "sold by", "day"} {
+	for _, by := range []string{"total", "tier,add-on,other", "price type", "payment method", "day"} {
 		check(by, rowsWith(sales, "by", strings.Split(by, ",")...), e.books())
 	}
 	for _, by := range []string{"total", "tier", "price type", "day"} {

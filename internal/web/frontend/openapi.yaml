@@ -391,33 +391,33 @@ paths:
       - {$ref: "#/components/parameters/link"}
     post:
       operationId: postVerification
-      summary: Mail the code with which tickets are passed on or returned
+      summary: Email the code with which tickets are transferred or returned
       description: >-
         The visitor who bought the tickets needs no code. Anybody else with the link gets 403 `verification_required` without one.
         The code works for 30 minutes, for the visitor who asked for it.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Verification"}}}}
       responses:
-        "204": {description: The mail was sent}
+        "204": {description: The email was sent}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/orders/{order}/tickets/{number}/offer:
+  /api/v1/orders/{order}/tickets/{number}/transfer:
     parameters:
       - {$ref: "#/components/parameters/order"}
       - {$ref: "#/components/parameters/number"}
       - {$ref: "#/components/parameters/link"}
       - {$ref: "#/components/parameters/verification"}
     post:
-      operationId: postOffer
+      operationId: postTransfer
       parameters: [{$ref: "#/components/parameters/idempotency"}]
-      summary: Offer a ticket to a friend
-      description: The friend gets a mail with the link that accepts it. While that offer is open, another fails with 409 `transfer_pending`.
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Offer"}}}}
+      summary: Start the transfer of a ticket to a friend
+      description: The friend gets an email with the link that accepts it. While that transfer is pending, another fails with 409 `transfer_pending`.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Transfer"}}}}
       responses:
         "204": {description: Done}
         default: {$ref: "#/components/responses/Failure"}
     delete:
-      operationId: deleteOffer
+      operationId: deleteTransfer
       parameters: [{$ref: "#/components/parameters/idempotency"}]
-      summary: Withdraw a ticket's offer
+      summary: Cancel a ticket's pending transfer
       description: Once the friend has accepted, it fails with 409 or 410.
       responses:
         "204": {description: Done}
@@ -450,8 +450,8 @@ paths:
       - {$ref: "#/components/parameters/link"}
     post:
       operationId: postAccept
-      summary: Accept an offered ticket
-      description: Needs the token of the link in the offer's mail. From now on only the new holder's code is valid.
+      summary: Accept a transfer
+      description: Needs the token of the link in the transfer's email. From now on only the new holder's code is valid.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Accept"}}}}
       responses:
         "200": {description: Accepted, content: {application/json: {schema: {$ref: "#/components/schemas/Accepted"}}}}
@@ -538,7 +538,7 @@ paths:
       operationId: beginDeviceLogin
       summary: Begin to sign in a person who works for an organization, at the sign-in provider
       description: >-
-        For settlement frontends. The person opens url in a browser and enters the code.
+        For payment frontends. The person opens url in a browser and enters the code.
       responses:
         "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/DeviceLogin"}}}}
         default: {$ref: "#/components/responses/Failure"}
@@ -552,21 +552,21 @@ paths:
       responses:
         "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/StaffSession"}}}}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/login/mail:
+  /api/v1/login/email:
     post:
-      operationId: beginMailLogin
-      summary: Begin to sign in a person who works for an organization, with a code by mail
+      operationId: beginEmailLogin
+      summary: Begin to sign in a person who works for an organization, with a code by email
       description: >-
-        Only addresses that work for an organization get a mail. The answer does not say whether one was sent.
-      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/MailLoginRequest"}}}}
+        Only addresses that work for an organization get an email. The answer does not say whether one was sent.
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/EmailLoginRequest"}}}}
       responses:
-        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/MailLogin"}}}}
+        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/EmailLogin"}}}}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/login/mail/session:
+  /api/v1/login/email/session:
     post:
-      operationId: finishMailLogin
-      summary: Sign in with the mailed code
-      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/MailCode"}}}}
+      operationId: finishEmailLogin
+      summary: Sign in with the emailed code
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/EmailCode"}}}}
       responses:
         "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/StaffSession"}}}}
         default: {$ref: "#/components/responses/Failure"}
@@ -592,7 +592,7 @@ components:
     order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets` and for `verification`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
     number: {name: number, in: path, required: true, description: "a ticket's number in its order, from 1", schema: {type: integer}}
     link: {name: t, in: query, description: the token of the order's link, schema: {type: string}}
-    verification: {name: code, in: query, description: the code that `verification` has mailed; the buyer needs none, schema: {type: string}}
+    verification: {name: code, in: query, description: the code that `verification` has emailed; the buyer needs none, schema: {type: string}}
     idempotency: {name: Idempotency-Key, in: header, description: names the request for 24 hours; a random text of at most 128 bytes, schema: {type: string, maxLength: 128}}
   responses:
     Failure:
@@ -613,12 +613,12 @@ components:
             field: {type: string}
             retry_after_ms: {type: integer, minimum: 1}
             hold: {type: string, description: The buyer's hold that prevents another one.}
-            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
-            alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not available}
+            alternatives: {items: {type: integer}, type: array, description: the nearest available seats}
             choices:
               items:
                 properties:
-                  price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
+                  price_minor: {type: integer, description: 'of the most expensive ticket, with fees and tax'}
                   wish: {$ref: '#/components/schemas/Wish', description: send it to hold these tickets}
                 additionalProperties: false
                 type: object
@@ -696,9 +696,9 @@ components:
         name: {type: string}
         description: {type: string, description: 'one line, in the organizer''s words'}
         price_minor: {type: integer, description: 'The full price: what an order of one ticket costs, with all fees and tax.'}
-        free: {type: integer, description: 'About how many tickets are available, up to seats_per_hold if the stock is hidden; omitted from the static seat map.'}
-        extra: {type: boolean, description: 'No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.'}
-        per_order: {type: integer, description: how many of the extra an order may have}
+        available: {type: integer, description: 'About how many tickets are available, up to seats_per_hold if the stock is hidden; omitted from the static seat map.'}
+        add_on: {type: boolean, description: 'An add-on instead of seats, such as parking: ask for it by name in add_ons; the same goes for its section.'}
+        per_order: {type: integer, description: how many of the add-on an order may have}
         removed: {type: boolean, description: 'the organizer removed it during the sale: do not show it'}
         price_types:
           items:
@@ -721,7 +721,7 @@ components:
         name: {type: string}
         tier: {type: integer}
         general: {type: boolean, description: 'general admission: the section has no numbered seats'}
-        free: {type: integer}
+        available: {type: integer}
         total: {type: integer, description: 'omitted from an event whose stock is hidden, but not from its map'}
         rows:
           items:
@@ -801,7 +801,7 @@ components:
         version: {type: integer}
         revision: {type: integer}
         stock_hidden: {type: boolean, description: 'The organizer does not show exact stock: no count is above seats_per_hold, and sold and total are absent.'}
-        free: {type: integer, description: tickets that are available}
+        available: {type: integer, description: tickets that are available}
         held: {type: integer}
         paying: {type: integer}
         sold: {type: integer}
@@ -820,13 +820,13 @@ components:
         server_time_ms: {type: integer}
       additionalProperties: false
       type: object
-      required: [id, name, title, currency, sale, version, revision, free, held, paying, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
+      required: [id, name, title, currency, sale, version, revision, available, held, paying, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
       description: 'Event is the public information about an event: its prices, its sale and its queue.'
     Details:
       properties:
         show: {type: string, description: Events with the same show are its dates.}
         description: {type: string, description: Markdown}
-        picture: {type: string, description: Path of the picture on this server.}
+        image: {type: string, description: Path of the image on this server.}
         venue: {type: string}
         city: {type: string}
         address: {type: string}
@@ -857,7 +857,7 @@ components:
         opens_ms: {type: integer}
         closes_ms: {type: integer, description: absent if the phase has no end}
         open: {type: boolean}
-        audience: {type: string, description: 'Who may buy: codes are access codes, invited are mail addresses.', enum: [everyone, codes, invited]}
+        audience: {type: string, description: 'Who may buy: codes are access codes, invited are email addresses.', enum: [everyone, codes, invited]}
         waiting_room: {type: boolean}
         ballot: {$ref: '#/components/schemas/BallotRules', description: 'Set if the phase is a ballot: visitors then enter it, and cannot hold seats.'}
       additionalProperties: false
@@ -868,7 +868,7 @@ components:
       properties:
         event: {type: string}
         version: {type: integer}
-        units: {type: integer, description: 'number of seats, standing places and extras'}
+        units: {type: integer, description: 'number of seats, standing tickets and add-ons'}
         currency: {type: string}
         tiers: {items: {$ref: '#/components/schemas/Tier'}, type: array}
         sections: {items: {$ref: '#/components/schemas/Section'}, type: array}
@@ -883,8 +883,8 @@ components:
             type: object
             required: [text]
           type: array
-          description: areas in the drawing of the hall that are no seats
-        schematic: {type: boolean, description: 'The event does not say where its seats are, so the positions are those of a typical hall.'}
+          description: areas in the drawing of the venue that are no seats
+        schematic: {type: boolean, description: 'The event does not say where its seats are, so the positions are those of a typical venue.'}
       additionalProperties: false
       type: object
       required: [event, version, units, currency, tiers, sections]
@@ -893,7 +893,7 @@ components:
       properties:
         revision: {type: integer}
         sale: {type: string, enum: [draft, open, paused, closed]}
-        states: {type: string, pattern: '^[0-4]*$', description: 'One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked. If the stock is hidden, a general-admission section has at most seats_per_hold free units, which stand for any of its units.'}
+        states: {type: string, pattern: '^[0-4]*$', description: 'One character for each seat: 0 available, 1 held, 2 in payment, 3 sold, 4 blocked. If the stock is hidden, a general-admission section has at most seats_per_hold available units, which stand for any of its units.'}
       additionalProperties: false
       type: object
       required: [revision, sale, states]
@@ -941,27 +941,27 @@ components:
         called_up_to: {type: integer, description: all positions below this one have been given their turn}
         calls_min_per_s: {type: number, description: 'How many visitors are admitted per second, as an estimated range. Both values are 0 if the rate is unknown.'}
         calls_max_per_s: {type: number}
-        wait_reason: {type: string, enum: [paused, no_leader, slower, few_free_seats]}
-        free: {type: integer}
+        wait_reason: {type: string, enum: [paused, no_leader, slower, few_available_seats]}
+        available: {type: integer}
         reserved: {type: integer, description: seats that are held or being paid for}
-        stock_hidden: {type: boolean, description: 'The organizer does not show exact stock: free and reserved are rounded to one significant digit.'}
+        stock_hidden: {type: boolean, description: 'The organizer does not show exact stock: available and reserved are rounded to one significant digit.'}
         tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array}
         poll_min_ms: {type: integer, description: 'A visitor polls every (people ahead / poll_step) seconds, but within the limits poll_min_ms and poll_max_ms. For example, with a poll_step of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone polls every poll_max_ms.'}
         poll_max_ms: {type: integer}
         poll_step: {type: integer}
       additionalProperties: false
       type: object
-      required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, free, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
+      required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, available, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
       description: QueueDocument is the public state of a queue, as the JSON document that waiting browsers poll.
     TierStock:
       properties:
         price_minor: {type: integer, description: 'in the currency''s minor unit, such as cents'}
-        free: {type: integer, description: about how many seats are free}
-        or_more: {type: boolean, description: 'the stock is hidden, and there may be more than free'}
+        available: {type: integer, description: about how many seats are available}
+        or_more: {type: boolean, description: 'the stock is hidden, and there may be more than available'}
       additionalProperties: false
       type: object
-      required: [price_minor, free]
-      description: 'TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.'
+      required: [price_minor, available]
+      description: 'TierStock describes one price tier: the price of a seat, including fees and tax, and the number of available seats.'
     QueueEntry:
       properties:
         number: {type: integer, description: 'In order of arrival, from 0.'}
@@ -996,14 +996,14 @@ components:
       additionalProperties: false
       type: object
       required: [number, state, page, position, ahead, called_up_to, joined, next_poll_ms, availability, wait_min_ms, wait_max_ms, paused, leaderless, sale, tiers]
-      description: QueueEntry is the API's description of a visitor's place in the queue.
+      description: QueueEntry is the API's description of a visitor's position in the queue.
     JoinWaitlist:
       properties:
         count: {type: integer}
         tier: {type: integer}
         section: {type: integer, description: needed to choose between seats and general admission}
         accessible: {type: boolean, description: 'accessible makes the first of the seats a wheelchair space, and the others seats for companions.'}
-        mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry, and on a date that uses the waiting room of another. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
+        email: {type: string, description: 'email is the address to which offers are sent. It is required for visitors without a queue entry, and on a date that uses the waiting room of another. It counts only after its owner has opened the link that is emailed to it, unless the visitor is signed in with it.'}
         challenge: {type: string, description: the challenge's value}
         work: {type: string}
         captcha: {type: string, description: the response token from the captcha's widget}
@@ -1017,20 +1017,20 @@ components:
         joined: {type: boolean}
         rank: {type: integer, description: people ahead on the list}
         token: {type: string, description: new queue token; the visitor polls with it to learn of an offer}
-        confirmation_sent: {type: boolean, description: 'A link was mailed. Until it is opened, no offers are mailed, and a visitor without a queue entry has not joined.'}
+        confirmation_sent: {type: boolean, description: 'A link was emailed. Until it is opened, no offers are emailed, and a visitor without a queue entry has not joined.'}
       additionalProperties: false
       type: object
       required: [joined, rank]
     RequestEmailConfirmation:
       properties:
-        mail: {type: string}
+        email: {type: string}
         challenge: {type: string, description: the challenge's value}
         work: {type: string}
         captcha: {type: string, description: the response token from the captcha's widget}
         delay: {type: string}
       additionalProperties: false
       type: object
-      required: [mail]
+      required: [email]
       description: RequestEmailConfirmation asks for an email with a code.
     EmailConfirmation:
       properties:
@@ -1058,7 +1058,7 @@ components:
       properties:
         closes_ms: {type: integer, description: entries are taken from the phase's opening until then}
         draw_delay_ms: {type: integer, description: the least time between the record's digest and the draw}
-        pay_within_ms: {type: integer, description: 'the time that a winner has, from their mail on'}
+        pay_within_ms: {type: integer, description: 'the time that a winner has, from their email on'}
       additionalProperties: false
       type: object
       required: [closes_ms, draw_delay_ms, pay_within_ms]
@@ -1113,7 +1113,7 @@ components:
           type: object
           required: [event, won]
           description: absent until seats were offered
-        obstacle: {type: string, description: 'Why the entry can get no tickets, however many are free: event_closed, code_invalid, buyer_over_limit or buyer_banned. Usually absent.'}
+        obstacle: {type: string, description: 'Why the entry can get no tickets, however many are available: event_closed, code_invalid, buyer_over_limit or buyer_banned. Usually absent.'}
         ballot: {$ref: '#/components/schemas/Ballot'}
       additionalProperties: false
       type: object
@@ -1153,8 +1153,8 @@ components:
           additionalProperties: false
           type: object
           required: [section, count]
-        wish: {$ref: '#/components/schemas/Wish', description: The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has come.}
-        extras: {additionalProperties: {type: integer}, type: object, description: 'How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only extras.'}
+        wish: {$ref: '#/components/schemas/Wish', description: The best tickets that fit. Only add-ons can go with it. It also starts the session of a visitor whose turn has come.}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'How many of each add-on, by name. A change keeps the add-ons that it does not name, and the seats if it names only add-ons.'}
         accessible: {type: boolean, description: 'The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.'}
         code: {type: string, description: 'Access code: some phases of a sale need one, and it can unlock seats.'}
       additionalProperties: false
@@ -1177,12 +1177,12 @@ components:
             type: object
             required: [section, count]
           type: array
-          description: Places in sections without numbered seats, all or none, instead of the fields above.
+          description: Quantities of ticket types, all or none, instead of the fields above.
         dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
         or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room or ballot'}
       additionalProperties: false
       type: object
-      description: Wish asks for the best tickets, seats or standing places, that meet all its conditions.
+      description: Wish asks for the best tickets, seats or standing tickets, that meet all its conditions.
     Seat:
       properties:
         index: {type: integer}
@@ -1192,7 +1192,7 @@ components:
         row: {type: string}
         number: {type: string}
         tier: {type: string}
-        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        add_on: {type: boolean, description: 'an add-on, such as parking; not valid for entry'}
         price_minor: {type: integer, description: 'What the ticket costs, with its discount, fees and tax. In an order it never changes.'}
         price_types:
           items:
@@ -1217,7 +1217,7 @@ components:
         row: {type: string}
         number: {type: string}
         tier: {type: string}
-        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        add_on: {type: boolean, description: 'an add-on, such as parking; not valid for entry'}
         price_minor: {type: integer, description: 'What the ticket costs, with its discount, fees and tax. In an order it never changes.'}
       additionalProperties: false
       type: object
@@ -1228,7 +1228,7 @@ components:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
         status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
-        version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+        version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
@@ -1268,7 +1268,7 @@ components:
       description: Hold is a hold as its buyer sees it.
     Buyer:
       properties:
-        mail: {type: string}
+        email: {type: string}
         name: {type: string}
         method: {type: string, enum: [card], description: 'optional: there is no other method yet'}
         promo: {type: string, description: promotion code}
@@ -1290,7 +1290,7 @@ components:
         delay: {type: string}
       additionalProperties: false
       type: object
-      required: [mail, name]
+      required: [email, name]
     Checkout:
       properties:
         quote:
@@ -1332,8 +1332,8 @@ components:
         date: {type: string, description: the name of another date of the show}
         seats: {items: {type: integer}, type: array, description: one for each ticket}
         tier: {type: string, description: 'the best seats of this price category, side by side'}
-        section: {type: string, description: places in this general-admission section}
-        extras: {additionalProperties: {type: integer}, type: object, description: 'The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.'}
+        section: {type: string, description: tickets of this ticket type}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.'}
       additionalProperties: false
       type: object
       description: ChangeRequest names the tickets that end, and what the buyer wants instead or in addition.
@@ -1429,7 +1429,7 @@ components:
               id: {type: string}
               name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
               status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
-              version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+              version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/TicketSeat'}
               actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
               days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
@@ -1437,8 +1437,8 @@ components:
               reason: {type: string, description: why it is not valid}
               code: {type: string}
               qr: {type: string, description: an SVG document}
-              offered_until_ms: {type: integer, description: An offer to a friend is open until this time. The ticket stays valid until they accept.}
-              can_pass_on: {type: boolean, description: 'the event allows it now, and the ticket is unused'}
+              transfer_pending_until_ms: {type: integer, description: A transfer to a friend is open until this time. The ticket stays valid until they accept.}
+              can_transfer: {type: boolean, description: 'the event allows it now, and the ticket is unused'}
               can_return: {type: boolean, description: 'likewise, for resale'}
               apple_pass: {type: string, description: 'The links that add the ticket to a wallet, if the organizer offers that.'}
               google_pass: {type: string}
@@ -1449,13 +1449,13 @@ components:
       additionalProperties: false
       type: object
       required: [order, state, disputed, tickets]
-    Offer:
+    Transfer:
       properties:
-        mail: {type: string, description: gets the link that accepts the ticket}
+        email: {type: string, description: gets the link that accepts the ticket}
       additionalProperties: false
       type: object
-      required: [mail]
-      description: Offer offers a ticket to a friend.
+      required: [email]
+      description: Transfer starts the transfer of a ticket to a friend.
     Accept:
       properties:
         name: {type: string, description: is printed on the ticket}
@@ -1463,7 +1463,7 @@ components:
       additionalProperties: false
       type: object
       required: [name]
-      description: Accept accepts an offered ticket.
+      description: Accept accepts the ticket of a pending transfer.
     Accepted:
       properties:
         url: {type: string, description: The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back to the order's buyer.}
@@ -1488,28 +1488,28 @@ components:
       type: object
       required: [device]
       description: DeviceLoginRequest polls for the user's confirmation of a device-flow sign-in.
-    MailLoginRequest:
+    EmailLoginRequest:
       properties:
-        mail: {type: string}
+        email: {type: string}
       additionalProperties: false
       type: object
-      required: [mail]
-      description: MailLoginRequest asks for a sign-in code by mail.
-    MailLogin:
+      required: [email]
+      description: EmailLoginRequest asks for a sign-in code by email.
+    EmailLogin:
       properties:
         state: {type: string, description: to send back with the code}
       additionalProperties: false
       type: object
       required: [state]
-      description: MailLogin holds an opaque sign-in state, which the client must send back with the mailed code.
-    MailCode:
+      description: EmailLogin holds an opaque sign-in state, which the client must send back with the emailed code.
+    EmailCode:
       properties:
         state: {type: string}
         code: {type: string}
       additionalProperties: false
       type: object
       required: [state, code]
-      description: MailCode completes a sign-in with the mailed code.
+      description: EmailCode completes a sign-in with the emailed code.
     SignOut:
       properties:
         session: {type: string}
@@ -1519,28 +1519,28 @@ components:
       description: SignOut names the session that ends.
     Verification:
       properties:
-        mail: {type: string, description: the address to which the tickets were sent}
+        email: {type: string, description: the address to which the tickets were sent}
       additionalProperties: false
       type: object
-      required: [mail]
-      description: Verification asks for the code with which tickets are passed on or returned.
+      required: [email]
+      description: Verification asks for the code with which tickets are transferred or returned.
     StaffSession:
       properties:
         session: {type: string, description: secret; valid for 12 hours}
         expires_ms: {type: integer}
-        mail: {type: string}
+        email: {type: string}
         roles:
           items:
             properties:
               organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
-              mail: {type: string, description: email address in lower case; identifies the user}
+              email: {type: string, description: email address in lower case; identifies the user}
               role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
             additionalProperties: false
             type: object
-            required: [organization, mail, role]
+            required: [organization, email, role]
           type: array
           description: one for each organization, the oldest first
       additionalProperties: false
       type: object
-      required: [session, expires_ms, mail, roles]
+      required: [session, expires_ms, email, roles]
       description: StaffSession is the result of a successful staff sign-in.

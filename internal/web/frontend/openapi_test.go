@@ -77,10 +77,10 @@ var bodies = []namedBody{
 	{"ChangeRequest", checkouthttp.ChangeRequest{}}, {"Change", checkouthttp.ChangeResponse{}},
 	{"ChangeConfirmation", checkouthttp.ChangeConfirmation{}},
 	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},
-	{"Offer", orders.OfferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
+	{"Transfer", orders.TransferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
-	{"MailLoginRequest", staff.MailRequest{}}, {"MailLogin", staff.MailResponse{}}, {"MailCode", staff.CodeRequest{}},
+	{"EmailLoginRequest", staff.EmailRequest{}}, {"EmailLogin", staff.EmailResponse{}}, {"EmailCode", staff.CodeRequest{}},
 	{"SignOut", staff.SignOutRequest{}}, {"Verification", orders.VerificationRequest{}},
 	{"StaffSession", staff.Session{}},
 }

@@ -33,7 +33,7 @@ func TestAKeptPriceIsNoFee(t *testing.T) {
 	id := s.buy(newBrowser(t), 1, "ann@example.org")
 	o := staffCall(s, organizer.Refund, organizer.RefundRequest{OrderAction: s.action(id), All: true, AmountMinor: new(int64(20_00))})
 	row := s.reportRow(new(s.order(id)))
-	if o.Ledger[1].FeesMinor != 0 || o.KeptMinor != 10_00 || row["revenue_fees"] != "0.00" || row["revenue"] != "10.00" {
+	if o.Ledger[1].FeesMinor != 0 || o.KeptMinor != 10_00 || row["Fees in revenue"] != "0.00" || row["Revenue"] != "10.00" {
 		t.Errorf("the JSON has %+v, and the report %v", o.Ledger, row)
 	}
 }
@@ -42,7 +42,7 @@ func TestAnInvoiceIsPaidInParts(t *testing.T) {
 	t.Parallel()
 	s := newFullShop(t, twoDatesFile+withoutFees)
 	id := staffCall(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "first"},
-		Selection: organizer.Selection{Best: 2}, By: "invoice", Name: "Ann", Mail: "ann@example.org"}).Order
+		Selection: organizer.Selection{Best: 2}, By: "invoice", Name: "Ann", Email: "ann@example.org"}).Order
 	s.settle()
 	pay := organizer.InvoicePayment{OrderAction: s.action(id), AmountMinor: new(int64(60_00))}
 	if o := staffCall(s, organizer.RecordPayment, pay); o.DueMinor != 40_00 || o.Status != "invoice_open" {
@@ -108,21 +108,21 @@ func TestLinkedOrdersHaveOneBuyer(t *testing.T) {
 	b := newBrowser(t)
 	first, second := exchangedOrder(s, b)
 	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(second), Name: "Anne"})
-	if o := s.show(first); o.Name != "Anne" || o.Mail != "ann@example.org" {
-		t.Errorf("the first order is of %s, %s", o.Name, o.Mail)
+	if o := s.show(first); o.Name != "Anne" || o.Email != "ann@example.org" {
+		t.Errorf("the first order is of %s, %s", o.Name, o.Email)
 	}
 	s.settle()
 
 	old := s.link(second)
-	b.form(s.testFrontend, s.link(first), strings.Replace(s.link(first), "?", "/mail?", 1), url.Values{"mail": {"anne@example.org"}})
+	b.form(s.testFrontend, s.link(first), strings.Replace(s.link(first), "?", "/email?", 1), url.Values{"email": {"anne@example.org"}})
 	emails, _ := s.settle()
 	for _, email := range emails {
-		if (email.To.Mail.String() == "ann@example.org") != (email.Reason == holdfast.NotificationAddressChanged) {
-			t.Errorf("%s has got %q", email.To.Mail, email.Message.Subject)
+		if (email.To.Email.String() == "ann@example.org") != (email.Reason == holdfast.NotificationAddressChanged) {
+			t.Errorf("%s has got %q", email.To.Email, email.Message.Subject)
 		}
 	}
-	if a := newBrowser(t).get(s.testFrontend, old); a.status == 200 || s.show(second).Mail != "anne@example.org" {
-		t.Errorf("the old link answers %d, and the order is of %s", a.status, s.show(second).Mail)
+	if a := newBrowser(t).get(s.testFrontend, old); a.status == 200 || s.show(second).Email != "anne@example.org" {
+		t.Errorf("the old link answers %d, and the order is of %s", a.status, s.show(second).Email)
 	}
 
 	again := s.buy(newBrowser(t), 1, "anne@example.org")
@@ -132,8 +132,8 @@ func TestLinkedOrdersHaveOneBuyer(t *testing.T) {
 		t.Errorf("the erasure is %+v", erased)
 	}
 	for _, id := range []string{first, second, again, stranger} {
-		if o := s.show(id); (o.Name+o.Mail+o.Contact != "") != (id == stranger) {
-			t.Errorf("order %s is of %q, %q", o.Code, o.Name, o.Mail)
+		if o := s.show(id); (o.Name+o.Email+o.Contact != "") != (id == stranger) {
+			t.Errorf("order %s is of %q, %q", o.Code, o.Name, o.Email)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestTheOldTicketIsValidUntilTheDifferenceIsPaid(t *testing.T) {
 	}
 }
 
-func TestAChangeThatIsGivenUpFreesItsSeats(t *testing.T) {
+func TestAChangeThatIsGivenUpReleasesItsSeats(t *testing.T) {
 	t.Parallel()
 	s := newFullShop(t, twoDatesFile+withFees)
 	b := newBrowser(t)
@@ -205,13 +205,13 @@ func TestABuyerChangesAnOrderWithoutJavaScript(t *testing.T) {
 	s := newFullShop(t, festivalFile+withoutFees)
 	b := newBrowser(t)
 	first := s.buy(b, 2, "ann@example.org")
-	edge := s.g.serveEdge(s.bank.settlement().ProviderInfo(), s.base)
+	edge := s.g.serveEdge(s.bank.directPayments().ProviderInfo(), s.base)
 	b.move(s.testFrontend, edge)
 	choice := b.get(edge, s.link(first)).find(`id="change-order" href="([^"]*)"`)
 	b.get(edge, choice).wantText("Parking", `value="section:Best"`).wantNoText(" checked")
 	b.form(edge, choice, choice, url.Values{"ticket": {"2"}}).wantRedirect(choice + "&date=first")
 
-	review := b.form(edge, choice, choice, url.Values{"ticket": {"2"}, "target": {"section:Best"}, "extra-2": {"1"}}).
+	review := b.form(edge, choice, choice, url.Values{"ticket": {"2"}, "target": {"section:Best"}, "add-on-2": {"1"}}).
 		header.Get("Location")
 	b.get(edge, review).wantText("€58.00", "€28.00", "Continue to payment")
 	b.form(edge, review, review, url.Values{"difference": {"2800"}}).wantRedirect(review)
@@ -230,10 +230,10 @@ func TestACashierExchangesAfterAReview(t *testing.T) {
 		Selection: organizer.Selection{General: 2, Section: "Best"}, By: "cash"}).Order
 	page := "/dashboard/events/first/orders/" + first
 	post := func(path string, form url.Values) answer { return s.owner.form(s.testFrontend, page, page+path, form) }
-	for _, path := range []string{"/move", "/change"} {
+	for _, path := range []string{"/reseat", "/change"} {
 		s.owner.get(s.testFrontend, page+path).want(200).wantNoText(" checked", " selected")
 	}
-	post("/move", url.Values{"ticket": {"1"}, "standing": {"Good"}, "reviewed": {"1"}}).wantText("other days")
+	post("/reseat", url.Values{"ticket": {"1"}, "standing": {"Good"}, "reviewed": {"1"}}).wantText("different days")
 
 	form := url.Values{"ticket": {"1"}, "standing": {"Good"}}
 	post("/change", form).wantText("The buyer gets<td>€20.00", "Pay €20.00 out in cash").wantNoText(" checked")
@@ -274,7 +274,7 @@ func TestAnExchangeKeepsWhoHasThePurchase(t *testing.T) {
 	s := newFullShop(t, twoDatesFile+withoutFees)
 	b := newBrowser(t)
 	first := s.buy(b, 1, "ann@example.org")
-	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(first), Mail: "bob@example.org"})
+	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(first), Email: "bob@example.org"})
 	second := staffCall(s, organizer.ChangeDate, organizer.DateChange{OrderAction: s.action(first), Date: "second"}).Order
 	if a := b.api(s.testFrontend, "GET", "/api/v1/orders/"+second, nil); a.status == 200 {
 		t.Errorf("the former buyer opens the new order: %s", a.body)
@@ -284,7 +284,7 @@ func TestAnExchangeKeepsWhoHasThePurchase(t *testing.T) {
 	bob := newBrowser(t)
 	verify := strings.Replace(s.link(second), "?", "/verify?", 1)
 	s.settle()
-	bob.form(s.testFrontend, verify, verify, url.Values{"mail": {"bob@example.org"}}).want(200)
+	bob.form(s.testFrontend, verify, verify, url.Values{"email": {"bob@example.org"}}).want(200)
 	emails, _ := s.settle()
 	code := regexp.MustCompile(`Your code is (\S+)`).FindStringSubmatch(emails[0].Message.Text)[1]
 	bob.form(s.testFrontend, verify, verify, url.Values{"action": {"code"}, "code": {code}}).wantRedirect(s.link(second))
@@ -303,11 +303,11 @@ func TestACorrectionLeavesAnotherBuyerOfALinkedOrderAlone(t *testing.T) {
 	s := newFullShop(t, twoDatesFile+withoutFees)
 	first, second := exchangedOrder(s, newBrowser(t))
 	// As after a buyer's own correction that was interrupted.
-	_, err := s.vault.ChangeMail(t.Context(), s.g.client, s.dates[0], mustOrder(t, first), email.MustParse("bob@example.org"))
+	_, err := s.vault.ChangeEmail(t.Context(), s.g.client, s.dates[0], mustOrder(t, first), email.MustParse("bob@example.org"))
 	must(t, err)
 	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(second), Name: "Anne"})
-	if o := s.show(first); o.Name != "Ann" || o.Mail != "bob@example.org" {
-		t.Errorf("the first order is of %s, %s", o.Name, o.Mail)
+	if o := s.show(first); o.Name != "Ann" || o.Email != "bob@example.org" {
+		t.Errorf("the first order is of %s, %s", o.Name, o.Email)
 	}
 }
 
@@ -327,7 +327,7 @@ func TestAddOnsCountTogetherForAPurchase(t *testing.T) {
 	b := newBrowser(t)
 	order := s.buy(b, 1, "ann@example.org")
 	for i, count := range []int{3, 2, 1, 1} { // of at most 4
-		_, path := s.change(b, order, checkouthttp.ChangeRequest{Extras: map[string]int{"Parking": count}}, "pm_card_visa")
+		_, path := s.change(b, order, checkouthttp.ChangeRequest{AddOns: map[string]int{"Parking": count}}, "pm_card_visa")
 		if isSold := path != ""; isSold != (i%2 == 0) {
 			t.Errorf("request %d, for %d: sold: %t", i, count, isSold)
 		}
@@ -356,16 +356,16 @@ func TestACorrectionKeepsWhatItDoesNotName(t *testing.T) {
 	t.Parallel()
 	s := newFullShop(t, twoDatesFile+withoutFees)
 	id := s.buy(newBrowser(t), 1, "ann@example.org")
-	want := organizer.BuyerChange{Name: "Ann", Mail: "ann@example.org"}
+	want := organizer.BuyerChange{Name: "Ann", Email: "ann@example.org"}
 	for _, change := range []organizer.BuyerChange{{Billing: &organizer.Billing{Name: "Ann Ltd", Address: "1 High Street"}},
-		{Name: "Anna"}, {Mail: "anna@example.org"}} {
+		{Name: "Anna"}, {Email: "anna@example.org"}} {
 		change.OrderAction = s.action(id)
 		staffCall(s, organizer.ChangeBuyer, change)
 		want.Name = cmp.Or(change.Name, want.Name)
-		want.Mail = cmp.Or(change.Mail, want.Mail)
+		want.Email = cmp.Or(change.Email, want.Email)
 		want.Billing = cmp.Or(change.Billing, want.Billing)
-		if got := s.show(id); got.Name != want.Name || got.Mail != want.Mail || !reflect.DeepEqual(got.Billing, want.Billing) {
-			t.Errorf("the buyer is %s, %s, %v; want %+v", got.Name, got.Mail, got.Billing, want)
+		if got := s.show(id); got.Name != want.Name || got.Email != want.Email || !reflect.DeepEqual(got.Billing, want.Billing) {
+			t.Errorf("the buyer is %s, %s, %v; want %+v", got.Name, got.Email, got.Billing, want)
 		}
 	}
 }

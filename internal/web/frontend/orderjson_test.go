@@ -116,7 +116,7 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 
 	s.call(organizer.OpenSale.Row, "", nil)
 	id := s.call(organizer.Sell.Row, "", organizer.SellRequest{Selection: organizer.Selection{Best: 2}, By: "invoice",
-		Paid: true, Name: "Ada", Mail: "ada@example.org", Answers: map[string][]string{"diet": {"vegan"}}})["order"].(string)
+		Paid: true, Name: "Ada", Email: "ada@example.org", Answers: map[string][]string{"diet": {"vegan"}}})["order"].(string)
 	s.call(organizer.Refund.Row, id, organizer.RefundRequest{Tickets: []string{"2"}, ManualReference: "transfer 7"})
 	order := s.call(organizer.GetOrder.Row, id, nil)
 	for _, name := range []string{"order_fee", "answers", "line_items", "refunds", "url"} {

@@ -39,7 +39,7 @@ paths:
   /api/v1/organizer/api-keys/{name}:
     delete:
       operationId: revokeAPIKey
-      summary: "Make an API key invalid at once"
+      summary: "Revoke an API key immediately"
       description: "It makes a key invalid at once, with the keys, webhooks and invitations that were made with it. Roles: owner. Command: holdfast api-key revoke."
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
@@ -66,6 +66,17 @@ paths:
         - {name: limit, in: query, required: false, schema: {type: integer}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/cash-report:
+    get:
+      operationId: getCashReport
+      summary: "Show what each cashier has sold and paid out on one day, across events"
+      description: "It adds up one day over all events of the organization. Roles: owner, auditor, box-office. Command: holdfast order cash-report."
+      parameters:
+        - {name: day, in: query, required: true, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CashReport"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/defaults:
@@ -169,7 +180,7 @@ paths:
   /api/v1/organizer/events/{event}/attendance:
     get:
       operationId: getAttendance
-      summary: "Count who is in, and the scans of each door"
+      summary: "Show attendance, and scans per door"
       description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin status."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -205,7 +216,7 @@ paths:
   /api/v1/organizer/events/{event}/ballot/demand:
     get:
       operationId: getBallotDemand
-      summary: "Compare the wishes of a ballot with the free seats, by date, section and price"
+      summary: "Compare the wishes of a ballot with the available seats, by date, section and price"
       description: "It adds up the wishes of a ballot. The shard reads every entry for it, so do not poll it. Roles: owner, box-office, support, auditor, viewer. Command: holdfast ballot demand."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -266,8 +277,8 @@ paths:
   /api/v1/organizer/events/{event}/block:
     post:
       operationId: blockSeats
-      summary: "Take free seats off sale: all of them or none"
-      description: "It takes free seats off sale: all of them or none. Roles: owner, box-office. Command: holdfast event block."
+      summary: "Take available seats off sale: all of them or none"
+      description: "It takes available seats off sale: all of them or none. Roles: owner, box-office. Command: holdfast event block."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -292,8 +303,8 @@ paths:
   /api/v1/organizer/events/{event}/cancel:
     post:
       operationId: cancelEvent
-      summary: "Cancel an event for good: refund every order and mail every buyer"
-      description: "It cancels an event for good: every order is refunded, and every buyer gets a mail. Roles: owner. Command: holdfast event cancel."
+      summary: "Cancel an event permanently: refund every order and email every buyer"
+      description: "It cancels an event for good: every order is refunded, and every buyer gets an email. Roles: owner. Command: holdfast event cancel."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -305,7 +316,7 @@ paths:
   /api/v1/organizer/events/{event}/cancel/preview:
     post:
       operationId: previewCancellation
-      summary: "Show the refunds and the mail that a cancellation would cause"
+      summary: "Show the refunds and the email that a cancellation would cause"
       description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event cancel."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -318,7 +329,7 @@ paths:
   /api/v1/organizer/events/{event}/checks:
     get:
       operationId: checkEvent
-      summary: "Check what buyers will need: payment, prices, codes, mail, times and the cluster"
+      summary: "Check what buyers will need: payment, prices, codes, email, times and the cluster"
       description: "It checks what buyers will need. Roles: owner. Command: holdfast event check."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -329,7 +340,7 @@ paths:
   /api/v1/organizer/events/{event}/close:
     post:
       operationId: closeSale
-      summary: "Close the sale for good"
+      summary: "Close the sale permanently"
       description: "It ends the sale for good. Roles: owner. Command: holdfast event close."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -387,7 +398,7 @@ paths:
   /api/v1/organizer/events/{event}/codes/revoke:
     post:
       operationId: revokeCodes
-      summary: "Make access codes invalid; orders that used them stay"
+      summary: "Revoke access codes; existing orders are not affected"
       description: "It makes access codes invalid. Orders that used them stay. It is safe to repeat. Roles: owner. Command: holdfast code revoke."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -399,8 +410,8 @@ paths:
   /api/v1/organizer/events/{event}/copy:
     post:
       operationId: copyShow
-      summary: "Copy a show with its hall to new dates, as a draft"
-      description: "It creates a new show as a draft, and returns its dates. It has the hall, prices, texts and picture of the event, which may be over, but no orders, access codes or promotion codes. The name of a show stands for its last date. It is safe to repeat. Roles: owner. Command: holdfast event copy."
+      summary: "Copy a show with its seating plan to new dates, as a draft"
+      description: "It creates a new show as a draft, and returns its dates. It has the seating plan, prices, texts and image of the event, which may be over, but no orders, access codes or promotion codes. The name of a show stands for its last date. It is safe to repeat. Roles: owner. Command: holdfast event copy."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ShowCopy"}}}}
@@ -457,10 +468,46 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/MarkedRefund"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/emails:
+    get:
+      operationId: listHolderEmails
+      summary: "List the emails that were written to the holders of a date"
+      description: "It lists what was written to the holders of a date, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast event emails."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/HolderEmailList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: emailHolders
+      summary: "Email a message to everyone who holds a ticket of a date"
+      description: "It emails your own words to each person who holds a ticket of one date, once, and returns all such emails. That includes friends to whom a ticket was transferred, but nobody who was refunded or erased. A date takes 3 emails in 24 hours, and 20 in all. The same words as the last time are not sent again within 24 hours. Roles: owner. Command: holdfast event email."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HolderEmail"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/HolderEmailList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/emails/preview:
+    post:
+      operationId: previewHolderEmail
+      summary: "Show an email to the holders of a date, and how many would get it"
+      description: "It changes nothing, and does not say whether the email would be accepted. Roles: owner. Command: holdfast event email."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HolderEmail"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/file:
     get:
       operationId: exportEvent
-      summary: "Read an event as its file; applying that changes nothing"
+      summary: "Export an event as a file; applying that changes nothing"
       description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -533,46 +580,33 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedHold"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/mails:
+  /api/v1/organizer/events/{event}/image:
     get:
-      operationId: listHolderMails
-      summary: "List the mails that were written to the holders of a date"
-      description: "It lists what was written to the holders of a date, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast event mails."
+      operationId: getImage
+      summary: "Download the image"
+      description: "It downloads the event's image. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event image."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMailList"}}}}
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-    post:
-      operationId: mailHolders
-      summary: "Mail your own words to everyone who holds a ticket of a date"
-      description: "It mails your own words to each person who holds a ticket of one date, once, and returns all such mails. That includes friends to whom a ticket was passed on, but nobody who was refunded or erased. A date takes 3 mails in 24 hours, and 20 in all. The same words as the last time are not sent again within 24 hours. Roles: owner. Command: holdfast event mail."
+    put:
+      operationId: putImage
+      summary: "Replace the image"
+      description: "It replaces the event's image, on all dates that its file has. Roles: owner. Command: holdfast event set-image."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMail"}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ImageRequest"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMailList"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/mails/preview:
-    post:
-      operationId: previewHolderMail
-      summary: "Show a mail to the holders of a date, and how many would get it"
-      description: "It changes nothing, and does not say whether the mail would be accepted. Roles: owner. Command: holdfast event mail."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMail"}}}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/open:
     post:
       operationId: openSale
-      summary: "Open the sale, or continue a paused one"
+      summary: "Open the sale, or resume a paused one"
       description: "It opens the sale now, or continues a paused one. It publishes a draft. Roles: owner. Command: holdfast event open."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -585,7 +619,7 @@ paths:
     get:
       operationId: listOrderChanges
       summary: "List the orders that have changed since a cursor"
-      description: "It lists the orders that have changed since a cursor, each as it is now, in the order of their latest changes. The response always has a cursor to go on with, which stays valid across a failover and a move of the event. Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not. Roles: owner, box-office, support, auditor. Command: holdfast order changes."
+      description: "It lists the orders that have changed since a cursor, each as it is now, in the order of their latest changes. The response always has a cursor to go on with, which stays valid across a failover and a migration of the event. Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not. Roles: owner, box-office, support, auditor. Command: holdfast order changes."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: cursor, in: query, required: false, schema: {type: string}}
@@ -661,7 +695,7 @@ paths:
     post:
       operationId: changeBuyer
       summary: "Correct the buyer's name or address, or issue or correct their invoice"
-      description: "It corrects the buyer, also in linked orders, and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
+      description: "It corrects the buyer, also in linked orders, and emails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -713,10 +747,23 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ChangePreview"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/email:
+    post:
+      operationId: emailOrder
+      summary: "Email the tickets to the buyer again"
+      description: "It sends the buyer the order and the link to its tickets again. Roles: owner, box-office, support. Command: holdfast order resend."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/erase-buyer:
     post:
       operationId: eraseBuyer
-      summary: "Erase a buyer's personal data for good, in all of their orders with you"
+      summary: "Erase a buyer's personal data permanently, in all of their orders with you"
       description: "It erases the name, address and answers of an order's buyer for good: in this order, in its linked orders, and wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay. It is safe to repeat. Roles: owner. Command: holdfast order erase-buyer."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -728,8 +775,8 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/history:
     get:
       operationId: getOrderHistory
-      summary: "List an order's payments, mails, changes, transfers and scans, and who made them"
-      description: "It lists what has happened to an order: payments, mails, changes, transfers and scans. It has the sale, up to 200 later entries, of which old mails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
+      summary: "List an order's payments, emails, changes, transfers and scans, and who made them"
+      description: "It lists what has happened to an order: payments, emails, changes, transfers and scans. It has the sale, up to 200 later entries, of which old emails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -747,19 +794,6 @@ paths:
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoiceCancellation"}}}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/orders/{order}/mail:
-    post:
-      operationId: mailOrder
-      summary: "Mail the tickets to the buyer again"
-      description: "It sends the buyer the order and the link to its tickets again. Roles: owner, box-office, support. Command: holdfast order resend."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -796,8 +830,8 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/recall:
     post:
       operationId: recallTicket
-      summary: "Give a ticket that was passed on back to its buyer"
-      description: "It gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes nothing if the buyer has the ticket. Roles: owner, box-office, support. Command: holdfast order recall."
+      summary: "Give a ticket that was transferred back to its buyer"
+      description: "It gives a ticket that was transferred back to the order's buyer, with a new code, and emails both. It changes nothing if the buyer has the ticket. Roles: owner, box-office, support. Command: holdfast order recall."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -879,8 +913,8 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/reseat:
     post:
       operationId: reseat
-      summary: "Move tickets to other seats"
-      description: "It moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices. Roles: owner, box-office, support. Command: holdfast order change."
+      summary: "Reseat tickets"
+      description: "It moves tickets to available seats, all of them or none, and emails the buyer. Tickets keep their prices. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -894,7 +928,7 @@ paths:
     get:
       operationId: getOrderTickets
       summary: "Give out the codes of an order's valid tickets, which its history records"
-      description: "It reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is left out. The order's history and the audit log record who has read them. Roles: owner, box-office, support. Command: holdfast order tickets."
+      description: "It reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has transferred, is left out. The order's history and the audit log record who has read them. Roles: owner, box-office, support. Command: holdfast order tickets."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -939,34 +973,11 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/picture:
-    get:
-      operationId: getPicture
-      summary: "Download the picture"
-      description: "It downloads the event's picture. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event picture."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-      responses:
-        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
-    put:
-      operationId: putPicture
-      summary: "Replace the picture"
-      description: "It replaces the event's picture, on all dates that its file has. Roles: owner. Command: holdfast event set-picture."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PictureRequest"}}}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/postpone:
     post:
       operationId: postponeEvent
-      summary: "Give an event a new date, and mail every buyer"
-      description: "It gives an event a new date, and mails every buyer. Roles: owner. Command: holdfast event postpone."
+      summary: "Give an event a new date, and email every buyer"
+      description: "It gives an event a new date, and emails every buyer. Roles: owner. Command: holdfast event postpone."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -978,7 +989,7 @@ paths:
   /api/v1/organizer/events/{event}/postpone/preview:
     post:
       operationId: previewPostponement
-      summary: "Show the mail that a new date would send"
+      summary: "Show the email that a new date would send"
       description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event postpone."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -991,8 +1002,8 @@ paths:
   /api/v1/organizer/events/{event}/progress:
     get:
       operationId: getProgress
-      summary: "Show how far the refunds and mails of a cancelled or changed event are"
-      description: "It says how far the refunds and mails of a cancelled or changed event are. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event progress."
+      summary: "Show the progress of refunds and emails for a cancelled or changed event"
+      description: "It says how far the refunds and emails of a cancelled or changed event are. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event progress."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
@@ -1025,7 +1036,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/ceiling:
     post:
       operationId: setQueueCeiling
-      summary: "Limit the open sessions; 0 means as in the event file"
+      summary: "Limit concurrent sessions; 0 means as in the event file"
       description: "It limits how many sessions are open at a time. Roles: owner. Command: holdfast queue ceiling."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1038,7 +1049,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/close:
     post:
       operationId: closeQueue
-      summary: "Close the waiting room for good"
+      summary: "Close the waiting room permanently"
       description: "It closes the waiting room for good. Roles: owner. Command: holdfast queue close."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1062,7 +1073,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/message:
     post:
       operationId: setQueueMessage
-      summary: "Show a message to the visitors who wait; an empty text removes it"
+      summary: "Show a message to the waiting visitors; an empty text removes it"
       description: "It shows one line of text to the visitors who wait. Roles: owner. Command: holdfast queue message."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1123,7 +1134,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/resume:
     post:
       operationId: resumeQueue
-      summary: "Continue admission"
+      summary: "Resume admission"
       description: "It continues admission. Roles: owner. Command: holdfast queue resume."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1211,7 +1222,7 @@ paths:
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: report, in: path, required: true, description: "sales, tickets, orders or guests; each is for the roles that need it", schema: {type: string}}
-        - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object a line, which is the default", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object per line, which is the default", schema: {type: string}}
         - {name: dates, in: query, required: false, description: "all: every date of the show; also if the path has a show's name that no date has", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
@@ -1270,11 +1281,11 @@ paths:
   /api/v1/organizer/events/{event}/scans:
     get:
       operationId: listScans
-      summary: "List scans or conflicts, the last to arrive first"
+      summary: "List scans or conflicts, most recently received first"
       description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin list."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: conflicts, in: query, required: false, description: "only second entries, and offline entries of invalid tickets", schema: {type: boolean}}
+        - {name: conflicts, in: query, required: false, description: "only second check-ins, and offline check-ins of invalid tickets", schema: {type: boolean}}
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
       responses:
@@ -1296,7 +1307,7 @@ paths:
   /api/v1/organizer/events/{event}/scans/{scan}/undo:
     post:
       operationId: undoScan
-      summary: "Take a scan back"
+      summary: "Undo a scan"
       description: "Roles: owner, box-office, check-in. Command: holdfast checkin undo."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1345,8 +1356,8 @@ paths:
   /api/v1/organizer/events/{event}/venue:
     post:
       operationId: changeVenue
-      summary: "Move an event to another venue, and mail every buyer"
-      description: "It moves an event to another venue in the same time zone, and mails every buyer. Roles: owner. Command: holdfast event venue."
+      summary: "Move an event to another venue, and email every buyer"
+      description: "It moves an event to another venue in the same time zone, and emails every buyer. Roles: owner. Command: holdfast event venue."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -1358,7 +1369,7 @@ paths:
   /api/v1/organizer/events/{event}/venue/preview:
     post:
       operationId: previewVenueChange
-      summary: "Show the mail that a new venue would send"
+      summary: "Show the email that a new venue would send"
       description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event venue."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1377,23 +1388,23 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/invitations/{mail}:
+  /api/v1/organizer/invitations/{email}:
     delete:
       operationId: revokeInvitation
       summary: "Withdraw an invitation"
       description: "It withdraws an invitation. It is safe to repeat. Roles: owner. Command: holdfast invitation revoke."
       parameters:
-        - {name: mail, in: path, required: true, schema: {type: string}}
+        - {name: email, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: invite
-      summary: "Invite a colleague by mail"
-      description: "It offers a person a role, by mail. A repeat replaces the invitation and sends the mail again. Roles: owner. Command: holdfast invitation create."
+      summary: "Invite a colleague by email"
+      description: "It invites a person to a role, by email. A repeat replaces the invitation and sends the email again. Roles: owner. Command: holdfast invitation create."
       parameters:
-        - {name: mail, in: path, required: true, schema: {type: string}}
+        - {name: email, in: path, required: true, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
@@ -1402,7 +1413,7 @@ paths:
   /api/v1/organizer/ledger:
     get:
       operationId: getLedger
-      summary: "Read net and tax by month, way of payment and tax rate, across events"
+      summary: "Read net and tax by month, payment method and tax rate, across events"
       description: "It adds up the receipts and credit notes of all events of the organization. Roles: owner, auditor. Command: holdfast report ledger."
       parameters:
         - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
@@ -1420,7 +1431,7 @@ paths:
         - {name: report, in: path, required: true, description: "totals; or receipts, with a line for each document and tax rate", schema: {type: string}}
         - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
         - {name: show, in: query, required: false, description: "only the dates of this show", schema: {type: string}}
-        - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object a line, which is the default", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object per line, which is the default", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1494,7 +1505,7 @@ paths:
   /api/v1/organizer/payment-selftests:
     post:
       operationId: runPaymentSelftest
-      summary: "Try the account at Stripe, and the running site with it"
+      summary: "Test the Stripe account and its integration with the running site"
       description: "It checks an account and its key. With a test key it also plays payments through the site, on a new event called \"Payment test\", which takes up to 25 seconds. It succeeds also if checks fail. Roles: owner. Command: holdfast payments selftest."
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SelftestRequest"}}}}
       responses:
@@ -1552,17 +1563,6 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DailySales"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/takings:
-    get:
-      operationId: getTakings
-      summary: "Show what each cashier has sold and paid out on one day, across events"
-      description: "It adds up one day over all events of the organization. Roles: owner, auditor, box-office. Command: holdfast order takings."
-      parameters:
-        - {name: day, in: query, required: true, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Takings"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/translations/{language}:
     get:
       operationId: listTranslations
@@ -1598,13 +1598,13 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UserList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/users/{mail}:
+  /api/v1/organizer/users/{email}:
     delete:
       operationId: removeUser
       summary: "Remove a user"
       description: "It ends a person's access at once, with the API keys, read-only links, webhooks and invitations that the person has made. It is safe to repeat. Roles: owner. Command: holdfast user remove."
       parameters:
-        - {name: mail, in: path, required: true, schema: {type: string}}
+        - {name: email, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1614,7 +1614,7 @@ paths:
       summary: "Change a user's role, or invite a new one"
       description: "It changes a user's role. A person who does not work for the organization yet is invited as by Invite, and has the role after accepting. Only an operator adds a person at once. Roles: owner. Command: holdfast user set."
       parameters:
-        - {name: mail, in: path, required: true, schema: {type: string}}
+        - {name: email, in: path, required: true, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UserRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UserChange"}}}}
@@ -1836,16 +1836,16 @@ components:
       properties:
         name: {type: string}
         capacity: {type: integer}
-        free: {type: integer}
+        unsold: {type: integer, description: 'not held, in payment, sold or blocked'}
         held: {type: integer}
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
-        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are unsold, because ticket types share their days.'}
         shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [name, capacity, free, held, paying, sold, blocked, available]
+      required: [name, capacity, unsold, held, paying, sold, blocked, available]
       description: AllocationCounts counts the seats of an allocation.
     Amounts:
       properties:
@@ -1863,15 +1863,15 @@ components:
       properties:
         change: {type: string, description: 'in English, with all times'}
         orders: {type: integer, description: those that have tickets}
-        mails: {type: integer, description: 'For a change: the orders with an address; friends who hold tickets get a mail too. For a mail to the holders: the people who get it.'}
+        emails: {type: integer, description: 'For a change: the orders with an address; friends who hold tickets get an email too. For an email to the holders: the people who get it.'}
         refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
-        by_hand: {$ref: '#/components/schemas/Money'}
-        subject: {type: string, description: 'The mail for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
+        manual: {$ref: '#/components/schemas/Money'}
+        subject: {type: string, description: 'The email for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
         text: {type: string}
       additionalProperties: false
       type: object
-      required: [change, orders, mails]
-      description: Announcement is what buyers would get after a change of their event, or from a mail to its holders.
+      required: [change, orders, emails]
+      description: Announcement is what buyers would get after a change of their event, or from an email to its holders.
     Answer:
       properties:
         question: {type: string}
@@ -1893,7 +1893,7 @@ components:
       description: AttackResults says what a script has got.
     Attendance:
       properties:
-        tickets: {type: integer, description: 'tickets that are valid or have entered, without vouchers'}
+        tickets: {type: integer, description: 'tickets that are valid or have entered, without add-ons'}
         arrived: {type: integer, description: tickets that have entered at least once}
         inside: {type: integer, description: tickets that are inside now}
         conflicts: {type: integer, description: entries too many}
@@ -1946,7 +1946,7 @@ components:
       properties:
         kept_minor: {type: integer, description: kept of refunded tickets; part of the revenue}
         pending_minor: {type: integer, description: refunds that are not completed}
-        by_hand_minor: {type: integer, description: refunds that the organizer made outside the provider}
+        manual_minor: {type: integer, description: refunds that the organizer made outside the provider}
         exchanged_minor: {type: integer, description: 'payments that exchanges have taken to other dates, less those that they have brought'}
         outside_minor: {type: integer, description: 'sales not paid through the provider, such as invoices'}
         capturing_minor: {type: integer, description: 'sold, and not captured yet'}
@@ -1954,7 +1954,7 @@ components:
         provider_minor: {type: integer, description: captures less the provider's refunds and chargebacks}
       additionalProperties: false
       type: object
-      required: [kept_minor, pending_minor, by_hand_minor, exchanged_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
+      required: [kept_minor, pending_minor, manual_minor, exchanged_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
       description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
     Ballot:
       properties:
@@ -1986,24 +1986,24 @@ components:
       properties:
         ballot: {$ref: '#/components/schemas/Ballot'}
         total: {$ref: '#/components/schemas/Demand'}
-        free: {type: integer, description: 'seats of the ballot that are free now, on all dates'}
+        available: {type: integer, description: 'seats of the ballot that are available now, on all dates'}
         paid: {type: integer, description: offers that are bought}
         unpaid: {type: integer, description: offers whose seats are still held}
         wheelchairs: {type: integer, description: spaces that are wished for}
-        free_wheelchairs: {type: integer}
+        available_wheelchairs: {type: integer}
         dates: {items: {$ref: '#/components/schemas/DemandRow'}, type: array}
         sections: {items: {$ref: '#/components/schemas/DemandRow'}, type: array}
         prices: {items: {$ref: '#/components/schemas/DemandRow'}, type: array, description: from the lowest}
       additionalProperties: false
       type: object
-      required: [ballot, total, free, paid, unpaid, wheelchairs, free_wheelchairs, dates, sections, prices]
+      required: [ballot, total, available, paid, unpaid, wheelchairs, available_wheelchairs, dates, sections, prices]
       description: BallotDemand compares the wishes of a ballot with its seats.
     BallotRules:
       properties:
         closes_at: {type: string, format: date-time, description: the end of the time to enter}
         draw_after_ms: {type: integer, description: the least time between the seal and the draw}
         beacon: {type: string, description: 'quicknet, chain or none'}
-        pay_within_ms: {type: integer, description: from a winner's mail on}
+        pay_within_ms: {type: integer, description: from a winner's email on}
       additionalProperties: false
       type: object
       required: [closes_at, draw_after_ms, beacon, pay_within_ms]
@@ -2019,17 +2019,17 @@ components:
       description: Billing is the addressee of an invoice.
     BoxOfficeHoldRequest:
       properties:
-        hold: {type: string, description: 'The selected tickets replace those of this hold. Its extras stay, unless they are selected.'}
-        places: {items: {type: integer}, type: array, description: 'seats and standing places by their numbers, as a hold lists them. They come before the selection.'}
+        hold: {type: string, description: 'The selected tickets replace those of this hold. Its add-ons stay, unless they are selected.'}
+        seat_indexes: {items: {type: integer}, type: array, description: 'seats and standing tickets by their numbers, as a hold lists them. They come before the selection.'}
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
-        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        best: {type: integer, description: 'this many of the best available seats, side by side'}
         wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
         general: {type: integer, description: this many general-admission tickets}
         section: {type: string, description: 'for best, wheelchair and general: only this section'}
         tier: {type: string, description: 'for best and wheelchair: only this price tier'}
         allow_apart: {type: boolean, description: the best seats need not be side by side}
         allocation: {type: string, description: for best and general; named seats can be in any}
-        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'those of the tickets, in their order'}
       additionalProperties: false
       type: object
@@ -2037,7 +2037,7 @@ components:
     Breakdown:
       properties:
         by: {type: string}
-        shared: {type: boolean, description: 'true if the rows share the same free seats, so their Free counts overlap'}
+        shared: {type: boolean, description: 'true if the rows share the same available seats, so their Available counts overlap'}
         rows: {items: {$ref: '#/components/schemas/BreakdownRow'}, type: array}
       additionalProperties: false
       type: object
@@ -2055,27 +2055,35 @@ components:
         revenue_minor: {type: integer}
         fees_minor: {type: integer, description: fees included in revenue_minor}
         tax_minor: {type: integer, description: 'tax in revenue_minor, whether added to prices or included in them'}
-        free: {type: integer}
+        available: {type: integer}
         money_only: {type: boolean, description: 'money_only marks revenue without seats of its own, such as kept fees. With these rows, the revenue adds up.'}
       additionalProperties: false
       type: object
-      required: [sold, refunded, off_sale, unpaid, held, revenue_minor, fees_minor, tax_minor, free]
+      required: [sold, refunded, off_sale, unpaid, held, revenue_minor, fees_minor, tax_minor, available]
       description: BreakdownRow is one row of a Breakdown.
     BuyerChange:
       properties:
         name: {type: string}
-        mail: {type: string}
+        email: {type: string}
         billing: {$ref: '#/components/schemas/Billing', description: 'The addressee of the invoice. With it, the order''s receipt is an invoice, under the same number.'}
       additionalProperties: false
       type: object
       description: BuyerChange has the values to replace.
     Cancellation:
       properties:
-        text: {type: string, description: 'your own words in the mail, as plain text of at most 4000 bytes'}
+        text: {type: string, description: 'a custom message for the email, as plain text of at most 4000 bytes'}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
       description: Cancellation cannot be undone.
+    CashReport:
+      properties:
+        day: {type: string}
+        totals: {items: {$ref: '#/components/schemas/CashierTotal'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [day, totals]
+      description: CashReport has one total for each cashier, currency and payment method.
     CashierTotal:
       properties:
         cashier: {type: string, description: as in holdfast.Order.cashier}
@@ -2090,7 +2098,7 @@ components:
       additionalProperties: false
       type: object
       required: [cashier, by, currency, orders, tickets, sold_minor, collected_minor, corrected_minor, refunded_minor]
-      description: CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
+      description: CashierTotal is what one cashier has sold and paid out with one payment method and one currency.
     ChangePreview:
       properties:
         date: {type: string, description: the name of the date of the new seats}
@@ -2111,14 +2119,14 @@ components:
         all: {type: boolean, description: all valid tickets and add-ons that the buyer holds}
         date: {type: string, description: the name or the id of another date of the show}
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
-        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        best: {type: integer, description: 'this many of the best available seats, side by side'}
         wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
         general: {type: integer, description: this many general-admission tickets}
         section: {type: string, description: 'for best, wheelchair and general: only this section'}
         tier: {type: string, description: 'for best and wheelchair: only this price tier'}
         allow_apart: {type: boolean, description: the best seats need not be side by side}
         allocation: {type: string, description: for best and general; named seats can be in any}
-        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: of the new tickets; by default those of the old ones}
         by: {type: string, description: 'how you have taken the difference, or paid it out: cash, card or transfer'}
         waive: {type: boolean, description: charge and refund nothing}
@@ -2130,8 +2138,8 @@ components:
       properties:
         check: {type: string}
         problem: {type: string, description: what is wrong and how to fix it; empty if the check passed}
-        advice: {type: string, description: a recommendation that does not block the sale}
-        skipped: {type: boolean, description: 'the check was not made, or only in part; the advice says why'}
+        warning: {type: string, description: a recommendation that does not block the sale}
+        skipped: {type: boolean, description: 'the check was not made, or only in part; the warning says why'}
       additionalProperties: false
       type: object
       required: [check]
@@ -2225,16 +2233,16 @@ components:
     Counts:
       properties:
         capacity: {type: integer}
-        free: {type: integer}
+        unsold: {type: integer, description: 'not held, in payment, sold or blocked'}
         held: {type: integer}
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
-        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are unsold, because ticket types share their days.'}
         shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [capacity, free, held, paying, sold, blocked, available]
+      required: [capacity, unsold, held, paying, sold, blocked, available]
       description: Counts holds the number of seats in each state.
     CrowdResults:
       properties:
@@ -2247,7 +2255,7 @@ components:
         checkout: {$ref: '#/components/schemas/Percentiles'}
         polls: {type: integer, description: of the waiting room's shared status}
         polls_cached: {type: integer, description: those that a proxy or a CDN has answered}
-        strain: {type: string, description: strain says why a machine of the crowd could not keep up. It is empty if all could.}
+        strain: {type: string, description: strain says why a load generator could not keep up. It is empty if all could.}
         attack: {$ref: '#/components/schemas/AttackResults', description: if the plan has an attacker}
       additionalProperties: false
       type: object
@@ -2287,6 +2295,18 @@ components:
       type: object
       required: [name, action, label]
       description: DatePlan is what the file of a show would do to one date.
+    DayCapacity:
+      properties:
+        name: {type: string}
+        capacity: {type: integer, description: absent if the day has no limit of its own}
+        sold: {type: integer}
+        held: {type: integer}
+        returned: {type: integer, description: kept for returned tickets until they are sold again}
+        available: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, sold, held, available]
+      description: DayCapacity counts the tickets for one day of a festival, passes included.
     DayCount:
       properties:
         name: {type: string}
@@ -2297,25 +2317,13 @@ components:
       type: object
       required: [name, tickets, arrived]
       description: DayCount counts the guests of one day of an event.
-    DayPlaces:
-      properties:
-        name: {type: string}
-        capacity: {type: integer, description: absent if the day has no limit of its own}
-        sold: {type: integer}
-        held: {type: integer}
-        returned: {type: integer, description: kept for returned tickets until they are sold again}
-        free: {type: integer}
-      additionalProperties: false
-      type: object
-      required: [name, sold, held, free]
-      description: DayPlaces counts the tickets for one day of a festival, passes included.
     DayTotal:
       properties:
         day: {type: string, description: 'such as 2027-03-12, in the time zone of each venue'}
         test: {type: boolean, description: of events whose payments are in test mode}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
-        tickets: {type: integer, description: 'sold, without extras'}
+        tickets: {type: integer, description: 'sold, without add-ons'}
         tickets_back: {type: integer, description: 'refunded or never paid, whenever they were sold'}
         sales_minor: {type: integer}
         credits_minor: {type: integer, description: money that went back is negative}
@@ -2332,7 +2340,7 @@ components:
         seller_pay_to: {type: string}
         tax_percent: {type: string, description: on tickets; 0 is a rate}
         tax_percent_fees: {type: string}
-        tax_percent_extras: {type: string}
+        tax_percent_add_ons: {type: string}
         tax_included: {type: boolean}
         currency: {type: string, description: of the fees; the dashboard offers it for new events}
         fee_name: {type: string}
@@ -2344,7 +2352,7 @@ components:
         terms_url: {type: string}
       additionalProperties: false
       type: object
-      required: [seller_name, seller_address, seller_tax_id, seller_pay_to, tax_percent, tax_percent_fees, tax_percent_extras, tax_included, currency, fee_name, fee_per_seat, fee_per_order, fee_percent, keep_fees, terms, terms_url]
+      required: [seller_name, seller_address, seller_tax_id, seller_pay_to, tax_percent, tax_percent_fees, tax_percent_add_ons, tax_included, currency, fee_name, fee_per_seat, fee_per_order, fee_percent, keep_fees, terms, terms_url]
       description: Defaults are what a new event gets unless its file says otherwise.
     DefaultsUpdate:
       properties:
@@ -2353,8 +2361,8 @@ components:
         seller_tax_id: {type: string, description: the seller's VAT number or tax number}
         seller_pay_to: {type: string, description: 'where invoices are paid, such as an IBAN'}
         tax_percent: {type: string, description: 'the tax rate of tickets, such as 19, or 0 for no tax'}
-        tax_percent_fees: {type: string, description: 'the tax rate of fees, if it is another'}
-        tax_percent_extras: {type: string, description: 'the tax rate of extras, if it is another'}
+        tax_percent_fees: {type: string, description: 'the tax rate of fees, if different'}
+        tax_percent_add_ons: {type: string, description: 'the tax rate of add-ons, if different'}
         tax_included: {type: boolean, description: prices and fees include the tax}
         currency: {type: string, description: 'the currency of the fees, such as eur'}
         fee_name: {type: string, description: 'what the fees are for, as buyers read it'}
@@ -2363,7 +2371,7 @@ components:
         fee_percent: {type: string, description: the fee as a percentage of the price}
         keep_fees: {type: boolean, description: refunds at the buyer's request do not include the fees}
         terms: {type: string, description: 'the sentence that buyers must tick, such as: I accept the terms'}
-        terms_url: {type: string, description: 'the address of the terms, which that sentence links to'}
+        terms_url: {type: string, description: 'the URL of the terms, which that sentence links to'}
       additionalProperties: false
       type: object
       description: DefaultsUpdate has the fields to change.
@@ -2401,12 +2409,12 @@ components:
       properties:
         name: {type: string, description: 'missing for a price, and for the entries that name no date or section'}
         price: {$ref: '#/components/schemas/Money', description: with fees and tax}
-        first: {$ref: '#/components/schemas/Demand', description: 'The entries that name it first. For a price, those for which it is the dearest that they accept.'}
+        first: {$ref: '#/components/schemas/Demand', description: 'The entries that name it first. For a price, those for which it is the highest that they accept.'}
         accepted: {$ref: '#/components/schemas/Demand', description: the entries that would take it}
-        free: {type: integer}
+        available: {type: integer}
       additionalProperties: false
       type: object
-      required: [first, accepted, free]
+      required: [first, accepted, available]
       description: DemandRow is the demand for one date, section or price.
     Difference:
       properties:
@@ -2455,7 +2463,7 @@ components:
       description: EffectsRetry has either effects or all.
     Entrant:
       properties:
-        mail: {type: string, description: missing if it was erased}
+        email: {type: string, description: missing if it was erased}
         state: {type: string, description: 'entered, waiting, offered, bought, missed or withdrawn'}
         tickets: {type: integer, description: that it wishes for}
         position: {type: integer}
@@ -2480,10 +2488,10 @@ components:
       description: EntrantList is a page of entrants.
     EntrantSearch:
       properties:
-        mail: {type: string}
+        email: {type: string}
       additionalProperties: false
       type: object
-      required: [mail]
+      required: [email]
       description: EntrantSearch has the address to look for.
     Erasure:
       properties:
@@ -2524,7 +2532,7 @@ components:
         sections: {items: {$ref: '#/components/schemas/SectionCounts'}, type: array}
         tiers: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
-        extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        add_ons: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
         payment_problem: {type: string, description: 'Only after applying its file, publishing or opening: why buyers could not pay on this site, if they could not.'}
       additionalProperties: false
@@ -2552,7 +2560,7 @@ components:
       properties:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
-        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
+        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
       additionalProperties: false
       type: object
       description: EventFile describes an event, either as the text of an event file or as a JSON object with the same fields.
@@ -2582,9 +2590,9 @@ components:
       properties:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
-        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
+        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
         version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed. For the file of a show, take it from the export or the plan.'}
-        confirm: {type: boolean, description: 'allow a change for people who have tickets, which may mail them'}
+        confirm: {type: boolean, description: 'allow a change for people who have tickets, which may email them'}
       additionalProperties: false
       type: object
       required: [version]
@@ -2615,12 +2623,12 @@ components:
             field: {type: string}
             retry_after_ms: {type: integer, minimum: 1}
             hold: {type: string, description: The buyer's hold that prevents another one.}
-            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
-            alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not available}
+            alternatives: {items: {type: integer}, type: array, description: the nearest available seats}
             choices:
               items:
                 properties:
-                  price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
+                  price_minor: {type: integer, description: 'of the most expensive ticket, with fees and tax'}
                   wish:
                     properties:
                       count: {type: integer, description: needed unless there are tickets}
@@ -2638,7 +2646,7 @@ components:
                           type: object
                           required: [section, count]
                         type: array
-                        description: Places in sections without numbered seats, all or none, instead of the fields above.
+                        description: Quantities of ticket types, all or none, instead of the fields above.
                       dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
                       or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room or ballot'}
                     additionalProperties: false
@@ -2709,7 +2717,7 @@ components:
         links: {items: {$ref: '#/components/schemas/OrderLink'}, type: array, description: 'the orders that exchanges and add-ons have linked to it, oldest first'}
         buyer: {type: string}
         name: {type: string}
-        mail: {type: string}
+        email: {type: string}
         contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
@@ -2807,7 +2815,7 @@ components:
         order: {type: string, description: the code; missing for an entry}
         order_id: {type: string}
         tickets: {type: integer, description: 'of an order, that are still valid'}
-        mail: {type: string}
+        email: {type: string}
         name: {type: string}
         allowed: {type: boolean, description: its mailbox is exempt from bans}
         mailbox_group: {type: string, description: 'The ids of its groups, where they are known.'}
@@ -2823,10 +2831,10 @@ components:
         ticket: {type: string}
         check: {type: integer, description: as in the ticket's code}
         version: {type: integer, description: a code with a lower version was replaced}
-        passed_on_version: {type: integer, description: a code with a lower version was passed on}
+        transferred_version: {type: integer, description: a code with a lower version was transferred}
         refusal: {type: string, description: 'the verdict, if the ticket is not valid'}
         invoice_open: {type: boolean, description: 'it enters, but is not paid for yet'}
-        voucher: {type: boolean}
+        add_on: {type: boolean}
         tier: {type: integer, description: see Entrance}
         days: {items: {type: integer}, type: array, description: 'it enters once on each of these days, from 0; absent: once in all'}
         seat: {type: string}
@@ -2862,11 +2870,11 @@ components:
     HistoryEntry:
       properties:
         at: {type: string, format: date-time}
-        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, mail_bounced, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, replaces, scanned_in, scanned_out, scan_refused and scan_undone.'}
         text: {type: string, description: 'a few words of English, without the amount and the tickets'}
         amount: {$ref: '#/components/schemas/Money'}
         tickets: {items: {type: string}, type: array, description: names}
-        mail: {type: string, description: 'what a mail was about, such as paid or postponed'}
+        email: {type: string, description: 'what an email was about, such as paid or postponed'}
         from: {type: string, description: the old seat}
         to: {type: string, description: the new seat}
         address: {type: string, description: 'that has bounced, unless it was erased or corrected twice since'}
@@ -2898,55 +2906,62 @@ components:
     HoldRequest:
       properties:
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
-        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        best: {type: integer, description: 'this many of the best available seats, side by side'}
         wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
         general: {type: integer, description: this many general-admission tickets}
         section: {type: string, description: 'for best, wheelchair and general: only this section'}
         tier: {type: string, description: 'for best and wheelchair: only this price tier'}
         allow_apart: {type: boolean, description: the best seats need not be side by side}
         allocation: {type: string, description: for best and general; named seats can be in any}
-        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         buyer: {type: string, description: 'buyer_… or any text, which is hashed; by default a new buyer'}
-        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+        command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
       additionalProperties: false
       type: object
       description: HoldRequest asks for seats for a buyer.
-    HolderMail:
+    HolderEmail:
       properties:
         subject: {type: string, description: one line of at most 150 bytes}
         text: {type: string, description: plain text of at most 4000 bytes; an empty line begins a paragraph}
-        confirm: {type: boolean, description: confirm that the mail is to be sent}
+        confirm: {type: boolean, description: confirm that the email is to be sent}
       additionalProperties: false
       type: object
       required: [subject, text]
-      description: HolderMail is a mail in the organizer's own words.
-    HolderMailList:
+      description: HolderEmail is an email in the organizer's own words.
+    HolderEmailList:
       properties:
-        items: {items: {$ref: '#/components/schemas/SentMail'}, type: array}
+        items: {items: {$ref: '#/components/schemas/SentEmail'}, type: array}
       additionalProperties: false
       type: object
       required: [items]
-      description: 'HolderMailList has all mails to the holders of a date: at most 20.'
+      description: 'HolderEmailList has all emails to the holders of a date: at most 20.'
+    ImageRequest:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'JPEG, PNG or WebP, of at most 512 KiB'}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: ImageRequest has an image.
     Impact:
       properties:
         field: {type: string}
         change: {type: string}
-        notice: {type: string, description: the mail and webhook that each order gets}
+        notice: {type: string, description: the email and webhook that each order gets}
       additionalProperties: false
       type: object
       required: [field, change]
       description: Impact is something that changes for people who have tickets.
     Invitation:
       properties:
-        mail: {type: string}
+        email: {type: string}
         role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
         expires_at: {type: string, format: date-time}
         expired: {type: boolean}
         invited_by: {type: string}
-        not_mailed: {type: string, description: 'Only in the response to an invitation: why no mail was sent. The invitation stands.'}
+        not_emailed: {type: string, description: 'Only in the response to an invitation: why no email was sent. The invitation stands.'}
       additionalProperties: false
       type: object
-      required: [mail, role, expires_at, expired, invited_by]
+      required: [email, role, expires_at, expired, invited_by]
       description: Invitation is a role that waits to be accepted.
     InvitationList:
       properties:
@@ -2965,7 +2980,7 @@ components:
       description: InvitationRequest describes an invitation.
     InvoiceCancellation:
       properties:
-        even_if_used: {type: boolean, description: cancel it although some of its tickets have entered}
+        even_if_used: {type: boolean, description: cancel it even if some of its tickets have entered}
       additionalProperties: false
       type: object
       description: InvoiceCancellation cancels an order whose invoice is open.
@@ -2973,7 +2988,7 @@ components:
       properties:
         by: {type: string, description: 'cash, card or transfer, the default'}
         amount_minor: {type: integer, description: It is refused with holdfast.AmountMismatch if less is due.}
-        reference: {type: string, description: 'such as that of the transfer; it is kept for good, so use no name'}
+        reference: {type: string, description: 'such as that of the bank transfer; it is stored permanently, so leave out names'}
       additionalProperties: false
       type: object
       description: InvoicePayment says how money has arrived.
@@ -3011,13 +3026,13 @@ components:
       additionalProperties: false
       type: object
       required: [month, closed, totals]
-      description: LedgerMonth has one total for each currency, way of payment and tax rate that was used in a month.
+      description: LedgerMonth has one total for each currency, payment method and tax rate that was used in a month.
     LedgerTotal:
       properties:
         month: {type: string, description: 'such as 2027-03, in the time zone of each venue'}
         test: {type: boolean, description: of events whose payments are in test mode}
         currency: {type: string, pattern: '^[a-z]{3}$'}
-        by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
+        by: {type: string, description: 'the payment method: payment (online), cash, card or invoice'}
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
         sales_minor: {type: integer, description: 'the receipts, with tax'}
         credits_minor: {type: integer, description: 'the credit notes, with tax; money that went back is negative'}
@@ -3027,7 +3042,7 @@ components:
       additionalProperties: false
       type: object
       required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor]
-      description: LedgerTotal is the sum of one month's documents for one currency, way of payment and tax rate, in minor units.
+      description: LedgerTotal is the sum of one month's documents for one currency, payment method and tax rate, in minor units.
     LineItem:
       properties:
         kind: {type: string}
@@ -3038,7 +3053,7 @@ components:
       description: LineItem is one part of an order's amount.
     ManualRefundRequest:
       properties:
-        reference: {type: string, description: the reference of your transfer; no account numbers}
+        reference: {type: string, description: the reference of your bank transfer; no account numbers}
         by: {type: string, description: 'cash, card or transfer, the default'}
       additionalProperties: false
       type: object
@@ -3096,7 +3111,7 @@ components:
         links: {items: {$ref: '#/components/schemas/OrderLink'}, type: array, description: 'the orders that exchanges and add-ons have linked to it, oldest first'}
         buyer: {type: string}
         name: {type: string}
-        mail: {type: string}
+        email: {type: string}
         contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
@@ -3123,7 +3138,7 @@ components:
     OrderChange:
       properties:
         order: {$ref: '#/components/schemas/Order', description: 'As it was when the message was sent, and without its url. It has the buyer''s name, address and answers only if the webhook gets personal data.'}
-        tickets: {items: {type: string}, type: array, description: 'the names of those that were refunded, moved, exchanged, passed on or returned'}
+        tickets: {items: {type: string}, type: array, description: 'the names of those that were refunded, reseated, exchanged, transferred or returned'}
         refund: {type: string, description: 'the id of the refund that it is about, which the order lists'}
         refund_minor: {type: integer, description: what the buyer gets back this time}
         paid_minor: {type: integer, description: what has arrived for an invoice this time}
@@ -3205,14 +3220,14 @@ components:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
         status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
-        version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+        version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
         refunded: {type: boolean}
-        passed_on: {type: boolean, description: a friend of the buyer holds it}
-        holder_name: {type: string, description: 'holder_name and holder_mail are those of that friend. Webhooks, searches and paged lists lack them.'}
-        holder_mail: {type: string}
+        transferred: {type: boolean, description: a friend of the buyer holds it}
+        holder_name: {type: string, description: 'holder_name and holder_email are those of that friend. Webhooks, searches and paged lists lack them.'}
+        holder_email: {type: string}
         tax_bps: {type: integer, description: the tax rate of its price; fees may have another}
         amounts: {$ref: '#/components/schemas/Amounts'}
       additionalProperties: false
@@ -3245,16 +3260,16 @@ components:
         status: {type: string}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
-        free: {type: integer}
+        available: {type: integer}
         blocked: {type: integer}
         at_ms: {type: integer, description: 'time of the figures, in Unix milliseconds on the shard''s wall clock'}
-        total: {$ref: '#/components/schemas/Group', description: 'total is the sum of all ledger entries. phases and days each split it into groups, except that days omits held seats. tiers and price_types do so together with other, which has the money that belongs to no ticket: groups named like holdfast.LedgerPartKind, each only if it was booked. Extras such as parking are not tickets: their revenue is included in all these fields, but their quantities only in tiers. In price_types, their revenue is in a last element named "extras".'}
+        total: {$ref: '#/components/schemas/Group', description: 'total is the sum of all ledger entries. phases and days each split it into groups, except that days omits held seats. tiers and price_types do so together with other, which has the money that belongs to no ticket: groups named like holdfast.LedgerPartKind, each only if it was booked. Add-ons such as parking are not tickets: their revenue is included in all these fields, but their quantities only in tiers. In price_types, their revenue is in a last element named "add-ons".'}
         tiers: {items: {$ref: '#/components/schemas/Group'}, type: array}
         price_types: {items: {$ref: '#/components/schemas/Group'}, type: array}
         other: {items: {$ref: '#/components/schemas/Group'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Group'}, type: array, description: by the time of the order's sale}
-        days: {items: {$ref: '#/components/schemas/DayPlaces'}, type: array, description: if the event lists any}
-        sale_kinds: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'sale_kinds has one group for each way of payment that was used, named like holdfast.SaleKind. Like days, it has only what the ledgers have booked.'}
+        days: {items: {$ref: '#/components/schemas/DayCapacity'}, type: array, description: if the event lists any}
+        sale_kinds: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'sale_kinds has one group for each payment method that was used, named like holdfast.SaleKind. Like days, it has only what the ledgers have booked.'}
         open_invoices: {$ref: '#/components/schemas/Problem', description: 'open_invoices lists the orders whose invoices are not paid yet, and open_invoices_minor is their part of the revenue.'}
         open_invoices_minor: {type: integer}
         timeline: {$ref: '#/components/schemas/Series', description: 'seats sold over time, from the first order to the last'}
@@ -3274,7 +3289,7 @@ components:
         alerts: {items: {$ref: '#/components/schemas/Alert'}, type: array}
       additionalProperties: false
       type: object
-      required: [title, revision, index, status, currency, orders, free, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
+      required: [title, revision, index, status, currency, orders, available, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
       description: Overview is the summary of a sale that the dashboard and the "event watch" command show.
     Pacing:
       properties:
@@ -3345,7 +3360,7 @@ components:
       additionalProperties: false
       type: object
       required: [p50_ms, p99_ms]
-      description: Percentiles are the median and the 99th percentile of a time.
+      description: Percentiles are the p50 and p99 of a latency.
     Phase:
       properties:
         name: {type: string}
@@ -3358,13 +3373,6 @@ components:
       type: object
       required: [name, opens_at, closes_at, audience, open]
       description: Phase is a phase of the sale.
-    PictureRequest:
-      properties:
-        data: {type: string, contentEncoding: base64, description: 'JPEG, PNG or WebP, of at most 512 KiB'}
-      additionalProperties: false
-      type: object
-      required: [data]
-      description: PictureRequest has a picture.
     Plan:
       properties:
         name: {type: string}
@@ -3393,7 +3401,7 @@ components:
         doors: {type: string, description: when the doors open; by default they move with the start}
         ends: {type: string, description: the end; by default it moves with the start}
         refund_until: {type: string, description: 'how long buyers can return tickets, or none; by default until a day before the start'}
-        text: {type: string, description: 'your own words in the mail, as plain text of at most 4000 bytes'}
+        text: {type: string, description: 'a custom message for the email, as plain text of at most 4000 bytes'}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
@@ -3414,7 +3422,7 @@ components:
     PriceTypeRequest:
       properties:
         buyer: {type: string, description: as given when the hold was made; none for a hold of the box office}
-        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+        command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
         price_type: {type: string}
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER; by default all of the hold}
       additionalProperties: false
@@ -3435,14 +3443,14 @@ components:
         recent_unpaid: {type: integer, description: 'those that ended unpaid, or are unfinished after two minutes'}
         stuck_payments: {$ref: '#/components/schemas/Problem'}
         stuck_refunds: {$ref: '#/components/schemas/Problem'}
-        stuck_mails: {$ref: '#/components/schemas/Problem'}
+        stuck_emails: {$ref: '#/components/schemas/Problem'}
         stuck_webhooks: {$ref: '#/components/schemas/Problem'}
         unpaid_orders: {$ref: '#/components/schemas/Problem'}
         disputes: {$ref: '#/components/schemas/Problem', description: open disputes}
         used_returns: {$ref: '#/components/schemas/Problem', description: used_returns counts the returned tickets that turn out to have entered. Staff decide about their refunds.}
       additionalProperties: false
       type: object
-      required: [recent_paid, recent_unpaid, stuck_payments, stuck_refunds, stuck_mails, stuck_webhooks, unpaid_orders, disputes, used_returns]
+      required: [recent_paid, recent_unpaid, stuck_payments, stuck_refunds, stuck_emails, stuck_webhooks, unpaid_orders, disputes, used_returns]
       description: Problems counts issues that may need the organizer's attention.
     Profile:
       properties:
@@ -3450,33 +3458,33 @@ components:
         version: {type: integer, description: rises with each change}
         name: {type: string}
         colour: {type: string, description: '#rrggbb'}
-        mail: {type: string, description: 'where replies to mails go, unless the event has a contact'}
+        email: {type: string, description: 'where replies to emails go, unless the event has a contact'}
         welcome: {type: string}
         order_note: {type: string}
         signature: {type: string}
         footer: {type: string}
-        imprint_url: {type: string}
+        legal_notice_url: {type: string}
         privacy_url: {type: string}
         terms_url: {type: string}
         logo_url: {type: string}
       additionalProperties: false
       type: object
-      required: [organization, version, name, colour, mail, welcome, order_note, signature, footer, imprint_url, privacy_url, terms_url, logo_url]
-      description: Profile is how an organization appears on pages and in mails.
+      required: [organization, version, name, colour, email, welcome, order_note, signature, footer, legal_notice_url, privacy_url, terms_url, logo_url]
+      description: Profile is how an organization appears on pages and in emails.
     ProfileUpdate:
       properties:
         version: {type: integer, description: 'If set, the change is refused with profile_changed unless this is the current version.'}
-        name: {type: string, description: 'the name on pages, and of the sender of mails'}
+        name: {type: string, description: 'the name on pages, and of the sender of emails'}
         colour: {type: string, description: 'Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.'}
-        mail: {type: string, description: the address for replies to mails}
+        email: {type: string, description: the address for replies to emails}
         welcome: {type: string, description: 'above the list of events, if the site has no other organization'}
-        order_note: {type: string, description: 'with the tickets, on their page and in their mail'}
-        signature: {type: string, description: ends the mails about an order}
-        footer: {type: string, description: below every page and mail}
-        imprint_url: {type: string, description: the address of the imprint}
-        privacy_url: {type: string, description: the address of the privacy policy}
-        terms_url: {type: string, description: the address of the terms}
-        logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.'}
+        order_note: {type: string, description: 'with the tickets, on their page and in their email'}
+        signature: {type: string, description: ends the emails about an order}
+        footer: {type: string, description: below every page and email}
+        legal_notice_url: {type: string, description: the URL of the legal notice}
+        privacy_url: {type: string, description: the URL of the privacy policy}
+        terms_url: {type: string, description: the URL of the terms}
+        logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which emails do not show.'}
         remove_logo: {type: boolean}
       additionalProperties: false
       type: object
@@ -3567,7 +3575,7 @@ components:
         due_on: {type: string, description: 'the last day on which to pay an invoice, such as 2027-03-12'}
         pay_to: {type: string}
         title: {type: string, description: of the event}
-        by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
+        by: {type: string, description: 'the payment method: payment (online), cash, card or invoice'}
         currency: {type: string}
         lines: {items: {$ref: '#/components/schemas/ReceiptLine'}, type: array}
         taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: the sums of the lines}
@@ -3578,7 +3586,7 @@ components:
     ReceiptLine:
       properties:
         text: {type: string}
-        count: {type: integer, description: of tickets or extras}
+        count: {type: integer, description: of tickets or add-ons}
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
         net_minor: {type: integer}
         tax_minor: {type: integer}
@@ -3606,7 +3614,7 @@ components:
     RefundPayout:
       properties:
         by: {type: string, description: 'cash, card or transfer, the default'}
-        reference: {type: string, description: the reference of your transfer; no account numbers}
+        reference: {type: string, description: the reference of your bank transfer; no account numbers}
       additionalProperties: false
       type: object
       description: RefundPayout names a refund by its number or its id, and says how it was paid.
@@ -3617,7 +3625,7 @@ components:
         tickets: {items: {type: string}, type: array, description: names}
         used: {items: {type: string}, type: array, description: 'Of those tickets: the ones that have entered, whose guests are still inside, and that friends of the buyer hold.'}
         inside: {items: {type: string}, type: array}
-        passed_on: {items: {type: string}, type: array}
+        transferred: {items: {type: string}, type: array}
         parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
         payouts: {items: {$ref: '#/components/schemas/Payout'}, type: array, description: how the money goes back; the rest of the amount lowers an open invoice}
       additionalProperties: false
@@ -3634,25 +3642,25 @@ components:
         refunds_failed: {type: integer, description: refunds_failed counts orders with a failed refund that the organizer must resolve.}
         disputed: {type: integer, description: disputed counts orders whose refund is postponed until a payment dispute (chargeback) has ended.}
         outside: {type: integer, description: 'outside counts orders that were paid without the provider, such as by invoice, and that the organizer still has to refund.'}
-        mails_pending: {type: integer, description: mails_pending counts mails that are still to be sent.}
-        mails_failed: {type: integer, description: mails_failed counts mails that the mail server has refused.}
+        emails_pending: {type: integer, description: emails_pending counts emails that are still to be sent.}
+        emails_failed: {type: integer, description: emails_failed counts emails that the email server has refused.}
         refunded_minor: {type: integer, description: 'refunded_minor is the sum of the completed refunds, in minor units of the event''s currency.'}
       additionalProperties: false
       type: object
-      required: [orders, waiting, refunded, refunds_pending, refunds_at_bank, refunds_failed, disputed, outside, mails_pending, mails_failed, refunded_minor]
+      required: [orders, waiting, refunded, refunds_pending, refunds_at_bank, refunds_failed, disputed, outside, emails_pending, emails_failed, refunded_minor]
       description: RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
     RefundRequest:
       properties:
         all: {type: boolean, description: all tickets that are left}
         tickets: {items: {type: string}, type: array, description: 'each by its number in the order, its name or its id'}
-        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one unit of a standing section or extra'}
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on'}
         amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
         keep_seats: {type: boolean, description: block the seats instead of putting them on sale again}
         even_if_used: {type: boolean, description: also refund tickets that have entered; the seats of guests who are inside are blocked}
-        by: {type: string, description: 'How you have paid the money out yourself. The default is the way of a sale at the counter, and otherwise transfer.'}
+        by: {type: string, description: 'How you have paid the money out yourself. The default is the payment method of a sale at the counter, and otherwise transfer.'}
         reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
-        manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
-        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+        manual_reference: {type: string, description: 'The reference of your own bank transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
+        command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
         expected_minor: {type: integer, description: 'The amount of a preview, and the method of its first payout with the state paid. The refund is refused with holdfast.AmountMismatch if it would now have others.'}
         expected_paid_out: {type: string, description: 'with the expected amount: the method by which the preview had you pay out, if any'}
       additionalProperties: false
@@ -3691,15 +3699,15 @@ components:
       description: RehearsalList is a list of rehearsals.
     RehearsalPlan:
       properties:
-        visitors: {type: integer, description: 'number of visitors on all machines together, 10 to 1000000'}
-        machines: {type: integer, description: number of machines that share the crowd; 0 means 1}
+        visitors: {type: integer, description: 'number of visitors on all load generators together, 10 to 1000000'}
+        generators: {type: integer, description: number of load generators; 0 means 1}
         arrival_seconds: {type: integer, description: 'how long visitors keep arriving, at most 600; 0 means 60'}
         sale_seconds: {type: integer, description: 'how long to sell before the rest is estimated, at most 1800; 0 means 300'}
-        provider_limit: {type: integer, description: requests a second that the test provider allows; 0 means those of the event's account}
+        provider_limit: {type: integer, description: requests per second that the test provider allows; 0 means those of the event's account}
         wishes: {type: integer, description: percentage of visitors who choose seats with a wish while they wait}
-        lose_leader: {type: boolean, description: 'hold up the crowd''s changes for a second, as the loss of a leader does'}
+        lose_leader: {type: boolean, description: simulate a leader failover by stalling writes for a second}
         seed: {type: integer, description: seed of the visitors' decisions; 0 means other visitors each time}
-        attacker: {type: string, enum: [one-card, farm, idle, hoard, idle-farm, hoard-farm], description: 'add a script to the crowd: one-card, farm, idle, hoard, idle-farm or hoard-farm'}
+        attacker: {type: string, enum: [one-card, farm, idle, hoard, idle-farm, hoard-farm], description: 'add a bot attack: one-card, farm, idle, hoard, idle-farm or hoard-farm'}
       additionalProperties: false
       type: object
       required: [visitors]
@@ -3709,7 +3717,7 @@ components:
         title: {type: string}
         opened_at: {type: string, format: date-time}
         visitors: {type: integer}
-        machines: {type: integer}
+        generators: {type: integer}
         seats: {type: integer, description: 'on public sale, on all dates'}
         provider_limit: {type: integer}
         lost_leader: {type: boolean}
@@ -3719,7 +3727,7 @@ components:
         sell_out_ms: {type: integer, description: 'sell_out_ms is when 95 % of the seats are sold; 0 if this crowd does not buy so many. The last seats depend on how long abandoned holds last, and not on the site.'}
         estimated: {type: boolean, description: 'the time was up before, so sell_out_ms follows from the last rate'}
         crowd: {$ref: '#/components/schemas/CrowdResults'}
-        cause: {type: string, description: 'cause is what held the sale back most: crowd_machine, provider, rate, ceiling, slow_disk, proxy_cache, servers or none.'}
+        cause: {type: string, description: 'cause is what held the sale back most: load_generator, provider, rate, ceiling, slow_disk, proxy_cache, servers or none.'}
         findings: {items: {$ref: '#/components/schemas/RehearsalFinding'}, type: array, description: the most important first}
         disks: {items: {$ref: '#/components/schemas/DiskSpeed'}, type: array}
         timeline: {items: {$ref: '#/components/schemas/SalePoint'}, type: array}
@@ -3727,19 +3735,19 @@ components:
         clean: {type: boolean, description: every check of the audit has passed}
       additionalProperties: false
       type: object
-      required: [title, opened_at, visitors, machines, seats, provider_limit, lost_leader, sold, orders, orders_per_s, sell_out_ms, estimated, crowd, cause, findings, disks, timeline, audit, clean]
+      required: [title, opened_at, visitors, generators, seats, provider_limit, lost_leader, sold, orders, orders_per_s, sell_out_ms, estimated, crowd, cause, findings, disks, timeline, audit, clean]
       description: RehearsalReport is the result of a rehearsal.
     RehearsalRequest:
       properties:
-        visitors: {type: integer, description: 'number of visitors on all machines together, 10 to 1000000'}
-        machines: {type: integer, description: number of machines that share the crowd; 0 means 1}
+        visitors: {type: integer, description: 'number of visitors on all load generators together, 10 to 1000000'}
+        generators: {type: integer, description: number of load generators; 0 means 1}
         arrival_seconds: {type: integer, description: 'how long visitors keep arriving, at most 600; 0 means 60'}
         sale_seconds: {type: integer, description: 'how long to sell before the rest is estimated, at most 1800; 0 means 300'}
-        provider_limit: {type: integer, description: requests a second that the test provider allows; 0 means those of the event's account}
+        provider_limit: {type: integer, description: requests per second that the test provider allows; 0 means those of the event's account}
         wishes: {type: integer, description: percentage of visitors who choose seats with a wish while they wait}
-        lose_leader: {type: boolean, description: 'hold up the crowd''s changes for a second, as the loss of a leader does'}
+        lose_leader: {type: boolean, description: simulate a leader failover by stalling writes for a second}
         seed: {type: integer, description: seed of the visitors' decisions; 0 means other visitors each time}
-        attacker: {type: string, enum: [one-card, farm, idle, hoard, idle-farm, hoard-farm], description: 'add a script to the crowd: one-card, farm, idle, hoard, idle-farm or hoard-farm'}
+        attacker: {type: string, enum: [one-card, farm, idle, hoard, idle-farm, hoard-farm], description: 'add a bot attack: one-card, farm, idle, hoard, idle-farm or hoard-farm'}
       additionalProperties: false
       type: object
       required: [visitors]
@@ -3747,8 +3755,8 @@ components:
     ReleaseRequest:
       properties:
         buyer: {type: string, description: as given when the hold was made; none for a hold of the box office}
-        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
-        cancel_payment: {type: boolean, description: also if the buyer is paying}
+        command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
+        cancel_payment: {type: boolean, description: even if the buyer is paying}
       additionalProperties: false
       type: object
       description: ReleaseRequest names the hold to release.
@@ -3769,7 +3777,7 @@ components:
       description: Repetition has either a number of weeks or a last day.
     ReseatRequest:
       properties:
-        from: {items: {type: string}, type: array, description: 'the old seats, each as SECTION/ROW/NUMBER, or the name of a standing section'}
+        from: {items: {type: string}, type: array, description: 'the old seats, each as SECTION/ROW/NUMBER, or the name of a ticket type'}
         tickets: {items: {type: string}, type: array, description: 'instead of the old seats: each by its number in the order, its name or its id'}
         to: {items: {type: string}, type: array, description: 'the new seats, one for each old one'}
         block: {type: boolean, description: take the old seats off sale}
@@ -3838,7 +3846,7 @@ components:
     Scan:
       properties:
         id: {type: string}
-        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.'}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, add_on, not_add_on, transferred, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.'}
         passes: {type: boolean, description: the guest may go through the door}
         message: {type: string, description: the verdict in a few words of English}
         ticket: {type: string}
@@ -3852,8 +3860,8 @@ components:
         undone: {type: boolean}
         invoice_open: {type: boolean, description: 'invoice_open: the guest may pass, but the order''s invoice is not paid. Lists of scans lack it.'}
         earlier: {type: boolean, description: 'earlier: it was made for the date from which the event was postponed, and counts for nothing.'}
-        conflict: {type: boolean, description: 'conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given up before its offline entry was known.'}
-        other_door: {type: string, description: 'other_door and other_at name the ticket''s other entry, if it is already in or has entered twice.'}
+        conflict: {type: boolean, description: 'conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given up before its offline check-in was known.'}
+        other_door: {type: string, description: 'other_door and other_at name the ticket''s other check-in, if it is already in or has entered twice.'}
         other_at: {type: string, format: date-time}
       additionalProperties: false
       type: object
@@ -3876,7 +3884,7 @@ components:
         ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}
         door: {type: string, description: 'the name of the door, at most 32 characters'}
         out: {type: boolean, description: 'the guest leaves, and may enter again'}
-        vouchers: {type: boolean, description: 'the door takes vouchers for extras instead of tickets, unless the event says what it takes'}
+        add_ons: {type: boolean, description: 'the door takes add-ons instead of tickets, unless the event says what it takes'}
         offline_at: {type: string, format: date-time, description: 'offline_at says that the door has already let the guest pass, at this time.'}
       additionalProperties: false
       type: object
@@ -3913,7 +3921,7 @@ components:
     SeatState:
       properties:
         seat: {type: integer}
-        state: {type: string, description: 'free, held, paying, sold or blocked'}
+        state: {type: string, description: 'available, held, paying, sold or blocked'}
       additionalProperties: false
       type: object
       required: [seat, state]
@@ -3965,7 +3973,7 @@ components:
         sections: {items: {$ref: '#/components/schemas/SectionCounts'}, type: array}
         tiers: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
-        extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        add_ons: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
         payment_problem: {type: string, description: 'Only after applying its file, publishing or opening: why buyers could not pay on this site, if they could not.'}
         changed: {type: integer, description: the number of seats that the request names}
@@ -3986,16 +3994,16 @@ components:
         tier: {type: string}
         general: {type: boolean}
         capacity: {type: integer}
-        free: {type: integer}
+        unsold: {type: integer, description: 'not held, in payment, sold or blocked'}
         held: {type: integer}
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
-        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are unsold, because ticket types share their days.'}
         shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [name, tier, general, capacity, free, held, paying, sold, blocked, available]
+      required: [name, tier, general, capacity, unsold, held, paying, sold, blocked, available]
       description: SectionCounts counts the seats of a section.
     Selftest:
       properties:
@@ -4024,23 +4032,23 @@ components:
     SellRequest:
       properties:
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
-        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        best: {type: integer, description: 'this many of the best available seats, side by side'}
         wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
         general: {type: integer, description: this many general-admission tickets}
         section: {type: string, description: 'for best, wheelchair and general: only this section'}
         tier: {type: string, description: 'for best and wheelchair: only this price tier'}
         allow_apart: {type: boolean, description: the best seats need not be side by side}
         allocation: {type: string, description: for best and general; named seats can be in any}
-        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'price_types has the price types of the tickets, in the order of seats, best, wheelchair and general. Further tickets get the event''s first type.'}
         hold: {type: string, description: 'an open hold to sell, instead of a selection'}
         by: {type: string, description: 'cash, card, invoice or complimentary'}
         paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
-        reference: {type: string, description: 'such as an invoice''s number; it is kept for good, so use no name'}
+        reference: {type: string, description: 'such as an invoice''s number; it is stored permanently, so leave out names'}
         without_fees: {type: boolean, description: leave out the fees of the online shop}
         total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
         name: {type: string}
-        mail: {type: string, description: gets the tickets}
+        email: {type: string, description: gets the tickets}
         billing: {$ref: '#/components/schemas/Billing', description: the addressee of the invoice}
         answers: {additionalProperties: {items: {type: string}, type: array}, type: object, description: 'answers has the answers to the event''s questions, by name: one, or one for each ticket.'}
         skip_questions: {type: boolean, description: 'sell without answers, even required ones'}
@@ -4048,7 +4056,7 @@ components:
       type: object
       required: [by]
       description: SellRequest is a sale at the box office.
-    SentMail:
+    SentEmail:
       properties:
         sent_at: {type: string, format: date-time}
         subject: {type: string}
@@ -4058,7 +4066,7 @@ components:
       additionalProperties: false
       type: object
       required: [sent_at, subject, text, recipients]
-      description: SentMail is a mail to the holders of a date.
+      description: SentEmail is an email to the holders of a date.
     Series:
       properties:
         from_ms: {type: integer}
@@ -4116,14 +4124,6 @@ components:
       type: object
       required: [event, tickets, gross_minor, net_minor]
       description: StatementDate is one date's share of a statement.
-    Takings:
-      properties:
-        day: {type: string}
-        totals: {items: {$ref: '#/components/schemas/CashierTotal'}, type: array}
-      additionalProperties: false
-      type: object
-      required: [day, totals]
-      description: Takings has one total for each cashier, currency and payment method.
     TaxTotal:
       properties:
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
@@ -4136,7 +4136,7 @@ components:
       description: TaxTotal is a sum of money at one tax rate.
     TestEmail:
       properties:
-        sent: {type: boolean, description: the mail server has accepted it}
+        sent: {type: boolean, description: the email server has accepted it}
         problem: {type: string, description: why it was not sent}
       additionalProperties: false
       type: object
@@ -4147,7 +4147,7 @@ components:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
         status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
-        version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+        version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
@@ -4165,7 +4165,7 @@ components:
         row: {type: string}
         number: {type: string}
         tier: {type: string}
-        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        add_on: {type: boolean, description: 'an add-on, such as parking; not valid for entry'}
         price_minor: {type: integer, description: 'What the ticket costs, with its discount, fees and tax. In an order it never changes.'}
       additionalProperties: false
       type: object
@@ -4185,17 +4185,17 @@ components:
         name: {type: string}
         price: {$ref: '#/components/schemas/Money', description: missing for the role check-in}
         capacity: {type: integer}
-        free: {type: integer}
+        unsold: {type: integer, description: 'not held, in payment, sold or blocked'}
         held: {type: integer}
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
-        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are unsold, because ticket types share their days.'}
         shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [name, capacity, free, held, paying, sold, blocked, available]
-      description: TierCounts counts the seats of a tier, or the units of an extra.
+      required: [name, capacity, unsold, held, paying, sold, blocked, available]
+      description: TierCounts counts the seats of a tier, or the units of an add-on.
     Translation:
       properties:
         original: {type: string}
@@ -4222,21 +4222,21 @@ components:
     User:
       properties:
         organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
-        mail: {type: string, description: email address in lower case; identifies the user}
+        email: {type: string, description: email address in lower case; identifies the user}
         role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
       additionalProperties: false
       type: object
-      required: [organization, mail, role]
+      required: [organization, email, role]
       description: User is a staff member of an organization, as opposed to a buyer.
     UserChange:
       properties:
         organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
-        mail: {type: string, description: email address in lower case; identifies the user}
+        email: {type: string, description: email address in lower case; identifies the user}
         role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
         invitation: {$ref: '#/components/schemas/Invitation', description: 'if it is set, the person has the role only after accepting'}
       additionalProperties: false
       type: object
-      required: [organization, mail, role]
+      required: [organization, email, role]
       description: UserChange is a user with the role that was asked for.
     UserList:
       properties:
@@ -4297,7 +4297,7 @@ components:
     Webhook:
       properties:
         id: {type: string}
-        url: {type: string, description: 'https, in the public internet'}
+        url: {type: string, description: 'https, on the public internet'}
         topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
         personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
         made_by: {type: string, description: made_by has made it or saved it last. The webhook ends when that person or key is no longer an owner.}
@@ -4327,7 +4327,7 @@ components:
       description: WebhookMessage is the body that a webhook gets.
     WebhookSettings:
       properties:
-        url: {type: string, description: 'https, in the public internet'}
+        url: {type: string, description: 'https, on the public internet'}
         topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
         personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
       additionalProperties: false
@@ -4336,7 +4336,7 @@ components:
       description: WebhookSettings say what is posted where.
     WebhookUpdate:
       properties:
-        url: {type: string, description: 'https, in the public internet'}
+        url: {type: string, description: 'https, on the public internet'}
         topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
         personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
       additionalProperties: false

@@ -19,8 +19,8 @@ import (
 )
 
 // Every page shows the event's date and venue, and buyers can add the event to their calendar.
-func TestPagesShowDateVenueAndPicture(t *testing.T) {
-	picture := []byte("\xFF\xD8\xFF picture")
+func TestPagesShowDateVenueAndImage(t *testing.T) {
+	image := []byte("\xFF\xD8\xFF image")
 	spec := hallSpec("evening")
 	spec.TimeZone.Name = "America/New_York"
 	spec.Details = eventspec.Details{
@@ -31,10 +31,10 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 			UnixMs: 1_804_891_200_000,
 			Local:  "2027-03-12 17:40",
 		},
-		Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900},
+		Image: eventspec.Image{Hash: sha256.Sum256(image), Width: 1600, Height: 900},
 	}
 	g := newTestCluster(t, spec)
-	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutPicture{Data: picture}))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutImage{Data: image}))
 	s := g.serve()
 	b := newBrowser(t)
 	for _, path := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats"} {
@@ -50,12 +50,12 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 		!strings.HasPrefix(a.header.Get("Content-Type"), "text/calendar") {
 		t.Errorf("the calendar entry is %v\n%s", a.header, a.body)
 	}
-	a := b.get(s, event.find(`(/e/evening/picture\?v=\w+)`)).want(200)
-	if !bytes.Equal(a.body, picture) || a.header.Get("Content-Type") != "image/jpeg" ||
+	a := b.get(s, event.find(`(/e/evening/image\?v=\w+)`)).want(200)
+	if !bytes.Equal(a.body, image) || a.header.Get("Content-Type") != "image/jpeg" ||
 		!strings.Contains(a.header.Get("Cache-Control"), "immutable") {
-		t.Errorf("the picture is %v", a.header)
+		t.Errorf("the image is %v", a.header)
 	}
-	if a := b.get(s, "/e/evening/picture?v=old").want(200); a.header.Get("Cache-Control") != "no-store" {
+	if a := b.get(s, "/e/evening/image?v=old").want(200); a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("an old address: %v", a.header)
 	}
 }
@@ -83,10 +83,10 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"3"}, "section": {"1"}}).
 		wantRedirect("/e/evening/checkout")
 	b.get(s, "/e/evening/checkout").want(200).wantText("Balcony, row A")
-	invalid := url.Values{"mail": {"nonsense"}, "name": {"Ann"}}
+	invalid := url.Values{"email": {"nonsense"}, "name": {"Ann"}}
 	b.form(s, "/e/evening/checkout", "/e/evening/checkout", invalid).want(200).wantText("Please enter an email address")
 	a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", url.Values{
-		"mail":   {"ann@example.org"},
+		"email":  {"ann@example.org"},
 		"name":   {"Ann"},
 		"action": {"pay"},
 	})
@@ -106,14 +106,14 @@ func TestReleaseForm(t *testing.T) {
 	s := g.serve()
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}}).want(303)
-	// A second submission replaces the held seats with places in the Floor section.
+	// A second submission replaces the held seats with tickets in the Floor section.
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"2"}}).want(303)
 	b.get(s, "/e/evening/seats").want(200).wantText("Floor")
 	b.form(s, "/e/evening/checkout", "/e/evening/release", nil).want(303)
 	b.get(s, "/e/evening/seats").want(200).wantText("Your seats were released")
 	b.get(s, "/e/evening/seats").want(200).wantNoText("Your seats were released") // a notice is shown once
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"64"}}).want(303)
-	b.get(s, "/e/evening/seats").want(200).wantText("more tickets than one order may have")
+	b.get(s, "/e/evening/seats").want(200).wantText("exceeds the ticket limit per order")
 }
 
 // Forms require the visitor's own CSRF token, and cross-site requests are refused. A site listed in Config.Origins may

@@ -56,12 +56,12 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec())
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
-	who := checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}
+	who := checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}
 	first := b.checkout(s, h, who)
 	intent, _, _ := strings.Cut(first.ClientSecret, "_secret_")
 	must(t, money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.ActArguments{}))
 	b.confirm(s, h).wantPayment("failed")
-	b.get(s, "/e/evening/checkout").want(200).wantText(`name="mail"`)
+	b.get(s, "/e/evening/checkout").want(200).wantText(`name="email"`)
 	second := b.checkout(s, h, who)
 	if second.Attempt != 2 || second.ClientSecret == first.ClientSecret || second.Quote.Total != first.Quote.Total {
 		t.Fatalf("after attempt %+v came %+v", first, second)

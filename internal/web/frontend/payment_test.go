@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -28,11 +28,11 @@ type bank struct {
 	*sandbox.Server
 	provider payment.Provider
 	g        *testCluster
-	methods  payment.Methods                                  // the payment methods that buyers are offered
-	pay      func(clientSecret, method string) int            // pays like the buyer's browser
-	handlers map[holdfast.EffectKind]settlement.EffectHandler // for mails and webhooks
-	shared   *checkout.DirectPayments                         // see settlement
-	worker   *settlement.Worker                               // set with shared
+	methods  payment.Methods                                     // the payment methods that buyers are offered
+	pay      func(clientSecret, method string) int               // pays like the buyer's browser
+	handlers map[holdfast.EffectKind]paymentworker.EffectHandler // for emails and webhooks
+	shared   *checkout.DirectPayments                            // see directPayments
+	worker   *paymentworker.Worker                               // set with shared
 }
 
 func newBank(g *testCluster) *bank {
@@ -70,17 +70,17 @@ func newBank(g *testCluster) *bank {
 	return b
 }
 
-// The settlement method returns a client that makes payments at the simulated provider. The first call also starts the
+// directPayments returns a client that makes payments at the simulated provider. The first call also starts the
 // worker that makes captures and refunds.
-func (b *bank) settlement() *checkout.DirectPayments {
+func (b *bank) directPayments() *checkout.DirectPayments {
 	b.g.t.Helper()
 	if b.shared != nil {
 		return b.shared
 	}
 	c := b.g.cluster.Client()
 	ctx, cancel := context.WithCancel(context.Background())
-	w, err := settlement.New(ctx,
-		settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
+	w, err := paymentworker.New(ctx,
+		paymentworker.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
 			Handlers: b.handlers, Traits: func(holdfast.EventID) []byte { return []byte("key of cards") }})
 	must(b.g.t, err)
 	b.worker = w
@@ -98,7 +98,7 @@ func (b *bank) settlement() *checkout.DirectPayments {
 }
 
 // The payments method configures a frontend to use this simulated payment provider.
-func (b *bank) payments(c *Config) { c.Payments = b.settlement() }
+func (b *bank) payments(c *Config) { c.Payments = b.directPayments() }
 
 // newPaidShop starts a cluster with the event, a sandbox payment provider (the bank), and a frontend that uses both.
 func newPaidShop(t *testing.T, spec eventspec.Spec, change ...func(*Config)) (*testFrontend, *bank) {
@@ -111,12 +111,12 @@ func newPaidShop(t *testing.T, spec eventspec.Spec, change ...func(*Config)) (*t
 // frontends at the given addresses.
 func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...string) *testFrontend {
 	g.t.Helper()
-	edge, err := checkout.NewForwardedPayments(testSecrets.SettlementKeys, addresses, provider)
+	edge, err := checkout.NewForwardedPayments(testSecrets.ForwardingKeys, addresses, provider)
 	must(g.t, err)
 	edge.Now = g.clock.now
 	return g.serve(func(c *Config) {
 		c.Payments = edge
-		c.Settlement = edge
+		c.PaymentFrontends = edge
 	})
 }
 
@@ -143,9 +143,9 @@ func TestSeatsArePaidFor(t *testing.T) {
 	b := newBrowser(t)
 	h := b.hold(one, theSeats(2, 3))
 	b.confirm(one, h).wantError(409, "payment_not_begun")
-	b.requestCheckout(one, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "NONE"}).
+	b.requestCheckout(one, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "NONE"}).
 		wantError(400, "promo_unknown")
-	c := b.checkout(one, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "friends"})
+	c := b.checkout(one, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "friends"})
 	if c.Attempt != 1 || c.ClientSecret == "" || c.Provider != "sandbox" || c.Quote.Total.AmountMinor != 9000+300 ||
 		!c.TestMode ||
 		c.RemainingMs <= 0 {
@@ -186,7 +186,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
 	money.methods = payment.Methods{"card", "ideal"}
-	s := g.serveEdge(money.settlement().ProviderInfo(), g.serve(money.payments).base)
+	s := g.serveEdge(money.directPayments().ProviderInfo(), g.serve(money.payments).base)
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
 	c := b.checkout(s, h, annsDetails)
@@ -306,11 +306,11 @@ func TestPayingWithoutJavaScript(t *testing.T) {
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
 	const at = "/e/evening/checkout"
 	submit := func(action, promo string) answer {
-		fields := url.Values{"mail": {"a@example.org"}, "name": {"Ann"}, "promo": {promo}, "action": {action}}
+		fields := url.Values{"email": {"a@example.org"}, "name": {"Ann"}, "promo": {promo}, "action": {action}}
 		return b.form(s, at, at, fields)
 	}
 	submit("promo", "FRIENDS").wantText("93.00")
-	submit("pay", "NONE").want(200).wantText("know this promo code")
+	submit("pay", "NONE").want(200).wantText("promo code is not valid")
 	submit("pay", "").wantRedirect(at)
 	secret := b.get(s, at).want(200).wantText(`action="http://bank/`).find(clientSecretField)
 	money.pay(secret, "pm_card_visa")
@@ -354,8 +354,8 @@ func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	spec.HoldRules.HoldTTLMs = 10_000
 	spec.HoldRules.PayWindowMs = 10_000
 	g := newTestCluster(t, spec)
-	settlement := newBank(g).settlement()
-	s := g.serve(func(c *Config) { c.Payments = slow{settlement, g.clock} })
+	direct := newBank(g).directPayments()
+	s := g.serve(func(c *Config) { c.Payments = slow{direct, g.clock} })
 	b := newBrowser(t)
 	h := b.hold(s, theSeats(2))
 	c := b.checkout(s, h, annsDetails)

@@ -66,7 +66,7 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	}
 	children := url.Values{
 		"action":  {"prices"},
-		"mail":    {"ada@example.org"},
+		"email":   {"ada@example.org"},
 		fields[0]: {"0"},
 		fields[1]: {"1"},
 		fields[2]: {"1"},
@@ -83,7 +83,7 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	checkout(
 		b.form(s, "/e/family/checkout", "/e/family/checkout", url.Values{
 			"action":  {"pay"},
-			"mail":    {"ada@example.org"},
+			"email":   {"ada@example.org"},
 			"name":    {"Ada"},
 			fields[1]: {"0"},
 		}),

@@ -67,7 +67,7 @@ func TestQueueToTickets(t *testing.T) {
 		t.Fatalf("swapped: %+v", h)
 	}
 	b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
-	b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: "no address", Name: "Ann"}).want(400)
+	b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Email: "no address", Name: "Ann"}).want(400)
 	paid := b.checkout(s, h, annsDetails)
 	if paid.Order == "" {
 		t.Fatalf("an order that costs nothing is not paid at once: %+v", paid)
@@ -219,14 +219,14 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec.Queue.Identity = eventspec.ByLink
 	spec.HoldRules.SeatsPerBuyer = 4
 	g := newTestCluster(t, spec)
-	s := g.serve(withMail(&mailbox{}))
+	s := g.serve(withEmail(&mailbox{}))
 	b := newBrowser(t)
 	b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).wantError(401, "identity_required")
 	b.get(s, "/e/evening").wantText("Limit: 4 tickets per person.")
-	b.signInByMail(s, "ann@example.org")
+	b.signInByEmail(s, "ann@example.org")
 	p := b.join(s)
 	other := newBrowser(t) // the same person signs in on another device
-	other.signInByMail(s, "Ann@example.org")
+	other.signInByEmail(s, "Ann@example.org")
 	if q := other.join(s); q.Number != p.Number {
 		t.Errorf("the same person has the queue numbers %d and %d", p.Number, q.Number)
 	}
@@ -236,18 +236,18 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	b.get(s, away.RequestURI(), "Cookie", signin.CookieLink+"="+b64.EncodeToString(secret)).want(400)
 }
 
-// A mailed recovery link restores a visitor's queue entry on another device. It works even at a different frontend,
+// An emailed recovery link restores a visitor's queue entry on another device. It works even at a different frontend,
 // after the draw, and after the queue token has expired.
-func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
+func TestEmailedLinkRestoresTheQueueEntry(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	box := &mailbox{}
-	one := g.serve(withMail(box))
-	two := g.serve(withMail(box))
+	one := g.serve(withEmail(box))
+	two := g.serve(withEmail(box))
 	b := newBrowser(t)
-	b.signInByMail(one, "ann@example.org")
+	b.signInByEmail(one, "ann@example.org")
 	p := b.join(one)
-	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
-	b.join(one) // joining again returns the same entry and sends no second mail
+	until(t, "the link is emailed", func() bool { return len(box.all()) == 1 })
+	b.join(one) // joining again returns the same entry and sends no second email
 	two.draw()
 	g.clock.advance(2 * time.Hour)
 	phone := newBrowser(t)
@@ -256,7 +256,7 @@ func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 		t.Errorf("on the phone: %+v, was %d", q, p.Number)
 	}
 	if len(box.all()) != 1 {
-		t.Errorf("%d mails", len(box.all()))
+		t.Errorf("%d emails", len(box.all()))
 	}
 	newBrowser(t).get(two, "/e/evening/queue?token=hf1.AAAA.AAAA.AAAA").want(303)
 	if _, ok := one.signIn.DecryptAddress(server.Account{}, one.signIn.EncryptAddress(server.Account{}, email.MustParse("ann@example.org"))[1:]); ok {
@@ -330,14 +330,14 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	}
 	// The first visitor is admitted to the shop and buys a ticket. Some others miss their turn, and the rest never get
 	// one.
-	call(func() bool { return truth(0) == holdfast.EntryCalled })
+	call(func() bool { return truth(0) == holdfast.QueueEntryCalled })
 	buyer := people[0]
 	if p := buyer.poll(one); p.State != "admitted" {
 		t.Fatalf("%+v", p)
 	}
 	h := buyer.hold(one, shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: 2, Count: 1}})
 	buyer.checkout(one, h, annsDetails)
-	call(func() bool { return truth(1) == holdfast.EntryCalled })
+	call(func() bool { return truth(1) == holdfast.QueueEntryCalled })
 	g.cluster.Advance(eventspec.CallMsDefault*time.Millisecond + time.Second)
 	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
 	for _, s := range []*testFrontend{one, two} {
@@ -347,7 +347,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 			return err == nil && v.SaleEnded()
 		})
 	}
-	if truth(0) != holdfast.EntryFinished || truth(1) != holdfast.EntryNoShow {
+	if truth(0) != holdfast.QueueEntryFinished || truth(1) != holdfast.QueueEntryNoShow {
 		t.Fatalf("the buyer is %s, the absent visitor %s", truth(0), truth(1))
 	}
 	if p := gone.api(one, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).

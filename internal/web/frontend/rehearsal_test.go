@@ -25,7 +25,7 @@ func TestARehearsalsCopyReachesNothingOutside(t *testing.T) {
 	g := newTestCluster(t, specOf("copy", eventspec.RehearsalOrganization))
 	g.load(specOf("real", "acme"))
 	box := &mailbox{}
-	s := g.serve(withMail(box), withPersons, func(c *Config) { c.Wallets = keys })
+	s := g.serve(withEmail(box), withPersons, func(c *Config) { c.Wallets = keys })
 
 	for _, event := range []string{"copy", "real"} {
 		buyer := newBrowser(t)
@@ -33,15 +33,15 @@ func TestARehearsalsCopyReachesNothingOutside(t *testing.T) {
 		api := "/api/v1/events/" + event
 		h := buyer.api(s, "POST", api+"/holds", shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1}}).hold()
 		address := event + "-buyer@example.org"
-		order := buyer.checkout(s, h, checkouthttp.CheckoutRequest{Mail: address, Name: "Ann"}).Order
+		order := buyer.checkout(s, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"}).Order
 		id := mustOrder(t, order)
 		if got := buyer.get(s, testSecrets.OrderPath(id.Event(), id, 0)).want(200).has("wallet=google"); got != (event == "real") {
 			t.Errorf("%s: a wallet is offered: got %v, want %v", event, got, !got)
 		}
 		waiter := newBrowser(t)
 		waiter.get(s, "/find")
-		waiter.api(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Count: 1, Mail: event + "-waiter@example.org"}).want(200)
-		buyer.form(s, "/find", "/find", url.Values{"mail": {address}}).want(200)
+		waiter.api(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: event + "-waiter@example.org"}).want(200)
+		buyer.form(s, "/find", "/find", url.Values{"email": {address}}).want(200)
 	}
 
 	var got []string

@@ -26,7 +26,7 @@ func startRehearsal(t *testing.T, visitors uint32) *testFrontend {
 		Rehearsal:    "rh_1",
 		Original:     "evening",
 		Key:          make([]byte, organization.RehearsalKeyBytes),
-		Plan:         organization.RehearsalPlan{Visitors: visitors, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
+		Plan:         organization.RehearsalPlan{Visitors: visitors, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1},
 	}))
 	s := g.serve(func(c *Config) { c.Limits.WorkMemoryMiB = 256 })
 	until(t, "the rehearsal is in the budget", func() bool { return s.budget.Stats(budget.Rehearsal).Running == 1 })

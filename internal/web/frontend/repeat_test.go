@@ -77,9 +77,9 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 	soak.Parallel(t)
 	ann := sentRequest{method: "POST", path: "/checkout", body: annsDetails}
-	bob := sentRequest{method: "POST", path: "/checkout", body: checkouthttp.CheckoutRequest{Mail: "bob@example.org", Name: "Bob"}}
+	bob := sentRequest{method: "POST", path: "/checkout", body: checkouthttp.CheckoutRequest{Email: "bob@example.org", Name: "Bob"}}
 	promo := sentRequest{method: "POST", path: "/checkout",
-		body: checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
+		body: checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
 	change := sentRequest{method: "PATCH", body: theSeats(0, 1)}
 	free := sentRequest{method: "PATCH", body: theSeats(20)}
 	child := sentRequest{method: "POST", path: "/price-types",
@@ -91,7 +91,7 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 		"seats":           {[]sentRequest{ann, change, ann}, 1},
 		"price types":     {[]sentRequest{ann, child, ann}, 1},
 		"promotion code":  {[]sentRequest{promo, change, ann}, 0},
-		"name and mail":   {[]sentRequest{ann, change, bob, child}, 0},
+		"name and email":  {[]sentRequest{ann, change, bob, child}, 0},
 		"second checkout": {[]sentRequest{ann, ann, change}, 1},
 		"free seats":      {[]sentRequest{ann, free}, 0},
 	} {
@@ -137,11 +137,11 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 		}
 	}
 	ann := annsDetails
-	refused(checkouthttp.CheckoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "WRONG"}, "first")
+	refused(checkouthttp.CheckoutRequest{Email: ann.Email, Name: ann.Name, Promo: "WRONG"}, "first")
 	refused(ann, "first")
 	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
 	refused(
-		checkouthttp.CheckoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
+		checkouthttp.CheckoutRequest{Email: ann.Email, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
 		"third")
 }
 
@@ -234,7 +234,7 @@ func (w *repeatWorld) request(t *rapid.T) {
 	case "buy":
 		r.method = "POST"
 		r.path = r.path + "/checkout"
-		r.body = checkouthttp.CheckoutRequest{Mail: "ann@example.org",
+		r.body = checkouthttp.CheckoutRequest{Email: "ann@example.org",
 			Name: r.key, Promo: rapid.SampledFrom([]string{"", "FRIENDS"}).Draw(t, "promo")}
 	}
 	r.first = w.send(t, &r)
@@ -387,7 +387,7 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	w.holds = []string{b.hold(s, theSeats(0)).ID}
 	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
 	b.api(s, "POST", path, annsDetails, "Idempotency-Key", "first").want(200)
-	b.api(s, "POST", path, checkouthttp.CheckoutRequest{Mail: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
+	b.api(s, "POST", path, checkouthttp.CheckoutRequest{Email: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
 	id, _ := holdfast.ParseHoldID(w.holds[0])
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)

@@ -49,7 +49,7 @@ func arenaSpec(name string) eventspec.Spec {
 	}
 }
 
-func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
+func TestRealVenuesSellWithTheirSeatLabels(t *testing.T) {
 	g := newTestCluster(t, arenaSpec("handball"))
 	s := g.serve()
 	labels := func(h shop.HoldResponse) (all []string) {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// "Find best seats" heeds the section and the price also where they mean standing places, and sends buyers to the
+// "Find best seats" heeds the section and the price also where they mean standing tickets, and sends buyers to the
 // waitlist only if nothing is left there.
 func TestBestSeatsForm(t *testing.T) {
 	standing := func(name string, tier eventspec.TierRef, capacity uint32) eventspec.Section {
@@ -39,10 +39,10 @@ func TestBestSeatsForm(t *testing.T) {
 		{"count=2&tier=2", checkout, "€40.00"},
 		{"count=5", checkout, "€100.00"}, // neither the row nor the pit has five
 		{"count=5&section=2", seats + "?count=5&section=2", "No seats match. Try fewer tickets or another price."},
-		{"count=2&section=1&tier=0", seats, "These seats are not on offer"},
+		{"count=2&section=1&tier=0", seats, "These seats are not on sale"},
 		{"count=4", checkout, "€240.00"},
 		{"count=2", checkout, "Pit"}, // others hold all seats
-		{"count=2&tier=0", seats, "No such seats are free at the moment"},
+		{"count=2&tier=0", seats, "No matching seats are available at the moment"},
 	} {
 		form, err := url.ParseQuery(step.form)
 		must(t, err)

@@ -23,13 +23,13 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 		return g.serve(func(c *Config) {
 			c.Secret = clustersecret.Following(func() *secretfile.Set { return sets[i] })
 			c.PublicURL = "http://shop.test"
-			c.Mail = &mailbox{}
+			c.Email = &mailbox{}
 		})
 	}
 	one := serve(0)
 	two := serve(1)
 	b := newBrowser(t)
-	b.signInByMail(one, "ann@example.org")
+	b.signInByEmail(one, "ann@example.org")
 	p := b.join(one)
 	one.admit(1)
 	b.poll(one)

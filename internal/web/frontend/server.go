@@ -7,7 +7,7 @@
 //
 // Each part owns its limits and lists its routes in its routes.go. A part uses only those above it.
 //
-//	signin        who the buyer is: mailed links, OpenID Connect, outside shops
+//	signin        who the buyer is: emailed links, OpenID Connect, outside shops
 //	queuehttp     the waiting room: join, wait, enter
 //	shop          events, seats, holds, the waitlist and ballots
 //	orders        orders, tickets, transfers and receipts
@@ -19,8 +19,8 @@
 //
 // # Two roles
 //
-// A settlement frontend has the payment provider's secret key and the key that signs tickets, and serves the
-// organizers' dashboard. An edge frontend serves only buyers, and asks a settlement frontend for payments and ticket
+// A payment frontend has the payment provider's secret key and the key that signs tickets, and serves the
+// organizers' dashboard. An edge frontend serves only buyers, and asks a payment frontend for payments and ticket
 // codes.
 package frontend
 
@@ -76,7 +76,7 @@ type Server struct {
 	codes  *codecheck.Checker
 	bots   *botcheck.Checker
 	traits traits.Hasher
-	budget *budget.Budget        // for dear work, such as decoding pictures
+	budget *budget.Budget        // for expensive work, such as decoding images
 	gate   overload.Gate         // sheds load by the priority of each route
 	holds  *overload.HoldLimiter // held seats and failed payments
 

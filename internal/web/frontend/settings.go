@@ -56,7 +56,7 @@ func (c *Config) ApplySettings(s *Settings) error {
 	c.Theme = s.Theme
 	c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag))
 	if c.Locale == nil {
-		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
+		return fail(fmt.Errorf("language: %q is not a supported language", s.Language))
 	}
 	c.Limits = s.Limits
 	return c.Theme.Check()

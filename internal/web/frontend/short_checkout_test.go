@@ -13,8 +13,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
@@ -38,7 +38,7 @@ func TestCheckoutIsShort(t *testing.T) {
 		},
 	)))
 	money := newBank(g)
-	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
+	worker, err := paymentworker.New(t.Context(), paymentworker.Config{Client: c, Provider: money.provider, Name: "w",
 		// Under low limits a fourth command stores the payment's id, to save calls to the provider.
 		RateLimits: payment.RateLimits{ReadsPerSecond: 4000, WritesPerSecond: 4000, TotalPerSecond: 4000},
 		CrashPoint: func(_ context.Context, step string) error {

@@ -38,7 +38,7 @@ type issuer struct {
 	key     *rsa.PrivateKey
 	subject string
 	nonce   string // if set, ID tokens contain this nonce instead of the requested one
-	mail    string // the account's mail address
+	mail    string // the account's email address
 	checked bool   // whether ID tokens mark the address as verified
 	codes   map[string]url.Values
 	fault   atomic.Pointer[http.HandlerFunc] // if set, handles token and key requests
@@ -153,14 +153,14 @@ func TestAccountHasOneQueueEntry(t *testing.T) {
 	}
 }
 
-// A visitor who has lost their cookies gets their queue entry back through the mailed link, even at another frontend
+// A visitor who has lost their cookies gets their queue entry back through the emailed link, even at another frontend
 // and after the draw. A visitor who has already been admitted to the shop needs no link, and only has to sign in again.
 func TestAccountReturnsWithoutCookies(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, signInSpec(eventspec.ByAccount))
 	box := &mailbox{}
-	one := g.serve(provider.configure, withMail(box))
-	two := g.serve(provider.configure, withMail(box))
+	one := g.serve(provider.configure, withEmail(box))
+	two := g.serve(provider.configure, withEmail(box))
 	signedIn := func(subject, mail string, s *testFrontend) *browser {
 		b := newBrowser(t)
 		provider.subject = subject
@@ -168,17 +168,17 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 		provider.signIn(b, s).want(303)
 		return b
 	}
-	// Mallory claims an email address that the sign-in provider has not verified. No mail may be sent to it.
+	// Mallory claims an email address that the sign-in provider has not verified. No email may be sent to it.
 	signedIn("mallory", "victim@example.org", one).join(one)
 	provider.checked = true
 	ann := signedIn("ann", "ann@example.org", one)
 	p := ann.join(one)
-	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
+	until(t, "the link is emailed", func() bool { return len(box.all()) == 1 })
 	two.draw()
 	// Carol's browser sends an email-address cookie that was issued to another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
 	carol.setCookie(two, &http.Cookie{
-		Name:  server.CookieMail,
+		Name:  server.CookieEmail,
 		Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), email.MustParse("ann@example.org")),
 	})
 	carol.join(two)
@@ -200,7 +200,7 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 		t.Errorf("with a hold: %+v", q)
 	}
 	if n := len(box.all()); n != 1 {
-		t.Errorf("%d mails", n)
+		t.Errorf("%d emails", n)
 	}
 }
 
@@ -236,9 +236,9 @@ func TestJoiningAfterLeaving(t *testing.T) {
 	}
 
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
-	s := g.serve(withMail(&mailbox{}))
+	s := g.serve(withEmail(&mailbox{}))
 	b := newBrowser(t)
-	b.signInByMail(s, "ann@example.org")
+	b.signInByEmail(s, "ann@example.org")
 	b.join(s)
 	b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).want(204)
 	g.draw()
@@ -454,7 +454,7 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 		c.OIDC = &signin.OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
 	})
 	must(t,
-		conn.Of(g.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}}))
+		conn.Of(g.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Email: "ann@example.org", Role: holdfast.RoleOwner}}))
 	for _, c := range []struct {
 		mail           string
 		verified       bool

@@ -34,7 +34,7 @@ func silentServer(t *testing.T) string {
 	return s.URL
 }
 
-// silentMailbox is a mail.Sender that hangs on every mail.
+// silentMailbox is a mail.Sender that hangs on every email.
 type silentMailbox struct{}
 
 func (silentMailbox) Deliver(ctx context.Context, _ mail.Message) error {
@@ -75,10 +75,10 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 					return newBrowser(t), newRequest(t, "POST", s.base+"/api/v1/events/crowded/queue", map[string]any{"captcha": "solved"})
 				}
 			}},
-		"mail": {func(t *testing.T, c *Config) { c.Mail = silentMailbox{} }, func(t *testing.T, _ *testCluster, s *testFrontend, _ *bank) request {
+		"email": {func(t *testing.T, c *Config) { c.Email = silentMailbox{} }, func(t *testing.T, _ *testCluster, s *testFrontend, _ *bank) request {
 			return func(i int) (*browser, *http.Request) {
 				b := newBrowser(t)
-				return b, b.formRequest(s, "/e/evening/seats", "/signin/link", url.Values{"mail": {strings.Repeat("a", i+1) + "@example.org"}})
+				return b, b.formRequest(s, "/e/evening/seats", "/signin/link", url.Values{"email": {strings.Repeat("a", i+1) + "@example.org"}})
 			}
 		}},
 	} {

@@ -56,7 +56,7 @@ var storedFile = filepath.Join("testdata", "stored.json")
 // and other frontends. It catches changes, such as a renamed cookie, that would invalidate them in an upgrade during a
 // sale.
 //
-// If API paths change on purpose, edit the fixture by hand. The paths of mailed links must never change. This command
+// If API paths change on purpose, edit the fixture manually. The paths of emailed links must never change. This command
 // regenerates the fixture, but discards the values of earlier builds:
 //
 //	go test ./internal/web/frontend -run TestStoredLinks -rewrite
@@ -167,14 +167,14 @@ func ordersStored(s *testFrontend) []storedRequest {
 	second := "/api/v1/orders/" + storedOrder(1).String()
 	browser := storedBrowser(7)
 	return []storedRequest{
-		{Name: "the mailed link to an order", Method: "GET", Path: link, Status: 200, Answer: "Balcony"},
+		{Name: "the emailed link to an order", Method: "GET", Path: link, Status: 200, Answer: "Balcony"},
 		{Name: "tickets", Method: "GET", Path: first + "/tickets?" + token, Status: 200, Answer: code},
 		{Name: "the buyer's browser", Method: "GET", Path: first, Cookie: browser, Status: 200},
 		{Name: "a browser back again", Method: "GET", Path: second, Cookie: browser + "; hf_again_1=2", Status: 200},
 	}
 }
 
-// queueEntriesStored returns the fixture's requests that present a queue token: in a cookie, in a day-old mailed link,
+// queueEntriesStored returns the fixture's requests that present a queue token: in a cookie, in a day-old emailed link,
 // and in the Authorization header.
 func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
@@ -189,8 +189,8 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 	link := "/e/crowd/queue?token=" + place(3, f.At.Add(-24*time.Hour))
 	return []storedRequest{
 		{Name: "a place as a cookie", Method: "GET", Path: "/api/v1/events/crowd/queue/entry",
-			Cookie: "hf_place_3=" + place(3, f.At), Status: 200},
-		{Name: "the mailed link to a place", Method: "GET", Path: link, Status: 303, Answer: "hf_place_3="},
+			Cookie: "hf_queue_3=" + place(3, f.At), Status: 200},
+		{Name: "the emailed link to a place", Method: "GET", Path: link, Status: 303, Answer: "hf_queue_3="},
 		{Name: "a signed place", Method: "DELETE", Path: "/api/v1/events/crowd/queue/entry",
 			Header: map[string]string{"Authorization": "Queue " + place(3, f.At)}, Status: 204},
 	}
@@ -199,7 +199,7 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 // formsStored returns the test requests that carry a CSRF token, or a cookie with a message for the visitor.
 func formsStored(s *testFrontend) []storedRequest {
 	v := server.Visitor{Secret: [32]byte{7}, HasSecret: true}
-	form := url.Values{"csrf": {s.server.CSRF(&v)}, "mail": {"none"}}.Encode()
+	form := url.Values{"csrf": {s.server.CSRF(&v)}, "email": {"none"}}.Encode()
 	notice := append([]byte{1}, "A stored notice."...)
 	notice = s.cfg.Secret.CookieKeys().Append(notice, []byte("notice"), notice)
 	return []storedRequest{
@@ -243,10 +243,10 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	signIn = s.cfg.Secret.CookieKeys().Append(signIn, []byte("sign in"), signIn)
 	const look = "/internal/payments/look"
 	now := fmt.Sprint(at.Unix())
-	edge := s.cfg.Secret.SettlementKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
+	edge := s.cfg.Secret.ForwardingKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
 	return []storedRequest{
-		{Name: "a mailed sign-in link", Method: "GET", Path: s.signIn.SignInLink(email.MustParse("ann@example.org"), "/", make([]byte, 32)),
-			Cookie: "hf_link=" + b64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_mail="},
+		{Name: "an emailed sign-in link", Method: "GET", Path: s.signIn.SignInLink(email.MustParse("ann@example.org"), "/", make([]byte, 32)),
+			Cookie: "hf_link=" + b64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_email="},
 		{Name: "an account with a proof of work", Method: "POST", Path: line, Cookie: ann, Header: asJSON, Body: work,
 			Status: 200, Answer: "hf1."},
 		{

@@ -21,7 +21,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	settings, _ := wallettest.Settings(t, "")
 	keys, err := wallet.Read([]wallet.Settings{settings})
 	must(t, err)
-	s, money := newPaidShop(t, pricedSpec(), withMail(&mailbox{}), withPersons, func(c *Config) { c.Wallets = keys })
+	s, money := newPaidShop(t, pricedSpec(), withEmail(&mailbox{}), withPersons, func(c *Config) { c.Wallets = keys })
 	g := s.g
 	buyer := newBrowser(t)
 	b := newBrowser(t)
@@ -94,7 +94,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	temporary := testSecrets.OrderTokenUntil(g.event.ID, id, 0, g.clock.now().Add(time.Hour))
 	b.get(s, clustersecret.OrderPagePath(id, temporary)).want(200).wantNoText("data-until")
 
-	buyer.form(s, link, "/o/"+id.String()+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303)
+	buyer.form(s, link, "/o/"+id.String()+"/email", url.Values{"email": {"anna@example.org"}}).want(303)
 	for _, revoked := range []string{pdf, apple, google} {
 		b.get(s, revoked).want(410)
 	}

@@ -113,5 +113,5 @@ func TestCheckoutShowsWhatWasChosen(t *testing.T) {
 	b.hold(s, theSeats(9, 1, 8))
 	page := b.get(s, "/e/evening/checkout").want(200)
 	page.find(`(?s)(seat 2\b.*seat 9\b.*seat 10\b)`)
-	page.find(`(?s)(× 3.*€174.90.*due only once.*€4.40.*Total.*€170.50.*Fees included: €5.00.*€15.50 tax)`)
+	page.find(`(?s)(× 3.*€174.90.*fee already charged.*€4.40.*Total.*€170.50.*Fees included: €5.00.*€15.50 tax)`)
 }

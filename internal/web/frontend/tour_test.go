@@ -129,7 +129,7 @@ func TestAWishTriesDatesInOrder(t *testing.T) {
 		b.form(s.testFrontend, "/e/kiel/wish", "/e/kiel/wish", form).wantRedirect("/e/kiel/queue")
 		b.form(s.testFrontend, "/e/kiel/queue", "/e/kiel/queue", nil).wantRedirect(want)
 	}
-	visitors[4].get(s.testFrontend, "/e/kiel/dates?choices").wantText("No free seats fit your wish.")
+	visitors[4].get(s.testFrontend, "/e/kiel/dates?choices").wantText("No available seats match your wish.")
 
 	s.g.load(hallSpec("other-show"))
 	for _, name := range []string{"other-show", "nowhere", "No/where"} {

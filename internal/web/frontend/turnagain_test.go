@@ -33,7 +33,7 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	for _, b := range both {
 		until(t, "called again", func() bool {
 			v, err := queue.ReadVisitor(t.Context(), g.client, g.event, anonymousKeyOf(t, s, b).Buyer(), client.AllowStale())
-			return err == nil && v.State == holdfast.EntryCalled
+			return err == nil && v.State == holdfast.QueueEntryCalled
 		})
 	}
 	byForm.get(s, "/e/evening/queue").want(200).wantText("It's your turn", "Start within")

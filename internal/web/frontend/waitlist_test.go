@@ -37,7 +37,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	s.admit(1)
 	first.poll(s)
 	event := "/api/v1/events/evening"
-	first.api(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).want(409) // seats are still free
+	first.api(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).want(409) // seats are still available
 	h := first.hold(s, bestSeats(2))
 	second.api(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).want(401)
 	second.join(s)
@@ -54,7 +54,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	var offer string
 	until(t, "the seats are offered", func() bool {
 		v, err := queue.ReadVisitor(t.Context(), g.client, g.event, anonymousKeyOf(t, s, second).Buyer())
-		if err == nil && v.State == holdfast.EntryOffered && len(v.Holds) == 1 {
+		if err == nil && v.State == holdfast.QueueEntryOffered && len(v.Holds) == 1 {
 			offer = v.Holds[0].String()
 		}
 		return offer != ""
@@ -67,7 +67,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 		t.Errorf("the queue entry does not show the offer: %+v", p)
 	}
 	var c checkouthttp.CheckoutResponse
-	second.api(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkouthttp.CheckoutRequest{Mail: "b@example.org", Name: "Bob"}).
+	second.api(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkouthttp.CheckoutRequest{Email: "b@example.org", Name: "Bob"}).
 		want(200).
 		into(&c)
 	if c.Order == "" {
@@ -83,7 +83,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		g := newTestCluster(t, spec)
 		box := &mailbox{}
 		g.load(hallSpec("other"))
-		s := g.serve(withMail(box), withPersons)
+		s := g.serve(withEmail(box), withPersons)
 		buyer := newBrowser(t)
 		bot := newBrowser(t)
 		laptop := newBrowser(t)
@@ -99,7 +99,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		for i, b := range []*browser{bot, laptop} {
 			b.get(s, "/find")
 			var r shop.WaitlistResponse
-			in := shop.JoinWaitlistRequest{Count: 1, Mail: []string{"made-up@example.org", "ann@example.org"}[i]}
+			in := shop.JoinWaitlistRequest{Count: 1, Email: []string{"made-up@example.org", "ann@example.org"}[i]}
 			b.api(s, "POST", "/api/v1/events/evening/waitlist", in).want(200).into(&r)
 			if !r.ConfirmationSent || r.Joined != queued {
 				t.Errorf("before the confirmation: %+v", r)
@@ -112,23 +112,23 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 			phone.get(s, "/e/"+event+"/waitlist").wantText(want)
 		}
 		confirm("other", box.link(1), "older than one hour")
-		confirm("evening", box.link(1), "waitlist. We email you when")
+		confirm("evening", box.link(1), "waitlist. We will email you when")
 		laptop.get(s, "/e/evening/waitlist").wantText("Leave the waitlist")
-		phone.get(s, "/e/evening/waitlist").wantText("Leave the waitlist").wantNoText(`name="mail"`)
+		phone.get(s, "/e/evening/waitlist").wantText("Leave the waitlist").wantNoText(`name="email"`)
 		phone.form(s, "/e/evening/waitlist", "/e/evening/waitlist", url.Values{"action": {"leave"}}).want(303)
 		laptop.get(s, "/e/evening/waitlist").wantNoText("Leave the waitlist")
 		confirm("evening", box.link(1), "Leave the waitlist")
 		buyer.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
-		var mailed []string
+		var emailed []string
 		for effect, err := range g.client.Effects(t.Context(), g.event) {
 			must(t, err)
 			offer := ordersummary.NotificationFor(effect).Order.Hold()
 			to, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(g.client), g.event, offer)
 			must(t, err)
-			mailed = append(mailed, to.Mail.String())
+			emailed = append(emailed, to.Email.String())
 		}
-		if !slices.Equal(mailed, []string{"ann@example.org"}) {
-			t.Errorf("with a queue: %t; offers are mailed to %v", queued, mailed)
+		if !slices.Equal(emailed, []string{"ann@example.org"}) {
+			t.Errorf("with a queue: %t; offers are emailed to %v", queued, emailed)
 		}
 		g.clock.advance(shop.WaitlistLinkLife + time.Second)
 		confirm("evening", box.link(0), "older than one hour")

@@ -114,7 +114,7 @@ func TestWishesWithoutJavaScript(t *testing.T) {
 	if !strings.HasPrefix(next, "/e/evening/seats?") {
 		t.Fatalf("a wish that nothing fits leads to %s", next)
 	}
-	choices := late.get(s, next).wantText("No free seats fit your wish.", "4 seats together", "€50.00 each", "1 seat<")
+	choices := late.get(s, next).wantText("No available seats match your wish.", "4 seats together", "€50.00 each", "1 seat<")
 	late.form(s, next, "/e/evening/hold", url.Values{"wish": {choices.find(`name="wish" value="([^"]+)"`)}}).
 		wantRedirect("/e/evening/checkout")
 	late.get(s, "/e/evening/checkout").wantText("Parkett", "€200.00")

@@ -17,10 +17,10 @@ const (
 	// This keeps a bot from flooding other people's mailboxes. A link that is opened stops counting, so that many real
 	// visitors can share an IP address.
 	UnusedLinksPerHour = 300
-	// mailInterval is the minimum time between mails to one address, after an initial burst of three.
-	mailInterval = 10 * time.Minute
+	// emailInterval is the minimum time between emails to one address, after an initial burst of three.
+	emailInterval = 10 * time.Minute
 	// LinksPerNetworkBurst is how many links all browsers of one IP network may request for one mailbox at once.
-	// Afterwards they get three in each mailInterval: more than one browser can use up.
+	// Afterwards they get three in each emailInterval: more than one browser can use up.
 	LinksPerNetworkBurst = 10
 	// FreeOrdersPerHour and FreeOrdersPerMailboxPerHour limit the free orders of one network.
 	FreeOrdersPerHour           = 1200
@@ -32,10 +32,10 @@ const (
 	sentLinkLife = time.Hour
 )
 
-// Topic separates the limits on mails, so that requests for one kind of mail never block another.
+// Topic separates the limits on emails, so that requests for one kind of email never block another.
 type Topic uint8
 
-// The kinds of mails.
+// The kinds of emails.
 const (
 	SignIn Topic = iota
 	StaffSignIn
@@ -51,8 +51,8 @@ const (
 	Test
 )
 
-// mailKey is what a limit on mails counts.
-type mailKey struct {
+// emailKey is what a limit on emails counts.
+type emailKey struct {
 	topic        Topic
 	to           [16]byte // the hash of an address or of its mailbox, or the id of an order
 	network      netip.Prefix
@@ -65,47 +65,47 @@ func (m *Mailer) mailboxOf(address email.Address) [16]byte {
 	return m.cfg.Secret.ContactHash(address.Mailbox())
 }
 
-// AllowTo counts a mail to an address. If that is one too many, it returns false and how long to wait.
+// AllowTo counts an email to an address. If that is one too many, it returns false and how long to wait.
 func (m *Mailer) AllowTo(topic Topic, address email.Address) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(mailKey{topic: topic, to: m.mailboxOf(address)})
+	return m.perMailbox.Take(emailKey{topic: topic, to: m.mailboxOf(address)})
 }
 
 // AllowSearch is AllowTo for a request to find the orders of an address. It counts subaddresses apart, because a search for
 // one finds nothing of the others: it would use up their limit without sending them anything.
 func (m *Mailer) AllowSearch(address email.Address) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(mailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)})
+	return m.perMailbox.Take(emailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)})
 }
 
 // AllowInvitation is AllowTo for the invitations of one organization.
 func (m *Mailer) AllowInvitation(organization string, address email.Address) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(mailKey{topic: invitation, to: m.mailboxOf(address), organization: organization})
+	return m.perMailbox.Take(emailKey{topic: invitation, to: m.mailboxOf(address), organization: organization})
 }
 
-// AllowAbout is AllowTo for the mails about an order, whatever their address.
+// AllowAbout is AllowTo for the emails about an order, whatever their address.
 func (m *Mailer) AllowAbout(topic Topic, order holdfast.OrderID) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(mailKey{topic: topic, to: order})
+	return m.perMailbox.Take(emailKey{topic: topic, to: order})
 }
 
-// AllowOffer is AllowTo for the offer of a ticket to a friend. It counts the offers from one network to the address,
+// AllowTransfer is AllowTo for the transfer of a ticket to a friend. It counts the transfers from one network to the address,
 // and those of the ticket.
-func (m *Mailer) AllowOffer(from netip.Addr, address email.Address, order holdfast.OrderID,
+func (m *Mailer) AllowTransfer(from netip.Addr, address email.Address, order holdfast.OrderID,
 	t holdfast.Ticket) (wait time.Duration, ok bool) {
-	ofNetwork := mailKey{topic: transfer, to: m.mailboxOf(address), network: overload.Widest(from)}
+	ofNetwork := emailKey{topic: transfer, to: m.mailboxOf(address), network: overload.Widest(from)}
 	if wait, ok := m.linksPerNetwork.Take(ofNetwork); !ok {
 		return wait, false
 	}
-	return m.perMailbox.Take(mailKey{topic: transfer, to: order, browser: [32]byte{byte(t.Number), byte(t.Version)}})
+	return m.perMailbox.Take(emailKey{topic: transfer, to: order, browser: [32]byte{byte(t.Number), byte(t.Version)}})
 }
 
-// LimitLinks returns an error if another link or code must not be mailed to an address that the visitor has not proved
-// to own. Such a mail helps only the visitor who asked for it. So the limits count by the visitor's network: one on
+// LimitLinks returns an error if another link or code must not be emailed to an address that the visitor has not proved
+// to own. Such an email helps only the visitor who asked for it. So the limits count by the visitor's network: one on
 // the mailbox alone would let anybody lock its owner out.
 func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address email.Address) error {
 	if wait, ok := m.UnusedLinks.Take(r.Address); !ok {
 		return r.LimitExceeded(wait, "too_many_links",
 			"many links were sent for people on your network who did not open them; try again later")
 	}
-	ofNetwork := mailKey{topic: topic, to: m.mailboxOf(address), network: overload.Widest(r.Address)}
+	ofNetwork := emailKey{topic: topic, to: m.mailboxOf(address), network: overload.Widest(r.Address)}
 	ofBrowser := ofNetwork
 	ofBrowser.browser = r.Visitor.Secret
 	wait, ok := m.perMailbox.Take(ofBrowser)
@@ -121,7 +121,7 @@ func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address email.Addres
 // LimitFreeOrder returns an error if no more tickets that cost nothing may be emailed to an address that is not confirmed. Like
 // LimitLinks, it counts by the visitor's network.
 func (m *Mailer) LimitFreeOrder(r *server.Request, address email.Address) error {
-	wait, ok := m.freeOrdersPerMailbox.Take(mailKey{to: m.mailboxOf(address), network: overload.Widest(r.Address)})
+	wait, ok := m.freeOrdersPerMailbox.Take(emailKey{to: m.mailboxOf(address), network: overload.Widest(r.Address)})
 	if ok {
 		wait, ok = m.freeOrders.Take(r.Address)
 	}

@@ -1,4 +1,4 @@
-// Package mailer sends the mails that a request to a frontend causes, such as a sign-in link, and limits how many one
+// Package mailer sends the emails that a request to a frontend causes, such as a sign-in link, and limits how many one
 // person can cause. Tickets and receipts do not go through it: the shard's outbox sends those.
 package mailer
 
@@ -25,30 +25,30 @@ import (
 
 // Config configures a Mailer.
 type Config struct {
-	Sender    mail.Sender // nil means that no mails are sent
+	Sender    mail.Sender // nil means that no emails are sent
 	Secret    *clustersecret.Secrets
 	PublicURL string
 	Frontends int   // how many frontends share the limits per IP address
-	CallsMax  int64 // how many requests may wait for the mail server at a time
+	CallsMax  int64 // how many requests may wait for the email server at a time
 	Log       *slog.Logger
 }
 
-// Mailer sends and limits mails. It is safe for concurrent use.
+// Mailer sends and limits emails. It is safe for concurrent use.
 type Mailer struct {
 	cfg     Config
 	pending chan pendingLetter // see SendLater
 
-	// Calls limits the requests that wait for the mail server.
+	// Calls limits the requests that wait for the email server.
 	Calls *overload.ServiceLimiter
-	// UnusedLinks limits, for each client network, the links that are mailed but not opened.
+	// UnusedLinks limits, for each client network, the links that are emailed but not opened.
 	UnusedLinks *overload.NetworkBuckets
 	// sentLinks has, by the hash of a link, the function that gives its cost back.
 	sentLinks       cache.Cache[[sha256.Size]byte, func()]
-	perMailbox      *overload.Buckets[mailKey] // mails to one address, or about one order
-	linksPerNetwork *overload.Buckets[mailKey] // see LimitLinks
+	perMailbox      *overload.Buckets[emailKey] // emails to one address, or about one order
+	linksPerNetwork *overload.Buckets[emailKey] // see LimitLinks
 
 	freeOrders           *overload.NetworkBuckets
-	freeOrdersPerMailbox *overload.Buckets[mailKey]
+	freeOrdersPerMailbox *overload.Buckets[emailKey]
 }
 
 type pendingLetter struct {
@@ -57,46 +57,46 @@ type pendingLetter struct {
 }
 
 const (
-	// pendingMax limits the mails that wait after SendLater. Further ones are dropped.
+	// pendingMax limits the emails that wait after SendLater. Further ones are dropped.
 	pendingMax  = 4096
-	senders     = 4 // number of goroutines that send these mails
+	senders     = 4 // number of goroutines that send these emails
 	sendTimeout = 20 * time.Second
 )
 
-var errMailUnavailable = &apierror.Error{
+var errEmailUnavailable = &apierror.Error{
 	Status:     http.StatusServiceUnavailable,
-	Code:       "mail_unavailable",
-	Field:      "mail",
+	Code:       "email_unavailable",
+	Field:      "email",
 	RetryAfter: 5 * time.Second,
-	Message:    "the mail could not be sent; try again",
+	Message:    "the email could not be sent; try again",
 }
 
-// New returns a Mailer. Call Run to send the mails of SendLater.
+// New returns a Mailer. Call Run to send the emails of SendLater.
 func New(cfg Config) *Mailer {
 	unusedLinks := overload.NewNetworkShare(UnusedLinksPerHour/3600.0, UnusedLinksPerHour, cfg.Frontends)
 	return &Mailer{
 		cfg:     cfg,
 		pending: make(chan pendingLetter, pendingMax),
 		Calls: &overload.ServiceLimiter{
-			Name:     "mail",
+			Name:     "email",
 			CallsMax: cfg.CallsMax,
 			Timeout:  sendTimeout,
-			ErrBusy:  errMailUnavailable,
+			ErrBusy:  errEmailUnavailable,
 		},
 		UnusedLinks:     unusedLinks,
 		sentLinks:       cache.Cache[[sha256.Size]byte, func()]{Max: sentLinksMax},
-		perMailbox:      overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3),
-		linksPerNetwork: overload.NewBuckets[mailKey](3/mailInterval.Seconds(), LinksPerNetworkBurst),
+		perMailbox:      overload.NewBuckets[emailKey](1/emailInterval.Seconds(), 3),
+		linksPerNetwork: overload.NewBuckets[emailKey](3/emailInterval.Seconds(), LinksPerNetworkBurst),
 
 		freeOrders:           overload.NewNetworkShare(FreeOrdersPerHour/3600.0, FreeOrdersPerHour, cfg.Frontends),
-		freeOrdersPerMailbox: overload.NewBuckets[mailKey](FreeOrdersPerMailboxPerHour/3600.0, FreeOrdersPerMailboxPerHour),
+		freeOrdersPerMailbox: overload.NewBuckets[emailKey](FreeOrdersPerMailboxPerHour/3600.0, FreeOrdersPerMailboxPerHour),
 	}
 }
 
-// CanSend reports whether the shop has a mail server. The methods that send must not be called without one.
+// CanSend reports whether the shop has an email server. The methods that send must not be called without one.
 func (m *Mailer) CanSend() bool { return m.cfg.Sender != nil }
 
-// Letter returns an empty mail to the sender of a request.
+// Letter returns an empty email to the sender of a request.
 func (m *Mailer) Letter(r *server.Request) mail.Letter {
 	letter := m.LetterOf(r.LookUpBrand(), r.Language())
 	if r.Event != nil {
@@ -105,40 +105,40 @@ func (m *Mailer) Letter(r *server.Request) mail.Letter {
 	return letter
 }
 
-// LetterOf returns an empty mail with a brand and a language. It is for a link or a code, so replies do not go to the
+// LetterOf returns an empty email with a brand and a language. It is for a link or a code, so replies do not go to the
 // organizer.
 func (m *Mailer) LetterOf(b *brand.Brand, l *locale.Locale) mail.Letter {
 	return mail.Letter{Brand: b, Locale: l, Site: m.cfg.PublicURL, HasSecret: true}
 }
 
-// Deliver hands a letter to the mail server. It is for background work; a handler calls Send or SendNow.
+// Deliver hands a letter to the email server. It is for background work; a handler calls Send or SendNow.
 // It drops a letter about the copy of a rehearsal, and reports success.
 func (m *Mailer) Deliver(ctx context.Context, to email.Address, letter mail.Letter) error {
 	if !eventspec.ReachesOutside(letter.Organization) {
 		return nil
 	}
-	message, err := letter.To(person.Person{Mail: to})
+	message, err := letter.To(person.Person{Email: to})
 	if err != nil {
 		return err
 	}
 	return m.cfg.Sender.Deliver(ctx, message)
 }
 
-// Send is Deliver with a timeout, and within the limit on requests that wait for the mail server.
+// Send is Deliver with a timeout, and within the limit on requests that wait for the email server.
 func (m *Mailer) Send(ctx context.Context, to email.Address, letter mail.Letter) error {
 	return m.Calls.Do(ctx, func(ctx context.Context) error { return m.Deliver(ctx, to, letter) })
 }
 
-// SendNow sends a mail that the visitor waits for. It logs why that failed, and returns an error for the visitor.
+// SendNow sends an email that the visitor waits for. It logs why that failed, and returns an error for the visitor.
 func (m *Mailer) SendNow(r *server.Request, to email.Address, letter mail.Letter) error {
 	if err := m.Send(r.Context(), to, letter); err != nil {
-		m.cfg.Log.Warn("a mail could not be sent", "err", err)
-		return errMailUnavailable
+		m.cfg.Log.Warn("an email could not be sent", "err", err)
+		return errEmailUnavailable
 	}
 	return nil
 }
 
-// SendLater sends a mail in the background. It returns false, and drops the mail, if too many wait.
+// SendLater sends an email in the background. It returns false, and drops the email, if too many wait.
 func (m *Mailer) SendLater(to email.Address, letter mail.Letter) bool {
 	select {
 	case m.pending <- pendingLetter{to, letter}:
@@ -148,7 +148,7 @@ func (m *Mailer) SendLater(to email.Address, letter mail.Letter) bool {
 	}
 }
 
-// Run sends the mails of SendLater until ctx ends.
+// Run sends the emails of SendLater until ctx ends.
 func (m *Mailer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	for range senders {
@@ -165,7 +165,7 @@ func (m *Mailer) sendPending(ctx context.Context) {
 		case next := <-m.pending:
 			ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 			if err := m.Deliver(ctx, next.to, next.letter); err != nil {
-				m.cfg.Log.Warn("a mail could not be sent", "err", err)
+				m.cfg.Log.Warn("an email could not be sent", "err", err)
 			}
 			cancel()
 		}

@@ -30,13 +30,13 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		Secure:       s.cfg.UsesHTTPS,
 		Draining:     s.cfg.Draining,
 		TestMode:     s.cfg.TestMode,
-		OfferExample: s.cfg.OfferExample,
-		Preview: func(w http.ResponseWriter, r *http.Request, e view.Event, picture string) error {
-			return s.cfg.Preview(s.cfg.Server.NewRequest(w, r), e, picture)
+		AllowExample: s.cfg.AllowExample,
+		Preview: func(w http.ResponseWriter, r *http.Request, e view.Event, image string) error {
+			return s.cfg.Preview(s.cfg.Server.NewRequest(w, r), e, image)
 		},
 		Mailbox: s.cfg.Mailbox,
 		Setup:   s.cfg.Setup,
-		LimitMails: func(r *http.Request, address email.Address) error {
+		LimitEmails: func(r *http.Request, address email.Address) error {
 			return s.cfg.Mailer.LimitLinks(s.cfg.Server.NewRequest(nil, r), mailer.StaffSignIn, address)
 		},
 		Explain: func(err error) *apierror.Error {
@@ -49,7 +49,7 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 
 func (s *Service) serveDashboard(r *server.Request) error {
 	if s.dashboard == nil {
-		return apierror.NotFound("page on an edge frontend: the dashboard is on the settlement frontends")
+		return apierror.NotFound("page on an edge frontend: the dashboard is on the payment frontends")
 	}
 	s.dashboard.ServeHTTP(r.Writer, r.Request)
 	return nil

@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 )
 
-// mailAboutAccount is operation.Config.MailAboutAccount.
-func (s *Service) mailAboutAccount(ctx context.Context, owner holdfast.User, account organizer.PaymentAccount) {
-	to, err := email.Parse(owner.Mail)
+// emailAboutAccount is operation.Config.EmailAboutAccount.
+func (s *Service) emailAboutAccount(ctx context.Context, owner holdfast.User, account organizer.PaymentAccount) {
+	to, err := email.Parse(owner.Email)
 	if err != nil || !s.cfg.Mailer.CanSend() {
 		return
 	}

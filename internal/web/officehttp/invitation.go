@@ -12,19 +12,19 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 )
 
-// mailInvitation tells a person of an invitation. It returns why it could not, or "".
-func (s *Service) mailInvitation(ctx context.Context, organization string, i organizer.Invitation) string {
+// emailInvitation tells a person of an invitation. It returns why it could not, or "".
+func (s *Service) emailInvitation(ctx context.Context, organization string, i organizer.Invitation) string {
 	if !s.cfg.Mailer.CanSend() {
-		return "this shop has no mail server"
+		return "this shop has no email server"
 	}
-	to, err := email.Parse(i.Mail)
+	to, err := email.Parse(i.Email)
 	if err != nil {
 		return "the address is invalid"
 	}
 	if _, ok := s.cfg.Mailer.AllowInvitation(organization, to); !ok {
 		return "too many invitations were just sent"
 	}
-	b, _ := s.cfg.Brands.Of(ctx, organization) // the mail does not fail without it
+	b, _ := s.cfg.Brands.Of(ctx, organization) // the email does not fail without it
 	name := cmp.Or(b.Profile.Name, organization)
 	token, err := s.staff.InvitationLink(organization, to, i.ExpiresAt)
 	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
@@ -37,13 +37,13 @@ func (s *Service) mailInvitation(ctx context.Context, organization string, i org
 	letter.Buttons = []brand.Link{
 		{Text: "See the invitation", URL: s.cfg.PublicURL + dashboard.Path + "/invitations/" + token},
 	}
-	letter.Footnote = "The link answers this invitation, once. If you did not expect this mail, ignore it."
+	letter.Footnote = "The link answers this invitation, once. If you did not expect this email, ignore it."
 	if err == nil {
 		err = s.cfg.Mailer.Send(ctx, to, letter)
 	}
 	if err != nil {
-		s.cfg.Log.Warn("a mail could not be sent", "err", err)
-		return "the mail server did not take it"
+		s.cfg.Log.Warn("an email could not be sent", "err", err)
+		return "the email server did not take it"
 	}
 	return ""
 }

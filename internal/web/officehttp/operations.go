@@ -26,11 +26,11 @@ func (s *Service) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
 		PublicURL: s.cfg.PublicURL, Now: s.cfg.Now, OrderPath: s.cfg.Secret.StaffOrderPath, Printer: s.cfg.Printer,
 		ProbeDrand: s.cfg.ProbeDrand,
-		Locale:     s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, MailInvitation: s.mailInvitation,
-		MailTest:         s.mailTest,
-		MailAboutAccount: s.mailAboutAccount,
-		Signer:           s.cfg.TicketSigner, Budget: s.cfg.Budget, Payments: s.cfg.Payments,
-		SendsNoMail: !s.cfg.Mailer.CanSend() || s.cfg.Mailbox != nil})
+		Locale:     s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, EmailInvitation: s.emailInvitation,
+		EmailTest:         s.emailTest,
+		EmailAboutAccount: s.emailAboutAccount,
+		Signer:            s.cfg.TicketSigner, Budget: s.cfg.Budget, Payments: s.cfg.Payments,
+		SendsNoEmail: !s.cfg.Mailer.CanSend() || s.cfg.Mailbox != nil})
 }
 
 // serveOperation returns the handler of an operation.
@@ -80,7 +80,7 @@ func (s *Service) rolesFor(r *server.Request, row *organizer.Row) ([]holdfast.Us
 // staffRoles returns the current roles of the request's sender: at least one, or an error.
 func (s *Service) staffRoles(r *server.Request) ([]holdfast.User, error) {
 	if s.staff == nil {
-		return nil, apierror.NotFound("route on an edge frontend: the organizers' API is on the settlement frontends")
+		return nil, apierror.NotFound("route on an edge frontend: the organizers' API is on the payment frontends")
 	}
 	if err := r.CheckOrigin(); err != nil {
 		return nil, err

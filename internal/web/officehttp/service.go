@@ -1,6 +1,6 @@
 // Package officehttp connects the organizers' side, internal/office, to a frontend: it serves the table of operations
 // as an HTTP API (operations.go), signs staff in (signin.go), and mounts the dashboard (dashboard.go). On an edge
-// frontend, all its routes answer that they are on the settlement frontends.
+// frontend, all its routes answer that they are on the payment frontends.
 package officehttp
 
 import (
@@ -46,12 +46,12 @@ type Config struct {
 	// TicketSigner returns the signer of ticket codes.
 	TicketSigner func(context.Context) (*ticketcode.Signer, error)
 	// Preview writes an event's page as buyers get it: see shop.Service.PreviewEvent.
-	Preview func(r *server.Request, e view.Event, picture string) error
+	Preview func(r *server.Request, e view.Event, image string) error
 
 	PublicURL    string
 	UsesHTTPS    bool // browsers reach the site by TLS
 	TestMode     bool // the shop's payments move no money
-	OfferExample bool // owners are offered an example event
+	AllowExample bool // owners are offered an example event
 	Locale       *locale.Locale
 	Webhooks     webhook.Config
 	ProbeDrand   func(context.Context) error

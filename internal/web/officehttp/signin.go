@@ -20,7 +20,7 @@ import (
 
 // newStaff returns the staff sign-in service, or nil if this frontend does not support staff sign-in.
 func (s *Service) newStaff() *staff.Service {
-	if s.cfg.Identity != nil && s.cfg.Identity.Name().Role != identity.Settlement {
+	if s.cfg.Identity != nil && s.cfg.Identity.Name().Role != identity.Payment {
 		return nil
 	}
 	cfg := staff.Config{Client: s.cfg.Client, Identity: s.cfg.Identity, Now: s.cfg.Now,
@@ -33,12 +33,12 @@ func (s *Service) newStaff() *staff.Service {
 		cfg.Provider = s.cfg.SignIn.StaffProvider
 	}
 	if s.cfg.Mailer.CanSend() {
-		cfg.Mail = func(ctx context.Context, to email.Address, code string) error {
+		cfg.Email = func(ctx context.Context, to email.Address, code string) error {
 			letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
 			letter.Subject = "Your sign-in code"
 			letter.Code = code
 			letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
-			letter.Footnote = "If you did not ask for it, ignore this mail."
+			letter.Footnote = "If you did not ask for it, ignore this email."
 			return s.cfg.Mailer.Send(ctx, to, letter)
 		}
 	}
@@ -53,8 +53,8 @@ func loginStep[In, Out any](s *Service, step func(*staff.Service, context.Contex
 		if err == nil {
 			err = r.ReadJSON(&in)
 		}
-		if q, ok := any(&in).(*staff.MailRequest); ok && err == nil {
-			err = s.limitCodes(r, q.Mail)
+		if q, ok := any(&in).(*staff.EmailRequest); ok && err == nil {
+			err = s.limitCodes(r, q.Email)
 		}
 		if err != nil {
 			return err
@@ -75,7 +75,7 @@ func (s *Service) limitCodes(r *server.Request, typed string) error {
 	return s.cfg.Mailer.LimitLinks(r, mailer.StaffSignIn, address)
 }
 
-// DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. site is the
+// DashboardLink returns a URL that signs the user with the given email address in to the dashboard. site is the
 // frontend's base URL, and life is how long the link is valid. operator is the TLS identity of the operator who creates
 // the link, or nil if the cluster runs without certificates.
 func DashboardLink(secret *clustersecret.Secrets, operator *identity.Identity, site, mail string,

@@ -12,12 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 )
 
-// mailTest sends a test email to a user. It returns why it could not, or "".
-func (s *Service) mailTest(ctx context.Context, user holdfast.User) string {
+// emailTest sends a test email to a user. It returns why it could not, or "".
+func (s *Service) emailTest(ctx context.Context, user holdfast.User) string {
 	if !s.cfg.Mailer.CanSend() {
-		return "this shop has no mail server"
+		return "this shop has no email server"
 	}
-	to, err := email.Parse(user.Mail)
+	to, err := email.Parse(user.Email)
 	if err != nil {
 		return "your address is invalid"
 	}
@@ -33,12 +33,12 @@ func (s *Service) mailTest(ctx context.Context, user holdfast.User) string {
 		"Open this email's source. Its header Authentication-Results should say spf=pass, dkim=pass and dmarc=pass. " +
 			"If it does not, tickets may end up as spam: tell the operator of your shop.",
 	}
-	letter.Footnote = "You receive this email because you asked for a test."
+	letter.Footnote = "You are receiving this email because you asked for a test."
 	err = s.cfg.Mailer.Send(ctx, to, letter)
 	if failure, ok := errors.AsType[*payment.Error](err); ok {
 		return fmt.Sprintf("%s (%s)", failure.Message, failure.Code)
 	} else if err != nil {
-		return "the mail server is busy; try again in a minute"
+		return "the email server is busy; try again in a minute"
 	}
 	return ""
 }

@@ -17,7 +17,7 @@ import (
 const bounceBytesMax = 64 << 10
 
 // postBounce takes an email that has come to the return path. It also answers 204 to one that it ignores, such as spam, since
-// the mail server would otherwise post it again for days.
+// the email server would otherwise post it again for days.
 func (s *Service) postBounce(r *server.Request) error {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {

@@ -22,20 +22,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file mails buyers the links to their orders, when they ask for them.
+// This file emails buyers the links to their orders, when they ask for them.
 
-// requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
+// requestOrderLinks queues a search for the orders of an email address. Links to the orders found are then emailed to that
 // address. The search runs in the background, so that the time of the response does not tell whether there are orders.
 func (s *Service) requestOrderLinks(address email.Address, l *locale.Locale) error {
-	if !s.canMailTickets() {
-		return apierror.NotFound("way to find orders: this shop sends no mail")
+	if !s.canEmailTickets() {
+		return apierror.NotFound("way to find orders: this shop sends no email")
 	}
 	if wait, ok := s.cfg.Mailer.AllowSearch(address); !ok {
 		return &holdfast.Error{
 			Kind:       holdfast.Overloaded,
-			Subcode:    "mail_just_sent_to_address",
+			Subcode:    "email_just_sent_to_address",
 			RetryAfter: wait,
-			Message:    "a mail was just sent to this address; check your inbox",
+			Message:    "an email was just sent to this address; check your inbox",
 		}
 	}
 	select {
@@ -58,14 +58,14 @@ func (s *Service) RunSearches(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case search := <-s.orderSearches:
-			if err := s.mailOrderLinks(ctx, search); err != nil {
-				s.cfg.Log.Warn("the orders of a mail address could not be found", "err", err)
+			if err := s.emailOrderLinks(ctx, search); err != nil {
+				s.cfg.Log.Warn("the orders of an email address could not be found", "err", err)
 			}
 		}
 	}
 }
 
-func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error {
+func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error {
 	ctx, cancel := context.WithTimeout(ctx, orderSearchTimeout)
 	defer cancel()
 	if s.cfg.Persons == nil {
@@ -85,7 +85,7 @@ func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error 
 		if !eventspec.ReachesOutside(e.Organization) { // the letter is about several events, so the mailer cannot tell
 			continue
 		}
-		paths, err := s.pathsToOrders(ctx, e.Ref(), s.cfg.Persons.MailHash(e.Organization, search.address))
+		paths, err := s.pathsToOrders(ctx, e.Ref(), s.cfg.Persons.EmailHash(e.Organization, search.address))
 		if err != nil {
 			return err
 		}
@@ -103,13 +103,13 @@ func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error 
 	}
 	letter.Subject = l.Text("Your orders")
 	letter.Buttons = links
-	letter.Paragraphs = []string{l.Text("You asked for your orders. These links work for one hour:")}
+	letter.Paragraphs = []string{l.Text("You asked for your orders. These links are valid for one hour:")}
 	return s.cfg.Mailer.Deliver(ctx, search.address, letter)
 }
 
 // pathsToOrders returns the paths of the pages of an address's orders in one event, and of the tickets that it holds. It
 // stops soon after foundLinksMax.
-func (s *Service) pathsToOrders(ctx context.Context, event holdfast.EventRef, contact holdfast.MailHash) (
+func (s *Service) pathsToOrders(ctx context.Context, event holdfast.EventRef, contact holdfast.EmailHash) (
 	paths []string, _ error,
 ) {
 	until := s.cfg.Now().Add(FoundLinkLife)
@@ -134,17 +134,17 @@ func (s *Service) pathsToOrders(ctx context.Context, event holdfast.EventRef, co
 
 func (s *Service) findPage(p *server.PageRequest) error {
 	return p.Render(http.StatusOK, func(w io.Writer) error {
-		return s.cfg.Pages.Find(w, page.FindView{Frame: p.Frame, NoMail: !s.canMailTickets()})
+		return s.cfg.Pages.Find(w, page.FindView{Frame: p.Frame, NoEmail: !s.canEmailTickets()})
 	})
 }
 
-// findForm handles the form for finding lost orders: it mails links to the orders of the given email address. The
+// findForm handles the form for finding lost orders: it emails links to the orders of the given email address. The
 // response does not reveal whether any orders exist.
 func (s *Service) findForm(p *server.PageRequest) error {
-	v := page.FindView{Frame: p.Frame, Mail: strings.TrimSpace(p.PostFormValue("mail"))}
-	address, err := email.Parse(v.Mail)
+	v := page.FindView{Frame: p.Frame, Email: strings.TrimSpace(p.PostFormValue("email"))}
+	address, err := email.Parse(v.Email)
 	if err != nil {
-		v.Errors = map[string]string{"mail": p.Locale.Text("Please enter an email address like name@example.org.")}
+		v.Errors = map[string]string{"email": p.Locale.Text("Please enter an email address like name@example.org.")}
 	} else if err = s.requestOrderLinks(address, p.Locale); err != nil {
 		return err
 	} else {
@@ -156,13 +156,13 @@ func (s *Service) findForm(p *server.PageRequest) error {
 const (
 	orderSearchesMax   = 256
 	orderSearchTimeout = 2 * time.Minute
-	foundLinksMax      = 50 // maximum number of order links in one mail
-	// FoundLinkLife is the lifetime of the links in a "find my orders" mail. It is short, because anybody can trigger
-	// the mail and it may stay in a mailbox for years. If you change it, also change the text on the request page.
+	foundLinksMax      = 50 // maximum number of order links in one email
+	// FoundLinkLife is the lifetime of the links in a "find my orders" email. It is short, because anybody can trigger
+	// the email and it may stay in a mailbox for years. If you change it, also change the text on the request page.
 	FoundLinkLife = time.Hour
 )
 
-// orderSearch is a buyer's request to be mailed the links to their orders. locale is the language for that mail.
+// orderSearch is a buyer's request to be emailed the links to their orders. locale is the language for that email.
 type orderSearch struct {
 	address email.Address
 	locale  *locale.Locale

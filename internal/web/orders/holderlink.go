@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file opens the links of friends: the one that accepts an offered ticket, and the one that shows it.
+// This file opens the links of friends: the one that accepts the ticket of a pending transfer, and the one that shows it.
 
 var (
 	errHolderLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
 		"this ticket opens only with the complete link from your email").WithSubcode("ticket_link_missing")
 	errNoLongerHolder = apierror.New(http.StatusGone, "link_revoked",
-		"this ticket was passed on, or went back to its buyer; your code is no longer valid").
+		"this ticket was transferred, or went back to its buyer; your code is no longer valid").
 		WithSubcode("no_longer_holder")
 )
 
@@ -45,34 +45,34 @@ func (s *Service) holdersLink(r *server.Request, id holdfast.TicketID) (link tic
 	return link, err
 }
 
-// An offerLink is an offer of a ticket, as the friend has opened it.
-type offerLink struct {
+// A transferLink is a transfer of a ticket, as the friend has opened it.
+type transferLink struct {
 	order    holdfast.Order
 	transfer holdfast.Transfer
 	address  email.Address
 }
 
-func (l offerLink) ticket() holdfast.Ticket { return l.order.Tickets[l.transfer.Ticket-1] }
+func (l transferLink) ticket() holdfast.Ticket { return l.order.Tickets[l.transfer.Ticket-1] }
 
-var errOfferEnded = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
-	"this offer was withdrawn or has expired; ask the sender for a new one").WithSubcode("offer_ended")
+var errTransferEnded = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
+	"this transfer was cancelled or has expired; ask the sender for a new one").WithSubcode("transfer_link_ended")
 
-// acceptedLinkLife is how long the link of an accepted offer still leads to the ticket, for a friend who has missed the
-// answer. Afterwards only the link in the ticket's own mail does.
+// acceptedLinkLife is how long the link of an accepted transfer still leads to the ticket, for a friend who has missed the
+// answer. Afterwards only the link in the ticket's own email does.
 const acceptedLinkLife = 10 * time.Minute
 
-var errOfferAccepted = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
-	"this offer was accepted; the ticket opens with the link in the mail that followed").WithSubcode("offer_accepted")
+var errTransferAccepted = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
+	"this transfer was accepted; the ticket opens with the link in the email that followed").WithSubcode("transfer_accepted")
 
-// withOffer wraps a handler of the link that AcceptPath makes. The offer is open, or was just accepted.
-func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.Handler {
+// withTransfer wraps a handler of the link that AcceptPath makes. The transfer is open, or was just accepted.
+func (s *Service) withTransfer(next func(*server.Request, transferLink) error) server.Handler {
 	return func(r *server.Request) error {
 		id, err := holdfast.ParseOrderID(r.PathValue("order"))
 		transfer, address, valid := s.cfg.Secret.VerifyAcceptToken(r.FormValue("t"), id)
 		if err != nil || !valid {
 			return errHolderLinkMissing
 		}
-		link := offerLink{address: address}
+		link := transferLink{address: address}
 		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
 			return err
 		}
@@ -82,9 +82,9 @@ func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.
 		link.transfer, _ = link.order.Transfer(transfer)
 		switch accepted := link.transfer.AcceptedAt; {
 		case accepted.IsZero() && !link.transfer.IsOpen(s.cfg.Now()):
-			return errOfferEnded
+			return errTransferEnded
 		case !accepted.IsZero() && s.cfg.Now().Sub(accepted) > acceptedLinkLife:
-			return errOfferAccepted
+			return errTransferAccepted
 		}
 		return next(r, link)
 	}

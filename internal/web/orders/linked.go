@@ -88,11 +88,11 @@ func dateOf(r *server.Request, link holdfast.OrderLink) holdfast.EventRef {
 	return holdfast.EventRef{ID: link.Event, Shard: r.Event.Ref.Shard}
 }
 
-// CopyBuyer stores an order's buyer with the hold of its pending change. An edge frontend asks a settlement frontend.
+// CopyBuyer stores an order's buyer with the hold of its pending change. An edge frontend asks a payment frontend.
 func (s *Service) CopyBuyer(r *server.Request, id holdfast.OrderID) error {
-	if s.cfg.Settlement != nil {
+	if s.cfg.PaymentFrontends != nil {
 		return s.Calls.Do(r.Context(), func(ctx context.Context) error {
-			return s.cfg.Settlement.CopyBuyer(ctx, checkout.TicketsRequest{Event: id.Event(), Order: id})
+			return s.cfg.PaymentFrontends.CopyBuyer(ctx, checkout.TicketsRequest{Event: id.Event(), Order: id})
 		})
 	}
 	if s.cfg.Persons == nil {
@@ -127,11 +127,11 @@ func (s *Service) CopyBuyer(r *server.Request, id holdfast.OrderID) error {
 
 // copyBuyerForEdge answers CopyBuyer of an edge frontend, which learns nothing about the buyer.
 func (s *Service) copyBuyerForEdge(r *server.Request) error {
-	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.cfg.Now())
+	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.ForwardingKeys(), s.cfg.Now())
 	if err != nil {
 		return err
 	}
-	if s.cfg.Settlement != nil {
+	if s.cfg.PaymentFrontends != nil {
 		return checkout.ErrUnavailable
 	}
 	if err := s.CopyBuyer(r, asked.Order); err != nil {
@@ -146,7 +146,7 @@ func (s *Service) changeLinkedAddresses(r *server.Request, order *holdfast.Order
 		if link.Relation == holdfast.PendingChange {
 			continue
 		}
-		_, err := s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, dateOf(r, link), link.Order, address)
+		_, err := s.cfg.Persons.ChangeEmail(r.Context(), s.cfg.Client, dateOf(r, link), link.Order, address)
 		if err != nil && !errors.Is(err, holdfast.ErrErased) {
 			return err
 		}

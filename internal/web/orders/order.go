@@ -74,11 +74,11 @@ var (
 	errOrderLost = apierror.New(http.StatusGone, "order_lost",
 		"this order was lost in an outage, and its tickets are not valid; what you paid online is refunded in full")
 	errOrderRestoring = apierror.New(http.StatusServiceUnavailable, "order_restoring",
-		"the shop is being restored after an outage, and this order is not back yet; open this link again later")
+		"the shop is being restored after an outage, and this order is not available yet; open this link again later")
 )
 
 // lostOrder returns the error for a genuine link to an order that does not exist. Only a restore from a backup loses
-// orders, and with them the address to which a mail could go.
+// orders, and with them the address to which an email could go.
 func (s *Service) lostOrder(r *server.Request) error {
 	e, err := s.cfg.Client.Event(r.Context(), r.Event.Ref)
 	switch {

@@ -13,12 +13,12 @@ func PayAgainPath(id holdfast.OrderID, token string) string {
 	return "/o/" + id.String() + "/pay?t=" + token
 }
 
-// mailOrderPath returns the path to which a form is posted to resend an order's tickets by mail.
-func mailOrderPath(id holdfast.OrderID, token string) string {
-	return "/o/" + id.String() + "/mail?t=" + token
+// emailOrderPath returns the path to which a form is posted to resend an order's tickets by email.
+func emailOrderPath(id holdfast.OrderID, token string) string {
+	return "/o/" + id.String() + "/email?t=" + token
 }
 
-// URL is the address of an order's page. If token is empty, only the buyer can open the page.
+// URL is the URL of an order's page. If token is empty, only the buyer can open the page.
 func (s *Service) URL(id holdfast.OrderID, token string) string {
 	return s.cfg.PublicURL + strings.TrimSuffix(clustersecret.OrderPagePath(id, token), "?t=")
 }

@@ -86,13 +86,13 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 	}
 	v.Return, v.ReturnUntil = s.returnForm(p, link)
 	if v.Return != "" && !s.mayChange(p.Request, link) {
-		v.CannotVerify = !s.canMailTickets()
+		v.CannotVerify = !s.canEmailTickets()
 		if !v.CannotVerify {
 			v.Verify = link.verifyPath(0)
 		}
 	}
 	mayExchange := order.AllowsAny(holdfast.MayExchange, s.cfg.Now())
-	if (mayExchange || order.MayBuyAddOns) && (s.canMailTickets() || s.mayChange(p.Request, link)) {
+	if (mayExchange || order.MayBuyAddOns) && (s.canEmailTickets() || s.mayChange(p.Request, link)) {
 		v.Change = &page.Link{Text: p.Locale.Text("Buy add-ons"), URL: ChangePath(order.ID, "", link.token)}
 		if mayExchange && order.MayBuyAddOns {
 			v.Change.Text = p.Locale.Text("Exchange tickets or buy add-ons")
@@ -100,8 +100,8 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 			v.Change.Text = p.Locale.Text("Exchange or upgrade tickets")
 		}
 	}
-	if s.canMailTickets() {
-		v.MailAgain = mailOrderPath(order.ID, link.token)
-		v.MayChangeMail = s.isBuyerOf(p.Request, &order)
+	if s.canEmailTickets() {
+		v.EmailAgain = emailOrderPath(order.ID, link.token)
+		v.MayChangeEmail = s.isBuyerOf(p.Request, &order)
 	}
 }

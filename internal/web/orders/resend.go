@@ -13,19 +13,19 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// canMailTickets reports whether buyers get their tickets by mail.
-func (s *Service) canMailTickets() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
+// canEmailTickets reports whether buyers get their tickets by email.
+func (s *Service) canEmailTickets() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
 
-// mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
+// emailOrderForm handles the form that resends an order's tickets. The buyer may enter a new email address, in case the
 // first one had a typo.
-func (s *Service) mailOrderForm(r *server.Request, order holdfast.Order) error {
+func (s *Service) emailOrderForm(r *server.Request, order holdfast.Order) error {
 	if err := r.CheckCSRF(); err != nil {
 		return err
 	}
-	if !s.canMailTickets() {
-		return apierror.NotFound("mail: this shop sends none")
+	if !s.canEmailTickets() {
+		return apierror.NotFound("email: this shop sends none")
 	}
-	if err := s.mailOrder(r, &order); err != nil {
+	if err := s.emailOrder(r, &order); err != nil {
 		r.SetErrorNotice(err)
 	} else {
 		r.SetNotice(page.NoticeSuccess,
@@ -34,13 +34,13 @@ func (s *Service) mailOrderForm(r *server.Request, order holdfast.Order) error {
 	return r.SeeOther(clustersecret.OrderPagePath(order.ID, s.LinkToken(r, order)))
 }
 
-// mailOrder resends an order's tickets, optionally to a new address. Only the buyer may change the address: a link may
-// have been forwarded. A change revokes the old links. In that case mailOrder updates order.TicketVersion, from which
+// emailOrder resends an order's tickets, optionally to a new address. Only the buyer may change the address: a link may
+// have been forwarded. A change revokes the old links. In that case emailOrder updates order.TicketVersion, from which
 // the caller builds the new link.
-func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
+func (s *Service) emailOrder(r *server.Request, order *holdfast.Order) error {
 	var address email.Address
 	topic := mailer.Tickets
-	if typed := r.PostFormValue("mail"); strings.TrimSpace(typed) != "" {
+	if typed := r.PostFormValue("email"); strings.TrimSpace(typed) != "" {
 		if !s.isBuyerOf(r, order) {
 			return errNotTheBuyer
 		}
@@ -55,13 +55,13 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 		wait, ok = s.cfg.Mailer.AllowTo(mailer.AddressChange, address)
 	}
 	if !ok {
-		return r.LimitExceeded(wait, "mail_just_sent",
-			"a mail was just sent; check your inbox, and try again later")
+		return r.LimitExceeded(wait, "email_just_sent",
+			"an email was just sent; check your inbox, and try again later")
 	}
-	var contact holdfast.MailHash
+	var contact holdfast.EmailHash
 	if !address.IsZero() {
 		var err error
-		contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.Event.Ref, order.ID, address)
+		contact, err = s.cfg.Persons.ChangeEmail(r.Context(), s.cfg.Client, r.Event.Ref, order.ID, address)
 		if err == nil {
 			err = s.changeLinkedAddresses(r, order, address)
 		}
@@ -69,14 +69,14 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 			return err
 		}
 	}
-	if err := s.cfg.Client.MailOrder(r.Context(), r.Event.Ref, order.ID, contact); err != nil || address.IsZero() {
+	if err := s.cfg.Client.EmailOrder(r.Context(), r.Event.Ref, order.ID, contact); err != nil || address.IsZero() {
 		return err
 	}
 	changed, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, order.ID)
 	// Staff may have changed the address again. An edge frontend cannot see the hash, and has only the version to go
 	// by.
-	if err == nil && (changed.MailHash == contact ||
-		changed.MailHash == holdfast.MailHash{} && changed.TicketVersion == order.TicketVersion+1) {
+	if err == nil && (changed.EmailHash == contact ||
+		changed.EmailHash == holdfast.EmailHash{} && changed.TicketVersion == order.TicketVersion+1) {
 		order.TicketVersion = changed.TicketVersion
 		r.SetCookie(cookieCorrected, s.cfg.Secret.SignCookie("corrected", correction(order)), server.VisitorLife)
 	}
@@ -84,4 +84,4 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 }
 
 var errNotTheBuyer = apierror.New(http.StatusForbidden, "not_the_buyer",
-	"the address can be changed only in the browser in which the tickets were bought; otherwise ask the organizer")
+	"the address can be changed only in the browser used to buy the tickets; otherwise ask the organizer")

@@ -1,9 +1,9 @@
 // Package orders serves what a buyer has bought, as pages and as an API: the order (order.go), its tickets (tickets.go)
-// and its receipts. It also passes tickets on to friends (transfer.go), takes them back (returnorder.go), and mails
+// and its receipts. It also transfers tickets to friends (transfer.go), takes them back (returnorder.go), and emails
 // lost links again (findorder.go, resend.go).
 //
-// An order opens with the signed link from its mail, which package clustersecret makes, or in the buyer's browser.
-// Passing on and returning need more than the link (verify.go), and the links of staff only show (stafflink.go).
+// An order opens with the signed link from its email, which package clustersecret makes, or in the buyer's browser.
+// Transferring and returning need more than the link (verify.go), and the links of staff only show (stafflink.go).
 package orders
 
 import (
@@ -39,10 +39,10 @@ type Config struct {
 	SignIn   *signin.Service
 	Mailer   *mailer.Mailer
 
-	Printer    *ticket.Printer
-	Wallets    *wallet.Keys
-	Settlement *checkout.ForwardedPayments
-	CallsMax   int64 // how many requests may wait for a settlement frontend at a time
+	Printer          *ticket.Printer
+	Wallets          *wallet.Keys
+	PaymentFrontends *checkout.ForwardedPayments
+	CallsMax         int64 // how many requests may wait for a payment frontend at a time
 
 	PublicURL string
 	Locale    *locale.Locale
@@ -53,7 +53,7 @@ type Config struct {
 // Service serves the orders of all events. It is safe for concurrent use.
 type Service struct {
 	cfg Config
-	// Calls limits the requests that wait for a settlement frontend to sign tickets.
+	// Calls limits the requests that wait for a payment frontend to sign tickets.
 	Calls         *overload.ServiceLimiter
 	ticketSigner  *ticketcode.Signer // set by Open; nil on edge frontends
 	orderSearches chan orderSearch   // "find my orders" requests that wait for RunSearches
@@ -75,7 +75,7 @@ func New(cfg Config) *Service {
 
 // Open derives the key that signs tickets, unless this is an edge frontend.
 func (s *Service) Open(ctx context.Context) (err error) {
-	if s.cfg.Settlement == nil {
+	if s.cfg.PaymentFrontends == nil {
 		s.ticketSigner, err = s.cfg.Secret.TicketSigner(ctx, s.cfg.Client)
 	}
 	return err

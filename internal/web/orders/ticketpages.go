@@ -130,7 +130,7 @@ func (s *Service) walletPass(r *server.Request, link ticketLink) error {
 	return r.Bytes(http.StatusOK, wallet.AppleType, pass)
 }
 
-// signPass returns what wallet.Keys.Pass does. An edge frontend asks a settlement frontend.
+// signPass returns what wallet.Keys.Pass does. An edge frontend asks a payment frontend.
 func (s *Service) signPass(
 	r *server.Request, link ticketLink, holder person.Person, asked checkout.PassRequest,
 ) ([]byte, error) {
@@ -146,9 +146,9 @@ func (s *Service) signPass(
 	case at < 0:
 		return nil, set.ErrUnusable()
 	case !slices.Contains(offered, asked.Wallet):
-		return nil, wallet.ErrNotOffered
+		return nil, wallet.ErrNotConfigured
 	case s.ticketSigner == nil:
-		signed, err := s.askSettlement(r.Context(),
+		signed, err := s.askPaymentFrontend(r.Context(),
 			checkout.TicketsRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
 		return signed.Pass, err
 	}

@@ -96,10 +96,10 @@ type TicketResponse struct {
 	Reason string `json:"reason,omitempty"` // why it is not valid
 	Code   string `json:"code,omitempty"`
 	QR     string `json:"qr,omitempty"` // an SVG document
-	// An offer to a friend is open until this time. The ticket stays valid until they accept.
-	OfferedUntilMs int64 `json:"offered_until_ms,omitempty"`
-	CanPassOn      bool  `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
-	CanReturn      bool  `json:"can_return,omitempty"`  // likewise, for resale
+	// A transfer to a friend is open until this time. The ticket stays valid until they accept.
+	TransferPendingUntilMs int64 `json:"transfer_pending_until_ms,omitempty"`
+	CanTransfer            bool  `json:"can_transfer,omitempty"` // the event allows it now, and the ticket is unused
+	CanReturn              bool  `json:"can_return,omitempty"`   // likewise, for resale
 	// The links that add the ticket to a wallet, if the organizer offers that.
 	ApplePass  string `json:"apple_pass,omitempty"`
 	GooglePass string `json:"google_pass,omitempty"`
@@ -126,10 +126,10 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 			shown.Actions = slices.DeleteFunc(shown.Actions, func(name string) bool { return name != "transfer" })
 		}
 		choices := s.choicesFor(r, link, t.Ticket.Ticket)
-		shown.CanPassOn = choices.passOn
+		shown.CanTransfer = choices.canTransfer
 		shown.CanReturn = choices.canReturn
-		if !choices.offer.ID.IsZero() {
-			shown.OfferedUntilMs = ordersummary.AcceptUntil(choices.offer, set.Spec).UnixMilli()
+		if !choices.pending.ID.IsZero() {
+			shown.TransferPendingUntilMs = ordersummary.AcceptUntil(choices.pending, set.Spec).UnixMilli()
 		}
 		if t.Code != "" {
 			var svg strings.Builder
@@ -180,9 +180,9 @@ func (s *Service) ticketsOf(
 	}
 	set := ticket.For(summary, shown, codes)
 	set.Brand = b
-	set.Picture = func() ([]byte, error) {
-		picture, _, err := r.Event.Picture(r.Context(), s.cfg.Client)
-		return picture, err
+	set.Image = func() ([]byte, error) {
+		image, _, err := r.Event.Image(r.Context(), s.cfg.Client)
+		return image, err
 	}
 	return set, wallets, nil
 }
@@ -198,7 +198,7 @@ func (s *Service) holderOf(r *server.Request, link ticketLink) person.Person {
 
 // personOf returns the personal data that is stored under an id, or nothing if it cannot be read.
 func (s *Service) personOf(r *server.Request, id holdfast.HoldID) (p person.Person) {
-	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
+	if s.cfg.Persons != nil && s.cfg.PaymentFrontends == nil {
 		p, _, _ = s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.Event.Ref, id)
 	}
 	return p
@@ -213,7 +213,7 @@ var errNoTicketCodes = &apierror.Error{
 }
 
 // ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that
-// are offered. An edge frontend asks a settlement frontend.
+// are offered. An edge frontend asks a payment frontend.
 func (s *Service) ticketCodes(
 	ctx context.Context, event *view.Event, o *holdfast.Order,
 ) (codes, wallets []string, err error) {
@@ -222,9 +222,9 @@ func (s *Service) ticketCodes(
 		for i, t := range o.Tickets {
 			codes[i] = ticket.Code(s.ticketSigner, o, t)
 		}
-		return codes, s.cfg.Wallets.Offered(event.Spec.Organization, s.cfg.Now()), nil
+		return codes, s.cfg.Wallets.Configured(event.Spec.Organization, s.cfg.Now()), nil
 	}
-	signed, err := s.askSettlement(ctx, checkout.TicketsRequest{Event: event.ID, Order: o.ID})
+	signed, err := s.askPaymentFrontend(ctx, checkout.TicketsRequest{Event: event.ID, Order: o.ID})
 	if err != nil || len(signed.TicketCodes) != len(codes) {
 		return nil, nil, errNoTicketCodes
 	}
@@ -232,7 +232,7 @@ func (s *Service) ticketCodes(
 		if !t.Valid() {
 			continue
 		}
-		// The settlement frontend has read the order later. If its address was changed in between, the link with which
+		// The payment frontend has read the order later. If its address was changed in between, the link with which
 		// it was opened here must not get the new codes.
 		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); !ok || parsed.Ticket.Version != t.Version {
 			return nil, nil, errNoTicketCodes
@@ -242,14 +242,14 @@ func (s *Service) ticketCodes(
 	return codes, signed.Wallets, nil
 }
 
-func (s *Service) askSettlement(
+func (s *Service) askPaymentFrontend(
 	ctx context.Context, asked checkout.TicketsRequest,
 ) (signed checkout.ForwardedResponse, err error) {
 	if err := s.Calls.Do(ctx, func(ctx context.Context) (err error) {
-		signed, err = s.cfg.Settlement.SignTickets(ctx, asked)
+		signed, err = s.cfg.PaymentFrontends.SignTickets(ctx, asked)
 		return err
 	}); err != nil {
-		s.cfg.Log.Warn("no settlement frontend has signed the tickets of an order", "order", asked.Order.String(),
+		s.cfg.Log.Warn("no payment frontend has signed the tickets of an order", "order", asked.Order.String(),
 			"err", err)
 		return signed, errNoTicketCodes
 	}
@@ -259,7 +259,7 @@ func (s *Service) askSettlement(
 // signTickets answers an edge frontend that asks for the codes of an order, or for a pass. It signs what the shard has,
 // never what the request says. A pass has no name, because edge frontends may not learn names.
 func (s *Service) signTickets(r *server.Request) error {
-	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.cfg.Now())
+	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.ForwardingKeys(), s.cfg.Now())
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file passes tickets on and returns them, for the API and for the pages in transferpages.go. It checks who holds
+// This file transfers tickets and returns them, for the API and for the pages in transferpages.go. It checks who holds
 // a ticket; the shard decides everything else.
 
 // A heldTicket is a ticket that the person with the link holds, or has returned.
@@ -32,8 +32,8 @@ func (l ticketLink) holds(t holdfast.Ticket) bool {
 	return l.only == t.Number || l.only == 0 && t.Holder.IsZero()
 }
 
-var errPassedOn = apierror.New(http.StatusConflict, "passed_on",
-	"this ticket was passed on, and only its new holder can change it")
+var errTransferred = apierror.New(http.StatusConflict, "transferred",
+	"this ticket was transferred, and only its new holder can change it")
 
 // withHeldTicket wraps a handler that changes the ticket whose number is in the path. If the visitor has only the link,
 // it calls unverified instead.
@@ -44,7 +44,7 @@ func (s *Service) withHeldTicket(next, unverified func(*server.Request, heldTick
 		case err != nil || number < 1 || number > len(link.order.Tickets), link.only != 0 && int(link.only) != number:
 			return apierror.NotFound("ticket")
 		case !link.holds(link.order.Tickets[number-1]):
-			return errPassedOn
+			return errTransferred
 		}
 		t := heldTicket{link.order.Tickets[number-1], link}
 		if !s.mayChange(r, link) {
@@ -54,37 +54,37 @@ func (s *Service) withHeldTicket(next, unverified func(*server.Request, heldTick
 	})
 }
 
-var errNoTransfersWithoutMail = apierror.NotFound("way to pass tickets on: this shop sends no mail")
+var errNoTransfersWithoutEmail = apierror.NotFound("way to transfer tickets: this shop sends no email")
 
-// offerTicket offers a ticket to a mail address. The shard's outbox sends the mail.
-func (s *Service) offerTicket(r *server.Request, t heldTicket, typed string) error {
-	if !s.canMailTickets() {
-		return errNoTransfersWithoutMail
+// startTransfer starts the transfer of a ticket to an email address. The shard's outbox sends the email.
+func (s *Service) startTransfer(r *server.Request, t heldTicket, typed string) error {
+	if !s.canEmailTickets() {
+		return errNoTransfersWithoutEmail
 	}
 	address, err := email.Parse(typed)
 	if err != nil {
 		return err
 	}
-	friend := person.Person{Mail: address, Language: r.Language().Tag}
-	// The shard limits the offers of a ticket. These limits also cover many tickets, and the keys of refused offers.
-	if wait, ok := s.cfg.Mailer.AllowOffer(r.Address, friend.Mail, t.link.order.ID, t.Ticket); !ok {
-		return r.LimitExceeded(wait, "too_many_offers", "many offers were just sent; try again later")
+	friend := person.Person{Email: address, Language: r.Language().Tag}
+	// The shard limits the transfers of a ticket. These limits also cover many tickets, and the keys of refused transfers.
+	if wait, ok := s.cfg.Mailer.AllowTransfer(r.Address, friend.Email, t.link.order.ID, t.Ticket); !ok {
+		return r.LimitExceeded(wait, "too_many_transfers", "too many transfers were just started; try again later")
 	}
-	offer := client.OfferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.Event.Ref.ID),
-		MailHash: s.cfg.Persons.MailHash(r.Event.Spec().Organization, friend.Mail)}
-	offer.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, offer.Transfer.Hold(), friend)
+	pending := client.TransferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.Event.Ref.ID),
+		EmailHash: s.cfg.Persons.EmailHash(r.Event.Spec().Organization, friend.Email)}
+	pending.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, pending.Transfer.Hold(), friend)
 	if err == nil {
-		_, err = s.cfg.Client.OfferTicket(r.Context(), offer)
+		_, err = s.cfg.Client.StartTransfer(r.Context(), pending)
 	}
 	return err
 }
 
-func (s *Service) withdrawOffer(r *server.Request, t heldTicket) error {
-	offer, open := t.link.order.OpenOffer(t.Number, s.cfg.Now())
+func (s *Service) cancelTransfer(r *server.Request, t heldTicket) error {
+	pending, open := t.link.order.PendingTransfer(t.Number, s.cfg.Now())
 	if !open {
 		return nil
 	}
-	return s.cfg.Client.WithdrawOffer(r.Context(), t.request(r), offer.ID)
+	return s.cfg.Client.CancelTransfer(r.Context(), t.request(r), pending.ID)
 }
 
 func (s *Service) returnTicket(r *server.Request, t heldTicket) error {
@@ -95,14 +95,14 @@ func (s *Service) withdrawReturn(r *server.Request, t heldTicket) error {
 	return s.cfg.Client.WithdrawReturn(r.Context(), t.request(r))
 }
 
-// acceptTicket gives an offered ticket to the friend, and returns the path of their page. That is empty if the friend
-// is the order's buyer, who gets a mail with the order's link.
-func (s *Service) acceptTicket(r *server.Request, link offerLink, in AcceptRequest) (path string, err error) {
+// acceptTransfer gives the ticket of a pending transfer to the friend, and returns the path of their page. That is empty if the friend
+// is the order's buyer, who gets an email with the order's link.
+func (s *Service) acceptTransfer(r *server.Request, link transferLink, in AcceptRequest) (path string, err error) {
 	if link.transfer.AcceptedAt.IsZero() {
-		if !s.canMailTickets() {
-			return "", errNoTransfersWithoutMail
+		if !s.canEmailTickets() {
+			return "", errNoTransfersWithoutEmail
 		}
-		friend, err := person.Clean(person.Person{Mail: link.address, Name: in.Name, Language: r.Language().Tag})
+		friend, err := person.Clean(person.Person{Email: link.address, Name: in.Name, Language: r.Language().Tag})
 		if err != nil || friend.Name == "" {
 			return "", apierror.Invalid("name", "a name of one line is required")
 		}
@@ -115,7 +115,7 @@ func (s *Service) acceptTicket(r *server.Request, link offerLink, in AcceptReque
 		if err != nil {
 			return "", err
 		}
-		if err := s.cfg.Client.AcceptTicket(r.Context(), accept); err != nil {
+		if err := s.cfg.Client.AcceptTransfer(r.Context(), accept); err != nil {
 			return "", err
 		}
 		if link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, link.order.ID); err != nil {
@@ -131,12 +131,12 @@ func (s *Service) acceptTicket(r *server.Request, link offerLink, in AcceptReque
 	return s.cfg.Secret.HolderPath(link.order.TicketID(link.ticket()), link.transfer.ID), nil
 }
 
-// OfferRequest offers a ticket to a friend.
-type OfferRequest struct {
-	Mail string `json:"mail"` // gets the link that accepts the ticket
+// TransferRequest starts the transfer of a ticket to a friend.
+type TransferRequest struct {
+	Email string `json:"email"` // gets the link that accepts the ticket
 }
 
-// AcceptRequest accepts an offered ticket.
+// AcceptRequest accepts the ticket of a pending transfer.
 type AcceptRequest struct {
 	Name string `json:"name"` // is printed on the ticket
 	// The answers to the event's questions for each ticket, by the name of the question. A consent is yes.
@@ -150,12 +150,12 @@ type AcceptResponse struct {
 	URL string `json:"url,omitempty"`
 }
 
-func (s *Service) postOffer(r *server.Request, t heldTicket) error {
-	var in OfferRequest
+func (s *Service) postTransfer(r *server.Request, t heldTicket) error {
+	var in TransferRequest
 	if err := r.ReadJSON(&in); err != nil {
 		return err
 	}
-	return s.offerTicket(r, t, in.Mail)
+	return s.startTransfer(r, t, in.Email)
 }
 
 // ticketChange returns the API's handler of a change of a ticket.
@@ -168,12 +168,12 @@ func (s *Service) ticketChange(change func(*server.Request, heldTicket) error) s
 	}, func(*server.Request, heldTicket) error { return errNotVerified })
 }
 
-func (s *Service) postAccept(r *server.Request, link offerLink) error {
+func (s *Service) postAccept(r *server.Request, link transferLink) error {
 	var in AcceptRequest
 	if err := r.ReadJSON(&in); err != nil {
 		return err
 	}
-	path, err := s.acceptTicket(r, link, in)
+	path, err := s.acceptTransfer(r, link, in)
 	if err != nil {
 		return err
 	}

@@ -21,12 +21,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file has the pages on which a ticket is passed on or returned, accepted, and shown to its new holder.
+// This file has the pages on which a ticket is transferred or returned, accepted, and shown to its new holder.
 
 // ticketChoices is what the pages offer for a ticket. The shard may still refuse it.
 type ticketChoices struct {
-	offer                       holdfast.Transfer // zero unless one is open
-	passOn, canReturn, returned bool
+	pending                          holdfast.Transfer // zero unless one is open
+	canTransfer, canReturn, returned bool
 }
 
 func (s *Service) choicesFor(r *server.Request, link ticketLink, t holdfast.Ticket) (c ticketChoices) {
@@ -35,9 +35,9 @@ func (s *Service) choicesFor(r *server.Request, link ticketLink, t holdfast.Tick
 	}
 	now := s.cfg.Now()
 	if t.Valid() {
-		c.offer, _ = link.order.OpenOffer(t.Number, now)
+		c.pending, _ = link.order.PendingTransfer(t.Number, now)
 	}
-	c.passOn = s.canMailTickets() && link.order.Allows(t, holdfast.MayTransfer, now)
+	c.canTransfer = s.canEmailTickets() && link.order.Allows(t, holdfast.MayTransfer, now)
 	c.canReturn = link.order.Allows(t, holdfast.MayResell, now)
 	c.returned = link.order.Allows(t, holdfast.MayWithdrawResale, now) && !r.Event.Spec().IsOver(now.UnixMilli())
 	return c
@@ -51,16 +51,16 @@ func (l ticketLink) changePath(t holdfast.Ticket) string {
 func (s *Service) changeLink(p *server.PageRequest, link ticketLink, t holdfast.Ticket) *page.Link {
 	to := &page.Link{URL: link.changePath(t)}
 	switch c := s.choicesFor(p.Request, link, t); {
-	case !s.canMailTickets() && !s.mayChange(p.Request, link):
+	case !s.canEmailTickets() && !s.mayChange(p.Request, link):
 		return nil
-	case !c.offer.ID.IsZero():
-		to.Text = p.Locale.Text("Offered to a friend")
+	case !c.pending.ID.IsZero():
+		to.Text = p.Locale.Text("Transfer pending")
 	case c.returned:
 		to.Text = p.Locale.Text("Take it back")
-	case c.passOn && c.canReturn:
-		to.Text = p.Locale.Text("Pass on or return")
-	case c.passOn:
-		to.Text = p.Locale.Text("Pass on")
+	case c.canTransfer && c.canReturn:
+		to.Text = p.Locale.Text("Transfer or return")
+	case c.canTransfer:
+		to.Text = p.Locale.Text("Transfer")
 	case c.canReturn:
 		to.Text = p.Locale.Text("Return")
 	default:
@@ -78,10 +78,10 @@ func deadline(p *server.PageRequest, h eventspec.Handover) string {
 	return ""
 }
 
-// acceptDeadline returns in words until when an offer can be accepted.
-func acceptDeadline(p *server.PageRequest, offer holdfast.Transfer) string {
+// acceptDeadline returns in words until when a transfer can be accepted.
+func acceptDeadline(p *server.PageRequest, pending holdfast.Transfer) string {
 	spec := &p.View.Event.Spec
-	return eventinfo.Date(ordersummary.AcceptUntil(offer, spec).UnixMilli(), spec, p.Locale)
+	return eventinfo.Date(ordersummary.AcceptUntil(pending, spec).UnixMilli(), spec, p.Locale)
 }
 
 func (s *Service) changeTicketPage(r *server.Request, t heldTicket) error {
@@ -92,12 +92,12 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 	spec := &p.View.Event.Spec
 	c := s.choicesFor(p.Request, t.link, t.Ticket)
 	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHeadOn(p, t.Days), Seat: present.Seat(p, t.Ticket),
-		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Mail: p.PostFormValue("mail"), Errors: wrong,
-		CanPassOn: c.passOn, PassOnUntil: deadline(p, spec.Transfers), CanReturn: c.canReturn,
+		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Email: p.PostFormValue("email"), Errors: wrong,
+		CanTransfer: c.canTransfer, TransferUntil: deadline(p, spec.Transfers), CanReturn: c.canReturn,
 		ReturnUntil: deadline(p, spec.Resale), Returned: c.returned}
-	if !c.offer.ID.IsZero() {
-		v.OfferedUntil = acceptDeadline(p, c.offer)
-		v.OfferedTo = s.personOf(p.Request, c.offer.ID.Hold()).Mail.String()
+	if !c.pending.ID.IsZero() {
+		v.PendingUntil = acceptDeadline(p, c.pending)
+		v.PendingTo = s.personOf(p.Request, c.pending.ID.Hold()).Email.String()
 	}
 	if c.canReturn {
 		outcome, err := conn.Ask(p.Context(), s.cfg.Client, p.Event.Ref, query.ReturnPreview,
@@ -140,18 +140,18 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 	l := r.Language()
 	done := ""
 	switch r.PostFormValue("action") {
-	case "offer":
-		if err = s.offerTicket(r, t, r.PostFormValue("mail")); isInvalid(err, "mail") {
+	case "transfer":
+		if err = s.startTransfer(r, t, r.PostFormValue("email")); isInvalid(err, "email") {
 			return s.writeChangeTicket(r.NewPage(), t,
-				map[string]string{"mail": l.Text("Please enter an email address like name@example.org.")})
+				map[string]string{"email": l.Text("Please enter an email address like name@example.org.")})
 		}
-		done = l.Text("We have emailed your offer. The ticket is yours until your friend accepts it.")
-	case "withdraw-offer":
-		err = s.withdrawOffer(r, t)
-		done = l.Text("The offer is withdrawn. The ticket is still yours.")
+		done = l.Text("We have emailed your friend. The ticket is yours until they accept the transfer.")
+	case "cancel-transfer":
+		err = s.cancelTransfer(r, t)
+		done = l.Text("The transfer was cancelled. The ticket is still yours.")
 	case "return":
 		err = s.returnTicket(r, t)
-		done = l.Text("Your seat is on sale again. We refund you when it is sold.")
+		done = l.Text("Your seat is on sale again. We will refund you when it is sold.")
 	case "withdraw-return":
 		if err = s.withdrawReturn(r, t); errors.Is(err, holdfast.SeatTaken) {
 			err = errSeatResold
@@ -168,15 +168,15 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 	return r.SeeOther(t.link.path(""))
 }
 
-// acceptPage shows a form instead of accepting at once, because mail scanners open links.
-func (s *Service) acceptPage(r *server.Request, link offerLink) error {
+// acceptPage shows a form instead of accepting at once, because email scanners open links.
+func (s *Service) acceptPage(r *server.Request, link transferLink) error {
 	if !link.transfer.AcceptedAt.IsZero() {
 		return s.redirectToAccepted(r, link)
 	}
 	return s.writeAccept(r.NewPage(), link, nil)
 }
 
-func (s *Service) writeAccept(p *server.PageRequest, link offerLink, wrong map[string]string) error {
+func (s *Service) writeAccept(p *server.PageRequest, link transferLink, wrong map[string]string) error {
 	v := page.AcceptView{Frame: p.Frame, Event: present.EventHeadOn(p, link.ticket().Days),
 		Seat:   present.Seat(p, link.ticket()),
 		Action: p.URL.RequestURI(), Until: acceptDeadline(p, link.transfer),
@@ -191,7 +191,7 @@ func (s *Service) writeAccept(p *server.PageRequest, link offerLink, wrong map[s
 	return p.Render(status, func(w io.Writer) error { return s.cfg.Pages.Accept(w, v) })
 }
 
-func (s *Service) acceptForm(r *server.Request, link offerLink) error {
+func (s *Service) acceptForm(r *server.Request, link transferLink) error {
 	if err := r.CheckCSRF(); err != nil {
 		return err
 	}
@@ -199,9 +199,9 @@ func (s *Service) acceptForm(r *server.Request, link offerLink) error {
 }
 
 // redirectToAccepted accepts the ticket, unless that was done before, and opens it.
-func (s *Service) redirectToAccepted(r *server.Request, link offerLink) error {
+func (s *Service) redirectToAccepted(r *server.Request, link transferLink) error {
 	answers := checkout.FormAnswers(checkout.FriendQuestions(r.Event.Settings(), link.ticket()), r.PostFormValue)
-	path, err := s.acceptTicket(r, link, AcceptRequest{Name: r.PostFormValue("name"), Answers: answers})
+	path, err := s.acceptTransfer(r, link, AcceptRequest{Name: r.PostFormValue("name"), Answers: answers})
 	invalid, _ := errors.AsType[*holdfast.Error](err)
 	switch {
 	case isInvalid(err, "name"):

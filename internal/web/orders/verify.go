@@ -18,10 +18,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file decides who may pass on or return the tickets of a link. The link is not enough, because mails are
-// forwarded. It also takes the browser in which they were bought, or a code that is mailed to their holder.
+// This file decides who may transfer or return the tickets of a link. The link is not enough, because emails are
+// forwarded. It also takes the browser in which they were bought, or a code that is emailed to their holder.
 //
-// The code works only for the visitor who asked for it, so forwarding that mail gives nothing away either. The visitor
+// The code works only for the visitor who asked for it, so forwarding that email gives nothing away either. The visitor
 // types the address, because an edge frontend may not read it.
 
 // cookieCode names the cookie that keeps a code, so that it is typed once.
@@ -29,13 +29,13 @@ const cookieCode = "hf_verified"
 
 var (
 	errNotVerified = apierror.New(http.StatusForbidden, "verification_required",
-		"the link alone cannot pass on, exchange or return tickets; nothing was changed: use the browser or the secret with "+
-			"which they were bought, or ask for a code by mail")
-	errOtherAddress = apierror.InvalidInput("mail", "mail_not_of_tickets",
+		"the link alone cannot transfer, exchange or return tickets; nothing was changed: use the browser or the secret with "+
+			"which they were bought, or ask for a code by email")
+	errOtherAddress = apierror.InvalidInput("email", "email_not_of_tickets",
 		"these tickets were not sent to this address")
-	errNoCodesWithoutMail = apierror.New(http.StatusForbidden, "verification_required",
-		"this shop sends no mail; use the browser in which the tickets were bought, or ask the organizer").
-		WithSubcode("verification_without_mail")
+	errNoCodesWithoutEmail = apierror.New(http.StatusForbidden, "verification_required",
+		"this shop sends no email; use the browser in which the tickets were bought, or ask the organizer").
+		WithSubcode("verification_without_email")
 )
 
 // mayChange reports whether the visitor has proved to hold the tickets of a link.
@@ -57,10 +57,10 @@ func codeSubject(r *server.Request, link ticketLink) []byte {
 	return append(subject, link.order.Tickets[link.only-1].Holder[:]...)
 }
 
-// mailCode mails a code, if the address is that of the link's holder.
-func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) error {
-	if !s.canMailTickets() {
-		return errNoCodesWithoutMail
+// emailCode emails a code, if the address is that of the link's holder.
+func (s *Service) emailCode(r *server.Request, link ticketLink, typed string) error {
+	if !s.canEmailTickets() {
+		return errNoCodesWithoutEmail
 	}
 	address, err := email.Parse(typed)
 	if err != nil {
@@ -77,17 +77,17 @@ func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) err
 	l := r.Language()
 	letter := s.cfg.Mailer.Letter(r)
 	letter.Subject = l.Text("Your confirmation code")
-	letter.Paragraphs = []string{l.Text("Enter this code to pass on, exchange or return your tickets. It works for 30 minutes.")}
+	letter.Paragraphs = []string{l.Text("Enter this code to transfer, exchange or return your tickets. It is valid for 30 minutes.")}
 	letter.Code = s.cfg.Secret.VerificationCode(codeSubject(r, link), s.cfg.Now())
-	letter.Footnote = l.Text("Do not tell it to anyone. If you did not ask for it, someone else has the link to your tickets.")
+	letter.Footnote = l.Text("Do not share it with anyone. If you did not ask for it, someone else has the link to your tickets.")
 	s.cfg.Mailer.LinkSent(r, string(codeSubject(r, link)))
 	return s.cfg.Mailer.SendNow(r, address, letter)
 }
 
 // isAddressOf reports whether an address is that of the order or, for a friend's link, that of the friend.
 func (s *Service) isAddressOf(r *server.Request, link ticketLink, address email.Address) (bool, error) {
-	contact := s.cfg.Checkout.MailHash(r.Event.Spec().Organization, address)
-	if contact == (holdfast.MailHash{}) { // it would match all orders without an address
+	contact := s.cfg.Checkout.EmailHash(r.Event.Spec().Organization, address)
+	if contact == (holdfast.EmailHash{}) { // it would match all orders without an address
 		return false, nil
 	}
 	list := s.cfg.Client.OrdersOf
@@ -106,9 +106,9 @@ func (s *Service) isAddressOf(r *server.Request, link ticketLink, address email.
 	return false, nil
 }
 
-// VerificationRequest asks for the code with which tickets are passed on or returned.
+// VerificationRequest asks for the code with which tickets are transferred or returned.
 type VerificationRequest struct {
-	Mail string `json:"mail"` // the address to which the tickets were sent
+	Email string `json:"email"` // the address to which the tickets were sent
 }
 
 var errVisitorMissing = apierror.New(http.StatusUnauthorized, "identity_required",
@@ -123,7 +123,7 @@ func (s *Service) postVerification(r *server.Request, link ticketLink) error {
 	if !r.Visitor.HasSecret {
 		return errVisitorMissing
 	}
-	if err := s.mailCode(r, link, in.Mail); err != nil {
+	if err := s.emailCode(r, link, in.Email); err != nil {
 		return err
 	}
 	return r.NoContent()
@@ -151,8 +151,8 @@ func (s *Service) verifyPage(r *server.Request, link ticketLink) error {
 	switch {
 	case s.mayChange(r, link):
 		return r.SeeOther(afterVerifying(r, link))
-	case !s.canMailTickets():
-		return errNoCodesWithoutMail
+	case !s.canEmailTickets():
+		return errNoCodesWithoutEmail
 	}
 	return s.writeVerify(r, link, page.VerifyView{})
 }
@@ -163,7 +163,7 @@ func (s *Service) writeVerify(r *server.Request, link ticketLink, v page.VerifyV
 	v.Event = present.EventHead(p)
 	v.Action = p.URL.RequestURI()
 	v.Tickets = link.path("")
-	v.Mail = strings.TrimSpace(p.PostFormValue("mail"))
+	v.Email = strings.TrimSpace(p.PostFormValue("email"))
 	status := http.StatusOK
 	if v.Errors != nil {
 		status = http.StatusBadRequest
@@ -171,16 +171,16 @@ func (s *Service) writeVerify(r *server.Request, link ticketLink, v page.VerifyV
 	return p.Render(status, func(w io.Writer) error { return s.cfg.Pages.Verify(w, v) })
 }
 
-// verifyForm handles both steps: it mails a code to the address, and then takes the code.
+// verifyForm handles both steps: it emails a code to the address, and then takes the code.
 func (s *Service) verifyForm(r *server.Request, link ticketLink) error {
 	if err := r.CheckCSRF(); err != nil {
 		return err
 	}
 	l := r.Language()
 	if r.PostFormValue("action") != "code" {
-		err := s.mailCode(r, link, r.PostFormValue("mail"))
-		if isInvalid(err, "mail") {
-			wrong := map[string]string{"mail": l.Text("Please enter the address to which the tickets were sent.")}
+		err := s.emailCode(r, link, r.PostFormValue("email"))
+		if isInvalid(err, "email") {
+			wrong := map[string]string{"email": l.Text("Please enter the email address the tickets were sent to.")}
 			return s.writeVerify(r, link, page.VerifyView{Errors: wrong})
 		} else if err != nil {
 			return err
@@ -189,7 +189,7 @@ func (s *Service) verifyForm(r *server.Request, link ticketLink) error {
 	}
 	code := strings.TrimSpace(r.PostFormValue("code"))
 	if !s.isCode(r, link, code) {
-		wrong := map[string]string{"code": l.Text("This code is wrong or too old. Check it, or ask for a new one.")}
+		wrong := map[string]string{"code": l.Text("This code is incorrect or has expired. Check it, or request a new one.")}
 		return s.writeVerify(r, link, page.VerifyView{Sent: true, Errors: wrong})
 	}
 	r.SetCookie(cookieCode, strings.ReplaceAll(code, " ", ""), clustersecret.VerificationLife)

@@ -20,7 +20,7 @@ const (
 
 	// cpuBusyMax is above the goal of admission, so the waiting room calls fewer visitors before any has to wait here.
 	cpuBusyMax = 0.97
-	// arrivalsPerCoreMin is the lowest pace, in requests a second. It takes about a sixth of the cores, so a machine that stays
+	// arrivalsPerCoreMin is the lowest pace, in requests per second. It takes about a sixth of the cores, so a machine that stays
 	// saturated has another cause.
 	arrivalsPerCoreMin = 700
 	// At each paceInterval, the pace is multiplied by one of these.

@@ -53,10 +53,10 @@ func NewHoldLimiter(failuresPerSecond float64, failuresMax int) *HoldLimiter {
 // Call it before asking the cluster for the hold. Then pass the returned count to Confirm on success, or to Release on
 // failure.
 //
-// If an existing hold is changed, only the additional seats count. A network's limit is a fraction of the event's free
+// If an existing hold is changed, only the additional seats count. A network's limit is a fraction of the event's available
 // seats, but never less than shareMin seats (see NetworkUsage.Take).
 func (h *HoldLimiter) Take(
-	event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, shareMin int, now time.Time,
+	event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, available, shareMin int, now time.Time,
 ) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -65,7 +65,7 @@ func (h *HoldLimiter) Take(
 	if h.open[hold] != nil && h.open[hold].addr == addr {
 		taken = max(seats-int(h.open[hold].seats), 0)
 	}
-	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(shareMin))
+	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(available), int64(shareMin))
 }
 
 // Release gives back the seats that Take counted against an IP network's limit. Call it if the hold was not granted.

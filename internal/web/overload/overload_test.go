@@ -74,7 +74,7 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 }
 
 // The throttle must refuse the least important requests until buyers' hold requests are fast again. In this simulation,
-// each priority class sends 1,000 requests a second, and holds are slow whenever the throttle admits more requests than
+// each priority class sends 1,000 requests per second, and holds are slow whenever the throttle admits more requests than
 // the CPU can handle.
 func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
 	var th throttle

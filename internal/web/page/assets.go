@@ -166,7 +166,7 @@ var offlineWorker = sync.OnceValue(func() []byte {
 
 var assetAction = regexp.MustCompile(`\{\{asset "([^"]+)"\}\}`)
 
-// inline replaces each {{asset "NAME"}} in the source of a template by the file's address.
+// inline replaces each {{asset "NAME"}} in the source of a template by the file's URL.
 func (a *assets) inline(source string) string {
 	return assetAction.ReplaceAllStringFunc(source, func(action string) string {
 		return a.urls[assetAction.FindStringSubmatch(action)[1]]

@@ -19,7 +19,7 @@ type BallotView struct {
 	Frame
 	Event EventHead // of the date on which the entry was offered seats, if it was
 	Sale  Sale
-	// Path is this page's address, to which its forms go. ReceiptURL is that of the entry's receipt.
+	// Path is this page's URL, to which its forms go. ReceiptURL is that of the entry's receipt.
 	Path, ReceiptURL string
 
 	State                     holdfast.BallotState
@@ -42,11 +42,11 @@ type BallotView struct {
 // Entrant says who the visitor of a ballot's page is, and how they can sign in.
 type Entrant struct {
 	Known bool
-	Mail  string // their confirmed address; may be empty
-	// ByMail is true if entrants confirm a mail address. Otherwise they sign in at SignIn or, if that is empty, come from
+	Email string // their confirmed address; may be empty
+	// ByEmail is true if entrants confirm an email address. Otherwise they sign in at SignIn or, if that is empty, come from
 	// another shop.
-	ByMail bool
-	SignIn string
+	ByEmail bool
+	SignIn  string
 	// Unavailable is true if the shop cannot send the link, or cannot store an address.
 	Unavailable  bool
 	Confirmation *Confirmation // nil unless the visitor waits for an email

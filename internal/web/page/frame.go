@@ -65,7 +65,7 @@ func (t *Timer) Bits() string {
 // OverInSeconds returns when a browser without JavaScript asks whether the time has run out.
 func (t *Timer) OverInSeconds() int64 { return t.RemainingMs/1000 + 2 }
 
-// LanguageLink is the address of a page in one language.
+// LanguageLink is the URL of a page in one language.
 type LanguageLink struct {
 	Locale *locale.Locale
 	URL    string
@@ -106,7 +106,7 @@ type EventHead struct {
 	// Where is the venue's name and address. Each may be empty.
 	When, Doors, Where string
 	Venue              string         // the city and the venue's name, for lists of dates
-	Picture            *Picture       // may be nil
+	Image              *Image         // may be nil
 	Zone               *time.Location // the venue's time zone; nil means UTC
 	NoSeats            bool           // it has no numbered seats, so buyers choose from a list
 	Free               bool           // no ticket has a price
@@ -118,12 +118,12 @@ type EventHead struct {
 	About func() template.HTML
 
 	// Optional details that are printed on tickets.
-	Performers               []string
-	ContactName, ContactMail string
+	Performers                []string
+	ContactName, ContactEmail string
 }
 
-// Picture is an image supplied by the organizer. Its dimensions let the browser reserve space before it loads.
-type Picture struct {
+// Image is an image supplied by the organizer. Its dimensions let the browser reserve space before it loads.
+type Image struct {
 	URL           string
 	Width, Height int
 }
@@ -154,8 +154,8 @@ type Sale struct {
 
 // Stock is what buyers are told about how many tickets are available.
 type Stock struct {
-	Free   int
-	OrMore bool // the event hides its stock, and Free is only the limit per order
+	Available int
+	OrMore    bool // the event hides its stock, and Available is only the limit per order
 }
 
 // Reserved counts the seats in holds and open payments. They may become available again.
@@ -167,7 +167,9 @@ func (s Sale) SoldOut() bool { return s.noneLeft() && s.MoreMs == 0 }
 // MoreComing reports that the tickets that have been on sale are sold, and that more go on sale at MoreMs.
 func (s Sale) MoreComing() bool { return s.noneLeft() && s.MoreMs != 0 }
 
-func (s Sale) noneLeft() bool { return s.Ballot == nil && s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
+func (s Sale) noneLeft() bool {
+	return s.Ballot == nil && s.Total > 0 && s.Available+s.Held+s.Paying == 0
+}
 
 // Tier is a price category. Price is the total for buying a single ticket, including fees and tax.
 type Tier struct {
@@ -178,7 +180,7 @@ type Tier struct {
 	Others      []PriceType // prices other than the standard one, such as for children
 	Stock
 	Total    int
-	ByBallot bool // what is free says nothing about a buyer's chances, so it is not shown
+	ByBallot bool // what is available says nothing about a buyer's chances, so it is not shown
 	// Step names the temporary price that currently applies, such as "Early bird", or is empty. StepUntilMs is its end
 	// in Unix milliseconds, or 0 if it has no end time.
 	Step        string
@@ -200,7 +202,7 @@ type Seat struct {
 	Section, Row, Number                 string
 	Tier                                 string
 	IsWheelchairSpace, HasRestrictedView bool
-	Extra                                bool           // true for an extra such as parking; Section then holds its name
+	AddOn                                bool           // true for an add-on such as parking; Section then holds its name
 	PriceType                            string         // empty means the event has no price types
 	Price                                holdfast.Money // with discount, fees and tax
 	// Choices lists the price types, such as adult or child, that the buyer can pick for this seat at checkout.
@@ -240,8 +242,8 @@ type LineItem struct {
 	Amount holdfast.Money
 }
 
-// Extra is an add-on, such as parking, that buyers can order with their tickets.
-type Extra struct {
+// AddOn is an add-on, such as parking, that buyers can order with their tickets.
+type AddOn struct {
 	Field, Name string // Field is the name of the form field for the quantity
 	Tier        holdfast.TierIndex
 	Price       holdfast.Money // unit price including fees and tax

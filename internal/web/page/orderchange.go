@@ -16,7 +16,7 @@ type ChangeView struct {
 	Dates         []Option // empty if there is no choice
 	Tickets       []Option // those that can be exchanged
 	Targets       []Option // what they can be exchanged for
-	Extras        []Extra
+	AddOns        []AddOn
 }
 
 // Option is one choice in a form. Note and Price may be zero.

@@ -56,22 +56,22 @@ func TestUserInputIsEscaped(t *testing.T) {
 	tiers := []Tier{{Name: evil, Price: holdfast.Money{AmountMinor: 1, Currency: evil}}}
 	sections := []Section{{Name: evil}}
 	join := JoinForm{
-		Open:      true,
-		NeedsMail: true,
-		Challenge: Challenge{Kind: "work", URL: evil, Wait: evil, WaitURL: "javascript:alert(1)", WaitToken: evil},
+		Open:       true,
+		NeedsEmail: true,
+		Challenge:  Challenge{Kind: "work", URL: evil, Wait: evil, WaitURL: "javascript:alert(1)", WaitToken: evil},
 	}
 	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
 	for name, html := range map[string]string{
 		"list": rendered(t, p.List, ListView{Frame: frame, Shows: []ListedShow{{EventHead: head, Dates: []ListedEvent{{EventHead: head}}}},
 			Searchable: true, Search: evil, Month: evil, Organizers: []Link{{Text: evil, URL: "/organizers/acme"}}}),
-		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
+		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactEmail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
 		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
 		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),
-		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, Bill: Bill{LineItems: []LineItem{{Text: evil}}},
-			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil, evil}}}}),
-		"order":   rendered(t, p.Order, OrderView{Frame: frame, Mail: evil, TicketList: TicketList{Event: head, Tickets: []Ticket{{Seat: hold.Seats[0], Holder: evil, Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}}),
+		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Email: evil, Name: evil, Promo: evil, Bill: Bill{LineItems: []LineItem{{Text: evil}}},
+			Errors: map[string]string{"email": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil, evil}}}}),
+		"order":   rendered(t, p.Order, OrderView{Frame: frame, Email: evil, TicketList: TicketList{Event: head, Tickets: []Ticket{{Seat: hold.Seats[0], Holder: evil, Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}}),
 		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),
-		"find":    rendered(t, p.Find, FindView{Frame: frame, Mail: evil, Sent: true, Errors: map[string]string{"mail": evil}}),
+		"find":    rendered(t, p.Find, FindView{Frame: frame, Email: evil, Sent: true, Errors: map[string]string{"email": evil}}),
 		"draw":    rendered(t, p.Draw, DrawView{Frame: frame, Event: head, Draw: draw, RecordURL: "javascript:alert(1)", Own: &OwnEntry{Key: evil, Path: []string{evil}}, Limits: []string{evil}}),
 		"error":   rendered(t, p.Error, ErrorView{Frame: frame, Title: evil, Message: evil, Code: evil, Next: &Link{evil, "javascript:alert(1)"}}),
 	} {

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// ChangeTicketView is the page on which a ticket is passed on or returned: /o/ORDER/tickets/NUMBER. Its deadlines are
+// ChangeTicketView is the page on which a ticket is transferred or returned: /o/ORDER/tickets/NUMBER. Its deadlines are
 // in words, and empty if there is none.
 type ChangeTicketView struct {
 	Frame
@@ -16,12 +16,12 @@ type ChangeTicketView struct {
 	Action     string // where the forms are posted
 	Tickets    string // the page from which the visitor came
 
-	CanPassOn   bool
-	PassOnUntil string
-	Mail        string            // as it was entered
-	Errors      map[string]string // by the field's name
-	// OfferedUntil is set while an offer is open. OfferedTo is its address, if this frontend may read that.
-	OfferedUntil, OfferedTo string
+	CanTransfer   bool
+	TransferUntil string
+	Email         string            // as it was entered
+	Errors        map[string]string // by the field's name
+	// PendingUntil is set while a transfer is open. PendingTo is its address, if this frontend may read that.
+	PendingUntil, PendingTo string
 
 	CanReturn    bool
 	ReturnUntil  string
@@ -35,8 +35,8 @@ type VerifyView struct {
 	Event   EventHead
 	Action  string
 	Tickets string // the page from which the visitor came
-	Mail    string // as it was entered
-	Sent    bool   // the code was mailed
+	Email   string // as it was entered
+	Sent    bool   // the code was emailed
 	Errors  map[string]string
 }
 
@@ -53,18 +53,18 @@ type AcceptView struct {
 	Questions []Question // the organizer's, for each ticket
 }
 
-// HolderView is a ticket as the friend sees it to whom it was passed on: /o/TICKET.
+// HolderView is a ticket as the friend sees it to whom it was transferred: /o/TICKET.
 type HolderView struct {
 	Frame
 	TicketList
 }
 
-// ChangeTicket renders the page on which a ticket is passed on or returned.
+// ChangeTicket renders the page on which a ticket is transferred or returned.
 func (p *Pages) ChangeTicket(w io.Writer, v ChangeTicketView) error {
 	return p.write(w, "change-ticket", &v.Frame, v)
 }
 
-// Verify renders the page that asks for the holder's address, and then for the mailed code.
+// Verify renders the page that asks for the holder's address, and then for the emailed code.
 func (p *Pages) Verify(w io.Writer, v VerifyView) error { return p.write(w, "verify", &v.Frame, v) }
 
 // Accept renders the page on which a friend accepts a ticket.

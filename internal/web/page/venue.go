@@ -8,12 +8,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/floorplan"
 )
 
-// This file draws the hall for browsers without JavaScript. With it, map.js draws the same plan.
+// This file draws the venue for browsers without JavaScript. With it, map.js draws the same plan.
 
 // venueSectionsMax is the number of sections above which the page lists them without a drawing.
 const venueSectionsMax = 100
 
-// venue is a drawing of the hall as SVG.
+// venue is a drawing of the venue as SVG.
 type venue struct {
 	ViewBox          string
 	Shapes, Sections []venueArea

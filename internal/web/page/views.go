@@ -34,18 +34,18 @@ type JoinForm struct {
 	OpensInMs int64
 	OpensMs   int64 // opening time in Unix milliseconds
 	Zone      *time.Location
-	// NeedsMail is true if joining requires an email address, to which a link is sent. NeedsAccount is true if the
+	// NeedsEmail is true if joining requires an email address, to which a link is sent. NeedsAccount is true if the
 	// visitor must first sign in at SignIn.
-	NeedsMail, NeedsAccount bool
-	SignIn                  string
+	NeedsEmail, NeedsAccount bool
+	SignIn                   string
 	// NeedsCode is true if visitors need an access code.
 	NeedsCode    bool
 	Challenge    Challenge
 	Confirmation *Confirmation // nil unless the visitor waits for an email
 }
 
-// Confirmation is the form for the code that was emailed to the address Mail. It leads on to the path To.
-type Confirmation struct{ Mail, To string }
+// Confirmation is the form for the code that was emailed to the address Email. It leads on to the path To.
+type Confirmation struct{ Email, To string }
 
 // ListView is one page of a programme: / for the site, and /organizers/ORGANIZATION.
 type ListView struct {
@@ -85,18 +85,18 @@ type ListedEvent struct {
 type EventView struct {
 	Frame
 	NoWaitlist bool // this visitor cannot join the waitlist
-	Extras     []Extra
+	AddOns     []AddOn
 	Event      EventHead
 	// Ends is the time of day at which the event ends. Ends, Performers and the contact fields may be empty.
-	Ends        string
-	Performers  []string
-	ContactName string
-	ContactMail string
-	Calendar    string         // URL of the iCalendar file
-	OtherDates  []ListedEvent  // other dates of the same show
-	Structured  map[string]any // schema.org data for search engines
-	Sale        Sale
-	Tiers       []Tier
+	Ends         string
+	Performers   []string
+	ContactName  string
+	ContactEmail string
+	Calendar     string         // URL of the iCalendar file
+	OtherDates   []ListedEvent  // other dates of the same show
+	Structured   map[string]any // schema.org data for search engines
+	Sale         Sale
+	Tiers        []Tier
 	// HasQueue is true if the event has a waiting room, InQueue if this visitor has joined it, and Admitted if the
 	// visitor may choose seats.
 	HasQueue, InQueue, Admitted bool
@@ -115,7 +115,7 @@ type EventView struct {
 // From returns the lowest price at which a ticket is available, or the zero value if there is none.
 func (v EventView) From() (lowest holdfast.Money) {
 	for _, t := range v.Tiers {
-		if t.Free > 0 && (lowest.Currency == "" || t.Price.AmountMinor < lowest.AmountMinor) {
+		if t.Available > 0 && (lowest.Currency == "" || t.Price.AmountMinor < lowest.AmountMinor) {
 			lowest = t.Price
 		}
 	}
@@ -268,14 +268,14 @@ type SeatsView struct {
 	Sale         Sale
 	Tiers        []Tier
 	Sections     []Section
-	Kinds        []TicketKind // of the ticket list
+	TicketTypes  []TicketType // of the ticket list
 	SharedDays   []SharedDay
-	Extras       []Extra
+	AddOns       []AddOn
 	Total        holdfast.Money // of what the list has chosen
 	StockHidden  bool
 	// PriceTypes gives the script the names in the page's language.
 	PriceTypes []PriceType
-	Plan       *floorplan.Plan // the drawing of the hall; may be nil
+	Plan       *floorplan.Plan // the drawing of the venue; may be nil
 	Revision   holdfast.Revision
 	Hold       *Hold // the visitor's open hold; may be nil
 	// PerHold is the maximum number of seats in one hold. RemainingLimit is how many more seats this buyer may take
@@ -312,8 +312,8 @@ type Section struct {
 	Total int
 }
 
-// TicketKind is a ticket type in the list of an event without numbered seats.
-type TicketKind struct {
+// TicketType is a ticket type in the list of an event without numbered seats.
+type TicketType struct {
 	Days string // the names of its days, if the event lists any
 	Section
 	Category Tier
@@ -324,7 +324,7 @@ type TicketKind struct {
 }
 
 // NameOf names one of its lines for screen readers.
-func (k TicketKind) NameOf(line TicketLine) string { return k.Name + ", " + line.Name }
+func (k TicketType) NameOf(line TicketLine) string { return k.Name + ", " + line.Name }
 
 // TicketLine is where a buyer chooses how many tickets of one ticket type and price type they want.
 type TicketLine struct {
@@ -363,17 +363,17 @@ type CheckoutView struct {
 	Event     EventHead
 	State     CheckoutState
 	Hold      Hold
-	Units     []holdfast.SeatIndex // of the hold, with its extras
+	Units     []holdfast.SeatIndex // of the hold, with its add-ons
 	ByBallot  bool                 // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
 	Bill
-	Extras    []Extra
+	AddOns    []AddOn
 	Questions []QuestionGroup
 	Billing   []Question // the addressee of an invoice; nil if there is nothing to pay
-	// Mail, Name and Promo are the buyer's input. Errors maps field names to messages.
-	Mail, Name, Promo string
-	PromoOK           bool // the promo code is valid and included in LineItems
-	Errors            map[string]string
-	Pay               Pay
+	// Email, Name and Promo are the buyer's input. Errors maps field names to messages.
+	Email, Name, Promo string
+	PromoOK            bool // the promo code is valid and included in LineItems
+	Errors             map[string]string
+	Pay                Pay
 	// Failure says why the last payment did not go through, and what to try. It may be empty.
 	Failure string
 	// Confirm is the URL that the page polls for the result of the payment. If it is empty, the page polls the hold's
@@ -437,7 +437,7 @@ type OrderView struct {
 	Frame
 	ForStaff     bool   // the page has no forms
 	Verify       string // if it is set, the visitor must go to this page before returning the order
-	CannotVerify bool   // the visitor would have to, but the site sends no mail
+	CannotVerify bool   // the visitor would have to, but the site sends no email
 	TicketList
 	Order  holdfast.OrderID
 	Code   holdfast.OrderCode
@@ -446,15 +446,15 @@ type OrderView struct {
 	Linked []Link // the other orders of the purchase; without URLs for staff
 	Change *Link  // to the page of exchanges and add-ons; may be nil
 	// Changes lists refunds and the like. With Total they add up to NewTotal.
-	Changes       []Change
-	NewTotal      holdfast.Money
-	Refunds       []RefundNote
-	WasCharged    bool
-	Receipts      []Link   // the PDFs of the receipt and the credit notes, oldest first
-	Reminder      []string // the sentences that ask for the payment of an open invoice
-	Mail          string   // masked, such as a…@example.org; may be empty
-	MailAgain     string   // form action to resend the tickets; empty if unavailable
-	MayChangeMail bool     // the form of MailAgain also takes another address
+	Changes        []Change
+	NewTotal       holdfast.Money
+	Refunds        []RefundNote
+	WasCharged     bool
+	Receipts       []Link   // the PDFs of the receipt and the credit notes, oldest first
+	Reminder       []string // the sentences that ask for the payment of an open invoice
+	Email          string   // masked, such as a…@example.org; may be empty
+	EmailAgain     string   // form action to resend the tickets; empty if unavailable
+	MayChangeEmail bool     // the form of EmailAgain also takes another address
 	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
@@ -494,7 +494,7 @@ type Ticket struct {
 	InvalidReason string
 	// The links that add the ticket to a wallet; empty if that is not offered.
 	ApplePass, GooglePass string
-	Change                *Link // to the page on which it is passed on or returned; may be nil
+	Change                *Link // to the page on which it is transferred or returned; may be nil
 }
 
 // TicketList is what the template "tickets" shows. A page with it loads tickets.js.
@@ -513,7 +513,7 @@ type WaitlistView struct {
 	Frame
 	Challenge           Challenge
 	HasWheelchairSpaces bool
-	IsTicketList        bool // the event has no numbered seats, so each section is a kind of ticket
+	IsTicketList        bool // the event has no numbered seats, so each section is a ticket type
 	Event               EventHead
 	Sale                Sale
 	// ReservedUntilMs is the Unix time in milliseconds by which all current holds will be sold or expired; 0 if
@@ -529,7 +529,7 @@ type WaitlistView struct {
 	Ahead              int
 	Request            SeatRequest
 	PerHold            int
-	NeedsMail          bool
+	NeedsEmail         bool
 	// Offer is a hold on returned tickets that this visitor may buy; nil if there is none.
 	Offer *Hold
 }
@@ -537,13 +537,13 @@ type WaitlistView struct {
 // FindView is the form that finds orders by email address: /find.
 type FindView struct {
 	Frame
-	Mail string
-	// Sent is true after the form was submitted. A link is mailed only if the address has orders, but the page looks
+	Email string
+	// Sent is true after the form was submitted. A link is emailed only if the address has orders, but the page looks
 	// the same either way.
 	Sent   bool
 	Errors map[string]string
-	// NoMail is true if the shop sends no mail, so there is no form.
-	NoMail bool
+	// NoEmail is true if the shop sends no email, so there is no form.
+	NoEmail bool
 }
 
 // DrawView is the data for /e/EVENT/draw, the page on which the browser verifies the waiting room's lottery.
@@ -618,10 +618,10 @@ func (v ShowView) BallotDate() *ListedEvent {
 // MayChoose reports whether the visitor's turn is good for a date, and it has seats left.
 func (v ShowView) MayChoose(date ListedEvent) bool {
 	return v.Admitted && v.Held == nil && slices.Contains(v.RoomDates, date.Name) && date.Sale.State == holdfast.SaleOpen &&
-		date.Sale.Free > 0 && date.Sale.Ballot == nil
+		date.Sale.Available > 0 && date.Sale.Ballot == nil
 }
 
-// Location is a small drawing of the hall, with the buyer's seats. Its paths are in the syntax of SVG.
+// Location is a small drawing of the venue, with the buyer's seats. Its paths are in the syntax of SVG.
 type Location struct {
 	ViewBox         string
 	Sections, Stage string

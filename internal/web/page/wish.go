@@ -15,12 +15,12 @@ type WishForm struct {
 	DatesDiffer, Travels bool
 	PreferredDates       [3]string
 	OrAnyDate            bool
-	// ByKind says that the form has a count for each section, as the ticket list has.
-	ByKind bool
-	Counts map[holdfast.SectionIndex]int
+	// ByTicketType says that the form has a count for each section, as the ticket list has.
+	ByTicketType bool
+	Counts       map[holdfast.SectionIndex]int
 
 	// What the form offers. WheelchairsMax is 0 if the event has no wheelchair spaces, and Seated is false if it has
-	// only standing places.
+	// only standing tickets.
 	TicketsMax, WheelchairsMax int
 	Seated                     bool
 	Prices                     []holdfast.Money // ascending
@@ -59,6 +59,6 @@ type Choice struct {
 	Apart              bool           // the seats may not be side by side
 	Section            string         // empty if the seats are in several
 	Standing           bool           // the section is for general admission
-	Price              holdfast.Money // of the dearest ticket
+	Price              holdfast.Money // of the most expensive ticket
 	Wish               string         // the value of the form field that holds these seats
 }

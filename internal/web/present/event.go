@@ -50,16 +50,16 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	}
 	head.Performers = spec.Details.Performers
 	head.ContactName = spec.Details.Contact.Name
-	head.ContactMail = spec.Details.Contact.Mail
+	head.ContactEmail = spec.Details.Contact.Email
 	head.NoSeats = !spec.HasSeats()
 	head.Free = spec.IsFree()
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
 	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
-	if picture := spec.Details.Picture; picture.Width > 0 {
-		head.Picture = &page.Picture{
-			URL:    eventinfo.PicturePath(spec),
-			Width:  int(picture.Width),
-			Height: int(picture.Height),
+	if image := spec.Details.Image; image.Width > 0 {
+		head.Image = &page.Image{
+			URL:    eventinfo.ImagePath(spec),
+			Width:  int(image.Width),
+			Height: int(image.Height),
 		}
 	}
 	return head
@@ -97,17 +97,17 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 // stock returns what buyers are told about a number of available tickets.
 func stock(v *eventcache.View, available int) page.Stock {
 	shown, isExact := v.Disclose(available)
-	return page.Stock{Free: shown, OrMore: !isExact}
+	return page.Stock{Available: shown, OrMore: !isExact}
 }
 
 // PriceRange returns the lowest and the highest full price of an event's tickets, with the default price type.
-func PriceRange(e *view.Event, offered holdfast.TierSet) (from, to holdfast.Money) {
+func PriceRange(e *view.Event, onSale holdfast.TierSet) (from, to holdfast.Money) {
 	for i := range holdfast.TierIndex(len(e.Spec.Tiers)) {
 		price := e.FullPrice(i, 0)
-		if offered.Has(i) && (from.Currency == "" || price.AmountMinor < from.AmountMinor) {
+		if onSale.Has(i) && (from.Currency == "" || price.AmountMinor < from.AmountMinor) {
 			from = price
 		}
-		if offered.Has(i) && price.AmountMinor >= to.AmountMinor {
+		if onSale.Has(i) && price.AmountMinor >= to.AmountMinor {
 			to = price
 		}
 	}
@@ -131,7 +131,7 @@ func SeatsPerHold(p *server.PageRequest) int {
 	return int(rules.SeatsPerHold)
 }
 
-// Tiers returns the event's price categories, without extras, removed ones, and those that no seat has.
+// Tiers returns the event's price categories, without add-ons, removed ones, and those that no seat has.
 func Tiers(p *server.PageRequest) []page.Tier {
 	spec := &p.View.Event.Spec
 	zone := EventHead(p).Zone
@@ -155,7 +155,7 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			tiers[i].StepUntilMs = step.Until.UnixMs
 		}
 	}
-	return slices.DeleteFunc(tiers, func(t page.Tier) bool { return !p.View.Geometry.Offered.Has(t.Index) })
+	return slices.DeleteFunc(tiers, func(t page.Tier) bool { return !p.View.Geometry.OnSale.Has(t.Index) })
 }
 
 // PriceTypes returns a tier's price for each price type (such as adult or child), including fees and tax. An event
@@ -216,7 +216,7 @@ func Sections(p *server.PageRequest) []page.Section {
 	sortNumbered(sections)
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
-		return spec.IsExtra(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0
+		return spec.IsAddOn(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0
 	})
 }
 
@@ -258,16 +258,16 @@ func Phases(p *server.PageRequest) (phases []page.Phase) {
 }
 
 // TotalSeats returns the number of seats in all states.
-func TotalSeats(n holdfast.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
+func TotalSeats(n holdfast.Counts) int { return n.Available + n.Held + n.Paying + n.Sold + n.Blocked }
 
-// Extras returns the event's extras, such as parking, each with the quantity that the buyer holds. units lists the
-// seats and extras in the buyer's hold.
-func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra) {
+// AddOns returns the event's add-ons, such as parking, each with the quantity that the buyer holds. units lists the
+// seats and add-ons in the buyer's hold.
+func AddOns(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.AddOn) {
 	e := p.View.Event
-	for _, section := range e.Spec.Extras() {
+	for _, section := range e.Spec.AddOns() {
 		tier := e.Spec.Sections[section].Tier.Index()
-		extra := page.Extra{
-			Field: ExtraField(section),
+		addOn := page.AddOn{
+			Field: AddOnField(section),
 			Tier:  tier,
 			Name:  e.Spec.Tiers[tier].Name,
 			Price: e.FullPrice(tier, 0),
@@ -275,27 +275,27 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 		}
 		for _, unit := range units {
 			if e.Layout.Tier(unit) == tier {
-				extra.Count++
+				addOn.Count++
 			}
 		}
-		extra.Max = max(extra.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), extra.Count+p.View.Available.Tiers[tier].Tickets))
-		// Omit an extra whose entire stock is blocked, which means that the organizer has removed it from the event.
+		addOn.Max = max(addOn.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), addOn.Count+p.View.Available.Tiers[tier].Tickets))
+		// Omit an add-on whose entire stock is blocked, which means that the organizer has removed it from the event.
 		if n := p.View.Tiers[tier]; n.Blocked < TotalSeats(n) {
-			all = append(all, extra)
+			all = append(all, addOn)
 		}
 	}
 	return all
 }
 
-// ExtraField returns the name of the form field for the quantity of an add-on.
-func ExtraField(section holdfast.SectionIndex) string { return fmt.Sprint("extra-", section) }
+// AddOnField returns the name of the form field for the quantity of an add-on.
+func AddOnField(section holdfast.SectionIndex) string { return fmt.Sprint("add-on-", section) }
 
-// ChangedExtras returns the new quantity, by name, of each add-on that a form changes. units are those of the buyer's hold.
-func ChangedExtras(p *server.PageRequest, form url.Values, units []holdfast.SeatIndex) map[string]int {
+// ChangedAddOns returns the new quantity, by name, of each add-on that a form changes. units are those of the buyer's hold.
+func ChangedAddOns(p *server.PageRequest, form url.Values, units []holdfast.SeatIndex) map[string]int {
 	changed := map[string]int{}
-	for _, extra := range Extras(p, units) {
-		if count, err := strconv.Atoi(form.Get(extra.Field)); err == nil && count != extra.Count {
-			changed[p.Event.Spec().Tiers[extra.Tier].Name] = count
+	for _, addOn := range AddOns(p, units) {
+		if count, err := strconv.Atoi(form.Get(addOn.Field)); err == nil && count != addOn.Count {
+			changed[p.Event.Spec().Tiers[addOn.Tier].Name] = count
 		}
 	}
 	return changed

@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// locationCornersMax limits the drawing of a hall. In a larger one, only the buyer's own sections are drawn.
+// locationCornersMax limits the drawing of a venue. In a larger one, only the buyer's own sections are drawn.
 const locationCornersMax = 1500
 
-// Location draws where some seats are in the hall. It returns nil if none of them is a numbered seat.
+// Location draws where some seats are in the venue. It returns nil if none of them is a numbered seat.
 func Location(p *server.PageRequest, seats []holdfast.SeatIndex) *page.Location {
 	plan := p.View.Geometry.Plan
 	if plan == nil {

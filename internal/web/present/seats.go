@@ -38,7 +38,7 @@ func DescribeSeat(event *view.Event, t holdfast.Ticket) SeatResponse {
 func Seat(p *server.PageRequest, t holdfast.Ticket) page.Seat {
 	seat := DescribeSeat(p.View.Event, t)
 	return page.Seat{Index: t.Seat, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
-		Extra: seat.Extra, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor),
+		AddOn: seat.AddOn, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor),
 		IsWheelchairSpace: p.View.Event.Layout.IsWheelchairSpace(t.Seat), HasRestrictedView: p.View.Event.Layout.HasRestrictedView(t.Seat)}
 }
 

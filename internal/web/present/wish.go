@@ -54,7 +54,7 @@ func WishForm(p *server.PageRequest, dates []*eventcache.Event, saved *seatwish.
 	prices := []int64{0, f.PriceMaxMinor} // the saved price stays on offer when the event's prices change
 	for _, v := range views {
 		for tier := range holdfast.TierIndex(len(v.Event.Spec.Tiers)) {
-			if v.Geometry.Offered.Has(tier) {
+			if v.Geometry.OnSale.Has(tier) {
 				prices = append(prices, v.Event.FullPrice(tier, 0).AmountMinor)
 			}
 		}
@@ -73,7 +73,7 @@ func addWishDates(p *server.PageRequest, f *page.WishForm, dates []eventcache.Vi
 		first := dates[0].Event
 		head := EventHeadOf(p, &event.Spec)
 		date := page.WishDate{Name: event.Name, When: head.When, Venue: head.Venue}
-		date.From, date.To = PriceRange(event, dates[i].Geometry.Offered)
+		date.From, date.To = PriceRange(event, dates[i].Geometry.OnSale)
 		f.Dates = append(f.Dates, date)
 		venuesDiffer = venuesDiffer || event.Spec.Details.Venue != first.Spec.Details.Venue
 		f.Travels = f.Travels || !eventinfo.SamePlace(&event.Spec, &first.Spec)
@@ -115,5 +115,5 @@ func addWishSections(p *server.PageRequest, f *page.WishForm, dates []eventcache
 		})
 		f.Seated = f.Seated || other.HasSeats() && !spec.HasSeats()
 	}
-	f.ByKind = !f.Seated && len(f.Sections) > 1 && len(f.Sections) == own
+	f.ByTicketType = !f.Seated && len(f.Sections) > 1 && len(f.Sections) == own
 }

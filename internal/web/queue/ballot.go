@@ -14,7 +14,7 @@ import (
 )
 
 // This file lets a BeaconFetcher begin the draws of ballots. The shard seals a ballot by itself, but needs a frontend for the
-// randomness, and for the payment provider's limit, by which it paces the winners' mails.
+// randomness, and for the payment provider's limit, by which it paces the winners' emails.
 
 type upcomingBallot struct {
 	phase  string

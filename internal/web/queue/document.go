@@ -41,9 +41,9 @@ type StatusDocument struct {
 	TurnsPerSecondMax float64    `json:"calls_max_per_s"`
 	WaitReason        WaitReason `json:"wait_reason,omitempty"`
 
-	FreeSeats int `json:"free"`
-	HeldSeats int `json:"reserved"` // seats that are held or being paid for
-	// The organizer does not show exact stock: free and reserved are rounded to one significant digit.
+	AvailableSeats int `json:"available"`
+	HeldSeats      int `json:"reserved"` // seats that are held or being paid for
+	// The organizer does not show exact stock: available and reserved are rounded to one significant digit.
 	StockHidden bool        `json:"stock_hidden,omitempty"`
 	Tiers       []TierStock `json:"tiers"`
 
@@ -55,11 +55,11 @@ type StatusDocument struct {
 	PollStep  int64 `json:"poll_step"`
 }
 
-// TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.
+// TierStock describes one price tier: the price of a seat, including fees and tax, and the number of available seats.
 type TierStock struct {
 	PriceMinor int64 `json:"price_minor"`       // in the currency's minor unit, such as cents
-	Free       int   `json:"free"`              // about how many seats are free
-	OrMore     bool  `json:"or_more,omitempty"` // the stock is hidden, and there may be more than free
+	Available  int   `json:"available"`         // about how many seats are available
+	OrMore     bool  `json:"or_more,omitempty"` // the stock is hidden, and there may be more than available
 }
 
 const (
@@ -137,10 +137,10 @@ func (d *StatusDocument) Outlook(position holdfast.QueuePosition) Outlook {
 	// Positions are unknown before the draw, so assume that half of the visitors will be ahead.
 	if d.Seed == "" {
 		return Outlook{Ahead: -1, NextPoll: time.Duration(d.PollMaxMs) * time.Millisecond,
-			Availability: EstimateAvailability(d.FreeSeats, d.HeldSeats, uint64(d.Joined/2))}
+			Availability: EstimateAvailability(d.AvailableSeats, d.HeldSeats, uint64(d.Joined/2))}
 	}
 	o := Outlook{TurnHasCome: uint32(position) < d.CalledUpTo, Ahead: max(int64(position)-int64(d.CalledUpTo), 0)}
-	o.Availability = EstimateAvailability(d.FreeSeats, d.HeldSeats, uint64(o.Ahead))
+	o.Availability = EstimateAvailability(d.AvailableSeats, d.HeldSeats, uint64(o.Ahead))
 	o.NextPoll = time.Duration(min(max(o.Ahead*1000/max(d.PollStep, 1), d.PollMinMs), d.PollMaxMs)) * time.Millisecond
 	if d.TurnsPerSecondMin > 0 && !o.TurnHasCome {
 		wait := func(rate float64) time.Duration {

@@ -45,7 +45,7 @@ type Joiner struct {
 // a command.JoinBatch with a root, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
 //
 // If a code gives no entry, that visitor's Refusal says why.
-func JoinOnce(ctx context.Context, c *client.Client, event holdfast.EventRef, visitors ...Joiner) ([]command.JoinedEntry, error) {
+func JoinOnce(ctx context.Context, c *client.Client, event holdfast.EventRef, visitors ...Joiner) ([]command.JoinedQueueEntry, error) {
 	const op = "join once"
 	if len(visitors) < 1 || len(visitors) > holdfast.JoinLeavesMax {
 		return nil, conn.WithOp(op,
@@ -79,10 +79,10 @@ func JoinOnce(ctx context.Context, c *client.Client, event holdfast.EventRef, vi
 // StartSession starts the shopping session of a visitor whose turn has come. Repeating the call during the session
 // counts as activity, and starts its idle time again. If it is not yet the visitor's turn, the call is refused with
 // holdfast.TurnPending and returns the current position.
-func StartSession(ctx context.Context, c *client.Client, ref EntryRef) (holdfast.EntryStatus, error) {
+func StartSession(ctx context.Context, c *client.Client, ref EntryRef) (holdfast.QueueEntryStatus, error) {
 	start := &command.StartSession{Header: command.Header{ID: ref.CommandID}, Proof: ref.Proof()}
 	result, err := conn.Of(c).Submit(ctx, ref.Event, start)
-	return result.EntryStatus(), err
+	return result.QueueEntryStatus(), err
 }
 
 // Leave removes a visitor from the queue, and ends their shopping session if they have one.

@@ -54,9 +54,9 @@ type JoinStats struct {
 	Entries uint64 // queue entries in these batches
 }
 
-// Entry is a visitor's committed place in the queue: its number, its index in its batch of joins, and the Merkle proof
+// Entry is a visitor's committed position in the queue: its number, its index in its batch of joins, and the Merkle proof
 // that it belongs to that batch.
-type Entry = command.JoinedEntry
+type Entry = command.JoinedQueueEntry
 
 // pendingJoin is a join that is not committed yet. Several requests with the same key can wait for one pendingJoin.
 type pendingJoin struct {

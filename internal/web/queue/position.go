@@ -25,7 +25,7 @@ type Status struct {
 // frontend has not received one yet. weights are those of the draw, and may be nil unless t.NeedsWeights; the position is
 // otherwise not known.
 func (t *Token) Status(summary *holdfast.QueueSummary, weights *draw.Weights) Status {
-	s := Status{State: holdfast.EntryWaiting}
+	s := Status{State: holdfast.QueueEntryWaiting}
 	if summary == nil || summary.DrawnAt.IsZero() || t.NeedsWeights(summary) && weights == nil && t.State != TokenAdmitted {
 		return s
 	}
@@ -38,13 +38,13 @@ func (t *Token) Status(summary *holdfast.QueueSummary, weights *draw.Weights) St
 	}
 	switch {
 	case t.State == TokenAdmitted:
-		s.State = holdfast.EntryAdmitted
+		s.State = holdfast.QueueEntryAdmitted
 	case s.Position < summary.CalledUpTo:
-		s.State = holdfast.EntryCalled
+		s.State = holdfast.QueueEntryCalled
 	case t.State == TokenDeferred:
 		s.Deferred = true
 	case t.State == TokenRequeued, t.State == TokenWaitlisted && t.Position != NotRequeued:
-		s.State = holdfast.EntryRequeued
+		s.State = holdfast.QueueEntryRequeued
 	}
 	return s
 }

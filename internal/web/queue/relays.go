@@ -41,7 +41,7 @@ var DefaultDrandRelays = []string{
 func CheckRelay(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-		return fmt.Errorf("%q is not the address of a relay, such as %s", address, DefaultDrandRelays[0])
+		return fmt.Errorf("%q is not the URL of a relay, such as %s", address, DefaultDrandRelays[0])
 	}
 	return nil
 }

@@ -29,20 +29,20 @@ type WaitReason string
 
 // Values of WaitReason.
 const (
-	WaitNormal       WaitReason = ""               // no delay to explain
-	WaitPaused       WaitReason = "paused"         // the organizer has paused the queue or the sale
-	WaitNoLeader     WaitReason = "no_leader"      // the event's shard has no leader
-	WaitSlower       WaitReason = "slower"         // the queue moves more slowly than before
-	WaitForFreeSeats WaitReason = "few_free_seats" // no seat is free, so the queue moves only when holds end
+	WaitNormal            WaitReason = ""                    // no delay to explain
+	WaitPaused            WaitReason = "paused"              // the organizer has paused the queue or the sale
+	WaitNoLeader          WaitReason = "no_leader"           // the event's shard has no leader
+	WaitSlower            WaitReason = "slower"              // the queue moves more slowly than before
+	WaitForAvailableSeats WaitReason = "few_available_seats" // no seat is available, so the queue moves only when holds end
 )
 
 // Text returns the reason in words, for display to visitors.
 func (r WaitReason) Text() string {
 	return map[WaitReason]string{
-		WaitPaused:       locale.Message("The organizer has paused the queue. You keep your position."),
-		WaitNoLeader:     locale.Message("We are recovering from a fault. You keep your position."),
-		WaitSlower:       locale.Message("People who are choosing seats take longer than those before them."),
-		WaitForFreeSeats: locale.Message("Few seats are free right now. People are admitted as seats become free."),
+		WaitPaused:            locale.Message("The organizer has paused the queue. You keep your position."),
+		WaitNoLeader:          locale.Message("We are recovering from a technical problem. You keep your position."),
+		WaitSlower:            locale.Message("Buyers are taking longer than before to choose their seats."),
+		WaitForAvailableSeats: locale.Message("Few seats are available right now. People are admitted as seats become available."),
 	}[r]
 }
 
@@ -55,7 +55,7 @@ const (
 	// There is no wait estimate until the samples cover this much time and this many admissions.
 	observedTimeMin  = 10 * time.Second
 	observedTurnsMin = 5
-	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or run out of free seats.
+	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or run out of available seats.
 	reasonLifetime = time.Minute
 	// A queue is reported as slower (WaitSlower) when its admission rate falls below slowdownFactor times its earlier
 	// rate. Smaller drops are treated as noise.
@@ -157,7 +157,7 @@ func Jitter(d time.Duration, random uint32) time.Duration {
 	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(random&0xFFFF)>>16)
 }
 
-// Availability says how likely a waiting visitor is to find a free seat.
+// Availability says how likely a waiting visitor is to find an available seat.
 type Availability string
 
 // Values of Availability.
@@ -173,13 +173,13 @@ const (
 const seatsPerBuyer = 2
 
 // EstimateAvailability estimates whether seats will be left for a visitor, given the number of people ahead in the
-// queue. It counts all free seats plus a tenth of the held seats, because about one hold in ten is abandoned.
-func EstimateAvailability(free, held int, ahead uint64) Availability {
+// queue. It counts all available seats plus a tenth of the held seats, because about one hold in ten is abandoned.
+func EstimateAvailability(available, held int, ahead uint64) Availability {
 	// Supply and demand are counted in tenths of a seat.
-	supply := uint64(free)*10 + uint64(held)
+	supply := uint64(available)*10 + uint64(held)
 	demand := (ahead + 1) * seatsPerBuyer * 10
 	switch {
-	case free+held == 0:
+	case available+held == 0:
 		return AvailabilityNone
 	case supply >= demand+demand/2:
 		return AvailabilityLikely

@@ -96,15 +96,15 @@ func TestAStopIsNotReportedAfterItsEnd(t *testing.T) {
 
 func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
 	for _, c := range []struct {
-		free, held int
-		ahead      uint64
-		want       Availability
+		available, held int
+		ahead           uint64
+		want            Availability
 	}{
 		{1000, 0, 100, AvailabilityLikely}, {1000, 0, 450, AvailabilityPossible}, {1000, 0, 5000, AvailabilityUnlikely},
 		{0, 100, 0, AvailabilityLikely}, {0, 10, 50, AvailabilityUnlikely}, {0, 0, 0, AvailabilityNone},
 	} {
-		if got := EstimateAvailability(c.free, c.held, c.ahead); got != c.want {
-			t.Errorf("%d free and %d held seats with %d ahead: %s, want %s", c.free, c.held, c.ahead, got, c.want)
+		if got := EstimateAvailability(c.available, c.held, c.ahead); got != c.want {
+			t.Errorf("%d available and %d held seats with %d ahead: %s, want %s", c.available, c.held, c.ahead, got, c.want)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func (s *Service) readEntry(r *server.Request, entry *Entry) (holdfast.QueueEntr
 // expired. It also resets the state and position in the token, so that the visitor's next poll determines them again.
 func (s *Service) confirmEntry(r *server.Request, entry *Entry) error {
 	stored, err := s.readEntry(r, entry)
-	if err == nil && stored.State == holdfast.EntryLeft {
+	if err == nil && stored.State == holdfast.QueueEntryLeft {
 		return queue.ErrTokenInvalid
 	}
 	if err == nil {

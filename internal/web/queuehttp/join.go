@@ -85,11 +85,11 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 	switch {
 	case err != nil:
 		return err
-	case earlier.State == holdfast.EntryLeft:
+	case earlier.State == holdfast.QueueEntryLeft:
 		return errEntryLeft
-	case earlier.State == holdfast.EntryAdmitted,
-		earlier.State == holdfast.EntryOffered,
-		earlier.State == holdfast.EntryFinished:
+	case earlier.State == holdfast.QueueEntryAdmitted,
+		earlier.State == holdfast.QueueEntryOffered,
+		earlier.State == holdfast.QueueEntryFinished:
 		entry.Token = queue.Token{
 			Event:    r.Event.Ref.ID,
 			Number:   earlier.Number,
@@ -116,7 +116,7 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 		Proof:        added.Path,
 		Network:      added.Network,
 	}
-	if earlier.State != holdfast.EntryWaiting {
+	if earlier.State != holdfast.QueueEntryWaiting {
 		// This visitor joined before, but missed their turn or ran out of time, and was moved back in the queue. Keep
 		// that position. The new entry above only supplies the Merkle proof that every queue token needs.
 		entry.Token.State = queue.TokenRequeued
@@ -137,12 +137,12 @@ func (s *Service) addEntry(r *server.Request, entry *Entry, code string) (queue.
 }
 
 // findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores
-// only visitors whose turn has come. For anyone else, the result is the zero Visitor (state holdfast.EntryWaiting).
+// only visitors whose turn has come. For anyone else, the result is the zero Visitor (state holdfast.QueueEntryWaiting).
 func (s *Service) findEarlierEntry(r *server.Request, entry *Entry) (holdfast.Visitor, error) {
 	if r.Event.Spec().Queue.Identity == eventspec.Anonymous {
 		return holdfast.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
-	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
+	// Read from the leader: an outdated answer from a follower could cost the visitor their position in the queue.
 	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
 		return holdfast.Visitor{}, nil
@@ -202,7 +202,7 @@ func (s *Service) joinQueue(r *server.Request) error {
 	response := s.entryResponse(r, &entry, status)
 	response.Token = s.IssueToken(r, &entry)
 	if entry.justCreated {
-		s.mailRecoveryLink(r, &entry, response.Token)
+		s.emailRecoveryLink(r, &entry, response.Token)
 	}
 	response.Key = hex.EncodeToString(entry.Token.Key[:])
 	response.Network = entry.Token.Network.String()

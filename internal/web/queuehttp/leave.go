@@ -14,7 +14,7 @@ import (
 // isStillWaiting reports whether the visitor has not had their turn and is not on the waitlist. The shard keeps no
 // individual record of such visitors.
 func (s *Service) isStillWaiting(r *server.Request, entry *Entry) bool {
-	return entry.Token.State == queue.TokenWaiting && s.tokenStatus(r, entry, r.Event.Queue()).State == holdfast.EntryWaiting
+	return entry.Token.State == queue.TokenWaiting && s.tokenStatus(r, entry, r.Event.Queue()).State == holdfast.QueueEntryWaiting
 }
 
 // leave removes the visitor from the queue. If the visitor is still waiting, the shard has no record of them, so no

@@ -27,17 +27,17 @@ import (
 // session, because the page may have been requested by an automatic link checker rather than by the visitor.
 func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status, error) {
 	status := s.tokenStatus(p.Request, entry, p.View.Queue)
-	if status.State == holdfast.EntryAdmitted {
+	if status.State == holdfast.QueueEntryAdmitted {
 		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
 		// have been given another turn.
 		var err error
 		status, err = s.sessionStatus(p.Request, entry, status)
 		if err != nil ||
-			status.State != holdfast.EntryCalled {
+			status.State != holdfast.QueueEntryCalled {
 			return status, err
 		}
 	}
-	if status.State == holdfast.EntryCalled {
+	if status.State == holdfast.QueueEntryCalled {
 		stored, err := s.readEntry(p.Request, entry)
 		if err != nil {
 			return status, err
@@ -45,10 +45,10 @@ func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status
 		status.State = stored.State
 		status.Position = stored.Position
 		status.Remaining = stored.Remaining
-		if status.State == holdfast.EntryWaiting || status.State == holdfast.EntryNoShow {
+		if status.State == holdfast.QueueEntryWaiting || status.State == holdfast.QueueEntryNoShow {
 			// The visitor's turn may have passed, but show the "your turn" screen anyway. Submitting its form starts
 			// the shopping session, or explains why that is not possible.
-			status.State = holdfast.EntryCalled
+			status.State = holdfast.QueueEntryCalled
 		}
 		return status, nil
 	}
@@ -121,7 +121,7 @@ func (s *Service) sharedQueuePage(r *server.Request) error {
 				DelayReason: p.Locale.Text(d.WaitReason.Text()),
 				DelayCode:   string(d.WaitReason),
 			}
-			v.Screen = chooseScreen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.View)
+			v.Screen = chooseScreen(queue.Status{State: holdfast.QueueEntryWaiting, Drawn: v.Entry.Drawn}, &p.View)
 			return s.cfg.Pages.WaitingRoom(w, v)
 		})
 }
@@ -203,7 +203,7 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 	if changed {
 		s.IssueToken(r, &entry)
 	}
-	if status.State == holdfast.EntryAdmitted {
+	if status.State == holdfast.QueueEntryAdmitted {
 		if wish := savedWish(p); wish != nil {
 			return holdWish(p, wish)
 		}
@@ -235,7 +235,7 @@ func (s *Service) joinByForm(r *server.Request, body *JoinQueueRequest) (Entry, 
 		entry.TokenText = s.IssueToken(r, &entry)
 	}
 	if entry.justCreated {
-		s.mailRecoveryLink(r, &entry, entry.TokenText)
+		s.emailRecoveryLink(r, &entry, entry.TokenText)
 	}
 	return entry, nil
 }
@@ -262,7 +262,7 @@ func (s *Service) delayPage(p *server.PageRequest) error {
 			Status: http.StatusOK,
 			Title:  p.Locale.Text("One moment, please"),
 			Message: p.Locale.Text(
-				"You join the queue when this delay is over. Leave this page open; it continues by itself."),
+				"You will join the queue after a short wait. Keep this page open; it will continue automatically."),
 			Code:         "challenge_wait",
 			RetryAfterMs: server.CeilMs(remaining),
 		}
@@ -296,14 +296,14 @@ func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
 	signedIn := p.Visitor.Account.IsGoodFor(p.Event.Spec())
 	switch rules.Identity {
 	case eventspec.ByLink:
-		form.NeedsMail = !signedIn
+		form.NeedsEmail = !signedIn
 	case eventspec.ByAccount:
 		form.NeedsAccount = !signedIn
 		form.SignIn = "/signin/oidc?to=" + url.QueryEscape(path+"/queue")
 	case eventspec.ByAssertion:
 		form.NeedsAccount = !signedIn
 	}
-	if form.NeedsMail {
+	if form.NeedsEmail {
 		room := pageInRoom(p)
 		form.Challenge = s.cfg.Bots.View(room)
 		p.Policy = room.Policy

@@ -16,7 +16,7 @@ import (
 
 // This file answers a visitor's polls: how far from the front they are, and when to ask again.
 
-// EntryResponse is the API's description of a visitor's place in the queue. The browser reloads its page when one
+// EntryResponse is the API's description of a visitor's position in the queue. The browser reloads its page when one
 // of the fields Page, Paused, Leaderless or Sale changes.
 type EntryResponse struct {
 	// In order of arrival, from 0.
@@ -66,11 +66,11 @@ type EntryResponse struct {
 // chooseScreen chooses which waiting room screen to show for a queue entry's status.
 func chooseScreen(status queue.Status, view *eventcache.View) page.Screen {
 	switch status.State {
-	case holdfast.EntryAdmitted, holdfast.EntryOffered:
+	case holdfast.QueueEntryAdmitted, holdfast.QueueEntryOffered:
 		return page.ScreenAdmitted
-	case holdfast.EntryFinished:
+	case holdfast.QueueEntryFinished:
 		return page.ScreenPurchased
-	case holdfast.EntryLeft:
+	case holdfast.QueueEntryLeft:
 		return page.ScreenLeft
 	}
 	switch {
@@ -80,11 +80,11 @@ func chooseScreen(status queue.Status, view *eventcache.View) page.Screen {
 		return page.ScreenSoldOut
 	}
 	switch status.State {
-	case holdfast.EntryCalled, holdfast.EntryNoShow:
+	case holdfast.QueueEntryCalled, holdfast.QueueEntryNoShow:
 		return page.ScreenTurn
-	case holdfast.EntryRequeued:
+	case holdfast.QueueEntryRequeued:
 		return page.ScreenRequeued
-	case holdfast.EntrySessionExpired:
+	case holdfast.QueueEntrySessionExpired:
 		return page.ScreenBackOfQueue
 	}
 	if !status.Drawn {
@@ -121,25 +121,25 @@ func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.St
 		status, err = s.finalStatus(r, entry, status)
 		return status, false, err
 	}
-	if status.State == holdfast.EntryAdmitted {
+	if status.State == holdfast.QueueEntryAdmitted {
 		if status, err = s.sessionStatus(r, entry, status); err != nil || view.SaleEnded() {
 			return status, false, err
 		}
-		if status.State == holdfast.EntryCalled {
+		if status.State == holdfast.QueueEntryCalled {
 			// The session has ended, and the visitor has been given another turn.
 			entry.Token.State = queue.TokenRequeued
 			entry.Token.Position = status.Position
 		}
 	}
 	switch status.State {
-	case holdfast.EntryCalled:
+	case holdfast.QueueEntryCalled:
 		// Polls check only the queue token's MAC, which is cheap. Before the visitor may shop, also verify the token's
 		// public-key signature.
 		if err := s.VerifyToken(r, entry); err != nil {
 			return status, false, err
 		}
 		status, err = s.startSession(r, entry, status)
-	case holdfast.EntryWaiting, holdfast.EntryRequeued:
+	case holdfast.QueueEntryWaiting, holdfast.QueueEntryRequeued:
 		if before.State == queue.TokenWaitlisted {
 			status, err = s.findOffer(r, entry, status)
 		}
@@ -148,9 +148,9 @@ func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.St
 		}
 	}
 	switch status.State {
-	case holdfast.EntryAdmitted, holdfast.EntryOffered:
+	case holdfast.QueueEntryAdmitted, holdfast.QueueEntryOffered:
 		entry.Token.State = queue.TokenAdmitted
-	case holdfast.EntryRequeued, holdfast.EntrySessionExpired:
+	case holdfast.QueueEntryRequeued, holdfast.QueueEntrySessionExpired:
 		entry.Token.State = queue.TokenRequeued
 		entry.Token.Position = status.Position
 	}
@@ -171,14 +171,14 @@ func (s *Service) finalStatus(r *server.Request, entry *Entry, status queue.Stat
 	return status, nil
 }
 
-// findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
+// findOffer asks the shard whether a waitlisted visitor has been offered seats that became available again.
 func (s *Service) findOffer(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
 	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return status, nil
 	}
-	if err == nil && record.State == holdfast.EntryOffered && len(record.Holds) > 0 {
-		status.State = holdfast.EntryOffered
+	if err == nil && record.State == holdfast.QueueEntryOffered && len(record.Holds) > 0 {
+		status.State = holdfast.QueueEntryOffered
 		status.Hold = record.Holds[0]
 	}
 	return status, err

@@ -13,13 +13,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// When a visitor with a verified mail address joins a queue, they are mailed a recovery link that restores their queue
-// entry on any device. The link does not expire. Frontends do not store the address for this mail: it is encrypted in
+// When a visitor with a verified email address joins a queue, they are emailed a recovery link that restores their queue
+// entry on any device. The link does not expire. Frontends do not store the address for this email: it is encrypted in
 // the visitor's sign-in link and cookie.
 
-// mailRecoveryLink mails a link to a visitor who has just joined the queue. The link restores their queue entry on any
+// emailRecoveryLink emails a link to a visitor who has just joined the queue. The link restores their queue entry on any
 // device.
-func (s *Service) mailRecoveryLink(r *server.Request, entry *Entry, token string) {
+func (s *Service) emailRecoveryLink(r *server.Request, entry *Entry, token string) {
 	if kind := r.Event.Spec().Queue.Identity; !s.cfg.Mailer.CanSend() ||
 		kind != eventspec.ByLink && kind != eventspec.ByAccount {
 		return
@@ -29,7 +29,7 @@ func (s *Service) mailRecoveryLink(r *server.Request, entry *Entry, token string
 		return
 	}
 	if _, ok := s.cfg.Mailer.AllowTo(mailer.QueueEntry, address); !ok {
-		return // this address has reached its mail rate limit
+		return // this address has reached its email rate limit
 	}
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/queue?" + url.Values{
 		"token": {token},
@@ -43,7 +43,7 @@ func (s *Service) mailRecoveryLink(r *server.Request, entry *Entry, token string
 	}
 	letter.Buttons = []brand.Link{{Text: l.Text("Go to the waiting room"), URL: link}}
 	if !s.cfg.Mailer.SendLater(address, letter) {
-		s.cfg.Log.Warn("too many mails wait to be sent; one with a link to a queue entry was dropped")
+		s.cfg.Log.Warn("too many emails wait to be sent; one with a link to a queue entry was dropped")
 	}
 }
 
@@ -68,10 +68,10 @@ func (s *Service) recoverEntry(p *server.PageRequest, text string, confirmed boo
 	if own, ok := s.EntryEvenIfExpired(p); ok && own.Token.Key != token.Key && !confirmed {
 		v := page.ConfirmView{
 			Frame:  p.Frame,
-			Title:  p.Locale.Text("Use this place in the queue?"),
-			Button: p.Locale.Text("Use the place from the link"),
+			Title:  p.Locale.Text("Use this position in the queue?"),
+			Button: p.Locale.Text("Use the position from the link"),
 			Message: p.Locale.Text(
-				"This browser has another place in the queue. If someone sent you the link, keep your own place."),
+				"This browser has another position in the queue. If someone sent you the link, keep your own position."),
 			Action: "/e/" + url.PathEscape(p.Event.Ref.Name) + "/queue",
 			Fields: []page.Field{{Name: "token", Value: text}},
 		}

@@ -47,7 +47,7 @@ const walkInWait = 2500 * time.Millisecond
 func (s *Service) awaitCall(r *server.Request, entry *Entry) {
 	const pause = 50 * time.Millisecond
 	for range walkInWait / pause {
-		if s.tokenStatus(r, entry, r.Event.Queue()).State != holdfast.EntryWaiting || !timing.Sleep(r.Context(), pause) {
+		if s.tokenStatus(r, entry, r.Event.Queue()).State != holdfast.QueueEntryWaiting || !timing.Sleep(r.Context(), pause) {
 			return
 		}
 	}

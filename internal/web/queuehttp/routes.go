@@ -20,13 +20,13 @@ func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
 	routes.Add("DELETE /api/v1/events/{event}/queue/entry", server.Waiter, s.leaveQueue)
 	routes.Add("POST /api/v1/events/{event}/queue/activity", server.Buyer, s.postActivity)
 
-	routes.Add("GET /e/{event}/queue", server.Waiter, server.HallPage(s.queuePage))
+	routes.Add("GET /e/{event}/queue", server.Waiter, server.SeatMapPage(s.queuePage))
 	routes.Add("GET /e/{event}/queue/shared", server.Waiter, s.sharedQueuePage)
 	routes.Add("POST /e/{event}/queue", server.Waiter, func(r *server.Request) error {
 		return s.joinForm(r, holdWish)
 	})
 	routes.Add("POST /e/{event}/queue/leave", server.Waiter, server.Form(s.leaveForm))
-	routes.Add("GET /e/{event}/wish", server.Waiter, server.HallPage(s.wishPage))
+	routes.Add("GET /e/{event}/wish", server.Waiter, server.SeatMapPage(s.wishPage))
 	routes.Add("POST /e/{event}/wish", server.Waiter, server.Form(s.wishForm))
 	routes.Add("GET /e/{event}/draw", server.Arrival, server.Page(s.drawPage))
 	routes.Add("GET /e/{event}/delay", server.Arrival, server.Page(s.delayPage))

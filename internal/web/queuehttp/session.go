@@ -47,7 +47,7 @@ func (s *Service) ReportActivity(r *server.Request) (entry Entry, status queue.S
 	if entry, err = s.OwnEntry(r); err != nil {
 		return entry, status, err
 	}
-	if status = s.tokenStatus(r, &entry, r.Event.Queue()); status.State != holdfast.EntryAdmitted {
+	if status = s.tokenStatus(r, &entry, r.Event.Queue()); status.State != holdfast.QueueEntryAdmitted {
 		return entry, status, nil
 	}
 	if _, err = s.IdentifyBuyer(r); err != nil { // it limits the buyer's requests
@@ -83,7 +83,7 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 	var refused *holdfast.Refusal
 	switch {
 	case err == nil:
-		status.State = holdfast.EntryAdmitted
+		status.State = holdfast.QueueEntryAdmitted
 		status.Remaining = turn.Remaining
 		return status, nil
 	case !errors.As(err, &refused):
@@ -91,10 +91,10 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 	}
 	switch refused.Outcome {
 	case holdfast.TurnMissed:
-		status.State = holdfast.EntryRequeued
+		status.State = holdfast.QueueEntryRequeued
 		status.Position = refused.Entry.Position
 	case holdfast.TurnDeferred:
-		status.State = holdfast.EntryWaiting
+		status.State = holdfast.QueueEntryWaiting
 		status.Position = refused.Entry.Position
 		status.Deferred = true
 		entry.Token.State = queue.TokenDeferred
@@ -103,11 +103,11 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 		// If the shard reports another position, it has moved the visitor back in the queue since their token was
 		// issued.
 		if refused.Entry.Position != status.Position {
-			status.State = holdfast.EntryRequeued
+			status.State = holdfast.QueueEntryRequeued
 			status.Position = refused.Entry.Position
 		} else {
 			// The cache said that the visitor's turn had come, but the leader disagrees. Trust the leader.
-			status.State = holdfast.EntryWaiting
+			status.State = holdfast.QueueEntryWaiting
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
@@ -132,7 +132,7 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 func (s *Service) sessionStatus(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
 	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) ||
-		err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
+		err == nil && (record.State == holdfast.QueueEntryWaiting || record.State == holdfast.QueueEntryCalled) {
 		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
 		record, err = queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
 	}

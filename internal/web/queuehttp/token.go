@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-const cookieToken = "hf_place_" // name prefix of the per-event cookie with the queue token
+const cookieToken = "hf_queue_" // name prefix of the per-event cookie with the queue token
 
 // tokenCookiesMax is the maximum number of queue token cookies (one per event) in a browser. Without a limit, its
 // request headers could grow too large.
@@ -115,7 +115,7 @@ func (s *Service) IssueToken(r *server.Request, entry *Entry) string {
 //
 // A browser's token must normally have been issued to this visitor, because it could have come from someone else's link
 // or a previous user of the browser. Any token is accepted in two cases: from an API client, and from a signed-out
-// visitor of an event that requires sign-in. The second case lets mailed links work on any device; the visitor must
+// visitor of an event that requires sign-in. The second case lets emailed links work on any device; the visitor must
 // still sign in to buy.
 func (s *Service) ownsToken(r *server.Request, t *queue.Token) bool {
 	if r.Visitor.Token != "" ||

@@ -72,7 +72,7 @@ func (r *Reporter) Run(ctx context.Context) {
 // networkFault returns an error for what only the frontend can see. A node that is down has an alert of its own.
 func networkFault(view conn.View) (err error) {
 	if len(view.Answering) == 0 {
-		return errors.New("no member of the cluster answers")
+		return errors.New("no node of the cluster answers")
 	}
 	for _, m := range view.Tunnelled {
 		err = errors.Join(err, fmt.Errorf("%s answers only through another node", m.GetName()))
@@ -80,7 +80,7 @@ func networkFault(view conn.View) (err error) {
 	return err
 }
 
-// report sends the view to the members that answer.
+// report sends the view to the nodes that answer.
 func (r *Reporter) report(c *conn.Conn, view conn.View) (anotherSellsMore bool) {
 	own := &api.Reachability{Frontend: r.Name}
 	for _, m := range slices.Concat(view.Tunnelled, view.Silent) {
@@ -96,7 +96,7 @@ func (r *Reporter) report(c *conn.Conn, view conn.View) (anotherSellsMore bool) 
 		return answer.GetFrontends(), err
 	})
 	for range view.Answering {
-		for _, other := range (<-answers).Answer { // a member that fails is silent in the next view
+		for _, other := range (<-answers).Answer { // a node that fails is silent in the next view
 			anotherSellsMore = anotherSellsMore || sellsMore(other, own)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -49,22 +49,22 @@ type host struct {
 
 // stage is what a host serves.
 type stage struct {
-	director *rehearsal.Director
-	provider *sandbox.Server
+	coordinator *rehearsal.Coordinator
+	provider    *sandbox.Server
 }
 
 const (
 	renewInterval = organization.RehearsalLeaseMs * time.Millisecond / 5
 	// spareTime is what a rehearsal may take beyond its arrivals and its sale, whatever its crowd does.
 	spareTime = 15 * time.Minute
-	// ordinaryLimit is the requests a second of an ordinary account at Stripe.
+	// ordinaryLimit is the requests per second of an ordinary account at Stripe.
 	ordinaryLimit = 100
 )
 
 var errHostLost = errors.New("the frontend that ran it has stopped")
 
 func (s *Service) mayHost(r *running) bool {
-	return r != nil && s.cfg.Settlement == nil && time.Now().UnixMilli() >= r.LeaseUntilMs
+	return r != nil && s.cfg.PaymentFrontends == nil && time.Now().UnixMilli() >= r.LeaseUntilMs
 }
 
 // host takes the lease, unless another frontend is faster, and carries the rehearsal out in the background.
@@ -125,7 +125,7 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 	asked := h.Plan
 	plan := rehearsal.Plan{
 		Visitors:    int(asked.Visitors),
-		Machines:    int(asked.Machines),
+		Generators:  int(asked.Generators),
 		SaleTime:    time.Duration(asked.SaleSeconds) * time.Second,
 		WishPercent: int(asked.Wishes),
 		LoseLeader:  asked.LoseLeader,
@@ -153,25 +153,25 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 	}
 
 	var provider *sandbox.Server
-	director := rehearsal.NewDirector(rehearsal.Config{
+	coordinator := rehearsal.NewCoordinator(rehearsal.Config{
 		Client:   c,
 		Dates:    copies,
 		Plan:     plan,
 		Original: &rehearsal.Original{HasQueue: original.Spec.Queue.Enabled, Ceiling: copies[0].Spec.Queue.WithDefaults().Ceiling},
-		Reconcile: func(ctx context.Context, event holdfast.EventRef) (settlement.Report, error) {
+		Reconcile: func(ctx context.Context, event holdfast.EventRef) (paymentworker.Report, error) {
 			return h.reconcile(ctx, event, provider, plan.ProviderLimit)
 		},
 	})
-	free, err := h.cfg.Budget.Begin(ctx, budget.Party{Organization: h.Organization}, budget.Rehearsal, director.MemoryBytes())
+	free, err := h.cfg.Budget.Begin(ctx, budget.Party{Organization: h.Organization}, budget.Rehearsal, coordinator.MemoryBytes())
 	if err != nil {
 		return nil, fmt.Errorf("there is no memory for its results: %w", err)
 	}
 	defer free()
-	if provider, err = h.newProvider(&plan, director.Seats()); err != nil {
+	if provider, err = h.newProvider(&plan, coordinator.Seats()); err != nil {
 		return nil, err
 	}
 	defer provider.Close()
-	h.stage.Store(&stage{director: director, provider: provider})
+	h.stage.Store(&stage{coordinator: coordinator, provider: provider})
 	defer h.stage.Store(nil) // the results must not outlast their place in the budget
 	if err := h.announce(ctx, copies, plan.ProviderLimit); err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 	defer watching.Wait()
 	defer cancel()
 	watching.Go(func() { h.limitCrowd(ctx, copies[0].EventRef) })
-	result, err := director.Run(ctx)
+	result, err := coordinator.Run(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +198,7 @@ func (h *host) limitCrowd(ctx context.Context, room holdfast.EventRef) {
 	}
 }
 
-// limitOf returns the requests a second that the real event's account allows.
+// limitOf returns the requests per second that the real event's account allows.
 func (h *host) limitOf(original *view.Event) uint32 {
 	if payments := h.cfg.Accounts.ByID(original.Spec.PaymentRules.Account); payments != nil {
 		return cmp.Or(payments.ProviderInfo().RequestsPerSecond, ordinaryLimit)
@@ -226,14 +226,14 @@ func (h *host) newProvider(plan *rehearsal.Plan, seats int) (*sandbox.Server, er
 }
 
 func (h *host) reconcile(ctx context.Context, event holdfast.EventRef, with *sandbox.Server, limit uint32) (
-	settlement.Report, error) {
+	paymentworker.Report, error) {
 	worker, provider, err := h.newWorker(ctx, h.running, limit, with.Transport())
 	if err != nil {
-		return settlement.Report{}, err
+		return paymentworker.Report{}, err
 	}
 	defer provider.Close()
 	defer worker.Close()
-	return worker.Reconcile(ctx, event, settlement.ReconcileOptions{})
+	return worker.Reconcile(ctx, event, paymentworker.ReconcileOptions{})
 }
 
 // announce tells the other frontends of the copy, and waits until they have read that.
@@ -285,13 +285,13 @@ func (h *host) serve(request *server.Request) error {
 	switch rest := "/" + request.PathValue("rest"); {
 	case rest == "/join":
 		return h.oneAtATime(request, func() error {
-			return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Join)
+			return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.coordinator.Join)
 		})
 	case rest == "/progress":
-		return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Progress)
+		return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.coordinator.Progress)
 	case rest == "/results":
 		return h.oneAtATime(request, func() error {
-			return answer(request, rehearsal.DeliveryBytesMax, rehearsal.DeliveryValuesMax, stage.director.Deliver)
+			return answer(request, rehearsal.DeliveryBytesMax, rehearsal.DeliveryValuesMax, stage.coordinator.Deliver)
 		})
 	case strings.HasPrefix(rest, rehearsal.ProviderPath+"/"):
 		prefix := rehearsal.Path + h.key + rehearsal.ProviderPath

@@ -24,9 +24,9 @@ import (
 // newHost returns the host of a rehearsal with one load generator, which has joined.
 func newHost(t *testing.T, visitors int, seats uint32) *host {
 	spec := eventspec.Spec{Sections: []eventspec.Section{{Name: "floor", Capacity: seats}}}
-	plan := rehearsal.Plan{Visitors: visitors, Machines: 1}
+	plan := rehearsal.Plan{Visitors: visitors, Generators: 1}
 	h := &host{largeMessage: make(chan struct{}, 1)}
-	h.stage.Store(&stage{director: rehearsal.NewDirector(rehearsal.Config{Dates: []view.Event{{Spec: spec}}, Plan: plan})})
+	h.stage.Store(&stage{coordinator: rehearsal.NewCoordinator(rehearsal.Config{Dates: []view.Event{{Spec: spec}}, Plan: plan})})
 	h.ready.Store(true)
 	if err := h.post("join", `{"Name": "one"}`); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 )
@@ -22,7 +22,7 @@ type testKeys struct{ secret, publishable, webhook payment.Secret }
 
 func (s *Service) keysOf(r *running) testKeys {
 	derive := func(prefix string) payment.Secret {
-		code := s.cfg.Secret.SettlementKeys().Append(nil, []byte("rehearsal "+prefix), r.Key)
+		code := s.cfg.Secret.ForwardingKeys().Append(nil, []byte("rehearsal "+prefix), r.Key)
 		return payment.NewSecret(prefix + hex.EncodeToString(code))
 	}
 	return testKeys{secret: derive("sk_test_"), publishable: derive("pk_test_"), webhook: derive("whsec_")}
@@ -30,14 +30,14 @@ func (s *Service) keysOf(r *running) testKeys {
 
 // newWorker returns a worker for the copy's account. The caller must close it, and then its provider.
 func (s *Service) newWorker(ctx context.Context, r *running, limit uint32, to http.RoundTripper) (
-	*settlement.Worker, *stripe.Client, error) {
+	*paymentworker.Worker, *stripe.Client, error) {
 	keys := s.keysOf(r)
 	provider, err := stripe.New(stripe.Config{APIKey: keys.secret, WebhookSecrets: []payment.Secret{keys.webhook},
 		BaseURL: "http://127.0.0.1", Transport: to}) // the transport knows the real address
 	if err != nil {
 		return nil, nil, err
 	}
-	worker, err := settlement.New(ctx, settlement.Config{
+	worker, err := paymentworker.New(ctx, paymentworker.Config{
 		Client:         s.cfg.Client,
 		Provider:       provider,
 		Name:           s.cfg.Name,
@@ -87,8 +87,8 @@ func (p *testPayments) follow(ctx context.Context, s *Service, r *running) {
 func (p *testPayments) start(ctx context.Context, s *Service, r *running) error {
 	accounts := s.cfg.Accounts
 	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: s.keysOf(r).publishable.Reveal(), TestMode: true}
-	if s.cfg.Settlement != nil {
-		accounts.SetRehearsal(s.cfg.Settlement.WithInfo(info))
+	if s.cfg.PaymentFrontends != nil {
+		accounts.SetRehearsal(s.cfg.PaymentFrontends.WithInfo(info))
 		*p = testPayments{rehearsal: r.ID, close: func() { accounts.SetRehearsal(nil) }}
 		return nil
 	}

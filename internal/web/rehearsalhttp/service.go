@@ -1,8 +1,8 @@
 // Package rehearsalhttp is a frontend's part in a rehearsal.
 //
 // Every frontend follows the running rehearsal in the directory. It counts the crowd's requests for the copy under their
-// imagined addresses, and takes the copy's payments with a test provider. One settlement frontend is the host (host.go):
-// it makes and removes the copy, and has the director and the test provider in its memory. The others pass on to it what
+// imagined addresses, and takes the copy's payments with a test provider. One payment frontend is the host (host.go):
+// it makes and removes the copy, and has the coordinator and the test provider in its memory. The others forward to it what
 // they get below rehearsal.Path.
 package rehearsalhttp
 
@@ -41,7 +41,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
-// Config has what the service needs. All fields but Settlement and PublicURL are required.
+// Config has what the service needs. All fields but PaymentFrontends and PublicURL are required.
 type Config struct {
 	Name     string // of this frontend
 	Client   *client.Client
@@ -49,8 +49,8 @@ type Config struct {
 	Traits   traits.Hasher
 	Accounts *checkout.Accounts
 	Budget   *budget.Budget
-	// Settlement is set on an edge frontend, which never hosts.
-	Settlement *checkout.ForwardedPayments
+	// PaymentFrontends is set on an edge frontend, which never hosts.
+	PaymentFrontends *checkout.ForwardedPayments
 	// Address is where this frontend listens, and UsesTLS whether it needs TLS there, with the certificate of PublicURL.
 	Address   net.Addr
 	UsesTLS   bool
@@ -131,7 +131,7 @@ func (s *Service) withKey(key string) *running {
 }
 
 // VisitorAddress returns the address for which the limits count a request of the crowd. All its visitors come from a few
-// machines, whose real addresses would be limited at once. This holds only for requests about the copy, so that the key
+// load generators, whose real addresses would be limited at once. This holds only for requests about the copy, so that the key
 // gives no advantage in a real sale. It also marks the response: see rehearsal.AnswerHeader.
 func (s *Service) VisitorAddress(w http.ResponseWriter, request *http.Request) (_ netip.Addr, isOfCrowd bool) {
 	header := request.Header.Get(rehearsal.VisitorHeader)
@@ -167,7 +167,7 @@ func (r *running) isAboutCopy(request *http.Request) bool {
 	return err == nil && slices.Contains(r.Host.Copies, order.Event())
 }
 
-// Routes lists the routes of the director and the test provider. They read no body without the key of the running rehearsal.
+// Routes lists the routes of the coordinator and the test provider. They read no body without the key of the running rehearsal.
 func (s *Service) Routes() (routes server.Routes) {
 	limits := server.NewLimits(overload.Internal, server.RehearsalRate, rehearsal.DeliveryBytesMax).ReadByHandler()
 	routes.AddUnchecked("GET "+rehearsal.Path+"{key}/{rest...}", limits, s.serve)
@@ -178,7 +178,7 @@ func (s *Service) Routes() (routes server.Routes) {
 var errNotReady = &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: time.Second,
 	Message: "no frontend has made the copy of the event yet"}
 
-// serve answers a request for the director or the test provider, or passes it on to the host.
+// serve answers a request for the coordinator or the test provider, or forwards it to the host.
 func (s *Service) serve(request *server.Request) error {
 	r := s.withKey(request.PathValue("key"))
 	switch {
@@ -189,14 +189,14 @@ func (s *Service) serve(request *server.Request) error {
 			return h.serve(request)
 		}
 		return apierror.NotFound("rehearsal")
-	case r.Host.Process == "" || request.Header.Get(passedOnHeader) != "":
+	case r.Host.Process == "" || request.Header.Get(forwardedHeader) != "":
 		return errNotReady
 	}
 
 	var failure error
 	proxy := httputil.ReverseProxy{
 		Transport: toHost{s, r},
-		Rewrite:   func(p *httputil.ProxyRequest) { p.Out.Header.Set(passedOnHeader, "1") },
+		Rewrite:   func(p *httputil.ProxyRequest) { p.Out.Header.Set(forwardedHeader, "1") },
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) {
 			failure = &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: time.Second,
 				Message: "the frontends must reach each other, and " + r.Host.URL + " does not answer " + s.cfg.Name}
@@ -206,8 +206,8 @@ func (s *Service) serve(request *server.Request) error {
 	return failure
 }
 
-// passedOnHeader keeps a request from going round in circles.
-const passedOnHeader = "Holdfast-Passed-On"
+// forwardedHeader keeps a request from going round in circles.
+const forwardedHeader = "Holdfast-Forwarded"
 
 // toHost is an http.RoundTripper that sends each request to the host of a rehearsal, whatever host its URL names.
 type toHost struct {

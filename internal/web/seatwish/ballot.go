@@ -33,11 +33,11 @@ func (w *Wish) ForBallot(spec *eventspec.Spec, dates []holdfast.EventRef) (none 
 		}
 		out.Sections = appendOnce(out.Sections, spec.Sections[section].Name)
 	}
-	for _, kind := range w.Tickets {
-		if kind.Section >= len(spec.Sections) {
-			return none, apierror.Invalid("wish.tickets", "there is no section %d", kind.Section)
+	for _, quantity := range w.Tickets {
+		if quantity.Section >= len(spec.Sections) {
+			return none, apierror.Invalid("wish.tickets", "there is no section %d", quantity.Section)
 		}
-		out.Tickets = append(out.Tickets, holdfast.BallotTickets{Section: spec.Sections[kind.Section].Name, Count: uint8(kind.Count)})
+		out.Tickets = append(out.Tickets, holdfast.BallotTickets{Section: spec.Sections[quantity.Section].Name, Count: uint8(quantity.Count)})
 	}
 	for _, name := range w.Dates {
 		at := slices.IndexFunc(dates, func(date holdfast.EventRef) bool { return date.Name == name })
@@ -71,9 +71,9 @@ func FromBallot(w *holdfast.BallotWish, spec *eventspec.Spec, dates []holdfast.E
 			out.Sections = append(out.Sections, section)
 		}
 	}
-	for _, kind := range w.Tickets {
-		if section := sectionNamed(spec, kind.Section); section >= 0 {
-			out.Tickets = append(out.Tickets, Kind{Section: section, Count: int(kind.Count)})
+	for _, quantity := range w.Tickets {
+		if section := sectionNamed(spec, quantity.Section); section >= 0 {
+			out.Tickets = append(out.Tickets, TicketQuantity{Section: section, Count: int(quantity.Count)})
 		}
 	}
 	for _, id := range w.Dates {

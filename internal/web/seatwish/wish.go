@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// Wish asks for the best tickets, seats or standing places, that meet all its conditions.
+// Wish asks for the best tickets, seats or standing tickets, that meet all its conditions.
 type Wish struct {
 	Count       int  `json:"count,omitempty"`       // needed unless there are tickets
 	Wheelchairs int  `json:"wheelchairs,omitempty"` // how many of the tickets are wheelchair spaces
@@ -25,15 +25,15 @@ type Wish struct {
 	// At most 7 sections, in order of preference; none means any.
 	Sections   []int `json:"sections,omitempty"`
 	OrAnywhere bool  `json:"or_anywhere,omitempty"` // if none of the sections has the tickets, take any other
-	// Places in sections without numbered seats, all or none, instead of the fields above.
-	Tickets []Kind `json:"tickets,omitempty"`
+	// Quantities of ticket types, all or none, instead of the fields above.
+	Tickets []TicketQuantity `json:"tickets,omitempty"`
 	// At most 7 names of the show's dates, in order of preference; none means the event that is asked.
 	Dates     []string `json:"dates,omitempty"`
 	OrAnyDate bool     `json:"or_any_date,omitempty"` // if none of them has the tickets, take another date of the waiting room or ballot
 }
 
-// Kind asks for places in one section without numbered seats.
-type Kind struct {
+// TicketQuantity asks for a quantity of one ticket type.
+type TicketQuantity struct {
 	Section int `json:"section"`
 	Count   int `json:"count"`
 }
@@ -44,8 +44,8 @@ const DatesMax = 7
 // TicketCount returns how many tickets the wish is for.
 func (w *Wish) TicketCount() int {
 	count := w.Count
-	for _, kind := range w.Tickets {
-		count += kind.Count
+	for _, quantity := range w.Tickets {
+		count += quantity.Count
 	}
 	return count
 }
@@ -65,13 +65,13 @@ func (w *Wish) Selections() (list client.IndexSelections, err error) {
 	case w.Count != 0 || w.Wheelchairs != 0 || w.PriceMaxMinor != 0 || len(w.Sections) > 0:
 		return list, apierror.Invalid("wish.tickets", "only dates can go with them")
 	case len(w.Tickets) > wishSectionsMax:
-		return list, apierror.Invalid("wish.tickets", "%d kinds were given; give at most %d", len(w.Tickets), wishSectionsMax)
+		return list, apierror.Invalid("wish.tickets", "%d ticket types were given; give at most %d", len(w.Tickets), wishSectionsMax)
 	}
-	for _, kind := range w.Tickets {
-		if kind.Count < 1 || kind.Count > holdfast.UnitsPerHoldMax || kind.Section < 0 || kind.Section >= int(holdfast.AnySection) {
+	for _, quantity := range w.Tickets {
+		if quantity.Count < 1 || quantity.Count > holdfast.UnitsPerHoldMax || quantity.Section < 0 || quantity.Section >= int(holdfast.AnySection) {
 			return list, apierror.Invalid("wish.tickets", "each needs a section, and a count of 1 to %d", holdfast.UnitsPerHoldMax)
 		}
-		list.AddGeneral(uint8(kind.Count), holdfast.SectionIndex(kind.Section))
+		list.AddGeneral(uint8(quantity.Count), holdfast.SectionIndex(quantity.Section))
 	}
 	return list, nil
 }
@@ -96,8 +96,8 @@ func (w Wish) On(from, to *eventspec.Spec) (_ Wish, ok bool) {
 		}
 	}
 	w.Tickets = slices.Clone(w.Tickets)
-	for i, kind := range w.Tickets {
-		w.Tickets[i].Section = find(kind.Section)
+	for i, quantity := range w.Tickets {
+		w.Tickets[i].Section = find(quantity.Section)
 		if w.Tickets[i].Section < 0 {
 			return w, false
 		}
@@ -114,7 +114,7 @@ func (w *Wish) selection() (out client.IndexWish, err error) {
 		return out, apierror.Invalid("wish.wheelchairs", "the number of wheelchair spaces is %d, but must be 0 to %d",
 			w.Wheelchairs, w.Count)
 	case w.PriceMaxMinor < 0:
-		return out, apierror.Invalid("wish.price_max_minor", "the highest price is %d, but cannot be negative",
+		return out, apierror.Invalid("wish.price_max_minor", "the maximum price is %d, but cannot be negative",
 			w.PriceMaxMinor)
 	case len(w.Sections) > wishSectionsMax:
 		return out, apierror.Invalid("wish.sections", "%d sections were given; give at most %d",
@@ -139,7 +139,7 @@ const wishSectionsMax = holdfast.WishSectionsMax - 1
 
 // Choice is something close to a refused wish that was available at the time.
 type Choice struct {
-	PriceMinor int64 `json:"price_minor"` // of the dearest ticket, with fees and tax
+	PriceMinor int64 `json:"price_minor"` // of the most expensive ticket, with fees and tax
 	Wish       Wish  `json:"wish"`        // send it to hold these tickets
 }
 
@@ -156,16 +156,16 @@ func Choices(choices []holdfast.WishChoice) (out []Choice) {
 	return out
 }
 
-// Text returns the wish as numbers between dots: count, wheelchairs, split, highest price, anywhere, and the sections.
-// Each kind of ticket follows as "~2x3", with the count last, each date as "~@name", and any date as "~@".
+// Text returns the wish as numbers between dots: count, wheelchairs, split, maximum price, anywhere, and the sections.
+// Each ticket type follows as "~2x3", with the count last, each date as "~@name", and any date as "~@".
 func (w *Wish) Text() string {
 	bit := map[bool]int{true: 1}
 	text := fmt.Sprintf("%d.%d.%d.%d.%d", w.Count, w.Wheelchairs, bit[w.AllowSplit], w.PriceMaxMinor, bit[w.OrAnywhere])
 	for _, section := range w.Sections {
 		text += "." + strconv.Itoa(section)
 	}
-	for _, kind := range w.Tickets {
-		text += fmt.Sprintf("~%dx%d", kind.Section, kind.Count)
+	for _, quantity := range w.Tickets {
+		text += fmt.Sprintf("~%dx%d", quantity.Section, quantity.Count)
 	}
 	for _, date := range w.Dates {
 		text += "~@" + date
@@ -196,7 +196,7 @@ func FromForm(form url.Values, spec *eventspec.Spec) Wish {
 	w.OrAnyDate = form.Get("any_date") != "" || form.Has("date") && len(w.Dates) == 0
 	for section := range spec.Sections {
 		if count := number("tickets-" + strconv.Itoa(section)); count != 0 {
-			w.Tickets = append(w.Tickets, Kind{Section: section, Count: count})
+			w.Tickets = append(w.Tickets, TicketQuantity{Section: section, Count: count})
 		}
 	}
 	return w
@@ -220,15 +220,15 @@ func Parse(text string, spec *eventspec.Spec) *Wish {
 		OrAnywhere: n[4] != 0, Sections: n[5:]}
 	unknown := func(section int) bool { return section >= len(spec.Sections) }
 	for _, part := range parts[1:] {
-		var kind Kind
+		var quantity TicketQuantity
 		if date, isDate := strings.CutPrefix(part, "@"); isDate && date == "" {
 			w.OrAnyDate = true
 		} else if isDate {
 			w.Dates = append(w.Dates, date)
-		} else if _, err := fmt.Sscanf(part, "%dx%d", &kind.Section, &kind.Count); err != nil || unknown(kind.Section) {
+		} else if _, err := fmt.Sscanf(part, "%dx%d", &quantity.Section, &quantity.Count); err != nil || unknown(quantity.Section) {
 			return nil
 		} else {
-			w.Tickets = append(w.Tickets, kind)
+			w.Tickets = append(w.Tickets, quantity)
 		}
 	}
 	if _, err := w.Selections(); err != nil || slices.ContainsFunc(w.Sections, unknown) {

@@ -4,7 +4,7 @@ import "github.com/holdfast-db/holdfast/internal/document/brand"
 
 // This file finds the look and the translations of the organization that a request is for.
 
-// BrandOf returns the brand of an organization. A page or a mail that a visitor waits for does not fail without it.
+// BrandOf returns the brand of an organization. A page or an email that a visitor waits for does not fail without it.
 func (r *Request) BrandOf(organization string) *brand.Brand {
 	b, _ := r.server.cfg.Brands.Of(r.Context(), organization)
 	return b

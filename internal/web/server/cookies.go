@@ -11,7 +11,7 @@ import (
 const (
 	CookieVisitor = "hf_visitor" // a random secret that identifies the browser
 	CookieAccount = "hf_account" // the identity of the signed-in visitor
-	CookieMail    = "hf_mail"    // their confirmed email address, encrypted
+	CookieEmail   = "hf_email"   // their confirmed email address, encrypted
 	CookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
 	CookieTab     = "hf_tab"     // lets a new tab continue the purchase of a frame: see signin.TabPass
 )

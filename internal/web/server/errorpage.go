@@ -42,7 +42,7 @@ func (r *Request) errorPage(status int, body errorBody) error {
 	} else if status == http.StatusNotFound {
 		v.Next = &page.Link{Text: p.Locale.Text("All events"), URL: "/"}
 	} else if event := r.PathValue("event"); event != "" {
-		v.Next = &page.Link{Text: p.Locale.Text("To the event"), URL: "/e/" + url.PathEscape(event)}
+		v.Next = &page.Link{Text: p.Locale.Text("Go to the event"), URL: "/e/" + url.PathEscape(event)}
 	}
 	if r.Method == http.MethodGet && body.RetryAfterMs > 0 {
 		v.Refresh = int((body.RetryAfterMs + 999) / 1000)

@@ -83,8 +83,8 @@ type errorBody struct {
 	RetryAfterMs int64  `json:"retry_after_ms,omitempty" jsonschema:"minimum=1"`
 	// The buyer's hold that prevents another one.
 	Hold             string               `json:"hold,omitempty"`
-	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not free
-	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest free seats
+	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not available
+	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest available seats
 	Choices          []seatwish.Choice    `json:"choices,omitempty"`           // what is available instead of a wish
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
 
@@ -135,7 +135,7 @@ func HTTPError(err error) (status int, body errorBody) {
 		case holdfast.CodeRequired, holdfast.CodeInvalid, holdfast.CodeUsedUp:
 			body.Field = "code"
 		case holdfast.MailboxOverLimit:
-			body.Field = "mail"
+			body.Field = "email"
 		}
 		return status, body
 	case errors.As(err, &failed):

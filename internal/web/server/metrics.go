@@ -35,7 +35,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 		}, []string{"code"}),
 		holds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "holdfast_frontend_hold_seconds",
-			Help:    "Histogram: how long buyers wait for the answer to a request for seats, by page or API.",
+			Help:    "Histogram: latency of hold requests, by page or API.",
 			Buckets: prometheus.DefBuckets,
 		}),
 	}

@@ -108,25 +108,25 @@ func Page(next func(*PageRequest) error) Handler {
 	return func(r *Request) error { return next(r.NewPage()) }
 }
 
-// The largest hall whose pages need no turn of the budget. A page takes about 30 µs for each section.
+// The largest seating plan whose pages need no turn of the budget. A page takes about 30 µs for each section.
 const (
 	quickSectionsMax = 500
 	quickPartsMax    = 20_000
 )
 
-// HallPage is Page for a page that lists the sections of its event. In an unusually large hall, it runs in a turn of the
+// SeatMapPage is Page for a page that lists the sections of its event. In an unusually large seating plan, it runs in a turn of the
 // organization's visitors.
-func HallPage(next func(*PageRequest) error) Handler {
+func SeatMapPage(next func(*PageRequest) error) Handler {
 	return Page(func(p *PageRequest) error {
 		spec := &p.View.Event.Spec
 		if len(spec.Sections) <= quickSectionsMax && spec.Parts() <= quickPartsMax {
 			return next(p)
 		}
-		return p.InTurn(budget.Hall, func() error { return next(p) })
+		return p.InTurn(budget.SeatingPlan, func() error { return next(p) })
 	})
 }
 
-// InTurn runs dear work within the budget of the visitors of the event's organization.
+// InTurn runs expensive work within the budget of the visitors of the event's organization.
 func (r *Request) InTurn(kind budget.Kind, f func() error) error {
 	visitors := budget.Party{Organization: r.Event.Spec().Organization, Visitors: true}
 	return r.server.cfg.Budget.Do(r.Context(), visitors, kind, 0, f)

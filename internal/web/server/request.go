@@ -84,7 +84,7 @@ func (r Request) WithTimeout(d time.Duration) (*Request, context.CancelFunc) {
 
 // IsPage reports whether the request expects an HTML page rather than an API response.
 func IsPage(r *http.Request) bool {
-	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz"} {
+	for _, prefix := range []string{"/api/", "/webhooks/", checkout.ForwardingPath, "/livez", "/readyz"} {
 		if strings.HasPrefix(r.URL.Path, prefix) {
 			return false
 		}

@@ -90,5 +90,5 @@ func (r *Request) RedirectTarget(to string) (string, error) {
 	if slices.Contains(r.server.cfg.ReturnTo, origin) && u.User == nil {
 		return to, nil
 	}
-	return "", apierror.Invalid("to", "%s is not one of the configured return addresses", origin)
+	return "", apierror.Invalid("to", "%s is not one of the configured return URLs", origin)
 }

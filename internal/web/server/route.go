@@ -98,7 +98,7 @@ func (s *Server) withChecks(route Route) Handler {
 const anyPattern = "/"
 
 var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed",
-	"this address does not take that method; the header Allow lists those that it takes")
+	"this URL does not take that method; the header Allow lists those that it takes")
 
 // allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
 func allowedMethods(mux *http.ServeMux, r *http.Request) string {

@@ -56,7 +56,7 @@ var (
 	Staff   = NewLimits(overload.Staff, VisitorRate, ShortBodyBytesMax)
 )
 
-// Forwarded is for what edge frontends send to a settlement frontend.
+// Forwarded is for what edge frontends send to a payment frontend.
 var Forwarded = NewLimits(overload.Internal, FrontendRate, checkout.MessageBytesMax).ReadByHandler()
 
 // Rate names a limit on the requests of one address. Routes with the same Rate share it. Each kind of sender has its own,

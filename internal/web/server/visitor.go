@@ -22,8 +22,8 @@ type Visitor struct {
 	Rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
 	Account   Account                    // has the kind eventspec.Anonymous if not signed in
 	Token     string                     // the queue token from the Authorization header, if any
-	// Mail is the account's confirmed email address, encrypted: see signin.Service.VerifiedAddress.
-	Mail string
+	// Email is the account's confirmed email address, encrypted: see signin.Service.VerifiedAddress.
+	Email string
 }
 
 // identify identifies the sender of a request from its cookies and Authorization header.
@@ -33,14 +33,14 @@ func (s *Server) identify(r *http.Request) (v Visitor) {
 	if c, err := r.Cookie(CookieAccount); err == nil {
 		account = c.Value
 	}
-	if c, err := r.Cookie(CookieMail); err == nil {
-		v.Mail = c.Value
+	if c, err := r.Cookie(CookieEmail); err == nil {
+		v.Email = c.Value
 	}
 	switch {
 	case strings.EqualFold(scheme, "Account"):
 		var mail string
 		account, mail, _ = strings.Cut(credential, ".")
-		v.Mail = cmp.Or(mail, v.Mail)
+		v.Email = cmp.Or(mail, v.Email)
 	case strings.EqualFold(scheme, "Queue"):
 		v.Token = credential
 	case strings.EqualFold(scheme, "Visitor"):
@@ -92,7 +92,7 @@ func (r *Request) EnsureSecret() {
 	r.SetCookie(CookieVisitor, b64.EncodeToString(v.Secret[:]), VisitorLife)
 }
 
-// Account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so
+// Account identifies a signed-in visitor. It holds only a keyed hash of the visitor's email address or account name, so
 // that these do not appear in cookies or logs.
 type Account struct {
 	Kind eventspec.Identity
@@ -133,7 +133,7 @@ func (s *Server) decodeAccount(text string) (Account, bool) {
 func (r *Request) SetAccount(a Account) { r.SetCookie(CookieAccount, r.AccountText(a), AccountLife) }
 
 // AccountText returns the value of the account cookie, which a client without cookies sends as "Authorization: Account".
-// A dot and the value of CookieMail may follow it there.
+// A dot and the value of CookieEmail may follow it there.
 func (r *Request) AccountText(a Account) string {
 	return r.server.EncodeAccount(a, r.server.cfg.Now().Add(AccountLife))
 }

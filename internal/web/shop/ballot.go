@@ -167,7 +167,7 @@ const (
 	recordDownloadMax         = 15 * time.Minute
 )
 
-// recordMaxAge lets caches keep a record that can still grow, or whose address can come to mean another ballot.
+// recordMaxAge lets caches keep a record that can still grow, or whose URL can come to mean another ballot.
 const recordMaxAge = "public, max-age=10"
 
 // getBallotRecord streams the public record of a ballot. A request that names the digest gets only that record, which

@@ -41,7 +41,7 @@ type BallotEntryResponse struct {
 	Receipt  string               `json:"receipt"`
 	Position int                  `json:"position,omitempty"` // in the order of the draw, from 1
 	Offer    *ballotOfferResponse `json:"offer,omitempty"`    // absent until seats were offered
-	// Why the entry can get no tickets, however many are free: event_closed, code_invalid, buyer_over_limit or buyer_banned.
+	// Why the entry can get no tickets, however many are available: event_closed, code_invalid, buyer_over_limit or buyer_banned.
 	// Usually absent.
 	Obstacle string         `json:"obstacle,omitempty"`
 	Ballot   BallotResponse `json:"ballot"`
@@ -152,8 +152,8 @@ func (s *Service) putBallotEntry(r *server.Request) error {
 	return s.writeBallotEntry(r, e)
 }
 
-// enterBallot makes or changes an entry, updates e, and reports whether it has mailed the receipt.
-func (s *Service) enterBallot(r *server.Request, e *entrant, body *EnterBallotRequest) (mailed bool, err error) {
+// enterBallot makes or changes an entry, updates e, and reports whether it has emailed the receipt.
+func (s *Service) enterBallot(r *server.Request, e *entrant, body *EnterBallotRequest) (emailed bool, err error) {
 	if e.Ballot.State != holdfast.BallotOpen { // the shard would say so only after the address is stored
 		return false, &holdfast.Refusal{Outcome: holdfast.BallotNotOpen}
 	}
@@ -184,7 +184,7 @@ func (s *Service) enterBallot(r *server.Request, e *entrant, body *EnterBallotRe
 	if err := s.reloadEntrant(r, e); err != nil { // the entry is made, so the error must not say that nothing was changed
 		return false, &holdfast.Error{Kind: holdfast.Unknown, Message: "the entry cannot be read", Err: err}
 	}
-	return e.Entry != nil && e.Entry.Receipt != receiptBefore && s.mailReceipt(r, e), nil
+	return e.Entry != nil && e.Entry.Receipt != receiptBefore && s.emailReceipt(r, e), nil
 }
 
 func (s *Service) limitEntryChanges(r *server.Request, e *entrant) error {
@@ -220,8 +220,8 @@ func (s *Service) addEntrantAddress(r *server.Request, enter *command.EnterBallo
 	_, _ = rand.Read(random[:]) // crypto/rand does not fail
 	enter.Entry = holdfast.NewBallotEntryID(r.Event.Ref.ID, s.cfg.Now(), random)
 	enter.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, address, "")
-	enter.MailHash = s.cfg.Persons.MailHash(r.Event.Spec().Organization, address)
-	to := person.Person{Mail: address, Language: r.Language().Tag}
+	enter.EmailHash = s.cfg.Persons.EmailHash(r.Event.Spec().Organization, address)
+	to := person.Person{Email: address, Language: r.Language().Tag}
 	enter.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, enter.Entry, to)
 	return err
 }
@@ -264,7 +264,7 @@ func (s *Service) takeBallotOffer(r *server.Request) error {
 var errNoOffer = apierror.New(http.StatusConflict, "no_ballot_offer",
 	"no seats are held for your entry; read the entry to see why")
 
-// claimBallotOffer makes the visitor the buyer of the seats that their entry was offered, as the mailed link would. If the
+// claimBallotOffer makes the visitor the buyer of the seats that their entry was offered, as the emailed link would. If the
 // event requires no identity, the entry is the address's, but a hold is a browser's. r.Event becomes the date of the seats.
 func (s *Service) claimBallotOffer(r *server.Request, e *entrant) (client.HoldRef, error) {
 	if e.Entry == nil || e.Entry.State != holdfast.BallotOffered {

@@ -56,7 +56,7 @@ func (s *Service) writeBallot(p *server.PageRequest, e *entrant, refused *EnterB
 	if v.State == holdfast.BallotOpen && v.Entrant.Known && !v.Entrant.Unavailable {
 		v.Form = entryFormView(p, e, refused)
 	}
-	if v.Entrant.ByMail || v.Form != nil && e.Entry == nil {
+	if v.Entrant.ByEmail || v.Form != nil && e.Entry == nil {
 		v.Challenge = s.cfg.Bots.View(p)
 	}
 	if refused == nil { // a reload would send the form again
@@ -124,21 +124,21 @@ func phaseQuery(r *server.Request, phase *eventspec.Phase) string {
 func (s *Service) entrantView(p *server.PageRequest, e *entrant, path string) page.Entrant {
 	identity := p.Event.Spec().Queue.Identity
 	v := page.Entrant{
-		Known:  e.buyer != holdfast.BuyerID{},
-		ByMail: identity == eventspec.Anonymous || identity == eventspec.ByLink,
+		Known:   e.buyer != holdfast.BuyerID{},
+		ByEmail: identity == eventspec.Anonymous || identity == eventspec.ByLink,
 	}
 	if identity == eventspec.ByAccount {
 		v.SignIn = "/signin/oidc?to=" + url.QueryEscape(path)
 	}
 	if v.Known {
 		address, _ := s.cfg.SignIn.VerifiedAddress(p.Request)
-		v.Mail = address.String()
+		v.Email = address.String()
 	}
-	if v.Known && v.Mail == "" && e.Entry == nil && e.Ballot.State == holdfast.BallotOpen { // an account without an address
+	if v.Known && v.Email == "" && e.Entry == nil && e.Ballot.State == holdfast.BallotOpen { // an account without an address
 		v.Known = false
-		v.ByMail = true
+		v.ByEmail = true
 	}
-	v.Unavailable = s.cfg.Persons == nil || v.ByMail && !s.cfg.Mailer.CanSend()
+	v.Unavailable = s.cfg.Persons == nil || v.ByEmail && !s.cfg.Mailer.CanSend()
 	v.Confirmation = s.cfg.SignIn.ConfirmationView(p, path)
 	return v
 }
@@ -188,13 +188,13 @@ func obstacleText(tr *locale.Locale, entry *holdfast.BallotEntry) string {
 	case entry.Obstacle == holdfast.BuyerBanned:
 		return tr.Text("The organizer has excluded your entry. If that is a mistake, please contact the organizer.")
 	case !entry.Offer.IsZero():
-		return tr.Text("The date of your tickets was cancelled.")
+		return tr.Text("Your event date was cancelled.")
 	case entry.Obstacle == holdfast.EventClosed:
-		return tr.Text("Your entry cannot get tickets: all dates of your wish are cancelled, or no longer on sale.")
+		return tr.Text("Your entry is not eligible for tickets: all the dates you chose are cancelled, or no longer on sale.")
 	case entry.Obstacle == holdfast.CodeInvalid:
-		return tr.Text("Your entry cannot get tickets: its access code or invitation is no longer valid.")
+		return tr.Text("Your entry is not eligible for tickets: its access code or invitation is no longer valid.")
 	}
-	return tr.Text("Your entry cannot get tickets: it asks for more than you may have now.")
+	return tr.Text("Your entry is not eligible for tickets: it exceeds your current ticket limit.")
 }
 
 // entryFormView returns the form, with the values that were refused, or else those of the entry.
@@ -257,7 +257,7 @@ func (s *Service) ballotForm(p *server.PageRequest) error {
 	return nil
 }
 
-// answerBallotForm writes a response, or returns an error. back is the address of the page.
+// answerBallotForm writes a response, or returns an error. back is the URL of the page.
 func (s *Service) answerBallotForm(p *server.PageRequest, back string) error {
 	action := p.PostFormValue("action")
 	if action == "link" {
@@ -300,17 +300,17 @@ func (s *Service) entryForm(p *server.PageRequest, e *entrant, back string) erro
 		Code:            p.PostFormValue("code"),
 		ChallengeAnswer: *botcheck.FormAnswer(p.Request),
 	}
-	mailed, err := s.enterBallot(p.Request, e, &body)
+	emailed, err := s.enterBallot(p.Request, e, &body)
 	switch {
 	case err != nil && e.Ballot.State == holdfast.BallotOpen:
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}
 		return s.writeBallot(p, e, &body)
 	case err != nil:
 		return err
-	case mailed:
-		p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your entry is saved. We have emailed you its receipt."))
+	case emailed:
+		p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your entry is saved. We have emailed you a receipt."))
 	default:
-		p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your entry is saved. You can download its receipt below."))
+		p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your entry is saved. You can download your receipt below."))
 	}
 	return p.SeeOther(back)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file shows entrants what they have entered: in words, as a file, and in a mail.
+// This file shows entrants what they have entered: in words, as a file, and in an email.
 
 // ballotReceiptFile serves the receipt of the visitor's entry.
 func (s *Service) ballotReceiptFile(r *server.Request) error {
@@ -34,20 +34,20 @@ func receiptFile(entry *holdfast.BallotEntry) []byte {
 	return []byte(strings.TrimSpace(entry.Receipt) + "\n")
 }
 
-// mailReceipt sends the wish and the receipt to the address that is stored with the entry. It reports whether the mail is
+// emailReceipt sends the wish and the receipt to the address that is stored with the entry. It reports whether the email is
 // on its way. The entry counts without it.
-func (s *Service) mailReceipt(r *server.Request, e *entrant) bool {
-	if !s.canMailOffers() {
+func (s *Service) emailReceipt(r *server.Request, e *entrant) bool {
+	if !s.canEmailOffers() {
 		return false
 	}
 	to, found, err := s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.Event.Ref, e.Entry.ID)
 	if err != nil {
-		s.cfg.Log.Warn("the receipt of a ballot's entry cannot be mailed", "event", r.Event.Ref.ID.String(), "err", err)
+		s.cfg.Log.Warn("the receipt of a ballot's entry cannot be emailed", "event", r.Event.Ref.ID.String(), "err", err)
 	}
 	if !found {
 		return false
 	}
-	if _, ok := s.cfg.Mailer.AllowTo(mailer.BallotEntry, to.Mail); !ok {
+	if _, ok := s.cfg.Mailer.AllowTo(mailer.BallotEntry, to.Email); !ok {
 		return false
 	}
 	l := r.Language()
@@ -57,7 +57,7 @@ func (s *Service) mailReceipt(r *server.Request, e *entrant) bool {
 	letter.Heading = l.Text("You're in the ballot")
 	closes := l.Time(timezone.In(e.Ballot.ClosesAt.UnixMilli(), spec.TimeZone.Name))
 	letter.Paragraphs = []string{
-		l.Text("We email you the result after the draw. You can change or withdraw your entry until {time}.", "time", closes),
+		l.Text("We will email you the result after the draw. You can change or withdraw your entry until {time}.", "time", closes),
 	}
 	for _, fact := range describeWish(r, &e.Entry.Wish, e.dates) {
 		letter.Paragraphs = append(letter.Paragraphs, fact.Label+": "+fact.Text)
@@ -67,7 +67,7 @@ func (s *Service) mailReceipt(r *server.Request, e *entrant) bool {
 	letter.Note = l.Text("Keep the attached receipt. After the draw, it shows that your entry is in the public record.")
 	letter.BallotReceipt = receiptFile(e.Entry)
 	letter.Footnote = l.Text("If you change your entry, only the newest receipt counts.")
-	return s.cfg.Mailer.SendLater(to.Mail, letter)
+	return s.cfg.Mailer.SendLater(to.Email, letter)
 }
 
 // describeWish says what an entry is for, in the visitor's language.
@@ -94,11 +94,11 @@ func describeWish(r *server.Request, w *holdfast.BallotWish, dates ballotDates) 
 	}
 	add(l.Text("Tickets"), tickets, ", ")
 	if w.Wheelchairs > 0 {
-		facts = append(facts, page.Fact{Label: l.Text("Wheelchair spaces among the tickets"), Text: l.Count(int64(w.Wheelchairs))})
+		facts = append(facts, page.Fact{Label: l.Text("Wheelchair spaces needed"), Text: l.Count(int64(w.Wheelchairs))})
 	}
 	if w.PriceMaxMinor > 0 {
 		price := holdfast.Money{AmountMinor: w.PriceMaxMinor, Currency: r.Event.Spec().Currency}
-		facts = append(facts, page.Fact{Label: l.Text("Highest price per ticket"), Text: l.Money(price)})
+		facts = append(facts, page.Fact{Label: l.Text("Maximum price per ticket"), Text: l.Money(price)})
 	}
 
 	var sections []string

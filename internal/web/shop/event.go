@@ -32,7 +32,7 @@ type EventResponse struct {
 	Revision      uint64 `json:"revision"`
 	// The organizer does not show exact stock: no count is above seats_per_hold, and sold and total are absent.
 	StockHidden   bool   `json:"stock_hidden,omitempty"`
-	Free          int    `json:"free"` // tickets that are available
+	Available     int    `json:"available"` // tickets that are available
 	Held          int    `json:"held"`
 	Paying        int    `json:"paying"`
 	Sold          *int   `json:"sold,omitempty"`
@@ -68,8 +68,8 @@ type DetailsResponse struct {
 	// Events with the same show are its dates.
 	Show        string `json:"show,omitempty"`
 	Description string `json:"description,omitempty"` // Markdown
-	// Path of the picture on this server.
-	Picture string `json:"picture,omitempty"`
+	// Path of the image on this server.
+	Image   string `json:"image,omitempty"`
 	Venue   string `json:"venue,omitempty"`
 	City    string `json:"city,omitempty"`
 	Address string `json:"address,omitempty"`
@@ -105,8 +105,8 @@ func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
 		EndsAt:      at(d.Ends),
 		Performers:  d.Performers,
 	}
-	if d.Picture.Width > 0 {
-		out.Picture = eventinfo.PicturePath(spec)
+	if d.Image.Width > 0 {
+		out.Image = eventinfo.ImagePath(spec)
 	}
 	return out
 }
@@ -134,7 +134,7 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 		Version:          v.Event.Version,
 		Revision:         uint64(v.Revision),
 		StockHidden:      spec.HideStock,
-		Free:             disclose(v.AvailableTickets()),
+		Available:        disclose(v.AvailableTickets()),
 		Held:             disclose(v.Stock.Held),
 		Paying:           disclose(v.Stock.Paying),
 		SeatsPerHold:     int(rules.SeatsPerHold),
@@ -147,16 +147,16 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	response.MoreTicketsMs = holdfast.WallMs(v.Event.MoreTicketsAt)
 	response.Tiers = eventcache.Tiers(v.Event)
 	for i := range response.Tiers {
-		response.Tiers[i].Free = new(disclose(v.Available.Tiers[i].Tickets))
+		response.Tiers[i].Available = new(disclose(v.Available.Tiers[i].Tickets))
 	}
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		response.Sections = append(response.Sections, eventcache.Section{
-			Index:   i,
-			Name:    sec.Name,
-			Tier:    int(sec.Tier.Index()),
-			General: sec.General(),
-			Free:    new(disclose(v.AvailableIn(holdfast.SectionIndex(i)))),
+			Index:     i,
+			Name:      sec.Name,
+			Tier:      int(sec.Tier.Index()),
+			General:   sec.General(),
+			Available: new(disclose(v.AvailableIn(holdfast.SectionIndex(i)))),
 		})
 	}
 	if !spec.HideStock {
@@ -209,7 +209,7 @@ type PhaseResponse struct {
 	OpensMs  int64  `json:"opens_ms"`
 	ClosesMs int64  `json:"closes_ms,omitempty"` // absent if the phase has no end
 	Open     bool   `json:"open"`
-	// Who may buy: codes are access codes, invited are mail addresses.
+	// Who may buy: codes are access codes, invited are email addresses.
 	Audience    string `json:"audience" jsonschema_extras:"enumOf=Audience"`
 	WaitingRoom bool   `json:"waiting_room"`
 	// Set if the phase is a ballot: visitors then enter it, and cannot hold seats.
@@ -220,7 +220,7 @@ type PhaseResponse struct {
 type BallotRulesResponse struct {
 	ClosesMs    int64  `json:"closes_ms"`     // entries are taken from the phase's opening until then
 	DrawDelayMs uint32 `json:"draw_delay_ms"` // the least time between the record's digest and the draw
-	PayWithinMs uint32 `json:"pay_within_ms"` // the time that a winner has, from their mail on
+	PayWithinMs uint32 `json:"pay_within_ms"` // the time that a winner has, from their email on
 }
 
 func newBallotRulesResponse(p *eventspec.Phase) *BallotRulesResponse {

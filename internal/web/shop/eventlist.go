@@ -44,7 +44,7 @@ func (s *Service) listEvents(r *server.Request) error {
 	query := r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(eventsPerPageMax)))
 	if err != nil || limit < 1 || limit > eventsPerPageMax {
-		return apierror.Invalid("limit", "it is 1 to %d", eventsPerPageMax)
+		return apierror.Invalid("limit", "it must be 1 to %d", eventsPerPageMax)
 	}
 	var after listCursor
 	if _, err := fmt.Sscanf(cmp.Or(query.Get("cursor"), "0-0"), listCursorFormat, &after.startMs, &after.id); err != nil {

@@ -25,7 +25,7 @@ import (
 
 // This file serves an event's page.
 
-// redirectToShow answers a request for the address of a show: with the list of its dates or, if only one is to come, with
+// redirectToShow answers a request for the URL of a show: with the list of its dates or, if only one is to come, with
 // that date. It reports whether a show of this name has a date to come.
 func (s *Service) redirectToShow(r *server.Request, show string) bool {
 	index, err := s.programmes(r.Context())
@@ -66,7 +66,7 @@ func (s *Service) eventPage(r *server.Request) error {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
 	join := &v.Join
-	return p.RenderVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsMail, join.NeedsAccount, join.WalkIn), render)
+	return p.RenderVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsEmail, join.NeedsAccount, join.WalkIn), render)
 }
 
 // isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
@@ -89,7 +89,7 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 	v := page.EventView{HasQueue: p.View.Event.Spec.Queue.Enabled, NeedsCode: codecheck.NeedsCode(p)}
 	if q, ok := s.cfg.Queue.EntryEvenIfExpired(p); ok && v.HasQueue {
 		v.InQueue = true
-		v.Admitted = q.Token.Status(p.View.Queue, nil).State == holdfast.EntryAdmitted
+		v.Admitted = q.Token.Status(p.View.Queue, nil).State == holdfast.QueueEntryAdmitted
 	} else if v.HasQueue {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}
@@ -117,7 +117,7 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 	v.Ends = eventinfo.TimeOfDay(d.Ends, spec, p.Locale)
 	v.Performers = d.Performers
 	v.ContactName = d.Contact.Name
-	v.ContactMail = d.Contact.Mail
+	v.ContactEmail = d.Contact.Email
 	v.PerBuyer = int(spec.HoldRules.SeatsPerBuyer)
 	v.PerHold = present.SeatsPerHold(p)
 	if d.Starts.IsSet() {
@@ -128,7 +128,7 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 	v.Phases = present.Phases(p)
 	v.Structured = s.structuredData(p, &v)
 	v.Results = ballotResults(p, v.Sale)
-	v.Extras = present.Extras(p, nil)
+	v.AddOns = present.AddOns(p, nil)
 	return v
 }
 
@@ -136,11 +136,11 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 func (s *Service) structuredData(p *server.PageRequest, v *page.EventView) map[string]any {
 	spec := &p.View.Event.Spec
 	site := s.cfg.PublicURL
-	picture := ""
-	if spec.Details.Picture.Width > 0 {
-		picture = site + eventinfo.PicturePath(spec)
+	image := ""
+	if spec.Details.Image.Width > 0 {
+		image = site + eventinfo.ImagePath(spec)
 	}
-	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, publicOffers(v, p.Now()))
+	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), image, publicOffers(v, p.Now()))
 }
 
 // publicOffers tells search engines what the page tells a visitor without an access code.
@@ -163,9 +163,9 @@ func publicOffers(v *page.EventView, now time.Time) (offers []eventinfo.Offer) {
 			if opensMs > now.UnixMilli() {
 				offer.ValidFromMs = opensMs
 			}
-		case t.Free > 0 && sale.State == holdfast.SaleOpen:
+		case t.Available > 0 && sale.State == holdfast.SaleOpen:
 			offer.Availability = eventinfo.InStock
-		case t.Free > 0 || sale.MoreMs != 0 || sale.Free == 0 && sale.Reserved() > 0:
+		case t.Available > 0 || sale.MoreMs != 0 || sale.Available == 0 && sale.Reserved() > 0:
 			offer.Availability = eventinfo.OutOfStock
 		default:
 			offer.Availability = eventinfo.SoldOut
@@ -192,18 +192,18 @@ func (s *Service) calendarFile(r *server.Request) error {
 	return r.Bytes(http.StatusOK, eventinfo.CalendarType, file)
 }
 
-func (s *Service) pictureFile(r *server.Request) error {
-	picture, hash, err := r.Event.Picture(r.Context(), s.cfg.Client)
+func (s *Service) imageFile(r *server.Request) error {
+	image, hash, err := r.Event.Image(r.Context(), s.cfg.Client)
 	if err != nil {
 		return err
 	}
-	kind := http.DetectContentType(picture)
+	kind := http.DetectContentType(image)
 	// Never serve an upload that is not an image. This is a safeguard: uploads are validated too.
 	if !strings.HasPrefix(kind, "image/") {
-		return apierror.NotFound("picture")
+		return apierror.NotFound("image")
 	}
-	if spec := r.Event.Spec(); hash == spec.Details.Picture.Hash && r.RequestURI == eventinfo.PicturePath(spec) {
+	if spec := r.Event.Spec(); hash == spec.Details.Image.Hash && r.RequestURI == eventinfo.ImagePath(spec) {
 		httpcache.Share(r.Writer.Header(), httpcache.Forever)
 	}
-	return r.Bytes(http.StatusOK, kind, picture)
+	return r.Bytes(http.StatusOK, kind, image)
 }

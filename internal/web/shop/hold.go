@@ -25,18 +25,18 @@ import (
 // CreateHoldRequest is the request body for holding seats. It may combine Best (best available), Seats (specific seats)
 // and General (general admission). Either all requested seats are held, or none.
 //
-// Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may
-// consist of Extras alone; a new hold needs seats.
+// AddOns gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may
+// consist of AddOns alone; a new hold needs seats.
 type CreateHoldRequest struct {
 	Best    *BestRequest         `json:"best,omitempty"`
 	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`
 	General *GeneralRequest      `json:"general,omitempty"`
-	// The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has
+	// The best tickets that fit. Only add-ons can go with it. It also starts the session of a visitor whose turn has
 	// come.
 	Wish *seatwish.Wish `json:"wish,omitempty"`
-	// How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only
-	// extras.
-	Extras map[string]int `json:"extras,omitempty"`
+	// How many of each add-on, by name. A change keeps the add-ons that it does not name, and the seats if it names only
+	// add-ons.
+	AddOns map[string]int `json:"add_ons,omitempty"`
 	// The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.
 	Accessible bool `json:"accessible,omitempty"`
 	// Access code: some phases of a sale need one, and it can unlock seats.
@@ -45,7 +45,7 @@ type CreateHoldRequest struct {
 	moreGeneral []GeneralRequest // a form can name several sections
 }
 
-// general returns all requests for places without numbers.
+// general returns all requests for tickets without numbers.
 func (body *CreateHoldRequest) general() []GeneralRequest {
 	if body.General == nil {
 		return body.moreGeneral
@@ -188,14 +188,14 @@ func (body *CreateHoldRequest) claim(event *eventcache.Event,
 		return claim, err
 	}
 	// Sort the add-ons by name, so that a retried request produces an identical command.
-	for _, name := range slices.Sorted(maps.Keys(body.Extras)) {
-		section, err := event.Spec().FindExtra(name, body.Extras[name])
+	for _, name := range slices.Sorted(maps.Keys(body.AddOns)) {
+		section, err := event.Spec().FindAddOn(name, body.AddOns[name])
 		if err != nil {
 			return claim, err
 		}
-		claim.AddExtra(uint8(body.Extras[name]), section)
+		claim.AddAddOn(uint8(body.AddOns[name]), section)
 	}
-	if claim.Len() == 0 || ref.Hold.IsZero() && claim.Len() == len(body.Extras) {
+	if claim.Len() == 0 || ref.Hold.IsZero() && claim.Len() == len(body.AddOns) {
 		return claim, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
 	allocation, err := body.allocation(event)
@@ -208,7 +208,7 @@ func (body *CreateHoldRequest) claim(event *eventcache.Event,
 func (body *CreateHoldRequest) selections() (list client.IndexSelections, err error) {
 	if body.Wish != nil {
 		if body.Best != nil || len(body.Seats) > 0 || body.General != nil || body.Accessible {
-			return list, apierror.Invalid("wish", "only extras and a code can go with it")
+			return list, apierror.Invalid("wish", "only add-ons and a code can go with it")
 		}
 		return body.Wish.Selections()
 	}
@@ -300,7 +300,7 @@ func (s *Service) writeNewSeats(r *server.Request, status int, hold holdfast.Hol
 		for _, seat := range hold.Seats {
 			tier := event.Layout.Tier(seat)
 			out.Seats = append(out.Seats, present.DescribeSeat(event, holdfast.Ticket{Seat: seat, Tier: tier,
-				Extra: event.Layout.IsExtra(seat), Amounts: holdfast.Amounts{PriceMinor: event.Price(tier, 0)}}))
+				AddOn: event.Layout.IsAddOn(seat), Amounts: holdfast.Amounts{PriceMinor: event.Price(tier, 0)}}))
 		}
 	}
 	if spec.HoldRules.SeatsPerBuyer > 0 {
@@ -369,7 +369,7 @@ func (s *Service) releaseHold(r *server.Request, ref client.HoldRef) error {
 	return r.NoContent()
 }
 
-// release frees the seats of a hold. It also succeeds if the hold has already ended.
+// release gives back the seats of a hold. It also succeeds if the hold has already ended.
 func (s *Service) release(ctx context.Context, ref client.HoldRef) error {
 	ref.CoolDown = true
 	err := s.cfg.Checkout.Release(ctx, ref)
@@ -384,7 +384,7 @@ func (s *Service) release(ctx context.Context, ref client.HoldRef) error {
 
 // errMoreTicketsLater replaces holdfast.SoldOut while the event has tickets that go on sale later.
 var errMoreTicketsLater = apierror.New(http.StatusConflict, "more_tickets_later",
-	"no matching seats are on sale now, and no seats were taken; more tickets go on sale later")
+	"no matching seats are on sale now, and no seats were reserved; more tickets go on sale later")
 
 // HoldRef identifies the buyer who sent a request, applies the per-buyer rate limit, and returns a reference to that
 // buyer's hold. Pass a zero id for a hold that is yet to be created.
@@ -435,9 +435,9 @@ func LastHold(p *server.PageRequest) (holdfast.HoldID, bool) {
 	return id, err == nil && id.Event() == p.Event.Ref.ID
 }
 
-// SetExtras sets the quantities of extras, such as parking, in a hold. On error it returns h unchanged.
-func (s *Service) SetExtras(p *server.PageRequest, h holdfast.Hold, extras map[string]int) (holdfast.Hold, error) {
-	body := CreateHoldRequest{Extras: extras}
+// SetAddOns sets the quantities of add-ons, such as parking, in a hold. On error it returns h unchanged.
+func (s *Service) SetAddOns(p *server.PageRequest, h holdfast.Hold, addOns map[string]int) (holdfast.Hold, error) {
+	body := CreateHoldRequest{AddOns: addOns}
 	ref := client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}
 	claim, err := body.claim(p.Event, ref)
 	if err == nil {

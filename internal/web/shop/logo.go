@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// logoFile serves an organization's logo. An old address, as in a mail, gets the current one.
+// logoFile serves an organization's logo. An old address, as in an email, gets the current one.
 func (s *Service) logoFile(r *server.Request) error {
 	name := r.PathValue("organization")
 	p, err := s.cfg.Brands.Logo(r.Context(), name)

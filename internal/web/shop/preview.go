@@ -11,8 +11,8 @@ import (
 )
 
 // PreviewEvent writes an event's page as buyers get it, even for a draft. The dashboard has checked who is asking.
-// picture is the address at which that person can load the event's picture.
-func (s *Service) PreviewEvent(r *server.Request, e view.Event, picture string) error {
+// image is the URL at which that person can load the event's image.
+func (s *Service) PreviewEvent(r *server.Request, e view.Event, image string) error {
 	r.Event = eventcache.Snapshot(e, s.cfg.Now())
 	p := r.NewPage()
 	p.Frame.Languages = nil
@@ -20,8 +20,8 @@ func (s *Service) PreviewEvent(r *server.Request, e view.Event, picture string) 
 	p.Policy.Ancestors = nil
 	p.Frame.Notice = &page.Notice{Text: "This is a preview. Its buttons and links work once the event is published."}
 	v := s.completeEventView(p, s.personalEventView(p), p.Frame)
-	if v.Event.Picture != nil {
-		v.Event.Picture.URL = picture
+	if v.Event.Image != nil {
+		v.Event.Image.URL = image
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Event(w, v) })
 }

@@ -96,7 +96,7 @@ func (s *Service) programmeOf(p *server.PageRequest, index *programmeIndex, orga
 	return &programme{}, nil
 }
 
-// programmeFilter is what the address of a programme's page asks for.
+// programmeFilter is what the URL of a programme's page asks for.
 type programmeFilter struct {
 	path   string
 	search string
@@ -121,7 +121,7 @@ func parseProgrammeFilter(address *url.URL) (programmeFilter, error) {
 	return f, nil
 }
 
-// onPage returns the address of one page of what the filter finds.
+// onPage returns the URL of one page of what the filter finds.
 func (f programmeFilter) onPage(number int) string {
 	query := url.Values{}
 	if f.search != "" {
@@ -190,7 +190,7 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 		}
 		v := event.Summary(s.cfg.Now())
 		date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(&v, s.cfg.Now())}
-		date.From, _ = present.PriceRange(v.Event, v.Geometry.Offered)
+		date.From, _ = present.PriceRange(v.Event, v.Geometry.OnSale)
 		if len(show.Dates) == 0 {
 			show.EventHead = date.EventHead
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // seatsPerNetworkMin is how many seats the visitors from one IP network may always hold, even if few seats are
-// free.
+// available.
 const seatsPerNetworkMin = 20
 
 // usualSeatsMax is the largest hold that a turn from the draw always allows.
@@ -23,7 +23,7 @@ const usualSeatsMax = 4
 const holdsRetry = 5 * time.Second
 
 // limitSeats returns an error if holding count more seats would give the visitor's IP network too large a share of the
-// free seats. Otherwise the caller must request the seats from the shard, and pass the result to done. ref names the hold
+// available seats. Otherwise the caller must request the seats from the shard, and pass the result to done. ref names the hold
 // whose seats are being replaced, or none for a new hold. A waiting room does not replace this limit, because
 // one person can pose as many visitors there too.
 func (s *Service) limitSeats(r *server.Request, ref client.HoldRef,
@@ -34,11 +34,11 @@ func (s *Service) limitSeats(r *server.Request, ref client.HoldRef,
 	now := s.cfg.Now()
 	perHold := int(r.Event.Spec().HoldRules.WithDefaults().SeatsPerHold)
 	v := r.Event.Summary(now)
-	free := v.AvailableTickets() / s.cfg.Frontends
+	available := v.AvailableTickets() / s.cfg.Frontends
 	count = min(count, perHold) // the shard refuses larger requests anyway
-	taken, ok := s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, ref.Hold, count, free, max(seatsPerNetworkMin, perHold), now)
+	taken, ok := s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, ref.Hold, count, available, max(seatsPerNetworkMin, perHold), now)
 	if !ok && count <= usualSeatsMax && s.hasWeightedTurn(r, ref.Buyer) {
-		taken, ok = s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, ref.Hold, count, free, math.MaxInt, now)
+		taken, ok = s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, ref.Hold, count, available, math.MaxInt, now)
 	}
 	if !ok {
 		return nil, r.LimitExceeded(holdsRetry, "too_many_holds_from_network",
@@ -49,7 +49,7 @@ func (s *Service) limitSeats(r *server.Request, ref client.HoldRef,
 			s.cfg.Holds.Release(r.Event.Ref.ID, r.Address, taken)
 			return
 		}
-		seats := slices.DeleteFunc(slices.Clone(hold.Seats), r.Event.Settings().Layout.IsExtra)
+		seats := slices.DeleteFunc(slices.Clone(hold.Seats), r.Event.Settings().Layout.IsAddOn)
 		s.cfg.Holds.Confirm(r.Event.Ref.ID, r.Address, hold.ID, len(seats), taken, now.Add(hold.Remaining))
 	}, nil
 }

@@ -47,7 +47,7 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 		return p.Redirect("/dates") // it offers to pay for the other date's seats, or to release them
 	}
 	v := page.SeatsView{Request: seatRequest(p.Request), ReadOnly: p.View.Event.Spec.Queue.Enabled &&
-		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
+		session.State != holdfast.QueueEntryAdmitted && session.State != holdfast.QueueEntryOffered}
 	if ballot != nil {
 		v.ReadOnly = true
 	} else {
@@ -147,7 +147,7 @@ func readBestSeatsForm(r *server.Request) BestRequest {
 }
 
 // holdFormRequests converts the submitted form to the requests to try in turn: one for the best numbered seats, and one
-// for standing places that match the form's section and price. There is at least one.
+// for standing tickets that match the form's section and price. There is at least one.
 func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
 	best := readBestSeatsForm(p.Request)
 	code := p.PostFormValue("code")
@@ -175,7 +175,7 @@ func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
 		requests = append(requests, seats)
 	}
 	// If no standing section has room, ask for one only to learn from the shard why not.
-	at := slices.IndexFunc(standing, func(s page.Section) bool { return s.Free >= best.Count })
+	at := slices.IndexFunc(standing, func(s page.Section) bool { return s.Available >= best.Count })
 	if at >= 0 || len(requests) == 0 {
 		general := &GeneralRequest{Section: int(standing[max(at, 0)].Index), Count: best.Count}
 		requests = append(requests, &CreateHoldRequest{General: general, Code: code})
@@ -242,7 +242,7 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	case errors.Is(err, holdfast.SoldOut) && isList && p.View.AvailableTickets() > 0:
 		p.SetNotice(page.NoticeRefusal, shortageText(p, open, counts))
 		return p.Redirect("/seats" + countsQuery(p, counts))
-	case errors.Is(err, holdfast.SoldOut) && hasFreeSeats(p, seatRequest(p.Request)):
+	case errors.Is(err, holdfast.SoldOut) && hasAvailableSeats(p, seatRequest(p.Request)):
 		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
 		return p.Redirect("/seats" + seatQuery(p.Request))
 	// With a waiting room, only a visitor who has a queue entry gets this answer.
@@ -255,7 +255,7 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	}
 	isGone := func(seat holdfast.SeatIndex) bool { return !slices.Contains(h.Seats, seat) }
 	if len(counts) == 0 && slices.ContainsFunc(open.Seats, isGone) {
-		p.SetNotice(page.NoticeInfo, p.Locale.Text("These seats replace those that you had chosen before."))
+		p.SetNotice(page.NoticeInfo, p.Locale.Text("These seats replace your previous selection."))
 	}
 	p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
 	if err := s.setListPriceTypes(p, h, counts); err != nil {
@@ -264,9 +264,9 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	return p.Redirect("/checkout")
 }
 
-// hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A
+// hasAvailableSeats reports whether the event, and the section and the tier that were asked for, each have available seats. A
 // buyer then needs another choice rather than the waitlist.
-func hasFreeSeats(p *server.PageRequest, asked page.SeatRequest) bool {
+func hasAvailableSeats(p *server.PageRequest, asked page.SeatRequest) bool {
 	v := &p.View
 	return v.AvailableTickets() > 0 && (int(asked.Section) >= len(v.Sections) || v.AvailableIn(asked.Section) > 0) &&
 		(int(asked.Tier) >= len(v.Tiers) || v.Available.Tiers[asked.Tier].Tickets > 0)
@@ -279,7 +279,7 @@ func (s *Service) releaseForm(p *server.PageRequest) error {
 	}
 	h, held := s.OpenHold(p)
 	if !held {
-		p.SetNotice(page.NoticeInfo, p.Locale.Text("You have no reserved seats. Your reservation may have run out."))
+		p.SetNotice(page.NoticeInfo, p.Locale.Text("You have no reserved seats. Your reservation may have expired."))
 		return p.Redirect("/seats")
 	}
 	ref.Hold = h.ID
@@ -293,7 +293,7 @@ func (s *Service) releaseForm(p *server.PageRequest) error {
 	return p.Redirect("/seats")
 }
 
-// translatedPlan returns the drawing of the hall, with the texts of its shapes in the page's language.
+// translatedPlan returns the drawing of the venue, with the texts of its shapes in the page's language.
 func translatedPlan(p *server.PageRequest) *floorplan.Plan {
 	plan := p.View.Geometry.Plan
 	if plan == nil || !p.Brand.Translates(p.Locale) {

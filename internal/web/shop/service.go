@@ -60,7 +60,7 @@ type Service struct {
 	cfg           Config
 	streams       atomic.Int64             // open streams of changes
 	streamUsage   overload.NetworkUsage    // open streams of each client network
-	waitlistJoins *overload.NetworkBuckets // mail addresses that each client network adds to waitlists
+	waitlistJoins *overload.NetworkBuckets // email addresses that each client network adds to waitlists
 
 	ballotEntries   *overload.NetworkBuckets // new entries of each client network
 	entryChanges    *overload.Buckets[holdfast.BuyerID]

@@ -42,7 +42,7 @@ func (s *Service) showPage(p *server.PageRequest) error {
 func (s *Service) addWaitingRoom(p *server.PageRequest, v *page.ShowView) {
 	session := s.cfg.Queue.SessionOrNone(p)
 	_, v.InQueue = s.cfg.Queue.EntryEvenIfExpired(p)
-	v.Admitted = session.State == holdfast.EntryAdmitted
+	v.Admitted = session.State == holdfast.QueueEntryAdmitted
 	for _, date := range p.Event.RoomDates() {
 		v.RoomDates = append(v.RoomDates, date.Ref.Name)
 		if date.Ref.ID == session.Hold.Event() {
@@ -112,7 +112,7 @@ func keyForDate(key string, date *eventcache.Event) string {
 // otherDatesMax is how many dates that a wish does not name are tried.
 const otherDatesMax = 4
 
-// wishedDates returns the dates to try: those that the wish names, and then the first others that have enough free seats.
+// wishedDates returns the dates to try: those that the wish names, and then the first others that have enough available seats.
 // It leaves out those that are paused or not yet open, unless no other is left.
 func (s *Service) wishedDates(r *server.Request, w *seatwish.Wish) (dates []*eventcache.Event, _ error) {
 	if _, err := w.Selections(); err != nil {

@@ -38,46 +38,46 @@ func (c ticketCounts) in(section holdfast.SectionIndex) (tickets int) {
 
 // addTicketList adds the list to the page. held is the visitor's open hold, or zero.
 func addTicketList(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) {
-	v.Kinds = ticketKinds(p, v, held)
+	v.TicketTypes = ticketTypes(p, v, held)
 	v.SharedDays = sharedDays(p)
-	v.Extras = present.Extras(p, held.Seats)
+	v.AddOns = present.AddOns(p, held.Seats)
 	chosen := url.Values{}
-	for i := range v.Extras {
-		extra := &v.Extras[i]
-		if n, ok := readCount(p.URL.Query(), extra.Field); ok {
-			extra.Count = min(n, extra.Max)
+	for i := range v.AddOns {
+		addOn := &v.AddOns[i]
+		if n, ok := readCount(p.URL.Query(), addOn.Field); ok {
+			addOn.Count = min(n, addOn.Max)
 		}
-		chosen.Set(extra.Field, strconv.Itoa(extra.Count))
+		chosen.Set(addOn.Field, strconv.Itoa(addOn.Count))
 	}
-	for _, kind := range v.Kinds {
-		for _, line := range kind.Lines {
+	for _, ticketType := range v.TicketTypes {
+		for _, line := range ticketType.Lines {
 			chosen.Set(line.Field, strconv.Itoa(line.Count))
 		}
 	}
 	v.Total = listTotal(p, chosen)
 }
 
-// ticketKinds returns the lines of the list. held is the visitor's open hold, or zero.
-func ticketKinds(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (kinds []page.TicketKind) {
+// ticketTypes returns the lines of the list. held is the visitor's open hold, or zero.
+func ticketTypes(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (all []page.TicketType) {
 	typed := typedCounts(p, p.URL.Query())
 	own := heldBySection(p, held)
 	spec := &p.View.Event.Spec
 	for _, section := range v.Sections {
-		kind := page.TicketKind{Section: section, Max: min(v.PerHold, len(own[section.Index])+section.Free)}
+		ticketType := page.TicketType{Section: section, Max: min(v.PerHold, len(own[section.Index])+section.Available)}
 		if at := slices.IndexFunc(v.Tiers, func(t page.Tier) bool { return t.Index == section.Tier }); at >= 0 {
-			kind.Category = v.Tiers[at]
+			ticketType.Category = v.Tiers[at]
 		}
 		days := spec.Tiers[section.Tier].DaysOf(len(spec.Days))
-		kind.Days = eventinfo.Days(spec, days)
+		ticketType.Days = eventinfo.Days(spec, days)
 		available := p.View.Available.Tiers[section.Tier]
-		kind.Over = available.Reason == eventspec.DayOver
+		ticketType.Over = available.Reason == eventspec.DayOver
 		if available.Reason == eventspec.DayFull && days.Len() > 1 {
-			kind.FullDay = spec.Days[available.Day].Name
+			ticketType.FullDay = spec.Days[available.Day].Name
 		}
-		if v.AcceptsCode { // a code can open places that are not on public sale
-			kind.Max = v.PerHold
+		if v.AcceptsCode { // a code can open tickets that are not on public sale
+			ticketType.Max = v.PerHold
 		}
-		kind.Max = max(kind.Max, len(own[section.Index]))
+		ticketType.Max = max(ticketType.Max, len(own[section.Index]))
 		counts := make([]int, spec.PriceTypes())
 		for _, t := range own[section.Index] {
 			counts[min(int(t.Type), len(counts)-1)]++
@@ -89,20 +89,20 @@ func ticketKinds(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (
 		case len(own) == 0 && (len(v.Sections) == 1 || v.Request.Section == section.Index):
 			counts[0] = v.Request.Count
 		}
-		kind.Lines = ticketLines(p, v, &kind, counts)
-		kinds = append(kinds, kind)
+		ticketType.Lines = ticketLines(p, v, &ticketType, counts)
+		all = append(all, ticketType)
 	}
-	return kinds
+	return all
 }
 
 // ticketLines returns a ticket type's line for each price type. counts is by price type.
-func ticketLines(p *server.PageRequest, v *page.SeatsView, kind *page.TicketKind, counts []int) (lines []page.TicketLine) {
+func ticketLines(p *server.PageRequest, v *page.SeatsView, ticketType *page.TicketType, counts []int) (lines []page.TicketLine) {
 	var held []page.Seat
 	if v.Hold != nil {
 		held = v.Hold.Seats
 	}
-	for _, t := range present.PriceTypes(p, kind.Tier, held) {
-		line := page.TicketLine{PriceType: t, Field: countField(kind.Index, t.Index), Max: kind.Max}
+	for _, t := range present.PriceTypes(p, ticketType.Tier, held) {
+		line := page.TicketLine{PriceType: t, Field: countField(ticketType.Index, t.Index), Max: ticketType.Max}
 		if types := p.View.Event.Spec.Prices.Types; t.Index > 0 && types[t.Index].PerOrderMax > 0 {
 			line.Max = min(line.Max, int(types[t.Index].PerOrderMax))
 		}
@@ -118,7 +118,7 @@ func sharedDays(p *server.PageRequest) (shared []page.SharedDay) {
 	var types [holdfast.DaysMax]int
 	for tier, days := range spec.DayLimits().Days {
 		for day := range days.All() {
-			if p.View.Geometry.Offered.Has(holdfast.TierIndex(tier)) && p.View.Available.Tiers[tier].Tickets > 0 {
+			if p.View.Geometry.OnSale.Has(holdfast.TierIndex(tier)) && p.View.Available.Tiers[tier].Tickets > 0 {
 				types[day]++
 			}
 		}
@@ -126,7 +126,7 @@ func sharedDays(p *server.PageRequest) (shared []page.SharedDay) {
 	for i, day := range spec.Days {
 		if types[i] > 1 {
 			left, isExact := p.View.Disclose(p.View.DayRoom[i])
-			shared = append(shared, page.SharedDay{Name: day.Name, Stock: page.Stock{Free: left, OrMore: !isExact}})
+			shared = append(shared, page.SharedDay{Name: day.Name, Stock: page.Stock{Available: left, OrMore: !isExact}})
 		}
 	}
 	return shared
@@ -143,10 +143,10 @@ func listTotal(p *server.PageRequest, form url.Values) holdfast.Money {
 			}
 		}
 	}
-	for _, extra := range present.Extras(p, nil) {
-		n, _ := readCount(form, extra.Field)
+	for _, addOn := range present.AddOns(p, nil) {
+		n, _ := readCount(form, addOn.Field)
 		for range n {
-			basket.Add(event.Price(extra.Tier, 0), true)
+			basket.Add(event.Price(addOn.Tier, 0), true)
 		}
 	}
 	return present.Money(p, event.Spec.PaymentRules.Quote(basket, nil).TotalMinor)
@@ -173,7 +173,7 @@ func typedCounts(p *server.PageRequest, form url.Values) ticketCounts {
 	counts := ticketCounts{}
 	for i := range spec.Sections {
 		section := holdfast.SectionIndex(i)
-		if !spec.Sections[i].General() || spec.IsExtra(section) {
+		if !spec.Sections[i].General() || spec.IsAddOn(section) {
 			continue
 		}
 		for kind := range spec.PriceTypes() {
@@ -194,9 +194,9 @@ func countsQuery(p *server.PageRequest, counts ticketCounts) string {
 			query.Set(countField(section, holdfast.PriceTypeIndex(kind)), strconv.Itoa(n))
 		}
 	}
-	for _, extra := range present.Extras(p, nil) {
-		if n, ok := readCount(p.PostForm, extra.Field); ok {
-			query.Set(extra.Field, strconv.Itoa(n))
+	for _, addOn := range present.AddOns(p, nil) {
+		if n, ok := readCount(p.PostForm, addOn.Field); ok {
+			query.Set(addOn.Field, strconv.Itoa(n))
 		}
 	}
 	return "?" + query.Encode()
@@ -210,7 +210,7 @@ func shortageText(p *server.PageRequest, held holdfast.Hold, counts ticketCounts
 	var wanted, kept [holdfast.DaysMax]int
 	for _, section := range present.Sections(p) {
 		have := len(own[section.Index])
-		if most := section.Free + have; !section.OrMore && counts.in(section.Index) > most {
+		if most := section.Available + have; !section.OrMore && counts.in(section.Index) > most {
 			return p.Locale.Text("{name}: only {count} left. Nothing was changed. Please choose again.",
 				"name", section.Name, "count", p.Locale.Count(int64(most)))
 		}
@@ -223,11 +223,11 @@ func shortageText(p *server.PageRequest, held holdfast.Hold, counts ticketCounts
 	}
 	for i, day := range spec.Days {
 		if room, isExact := p.View.Disclose(p.View.DayRoom[i]); isExact && wanted[i] > room+kept[i] {
-			return p.Locale.Text("{day}: only {count} left, for all ticket types together. Nothing was changed. Please choose again.",
+			return p.Locale.Text("{day}: only {count} left across all ticket types. Nothing was changed. Please choose again.",
 				"day", day.Name, "count", p.Locale.Count(int64(room+kept[i])))
 		}
 	}
-	return p.Locale.Text("Not that many tickets are left. Nothing was changed. Please choose again.")
+	return p.Locale.Text("There are not enough tickets left. Nothing was changed. Please choose again.")
 }
 
 // setListPriceTypes gives the tickets of a hold the price types that the list has chosen for them.
@@ -260,7 +260,7 @@ func (s *Service) setListPriceTypes(p *server.PageRequest, h holdfast.Hold, coun
 	return err
 }
 
-// heldBySection returns the tickets of a hold, without its extras. Only their seats and price types are set.
+// heldBySection returns the tickets of a hold, without its add-ons. Only their seats and price types are set.
 func heldBySection(p *server.PageRequest, h holdfast.Hold) map[holdfast.SectionIndex][]holdfast.Ticket {
 	layout := p.View.Event.Layout
 	own := map[holdfast.SectionIndex][]holdfast.Ticket{}
@@ -269,7 +269,7 @@ func heldBySection(p *server.PageRequest, h holdfast.Hold) map[holdfast.SectionI
 		if i := slices.IndexFunc(h.Tickets, func(t holdfast.Ticket) bool { return t.Seat == seat }); i >= 0 {
 			t.Type = h.Tickets[i].Type
 		}
-		if at, ok := layout.SeatLocation(seat); ok && !layout.IsExtra(seat) {
+		if at, ok := layout.SeatLocation(seat); ok && !layout.IsAddOn(seat) {
 			own[at.Section] = append(own[at.Section], t)
 		}
 	}
@@ -279,7 +279,7 @@ func heldBySection(p *server.PageRequest, h holdfast.Hold) map[holdfast.SectionI
 // requestWithCounts returns the request that gives some sections without numbered seats these counts. It keeps the other
 // tickets of the hold, and as many of the counted ones as it can, so that they keep their price types.
 func requestWithCounts(p *server.PageRequest, held holdfast.Hold, counts ticketCounts) *CreateHoldRequest {
-	request := &CreateHoldRequest{Code: p.PostFormValue("code"), Extras: present.ChangedExtras(p, p.PostForm, held.Seats)}
+	request := &CreateHoldRequest{Code: p.PostFormValue("code"), AddOns: present.ChangedAddOns(p, p.PostForm, held.Seats)}
 	own := heldBySection(p, held)
 	for _, section := range present.Sections(p) {
 		kept := own[section.Index]

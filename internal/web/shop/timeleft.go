@@ -50,11 +50,11 @@ func ShowTimer(p *server.PageRequest, h holdfast.Hold, session queue.Status) {
 			t.RemainingMs = max(t.RemainingMs, 1)
 		}
 		t.Extendable = mayExtend(p.Request, h)
-	case session.State == holdfast.EntryAdmitted:
+	case session.State == holdfast.QueueEntryAdmitted:
 		// In whole seconds, so that visitors who have just arrived see the same page.
 		t.RemainingMs = max(session.Remaining.Truncate(time.Second).Milliseconds(), 1)
 		t.Extendable = session.Extendable
-	case session.State == holdfast.EntrySessionExpired && p.Frame.Notice == nil:
+	case session.State == holdfast.QueueEntrySessionExpired && p.Frame.Notice == nil:
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal,
 			Text: p.Locale.Text("Your time has run out. You were not charged, and you are back in the queue.")}
 	}
@@ -107,7 +107,7 @@ func (s *Service) timePage(p *server.PageRequest) error {
 		return p.Redirect("/checkout") // it knows whether the hold has become an order
 	}
 	status := s.cfg.Queue.SessionOrNone(p)
-	if status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryFinished {
+	if status.State == holdfast.QueueEntryAdmitted || status.State == holdfast.QueueEntryFinished {
 		return p.Redirect(timerPath(p))
 	}
 	return s.WriteExpired(p, status, p.FormValue("of") != "session")
@@ -116,7 +116,7 @@ func (s *Service) timePage(p *server.PageRequest) error {
 // redirectWithoutSession answers a form of the seat map that the shard has refused with SessionRequired. Only visitors
 // with a session can send such a form, so the time of one who is in the queue has run out.
 func (s *Service) redirectWithoutSession(p *server.PageRequest, err error) error {
-	if s.cfg.Queue.SessionOrNone(p).State == holdfast.EntryWaiting { // also without an entry
+	if s.cfg.Queue.SessionOrNone(p).State == holdfast.QueueEntryWaiting { // also without an entry
 		return p.RedirectError(err, "/queue")
 	}
 	return p.Redirect("/time?from=seats&of=session")
@@ -125,10 +125,10 @@ func (s *Service) redirectWithoutSession(p *server.PageRequest, err error) error
 // WriteExpired tells the visitor that their time has run out, and how to go on.
 func (s *Service) WriteExpired(p *server.PageRequest, status queue.Status, hadSeats bool) error {
 	if present.CurrentBallot(p.Event.Spec(), p.Now()) != nil { // there are no seats to choose again
-		p.SetNotice(page.NoticeInfo, p.Locale.Text("You have no reserved seats. Your reservation may have run out."))
+		p.SetNotice(page.NoticeInfo, p.Locale.Text("You have no reserved seats. Your reservation may have expired."))
 		return p.Redirect("/ballot")
 	}
 	v := page.ExpiredView{Frame: p.Frame, Event: present.EventHead(p), HadSeats: hadSeats,
-		MustQueue: p.View.Event.Spec.Queue.Enabled && status.State != holdfast.EntryAdmitted}
+		MustQueue: p.View.Event.Spec.Queue.Enabled && status.State != holdfast.QueueEntryAdmitted}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Expired(w, v) })
 }

@@ -30,10 +30,10 @@ type JoinWaitlistRequest struct {
 	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
 	// Accessible makes the first of the seats a wheelchair space, and the others seats for companions.
 	Accessible bool `json:"accessible,omitempty"`
-	// Mail is the address to which offers are sent. It is required for visitors without a queue entry, and on
-	// a date that uses the waiting room of another. It counts only after its owner has opened the link that is mailed
+	// Email is the address to which offers are sent. It is required for visitors without a queue entry, and on
+	// a date that uses the waiting room of another. It counts only after its owner has opened the link that is emailed
 	// to it, unless the visitor is signed in with it.
-	Mail string `json:"mail,omitempty"`
+	Email string `json:"email,omitempty"`
 	// The answer to the event's challenge is needed without a queue token, and for an address that is not confirmed.
 	queue.ChallengeAnswer
 }
@@ -42,18 +42,18 @@ type WaitlistResponse struct {
 	Joined bool   `json:"joined"`
 	Rank   uint32 `json:"rank"`            // people ahead on the list
 	Token  string `json:"token,omitempty"` // new queue token; the visitor polls with it to learn of an offer
-	// A link was mailed. Until it is opened, no offers are mailed, and a visitor without a queue entry has not joined.
+	// A link was emailed. Until it is opened, no offers are emailed, and a visitor without a queue entry has not joined.
 	ConfirmationSent bool `json:"confirmation_sent,omitempty"`
 }
 
-// waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
+// waitlistJoinsPerMinute bounds how many email addresses one IP address can add to waitlists.
 const waitlistJoinsPerMinute = 10
 
 // waitlistPageVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who
 // never joined the queue has no token. In that case the result's token is empty except for Key, which is derived from
 // the visitor's identity.
 func (s *Service) waitlistVisitor(r *server.Request) (queuehttp.Entry, error) {
-	if r.Event.Room() != r.Event { // a date that uses another's queue makes its offers only by mail
+	if r.Event.Room() != r.Event { // a date that uses another's queue makes its offers only by email
 		key, err := s.cfg.Queue.BuyerKey(r)
 		return queuehttp.Entry{Token: queue.Token{Key: key}}, err
 	}
@@ -82,7 +82,7 @@ func (s *Service) joinWaitlist(r *server.Request) error {
 
 func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	body JoinWaitlistRequest) (response WaitlistResponse, err error) {
-	if present.CurrentBallot(r.Event.Spec(), r.Now()) != nil { // the shard would say so only after the mail
+	if present.CurrentBallot(r.Event.Spec(), r.Now()) != nil { // the shard would say so only after the email
 		return response, &holdfast.Refusal{Outcome: holdfast.BallotOnly}
 	}
 	hasToken := entry.TokenText != ""
@@ -105,8 +105,8 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	if err != nil {
 		return response, err
 	}
-	if tiers := r.Event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
-		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
+	if tiers := r.Event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].AddOn {
+		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for add-ons")
 	}
 	if sections := r.Event.Spec().Sections; int(want.Section) < len(sections) && sections[want.Section].General() &&
 		want.Tier != holdfast.AnyTier && want.Tier != sections[want.Section].Tier.Index() {
@@ -114,36 +114,36 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	}
 	wish := waitlistWish{Key: entry.Token.Key[:], Token: entry.TokenText, Count: want.Count, Tier: want.Tier,
 		Section: want.Section, Wheelchair: body.Accessible}
-	if !hasToken || body.Mail != "" {
-		if !s.canMailOffers() {
+	if !hasToken || body.Email != "" {
+		if !s.canEmailOffers() {
 			return response, signin.ErrTokenMissing
 		}
-		if body.Mail == "" {
-			return response, apierror.Invalid("mail", "give an email address: your offer is sent by mail")
+		if body.Email == "" {
+			return response, apierror.Invalid("email", "give an email address: your offer is sent by email")
 		}
-		if wish.Mail, err = email.Parse(body.Mail); err != nil {
+		if wish.Email, err = email.Parse(body.Email); err != nil {
 			return response, err
 		}
 		wish.Language = r.Language().Tag
 	}
-	// A mailed offer holds seats for hours, so a made-up address must not get one.
+	// An emailed offer holds seats for hours, so a made-up address must not get one.
 	verified, _ := s.cfg.SignIn.VerifiedAddress(r)
 	now := wish
-	confirm := !wish.Mail.IsZero() && wish.Mail != verified
+	confirm := !wish.Email.IsZero() && wish.Email != verified
 	if !hasToken || confirm {
-		action := "waitlist " + entry.Token.Key.Buyer().String() + wish.Mail.String()
+		action := "waitlist " + entry.Token.Key.Buyer().String() + wish.Email.String()
 		if err := s.cfg.Bots.Check(r, action, &body.ChallengeAnswer); err != nil {
 			return response, err
 		}
 	}
 	if confirm {
-		if r.Event.Summary(s.cfg.Now()).Sale == holdfast.SaleClosed { // the shard would say so only after the mail
+		if r.Event.Summary(s.cfg.Now()).Sale == holdfast.SaleClosed { // the shard would say so only after the email
 			return response, &holdfast.Refusal{Outcome: holdfast.EventClosed}
 		}
-		if err := s.cfg.Mailer.LimitLinks(r, mailer.Waitlist, wish.Mail); err != nil {
+		if err := s.cfg.Mailer.LimitLinks(r, mailer.Waitlist, wish.Email); err != nil {
 			return response, err
 		}
-		now.Mail = email.Address{}
+		now.Email = email.Address{}
 	}
 	if hasToken || !confirm {
 		if err := s.submitWish(r, entry, now); err != nil {
@@ -152,7 +152,7 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	}
 	response.ConfirmationSent = confirm
 	if confirm {
-		if err := s.mailWaitlistLink(r, wish); err != nil {
+		if err := s.emailWaitlistLink(r, wish); err != nil {
 			return response, err
 		}
 	}
@@ -176,7 +176,7 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 }
 
 // standingSection returns the index of the first standing (general-admission) section in the given tier, or in any tier
-// if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing places
+// if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing tickets
 // needs this section, because an entry without a section matches only numbered seats.
 func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
@@ -186,19 +186,19 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 				return nil
 			}
 		}
-		if section == nil && s.General() && wanted(s.Tier.Index()) && !spec.IsExtra(holdfast.SectionIndex(i)) {
+		if section == nil && s.General() && wanted(s.Tier.Index()) && !spec.IsAddOn(holdfast.SectionIndex(i)) {
 			section = &i
 		}
 	}
 	return section
 }
 
-// submitWish puts the visitor on the waitlist. If the wish has a mail address, that must have been confirmed.
+// submitWish puts the visitor on the waitlist. If the wish has an email address, that must have been confirmed.
 func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish waitlistWish) (err error) {
-	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutEntry: entry.TokenText == "",
+	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutQueueEntry: entry.TokenText == "",
 		Count: wish.Count, Tier: wish.Tier, Section: wish.Section, Wheelchair: wish.Wheelchair}
-	join.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, wish.Mail, "")
-	if !wish.Mail.IsZero() {
+	join.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, wish.Email, "")
+	if !wish.Email.IsZero() {
 		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
 			return r.LimitExceeded(wait, "too_many_waitlist_joins",
 				"too many requests to join the waitlist; nothing was changed: try again in a minute")
@@ -206,7 +206,7 @@ func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish wai
 		var random [6]byte
 		_, _ = rand.Read(random[:]) // crypto/rand does not fail
 		join.Offer = holdfast.NewOfferID(r.Event.Ref.ID, s.cfg.Now(), random)
-		to := person.Person{Mail: wish.Mail, Language: wish.Language}
+		to := person.Person{Email: wish.Email, Language: wish.Language}
 		if join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, join.Offer, to); err != nil {
 			return err
 		}
@@ -259,7 +259,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	}
 	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p),
 		Tiers: present.Tiers(p), Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
-		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers(), IsTicketList: !p.View.Event.Spec.HasSeats(),
+		Request: seatRequest(p.Request), NeedsEmail: s.canEmailOffers(), IsTicketList: !p.View.Event.Spec.HasSeats(),
 		HasWheelchairSpaces: p.View.Event.Spec.Accessible.Allocation != holdfast.Public}
 	if p.View.Queue != nil {
 		v.Length = int(p.View.Queue.Waitlisted)
@@ -271,7 +271,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 			v.Joined = record.Waitlisted
 			v.Ahead = int(record.WaitlistRank)
 			v.AheadKnown = record.Waitlisted
-			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
+			if len(record.Holds) > 0 && (record.State == holdfast.QueueEntryOffered || record.Holds[0].IsEmailedOffer()) {
 				if h, ok := s.OpenHold(p); ok {
 					v.Offer = present.Hold(p, h)
 				}
@@ -284,14 +284,14 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 		v.AheadKnown = true
 	}
 	if v.IsTicketList && v.Request.Section == holdfast.AnySection {
-		if at := slices.IndexFunc(v.Sections, func(s page.Section) bool { return s.Free == 0 }); at >= 0 {
+		if at := slices.IndexFunc(v.Sections, func(s page.Section) bool { return s.Available == 0 }); at >= 0 {
 			v.Request.Section = v.Sections[at].Index
 		}
 	}
 	if v.Sale.Ballot != nil && v.Offer == nil {
 		return p.Forward("/ballot")
 	}
-	if v.Joinable && v.NeedsMail {
+	if v.Joinable && v.NeedsEmail {
 		v.Challenge = s.cfg.Bots.View(p)
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Waitlist(w, v) })
@@ -316,7 +316,7 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 	} else {
 		best := readBestSeatsForm(p.Request)
 		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{Count: best.Count, Tier: best.Tier,
-			Section: best.Section, Mail: p.PostFormValue("mail"), Accessible: p.PostFormValue("accessible") != "",
+			Section: best.Section, Email: p.PostFormValue("email"), Accessible: p.PostFormValue("accessible") != "",
 			ChallengeAnswer: *botcheck.FormAnswer(p.Request)})
 	}
 	switch {
@@ -331,10 +331,10 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 	return p.Redirect("/waitlist")
 }
 
-// canMailOffers reports whether visitors can leave a mail address, to which offers are then sent.
-func (s *Service) canMailOffers() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
+// canEmailOffers reports whether visitors can leave an email address, to which offers are then sent.
+func (s *Service) canEmailOffers() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
 
-// mayJoinWaitlist reports whether a visitor could learn of an offer: by mail, or else on the page of the waiting room.
+// mayJoinWaitlist reports whether a visitor could learn of an offer: by email, or else on the page of the waiting room.
 func (s *Service) mayJoinWaitlist(p *server.PageRequest, hasQueueEntry bool) bool {
-	return hasQueueEntry && p.Event.Room() == p.Event || s.canMailOffers()
+	return hasQueueEntry && p.Event.Room() == p.Event || s.canEmailOffers()
 }

@@ -19,14 +19,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
-// This file confirms the mail address of a visitor who joins the waitlist. The request waits in the mailed link,
+// This file confirms the email address of a visitor who joins the waitlist. The request waits in the emailed link,
 // encrypted, so an address that is never confirmed is stored nowhere.
 
 // waitlistWish is a request to join the waitlist.
 type waitlistWish struct {
 	Key        []byte        // the visitor's holdfast.QueueKey
 	Token      string        // the visitor's queue token; empty means none
-	Mail       email.Address // zero if offers are not emailed
+	Email      email.Address // zero if offers are not emailed
 	Language   string
 	Count      uint8
 	Tier       holdfast.TierIndex
@@ -37,7 +37,7 @@ type waitlistWish struct {
 
 const (
 	WaitlistLinkField = "confirm"
-	WaitlistLinkLife  = time.Hour // the texts of the mail and the pages name it
+	WaitlistLinkLife  = time.Hour // the texts of the email and the pages name it
 )
 
 var errWaitlistLink = apierror.New(http.StatusGone, "link_expired",
@@ -47,7 +47,7 @@ func waitlistLinkPurpose(r *server.Request) []byte {
 	return []byte("waitlist " + r.Event.Ref.ID.String())
 }
 
-func (s *Service) mailWaitlistLink(r *server.Request, wish waitlistWish) error {
+func (s *Service) emailWaitlistLink(r *server.Request, wish waitlistWish) error {
 	wish.Until = s.cfg.Now().Add(WaitlistLinkLife).Unix()
 	plain, err := json.Marshal(wish)
 	if err != nil {
@@ -61,12 +61,12 @@ func (s *Service) mailWaitlistLink(r *server.Request, wish waitlistWish) error {
 	letter.Subject = l.Text("Confirm your address for the waitlist")
 	letter.Paragraphs = []string{l.Text("Open this link to get offers for {title} from the waitlist:", "title", title)}
 	letter.Buttons = []brand.Link{{Text: l.Text("Join the waitlist"), URL: link}}
-	letter.Footnote = l.Text("It works for one hour, on any device. If you did not ask for it, ignore it.")
+	letter.Footnote = l.Text("It is valid for one hour, on any device. If you did not request it, you can ignore this email.")
 	s.cfg.Mailer.LinkSent(r, token)
-	return s.cfg.Mailer.SendNow(r, wish.Mail, letter)
+	return s.cfg.Mailer.SendNow(r, wish.Email, letter)
 }
 
-// confirmWaitlistPage shows a button instead of confirming at once, because mail scanners open links.
+// confirmWaitlistPage shows a button instead of confirming at once, because email scanners open links.
 func (s *Service) confirmWaitlistPage(p *server.PageRequest) error {
 	return p.ConfirmPage(page.ConfirmView{Title: p.Locale.Text("Confirm your address for the waitlist"),
 		Message: present.EventHead(p).Title, Button: p.Locale.Text("Join the waitlist")})
@@ -76,7 +76,7 @@ func (s *Service) confirmWaitlistPage(p *server.PageRequest) error {
 func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
 	var wish waitlistWish
 	plain, ok := s.cfg.Secret.Decrypt(waitlistLinkPurpose(p.Request), p.PostFormValue(WaitlistLinkField))
-	if !ok || json.Unmarshal(plain, &wish) != nil || s.cfg.Now().Unix() > wish.Until || !s.canMailOffers() {
+	if !ok || json.Unmarshal(plain, &wish) != nil || s.cfg.Now().Unix() > wish.Until || !s.canEmailOffers() {
 		return p.RedirectError(errWaitlistLink, "/waitlist")
 	}
 	var entry queuehttp.Entry
@@ -95,7 +95,7 @@ func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
 	s.cfg.Mailer.LinkOpened(p.PostFormValue(WaitlistLinkField))
 	p.SetCookie(waitlistCookie(p.Request), s.cfg.Secret.Encrypt(waitlistCookiePurpose(p.Request), wish.Key), server.VisitorLife)
 	p.SetNotice(page.NoticeSuccess,
-		p.Locale.Text("You're on the waitlist. We email you when tickets are available for you."))
+		p.Locale.Text("You're on the waitlist. We will email you when tickets are available for you."))
 	return p.Redirect("/waitlist")
 }
 

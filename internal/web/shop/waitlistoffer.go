@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file serves the link in a mail that offers seats to a visitor on the waitlist, or to the entrant of a ballot.
+// This file serves the link in an email that offers seats to a visitor on the waitlist, or to the entrant of a ballot.
 
 // offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
-// once, because mail scanners open links automatically.
+// once, because email scanners open links automatically.
 func (s *Service) offerPage(p *server.PageRequest) error {
 	v := page.ConfirmView{
 		Frame:   p.Frame,
@@ -55,7 +55,7 @@ func (s *Service) offerForm(p *server.PageRequest) error {
 var errNotWinner = apierror.New(http.StatusForbidden, holdfast.HoldNotYours.String(),
 	"these seats are held for the winner of a ballot; confirm the address with which you entered").WithSubcode("not_the_winner")
 
-// claimOffer makes the visitor the buyer of a mailed offer of the request's event.
+// claimOffer makes the visitor the buyer of an emailed offer of the request's event.
 func (s *Service) claimOffer(r *server.Request, offer holdfast.HoldID) (client.HoldRef, error) {
 	ref, err := s.HoldRef(r, offer)
 	if err != nil {

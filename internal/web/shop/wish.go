@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// choicesField is the parameter of the seat map's address that says that a wish was refused. Its value has the nearest
-// choices, separated by "_", each in the form of seatwish.Wish.text but with its price in place of the highest price.
+// choicesField is the parameter of the seat map's URL that says that a wish was refused. Its value has the nearest
+// choices, separated by "_", each in the form of seatwish.Wish.text but with its price in place of the maximum price.
 const choicesField = "choices"
 
 // HoldSavedWish is a queuehttp.HoldWishFunc.
@@ -65,8 +65,8 @@ func (s *Service) holdWish(p *server.PageRequest, w *seatwish.Wish, replace bool
 	return p.RedirectError(err, "/seats")
 }
 
-// nearestChoices reads the choices for a refused wish from the page's address. It returns nil if no wish was refused.
-// Anybody can write such an address, but a choice is only a wish, and so never costs more than it says.
+// nearestChoices reads the choices for a refused wish from the page's URL. It returns nil if no wish was refused.
+// Anybody can write such a URL, but a choice is only a wish, and so never costs more than it says.
 func nearestChoices(p *server.PageRequest) *page.Nearest {
 	query := p.URL.Query()
 	nearest := &page.Nearest{}

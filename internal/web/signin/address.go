@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// EncryptAddress encrypts a mail address for storage in a link or cookie. Only DecryptAddress with the same account can
+// EncryptAddress encrypts an email address for storage in a link or cookie. Only DecryptAddress with the same account can
 // decrypt it.
 func (s *Service) EncryptAddress(a server.Account, address email.Address) string {
 	return s.cfg.Secret.Encrypt(a.Hash[:], []byte(address.String()))
@@ -21,8 +21,8 @@ func (s *Service) DecryptAddress(a server.Account, text string) (email.Address, 
 	return address, err == nil
 }
 
-// VerifiedAddress returns the mail address that the signed-in visitor has proved to own. ok is false if the cookie is
+// VerifiedAddress returns the email address that the signed-in visitor has proved to own. ok is false if the cookie is
 // missing, or left over from a different account.
 func (s *Service) VerifiedAddress(r *server.Request) (address email.Address, ok bool) {
-	return s.DecryptAddress(r.Visitor.Account, r.Visitor.Mail)
+	return s.DecryptAddress(r.Visitor.Account, r.Visitor.Email)
 }

@@ -86,7 +86,7 @@ func (s *Service) signInByAssertion(r *server.Request) error {
 				Title:  l.Text("Continue with this account?"),
 				Button: l.Text("Continue"),
 				Message: l.Text(
-					"This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs."),
+					"This link signs you in with an account from another shop. If someone sent it to you, the tickets that you buy here will be theirs."),
 			})
 		}
 		if err := r.CheckCSRF(); err != nil {

@@ -29,13 +29,13 @@ const cookieConfirmation = "hf_confirm"
 // A confirmation is an email that waits for its answer.
 type confirmation struct {
 	Secret []byte // of the browser's links: see linkSecret
-	Mail   email.Address
+	Email  email.Address
 	// Account is set if the address is for an account of a provider or another shop. Otherwise the address is the account.
 	Account []byte `json:",omitempty"`
 }
 
 func (c *confirmation) subject() []byte {
-	return slices.Concat([]byte("sign in"), c.Secret, []byte(c.Mail.String()), c.Account)
+	return slices.Concat([]byte("sign in"), c.Secret, []byte(c.Email.String()), c.Account)
 }
 
 func (s *Service) seal(c *confirmation) string {
@@ -58,7 +58,7 @@ func (s *Service) sendConfirmation(r *server.Request, typed, to string, answer *
 	if !s.cfg.Mailer.CanSend() {
 		return "", apierror.NotFound("way to sign in: this shop sends no email")
 	}
-	c := confirmation{Secret: linkSecret(r), Mail: address} // with the same secret, earlier links stay valid until one is used
+	c := confirmation{Secret: linkSecret(r), Email: address} // with the same secret, earlier links stay valid until one is used
 	if c.Secret == nil {
 		c.Secret = make([]byte, 32)
 		_, _ = rand.Read(c.Secret) // crypto/rand does not fail
@@ -83,14 +83,14 @@ func (s *Service) sendConfirmation(r *server.Request, typed, to string, answer *
 		letter.Paragraphs = append(letter.Paragraphs, l.Text("In the same browser, you can open the link instead."))
 		letter.Buttons = []brand.Link{{Text: l.Text("Confirm my address"), URL: s.SignInLink(address, to, c.Secret)}}
 	}
-	letter.Footnote = l.Text("It works for 30 minutes. Do not tell the code to anyone. If you did not ask for it, ignore it.")
+	letter.Footnote = l.Text("It is valid for 30 minutes. Do not share the code with anyone. If you did not request it, you can ignore this email.")
 	if err := s.cfg.Mailer.SendNow(r, address, letter); err != nil {
 		return "", err
 	}
 	s.cfg.Mailer.LinkSent(r, linkName(s.NewAccount(eventspec.ByLink, address.String()), c.Secret))
 	sealed := s.seal(&c)
-	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(c.Secret), mailLinkLife)
-	r.SetCookie(cookieConfirmation, sealed, mailLinkLife)
+	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(c.Secret), emailLinkLife)
+	r.SetCookie(cookieConfirmation, sealed, emailLinkLife)
 	return sealed, nil
 }
 
@@ -103,7 +103,7 @@ func (s *Service) confirm(r *server.Request, sealed, code string) (credential st
 	if !ok || !s.cfg.Secret.IsVerificationCode(strings.TrimSpace(code), c.subject(), s.cfg.Now()) {
 		return "", errCode
 	}
-	ofAddress := s.NewAccount(eventspec.ByLink, c.Mail.String())
+	ofAddress := s.NewAccount(eventspec.ByLink, c.Email.String())
 	a := ofAddress
 	if c.Account != nil {
 		a = r.Visitor.Account
@@ -112,18 +112,18 @@ func (s *Service) confirm(r *server.Request, sealed, code string) (credential st
 		}
 	}
 	s.cfg.Mailer.LinkOpened(linkName(ofAddress, c.Secret))
-	address := s.EncryptAddress(a, c.Mail)
+	address := s.EncryptAddress(a, c.Email)
 	r.DropCookie(CookieLink)
 	r.DropCookie(cookieConfirmation)
-	r.SetCookie(server.CookieMail, address, server.AccountLife)
+	r.SetCookie(server.CookieEmail, address, server.AccountLife)
 	r.SetAccount(a)
 	return r.AccountText(a) + "." + address, nil
 }
 
-// SendConfirmation answers a form with the field "mail" and the challenge of the request's event. It sends the email, and then
+// SendConfirmation answers a form with the field "email" and the challenge of the request's event. It sends the email, and then
 // the browser to the page at the path to. The caller must have checked the form's CSRF token.
 func (s *Service) SendConfirmation(r *server.Request, to string) error {
-	if _, err := s.sendConfirmation(r, r.PostFormValue("mail"), to, botcheck.FormAnswer(r)); err != nil {
+	if _, err := s.sendConfirmation(r, r.PostFormValue("email"), to, botcheck.FormAnswer(r)); err != nil {
 		return err
 	}
 	r.SetNotice(page.NoticeInfo, r.Language().Text("We have sent you an email. Please check your inbox."))
@@ -136,7 +136,7 @@ func (s *Service) ConfirmationView(p *server.PageRequest, to string) *page.Confi
 	if !ok {
 		return nil
 	}
-	return &page.Confirmation{Mail: c.Mail.Unicode(), To: to}
+	return &page.Confirmation{Email: c.Email.Unicode(), To: to}
 }
 
 // linkForm is SendConfirmation for the form of another page. If it leads to an event, it needs that event's challenge.
@@ -174,7 +174,7 @@ func (s *Service) codeForm(r *server.Request) error {
 
 // ConfirmationRequest asks for an email with a code.
 type ConfirmationRequest struct {
-	Mail string `json:"mail"`
+	Email string `json:"email"`
 	queue.ChallengeAnswer
 }
 
@@ -200,7 +200,7 @@ func (s *Service) postConfirmation(r *server.Request) error {
 	if err := r.ReadJSON(&body); err != nil {
 		return err
 	}
-	sealed, err := s.sendConfirmation(r, body.Mail, "", &body.ChallengeAnswer)
+	sealed, err := s.sendConfirmation(r, body.Email, "", &body.ChallengeAnswer)
 	if err != nil {
 		return err
 	}

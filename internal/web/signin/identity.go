@@ -32,7 +32,7 @@ var IdentityStrength = map[eventspec.Identity]string{
 }
 
 // NewAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
-// unique name under that method, such as a mail address.
+// unique name under that method, such as an email address.
 func (s *Service) NewAccount(kind eventspec.Identity, subject string) server.Account {
 	a := server.Account{Kind: kind}
 	h := hmac.New(sha256.New, s.cfg.AccountKey(0))
@@ -74,7 +74,7 @@ func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
 }
 
 // EntrantKey returns the key of the visitor's entry in a ballot. Browsers cost nothing, so an event that requires no
-// identity asks for a confirmed mail address here. For any other event, it is the key of the visitor's account as a buyer.
+// identity asks for a confirmed email address here. For any other event, it is the key of the visitor's account as a buyer.
 func (s *Service) EntrantKey(r *server.Request) (holdfast.QueueKey, error) {
 	account := r.Visitor.Account
 	spec := r.Event.Spec()

@@ -102,13 +102,13 @@ func (s *Service) oidcCallback(r *server.Request) error {
 		return nil
 	}
 	if !address.IsZero() {
-		r.SetCookie(server.CookieMail, s.EncryptAddress(a, address), server.AccountLife)
+		r.SetCookie(server.CookieEmail, s.EncryptAddress(a, address), server.AccountLife)
 	}
 	r.SetAccount(a)
 	return r.SeeOther(to)
 }
 
-// finishOIDC completes a sign-in. It returns the account, its mail address if the provider has verified one, and the
+// finishOIDC completes a sign-in. It returns the account, its email address if the provider has verified one, and the
 // URL to redirect the visitor to.
 func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 	a server.Account, address email.Address, to string, err error,
@@ -150,11 +150,11 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 		return a, address, "", errSignIn
 	}
 	var claims struct {
-		Mail     string `json:"email"`
+		Email    string `json:"email"`
 		Verified bool   `json:"email_verified"`
 	}
 	if err := id.Claims(&claims); err == nil && claims.Verified {
-		address, _ = email.ParseVerified(claims.Mail) // a buyer's account works without an address
+		address, _ = email.ParseVerified(claims.Email) // a buyer's account works without an address
 	}
 	return s.NewAccount(eventspec.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
 }
@@ -170,7 +170,7 @@ func (s *Service) oidcRefusal(err error) error {
 		answer.ErrorCode == "temporarily_unavailable":
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	case slices.Contains([]string{"invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_request"}, answer.ErrorCode):
-		s.cfg.Log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect address",
+		s.cfg.Log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect URL",
 			"code", answer.ErrorCode)
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}

@@ -45,7 +45,7 @@ func (s *Service) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	}
 	scopes := []string{oidc.ScopeOpenID}
 	if s.cfg.Mailer.CanSend() {
-		scopes = append(scopes, "email") // request the mail address, to send visitors a link to their queue entry
+		scopes = append(scopes, "email") // request the email address, to send visitors a link to their queue entry
 	}
 	failures := &failureCounter{}
 	// Use the server's context, not the request's: the OIDC library keeps it to refresh the provider's keys later.

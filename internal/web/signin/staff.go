@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 )
 
-// This file lends the OIDC provider to the organizers' staff, so that the provider needs only one redirect address.
+// This file lends the OIDC provider to the organizers' staff, so that the provider needs only one redirect URL.
 
 // Staff takes over the sign-ins that are not a buyer's.
 type Staff struct {
@@ -29,7 +29,7 @@ func (s *Service) isStaffSignIn(to string) bool { return s.staff != nil && to ==
 // HasProvider reports whether an OIDC provider is configured.
 func (s *Service) HasProvider() bool { return s.cfg.OIDC != nil }
 
-// StaffProvider returns what a sign-in of staff needs from the OIDC provider. It always asks for the mail address.
+// StaffProvider returns what a sign-in of staff needs from the OIDC provider. It always asks for the email address.
 func (s *Service) StaffProvider() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, signInTimeout)
 	defer cancel()
@@ -37,7 +37,7 @@ func (s *Service) StaffProvider() (*oauth2.Config, *oidc.IDTokenVerifier, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	withMail := p.oauth
-	withMail.Scopes = []string{oidc.ScopeOpenID, "email"}
-	return &withMail, p.verifier, nil
+	withEmail := p.oauth
+	withEmail.Scopes = []string{oidc.ScopeOpenID, "email"}
+	return &withEmail, p.verifier, nil
 }

@@ -102,7 +102,7 @@ func cleanHistory() ([]history.Operation, history.Final) {
 			with(op(3, history.Read, 0, 0, seats{0, 2}, 18*ms, 14, holdfast.OK), func(o *history.Operation) {
 				o.States = []holdfast.SeatState{
 					holdfast.Sold,
-					holdfast.Free,
+					holdfast.Available,
 				}
 				o.LogPosition.Clock = holdfast.Clock(15 * ms / time.Microsecond)
 			}),
@@ -115,7 +115,7 @@ func cleanHistory() ([]history.Operation, history.Final) {
 			})),
 		}, history.Final{
 			Logged: true, Clock: holdfast.Clock(10_100 * ms / time.Microsecond),
-			Seats:  []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Held, holdfast.Held, holdfast.Free},
+			Seats:  []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Held, holdfast.Held, holdfast.Available},
 			Orders: []history.Order{{ID: id(1).Order(), Buyer: buyer(1), Seats: seats{0, 1}}},
 		}
 }
@@ -135,7 +135,7 @@ func TestEveryMutationIsCaught(t *testing.T) {
 			o[1].Outcome = holdfast.OK
 			o[1].Unavailable = nil
 		}},
-		{"a refusal while the seat was free", "linearizable", func(o ops, _ *history.Final) {
+		{"a refusal while the seat was available", "linearizable", func(o ops, _ *history.Final) {
 			o[3].Outcome = holdfast.SeatHeld
 			o[3].Unavailable = seats{2}
 		}},
@@ -155,30 +155,30 @@ func TestEveryMutationIsCaught(t *testing.T) {
 			o[9].Seats = nil
 			o[9].Outcome = holdfast.HoldExpired
 		}},
-		{"a hold that was given back, and is said to have lapsed", "linearizable", func(o ops, _ *history.Final) {
+		{"a hold that was given back, and is said to have expired", "linearizable", func(o ops, _ *history.Final) {
 			o[9].Hold = id(3)
 			o[9].Outcome = holdfast.HoldExpired
 			o[9].Seats = nil
 		}},
 		{"a sale of an attempt to pay that never began", "linearizable", func(o ops, _ *history.Final) { o[4].Attempt = 2 }},
-		{"a hold that never lapses", "replay", func(o ops, _ *history.Final) {
+		{"a hold that never expires", "replay", func(o ops, _ *history.Final) {
 			o[8].Outcome = holdfast.SeatHeld
 			o[8].Unavailable = seats{2}
 			o[8].Deadline = 0
 		}},
-		{"a hold that lapses early", "replay", func(o ops, _ *history.Final) {
+		{"a hold that expires early", "replay", func(o ops, _ *history.Final) {
 			for i := 8; i < 11; i++ {
 				o[i].LogPosition.Clock -= 9_000_000
 				o[i].Committed.Clock -= 9_000_000
 			}
 		}},
 		{"a hold that took one seat of two", "replay", func(o ops, f *history.Final) {
-			f.Seats[1] = holdfast.Free
+			f.Seats[1] = holdfast.Available
 			f.Orders[0].Seats = seats{0}
 		}},
 		{"a deadline that is too early", "replay", func(o ops, _ *history.Final) { o[0].Deadline -= 1000 }},
 		{"seats that were not taken are told", "replay", func(o ops, _ *history.Final) { o[1].Unavailable = seats{1, 2} }},
-		{"an unknown hold that the log has, and no seat", "replay", func(_ ops, f *history.Final) { f.Seats[3] = holdfast.Free }},
+		{"an unknown hold that the log has, and no seat", "replay", func(_ ops, f *history.Final) { f.Seats[3] = holdfast.Available }},
 		{"an answer before the commit", "log", func(o ops, _ *history.Final) { o[8].Committed = holdfast.LogPosition{} }},
 		{"an answer from another place of the log", "log", func(o ops, _ *history.Final) { o[8].Committed.Index++ }},
 		{"an index that goes back", "order", func(o ops, _ *history.Final) { o[6].LogPosition.Index = 9 }},
@@ -249,15 +249,15 @@ func richHistory() *history.History {
 		op(4, history.Release, 4, 3, seats{4, 5}, 26*ms, 15, holdfast.OK),
 		hold(6, 4, stand(1), seats{4}, 31*ms, 16, holdfast.OK),
 	}
-	free := holdfast.Free
+	available := holdfast.Available
 	held := holdfast.Held
-	after13 := []holdfast.SeatState{free, held, held, free, held, held}
-	end := []holdfast.SeatState{free, held, held, free, held, free}
+	after13 := []holdfast.SeatState{available, held, held, available, held, held}
+	end := []holdfast.SeatState{available, held, held, available, held, available}
 	h.Changes = []history.Change{
 		{Watcher: 1, First: true, Full: true, Revision: 1, States: make([]holdfast.SeatState, 6)},
 		{Watcher: 1, Revision: 3, Seats: seats{1, 2}, States: []holdfast.SeatState{held, held}},
 		{Watcher: 1, Revision: 5, Seats: seats{4, 5}, States: []holdfast.SeatState{held, held}},
-		{Watcher: 1, Revision: 8, Seats: seats{4, 5}, States: []holdfast.SeatState{held, free}},
+		{Watcher: 1, Revision: 8, Seats: seats{4, 5}, States: []holdfast.SeatState{held, available}},
 	}
 	h.FullReads = []history.FullRead{
 		{
@@ -364,6 +364,6 @@ func TestSmallestFailingHistoryEndsAtTheViolation(t *testing.T) {
 	h.Operations[4].Seats = seats{5}
 	page, ok := SmallestFailure(h)
 	if !ok || len(page) < 1000 {
-		t.Errorf("no picture: %q", page)
+		t.Errorf("no image: %q", page)
 	}
 }

@@ -50,7 +50,7 @@ func counterParts(h *history.History) (parts []searchPart) {
 }
 
 // generalAdmissionParts returns one linearizability check for each general admission section, modelled as a counter. It
-// skips sections whose capacity changed during the run, because places were added or blocked.
+// skips sections whose capacity changed during the run, because tickets were added or blocked.
 func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
@@ -86,7 +86,7 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 		for section, units := range unitsBySection(o, sectionOf) {
 			p := general[section]
 			var refusals []holdfast.Outcome
-			// If the request asked only for this section, a refusal proves that the section had too few free places.
+			// If the request asked only for this section, a refusal proves that the section had too few free tickets.
 			if len(o.MoreSelections) == 0 && o.Selection != nil && o.Selection.Section == section {
 				refusals = []holdfast.Outcome{holdfast.NotEnough, holdfast.SoldOut}
 			}
@@ -102,7 +102,7 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 }
 
 // unitsTaken returns how many units an operation counts against its buyer's limit. It is negative if the operation
-// frees units.
+// releases units.
 func unitsTaken(o *history.Operation) int {
 	switch o.Kind {
 	case history.Hold, history.Swap:
@@ -143,7 +143,7 @@ func unitsBySection(
 	return units
 }
 
-// counterOperation translates o into an operation on a counter of free seats. ok is false if o's answer says nothing
+// counterOperation translates o into an operation on a counter of available seats. ok is false if o's answer says nothing
 // about that counter, for example if o was refused for a reason that the refusals argument does not list.
 func counterOperation(
 	o *history.Operation, takes int, refusals ...holdfast.Outcome,

@@ -50,7 +50,7 @@ type feedChecker struct {
 	watchers    map[int]*watcherState
 	found       []Violation
 	// eventGrows is true if seats are added to the event during the run. Watchers learn of a new seat only when its
-	// state changes, so until then the checker treats it as free.
+	// state changes, so until then the checker treats it as available.
 	eventGrows bool
 	units      int // number of units in the final state
 }
@@ -72,7 +72,7 @@ func (f *feedChecker) apply(c *history.Change) {
 		f.watchers[c.Watcher] = w
 	}
 	// Forget the watcher's earlier state when it starts a new subscription. The new subscription may be served by a
-	// member that is further behind, and so start at a lower revision.
+	// node that is further behind, and so start at a lower revision.
 	if c.First {
 		*w = watcherState{}
 	}
@@ -111,7 +111,7 @@ func (f *feedChecker) compare(who string, at holdfast.Revision, states []holdfas
 	if at == 0 {
 		return // revision 0 means that no state was recorded, so there is nothing to compare
 	}
-	for f.eventGrows && len(states) > 0 && states[len(states)-1] == holdfast.Free {
+	for f.eventGrows && len(states) > 0 && states[len(states)-1] == holdfast.Available {
 		states = states[:len(states)-1]
 	}
 	bytes := make([]byte, len(states))

@@ -69,7 +69,7 @@ func organizerHistory() *history.History {
 		late,
 		told(op(4, history.Hold, 5, 4, seats{7}, 71*ms, 24, holdfast.OK), 71*ms, time.Hour/2, 20),
 		op(9, history.Unblock, 0, 0, seats{3}, 76*ms, 25, holdfast.OK),
-		// Buyer 5 holds one specific seat and two general-admission places in a single request.
+		// Buyer 5 holds one specific seat and two general-admission tickets in a single request.
 		told(with(op(5, history.Hold, 6, 5, seats{3, 4, 5}, 81*ms, 26, holdfast.OK), func(o *history.Operation) {
 			o.MoreSelections = []history.Selection{pit(2)}
 			o.Selection = &history.Selection{Count: 1, Seats: seats{3}}
@@ -78,15 +78,15 @@ func organizerHistory() *history.History {
 			o.MoreSelections = []history.Selection{pit(2)}
 			o.Selection = &history.Selection{Count: 1, Seats: seats{8}}
 		}),
-		// Buyer 5, who holds two of the three general-admission places, asks for all three. That succeeds, because a
-		// hold's own places count as free when it is changed.
+		// Buyer 5, who holds two of the three general-admission tickets, asks for all three. That succeeds, because a
+		// hold's own tickets count as available when it is changed.
 		told(with(swap(6, seats{3, 4, 5}, seats{4, 5, 6}, 91*ms, 28, holdfast.OK), func(o *history.Operation) {
 			b := pit(3)
 			o.Selection = &b
 			o.Buyer = buyer(5)
 		}), 81*ms, time.Hour/2, 60),
 		told(swap(5, seats{7}, seats{7, 8}, 96*ms, 29, holdfast.OK), 71*ms, time.Hour/2, 40),
-		// Buyer 5 tries to exchange the held general-admission places for four seats. Too few seats are free, so the
+		// Buyer 5 tries to exchange the held general-admission tickets for four seats. Too few seats are available, so the
 		// hold stays unchanged.
 		with(swap(6, seats{4, 5, 6}, nil, 101*ms, 30, holdfast.NotEnough), func(o *history.Operation) {
 			o.Selection = &history.Selection{Count: 4, Tier: holdfast.AnyTier}
@@ -94,13 +94,13 @@ func organizerHistory() *history.History {
 		}),
 	}
 	h.Operations[19].Buyer = buyer(4)
-	free := holdfast.Free
+	available := holdfast.Available
 	held := holdfast.Held
 	h.Final = history.Final{
 		Logged:   true,
 		Clock:    120_000,
 		Revision: 20,
-		Seats:    []holdfast.SeatState{held, held, held, free, held, held, held, held, held},
+		Seats:    []holdfast.SeatState{held, held, held, available, held, held, held, held, held},
 	}
 	h.Changes = []history.Change{
 		{Watcher: 1, First: true, Full: true, Revision: 2, States: make([]holdfast.SeatState, 7)},
@@ -132,7 +132,7 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 			o[3].Outcome = holdfast.OK
 			o[3].Unavailable = nil
 		}},
-		{"a swap that was refused and took place", "replay", func(o []history.Operation, h *history.History) { h.Final.Seats[0] = holdfast.Free }},
+		{"a swap that was refused and took place", "replay", func(o []history.Operation, h *history.History) { h.Final.Seats[0] = holdfast.Available }},
 		{"a swap refused for the hold's own seat", "linearizable", func(o []history.Operation, _ *history.History) { o[3].Unavailable = seats{0} }},
 		{"a swap that moves the deadline", "replay", func(o []history.Operation, _ *history.History) { o[1].Deadline += 1000 }},
 		{"a swap at another price", "replay", func(o []history.Operation, _ *history.History) { o[19].Amount = 60 }},
@@ -184,7 +184,7 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 			o[17].Outcome = holdfast.OK
 			o[17].Seats = seats{8, 6, 4}
 		}},
-		{"a refused swap whose places are free", "linearizable", func(o []history.Operation, _ *history.History) {
+		{"a refused swap whose places are available", "linearizable", func(o []history.Operation, _ *history.History) {
 			late := with(op(7, history.Hold, 8, 7, seats{4}, 111*ms, 31, holdfast.OK), func(o *history.Operation) {
 				b := history.Selection{Count: 1, Section: 1, Tier: holdfast.AnyTier, General: true}
 				o.Selection = &b

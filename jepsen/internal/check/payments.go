@@ -43,7 +43,7 @@ func Money(h *history.History) (found []Violation) {
 		violation("reconciliation found a difference: %s", d)
 	}
 	if !h.Final.Settled {
-		if h.AwaitedSettlement {
+		if h.AwaitedPayments {
 			found = append(found, Violation{"liveness", "holds or payments were not settled in time"})
 		}
 		return found
@@ -85,7 +85,7 @@ func Money(h *history.History) (found []Violation) {
 	}
 	for s, state := range h.Final.Seats {
 		may, must := refunded.blocks(holdfast.SeatIndex(s))
-		isRight := !must && (state == holdfast.Free || state == holdfast.Sold)
+		isRight := !must && (state == holdfast.Available || state == holdfast.Sold)
 		if state == holdfast.Blocked {
 			isRight = may
 		}

@@ -40,7 +40,7 @@ func shopHistory() *history.History {
 		keys[1-lot.Sum(nil)[0]>>7] = hex.EncodeToString(key)
 	}
 	return &history.History{
-		Head: history.Head{AwaitedSettlement: true},
+		Head: history.Head{AwaitedPayments: true},
 		Draw: &history.Draw{
 			Event:               6,
 			PublishedCommitment: told,
@@ -76,7 +76,7 @@ func shopHistory() *history.History {
 			{Payment: "pi_1", Hold: id(1), Captured: 100},
 			{Payment: "pi_2", Hold: id(2), Status: "canceled"},
 		},
-		Final: history.Final{Settled: true, Seats: []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Free},
+		Final: history.Final{Settled: true, Seats: []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Available},
 			Orders: []history.Order{{ID: id(1).Order(), Seats: seats{0, 1}, Amount: 100, Captured: 100}}},
 	}
 }
@@ -96,7 +96,7 @@ func TestAShopThatRefundsPasses(t *testing.T) {
 	h.Final.Orders[0].Seats = seats{1}
 	h.Final.Orders[0].Refunded = 50
 	h.Charges[0].Refunded = 50
-	h.Final.Seats[0] = holdfast.Free
+	h.Final.Seats[0] = holdfast.Available
 	wantNoViolation(t, h)
 }
 
@@ -162,7 +162,7 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 			h.Final.Orders[0].Refunded = 50
 			h.Charges[0].Refunded = 50
 			h.Final.Orders[0].Seats = seats{1}
-			h.Final.Seats[0] = holdfast.Free
+			h.Final.Seats[0] = holdfast.Available
 		}},
 		{"a refund that was refused and made", "money", func(h *history.History) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, Answer: history.AnswerRefused}}

@@ -14,10 +14,10 @@ import (
 )
 
 // PersonalData checks the storage of buyers' encrypted data and of its encryption keys. A read of the data must return
-// the last write. A key that a majority of the members has stored must be readable until its erasure is requested.
+// the last write. A key that a quorum of the nodes has stored must be readable until its erasure is requested.
 //
-// A member that has confirmed an erasure must never return the key again. Once a majority has confirmed, clients must
-// be unable to read or store the key. This last rule does not apply if a member loses its disk before all members have
+// A node that has confirmed an erasure must never return the key again. Once a quorum has confirmed, clients must
+// be unable to read or store the key. This last rule does not apply if a node loses its disk before all nodes have
 // confirmed.
 func PersonalData(h *history.History) (found []Violation) {
 	ps := personalDataChecker{
@@ -84,7 +84,7 @@ type personKey struct {
 type personalDataChecker struct {
 	puts          map[personKey][]*history.PersonalDataOp
 	erasures      map[holdfast.HoldID][]*history.PersonalDataOp
-	firstDataLoss time.Duration // when a member first lost its data
+	firstDataLoss time.Duration // when a node first lost its data
 }
 
 // checkKey examines the answer to an operation on an encryption key. It returns why the answer is wrong, or "" if it is
@@ -94,7 +94,7 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 		return ""
 	}
 	// Determine how far the erasure of the key had progressed at the time of the operation p. The key counts as erased
-	// once all members have confirmed the erasure, or once a majority has confirmed it and no disk has been lost.
+	// once all nodes have confirmed the erasure, or once a quorum has confirmed it and no disk has been lost.
 	requested := false
 	erased := false
 	erasedOnMember := false
@@ -103,7 +103,7 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 		if f.Return != 0 && f.Return < p.Call {
 			erased = erased || len(f.Confirmed) == f.Members ||
 				2*len(f.Confirmed) > f.Members && p.Return < ps.firstDataLoss
-			// A member that loses its disk loses the erasure too, and may copy the key from one that had not confirmed it.
+			// A node that loses its disk loses the erasure too, and may copy the key from one that had not confirmed it.
 			erasedOnMember = erasedOnMember ||
 				slices.Contains(f.Confirmed, p.Member) && (len(f.Confirmed) == f.Members || p.Return < ps.firstDataLoss)
 		}
@@ -119,13 +119,13 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	case p.Answer == history.AnswerErased && !requested:
 		return "no erasure was requested"
 	case (p.Kind == history.PutKey || p.Kind == history.GetKey) && p.Answer == history.AnswerOK && erased:
-		return "a majority had confirmed the erasure"
+		return "a quorum had confirmed the erasure"
 	case p.Kind == history.GetKeyFromMember && p.Answer == history.AnswerOK && erasedOnMember:
 		return p.Member + " had confirmed the erasure"
 	case p.Kind != history.PutKey && p.Answer == history.AnswerOK && !put:
 		return "no such key was stored"
 	case p.Kind == history.GetKey && p.Answer == history.AnswerNotFound && acknowledged && !requested && p.Return < ps.firstDataLoss:
-		return "a majority had stored it"
+		return "a quorum had stored it"
 	}
 	return ""
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
-// personalDataHistory returns a history in which an encryption key is stored, read, erased on two of three members, and
+// personalDataHistory returns a history in which an encryption key is stored, read, erased on two of three nodes, and
 // finally erased on all three.
 func personalDataHistory() *history.History {
 	h := &history.History{}
@@ -70,8 +70,8 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 			p[7].Value = "v"
 		}},
 		{"a key that comes back", "persons", func(p []history.PersonalDataOp) { p[8].Answer = history.AnswerOK }},
-		{"a member that remembers", "persons", func(p []history.PersonalDataOp) { p[6].Member = "n2" }},
-		{"a member that remembers after all have forgotten", "persons", func(p []history.PersonalDataOp) {
+		{"a node that remembers", "persons", func(p []history.PersonalDataOp) { p[6].Member = "n2" }},
+		{"a node that remembers after all have forgotten", "persons", func(p []history.PersonalDataOp) {
 			p[10].Answer = history.AnswerOK
 			p[10].Value = "v"
 		}},
@@ -86,7 +86,7 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 	}
 }
 
-// A member that loses its disk may have been part of the majority that stored an encryption key. After a disk loss, the
+// A node that loses its disk may have been part of the quorum that stored an encryption key. After a disk loss, the
 // checker must therefore accept that a read does not find the key.
 func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	h := personalDataHistory()
@@ -96,9 +96,9 @@ func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	wantNoViolation(t, h)
 }
 
-// Two of three members have erased an encryption key, and one of them then loses its disk. That member and the one that
-// missed the erasure form a majority, so the checker must accept that a read finds the key again.
-func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
+// Two of three nodes have erased an encryption key, and one of them then loses its disk. That node and the one that
+// missed the erasure form a quorum, so the checker must accept that a read finds the key again.
+func TestKeyErasedByQuorumOnlyMayReturnAfterDiskLoss(t *testing.T) {
 	h := personalDataHistory()
 	h.PersonalData[7].Answer = history.AnswerOK
 	h.PersonalData[7].Value = "v"
@@ -114,6 +114,6 @@ func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
 	h.PersonalData = append(h.PersonalData, last)
 	h.Faults = []history.Fault{{Destroys: true, From: last.Call - ms}}
 	if len(PersonalData(h)) == 0 {
-		t.Error("a key is found after all members have confirmed its erasure")
+		t.Error("a key is found after all nodes have confirmed its erasure")
 	}
 }

@@ -35,7 +35,7 @@ func specOf(h *history.History) eventspec.Spec {
 	return spec
 }
 
-// withUnits returns a copy of spec, extended by the rows and standing places that `added` lists. It sets every tier to
+// withUnits returns a copy of spec, extended by the rows and standing tickets that `added` lists. It sets every tier to
 // the given price.
 func withUnits(spec eventspec.Spec, added history.Layout, price int64) eventspec.Spec {
 	spec.Sections = slices.Clone(spec.Sections)

@@ -87,5 +87,5 @@ func unknownOutput(output any) any {
 	case sequential.SaleOutput:
 		return sequential.SaleOutput{Unknown: true}
 	}
-	return sequential.SeatOutput{State: holdfast.Free}
+	return sequential.SeatOutput{State: holdfast.Available}
 }

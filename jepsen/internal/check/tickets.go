@@ -39,13 +39,13 @@ func Tickets(h *history.History) (found []Violation) {
 
 // ticketState is one ticket as a sequential object.
 type ticketState struct {
-	version, passedOnAt uint32
-	status              string
-	seatGivenUp         bool
-	withFriend          bool
-	offer               string // the open one
-	accepted            string // the ids of all accepted offers
-	scans               string // the scans that count, oldest first, each as " ID+" for in or " ID-" for out
+	version, transferredAt uint32
+	status                 string
+	seatGivenUp            bool
+	withFriend             bool
+	pending                string // the open one
+	accepted               string // the ids of all accepted transfers
+	scans                  string // the scans that count, oldest first, each as " ID+" for in or " ID-" for out
 }
 
 func (s ticketState) inside() bool { return strings.HasSuffix(s.scans, "+") }
@@ -63,7 +63,7 @@ func (s ticketState) step(op history.TicketOp) (bool, any) {
 }
 
 // mayRefuse reports whether op was refused, without a change, for a reason that the model does not follow: a limit, a
-// hold of another buyer, or an offer's expiry, which a jump of the wall clock can cause.
+// hold of another buyer, or a transfer's expiry, which a jump of the wall clock can cause.
 func (s ticketState) mayRefuse(op history.TicketOp) bool {
 	switch op.Answer {
 	case "scans_full", "transfer_limit", "return_not_allowed", "scan_unknown":
@@ -71,9 +71,9 @@ func (s ticketState) mayRefuse(op history.TicketOp) bool {
 	case "seat_taken":
 		return s.status == "returned"
 	case "transfer_pending":
-		return s.offer != ""
+		return s.pending != ""
 	case "transfer_ended":
-		return op.Kind == history.AcceptTicket && op.ID == s.offer
+		return op.Kind == history.AcceptTransfer && op.ID == s.pending
 	}
 	return false
 }
@@ -110,8 +110,8 @@ func (s ticketState) scan(op history.TicketOp) (verdict string, _ ticketState) {
 	switch {
 	case op.Version > s.version:
 		return "unknown", s
-	case op.Version < s.passedOnAt:
-		return "passed_on", s
+	case op.Version < s.transferredAt:
+		return "transferred", s
 	case op.Version < s.version:
 		return "replaced", s
 	case out && s.inside():
@@ -144,30 +144,30 @@ func (s ticketState) unusable() string {
 func (s ticketState) transfer(op history.TicketOp) (outcome string, _ ticketState) {
 	wasAccepted := op.ID != "" && strings.Contains(s.accepted, op.ID)
 	switch {
-	case op.Kind == history.WithdrawOffer && wasAccepted:
+	case op.Kind == history.CancelTransfer && wasAccepted:
 		return "transfer_ended", s
-	case op.Kind == history.WithdrawOffer:
-		if s.offer == op.ID {
-			s.offer = ""
+	case op.Kind == history.CancelTransfer:
+		if s.pending == op.ID {
+			s.pending = ""
 		}
 		return "ok", s
-	case op.Kind == history.AcceptTicket && wasAccepted, op.Kind == history.RecallTicket && !s.withFriend:
+	case op.Kind == history.AcceptTransfer && wasAccepted, op.Kind == history.RecallTicket && !s.withFriend:
 		return "ok", s
-	case op.Kind == history.AcceptTicket && op.ID != s.offer:
+	case op.Kind == history.AcceptTransfer && op.ID != s.pending:
 		return "transfer_ended", s
-	case op.Kind == history.OfferTicket && op.Version != s.version:
+	case op.Kind == history.StartTransfer && op.Version != s.version:
 		return "ticket_changed", s
 	case s.unusable() != "":
 		return s.unusable(), s
-	case op.Kind == history.OfferTicket:
-		s.offer = op.ID
+	case op.Kind == history.StartTransfer:
+		s.pending = op.ID
 		return "ok", s
 	}
 	s.version = s.version + 1
-	s.offer = ""
-	s.withFriend = op.Kind == history.AcceptTicket
+	s.pending = ""
+	s.withFriend = op.Kind == history.AcceptTransfer
 	if s.withFriend {
-		s.passedOnAt = s.version
+		s.transferredAt = s.version
 		s.accepted = s.accepted + op.ID
 	}
 	return "ok", s
@@ -194,7 +194,7 @@ func (s ticketState) resale(op history.TicketOp) (outcome string, _ ticketState)
 	default:
 		s.status = "returned"
 		s.seatGivenUp = true
-		s.offer = ""
+		s.pending = ""
 	}
 	return "ok", s
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
-// ticketHistory returns the life of a ticket that is passed on, enters, is recalled, returned and sold again.
+// ticketHistory returns the life of a ticket that is transferred, enters, is recalled, returned and sold again.
 func ticketHistory() *history.History {
 	h := &history.History{}
 	add := func(kind, id string, version uint32, answer string) {
@@ -16,12 +16,12 @@ func ticketHistory() *history.History {
 		h.Tickets = append(h.Tickets, history.TicketOp{Client: 1, Ticket: "t", Kind: kind, ID: id, Version: version,
 			Call: at, Return: at + ms, Answer: answer})
 	}
-	add(history.OfferTicket, "a", 0, "ok")
-	add(history.AcceptTicket, "a", 0, "ok")
-	add(history.ScanIn, "s2", 0, "passed_on")
+	add(history.StartTransfer, "a", 0, "ok")
+	add(history.AcceptTransfer, "a", 0, "ok")
+	add(history.ScanIn, "s2", 0, "transferred")
 	add(history.ScanIn, "s3", 1, "welcome")
 	add(history.ScanIn, "s4", 1, "already_in")
-	add(history.OfferTicket, "b", 1, "ticket_used")
+	add(history.StartTransfer, "b", 1, "ticket_used")
 	add(history.UndoScan, "s3", 0, "ok")
 	add(history.RecallTicket, "", 0, "ok")
 	add(history.ReturnTicket, "", 2, "ok")
@@ -47,8 +47,8 @@ func TestEveryMutationOfATicketHistoryIsCaught(t *testing.T) {
 			ops[4].Return = ops[3].Return
 			ops[4].Answer = "welcome"
 		},
-		"a used ticket is passed on": func(ops []history.TicketOp) { ops[5].Answer = "ok" },
-		"a returned ticket enters":   func(ops []history.TicketOp) { ops[9].Answer = "welcome" },
+		"a used ticket is transferred": func(ops []history.TicketOp) { ops[5].Answer = "ok" },
+		"a returned ticket enters":     func(ops []history.TicketOp) { ops[9].Answer = "welcome" },
 		"a seat is sold twice": func(ops []history.TicketOp) {
 			ops[8].Answer = "return_not_allowed"
 			ops[9] = ops[8]
@@ -68,7 +68,7 @@ func TestEveryMutationOfATicketHistoryIsCaught(t *testing.T) {
 
 func TestATicketThatHasLeftIsStillUsed(t *testing.T) {
 	left := ticketState{status: "valid", scans: " s1+ s2-"}
-	for _, kind := range []string{history.OfferTicket, history.ReturnTicket} {
+	for _, kind := range []string{history.StartTransfer, history.ReturnTicket} {
 		if answer, _ := left.apply(history.TicketOp{Kind: kind}); answer != "ticket_used" {
 			t.Errorf("%s: %s", kind, answer)
 		}

@@ -25,7 +25,7 @@ func (c *Cluster) status(i int) (*api.StatusResponse, error) {
 	return c.nodes[i].Status(context.Background(), c.client)
 }
 
-// Await waits until every member runs, is ready and has caught up with the leader.
+// Await waits until every node runs, is ready and has caught up with the leader.
 func (c *Cluster) Await(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
 		lastShard, why := c.local.CheckHealth(context.Background(), c.client)
@@ -43,8 +43,8 @@ func (c *Cluster) Await(timeout time.Duration) error {
 	}
 }
 
-// Recover waits until the cluster is healthy, and meanwhile restarts members that exit because of an injected fault.
-// The restarts are needed because a member whose disk failed may exit some time after the fault was healed.
+// Recover waits until the cluster is healthy, and meanwhile restarts nodes that exit because of an injected fault.
+// The restarts are needed because a node whose disk failed may exit some time after the fault was healed.
 func (c *Cluster) Recover(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; {
 		err := errors.Join(c.restartExited(), c.Await(time.Second))
@@ -54,7 +54,7 @@ func (c *Cluster) Recover(timeout time.Duration) error {
 	}
 }
 
-// learners returns the members that have no vote in some shard, because they have lost their disk.
+// learners returns the nodes that have no vote in some shard, because they have lost their disk.
 func (c *Cluster) learners() (learners []int, err error) {
 	ids := make([]string, c.Members())
 	voters := [][]string{}
@@ -78,13 +78,13 @@ func (c *Cluster) learners() (learners []int, err error) {
 	return learners, nil
 }
 
-// AllVoters reports whether every member answers and has a vote.
+// AllVoters reports whether every node answers and has a vote.
 func (c *Cluster) AllVoters() bool {
 	learners, err := c.learners()
 	return err == nil && len(learners) == 0
 }
 
-// Leader returns the member that leads a shard, or -1 if there is none. If a majority is running, it waits for an
+// Leader returns the node that leads a shard, or -1 if there is none. If a quorum is running, it waits for an
 // election.
 func (c *Cluster) Leader(id holdfast.ShardID) int {
 	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(pollInterval) {
@@ -104,7 +104,7 @@ func (c *Cluster) Leader(id holdfast.ShardID) int {
 	return -1
 }
 
-// Digests returns the state hashes of all members at the same index of a shard's log. The cluster must be healthy.
+// Digests returns the state hashes of all nodes at the same index of a shard's log. The cluster must be healthy.
 func (c *Cluster) Digests(
 	ctx context.Context, shard holdfast.ShardID,
 ) (at holdfast.LogPosition, sums [][32]byte, err error) {
@@ -126,7 +126,7 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 				sums = append(sums, sum)
 				break
 			}
-			// NotFound means that the member restored a later snapshot, and so skipped the log entry that asks for the
+			// NotFound means that the node restored a later snapshot, and so skipped the log entry that asks for the
 			// hash. Give up, so that Digests can retry with a new entry.
 			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
 				return nil, fmt.Errorf("%s: %w", localcluster.NodeName(i), err)
@@ -137,7 +137,7 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 	return sums, nil
 }
 
-// VerifyArchive runs "holdfast archive verify" on a member's archive, at low CPU priority. If the command fails, the
+// VerifyArchive runs "holdfast archive verify" on a node's archive, at low CPU priority. If the command fails, the
 // error contains its output.
 func (c *Cluster) VerifyArchive(i int) error {
 	command := []string{c.cfg.Binary, "archive", "verify", c.DataDir(i)}

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package cluster injects faults into holdfast's real processes, which package localcluster starts. By default, the
-// members talk through proxies on the loopback interface. With root privileges, each member can also get its own network
+// nodes talk through proxies on the loopback interface. With root privileges, each node can also get its own network
 // namespace and file system.
 package cluster
 
@@ -36,13 +36,13 @@ type Config struct {
 	Dir     string // folder for all files; not cleaned up
 	Members int
 	Shards  int // number of shards at the start, without the directory; 0 means 1
-	// Namespaces gives each member its own network namespace, and its own file system. CheckNamespaces reports
+	// Namespaces gives each node its own network namespace, and its own file system. CheckNamespaces reports
 	// whether this machine allows that.
 	Namespaces bool
 	CrashFS    CrashFS
 	// SnapshotEntries is the number of log entries between two snapshots. Zero uses holdfast's default.
 	SnapshotEntries int
-	// LogStore is passed to each member as --log-store. Empty uses holdfast's default.
+	// LogStore is passed to each node as --log-store. Empty uses holdfast's default.
 	LogStore string
 	Binary   string // path of the holdfast binary; see Build
 	Logger   *slog.Logger
@@ -52,18 +52,18 @@ type Config struct {
 type Cluster struct {
 	cfg             Config
 	local           *localcluster.Cluster
-	nodes           []*localcluster.Process // all members, followed by one spare machine for membership changes
+	nodes           []*localcluster.Process // all nodes, followed by one spare machine for membership changes
 	client          *client.Client          // the harness connects as an operator
-	signer          *identity.Identity      // of a settlement frontend, to sign users' tokens
+	signer          *identity.Identity      // of a payment frontend, to sign users' tokens
 	backupRecipient string                  // public key with which backups are encrypted; empty until one is generated
 	network         *network
 	disks           *disks
 	lastShard       atomic.Uint32 // see LastShard
 
-	startStop sync.Mutex // held while a member is started or stopped; locked before mu
+	startStop sync.Mutex // held while a node is started or stopped; locked before mu
 	mu        sync.Mutex
 	exits     []Exit
-	mayExit   map[string]int // by name, the members whose exit is not reported; see AllowExit
+	mayExit   map[string]int // by name, the nodes whose exit is not reported; see AllowExit
 }
 
 // Exit describes a process that exited by itself.
@@ -73,7 +73,7 @@ type Exit struct {
 	Log   string // the end of its log
 }
 
-// Start starts all members and waits until they are ready.
+// Start starts all nodes and waits until they are ready.
 func Start(cfg Config) (_ *Cluster, err error) {
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, err
@@ -107,10 +107,10 @@ func Start(cfg Config) (_ *Cluster, err error) {
 	if c.client, err = client.New(c.Endpoints(), client.WithCredentials(c.Credentials())); err != nil {
 		return c, err
 	}
-	if err := c.local.Issue(identity.Settlement, signerName); err != nil {
+	if err := c.local.Issue(identity.Payment, signerName); err != nil {
 		return c, err
 	}
-	if c.signer, err = identity.Load(c.local.IdentityDir(identity.Settlement, signerName), nil); err != nil {
+	if c.signer, err = identity.Load(c.local.IdentityDir(identity.Payment, signerName), nil); err != nil {
 		return c, err
 	}
 	return c, c.Await(localcluster.StartTimeout)
@@ -127,7 +127,7 @@ func (cfg Config) nodeFlags() []string {
 	return flags
 }
 
-// createMachines creates the network, and tells every member how to reach the others.
+// createMachines creates the network, and tells every node how to reach the others.
 func (c *Cluster) createMachines() (_ []localcluster.Machine, err error) {
 	machines := make([]localcluster.Machine, c.cfg.machines())
 	if c.network, err = newNetwork(c.cfg.Namespaces, machines); err != nil {
@@ -167,13 +167,13 @@ func Build(to string, flags ...string) error {
 	return nil
 }
 
-// Credentials returns the gRPC credentials with which the harness connects to members.
+// Credentials returns the gRPC credentials with which the harness connects to nodes.
 func (c *Cluster) Credentials() credentials.TransportCredentials { return c.local.Credentials() }
 
 // signerName is the name in the certificate of Cluster.signer.
 const signerName = "harness"
 
-// ConnectAs returns a client that acts for a user. Like a settlement frontend, it uses one token for minutes. The caller
+// ConnectAs returns a client that acts for a user. Like a payment frontend, it uses one token for minutes. The caller
 // must close it.
 func (c *Cluster) ConnectAs(user holdfast.User) (*client.Client, error) {
 	var mu sync.Mutex
@@ -215,17 +215,17 @@ func (c *Cluster) Close() (err error) {
 // Members returns the number of cluster members. The spare machine is not counted.
 func (c *Cluster) Members() int { return c.cfg.Members }
 
-// machines returns the number of machines: one per member, and a spare for tests of membership changes (see
+// machines returns the number of machines: one per node, and a spare for tests of membership changes (see
 // operate.go).
 func (cfg Config) machines() int { return cfg.Members + 1 }
 
-// Client is a client that reaches the members through the proxies.
+// Client is a client that reaches the nodes through the proxies.
 func (c *Cluster) Client() *client.Client { return c.client }
 
-// Address returns the address of the proxy through which clients reach member i.
+// Address returns the address of the proxy through which clients reach node i.
 func (c *Cluster) Address(i int) string { return c.nodes[i].Endpoint }
 
-// Endpoints returns the client addresses of all members.
+// Endpoints returns the client addresses of all nodes.
 func (c *Cluster) Endpoints() []string { return c.local.Endpoints() }
 
 // DataDir is a member's data directory.
@@ -237,7 +237,7 @@ func (c *Cluster) hooksFolder(i int) string {
 	return filepath.Join(c.cfg.Dir, localcluster.NodeName(i)+".hooks")
 }
 
-// Start starts a member with its data directory, unless it is already running.
+// Start starts a node with its data directory, unless it is already running.
 func (c *Cluster) Start(i int) error {
 	c.startStop.Lock()
 	defer c.startStop.Unlock()
@@ -260,7 +260,7 @@ func (c *Cluster) Exits() []Exit {
 	return append([]Exit(nil), c.exits...)
 }
 
-// AllowExit marks exits of member i as expected, for example after a disk fault. This lasts until ForbidExits is
+// AllowExit marks exits of node i as expected, for example after a disk fault. This lasts until ForbidExits is
 // called.
 func (c *Cluster) AllowExit(i int) {
 	c.mu.Lock()
@@ -275,7 +275,7 @@ func (c *Cluster) ForbidExits() {
 	clear(c.mayExit)
 }
 
-// restartExited restarts the members that were allowed to exit, as an operator would.
+// restartExited restarts the nodes that were allowed to exit, as an operator would.
 func (c *Cluster) restartExited() (err error) {
 	c.mu.Lock()
 	allowed := maps.Clone(c.mayExit)
@@ -286,32 +286,32 @@ func (c *Cluster) restartExited() (err error) {
 	return err
 }
 
-// Kill kills a member's process.
+// Kill kills a node's process.
 func (c *Cluster) Kill(i int) {
 	c.startStop.Lock()
 	defer c.startStop.Unlock()
 	_ = c.nodes[i].Kill() // the harness may always signal its own child
 }
 
-// Stop asks a member to stop, and kills it after the timeout. It reports false if it had to be killed.
+// Stop asks a node to stop, and kills it after the timeout. It reports false if it had to be killed.
 func (c *Cluster) Stop(i int, timeout time.Duration) bool {
 	c.startStop.Lock()
 	defer c.startStop.Unlock()
 	return c.nodes[i].Stop(timeout)
 }
 
-// Pause and Resume stop and continue a member's process. They do nothing if it is not running.
+// Pause and Resume stop and continue a node's process. They do nothing if it is not running.
 func (c *Cluster) Pause(i int)  { c.nodes[i].Pause() }
 func (c *Cluster) Resume(i int) { c.nodes[i].Resume() }
 
-// Running reports whether a member's process is running.
+// Running reports whether a node's process is running.
 func (c *Cluster) Running(i int) bool { return c.nodes[i].Running() }
 
-// LogTail returns the end of a member's log.
+// LogTail returns the end of a node's log.
 func (c *Cluster) LogTail(i int) string { return c.nodes[i].LogTail() }
 
-// SetLink applies the network faults in l to the traffic from one member to another. Either side may be the constant
-// Clients instead of a member.
+// SetLink applies the network faults in l to the traffic from one node to another. Either side may be the constant
+// Clients instead of a node.
 func (c *Cluster) SetLink(from, to int, l Link) error { return c.network.set(from, to, l) }
 
 // Clients stands for all clients and frontends in calls of SetLink and Reset.
@@ -320,13 +320,13 @@ const Clients = -1
 // HealLinks removes all network faults that SetLink has set.
 func (c *Cluster) HealLinks() error { return c.network.heal() }
 
-// Reset breaks all connections from one member to another, or from Clients to a member.
+// Reset breaks all connections from one node to another, or from Clients to a node.
 func (c *Cluster) Reset(from, to int) { c.network.reset(from, to) }
 
-// Skew changes the clocks of a member, whether or not it is running.
+// Skew changes the clocks of a node, whether or not it is running.
 func (c *Cluster) Skew(i int, s testhooks.Skew) error { return testhooks.SetSkew(c.hooksFolder(i), s) }
 
-// Wipe deletes the data directory of a stopped member.
+// Wipe deletes the data directory of a stopped node.
 func (c *Cluster) Wipe(i int) error {
 	err := os.RemoveAll(c.DataDir(i))
 	if err == nil && len(c.disks.crashfs) > 0 {

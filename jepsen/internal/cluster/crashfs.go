@@ -26,7 +26,7 @@ const (
 	loseSyncsFiles     = `(/raft\.db|\.wal)$`
 )
 
-// mountCrashFS gives every member a file system that can simulate power failures. If this machine does not support
+// mountCrashFS gives every node a file system that can simulate power failures. If this machine does not support
 // that, it returns nil, and saves the reason for CheckPowerCuts to report.
 func (d *disks) mountCrashFS(cfg Config) error {
 	for i := range cfg.machines() {
@@ -67,8 +67,8 @@ func (c *Cluster) CheckPowerCuts() error {
 // powerCutTimeout is how long CutPower waits for the chosen disk write, at which the simulated power failure happens.
 const powerCutTimeout = 200 * time.Millisecond
 
-// CutPower simulates a simultaneous power failure of the given members. The power fails at the nth disk change that
-// members[0] makes from now on. The seed decides which unsynced changes survive. When CutPower returns, the members are
+// CutPower simulates a simultaneous power failure of the given nodes. The power fails at the nth disk change that
+// members[0] makes from now on. The seed decides which unsynced changes survive. When CutPower returns, the nodes are
 // stopped and their disks are usable again.
 func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	c.startStop.Lock()

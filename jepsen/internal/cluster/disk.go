@@ -17,17 +17,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// disks manages the members' data folders. The folders either share the host's file system, or each has its own loop
+// disks manages the nodes' data folders. The folders either share the host's file system, or each has its own loop
 // device or crashfs mount.
 type disks struct {
 	dir          string
-	separate     bool // each member has a loop device
+	separate     bool // each node has a loop device
 	mounted      []string
-	crashfs      []*crashfs.Disk // one per member; empty if crashfs is not used
+	crashfs      []*crashfs.Disk // one per node; empty if crashfs is not used
 	crashfsError error           // why crashfs is not available
 }
 
-// diskBytes is the size of each member's sparse disk image.
+// diskBytes is the size of each node's sparse disk image.
 const diskBytes = 8 << 30
 
 func newDisks(cfg Config) (*disks, error) {
@@ -76,7 +76,7 @@ func (d *disks) mount(i int) error {
 
 func (d *disks) folder(i int) string { return filepath.Join(d.dir, localcluster.NodeName(i)) }
 
-// Close unmounts all file systems. The images with the members' data remain.
+// Close unmounts all file systems. The images with the nodes' data remain.
 func (d *disks) Close() (err error) {
 	for _, folder := range d.mounted {
 		err = errors.Join(err, runCommand("umount", folder))
@@ -89,7 +89,7 @@ func (d *disks) Close() (err error) {
 	return err
 }
 
-// RemoveDisks deletes the members' data and the backups of a closed cluster. The logs of its processes remain.
+// RemoveDisks deletes the nodes' data and the backups of a closed cluster. The logs of its processes remain.
 func (c *Cluster) RemoveDisks() error {
 	err := os.RemoveAll(c.backups())
 	for i := range c.cfg.machines() {
@@ -100,13 +100,13 @@ func (c *Cluster) RemoveDisks() error {
 	return err
 }
 
-// HasSeparateDisks reports whether every member has a file system of its own, so that it can be filled without
+// HasSeparateDisks reports whether every node has a file system of its own, so that it can be filled without
 // affecting others.
 func (c *Cluster) HasSeparateDisks() bool { return c.disks.separate }
 
 func (c *Cluster) fillerFile(i int) string { return filepath.Join(c.disks.folder(i), "filler") }
 
-// FillDisk fills a member's file system until only the given number of bytes is free.
+// FillDisk fills a node's file system until only the given number of bytes is free.
 func (c *Cluster) FillDisk(i int, freeBytes uint64) error {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(c.disks.folder(i), &st); err != nil {
@@ -139,7 +139,7 @@ func (c *Cluster) UnfillDisk(i int) error {
 	return err
 }
 
-// Files returns a member's files whose path matches a regular expression.
+// Files returns a node's files whose path matches a regular expression.
 func (c *Cluster) Files(i int, pattern string) (paths []string, err error) {
 	err = filepath.WalkDir(c.DataDir(i), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() && regexp.MustCompile(pattern).MatchString(path) {
@@ -168,7 +168,7 @@ func FlipBit(path string, at int64, bit int) error {
 	return errors.Join(err, f.Close())
 }
 
-// Tracer injects errors into the system calls of a running member, with strace.
+// Tracer injects errors into the system calls of a running node, with strace.
 type Tracer struct{ process *localcluster.Process }
 
 // CheckTracing returns nil if strace can be used, or an error explaining why not.
@@ -182,7 +182,7 @@ func CheckTracing() error {
 	return nil
 }
 
-// Trace uses strace to make member i's fsync and fdatasync calls fail or stall until Tracer.Stop is called. inject
+// Trace uses strace to make node i's fsync and fdatasync calls fail or stall until Tracer.Stop is called. inject
 // describes the fault in the syntax of "strace -e inject".
 func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
 	p := &localcluster.Process{
@@ -203,9 +203,9 @@ func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
 	return &Tracer{p}, nil
 }
 
-// detachTimeout is how long strace gets to detach before it is killed. strace deadlocks if the member is killed during
-// a delayed sync: it waits for the member's main thread, which cannot exit until strace releases the syncing thread.
+// detachTimeout is how long strace gets to detach before it is killed. strace deadlocks if the node is killed during
+// a delayed sync: it waits for the node's main thread, which cannot exit until strace releases the syncing thread.
 const detachTimeout = 2 * time.Second
 
-// Stop ends the fault injection by detaching strace. It is safe to call after the member has exited.
+// Stop ends the fault injection by detaching strace. It is safe to call after the node has exited.
 func (t *Tracer) Stop() { t.process.Stop(detachTimeout) }

@@ -12,7 +12,7 @@ import (
 )
 
 // Regression test: Stop must return even if strace, which injects disk faults, ignores SIGTERM. A run once hung because
-// strace waited for a killed member (seed 23, with the faults stuck-sync and kill-snapshotter).
+// strace waited for a killed node (seed 23, with the faults stuck-sync and kill-snapshotter).
 func TestTracerStopDoesNotHang(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
 	p := &localcluster.Process{

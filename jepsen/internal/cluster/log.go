@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// LogReader reads a shard's log from the members' archives, to find where each command was committed.
+// LogReader reads a shard's log from the nodes' archives, to find where each command was committed.
 type LogReader struct {
 	cluster   *Cluster
 	shard     holdfast.ShardID
@@ -35,10 +35,10 @@ type LogPart struct {
 	Complete bool
 }
 
-// Next continues reading the log up to the given position. It combines all members' archives, because a snapshot
+// Next continues reading the log up to the given position. It combines all nodes' archives, because a snapshot
 // restore or a disk loss leaves gaps in a single archive.
 func (l *LogReader) Next(to holdfast.LogPosition) (LogPart, error) {
-	// Poll, because members write their archives asynchronously.
+	// Poll, because nodes write their archives asynchronously.
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(200 * time.Millisecond) {
 		entries, missing, last, err := l.collect(to.Index)
 		if err != nil {
@@ -57,7 +57,7 @@ type archivedEntry struct {
 	entry []byte
 }
 
-// collect reads the unread log entries up to the given index from all members' archives. It also returns the index
+// collect reads the unread log entries up to the given index from all nodes' archives. It also returns the index
 // ranges that are missing from every archive, and the highest index that it reached.
 func (l *LogReader) collect(
 	until uint64,
@@ -75,7 +75,7 @@ func (l *LogReader) collect(
 			return nil
 		})
 		if err != nil { // the archive is damaged; treat the remainder as missing
-			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", localcluster.NodeName(i), "error", err)
+			l.cluster.cfg.Logger.Warn("an archive cannot be read", "node", localcluster.NodeName(i), "error", err)
 			gaps = append(gaps, archive.Gap{After: reached, From: math.MaxUint64})
 		}
 		last = max(last, reached)
@@ -112,7 +112,7 @@ func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPositi
 		if !ours {
 			continue
 		}
-		e, err := command.OpenEntry(one.entry)
+		e, err := command.OpenLogEntry(one.entry)
 		if err != nil {
 			return LogPart{}, fmt.Errorf("entry %d: %w", index, err)
 		}

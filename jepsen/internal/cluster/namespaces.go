@@ -21,9 +21,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// namespaces manages one network namespace per member, all connected by a bridge. The bridge has one IP address per
-// member, for that member's proxies. Other members can reach a member only at that address, so all traffic between
-// members passes through the proxies.
+// namespaces manages one network namespace per node, all connected by a bridge. The bridge has one IP address per
+// node, for that node's proxies. Other nodes can reach a node only at that address, so all traffic between
+// nodes passes through the proxies.
 type namespaces struct {
 	bridge      string // name of the bridge, and prefix of the namespaces' names
 	subnet      string // first three octets of all IP addresses, such as "10.128.7"
@@ -125,7 +125,7 @@ func (s *namespaces) commandPrefix(i int) []string { return []string{"ip", "netn
 
 func (s *namespaces) nft(i int, rule string) []string { return append(s.commandPrefix(i), "nft", rule) }
 
-// drop updates the firewall rules that drop packets from one member to another, according to l.Cut and l.LossPercent.
+// drop updates the firewall rules that drop packets from one node to another, according to l.Cut and l.LossPercent.
 func (s *namespaces) drop(from, to int, l Link) error {
 	was := s.links[[2]int{from, to}]
 	if was.Cut == l.Cut && was.LossPercent == l.LossPercent {
@@ -153,7 +153,7 @@ func (s *namespaces) heal() (err error) {
 	return err
 }
 
-// dialInside returns a function that dials address from inside member i's network namespace. Any goroutine can use the
+// dialInside returns a function that dials address from inside node i's network namespace. Any goroutine can use the
 // connection, because a socket stays in the namespace in which it was created.
 func (s *namespaces) dialInside(i int, address string) func(context.Context) (net.Conn, error) {
 	return func(ctx context.Context) (conn net.Conn, err error) {

@@ -14,20 +14,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 )
 
-// A network connects the test cluster through proxies: one for each ordered pair of members, and one for the clients of
-// each member. On loopback, the proxies simulate all faults. With Linux network namespaces, they simulate only delay,
+// A network connects the test cluster through proxies: one for each ordered pair of nodes, and one for the clients of
+// each node. On loopback, the proxies simulate all faults. With Linux network namespaces, they simulate only delay,
 // limited bandwidth and resets, and the kernel drops packets.
 type network struct {
 	memberCount   int
 	directions    map[[2]int]*direction
-	peers         map[[2]int]*proxy // proxies between members, keyed by {sender, receiver}
-	clients       []*proxy          // each member's proxy for client connections
-	raftAddresses []string          // the address at which each member's peers reach it
-	namespaces    *namespaces       // nil if the members run on loopback, without namespaces
+	peers         map[[2]int]*proxy // proxies between nodes, keyed by {sender, receiver}
+	clients       []*proxy          // each node's proxy for client connections
+	raftAddresses []string          // the address at which each node's peers reach it
+	namespaces    *namespaces       // nil if the nodes run on loopback, without namespaces
 	mu            sync.Mutex        // held while packet filters change
 }
 
-// newNetwork creates the network, and sets the addresses and command prefixes of the members.
+// newNetwork creates the network, and sets the addresses and command prefixes of the nodes.
 func newNetwork(useNamespaces bool, members []localcluster.Machine) (_ *network, err error) {
 	n := &network{memberCount: len(members), directions: map[[2]int]*direction{}, peers: map[[2]int]*proxy{}}
 	defer func() {
@@ -71,7 +71,7 @@ func newNetwork(useNamespaces bool, members []localcluster.Machine) (_ *network,
 	return n, nil
 }
 
-// assignAddresses chooses the members' addresses.
+// assignAddresses chooses the nodes' addresses.
 func (n *network) assignAddresses(members []localcluster.Machine) error {
 	if n.namespaces != nil {
 		for i := range members {
@@ -92,7 +92,7 @@ func (n *network) assignAddresses(members []localcluster.Machine) error {
 	return nil
 }
 
-// listenFor opens a listener for a proxy through which other members reach the given member.
+// listenFor opens a listener for a proxy through which other nodes reach the given node.
 func (n *network) listenFor(member int) (net.Listener, error) {
 	if n.namespaces == nil {
 		return listenLocal()
@@ -100,8 +100,8 @@ func (n *network) listenFor(member int) (net.Listener, error) {
 	return net.Listen("tcp", n.namespaces.proxyAddress(member)+":0")
 }
 
-// dialAs returns a function that dials address on behalf of a member. With network namespaces, the connection's source
-// address is that of the member's proxy.
+// dialAs returns a function that dials address on behalf of a node. With network namespaces, the connection's source
+// address is that of the node's proxy.
 func (n *network) dialAs(member int, address string) func(context.Context) (net.Conn, error) {
 	var d net.Dialer
 	if n.namespaces != nil {
@@ -110,8 +110,8 @@ func (n *network) dialAs(member int, address string) func(context.Context) (net.
 	return func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
 }
 
-// dialClients returns a function that connects to a member's client port. That port is open only on loopback, so if the
-// member has its own network namespace, the function dials from inside it.
+// dialClients returns a function that connects to a node's client port. That port is open only on loopback, so if the
+// node has its own network namespace, the function dials from inside it.
 func (n *network) dialClients(member int, address string) func(context.Context) (net.Conn, error) {
 	if n.namespaces != nil {
 		return n.namespaces.dialInside(member, address)
@@ -122,8 +122,8 @@ func (n *network) dialClients(member int, address string) func(context.Context) 
 	}
 }
 
-// routes returns the proxy addresses that a member needs to know: one for reaching each peer, and the one at which
-// clients reach the member.
+// routes returns the proxy addresses that a node needs to know: one for reaching each peer, and the one at which
+// clients reach the node.
 func (n *network) routes(member int) testhooks.Routes {
 	r := testhooks.Routes{Peers: map[string]string{}, Clients: n.clients[member].address()}
 	for pair, p := range n.peers {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// The proxies listen on ephemeral ports, before the members start. When the members' ports were ephemeral too, a proxy
+// The proxies listen on ephemeral ports, before the nodes start. When the nodes' ports were ephemeral too, a proxy
 // took one in 2 % of all starts.
 func TestMembersAvoidEphemeralPorts(t *testing.T) {
 	const firstEphemeral = 32768
@@ -22,7 +22,7 @@ func TestMembersAvoidEphemeralPorts(t *testing.T) {
 	for _, m := range members {
 		for _, address := range []string{m.RaftAddress, m.ClientAddress} {
 			if netip.MustParseAddrPort(address).Port() >= firstEphemeral {
-				t.Errorf("a member has the address %s", address)
+				t.Errorf("a node has the address %s", address)
 			}
 		}
 	}

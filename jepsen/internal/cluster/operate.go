@@ -21,7 +21,7 @@ import (
 )
 
 // This file runs operator tasks through the CLI: membership changes, backups and restores. For these tasks, a cluster
-// has a spare machine that is not initially a member.
+// has a spare machine that is not initially a node.
 
 // spare returns the index of the spare machine, which tests can add to the cluster.
 func (c *Cluster) spare() int { return c.Members() }
@@ -33,7 +33,7 @@ func (c *Cluster) spareID() string {
 	return cmp.Or(s.GetId(), localcluster.NodeName(c.spare()))
 }
 
-// cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
+// cliTimeout is the time limit for one CLI command. It must be long enough for a newly added node to catch up.
 const cliTimeout = time.Minute
 
 // restoreTimeout is the time limit for a restore. That replays the log, so its time grows with the cluster's life, and
@@ -84,7 +84,7 @@ func (c *Cluster) startAsNew(i int) error {
 	return c.Start(i)
 }
 
-// AddSpare makes the spare machine a member.
+// AddSpare makes the spare machine a node.
 func (c *Cluster) AddSpare() error {
 	return errors.Join(c.startAsNew(c.spare()), c.changeMembers("add", localcluster.NodeName(c.spare())))
 }
@@ -102,14 +102,14 @@ func (c *Cluster) ReplaceMemberWithSpare(i int) error {
 		c.changeMembers("replace", localcluster.NodeName(i), localcluster.NodeName(c.spare())))
 }
 
-// ReplaceSpareWithMember replaces the spare machine with member i, which starts with an empty disk.
+// ReplaceSpareWithMember replaces the spare machine with node i, which starts with an empty disk.
 func (c *Cluster) ReplaceSpareWithMember(i int) error {
 	err := errors.Join(c.Wipe(i), c.startAsNew(i), c.changeMembers("replace", c.spareID(), localcluster.NodeName(i)))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
 
-// PromoteWiped promotes members that lost their disks back to voters. The cluster must otherwise be healthy.
+// PromoteWiped promotes nodes that lost their disks back to voters. The cluster must otherwise be healthy.
 func (c *Cluster) PromoteWiped() error {
 	learners, err := c.learners()
 	if err != nil &&
@@ -153,7 +153,7 @@ func (c *Cluster) Backup() error {
 	return err
 }
 
-// Restore restores the latest backup to the spare machine, and returns a client for it. All members must be stopped.
+// Restore restores the latest backup to the spare machine, and returns a client for it. All nodes must be stopped.
 func (c *Cluster) Restore() (*client.Client, error) {
 	i := c.spare()
 	spare := c.nodes[i]

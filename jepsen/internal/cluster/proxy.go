@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Link describes the network in one direction between two members, or between the clients and a member. The zero value
+// Link describes the network in one direction between two nodes, or between the clients and a node. The zero value
 // has no faults.
 type Link struct {
 	Cut         bool // blocks all traffic in this direction

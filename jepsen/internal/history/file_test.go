@@ -16,24 +16,24 @@ import (
 // fullHistory returns a history in which every field is set.
 func fullHistory() *History {
 	logPosition := holdfast.LogPosition{Shard: 1, Term: 2, Index: 3, Slot: 4, Clock: 5}
-	states := []holdfast.SeatState{holdfast.Sold, holdfast.Free}
+	states := []holdfast.SeatState{holdfast.Sold, holdfast.Available}
 	seats := []holdfast.SeatIndex{0, 9}
 	return &History{
 		Head: Head{
-			Workload:          "w",
-			Seed:              7,
-			Began:             time.Unix(1_700_000_000, 0).UTC(),
-			Length:            time.Second,
-			Layout:            Layout{{First: 1, Count: 2, Section: 3, Tier: 4, General: true}},
-			HoldTTL:           1,
-			PayWindow:         2,
-			CoolDown:          3,
-			SeatsPerBuyer:     4,
-			ManyHolds:         true,
-			AwaitedSettlement: true,
-			ImmediateCapture:  true,
-			Extension:         5,
-			Price:             6,
+			Workload:         "w",
+			Seed:             7,
+			Began:            time.Unix(1_700_000_000, 0).UTC(),
+			Length:           time.Second,
+			Layout:           Layout{{First: 1, Count: 2, Section: 3, Tier: 4, General: true}},
+			HoldTTL:          1,
+			PayWindow:        2,
+			CoolDown:         3,
+			SeatsPerBuyer:    4,
+			ManyHolds:        true,
+			AwaitedPayments:  true,
+			ImmediateCapture: true,
+			Extension:        5,
+			Price:            6,
 		},
 		Operations: []Operation{
 			{

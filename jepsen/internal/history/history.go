@@ -198,8 +198,8 @@ type Head struct {
 	TierPrices                   []int64       `json:",omitempty"` // replaces Price if the tiers' prices differ
 	SeatsPerBuyer                int           // purchase limit; 0 means no limit
 	ManyHolds                    bool          // a buyer may have several open holds
-	// AwaitedSettlement is true if the workload gave payments time to settle before it read the final state.
-	AwaitedSettlement bool
+	// AwaitedPayments is true if the workload gave payments time to settle before it read the final state.
+	AwaitedPayments bool
 	// ImmediateCapture is true if the provider took the money when the buyer paid, before there was an order.
 	ImmediateCapture bool `json:",omitempty"`
 }
@@ -308,8 +308,8 @@ type Fault struct {
 	From   time.Duration // when the fault was injected
 	Healed time.Duration // when it ended
 	Until  time.Duration // start of the next fault, or the time at which the clients stopped
-	Single bool          // the fault affected only one member
-	// Destroys is true if the fault may have destroyed the data of a cluster member.
+	Single bool          // the fault affected only one node
+	// Destroys is true if the fault may have destroyed the data of a cluster node.
 	Destroys bool `json:",omitempty"`
 }
 
@@ -332,9 +332,9 @@ type PersonalDataOp struct {
 	Call      time.Duration
 	Return    time.Duration // 0 if there was no answer
 	Answer    string        // one of the Answer constants below
-	Member    string        // for GetKeyFromMember: the member that was queried
-	Confirmed []string      // members that have confirmed the erasure
-	Members   int           // total number of members
+	Member    string        // for GetKeyFromMember: the node that was queried
+	Confirmed []string      // nodes that have confirmed the erasure
+	Members   int           // total number of nodes
 }
 
 // Values of PersonalDataOp.Kind and PersonalDataOp.Answer. The blob is the buyer's encrypted data.

@@ -34,7 +34,7 @@ func (a AnswerTimes) LongestGap(from, until time.Duration) (longest time.Duratio
 
 // The limits for write gaps on an otherwise idle machine.
 const (
-	SingleFaultGapMax = 2 * time.Second // during and after a fault of one member or link
+	SingleFaultGapMax = 2 * time.Second // during and after a fault of one node or link
 	RecoveryGapMax    = 5 * time.Second // after any fault has ended
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 )
 
-// clockFaults are faults that disturb the members' clocks. They are injected through package testhooks.
+// clockFaults are faults that disturb the nodes' clocks. They are injected through package testhooks.
 var clockFaults = []Fault{
 	{
 		Name:         "clock-jump",
@@ -63,7 +63,7 @@ var clockFaults = []Fault{
 	},
 }
 
-// skew changes the clocks of member i, and returns a function that resets them.
+// skew changes the clocks of node i, and returns a function that resets them.
 func skew(target *Target, i int, s testhooks.Skew) (func() error, error) {
 	return func() error { return target.Cluster.Skew(i, testhooks.Skew{}) }, target.Cluster.Skew(i, s)
 }

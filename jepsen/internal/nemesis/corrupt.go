@@ -11,48 +11,48 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
-// corruptionFaults are faults that damage the files of one stopped member. The member must tolerate or detect the
+// corruptionFaults are faults that damage the files of one stopped node. The node must tolerate or detect the
 // damage, and never send damaged data to others. If it fails to start, its disk is wiped, as the operations manual
 // advises.
 var corruptionFaults = []Fault{
 	{
 		Name:         "corrupt-log",
-		Description:  "bits of one member's log flip",
+		Description:  "bits of one node's log flip",
 		LosesData:    true,
 		SingleMember: true,
 		Inject:       damage(logFiles, flipBits),
 	},
 	{
 		Name:         "corrupt-snapshot",
-		Description:  "bits of one member's snapshots flip",
+		Description:  "bits of one node's snapshots flip",
 		LosesData:    true,
 		SingleMember: true,
 		Inject:       damage("snapshots", flipBits),
 	},
 	{
 		Name:         "corrupt-archive",
-		Description:  "bits of one member's archive flip",
+		Description:  "bits of one node's archive flip",
 		LosesData:    true,
 		SingleMember: true,
 		Inject:       damage("archive", flipBits),
 	},
 	{
 		Name:         "truncate-log",
-		Description:  "the end of one member's log is missing",
+		Description:  "the end of one node's log is missing",
 		LosesData:    true,
 		SingleMember: true,
 		Inject:       damage(logFiles, truncate),
 	},
 	{
 		Name:         "truncate-snapshot",
-		Description:  "the end of one member's snapshots is missing",
+		Description:  "the end of one node's snapshots is missing",
 		LosesData:    true,
 		SingleMember: true,
 		Inject:       damage("snapshots", truncate),
 	},
 	{
 		Name:         "wiped-disk",
-		Description:  "one member loses its disk and restarts with an empty one",
+		Description:  "one node loses its disk and restarts with an empty one",
 		LosesData:    true,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -67,8 +67,8 @@ var corruptionFaults = []Fault{
 // logFiles matches the names of Raft log files in both storage formats, bbolt and raft-wal.
 const logFiles = `(raft\.db|\.wal)$`
 
-// damage returns a function that injects a fault: it kills a random member, and corrupts those of its files that match
-// a pattern. Healing the fault restarts the member.
+// damage returns a function that injects a fault: it kills a random node, and corrupts those of its files that match
+// a pattern. Healing the fault restarts the node.
 func damage(
 	pattern string, corrupt func(path string, r *rand.Rand) error,
 ) func(target *Target, r *rand.Rand) (func() error, error) {
@@ -91,9 +91,9 @@ func damage(
 	}
 }
 
-// restartDamaged restarts member i, whose files were damaged. If the cluster does not recover, it wipes the member's
-// disk and starts it again. Any other member that has exited is restarted too, because member i cannot become ready
-// without a majority.
+// restartDamaged restarts node i, whose files were damaged. If the cluster does not recover, it wipes the node's
+// disk and starts it again. Any other node that has exited is restarted too, because node i cannot become ready
+// without a quorum.
 func restartDamaged(target *Target, i int) error {
 	if target.Cluster.Recover(8*time.Second) == nil {
 		return nil

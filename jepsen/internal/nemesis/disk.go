@@ -9,18 +9,18 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
-// diskFaults are faults that fill a member's disk. Each member needs a file system of its own.
+// diskFaults are faults that fill a node's disk. Each node needs a file system of its own.
 var diskFaults = []Fault{
 	{
 		Name:         "disk-low",
-		Description:  "a member has 200 MiB of free disk space: it refuses holds and accepts sales",
+		Description:  "a node has 200 MiB of free disk space: it refuses holds and accepts sales",
 		Unavailable:  needsOwnDisk,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return fill(target, target.leader(r), 200<<20)
 		},
 	},
-	{Name: "disk-full", Description: "a member has no free disk space", Unavailable: needsOwnDisk, SingleMember: true,
+	{Name: "disk-full", Description: "a node has no free disk space", Unavailable: needsOwnDisk, SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return fill(target, target.randomMember(r), 0)
 		}},
@@ -28,18 +28,18 @@ var diskFaults = []Fault{
 
 func needsOwnDisk(target *Target) error {
 	if !target.Cluster.HasSeparateDisks() {
-		return errors.New("needs a file system for each member: root and mkfs.ext4")
+		return errors.New("needs a file system for each node: root and mkfs.ext4")
 	}
 	return nil
 }
 
-// fill fills member i's disk until only the given number of bytes is free. The member is allowed to exit as a result.
+// fill fills node i's disk until only the given number of bytes is free. The node is allowed to exit as a result.
 func fill(target *Target, i int, freeBytes uint64) (func() error, error) {
 	target.Cluster.AllowExit(i)
 	return func() error { return target.Cluster.UnfillDisk(i) }, target.Cluster.FillDisk(i, freeBytes)
 }
 
-// syncFaults are faults that use strace to make a member's fsync calls slow or fail.
+// syncFaults are faults that use strace to make a node's fsync calls slow or fail.
 var syncFaults = []Fault{
 	{
 		Name:         "slow-sync",
@@ -52,7 +52,7 @@ var syncFaults = []Fault{
 	},
 	{
 		Name:         "failing-sync",
-		Description:  "syncs of a member fail with EIO: it must stop and not rely on a later sync",
+		Description:  "syncs of a node fail with EIO: it must stop and not rely on a later sync",
 		Unavailable:  needsTracer,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -61,7 +61,7 @@ var syncFaults = []Fault{
 	},
 	{
 		Name:         "stuck-sync",
-		Description:  "one sync of the leader takes four seconds: another member must lead long before",
+		Description:  "one sync of the leader takes four seconds: another node must lead long before",
 		Unavailable:  needsTracer,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -73,7 +73,7 @@ var syncFaults = []Fault{
 func needsTracer(*Target) error { return cluster.CheckTracing() }
 
 func injectIntoSyncs(target *Target, i int, inject string) (func() error, error) {
-	if !target.Cluster.Running(i) { // another fault has stopped the member, so there is no process to trace
+	if !target.Cluster.Running(i) { // another fault has stopped the node, so there is no process to trace
 		return noHeal, nil
 	}
 	target.Cluster.AllowExit(i)

@@ -13,7 +13,7 @@ import (
 var linkFaults = []Fault{
 	{
 		Name:        "delay",
-		Description: "messages between members take 20 to 120 ms in each direction",
+		Description: "messages between nodes take 20 to 120 ms in each direction",
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return setLinks(target, target.allLinks(), cluster.Link{
 				Delay:  20 * time.Millisecond,
@@ -23,7 +23,7 @@ var linkFaults = []Fault{
 	},
 	{
 		Name:         "delay-one",
-		Description:  "messages from and to one member take 100 to 300 ms",
+		Description:  "messages from and to one node take 100 to 300 ms",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return setLinks(target, target.linksOf(target.randomMember(r)), cluster.Link{
@@ -34,27 +34,27 @@ var linkFaults = []Fault{
 	},
 	{
 		Name:        "loss",
-		Description: "one in ten packets between members is lost (on loopback: delayed as by a retransmission)",
+		Description: "one in ten packets between nodes is lost (on loopback: delayed as by a retransmission)",
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return setLinks(target, target.allLinks(), cluster.Link{LossPercent: 10})
 		},
 	},
 	{
 		Name:        "slow-link",
-		Description: "64 KiB a second between members",
+		Description: "64 KiB a second between nodes",
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return setLinks(target, target.allLinks(), cluster.Link{BytesPerSec: 64 << 10})
 		},
 	},
 	{
 		Name:         "flapping",
-		Description:  "the links of one member are cut and healed ten times a second",
+		Description:  "the links of one node are cut and healed ten times a second",
 		SingleMember: true,
 		Inject:       flap,
 	},
 	{
 		Name:        "reset-peers",
-		Description: "all connections between members are reset repeatedly",
+		Description: "all connections between nodes are reset repeatedly",
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return repeatUntilHealed(200*time.Millisecond, func() error {
 				for _, w := range target.allLinks() {
@@ -86,7 +86,7 @@ var linkFaults = []Fault{
 	},
 }
 
-// allLinks returns all directed links between members.
+// allLinks returns all directed links between nodes.
 func (target *Target) allLinks() (links [][2]int) {
 	for i := range target.Cluster.Members() {
 		links = append(links, linksFrom(i, target.others(i))...)

@@ -8,12 +8,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// maintenanceFaults are maintenance tasks, such as adding a member, that are run through the CLI while a sale is in
+// maintenanceFaults are maintenance tasks, such as adding a node, that are run through the CLI while a sale is in
 // progress.
 var maintenanceFaults = []Fault{
 	{
 		Name:         "member-added",
-		Description:  "another member is added, and removed again",
+		Description:  "another node is added, and removed again",
 		SingleMember: true,
 		Exclusive:    true,
 		Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
@@ -22,7 +22,7 @@ var maintenanceFaults = []Fault{
 	},
 	{
 		Name:         "member-replaced",
-		Description:  "a member is lost and replaced by another machine, and returns later with an empty disk",
+		Description:  "a node is lost and replaced by another machine, and returns later with an empty disk",
 		SingleMember: true,
 		Exclusive:    true,
 		LosesData:    true,
@@ -35,7 +35,7 @@ var maintenanceFaults = []Fault{
 	},
 	{
 		Name:         "member-demoted",
-		Description:  "a member loses its vote by command, and gets it back",
+		Description:  "a node loses its vote by command, and gets it back",
 		SingleMember: true,
 		Exclusive:    true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -46,7 +46,7 @@ var maintenanceFaults = []Fault{
 	},
 	{
 		Name:         "drain",
-		Description:  "a member leads no shard for a while, by command",
+		Description:  "a node leads no shard for a while, by command",
 		SingleMember: true,
 		Exclusive:    true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {

@@ -25,12 +25,12 @@ type Fault struct {
 	Inject func(target *Target, r *rand.Rand) (heal func() error, err error)
 	// DurationMax is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
 	DurationMax time.Duration
-	// SingleMember is true if the fault affects only one member or link of a cluster of three, or the clients' links to
-	// some members, so the cluster must keep serving.
+	// SingleMember is true if the fault affects only one node or link of a cluster of three, or the clients' links to
+	// some nodes, so the cluster must keep serving.
 	SingleMember bool
-	// LosesData is true if a member may lose its data and restart as a learner (a member without a vote). Schedule then
-	// runs the CLI command that makes it a voter again. Until then, losing a second member could leave the cluster
-	// without a majority.
+	// LosesData is true if a node may lose its data and restart as a learner (a node without a vote). Schedule then
+	// runs the CLI command that makes it a voter again. Until then, losing a second node could leave the cluster
+	// without a quorum.
 	LosesData bool
 	// Exclusive is true if the fault needs an otherwise healthy cluster, so no other fault is injected with it.
 	Exclusive bool
@@ -45,7 +45,7 @@ func All() []Fault {
 		shopFaults, attackFaults)
 }
 
-// IsOutage reports whether the fault only stops members or cuts them off, and changes neither their data nor their votes.
+// IsOutage reports whether the fault only stops nodes or cuts them off, and changes neither their data nor their votes.
 func (f Fault) IsOutage() bool {
 	outages := slices.Concat(killFaults, pauseFaults, partitionFaults)
 	return slices.ContainsFunc(outages, func(o Fault) bool { return o.Name == f.Name })
@@ -55,7 +55,7 @@ func (f Fault) IsOutage() bool {
 type Target struct {
 	Cluster *cluster.Cluster
 	Shop    *cluster.Shop // nil if no workload needs frontends
-	// DamagedArchives is the set of members whose archives a fault has damaged. For these members, "holdfast archive
+	// DamagedArchives is the set of nodes whose archives a fault has damaged. For these nodes, "holdfast archive
 	// verify" is allowed to fail.
 	DamagedArchives map[int]bool
 }
@@ -74,7 +74,7 @@ func (target *Target) randomShard(r *rand.Rand) holdfast.ShardID {
 	return 1 + holdfast.ShardID(r.IntN(int(target.Cluster.LastShard())))
 }
 
-// leader returns the leader of a random shard, or any member if it has none.
+// leader returns the leader of a random shard, or any node if it has none.
 func (target *Target) leader(r *rand.Rand) int { return target.leaderOf(target.randomShard(r), r) }
 
 func (target *Target) leaderOf(shard holdfast.ShardID, r *rand.Rand) int {
@@ -98,7 +98,7 @@ func (target *Target) allMembers() (all []int) {
 	return all
 }
 
-// shuffled returns all members in random order.
+// shuffled returns all nodes in random order.
 func (target *Target) shuffled(r *rand.Rand) []int { return r.Perm(target.Cluster.Members()) }
 
 // noHeal is the heal function of a fault that leaves nothing to undo.

@@ -11,12 +11,12 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
-// partitionFaults are faults that cut links. Where those are between members, clients can still reach every member, so
+// partitionFaults are faults that cut links. Where those are between nodes, clients can still reach every node, so
 // they keep sending requests to a leader that is cut off from its followers.
 var partitionFaults = []Fault{
 	{
 		Name:         "isolate-leader",
-		Description:  "the leader is isolated from all other members",
+		Description:  "the leader is isolated from all other nodes",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return cut(target, target.linksOf(target.leader(r)))
@@ -24,7 +24,7 @@ var partitionFaults = []Fault{
 	},
 	{
 		Name:         "isolate-one",
-		Description:  "one member is isolated from all others",
+		Description:  "one node is isolated from all others",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return cut(target, target.linksOf(target.randomMember(r)))
@@ -42,14 +42,14 @@ var partitionFaults = []Fault{
 	},
 	{
 		Name:        "shatter",
-		Description: "no member reaches any other",
+		Description: "no node reaches any other",
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return cut(target, target.allLinks())
 		},
 	},
 	{
 		Name:         "bridge",
-		Description:  "two members are connected only through a third",
+		Description:  "two nodes are connected only through a third",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			all := target.shuffled(r) // all[0] stays connected to both halves
@@ -59,10 +59,10 @@ var partitionFaults = []Fault{
 	},
 	{
 		Name:        "majority-ring",
-		Description: "every member reaches a majority, each a different one",
+		Description: "every node reaches a majority, each a different one",
 		Unavailable: func(target *Target) error {
 			if n := target.Cluster.Members(); n < 5 {
-				return fmt.Errorf("impossible with %d members; use --members 5", n)
+				return fmt.Errorf("impossible with %d nodes; use --nodes 5", n)
 			}
 			return nil
 		},
@@ -71,7 +71,7 @@ var partitionFaults = []Fault{
 			n := target.Cluster.Members()
 			var links [][2]int
 			for i := range n {
-				// Arrange the members in a ring, and cut the links between those more than n/4 places apart. Each member
+				// Arrange the nodes in a ring, and cut the links between those more than n/4 places apart. Each node
 				// and its remaining neighbours still form a majority.
 				for away := n/4 + 1; away <= n/2; away++ {
 					links = append(links, linksBetween([]int{all[i]}, []int{all[(i+away)%n]})...)
@@ -100,7 +100,7 @@ var partitionFaults = []Fault{
 	},
 	{
 		Name:         "one-way",
-		Description:  "messages from one member to another are lost",
+		Description:  "messages from one node to another are lost",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			all := target.shuffled(r)
@@ -109,7 +109,7 @@ var partitionFaults = []Fault{
 	},
 	{
 		Name:         "hide-leader",
-		Description:  "clients and frontends do not reach the leader, but the other members do",
+		Description:  "clients and frontends do not reach the leader, but the other nodes do",
 		SingleMember: true,
 		DurationMax:  clientCutMax,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -127,7 +127,7 @@ var partitionFaults = []Fault{
 	},
 	{
 		Name:         "hide-all-but-one",
-		Description:  "clients and frontends reach only one member",
+		Description:  "clients and frontends reach only one node",
 		SingleMember: true,
 		DurationMax:  clientCutMax,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -136,7 +136,7 @@ var partitionFaults = []Fault{
 	},
 }
 
-// clientCutMax makes a cut between clients and members outlast the limit for write gaps.
+// clientCutMax makes a cut between clients and nodes outlast the limit for write gaps.
 const clientCutMax = 6 * time.Second
 
 // linksFrom returns the directed links from i to each of the others. A link is a pair {sender, receiver}.
@@ -162,7 +162,7 @@ func linksBetween(a, b []int) (links [][2]int) {
 	return links
 }
 
-// linksOf returns the directed links between member i and all others.
+// linksOf returns the directed links between node i and all others.
 func (target *Target) linksOf(i int) [][2]int { return linksBetween([]int{i}, target.others(i)) }
 
 func cut(target *Target, links [][2]int) (func() error, error) {

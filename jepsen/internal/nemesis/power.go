@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// powerFaults are faults that simulate a power cut: the member's process ends, and a random part of its unsynced data
+// powerFaults are faults that simulate a power cut: the node's process ends, and a random part of its unsynced data
 // is lost. Merely killing the process would lose no data, because the kernel would still write it to disk.
 var powerFaults = []Fault{
 	{
 		Name:         "power-cut-one",
-		Description:  "a member loses power, and unsynced data",
+		Description:  "a node loses power, and unsynced data",
 		Unavailable:  needsCrashFS,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -28,7 +28,7 @@ var powerFaults = []Fault{
 	},
 	{
 		Name:        "power-cut-all",
-		Description: "all members lose power at the same time, and unsynced data",
+		Description: "all nodes lose power at the same time, and unsynced data",
 		Unavailable: needsCrashFS,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return cutPower(target, r, target.shuffled(r)...)
@@ -36,7 +36,7 @@ var powerFaults = []Fault{
 	},
 	{
 		Name:         "power-cut-starting",
-		Description:  "a member is killed and loses power while it restarts, when not all of its data is durable",
+		Description:  "a node is killed and loses power while it restarts, when not all of its data is durable",
 		Unavailable:  needsCrashFS,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -45,7 +45,7 @@ var powerFaults = []Fault{
 			if err := target.Cluster.Start(i); err != nil {
 				return noHeal, err
 			}
-			// Wait a random time, so that the power fails at a random point of the member's startup.
+			// Wait a random time, so that the power fails at a random point of the node's startup.
 			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
 			return cutPower(target, r, i)
 		},
@@ -54,7 +54,7 @@ var powerFaults = []Fault{
 
 func needsCrashFS(target *Target) error { return target.Cluster.CheckPowerCuts() }
 
-// diskOperationsMax is the maximum number of disk operations that a member performs between the start of the fault and
+// diskOperationsMax is the maximum number of disk operations that a node performs between the start of the fault and
 // the power cut. One write to the Raft log takes about five.
 const diskOperationsMax = 12
 

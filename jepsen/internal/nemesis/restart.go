@@ -10,11 +10,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
-// restartFaults are faults that stop members gracefully and start them again, as an operator would.
+// restartFaults are faults that stop nodes gracefully and start them again, as an operator would.
 var restartFaults = []Fault{
 	{
 		Name:        "rolling-restart",
-		Description: "members are stopped and restarted one after the other",
+		Description: "nodes are stopped and restarted one after the other",
 		DurationMax: time.Second,
 		Exclusive:   true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {

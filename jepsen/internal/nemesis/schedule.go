@@ -123,8 +123,8 @@ func (s *Schedule) inject(
 	if err == nil {
 		timing.Sleep(ctx, time.Duration(float64(duration)*s.Scale*(0.5+s.random.Float64()/2)))
 	}
-	// Heal faults that destroy data last. Healing one waits for the member to recover and otherwise wipes its disk, so
-	// no other fault may still be keeping the member down.
+	// Heal faults that destroy data last. Healing one waits for the node to recover and otherwise wipes its disk, so
+	// no other fault may still be keeping the node down.
 	for _, last := range []bool{false, true} {
 		for i, heal := range heals {
 			if faults[i].LosesData == last {

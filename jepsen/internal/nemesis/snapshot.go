@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// snapshotFaults are faults that force a snapshot transfer, or kill members while they write or receive a snapshot. The
-// harness makes members take a snapshot every 2,000 entries, so a stopped member soon needs one to catch up.
+// snapshotFaults are faults that force a snapshot transfer, or kill nodes while they write or receive a snapshot. The
+// harness makes nodes take a snapshot every 2,000 entries, so a stopped node soon needs one to catch up.
 var snapshotFaults = []Fault{
 	{
 		Name:         "lag",
-		Description:  "a member is stopped until it needs a snapshot",
+		Description:  "a node is stopped until it needs a snapshot",
 		SingleMember: true,
 		DurationMax:  6 * time.Second,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -21,7 +21,7 @@ var snapshotFaults = []Fault{
 	},
 	{
 		Name:         "kill-installer",
-		Description:  "a member restarts with an empty disk and is killed while it receives a snapshot",
+		Description:  "a node restarts with an empty disk and is killed while it receives a snapshot",
 		LosesData:    true,
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
@@ -43,7 +43,7 @@ var snapshotFaults = []Fault{
 	},
 	{
 		Name:        "kill-snapshotter",
-		Description: "members are killed in turn, three times a second, whatever they are writing",
+		Description: "nodes are killed in turn, three times a second, whatever they are writing",
 		DurationMax: 4 * time.Second,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return repeatUntilHealed(300*time.Millisecond, func() error {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// voterFaults are faults that wipe a voter after it has acknowledged entries that other members lack.
+// voterFaults are faults that wipe a voter after it has acknowledged entries that other nodes lack.
 var voterFaults = []Fault{
 	{
 		Name:        "wiped-voter",
@@ -19,7 +19,7 @@ var voterFaults = []Fault{
 		DurationMax: 4 * time.Second,
 		Unavailable: func(target *Target) error {
 			if n := target.Cluster.Members(); n != 3 {
-				return fmt.Errorf("needs --members 3: with %d members others have all entries, too", n)
+				return fmt.Errorf("needs --nodes 3: with %d nodes others have all entries, too", n)
 			}
 			return nil
 		},
@@ -27,7 +27,7 @@ var voterFaults = []Fault{
 	},
 }
 
-// wipeVoter tests that a member that lost its disk cannot vote. It stops follower A, lets the leader and follower B
+// wipeVoter tests that a node that lost its disk cannot vote. It stops follower A, lets the leader and follower B
 // commit more entries, and stops those two as well. Then it wipes B's disk and restarts A and B. If B could vote, they
 // would elect a leader that lacks the committed entries. Healing the fault restarts the old leader, which still has
 // those entries.
@@ -40,7 +40,7 @@ func wipeVoter(target *Target, r *rand.Rand) (heal func() error, err error) {
 		behind, wiped = wiped, behind
 	}
 	target.Cluster.Kill(behind)
-	time.Sleep(time.Second) // let the other two members commit entries that the stopped one lacks
+	time.Sleep(time.Second) // let the other two nodes commit entries that the stopped one lacks
 	target.Cluster.Kill(leader)
 	target.Cluster.Kill(wiped)
 	heal = func() error { return target.Cluster.Start(leader) }

@@ -36,8 +36,8 @@ type seat struct {
 	owner holdfast.HoldID
 }
 
-// SeatModel models one seat, initially free, for the linearizability checker. If mayExpire is set, a held seat may
-// become free at any moment. check.Replay checks the exact expiry time.
+// SeatModel models one seat, initially available, for the linearizability checker. If mayExpire is set, a held seat may
+// become available at any moment. check.Replay checks the exact expiry time.
 func SeatModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{seat{}} },
@@ -109,7 +109,7 @@ func stepSeat(s seat, in SeatInput, out SeatOutput) []any {
 }
 
 func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
-	ownedByHold := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
+	ownedByHold := s.owner == in.Hold && s.state != holdfast.Available && s.state != holdfast.Blocked
 	requestsSeats := in.Kind == history.Hold ||
 		in.Kind == history.Swap
 	needsHold := in.Kind != history.Hold && in.Kind != history.Block &&
@@ -119,10 +119,10 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 		// If several seats are unavailable, the outcome names the most severe of their states: for example, SeatSold if
 		// one is sold and another is held. So this seat's state can be less severe than the outcome says, but not more.
 		return requestsSeats &&
-			(!out.Unavailable || s.state != holdfast.Free && !(in.Kind == history.Swap && ownedByHold) && severity(s.state) <= severity(stateOf[out.Outcome]))
+			(!out.Unavailable || s.state != holdfast.Available && !(in.Kind == history.Swap && ownedByHold) && severity(s.state) <= severity(stateOf[out.Outcome]))
 	case holdfast.SeatTaken:
 		return !requestsSeats && !needsHold &&
-			(!out.Unavailable || s.state != holdfast.Free && s.state != holdfast.Blocked)
+			(!out.Unavailable || s.state != holdfast.Available && s.state != holdfast.Blocked)
 	case holdfast.NotEnough, holdfast.SoldOut, holdfast.WishUnmet, holdfast.EventPaused, holdfast.EventClosed:
 		// These refusals do not depend on this seat's state, so any request for seats can get them.
 		return requestsSeats
@@ -156,24 +156,24 @@ var stateOf = map[holdfast.Outcome]holdfast.SeatState{
 	holdfast.SeatRestricted: holdfast.Blocked,
 }
 
-// severity orders states by how unlikely the seat is to become free.
+// severity orders states by how unlikely the seat is to become available.
 func severity(s holdfast.SeatState) int {
 	return map[holdfast.SeatState]int{holdfast.Held: 1, holdfast.Paying: 2, holdfast.Sold: 3, holdfast.Blocked: 4}[s]
 }
 
 // applyToSeat returns the seat's state after a successful operation, and whether it can succeed.
 func applyToSeat(s seat, in SeatInput) (after seat, ok bool) {
-	ownedByHold := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
-	unowned := s.state == holdfast.Free || s.state == holdfast.Blocked
+	ownedByHold := s.owner == in.Hold && s.state != holdfast.Available && s.state != holdfast.Blocked
+	unowned := s.state == holdfast.Available || s.state == holdfast.Blocked
 	switch in.Kind {
 	case history.Hold:
-		return seat{holdfast.Held, in.Hold}, s.state == holdfast.Free
+		return seat{holdfast.Held, in.Hold}, s.state == holdfast.Available
 	case history.Swap:
 		switch {
 		case ownedByHold && s.state != holdfast.Held:
 			return s, false
 		case !in.SwappedAway:
-			return seat{holdfast.Held, in.Hold}, ownedByHold || s.state == holdfast.Free
+			return seat{holdfast.Held, in.Hold}, ownedByHold || s.state == holdfast.Available
 		case ownedByHold:
 			return seat{}, true
 		}

@@ -90,7 +90,7 @@ func (sim *simulation) adminHeader(clock holdfast.Clock, n uint16) command.Heade
 	}
 }
 
-// submit sends a command to each member in turn until the leader accepts it.
+// submit sends a command to each node in turn until the leader accepts it.
 func (sim *simulation) submit(
 	shard holdfast.ShardID, cmd command.Command,
 ) (result command.Result, at holdfast.LogPosition, err error) {
@@ -250,7 +250,7 @@ func (sim *simulation) compareReplicas(r *Report) {
 	}
 	for i := range Members {
 		var last error
-		err := sim.await("the member serves stale reads", func() bool {
+		err := sim.await("the node serves stale reads", func() bool {
 			last = sim.checkInvariants(r, i)
 			return last == nil
 		})
@@ -286,7 +286,7 @@ func (sim *simulation) hashes(
 	return sums, at, nil
 }
 
-// invariantSamples is how often the invariants of each member are checked while the clients send requests.
+// invariantSamples is how often the invariants of each node are checked while the clients send requests.
 const invariantSamples = 20
 
 // sampleInvariants checks the shard's invariants until stop is called, to find violations that are gone at the end.
@@ -294,7 +294,7 @@ func (sim *simulation) sampleInvariants(r *Report) (stop func()) {
 	found := "" // the first violation
 	end := repeat(sim.plan.Length/invariantSamples, func() {
 		for i := 0; i < Members && found == ""; i++ {
-			// A member that is down or does not answer is skipped.
+			// A node that is down or does not answer is skipped.
 			found, _ = request(sim.cluster, i, func(ctx context.Context, n *node.Node) (violation string) {
 				_, _ = n.Read(ctx, Shard, true, func(m *fsm.Machine) {
 					if all := m.Check(); len(all) > 0 {

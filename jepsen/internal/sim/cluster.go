@@ -28,7 +28,7 @@ type Cluster struct {
 	log      *logRecorder
 	logger   *slog.Logger
 
-	mu              sync.Mutex // guards the fields below and the members' processes; never held while waiting
+	mu              sync.Mutex // guards the fields below and the nodes' processes; never held while waiting
 	linkFaults      []*linkFault
 	underLoad       bool // the setup is done and the clients have started
 	endingProcesses sync.WaitGroup
@@ -38,7 +38,7 @@ type Cluster struct {
 	triggered       map[Kind]int   // how often each conditional fault took effect; see Report.Triggered
 }
 
-// member is a machine, with or without a running node.
+// node is a machine, with or without a running node.
 type member struct {
 	name        string
 	clock       *clock
@@ -109,7 +109,7 @@ func (c *Cluster) defaultDiskFaults() memcluster.Faults {
 // is wiped and the node is started again.
 func (c *Cluster) startNode(i int) {
 	m := c.members[i]
-	// Allow only one call of startNode at a time for this member. An earlier call may still be running, even if the
+	// Allow only one call of startNode at a time for this node. An earlier call may still be running, even if the
 	// process that it was starting has crashed.
 	m.starting <- struct{}{}
 	defer func() { <-m.starting }()
@@ -135,7 +135,7 @@ func (c *Cluster) startNode(i int) {
 	proc := &nodeProcess{Process: launched, stopRequested: make(chan struct{}), ended: make(chan struct{})}
 	switch {
 	case m.stopCount > 0 && opened:
-		// The node started successfully, but an injected fault crashed or stopped this member in the meantime. End the
+		// The node started successfully, but an injected fault crashed or stopped this node in the meantime. End the
 		// new process.
 		proc.crashed.Store(true)
 		c.endProcess(m, proc)
@@ -181,7 +181,7 @@ func (c *Cluster) configure(i int, cfg *node.Config) {
 	m := c.members[i]
 	crashes := m.crashes // lets handleDamagedEntry ignore reports from this process after it has crashed
 	cfg.Clock = m.clock
-	cfg.Disk = recordingDisk{cfg.Disk, c.log, m.name, c.sabotage.AlterEntry, func() { c.handleDamagedEntry(i, crashes) }}
+	cfg.Disk = recordingDisk{cfg.Disk, c.log, m.name, c.sabotage.AlterLogEntry, func() { c.handleDamagedEntry(i, crashes) }}
 	if c.sabotage.Clock != nil {
 		cfg.Clock = c.sabotage.Clock(cfg.Clock)
 	}
@@ -255,7 +255,7 @@ func (c *Cluster) addError(format string, args ...any) {
 	c.errors = append(c.errors, fmt.Sprintf(format, args...))
 }
 
-// process returns the running process of a member, or nil if there is none.
+// process returns the running process of a node, or nil if there is none.
 func (c *Cluster) process(i int) *nodeProcess {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -284,7 +284,7 @@ type linkFault struct {
 	link    memcluster.Link
 }
 
-// impair degrades the network links between members for which the predicate returns true. The returned function removes
+// impair degrades the network links between nodes for which the predicate returns true. The returned function removes
 // the fault.
 func (c *Cluster) impair(link memcluster.Link, affects func(from, to int) bool) (undo func()) {
 	return c.impairHosts(link, func(from, to int) bool { return from < Members && to < Members && affects(from, to) })

@@ -12,7 +12,7 @@
 //   - After a crash, a disk has the synced data and random parts of the rest. Goroutines of the crashed process cannot
 //     be killed; they continue without disk and network until the process is stopped.
 //   - A pause blocks everything that enters or leaves a node. Its goroutines continue, so a paused leader notices and
-//     steps down, unlike a stopped process. To test a leader that does not notice, a plan can give members Raft
+//     steps down, unlike a stopped process. To test a leader that does not notice, a plan can give nodes Raft
 //     timeouts of several seconds (Plan.Sluggish).
 //   - A crash can be triggered just before or after a specific disk operation.
 //   - When a disk fails, its node must exit on its own. A node that ends without such a reason is a violation.
@@ -28,5 +28,5 @@
 // generate another plan from the same seed; testdata/plans has plans that found bugs.
 //
 // Not simulated: the behaviour of bbolt and the operating system in a crash (package crashfs tests that, and jepsen run
-// kills real processes), damaged archives, and more than three members.
+// kills real processes), damaged archives, and more than three nodes.
 package sim

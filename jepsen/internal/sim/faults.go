@@ -123,7 +123,7 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 		return c.jumpClocks(f.Size, f.Node)
 	case AllWallClocksJump:
 		return c.jumpClocks(f.Size, 0, 1, 2)
-	case Transfers:
+	case LeadershipTransfers:
 		return c.repeatTransfers(f)
 	case LeaderClockJumps:
 		return c.jumpLeaderClocks(f.Size)
@@ -161,7 +161,7 @@ func (c *Cluster) isPaused(i int) bool {
 	return c.members[i].process != nil && c.members[i].process.paused != nil
 }
 
-// impairDisk changes the fault settings of member i's disk until the returned function is called. A crash of the member
+// impairDisk changes the fault settings of node i's disk until the returned function is called. A crash of the node
 // does not reset them.
 func (c *Cluster) impairDisk(i int, change func(*memcluster.Faults)) (end func()) {
 	set := func(change func(*memcluster.Faults)) {
@@ -196,7 +196,7 @@ func (c *Cluster) jumpLeaderClocks(every time.Duration) (end func()) {
 	}
 }
 
-// repeatTransfers repeatedly requests a leadership transfer to a random member. Failed transfers are ignored.
+// repeatTransfers repeatedly requests a leadership transfer to a random node. Failed transfers are ignored.
 func (c *Cluster) repeatTransfers(f Fault) (end func()) {
 	random := rand.New(rand.NewPCG(c.plan.Seed, uint64(f.At)))
 	return repeat(f.Size, func() {
@@ -232,7 +232,7 @@ func repeat(every time.Duration, do func()) (stop func()) {
 	}
 }
 
-// jumpClocks shifts the wall clocks of the given members, and returns a function that shifts them back.
+// jumpClocks shifts the wall clocks of the given nodes, and returns a function that shifts them back.
 func (c *Cluster) jumpClocks(by time.Duration, members ...int) (end func()) {
 	move := func(by time.Duration) {
 		for _, i := range members {

@@ -41,7 +41,7 @@ func (c *Cluster) crashAtStep(f Fault, matches func(memcluster.Step) bool) (end 
 	}
 }
 
-// onDiskStep is called before each operation on member i's disk, and crashes the node if a crashPoint is due. If two
+// onDiskStep is called before each operation on node i's disk, and crashes the node if a crashPoint is due. If two
 // are due at once, the node stays down until both faults have ended.
 func (c *Cluster) onDiskStep(i int, s memcluster.Step) {
 	c.mu.Lock()
@@ -104,8 +104,8 @@ func (c *Cluster) handleExit(i int, proc *nodeProcess, err error) {
 	}
 }
 
-// handleDamagedEntry ends the process of member i, which has read a damaged log entry, and replaces its disk. It does
-// nothing if that process is already gone, which it detects by comparing the member's crash count with the argument
+// handleDamagedEntry ends the process of node i, which has read a damaged log entry, and replaces its disk. It does
+// nothing if that process is already gone, which it detects by comparing the node's crash count with the argument
 // crashes, the count when the process started.
 func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	m := c.members[i]
@@ -156,8 +156,8 @@ func (c *Cluster) corruptDisk(f Fault) (end func()) {
 	return func() { c.startNode(f.Node) }
 }
 
-// mayLoseDisk reports whether a fault may destroy a member's disk now. After one disk is lost, its member must become a
-// voter again first, or the cluster could lose its majority.
+// mayLoseDisk reports whether a fault may destroy a node's disk now. After one disk is lost, its node must become a
+// voter again first, or the cluster could lose its quorum.
 func (c *Cluster) mayLoseDisk() bool {
 	allowed := c.allMembersVote()
 	c.mu.Lock()
@@ -169,7 +169,7 @@ func (c *Cluster) mayLoseDisk() bool {
 	return true
 }
 
-// allMembersVote reports whether the voters of each shard are exactly the current members. A member gets a new id when
+// allMembersVote reports whether the voters of each shard are exactly the current nodes. A node gets a new id when
 // its disk is wiped, so its old id must no longer be among the voters.
 func (c *Cluster) allMembersVote() bool {
 	ids := []string{}
@@ -199,7 +199,7 @@ func (c *Cluster) allMembersVote() bool {
 	return true
 }
 
-// replaceDisk gives a stopped member an empty disk, and starts it.
+// replaceDisk gives a stopped node an empty disk, and starts it.
 func (c *Cluster) replaceDisk(i int) {
 	c.mu.Lock()
 	c.launcher.Disks[i].Wipe()

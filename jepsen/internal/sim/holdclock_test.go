@@ -45,7 +45,7 @@ func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene 
 		must(t, sim.openSale())
 		s := &scenario{simulation: sim, t: t, client: sim.newClient(1)}
 		// Wait until the shard's preferred leader has taken over, so that no leadership transfer disturbs the test.
-		s.mustAwait("the preferred member leads", func() bool { return sim.cluster.leader() == preferred })
+		s.mustAwait("the preferred node leads", func() bool { return sim.cluster.leader() == preferred })
 		stop := s.watch()
 		defer stop()
 		scene(s)
@@ -99,9 +99,9 @@ func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	return h
 }
 
-// awaitFree polls until the hold's seat is free. It returns two times that bracket the expiry: the start of the last
-// poll that found the seat held, and the end of the first poll that found it free.
-func (s *scenario) awaitFree(h *pendingCommand) (held, freed time.Duration) {
+// awaitAvailable polls until the hold's seat is available. It returns two times that bracket the expiry: the start of the last
+// poll that found the seat held, and the end of the first poll that found it available.
+func (s *scenario) awaitAvailable(h *pendingCommand) (held, released time.Duration) {
 	// Polling is costly. A hold that ends before the first poll is still found to be early.
 	time.Sleep(h.Call + s.plan.Rules.HoldTTL - 100*time.Millisecond - s.now())
 	for {
@@ -122,7 +122,7 @@ func (s *scenario) awaitFree(h *pendingCommand) (held, freed time.Duration) {
 // checkEndsOnTime checks that the hold expires neither early nor late.
 func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 	s.t.Helper()
-	held, freed := s.awaitFree(h)
+	held, released := s.awaitAvailable(h)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	const (
@@ -130,7 +130,7 @@ func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 		perLeader = 500 * time.Millisecond
 	)
 	ttl := s.plan.Rules.HoldTTL
-	if early := ttl - (freed - h.Call); early > 0 {
+	if early := ttl - (released - h.Call); early > 0 {
 		s.t.Errorf("the hold expired %v early", early)
 	}
 	late := held - h.Return - ttl
@@ -209,11 +209,11 @@ func TestHoldClockStopsWhileAllNodesAreStopped(t *testing.T) {
 		for _, end := range ends {
 			end()
 		}
-		_, freed := s.awaitFree(h)
+		_, released := s.awaitAvailable(h)
 		if s.leaders != 0 || s.cluster.leader() != preferred {
 			t.Fatalf("%d leader changes; the nodes should not notice the stop", s.leaders)
 		}
-		if got := freed - h.Call; got < s.plan.Rules.HoldTTL+stopped-lostMost-100*time.Millisecond {
+		if got := released - h.Call; got < s.plan.Rules.HoldTTL+stopped-lostMost-100*time.Millisecond {
 			t.Errorf("a hold of %v expired after %v, with all nodes stopped for %v", s.plan.Rules.HoldTTL, got, stopped)
 		} else {
 			t.Logf("a hold of %v expired after %v, with all nodes stopped for %v", s.plan.Rules.HoldTTL, got, stopped)
@@ -252,17 +252,17 @@ func TestHoldExpiresAfterIdleTime(t *testing.T) {
 	})
 }
 
-// The hold clock must stand still while no majority of the nodes can communicate, even if a node still acts as leader.
-func TestHoldClockStopsWithoutMajority(t *testing.T) {
+// The hold clock must stand still while no quorum of the nodes can communicate, even if a node still acts as leader.
+func TestHoldClockStopsWithoutQuorum(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		h := s.hold(1)
 		time.Sleep(2 * time.Second)
 		heal := s.cluster.impair(cutLink, func(int, int) bool { return true })
 		time.Sleep(time.Minute)
 		heal()
-		_, freed := s.awaitFree(h)
-		if got := freed - h.Call; got < s.plan.Rules.HoldTTL+time.Minute-time.Second {
-			t.Errorf("a hold of %v expired after %v, a minute of them without a majority", s.plan.Rules.HoldTTL, got)
+		_, released := s.awaitAvailable(h)
+		if got := released - h.Call; got < s.plan.Rules.HoldTTL+time.Minute-time.Second {
+			t.Errorf("a hold of %v expired after %v, a minute of them without a quorum", s.plan.Rules.HoldTTL, got)
 		}
 	})
 }

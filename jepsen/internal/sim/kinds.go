@@ -102,7 +102,7 @@ func lan(pb *planBuilder) {
 	pb.drawWorkloads()
 }
 
-// singleFault builds a test plan for measuring outages. Each fault affects only one member, and the faults are far
+// singleFault builds a test plan for measuring outages. Each fault affects only one node, and the faults are far
 // apart. One client sends commands continuously, so an outage shows up as a gap between its answers.
 func singleFault(pb *planBuilder) {
 	r := pb.random
@@ -120,14 +120,14 @@ func singleFault(pb *planBuilder) {
 	for at := pb.between(gapWindow, 2*gapWindow); at < pb.Length; {
 		f := pb.drawFault(kinds, at, 1)
 		at += f.For + pb.between(2*gapWindow+time.Second, 3*gapWindow)
-		// Keep the fault only if it affects one member, and if enough of the run remains to measure the outage.
+		// Keep the fault only if it affects one node, and if enough of the run remains to measure the outage.
 		if f.affectsOneMember() && f.At+f.For+gapWindow < pb.Length {
 			pb.Faults = append(pb.Faults, f)
 		}
 	}
 }
 
-// wanTiming is the Raft timing for members in distant data centres. Its five-second timeouts match Consul's defaults.
+// wanTiming is the Raft timing for nodes in distant data centres. Its five-second timeouts match Consul's defaults.
 var wanTiming = node.Timing{
 	HeartbeatTimeout:  5 * time.Second,
 	ElectionTimeout:   5 * time.Second,
@@ -176,7 +176,7 @@ func (pb *planBuilder) drawRules(scale time.Duration) {
 	}
 }
 
-// drawDrift picks a random rate error, of up to 200 parts per million, for each member's monotonic clock.
+// drawDrift picks a random rate error, of up to 200 parts per million, for each node's monotonic clock.
 func (pb *planBuilder) drawDrift() {
 	for i := range pb.Drift {
 		pb.Drift[i] = pb.random.IntN(401) - 200
@@ -196,8 +196,8 @@ func (pb *planBuilder) addFaults(scale, pauseScale time.Duration) {
 	}
 }
 
-// addDataLoss gives 40% of the test plans a fault that wipes or corrupts a member's disk. Half of those plans get five
-// such faults, and enable AutoReplace so that the member becomes a voter again after each.
+// addDataLoss gives 40% of the test plans a fault that wipes or corrupts a node's disk. Half of those plans get five
+// such faults, and enable AutoReplace so that the node becomes a voter again after each.
 func (pb *planBuilder) addDataLoss(scale time.Duration) {
 	kind := map[int]Kind{0: Wipe, 1: Corrupt}[pb.random.IntN(5)]
 	if kind == "" || pb.Length <= 10*time.Second {
@@ -242,7 +242,7 @@ func (pb *planBuilder) drawFault(kinds []Kind, at, scale time.Duration) Fault {
 		f.Size = scale * pb.between(time.Millisecond, 100*time.Millisecond)
 	case StuckDisk:
 		f.Size = scale * pb.between(500*time.Millisecond, 4*time.Second)
-	case Transfers:
+	case LeadershipTransfers:
 		f.Size = scale * pb.between(50*time.Millisecond, time.Second)
 	case LeaderClockJumps:
 		f.Size = scale * pb.between(500*time.Millisecond, 2*time.Second)

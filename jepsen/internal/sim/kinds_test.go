@@ -57,7 +57,7 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 			for at := 3 * time.Second; at < p.Length-5*time.Second; at += 6 * time.Second {
 				p.Faults = append(p.Faults, Fault{At: at, For: 4 * time.Second, Kind: kind, Node: Leader, Nth: 3})
 				if kind == Corrupt {
-					break // corrupt only one disk, since losing a second would destroy the majority
+					break // corrupt only one disk, since losing a second would destroy the quorum
 				}
 			}
 			r := play(t, p)
@@ -68,7 +68,7 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 	}
 }
 
-// If two crashes are scheduled for the same member, each triggers independently of the other.
+// If two crashes are scheduled for the same node, each triggers independently of the other.
 func TestCrashPointsAreIndependent(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		never := s.cluster.startFault(Fault{Kind: CrashSync, Node: preferred, Nth: 1 << 30})
@@ -111,7 +111,7 @@ func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	})
 }
 
-// If a member exits although no disk failure was injected, the simulation must report an error.
+// If a node exits although no disk failure was injected, the simulation must report an error.
 func TestUnexpectedExitIsAnError(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		follower := (preferred + 1) % Members
@@ -127,7 +127,7 @@ func TestUnexpectedExitIsAnError(t *testing.T) {
 	})
 }
 
-// When a member restarts, its new process must wait until the old one has released the network address, however long
+// When a node restarts, its new process must wait until the old one has released the network address, however long
 // that takes.
 func TestStartWaitsForStop(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {

@@ -126,7 +126,7 @@ func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	}
 	// Returning a damaged entry would make the Raft library panic and end the whole test. Instead, mark the process as
 	// crashed and give its remaining goroutines the undamaged entry.
-	if _, damaged := command.OpenEntry(l.Data); damaged != nil {
+	if _, damaged := command.OpenLogEntry(l.Data); damaged != nil {
 		s.disk.onDamaged()
 		return s.disk.recorder.restoreOriginal(s.shard, l)
 	}
@@ -170,7 +170,7 @@ func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
 				continue
 			}
 			// Skip damaged entries. logRecorder.positions reports them.
-			if e, err := command.OpenEntry(l.Data); err == nil && e.Count > 0 {
+			if e, err := command.OpenLogEntry(l.Data); err == nil && e.Count > 0 {
 				commits++
 			}
 		}
@@ -195,7 +195,7 @@ func (rec *logRecorder) positions(
 		if l.Type != raft.LogCommand {
 			continue
 		}
-		e, err := command.OpenEntry(l.Data)
+		e, err := command.OpenLogEntry(l.Data)
 		if err != nil {
 			return nil, fmt.Errorf("entry %d: %w", l.Index, err)
 		}

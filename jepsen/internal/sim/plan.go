@@ -18,13 +18,13 @@ type Plan struct {
 	Length time.Duration // how long the clients send requests
 	Load   Load
 	Rules  Rules
-	Timing node.Timing // shared by all members
-	// Sluggish marks members that have long Raft timeouts. If such a member is the leader and is cut off from the
+	Timing node.Timing // shared by all nodes
+	// Sluggish marks nodes that have long Raft timeouts. If such a node is the leader and is cut off from the
 	// others, it keeps acting as leader for several seconds.
 	Sluggish    [Members]bool
-	Drift       [Members]int // rate error of each member's monotonic clock, in parts per million
+	Drift       [Members]int // rate error of each node's monotonic clock, in parts per million
 	Snapshot    int          // log entries between snapshots; 0 uses the production default
-	AutoReplace bool         // members that have lost their disk become voters again automatically
+	AutoReplace bool         // nodes that have lost their disk become voters again automatically
 	Faults      []Fault      // ordered by At
 	Workloads   []WorkloadPlan
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
@@ -71,22 +71,22 @@ const (
 	Wipe          Kind = "wipe"           // the node restarts with an empty disk, as a new member
 	Corrupt       Kind = "corrupt"        // the node crashes, and one bit of its log or a snapshot flips
 
-	Isolate           Kind = "isolate"            // no links to other members; clients still reach the node
-	Deaf              Kind = "deaf"               // the node receives nothing from other members
-	Mute              Kind = "mute"               // the node sends nothing to other members
-	Bridge            Kind = "bridge"             // the other members can reach this node, but not each other
-	SlowLinks         Kind = "slow-links"         // messages are delayed by up to Size
-	NarrowLinks       Kind = "narrow-links"       // low bandwidth: Size is the time to send one KiB
-	LossyLinks        Kind = "loss-links"         // a tenth of the packets is lost and sent again
-	Reset             Kind = "reset"              // all the node's connections break
-	SlowDisk          Kind = "slow-disk"          // every sync takes up to Size
-	StuckDisk         Kind = "stuck-disk"         // like SlowDisk, but up to several seconds
-	FailDisk          Kind = "fail-disk"          // syncs fail and lose data; the node must exit, and is restarted
-	FullDisk          Kind = "full-disk"          // the disk is almost full
-	WallClockJump     Kind = "wall-clock-jump"    // the node's wall clock jumps by Size
-	AllWallClocksJump Kind = "wall-clocks-jump"   // all wall clocks jump by Size
-	Transfers         Kind = "transfers"          // leadership is transferred at intervals of Size
-	LeaderClockJumps  Kind = "leader-clock-jumps" // the leader's wall clock jumps at intervals of Size
+	Isolate             Kind = "isolate"            // no links to other nodes; clients still reach the node
+	Deaf                Kind = "deaf"               // the node receives nothing from other nodes
+	Mute                Kind = "mute"               // the node sends nothing to other nodes
+	Bridge              Kind = "bridge"             // the other nodes can reach this node, but not each other
+	SlowLinks           Kind = "slow-links"         // messages are delayed by up to Size
+	NarrowLinks         Kind = "narrow-links"       // low bandwidth: Size is the time to send one KiB
+	LossyLinks          Kind = "loss-links"         // a tenth of the packets is lost and sent again
+	Reset               Kind = "reset"              // all the node's connections break
+	SlowDisk            Kind = "slow-disk"          // every sync takes up to Size
+	StuckDisk           Kind = "stuck-disk"         // like SlowDisk, but up to several seconds
+	FailDisk            Kind = "fail-disk"          // syncs fail and lose data; the node must exit, and is restarted
+	FullDisk            Kind = "full-disk"          // the disk is almost full
+	WallClockJump       Kind = "wall-clock-jump"    // the node's wall clock jumps by Size
+	AllWallClocksJump   Kind = "wall-clocks-jump"   // all wall clocks jump by Size
+	LeadershipTransfers Kind = "transfers"          // leadership is transferred at intervals of Size
+	LeaderClockJumps    Kind = "leader-clock-jumps" // the leader's wall clock jumps at intervals of Size
 )
 
 // Plans pick their faults from these two lists. A kind that is listed twice is picked twice as often.
@@ -94,7 +94,7 @@ var processFaults = []Kind{Crash, Crash, CrashSync, CrashSync, CrashSnapshot, Cr
 
 var otherFaults = []Kind{
 	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossyLinks, Reset, SlowDisk, StuckDisk, FailDisk,
-	FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
+	FullDisk, WallClockJump, AllWallClocksJump, LeadershipTransfers, LeaderClockJumps,
 }
 
 // Leader is a special value for Fault.Node. It selects the node that is the leader when the fault starts.
@@ -109,10 +109,10 @@ type Fault struct {
 	Nth     int           // which disk operation triggers a crash; for Corrupt, it selects the damaged place
 }
 
-// affectsOneMember reports whether the fault affects one member only.
+// affectsOneMember reports whether the fault affects one node only.
 func (f Fault) affectsOneMember() bool {
 	return f.Node < Members && f.Kind != CrashAll && f.Kind != AllWallClocksJump && f.Kind != Bridge &&
-		f.Kind != Transfers &&
+		f.Kind != LeadershipTransfers &&
 		f.Kind != LeaderClockJumps
 }
 

@@ -39,7 +39,7 @@ type FaultRecord struct {
 	Fault               // Node is always an actual index here, never Leader
 	Began time.Duration // since Report.Began
 	Gap   time.Duration // longest time without any answer, during the fault or the gapWindow after it
-	Alone bool          // the fault hit only one member, and no other fault was close in time
+	Alone bool          // the fault hit only one node, and no other fault was close in time
 }
 
 func (r *Report) String() string {

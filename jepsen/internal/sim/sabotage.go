@@ -22,10 +22,10 @@ type Sabotage struct {
 	// LoseSyncs makes disks report a successful sync without making the data durable. It takes effect once the sale is
 	// open.
 	LoseSyncs bool
-	// AlterEntry changes an entry that a node reads from its log.
-	AlterEntry func(node string, l *raft.Log)
+	// AlterLogEntry changes an entry that a node reads from its log.
+	AlterLogEntry func(node string, l *raft.Log)
 	// Provider replaces the payment provider of frontends.
 	Provider func(payment.Provider) payment.Provider
-	// SkipReceipts makes frontends mark receipt mails as sent without sending them.
+	// SkipReceipts makes frontends mark receipt emails as sent without sending them.
 	SkipReceipts bool
 }

@@ -35,7 +35,7 @@ func TestSabotageIsDetected(t *testing.T) {
 		{"retries under new ids", "replay", Sabotage{FreshIDs: true}, onlyFaults(Crash, Isolate)},
 		{"a hold clock at double speed", "clock", Sabotage{Clock: doubleSpeed}, onlyFaults(Crash)},
 		{"a hold clock that follows the wall clock", "clock", Sabotage{Clock: onWallClock}, onlyFaults(AllWallClocksJump)},
-		{"an entry that one replica reads differently", "replicas", Sabotage{AlterEntry: alterHold}, onlyFaults(Crash)},
+		{"an entry that one replica reads differently", "replicas", Sabotage{AlterLogEntry: alterHold}, onlyFaults(Crash)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			soakUnless(t, c.by == "log" || c.by == "replicas" || c.broken.LoseSyncs)
@@ -73,7 +73,7 @@ func onlyFaults(kinds ...Kind) func(*Plan) {
 }
 
 // isolatePreferred repeatedly isolates the shard's usual leader for long enough that the others elect a new one. The
-// isolated member has long timeouts (Plan.Sluggish), so it still believes that it leads, and clients keep using it.
+// isolated node has long timeouts (Plan.Sluggish), so it still believes that it leads, and clients keep using it.
 func isolatePreferred(p *Plan) {
 	p.Length = 40 * time.Second
 	p.Sluggish = [Members]bool{preferred: true}
@@ -86,7 +86,7 @@ func isolatePreferred(p *Plan) {
 func readAnyNode(*node.Node) bool { return true }
 
 // readLeader is a deliberate bug. It lets a node answer linearizable reads whenever the node believes that it is the
-// leader, without confirming that with the other members.
+// leader, without confirming that with the other nodes.
 func readLeader(n *node.Node) bool { return n.IsLeader(Shard) }
 
 // acknowledgeEarly is a deliberate bug: it reports success for commands that a leader has accepted but not yet
@@ -158,7 +158,7 @@ func alterHold(name string, l *raft.Log) {
 func replaceFirstCommand(
 	l *raft.Log, kind command.Kind, another func(d *command.Decoder, cmd []byte) (command.Command, error),
 ) {
-	e, err := command.OpenEntry(l.Data)
+	e, err := command.OpenLogEntry(l.Data)
 	if l.Type != raft.LogCommand || err != nil || e.Count == 0 {
 		return
 	}
@@ -171,6 +171,6 @@ func replaceFirstCommand(
 	if err != nil {
 		panic(fmt.Sprint("a command in the log cannot be decoded: ", err))
 	}
-	l.Data = command.FinishEntry(append(command.Append(command.BeginEntry(nil), forged), rest...), e.ClockDeltaMicros,
+	l.Data = command.FinishLogEntry(append(command.Append(command.BeginLogEntry(nil), forged), rest...), e.ClockDeltaMicros,
 		e.WallMs, e.Count)
 }

@@ -28,7 +28,7 @@ func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 		{"payments not cancelled when their hold ends", "money", "checkout", Sabotage{Provider: skipVoid.provider}, providerOutages},
 		{"captures acknowledged before the provider answers", "money", "checkout", Sabotage{Provider: captureUnconfirmed.provider}, providerOutages},
 		{"disputes that are not recorded", "money", "checkout", Sabotage{Provider: hideDisputes.provider}, nil},
-		{"a manipulated draw", "draw", "queue", Sabotage{AlterEntry: replaceQueueSecret}, onlyFaults(CrashAll)},
+		{"a manipulated draw", "draw", "queue", Sabotage{AlterLogEntry: replaceQueueSecret}, onlyFaults(CrashAll)},
 		{"receipts acknowledged and not sent", "effects", "checkout", Sabotage{SkipReceipts: true}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

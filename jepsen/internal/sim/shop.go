@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -184,7 +184,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 			if worker == nil {
 				continue
 			}
-			report, err := worker.Reconcile(ctx, holdfast.EventRef{Name: event}, settlement.ReconcileOptions{})
+			report, err := worker.Reconcile(ctx, holdfast.EventRef{Name: event}, paymentworker.ReconcileOptions{})
 			for _, d := range report.Differences {
 				differences = append(differences, fmt.Sprintf("%+v", d))
 			}
@@ -194,7 +194,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 	return nil, ctx.Err()
 }
 
-// sendReceipt stands in for mailing a receipt: it only records that the order's receipt was sent.
+// sendReceipt stands in for emailing a receipt: it only records that the order's receipt was sent.
 func (s *shop) sendReceipt(_ context.Context, e holdfast.Effect) error {
 	if s.sim.cluster.sabotage.SkipReceipts {
 		return nil
@@ -280,12 +280,12 @@ type frontendHost struct {
 	host int
 
 	mu        sync.Mutex
-	kill      context.CancelFunc // stops the frontend process; nil while it is down
-	payments  *settlement.Worker // the process's payment worker; nil until it is ready
-	stopCount int                // number of active faults that keep the frontend stopped
+	kill      context.CancelFunc    // stops the frontend process; nil while it is down
+	payments  *paymentworker.Worker // the process's payment worker; nil until it is ready
+	stopCount int                   // number of active faults that keep the frontend stopped
 }
 
-func (f *frontendHost) worker() *settlement.Worker {
+func (f *frontendHost) worker() *paymentworker.Worker {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.payments
@@ -355,7 +355,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	if sabotage.Provider != nil {
 		provider = sabotage.Provider(provider)
 	}
-	worker, err := settlement.New(ctx, settlement.Config{
+	worker, err := paymentworker.New(ctx, paymentworker.Config{
 		Client:               c,
 		Provider:             provider,
 		Name:                 name,
@@ -363,7 +363,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 		ConcurrentEffectsMax: 16,
 		ReconcileEvery:       reconcileEvery,
 		Logger:               logger,
-		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{
+		Handlers: map[holdfast.EffectKind]paymentworker.EffectHandler{
 			holdfast.EffectReceipt: s.sendReceipt,
 		},
 	})

@@ -21,7 +21,7 @@ type Summary struct {
 	Triggered     map[Kind]int   `json:"struck"`             // copied from Report.Triggered
 	Counters      map[string]int `json:"counters,omitempty"` // copied from Report.Counters
 	// Gaps has the longest outage for each kind of fault. An outage is a period in which no command was answered.
-	// Outages are measured only if the plan sets Load.Pulse, and only for faults that hit a single member while no
+	// Outages are measured only if the plan sets Load.Pulse, and only for faults that hit a single node while no
 	// other fault was active.
 	Gaps       map[Kind]time.Duration `json:"gaps,omitempty"`
 	Violations []check.Violation      `json:"violations,omitempty"`

@@ -64,9 +64,9 @@ var workloadWeights = []struct {
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
 const (
 	FrontendCrash Kind = "front-crash" // the frontend crashes and restarts
-	FrontendCut   Kind = "front-cut"   // the frontend cannot reach any member
-	FrontendSlow  Kind = "front-slow"  // the frontend's links to members are slower by up to Size
-	FrontendReset Kind = "front-reset" // the frontend's connections to members break
+	FrontendCut   Kind = "front-cut"   // the frontend cannot reach any node
+	FrontendSlow  Kind = "front-slow"  // the frontend's links to nodes are slower by up to Size
+	FrontendReset Kind = "front-reset" // the frontend's connections to nodes break
 
 	HostileBodies Kind = history.HostileFaultPrefix + "bodies" // clients send requests whose bodies do not end
 

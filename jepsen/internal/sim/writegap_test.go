@@ -56,7 +56,7 @@ func TestWriteGapAfterFault(t *testing.T) {
 			for at := every; at < p.Length-lasts-time.Second; at += every {
 				p.Faults = append(p.Faults, Fault{At: at, For: lasts, Kind: c.kind, Node: Leader, Size: size})
 				if c.kind == Wipe {
-					break // wipe only one disk, since losing a second would destroy the majority
+					break // wipe only one disk, since losing a second would destroy the quorum
 				}
 			}
 			r := play(t, p)

@@ -47,7 +47,7 @@ type ballotScript struct {
 	*script
 	// Offers for the first date do not expire, so it can be compared with the record. Those for the second expire at once.
 	dates   [2]holdfast.EventRef
-	entries map[int64]*command.EnterBallot // those that the shard has acknowledged and still has, by their highest price
+	entries map[int64]*command.EnterBallot // those that the shard has acknowledged and still has, by their maximum price
 	// leftLate has the entrants who have withdrawn after the close.
 	leftLate []holdfast.BuyerID
 }
@@ -102,7 +102,7 @@ func (b *ballotScript) open(name string) {
 	b.event = b.dates[0]
 }
 
-// newEntry returns the first entry of an entrant. Its highest price is unique, so the record shows whose wish it is.
+// newEntry returns the first entry of an entrant. Its maximum price is unique, so the record shows whose wish it is.
 func (b *ballotScript) newEntry(entrant int) *command.EnterBallot {
 	var random [6]byte
 	binary.BigEndian.PutUint32(random[:], uint32(entrant))
@@ -264,13 +264,13 @@ func (b *ballotScript) useOffers(decided holdfast.Ballot, winners []purchase) {
 	b.submit(&command.RemindWinners{}) // it is refused if the time to pay is over
 	// The declined seats are for at most four entries, so further offers are of seats whose offers have expired.
 	b.await("the offers of unpaid seats", func(state holdfast.Ballot) bool {
-		b.mailOffers()
+		b.emailOffers()
 		return state.Offers > decided.Winners+4
 	})
 }
 
-// mailOffers reports the emails of offers as sent, because an offer does not expire before that, and a run may have no frontend.
-func (b *ballotScript) mailOffers() {
+// emailOffers reports the emails of offers as sent, because an offer does not expire before that, and a run may have no frontend.
+func (b *ballotScript) emailOffers() {
 	for _, date := range b.dates {
 		b.retry("email the offers", func(ctx context.Context) error {
 			var acks []command.Command

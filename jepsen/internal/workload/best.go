@@ -11,14 +11,14 @@ import (
 )
 
 // bestAvailable is a workload in which buyers ask for the best available seats, with or without requiring adjacent
-// ones, or send wishes. The event sells out, and seats become free again as holds are released.
+// ones, or send wishes. The event sells out, and seats become available again as holds are released.
 var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := 3 + int(e.Length.Seconds())/4
 		c, err := openEvent(ctx, e, "best", eventspec.Spec{
 			HoldRules: rulesWithoutExpiry(),
-			Tiers:     []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price / 2}},
+			Tiers:     []eventspec.Tier{{Name: "expensive", PriceMinor: price}, {Name: "cheap", PriceMinor: price / 2}},
 			Sections: []eventspec.Section{
 				{Name: "stalls", Tier: eventspec.TierOf(0), Rows: rows(n)},
 				{Name: "circle", Tier: eventspec.TierOf(1), Rows: rows(n)},

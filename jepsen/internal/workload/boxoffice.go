@@ -182,8 +182,8 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
-	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
-	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.MailHash{})
+	// Exercise EmailOrder as well. Its result does not matter: orders without an email address are refused.
+	_ = load.Client.EmailOrder(ctx, load.event, one.Order, holdfast.EmailHash{})
 	err := conn.Of(load.Client).Send(ctx, load.event, &command.Refund{Order: one.Order, Seats: one.Seats,
 		ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
 	var refusal *holdfast.Refusal
@@ -201,7 +201,7 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	load.refunds = append(load.refunds, one)
 }
 
-// retryEffects retries the event's background tasks, such as refunds and mails, that have failed permanently.
+// retryEffects retries the event's background tasks, such as refunds and emails, that have failed permanently.
 func (load *visitLoad) retryEffects() {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-// playCounter is the script of a box office. It sells in each way of payment while the public cannot buy, and the
+// playCounter is the script of a box office. It sells with each payment method while the public cannot buy, and the
 // cashier's total must count each sale and each refund once.
 func playCounter(s *script) {
 	spec := s.scriptSpec("counter", 8)
@@ -49,8 +49,8 @@ func playCounter(s *script) {
 	card := sell(holdfast.SoldByCard, 1, 3)
 	sell(holdfast.SoldComplimentary, 4)
 
-	var sum view.Takings
-	s.retry("read the takings", func(ctx context.Context) error {
+	var sum view.CashReport
+	s.retry("read the cash report", func(ctx context.Context) error {
 		sum = nil
 		days := map[time.Time]bool{} // the script may pass midnight, and faults move the clocks
 		for o, err := range s.Client.Orders(ctx, s.event) {
@@ -62,7 +62,7 @@ func playCounter(s *script) {
 			}
 		}
 		for day := range days {
-			totals, err := report.Takings(ctx, s.Client, day, s.event)
+			totals, err := report.CashReport(ctx, s.Client, day, s.event)
 			if err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ func playCounter(s *script) {
 		}
 		return nil
 	})
-	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0 0 0} { cash eur 1 2 %[2]d 0 0 %[1]d} "+
+	s.expect("the cash report", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0 0 0} { cash eur 1 2 %[2]d 0 0 %[1]d} "+
 		"{ complimentary eur 1 1 0 0 0 0} { invoice eur 2 2 %[2]d 0 0 %[1]d} { transfer eur 0 0 0 %[1]d 0 0}]", price, 2*price))
 	s.send(holdfast.OK, &command.CorrectPayment{Order: card, Payment: 1, Method: holdfast.InCash})
 	s.send(holdfast.OK, &command.DecideGroup{Kind: holdfast.Network, Trait: holdfast.Trait{1}, Decision: holdfast.Banned})

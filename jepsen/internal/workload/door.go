@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
-// door is a workload in which clients scan, pass on, return, resell and refund the same few tickets at once. The tickets
+// door is a workload in which clients scan, transfer, return, resell and refund the same few tickets at once. The tickets
 // are free, so it needs no payment provider. check.Tickets judges the answers.
 var door = Workload{
 	Name: "door",
@@ -54,11 +54,11 @@ type doorLoad struct {
 
 // doorTicket is what the clients know of a ticket. It may be out of date, as a guest's printout is.
 type doorTicket struct {
-	id    holdfast.TicketID
-	seat  holdfast.SeatIndex
-	code  holdfast.TicketRef  // the latest that a read has shown
-	offer holdfast.TransferID // the latest that was made
-	entry holdfast.ScanID     // the latest scan that passed
+	id      holdfast.TicketID
+	seat    holdfast.SeatIndex
+	code    holdfast.TicketRef  // the latest that a read has shown
+	pending holdfast.TransferID // the latest that was made
+	checkIn holdfast.ScanID     // the latest scan that passed
 }
 
 func (load *doorLoad) step(lc *loadClient) {
@@ -83,29 +83,29 @@ func (load *doorLoad) step(lc *loadClient) {
 	case n < 32:
 		load.scan(lc, t, known.code, n < 14)
 		return
-	case n < 37 && known.entry != (holdfast.ScanID{}):
+	case n < 37 && known.checkIn != (holdfast.ScanID{}):
 		op.Kind = history.UndoScan
-		op.ID = known.entry.String()
-		cmd = &command.UndoScan{Scan: known.entry}
+		op.ID = known.checkIn.String()
+		cmd = &command.UndoScan{Scan: known.checkIn}
 	case n < 49:
 		id := holdfast.NewTransferID(load.event.ID, load.Began,
 			[6]byte(binary.LittleEndian.AppendUint64(nil, lc.random.Uint64())))
-		op.Kind = history.OfferTicket
+		op.Kind = history.StartTransfer
 		op.ID = id.String()
-		cmd = &command.OfferTicket{Order: order, Ticket: number, Version: op.Version, Transfer: id}
-	case n < 60 && !known.offer.IsZero():
-		op.Kind = history.AcceptTicket
-		op.ID = known.offer.String()
-		cmd = &command.AcceptTicket{
+		cmd = &command.StartTransfer{Order: order, Ticket: number, Version: op.Version, Transfer: id}
+	case n < 60 && !known.pending.IsZero():
+		op.Kind = history.AcceptTransfer
+		op.ID = known.pending.String()
+		cmd = &command.AcceptTransfer{
 			Order:    order,
-			Transfer: known.offer,
+			Transfer: known.pending,
 		}
-	case n < 63 && !known.offer.IsZero():
-		op.Kind = history.WithdrawOffer
-		op.ID = known.offer.String()
-		cmd = &command.WithdrawOffer{
+	case n < 63 && !known.pending.IsZero():
+		op.Kind = history.CancelTransfer
+		op.ID = known.pending.String()
+		cmd = &command.CancelTransfer{
 			Order:    order,
-			Transfer: known.offer,
+			Transfer: known.pending,
 		}
 	case n < 63:
 		return
@@ -128,10 +128,10 @@ func (load *doorLoad) step(lc *loadClient) {
 		load.read(lc.number, t)
 		return
 	}
-	if r := load.record(lc, t, op, cmd); r.Outcome == holdfast.OK && op.Kind == history.OfferTicket {
+	if r := load.record(lc, t, op, cmd); r.Outcome == holdfast.OK && op.Kind == history.StartTransfer {
 		load.mu.Lock()
 		defer load.mu.Unlock()
-		t.offer = cmd.(*command.OfferTicket).Transfer
+		t.pending = cmd.(*command.StartTransfer).Transfer
 	}
 }
 
@@ -149,7 +149,7 @@ func (load *doorLoad) scan(lc *loadClient, t *doorTicket, code holdfast.TicketRe
 	if r := load.record(lc, t, op, cmd); r.Scan != nil && r.Scan.Verdict.Passes() {
 		load.mu.Lock()
 		defer load.mu.Unlock()
-		t.entry = cmd.Scan
+		t.checkIn = cmd.Scan
 	}
 }
 
@@ -203,7 +203,7 @@ func (load *doorLoad) add(client int, t *doorTicket, op history.TicketOp) {
 	load.records = append(load.records, op)
 }
 
-// buy buys seats if they are free, and gives the clients their tickets. resale is true for a seat that was sold before.
+// buy buys seats if they are available, and gives the clients their tickets. resale is true for a seat that was sold before.
 func (load *doorLoad) buy(lc *loadClient, resale bool, seats ...holdfast.SeatIndex) {
 	hold := &command.Hold{
 		Buyer:      lc.newBuyer(),

@@ -16,14 +16,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-// eventLife is a workload that takes events from the draft to the cancellation and out of memory, and moves them between the
+// eventLife is a workload that takes events from the draft to the cancellation and out of memory, and migrates them between the
 // shards on the way. It sends the commands that are rare in a sale. After each stage, the whole event must be as the script expects.
 var eventLife = Workload{
 	Name: "event-life",
 	Start: func(_ context.Context, e *Env) (Job, error) {
-		// The large picture makes a move need several parts.
+		// The large image makes a migration need several parts.
 		small := func(s *script) { (&life{script: s}).play("life-small", 100) }
-		large := func(s *script) { (&life{script: s}).play("life-large", command.MovePartBytesMax) }
+		large := func(s *script) { (&life{script: s}).play("life-large", command.MigrationPartBytesMax) }
 		return startScripts(e, "event-life", e.Length/150, small, large, playCounter, playShow, playShowRecord, playFestival, playTour,
 			playUpgrade), nil
 	},
@@ -32,9 +32,9 @@ var eventLife = Workload{
 // A life is the script of one event, with the state that the event must have.
 type life struct {
 	*script
-	firstRef holdfast.EventRef // names the shard from before all moves; reads use it, so they must be redirected
+	firstRef holdfast.EventRef // names the shard from before all migrations; reads use it, so they must be redirected
 	spec     eventspec.Spec    // only Status and Details are kept up to date
-	picture  []byte
+	image    []byte
 	code     holdfast.AccessCode
 	seats    [lifeSeats]holdfast.SeatState
 	orders   map[holdfast.OrderID]*orderFacts
@@ -48,13 +48,13 @@ const lifeSeats = 8
 // orderFacts is what the script knows of an order. Amounts are in minor units.
 type orderFacts struct {
 	Seats                            []holdfast.SeatIndex
-	Captured, Owed, Refunded, ByHand int64
+	Captured, Owed, Refunded, Manual int64
 	Disputed                         bool
 }
 
-func (l *life) play(name string, pictureBytes int) {
+func (l *life) play(name string, imageBytes int) {
 	var noCode holdfast.AccessCode
-	l.draft(name, pictureBytes)
+	l.draft(name, imageBytes)
 	l.send(holdfast.OK, &command.PublishEvent{})
 	l.spec.Status = eventspec.StatusPublished
 	l.send(holdfast.EventConflict, &command.DeleteEvent{})
@@ -73,17 +73,17 @@ func (l *life) play(name string, pictureBytes int) {
 	offer := l.joinWaitlist()
 	l.send(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: returned.hold.Order()})
 	l.postpone()
-	l.move()
+	l.migrate()
 
 	l.send(holdfast.OK, &command.ReturnOrder{Order: returned.hold.Order()})
 	*l.order(returned) = orderFacts{Captured: 2 * price, Owed: 2 * price}
 	l.setSeats(holdfast.Held, returned.seats...) // they are offered at once
 	l.verify()
-	offered := purchase{holdfast.BuyerOf("opens the mail"), offer, returned.seats}
+	offered := purchase{holdfast.BuyerOf("opens the email"), offer, returned.seats}
 	l.send(holdfast.OK, &command.ClaimOffer{Hold: offer, Buyer: offered.buyer})
 	l.buy(offered)
 	l.refundFails(returned)
-	l.move()
+	l.migrate()
 	l.cancel(reseated, press, offered)
 
 	l.offload()
@@ -92,16 +92,16 @@ func (l *life) play(name string, pictureBytes int) {
 }
 
 // draft creates the event, deletes it, and creates it again under the same name.
-func (l *life) draft(name string, pictureBytes int) {
+func (l *life) draft(name string, imageBytes int) {
 	l.spec = l.scriptSpec(name, lifeSeats)
 	l.orders = map[holdfast.OrderID]*orderFacts{}
-	l.picture = append(make([]byte, pictureBytes), l.spec.Name...)
+	l.image = append(make([]byte, imageBytes), l.spec.Name...)
 	l.code = eventspec.AccessCodeOf(l.spec.Name)
 	l.spec.Status = eventspec.StatusDraft
 	l.spec.TimeZone.Name = "UTC"
 	l.spec.Allocations = []eventspec.Allocation{{Name: "press"}}
 	l.spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Old Hall"}, Starts: l.inYears(1),
-		Picture: eventspec.Picture{Hash: sha256.Sum256(l.picture), Width: 1, Height: 1}}
+		Image: eventspec.Image{Hash: sha256.Sum256(l.image), Width: 1, Height: 1}}
 	l.create(l.spec)
 	deleted := l.event
 	l.step("delete", func(ctx context.Context) error {
@@ -113,13 +113,13 @@ func (l *life) draft(name string, pictureBytes int) {
 	l.create(l.spec)
 	l.expect("the name of a deleted event gets a new id", l.event.ID != deleted.ID, true)
 	l.firstRef = l.event
-	l.send(holdfast.OK, &command.PutPicture{Data: l.picture})
+	l.send(holdfast.OK, &command.PutImage{Data: l.image})
 	l.send(holdfast.OK, &command.Allocate{Allocation: "press", Seats: []holdfast.SeatIndex{6, 7}})
 	l.send(holdfast.OK, &command.PutCodes{
 		CodeTerms: holdfast.CodeTerms{Allocation: 1, UsesMax: 1},
 		Codes:     []holdfast.AccessCode{l.code},
 	})
-	l.setSeats(holdfast.Free, 0, 1, 2, 3, 4, 5, 6, 7)
+	l.setSeats(holdfast.Available, 0, 1, 2, 3, 4, 5, 6, 7)
 	l.verify()
 }
 
@@ -197,7 +197,7 @@ func (l *life) joinWaitlist() (offer holdfast.HoldID) {
 	for person := range byte(2) {
 		offer = holdfast.NewOfferID(l.event.ID, l.Began, [6]byte{1 + person})
 		l.send(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1 + person}},
-			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, WithoutEntry: true, Offer: offer,
+			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, WithoutQueueEntry: true, Offer: offer,
 			Person: []byte("an encrypted address")})
 	}
 	l.send(holdfast.OK, &command.LeaveWaitlist{Buyer: holdfast.QueueKey{1}.Buyer()})
@@ -213,23 +213,23 @@ func (l *life) postpone() {
 	l.verify()
 	l.send(holdfast.OK, &command.PostponeEvent{Starts: starts, RefundUntilMs: until, Confirm: true})
 	l.send(holdfast.OK, &command.ChangeVenue{Venue: venue, Confirm: true})
-	l.send(holdfast.OK, &command.MailHolders{Subject: "New hall", Text: "Take the tram.", Confirm: true})
+	l.send(holdfast.OK, &command.EmailHolders{Subject: "New hall", Text: "Take the tram.", Confirm: true})
 	l.spec.Details.Starts = starts
 	l.spec.Details.Venue = venue
 	l.verify()
 }
 
-// move takes the event to the next shard, where it must arrive unchanged.
-func (l *life) move() {
+// migrate takes the event to the next shard, where it must arrive unchanged.
+func (l *life) migrate() {
 	l.send(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	if shards := l.shards(); len(shards) > 1 {
 		from := l.event
 		to := shards[(slices.Index(shards, l.event.Shard)+1)%len(shards)]
-		l.step("move", func(ctx context.Context) (err error) {
-			l.event, err = l.admin().MoveEvent(ctx, from, to)
+		l.step("migration", func(ctx context.Context) (err error) {
+			l.event, err = l.admin().MigrateEvent(ctx, from, to)
 			return err
 		})
-		l.expect("shard after the move", l.event.Shard, to)
+		l.expect("shard after the migration", l.event.Shard, to)
 	}
 	l.step("hash the state", func(ctx context.Context) error {
 		_, err := l.admin().HashState(ctx, l.event.Shard)
@@ -239,7 +239,7 @@ func (l *life) move() {
 	l.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 }
 
-// refundFails has the bank send a completed refund back. The second try fails too, so the organizer pays by hand.
+// refundFails has the bank send a completed refund back. The second try fails too, so the organizer pays manually.
 func (l *life) refundFails(p purchase) {
 	o := l.order(p)
 	total := p.total().AmountMinor
@@ -263,7 +263,7 @@ func (l *life) refundFails(p purchase) {
 	})
 	o.Owed = 0
 	o.Refunded = total
-	o.ByHand = total
+	o.Manual = total
 	l.verify()
 }
 
@@ -279,7 +279,7 @@ func (l *life) cancel(remaining ...purchase) {
 	l.verify()
 }
 
-// offload delivers the event's mails, and takes it out of memory. Its reads are then answered from a cold file.
+// offload delivers the event's emails, and takes it out of memory. Its reads are then answered from a cold file.
 func (l *life) offload() {
 	var pending []holdfast.Effect
 	l.retry("list the effects", func(ctx context.Context) error {
@@ -319,9 +319,9 @@ func (l *life) verify() {
 		l.expect("uses of the code", code.Uses, l.codeUses)
 		return l.verifyOrders(ctx)
 	})
-	l.retry("read the picture", func(ctx context.Context) error {
-		picture, err := l.Client.Picture(ctx, l.firstRef)
-		if err == nil && !bytes.Equal(picture, l.picture) {
+	l.retry("read the image", func(ctx context.Context) error {
+		image, err := l.Client.Image(ctx, l.firstRef)
+		if err == nil && !bytes.Equal(image, l.image) {
 			return errors.New("it has changed")
 		}
 		return err

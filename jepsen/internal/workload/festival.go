@@ -52,10 +52,10 @@ func onePlace(section int) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(section), Count: 1}}
 }
 
-// festivalKinds has the days of each kind of ticket: two day tickets, and a pass.
-var festivalKinds = []holdfast.DaySet{0b01, 0b10, 0b11}
+// festivalTicketTypes has the days of each ticket type: two day tickets, and a pass.
+var festivalTicketTypes = []holdfast.DaySet{0b01, 0b10, 0b11}
 
-const festivalPlaces = 4 // of each day
+const festivalCapacity = 4 // of each day
 
 // playFestival races passes against day tickets for the places of two days. In each round, exactly as many must win as
 // the days have room for. Between rounds, one ticket is refunded, and one is returned and later taken back.
@@ -71,13 +71,13 @@ func playFestival(s *script) {
 	spec.Details.Ends = at(2)
 	for day := range 2 {
 		spec.Days = append(spec.Days, eventspec.Day{Name: fmt.Sprint("day ", day), Starts: at(day), Ends: at(day + 1),
-			Capacity: festivalPlaces})
+			Capacity: festivalCapacity})
 	}
-	for kind, days := range festivalKinds {
+	for kind, days := range festivalTicketTypes {
 		name := fmt.Sprint("kind ", kind)
 		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: name, PriceMinor: price, Days: days})
 		spec.Sections = append(spec.Sections, eventspec.Section{Name: name, Tier: eventspec.TierOf(holdfast.TierIndex(kind)),
-			Capacity: 2 * festivalPlaces})
+			Capacity: 2 * festivalCapacity})
 	}
 	s.create(spec)
 	s.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
@@ -93,7 +93,7 @@ func playFestival(s *script) {
 		s.complete(holdfast.EffectCapture, p)
 	}
 	s.send(holdfast.OK, &command.ReturnTicket{Order: returned.hold.Order(), Ticket: 1})
-	for kind := range festivalKinds { // a returned ticket keeps its places for its own kind
+	for kind := range festivalTicketTypes { // a returned ticket keeps its share of capacity for its own kind
 		if kind != int(winners[1].hold.Selections[0].Section) {
 			hold := &command.Hold{Buyer: holdfast.BuyerOf(fmt.Sprint("step ", s.steps)), Selections: onePlace(kind)}
 			s.expect("another kind is sold after a return", s.submit(hold).Outcome == holdfast.OK, false)
@@ -108,9 +108,9 @@ func playFestival(s *script) {
 // raceForDays sends more holds of each kind than fit, and returns the earlier winners with the new ones.
 func (s *script) raceForDays(winners []*racer) []*racer {
 	var racers []*racer
-	for i := range festivalPlaces * len(festivalKinds) {
+	for i := range festivalCapacity * len(festivalTicketTypes) {
 		racers = append(racers, &racer{event: s.event, hold: &command.Hold{
-			Buyer: holdfast.BuyerOf(fmt.Sprint("racer ", s.steps, " ", i)), Selections: onePlace(i % len(festivalKinds))}})
+			Buyer: holdfast.BuyerOf(fmt.Sprint("racer ", s.steps, " ", i)), Selections: onePlace(i % len(festivalTicketTypes))}})
 	}
 	s.race(racers)
 	for _, r := range racers {
@@ -120,11 +120,11 @@ func (s *script) raceForDays(winners []*racer) []*racer {
 	}
 	var places [2]int
 	for _, r := range winners {
-		for day := range festivalKinds[r.hold.Selections[0].Section].All() {
+		for day := range festivalTicketTypes[r.hold.Selections[0].Section].All() {
 			places[day]++
 		}
 	}
-	s.expect("the places that buyers have on each day", places, [2]int{festivalPlaces, festivalPlaces})
+	s.expect("the places that buyers have on each day", places, [2]int{festivalCapacity, festivalCapacity})
 	s.retry("read the event", func(ctx context.Context) error {
 		e, err := s.Client.Event(ctx, s.event)
 		if err == nil {

@@ -61,7 +61,7 @@ func (v *visit) submitCard(c visitor.Checkout, card string) {
 // checkOutAgain starts another checkout of the same hold.
 func (v *visit) checkOutAgain(hold visitor.Hold, promo string) (c visitor.Checkout, ok bool) {
 	key := visitor.NewKey()
-	buyer := visitor.Buyer{Mail: "again@example.org", Name: "A Buyer", Promo: promo}
+	buyer := visitor.Buyer{Email: "again@example.org", Name: "A Buyer", Promo: promo}
 	err := v.retry(func(ctx context.Context) (err error) {
 		c, err = v.Checkout(ctx, key, hold.ID, buyer)
 		return err

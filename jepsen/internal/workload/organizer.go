@@ -42,7 +42,7 @@ var organizer = Workload{
 		}
 		if err := conn.Of(e.Client).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{
 			Organization: "jepsen",
-			Mail:         fmt.Sprintf("user%d@example.org", e.Round),
+			Email:        fmt.Sprintf("user%d@example.org", e.Round),
 			Role:         holdfast.RoleViewer,
 		}}); err != nil {
 			return nil, err

@@ -22,7 +22,7 @@ import (
 )
 
 // personalData is a workload that stores, reads and erases the encryption keys of buyers' personal data. It also tries
-// to store some keys again after their erasure. At the end, erased keys must be gone from every member, and all other
+// to store some keys again after their erasure. At the end, erased keys must be gone from every node, and all other
 // keys must still exist.
 var personalData = Workload{
 	Name: "personal-data",
@@ -70,9 +70,9 @@ type dataSubject struct {
 
 const (
 	personalDataPause = 20 * time.Millisecond
-	// memberTimeout bounds a request to one member.
+	// memberTimeout bounds a request to one node.
 	memberTimeout = 2 * time.Second
-	// eraseTimeout is how long the members may take to finish all erasures once the faults are healed.
+	// eraseTimeout is how long the nodes may take to finish all erasures once the faults are healed.
 	eraseTimeout = 30 * time.Second
 )
 
@@ -193,7 +193,7 @@ func (load *personalDataLoad) get(client int, p *dataSubject) {
 		})
 }
 
-// getFromMember reads a key directly from one member, bypassing the client, to see what that member has stored.
+// getFromMember reads a key directly from one node, bypassing the client, to see what that node has stored.
 func (load *personalDataLoad) getFromMember(client int, p *dataSubject, member string) {
 	load.record(client, p, history.PersonalDataOp{Kind: history.GetKeyFromMember, Member: member},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
@@ -202,7 +202,7 @@ func (load *personalDataLoad) getFromMember(client int, p *dataSubject, member s
 			keys, err := api.NewPersonsClient(load.conns[member]).Keys(ctx,
 				&api.PersonKeysRequest{Keys: []*api.GetPersonKeyRequest{{Hold: p.hold[:], Salt: p.key.Salt[:]}}})
 			if err != nil {
-				return &holdfast.Error{Kind: holdfast.Unavailable, Message: "no answer from the member", Err: err}
+				return &holdfast.Error{Kind: holdfast.Unavailable, Message: "no answer from the node", Err: err}
 			}
 			switch answer := keys.GetKeys()[0]; {
 			case answer.GetErased():
@@ -262,7 +262,7 @@ func (load *personalDataLoad) read(lc *loadClient, p *dataSubject) {
 }
 
 // Finish waits for all erasures to complete. It then reads every buyer's encryption key, both through the client and
-// directly from every member.
+// directly from every node.
 func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, error) {
 	h, err := load.eventLoad.Finish(ctx)
 	if err != nil {
@@ -279,7 +279,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 	if len(erased) > 0 {
 		f, err := person.StoreOf(load.Client).AwaitErasure(waitCtx, erased)
 		if err == nil && !f.Complete() {
-			err = fmt.Errorf("after all faults were healed, not every member completed the erasures within %v: %+v",
+			err = fmt.Errorf("after all faults were healed, not every node completed the erasures within %v: %+v",
 				eraseTimeout, f)
 		}
 		if err != nil {
@@ -287,7 +287,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 		}
 		for _, p := range load.persons {
 			if p.erasureRequested {
-				// The erasure is complete. Request it again, so that the test history records which members have
+				// The erasure is complete. Request it again, so that the test history records which nodes have
 				// confirmed it.
 				load.eraseKey(0, p)
 			}
@@ -307,7 +307,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 	return h, errors.Join(err, load.close())
 }
 
-// awaitSameKeys waits until all members agree on which encryption keys for personal data exist and which are erased.
+// awaitSameKeys waits until all nodes agree on which encryption keys for personal data exist and which are erased.
 func (load *personalDataLoad) awaitSameKeys(ctx context.Context) error {
 	for {
 		all, err := admin.Of(load.Client).PersonsSummaries(ctx)
@@ -320,7 +320,7 @@ func (load *personalDataLoad) awaitSameKeys(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("after all faults were healed, the members still have different keys: %+v, %w", all, err)
+			return fmt.Errorf("after all faults were healed, the nodes still have different keys: %+v, %w", all, err)
 		case <-time.After(200 * time.Millisecond):
 		}
 	}

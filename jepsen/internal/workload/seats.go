@@ -25,7 +25,7 @@ var seats = Workload{
 }
 
 // expiry is a workload in which clients compete for seats with holds that last only 1.5 s, and abandon many of them. It
-// checks that seats become free when their hold expires, and never earlier.
+// checks that seats become available when their hold expires, and never earlier.
 var expiry = Workload{
 	Name: "expiry",
 	Start: func(ctx context.Context, e *Env) (Job, error) {

@@ -81,7 +81,7 @@ func playShowRecord(s *script) {
 		{Name: spec.Name + "-second", Starts: starts(1)},
 	}}
 	for _, cmd := range []command.Command{
-		&command.PutUser{User: holdfast.User{Organization: "tours", Mail: "owner@example.org", Role: holdfast.RoleOwner}},
+		&command.PutUser{User: holdfast.User{Organization: "tours", Email: "owner@example.org", Role: holdfast.RoleOwner}},
 		&command.PutVenue{Organization: "tours", Slug: "hall", Venue: spec.Details.Venue, TimeZone: "UTC"},
 		&command.PutSeatingPlan{Organization: "tours", Slug: "hall", Plan: organization.NewSavedPlan("Seated", &spec)},
 		&command.AssignDates{Show: show},

@@ -89,7 +89,7 @@ func (load *staffLoad) hire(ctx context.Context) (err error) {
 
 func (load *staffLoad) addUser(ctx context.Context, name string, role holdfast.UserRole) (*colleague, error) {
 	user := holdfast.User{Organization: staffOrganization, Role: role,
-		Mail: fmt.Sprintf("%s-%d@example.org", name, load.Round)}
+		Email: fmt.Sprintf("%s-%d@example.org", name, load.Round)}
 	if err := conn.Of(load.Client).SubmitToDirectory(ctx, &command.PutUser{User: user}); err != nil {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ func (load *staffLoad) send(who *colleague, cmd command.Command) bool {
 func (load *staffLoad) record(who *colleague, kind string, request func(context.Context) error) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), staffTimeout)
 	defer cancel()
-	r := history.StaffRequest{User: who.user.Mail, Kind: kind, Call: load.now(), RemovedAt: who.removedAt}
+	r := history.StaffRequest{User: who.user.Email, Kind: kind, Call: load.now(), RemovedAt: who.removedAt}
 	err := request(ctx)
 	r.Return = load.now()
 	if err == nil {

@@ -264,7 +264,7 @@ func (v *visit) joinAndWait() bool {
 			min(max(time.Duration(entry.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond))
 		entry, err = poll(v.Visitor.QueueEntry)
 	}
-	return err == nil && entry.State == holdfast.EntryAdmitted.String()
+	return err == nil && entry.State == holdfast.QueueEntryAdmitted.String()
 }
 
 func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
@@ -344,7 +344,7 @@ func (load *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 	h.Polls = load.polls
 	h.Refunds = load.refunds
 	h.Final.Settled = settled
-	h.AwaitedSettlement = true
+	h.AwaitedPayments = true
 	h.ImmediateCapture = load.Shop.ImmediateCapture
 	if err != nil {
 		return h, err
@@ -398,7 +398,7 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 			return queue.Leave(ctx, load.Client, ref)
 		}
 		q, failed := load.Client.Queue(ctx, load.event)
-		if failed == nil && (q.Units.Free == 0 || q.State < holdfast.QueueDrawn) {
+		if failed == nil && (q.Units.Available == 0 || q.State < holdfast.QueueDrawn) {
 			return nil // no admission is expected if the event is sold out or the draw never took place
 		}
 		if ctx.Err() != nil {
@@ -470,8 +470,8 @@ func (load *visitLoad) hasUnpaidOrders(ctx context.Context) bool {
 
 func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
 	for e, err := range conn.Of(load.Client).Effects(ctx, load.event.Shard) {
-		isMail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
-		if err != nil || e.Event.ID == load.event.ID && !isMail {
+		isEmail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
+		if err != nil || e.Event.ID == load.event.ID && !isEmail {
 			return true
 		}
 	}

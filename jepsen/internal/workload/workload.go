@@ -64,7 +64,7 @@ type Env struct {
 	Shop        *Shop         // nil if no workload needs frontends
 	// Shards is the number of shards that the cluster has after the workload "shards" has added its one.
 	Shards int
-	// Members maps each member's name to its client address, for requests to one specific member.
+	// Members maps each node's name to its client address, for requests to one specific node.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
 	// ConnectAs returns a client that sends a user's token. The caller must close it.
@@ -427,7 +427,7 @@ func (lc *loadClient) read(seats []holdfast.SeatIndex) {
 	lc.recorder.Add(o)
 }
 
-// readAll reads all seats. If stale is set, a member that is behind may answer.
+// readAll reads all seats. If stale is set, a node that is behind may answer.
 func (lc *loadClient) readAll(stale bool) {
 	s := history.FullRead{Client: lc.number, Call: lc.now(), Stale: stale}
 	var opts []client.ReadOption

@@ -58,7 +58,7 @@ spec:
           resources: {{ toJson $f.resources }}
           {{- include "holdfast.container" . | nindent 10 }}
           {{- include "holdfast.probes" . | nindent 10 }}
-          startupProbe: # needs one answer from any member, so that a wrong certificate stops a rollout
+          startupProbe: # needs one answer from any node, so that a wrong certificate stops a rollout
             httpGet: {path: "/readyz?exclude=sales", port: admin, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 2
@@ -116,7 +116,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: {{ $labels }}
-  policyTypes: [Ingress] # egress is open: frontends call the payment provider, the mail server and organizers' webhooks
+  policyTypes: [Ingress] # egress is open: frontends call the payment provider, the email server and organizers' webhooks
   ingress:
     - ports: [{port: http}]
       from:

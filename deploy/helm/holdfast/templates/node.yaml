@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-node
   replicas: {{ .Values.node.replicas | int }}
-  podManagementPolicy: Parallel # a new cluster needs all members at once; updates still go one by one
+  podManagementPolicy: Parallel # a new cluster needs all nodes at once; updates still go one by one
   minReadySeconds: 15
   selector:
     matchLabels: {{ $labels }}
@@ -77,7 +77,7 @@ metadata:
   labels: {{ $labels }}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # members must find each other before they are ready
+  publishNotReadyAddresses: true # nodes must find each other before they are ready
   selector: {{ $labels }}
   ports: [{name: raft, port: 7300}, {name: client, port: 7400}]
 ---

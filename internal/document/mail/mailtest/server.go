@@ -1,4 +1,4 @@
-// Package mailtest is a mail server for tests. It accepts emails on loopback and stores them. Tests can make it refuse
+// Package mailtest is an email server for tests. It accepts emails on loopback and stores them. Tests can make it refuse
 // them. It offers STARTTLS and authentication; the protocol is that of emersion/go-smtp.
 package mailtest
 
@@ -28,7 +28,7 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// Server is a running mail server. It is safe for concurrent use.
+// Server is a running email server. It is safe for concurrent use.
 type Server struct {
 	Host   string
 	Port   int
@@ -38,13 +38,13 @@ type Server struct {
 	Username, Password string
 
 	mu      sync.Mutex
-	mails   []Mail
+	emails  []Email
 	replies map[string]error // set by SetReply, keyed by SMTP command
 	stall   chan struct{}    // if not nil, greetings get no response until this channel is closed
 }
 
-// Mail is one accepted email.
-type Mail struct {
+// Email is one accepted email.
+type Email struct {
 	From string
 	To   []string
 	Helo string // the name in the greeting
@@ -53,11 +53,11 @@ type Mail struct {
 }
 
 // Message parses an email.
-func (m Mail) Message(tb testing.TB) *mail.Message {
+func (m Email) Message(tb testing.TB) *mail.Message {
 	tb.Helper()
 	parsed, err := mail.ReadMessage(bytes.NewReader(m.Raw))
 	if err != nil {
-		tb.Fatalf("a mail that cannot be read: %v\n%s", err, m.Raw)
+		tb.Fatalf("an email that cannot be read: %v\n%s", err, m.Raw)
 	}
 	return parsed
 }
@@ -87,11 +87,11 @@ func New(tb testing.TB) *Server {
 	return s
 }
 
-// Mails returns the accepted emails.
-func (s *Server) Mails() []Mail {
+// Emails returns the accepted emails.
+func (s *Server) Emails() []Email {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.mails)
+	return slices.Clone(s.emails)
 }
 
 // SetReply makes the server refuse an SMTP command with the given line, such as "550 5.1.1 unknown". verb is MAIL, RCPT,
@@ -156,7 +156,7 @@ func (s *Server) createCertificate(tb testing.TB) *tls.Config {
 type session struct {
 	server        *Server
 	conn          *smtp.Conn
-	mail          Mail
+	mail          Email
 	authenticated bool
 }
 
@@ -186,7 +186,7 @@ func (s *session) Mail(from string, _ *smtp.MailOptions) error {
 	if s.server.Username != "" && !s.authenticated {
 		return parseReply("530 5.7.0 sign in first")
 	}
-	s.mail = Mail{From: from, Helo: s.conn.Hostname()}
+	s.mail = Email{From: from, Helo: s.conn.Hostname()}
 	_, s.mail.TLS = s.conn.TLSConnectionState()
 	return s.server.reply("MAIL")
 }
@@ -210,7 +210,7 @@ func (s *session) Data(r io.Reader) error {
 	s.mail.Raw = bytes.ReplaceAll(raw, []byte("\r\n"), []byte("\n"))
 	s.server.mu.Lock()
 	defer s.server.mu.Unlock()
-	s.server.mails = append(s.server.mails, s.mail)
+	s.server.emails = append(s.server.emails, s.mail)
 	return nil
 }
 

@@ -30,7 +30,7 @@ var Key = sync.OnceValue(func() *rsa.PrivateKey {
 var Expiry = time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Settings writes keys for both wallets. The pass type is "pass.test." and the organization. rootFile has, in PEM, the
-// authority that signed the intermediate certificate.
+// CA that signed the intermediate certificate.
 func Settings(t testing.TB, organization string) (s wallet.Settings, rootFile string) {
 	t.Helper()
 	folder := t.TempDir()
@@ -44,8 +44,8 @@ func Settings(t testing.TB, organization string) (s wallet.Settings, rootFile st
 		check(nil, os.WriteFile(filepath.Join(folder, name), content, 0o600))
 		return filepath.Join(folder, name)
 	}
-	issue := func(subject pkix.Name, parent *x509.Certificate, authority bool) *x509.Certificate {
-		c := &x509.Certificate{Subject: subject, NotBefore: time.Unix(0, 0), NotAfter: Expiry, IsCA: authority,
+	issue := func(subject pkix.Name, parent *x509.Certificate, isCA bool) *x509.Certificate {
+		c := &x509.Certificate{Subject: subject, NotBefore: time.Unix(0, 0), NotAfter: Expiry, IsCA: isCA,
 			BasicConstraintsValid: true}
 		if parent == nil {
 			parent = c

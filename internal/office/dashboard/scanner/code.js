@@ -24,7 +24,7 @@ export function parse(code) {
     event: number(0, 3),
     ticket: `${order}-${body[9] & 127}`,
     check: number(7, 9),
-    voucher: body[9] > 127,
+    add_on: body[9] > 127,
     version: body.slice(10).reduceRight((n, byte) => n * 128 + (byte & 127), 0),
     signed: Uint8Array.from([...domain, ...body]),
     signature: Uint8Array.from(bytes.slice(-64)),

@@ -67,7 +67,7 @@ export class Door extends EventTarget {
     this.sync();
   }
 
-  // scan decides a scan. shown is {codes} or {ticket}, and settings is {door, out, vouchers}.
+  // scan decides a scan. shown is {codes} or {ticket}, and settings is {door, out, add_ons}.
   async scan(shown, settings) {
     const codes = shown.codes?.map(findCode).filter(Boolean);
     const request = { id: newID(), ticket: shown.ticket, code: codes?.[0], alternative: codes?.[1], ...settings };
@@ -78,8 +78,8 @@ export class Door extends EventTarget {
     const response = asked && await this.#call("POST", "/scans", request);
     if (response?.ok) {
       Object.assign(scan, { answer: response.body, sentAt: this.now() });
-      const isVoucher = this.#tickets.get(scan.answer.ticket)?.voucher ?? request.vouchers;
-      if (scan.answer.passes && this.attendance && !isVoucher) this.attendance.inside += request.out ? -1 : 1;
+      const isAddOn = this.#tickets.get(scan.answer.ticket)?.add_on ?? request.add_ons;
+      if (scan.answer.passes && this.attendance && !isAddOn) this.attendance.inside += request.out ? -1 : 1;
     } else if (response) {
       return { ...scan, answer: { verdict: "error", message: response.body.error.message } };
     } else {
@@ -112,7 +112,7 @@ export class Door extends EventTarget {
   }
 
   // #ticket returns what the list says of a ticket, corrected by this device's scans that the list cannot know.
-  #ticket(name, isVoucher) {
+  #ticket(name, isAddOn) {
     const t = { ticket: name, ...this.#tickets.get(name) };
     for (const scan of this.scans) {
       if (scan.answer.ticket !== name || this.#listKnows(scan)) continue;
@@ -127,7 +127,7 @@ export class Door extends EventTarget {
         t.refusal = scan.answer.verdict;
       }
     }
-    const daily = t.days || !t.seat && !isVoucher;
+    const daily = t.days || !t.seat && !isAddOn;
     if (daily && this.#dayAt(t.since * 1000) !== this.#dayAt(this.now())) t.door = undefined;
     return t;
   }
@@ -142,14 +142,14 @@ export class Door extends EventTarget {
 
   async #decide(scan, codes) {
     if (!this.list) return { verdict: "error", message: "there is no network and no offline list" };
-    const { ticket, door, out, vouchers } = scan.request;
+    const { ticket, door, out, add_ons } = scan.request;
     const code = codes && await this.#verify(codes.map(parse));
     if (codes && !code) return { verdict: this.keys ? "invalid" : "unknown" };
     if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
-    const t = this.#ticket(code?.ticket ?? ticket, code?.voucher);
+    const t = this.#ticket(code?.ticket ?? ticket, code?.add_on);
     scan.version = code?.version;
     const unknownDoor = !this.entrance(door) && this.list.entrances?.some((entrance) => entrance.tiers);
-    const verdict = verdictOf(t, code, { out, vouchers, admits: this.entrance(door)?.tiers, unknownDoor,
+    const verdict = verdictOf(t, code, { out, add_ons, admits: this.entrance(door)?.tiers, unknownDoor,
       day: this.#dayAt(scan.at), over: scan.at >= Date.parse(this.list.ends) });
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;

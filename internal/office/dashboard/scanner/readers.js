@@ -2,7 +2,7 @@
 import { findCode } from "./code.js";
 
 const zxing = new URL("zxing-3.1.8", import.meta.url).href;
-const frameSideMax = 720; // pixels; enough for a code that fills an eighth of the picture
+const frameSideMax = 720; // pixels; enough for a code that fills an eighth of the image
 const forgetMs = 1500; // a code counts again once it has been out of view for this long
 
 let loading;
@@ -45,7 +45,7 @@ async function watch(video, track, onCode) {
   }
 }
 
-// readFrame returns the codes in the part of the picture that the page shows, the one nearest to the middle first.
+// readFrame returns the codes in the part of the image that the page shows, the one nearest to the middle first.
 async function readFrame(video, context) {
   const zoom = Math.min(video.videoWidth / video.clientWidth, video.videoHeight / video.clientHeight);
   const [w, h] = [video.clientWidth * zoom, video.clientHeight * zoom];

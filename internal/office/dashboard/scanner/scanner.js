@@ -8,7 +8,7 @@ const verdicts = { ...JSON.parse(document.body.dataset.verdicts), error: { Title
 const door = new Door(document.body.dataset.event);
 const started = door.start();
 
-const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "warn", voucher: "warn", not_voucher: "warn",
+const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "warn", add_on: "warn", not_add_on: "warn",
   wrong_door: "warn", unknown_door: "warn" };
 const toneOf = (verdict) => tones[verdict] ?? "bad";
 const titleOf = (verdict) => verdicts[verdict]?.Title ?? verdict;
@@ -24,8 +24,8 @@ function clock(time) {
 let queue = started, fading;
 
 // check decides one scan after the other, so that the page shows the answers in the order of the guests.
-function check(shown, out = $("#out").checked, vouchers = $("#vouchers").checked) {
-  const settings = { door: doorName(), out, vouchers };
+function check(shown, out = $("#out").checked, add_ons = $("#add-ons").checked) {
+  const settings = { door: doorName(), out, add_ons };
   return queue = queue.then(async () => {
     show("idle", "Checking…");
     announce(await door.scan(shown, settings));
@@ -57,7 +57,7 @@ function announce({ answer }) {
 
 function showReady() {
   show("idle", $("#out").checked ? "Scanning out" : "Ready", "",
-    $("#door").selectedOptions?.[0].dataset.takes || `Show a ${$("#vouchers").checked ? "voucher" : "ticket"} to the scanner.`);
+    $("#door").selectedOptions?.[0].dataset.takes || `Show ${$("#add-ons").checked ? "an add-on" : "a ticket"} to the scanner.`);
 }
 
 function show(tone, title, seat = "", detail = "") {
@@ -170,10 +170,10 @@ $("#search").onsubmit = async (event) => {
     const state = t.door ? `Entered at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
     const action = t.door ? "Scan out" : !t.refusal && "Let in";
     return row(t.door ? "warn" : t.refusal ? "bad" : "idle", join(t.name, t.ticket),
-      join(t.seat, t.price_type, t.passed_on_version && "Has changed hands", state), action, async ({ target }) => {
+      join(t.seat, t.price_type, t.transferred_version && "Has changed hands", state), action, async ({ target }) => {
         target.disabled = true;
-        // Like a scan, it uses up a voucher only at a door for vouchers.
-        await check({ ticket: t.ticket }, Boolean(t.door), t.door ? Boolean(t.voucher) : undefined);
+        // Like a scan, it uses up an add-on only at a door for add-ons.
+        await check({ ticket: t.ticket }, Boolean(t.door), t.door ? Boolean(t.add_on) : undefined);
         target.closest("li").remove();
         if (!$("#guests li")) closeGuests();
         $("#result").scrollIntoView({ block: "nearest" });
@@ -246,11 +246,11 @@ $("#door").onchange = () => {
   remember("door", doorName());
   showReady();
 };
-for (const name of ["sound", "vouchers"]) {
+for (const name of ["sound", "add-ons"]) {
   $("#" + name).checked = remember(name) ?? $("#" + name).checked;
   $("#" + name).addEventListener("change", ({ target }) => remember(name, target.checked));
 }
-for (const name of ["in", "out", "vouchers"]) $("#" + name).addEventListener("change", showReady);
+for (const name of ["in", "out", "add-ons"]) $("#" + name).addEventListener("change", showReady);
 
 function keepAwake() {
   if (!document.hidden) navigator.wakeLock?.request().catch(() => {});

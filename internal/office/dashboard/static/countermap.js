@@ -1,36 +1,36 @@
 // Shows the shop's map at the box office. The states of the seats come with each basket: see seatStates in sell.go.
-import { FREE, HELD, readHall, SOLD } from "./shop/hall.js";
+import { AVAILABLE, HELD, readVenue, SOLD } from "./shop/venue.js";
 import { newMap } from "./shop/map.js";
 
-const STATES = { ".": FREE, a: FREE, x: HELD, h: HELD, "-": SOLD };
-const TEXTS = { ".": "free", a: "free, in an allocation", x: "in the basket", h: "held", "-": "taken" };
+const STATES = { ".": AVAILABLE, a: AVAILABLE, x: HELD, h: HELD, "-": SOLD };
+const TEXTS = { ".": "available", a: "available, in an allocation", x: "in the basket", h: "held", "-": "taken" };
 const ACCESS = ["", ", companion's seat", ", wheelchair space"];
 
 // newCounterMap draws the map document into root. press is called with a seat that can be added or removed.
 export function newCounterMap(root, document, press) {
-  const hall = readHall(document);
-  const format = new Intl.NumberFormat("en", { style: "currency", currency: hall.currency });
-  const price = (tier) => format.format(hall.tiers[tier].price_minor / 10 ** root.dataset.decimals);
+  const venue = readVenue(document);
+  const format = new Intl.NumberFormat("en", { style: "currency", currency: venue.currency });
+  const price = (tier) => format.format(venue.tiers[tier].price_minor / 10 ** root.dataset.decimals);
   let letters = "";
 
   function lines(seat) {
-    const row = hall.rowOf[seat], tier = hall.tier[seat];
+    const row = venue.rowOf[seat], tier = venue.tier[seat];
     return [
-      `${row.section.name}, ${row.named ? '' : 'row '}${row.label}, seat ${hall.number(row, row.units.indexOf(seat))}`,
-      `${price(tier)}, ${hall.tiers[tier].name}${ACCESS[hall.access[seat]]}: ${TEXTS[letters[seat]] ?? ""}`,
+      `${row.section.name}, ${row.named ? '' : 'row '}${row.label}, seat ${venue.number(row, row.units.indexOf(seat))}`,
+      `${price(tier)}, ${venue.tiers[tier].name}${ACCESS[venue.access[seat]]}: ${TEXTS[letters[seat]] ?? ""}`,
     ];
   }
   const isOpen = (seat) => ".ax".includes(letters[seat]);
-  const note = (section) => (section.free ? `${section.free} free` : "");
+  const note = (section) => (section.available ? `${section.available} available` : "");
 
-  hall.filter({ count: 1, tier: -1 });
+  venue.filter({ count: 1, tier: -1 });
   root.hidden = false;
-  const map = newMap(root.querySelector(".plan"), hall, {
+  const map = newMap(root.querySelector(".plan"), venue, {
     note,
     tip: (seat, section) => (seat === undefined ? [section.name, note(section)] : lines(seat)),
     describe(button, seat) {
-      button.className = hall.states[seat] === FREE ? "seat free" : "seat";
-      button.setAttribute("aria-pressed", hall.mine.has(seat));
+      button.className = venue.states[seat] === AVAILABLE ? "seat available" : "seat";
+      button.setAttribute("aria-pressed", venue.mine.has(seat));
       button.setAttribute("aria-disabled", !isOpen(seat));
       button.setAttribute("aria-label", lines(seat).join(", "));
     },
@@ -44,15 +44,15 @@ export function newCounterMap(root, document, press) {
 
   function show(states) {
     letters = states;
-    hall.mine.clear();
-    for (let seat = 0; seat < hall.units; seat++) {
-      hall.states[seat] = STATES[letters[seat]] ?? SOLD;
-      if (letters[seat] === "x" && hall.rowOf[seat]?.section.points) hall.mine.add(seat);
+    venue.mine.clear();
+    for (let seat = 0; seat < venue.units; seat++) {
+      venue.states[seat] = STATES[letters[seat]] ?? SOLD;
+      if (letters[seat] === "x" && venue.rowOf[seat]?.section.points) venue.mine.add(seat);
     }
-    hall.filter({ count: 1, tier: -1 });
-    // Staff may sell every free seat. Only those of an allocation look pale.
-    for (let seat = 0; seat < hall.units; seat++) hall.match[seat] = letters[seat] === ".";
-    map.update(hall.drawn);
+    venue.filter({ count: 1, tier: -1 });
+    // Staff may sell every available seat. Only those of an allocation look pale.
+    for (let seat = 0; seat < venue.units; seat++) venue.match[seat] = letters[seat] === ".";
+    map.update(venue.drawn);
     root.dataset.ready = "";
   }
   return { show };

@@ -21,11 +21,11 @@ const zone = document.querySelector('.alone [name="venue.time_zone"]');
 const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
 if (zone && !zone.value && [...zone.options].some((option) => option.value === here)) zone.value = here;
 
-// Show a picture as soon as it is chosen. If it is large, or in a format that only the browser can read, send a smaller
+// Show an image as soon as it is chosen. If it is large, or in a format that only the browser can read, send a smaller
 // JPEG instead.
-const picture = document.querySelector(".is-picture [type=file]");
-picture?.addEventListener("change", async () => {
-  const [file] = picture.files;
+const image = document.querySelector(".is-image [type=file]");
+image?.addEventListener("change", async () => {
+  const [file] = image.files;
   const bitmap = await createImageBitmap(file).catch(() => null);
   if (!bitmap) return; // the server says what is wrong with it
   const canvas = document.createElement("canvas");
@@ -38,11 +38,11 @@ picture?.addEventListener("change", async () => {
   context.drawImage(bitmap, 0, 0, canvas.width, canvas.height);
   if (scale < 1 || file.size > 8e6 || !/^image\/(jpeg|png|webp)$/.test(file.type)) {
     const smaller = new DataTransfer();
-    smaller.items.add(new File([await new Promise((done) => canvas.toBlob(done, "image/jpeg", 0.92))], "picture.jpg"));
-    picture.files = smaller.files;
+    smaller.items.add(new File([await new Promise((done) => canvas.toBlob(done, "image/jpeg", 0.92))], "image.jpg"));
+    image.files = smaller.files;
   }
-  picture.parentNode.querySelector("img, canvas")?.remove();
-  picture.before(canvas);
+  image.parentNode.querySelector("img, canvas")?.remove();
+  image.before(canvas);
 });
 
 // A click on the drawing of the best seats places the stage.

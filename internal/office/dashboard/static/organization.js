@@ -13,7 +13,7 @@ showColour();
 colour.addEventListener('input', showColour);
 picker.addEventListener('input', () => { colour.value = picker.value; });
 
-// Mails cannot show SVG, and the server cannot read AVIF or HEIC. The browser draws those into a PNG file.
+// Emails cannot show SVG, and the server cannot read AVIF or HEIC. The browser draws those into a PNG file.
 async function readLogo() {
   const [file] = logo.files;
   if (!file) return;

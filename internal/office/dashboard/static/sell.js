@@ -102,9 +102,9 @@ if (document.activeElement === field("count")) field("count").select();
 if (field("hold")) rememberHold();
 showChange();
 
-const hall = document.getElementById("hall");
-if (hall) {
+const venue = document.getElementById("seating");
+if (venue) {
   const press = (seat) => change(() => ({ name: basket().dataset.seats[seat] === "x" ? "remove" : "seat", value: seat }));
-  map = newCounterMap(hall, await (await fetch(`${form.action}/hall.json`)).json(), press);
+  map = newCounterMap(venue, await (await fetch(`${form.action}/seating-plan.json`)).json(), press);
   map.show(basket().dataset.seats);
 }

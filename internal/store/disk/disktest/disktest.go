@@ -77,7 +77,7 @@ func CloseAll(t testing.TB, closers ...interface{ Close() error }) {
 
 // Entry returns a valid log entry without commands.
 func Entry(index, term uint64) *raft.Log {
-	return &raft.Log{Index: index, Term: term, Data: command.FinishEntry(command.BeginEntry(nil), 0, int64(index), 0)}
+	return &raft.Log{Index: index, Term: term, Data: command.FinishLogEntry(command.BeginLogEntry(nil), 0, int64(index), 0)}
 }
 
 // Entries returns an Entry of term 1 for each index from first to last.

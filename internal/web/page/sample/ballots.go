@@ -12,7 +12,7 @@ func openBallot() *page.BallotTimes {
 // ballotIn returns the page of a ballot in some state, for a visitor who is not signed in.
 func ballotIn(state holdfast.BallotState) page.BallotView {
 	v := page.BallotView{Frame: frame(), Event: Head(), Sale: open(), State: state, PayWithin: "2 days",
-		Path: "/e/moonlight/ballot", ReceiptURL: "/e/moonlight/ballot/receipt.json", Entrant: page.Entrant{ByMail: true}}
+		Path: "/e/moonlight/ballot", ReceiptURL: "/e/moonlight/ballot/receipt.json", Entrant: page.Entrant{ByEmail: true}}
 	v.Sale.Ballot = openBallot()
 	v.OpensMs = v.Sale.Ballot.OpensMs
 	v.ClosesMs = v.Sale.Ballot.ClosesMs
@@ -33,7 +33,7 @@ func ballotIn(state holdfast.BallotState) page.BallotView {
 // enter signs the visitor in, and gives them an entry in some state.
 func enter(v *page.BallotView, state holdfast.BallotEntryState) {
 	v.Entrant.Known = true
-	v.Entrant.Mail = "ada@example.org"
+	v.Entrant.Email = "ada@example.org"
 	v.Entry = &page.BallotEntry{State: state, MayLeave: state <= holdfast.BallotWaiting, Wish: []page.Fact{
 		{Label: "Tickets", Text: "2 tickets, next to each other"},
 		{Label: "Sections", Text: "Stalls centre · otherwise any other"},
@@ -54,7 +54,7 @@ func ballots() []State {
 		in(holdfast.BallotUpcoming)("upcoming", asIs),
 		opened("confirm-address", asIs),
 		opened("type-code", func(v *page.BallotView) {
-			v.Entrant.Confirmation = &page.Confirmation{Mail: "ada@example.org", To: v.Path}
+			v.Entrant.Confirmation = &page.Confirmation{Email: "ada@example.org", To: v.Path}
 			v.Challenge = page.Challenge{Kind: "work", URL: "/api/v1/events/moonlight/challenge", Wait: "18 seconds", WaitToken: "ab12cd"}
 		}),
 		opened("sign-in", func(v *page.BallotView) { v.Entrant = page.Entrant{SignIn: "/signin/oidc"} }),

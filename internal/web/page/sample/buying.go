@@ -118,7 +118,7 @@ func buying() []State {
 			v.TaxIncluded = euros(877)
 		}),
 		checkout("questions", func(v *page.CheckoutView) {
-			v.Extras = []page.Extra{{Field: "extra-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
+			v.AddOns = []page.AddOn{{Field: "add-on-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
 			v.Questions = []page.QuestionGroup{
 				{Ticket: 1, Seat: h.Seats[0], Questions: []page.Question{
 					{
@@ -137,16 +137,16 @@ func buying() []State {
 			}
 		}),
 		checkout("wrong", func(v *page.CheckoutView) {
-			v.Mail = "nobody"
+			v.Email = "nobody"
 			v.Promo = "SPRNG"
 			v.Errors = map[string]string{
-				"mail":  "Please enter a valid email address.",
+				"email": "Please enter a valid email address.",
 				"name":  "Please enter your name.",
 				"promo": "This promo code is not valid.",
 			}
 		}),
 		checkout("promo", func(v *page.CheckoutView) {
-			v.Mail = "ada@example.org"
+			v.Email = "ada@example.org"
 			v.Name = "Ada"
 			v.Promo = "SPRING"
 			v.PromoOK = true

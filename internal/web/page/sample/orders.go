@@ -32,16 +32,16 @@ func inCornerMarker(x, y, size int) bool {
 // Order returns a sample page of a paid order with its tickets.
 func Order() page.OrderView {
 	v := page.OrderView{
-		Frame:         frame(),
-		TicketList:    page.TicketList{Event: Head(), PDF: "/o/evt_7-12/tickets.pdf?t=x"},
-		Order:         holdfast.OrderID{0x12, 0x34, 15: 0xff},
-		Mail:          "a…@example.org",
-		MailAgain:     "/o/evt_7-12/mail?t=x",
-		MayChangeMail: true,
-		BoughtMs:      instant,
-		Code:          1_234_567_890,
-		Bill:          bill(),
-		WasCharged:    true,
+		Frame:          frame(),
+		TicketList:     page.TicketList{Event: Head(), PDF: "/o/evt_7-12/tickets.pdf?t=x"},
+		Order:          holdfast.OrderID{0x12, 0x34, 15: 0xff},
+		Email:          "a…@example.org",
+		EmailAgain:     "/o/evt_7-12/email?t=x",
+		MayChangeEmail: true,
+		BoughtMs:       instant,
+		Code:           1_234_567_890,
+		Bill:           bill(),
+		WasCharged:     true,
 	}
 	for i, s := range seats() {
 		s.Price = euros(9100) // with its fee
@@ -125,7 +125,7 @@ func orders() []State {
 				Dates:   []page.Option{{Value: "friday", Text: "Friday"}, {Value: "saturday", Text: "Saturday"}},
 				Tickets: []page.Option{{Value: "1", Text: "Stalls centre, row F, seat 12", Price: euros(9100)}},
 				Targets: []page.Option{{Value: "tier:Box", Text: "Box", Note: "Best available seats", Price: euros(12_000)}},
-				Extras:  []page.Extra{{Field: "extra-4", Name: "Parking", Price: euros(1200), Max: 2}}}
+				AddOns:  []page.AddOn{{Field: "add-on-4", Name: "Parking", Price: euros(1200), Max: 2}}}
 		})("choice", func(*page.ChangeView) {}),
 		variants("change-", (*page.Pages).ChangeReview, func() page.ChangeReviewView {
 			return page.ChangeReviewView{Frame: frame(), Event: Head(), Action: "/o/1/change/2", Seats: seats()[:1],
@@ -138,16 +138,16 @@ func orders() []State {
 func otherPages() []State {
 	waitlist := variants("waitlist-", (*page.Pages).Waitlist, func() page.WaitlistView {
 		return page.WaitlistView{
-			Frame:     frame(),
-			Event:     Head(),
-			Sale:      page.Sale{State: holdfast.SaleOpen, Total: 2840},
-			Tiers:     Tiers(),
-			Sections:  Sections(),
-			PerHold:   6,
-			Joinable:  true,
-			Length:    41,
-			NeedsMail: true,
-			Request:   page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
+			Frame:      frame(),
+			Event:      Head(),
+			Sale:       page.Sale{State: holdfast.SaleOpen, Total: 2840},
+			Tiers:      Tiers(),
+			Sections:   Sections(),
+			PerHold:    6,
+			Joinable:   true,
+			Length:     41,
+			NeedsEmail: true,
+			Request:    page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
 		}
 	})
 	h := hold()
@@ -181,22 +181,22 @@ func otherPages() []State {
 		}),
 		waitlist("none", func(v *page.WaitlistView) { v.Joinable = false }),
 		state("find-form", (*page.Pages).Find, page.FindView{Frame: frame()}),
-		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada@example.org", Sent: true}),
-		state("find-wrong", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada",
-			Errors: map[string]string{"mail": "Please enter a valid email address."}}),
+		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Email: "ada@example.org", Sent: true}),
+		state("find-wrong", (*page.Pages).Find, page.FindView{Frame: frame(), Email: "ada",
+			Errors: map[string]string{"email": "Please enter a valid email address."}}),
 		state("draw-before", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(false),
 			Limits: Limits()}),
 		state("draw-done", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(true),
 			RecordURL: "/api/v1/events/moonlight/draw", Limits: Limits(),
 			Own: &page.OwnEntry{Number: 30_117, Key: strings.Repeat("7f", 32),
 				Path: []string{strings.Repeat("01", 32), strings.Repeat("02", 32)}}}),
-		state("confirm", (*page.Pages).Confirm, page.ConfirmView{Frame: frame(), Title: "Use this place in the queue?",
-			Button: "Use the place from the link", Action: "/e/moonlight/queue",
-			Message: "This browser has another place in the queue.",
+		state("confirm", (*page.Pages).Confirm, page.ConfirmView{Frame: frame(), Title: "Use this position in the queue?",
+			Button: "Use the position from the link", Action: "/e/moonlight/queue",
+			Message: "This browser has another position in the queue.",
 			Fields:  []page.Field{{Name: "token", Value: "hf1.a.b.c"}}}),
 		state("error-overloaded", (*page.Pages).Error, page.ErrorView{Frame: busy, Status: 503,
 			Title: "We are very busy right now", Code: "overloaded", RetryAfterMs: 5000,
-			Message: "Please wait a moment. You keep your place in the queue, your reserved seats and your orders."}),
+			Message: "Please wait a moment. You keep your position in the queue, your reserved seats and your orders."}),
 		state("error-not-found", (*page.Pages).Error, page.ErrorView{Frame: frame(), Status: 404,
 			Title: "Page not found", Code: "not_found", Message: "This page does not exist.",
 			Next: &page.Link{Text: "All events", URL: "/"}}),

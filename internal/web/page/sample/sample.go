@@ -50,13 +50,13 @@ func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
 // Head returns the event that all sample pages show.
 func Head() page.EventHead {
 	return page.EventHead{
-		Name:    "moonlight",
-		Title:   "Moonlight Serenade",
-		When:    "Saturday, 12 June 2027, 20:00",
-		Doors:   "19:00",
-		Where:   "Old Theatre, Harbour Street 4, Bristol",
-		Zone:    time.FixedZone("BST", 3600),
-		Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900},
+		Name:  "moonlight",
+		Title: "Moonlight Serenade",
+		When:  "Saturday, 12 June 2027, 20:00",
+		Doors: "19:00",
+		Where: "Old Theatre, Harbour Street 4, Bristol",
+		Zone:  time.FixedZone("BST", 3600),
+		Image: &page.Image{URL: "/e/moonlight/image?v=0011", Width: 1600, Height: 900},
 		About: func() template.HTML {
 			return "<p>An evening with the <em>Harbour Orchestra</em>: Miller, Ellington, and a late set on the terrace.</p>"
 		},
@@ -70,11 +70,11 @@ func euros(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: mino
 const instant = 1_812_700_800_000 // 11 June 2027, 08:00 UTC
 
 func open() page.Sale {
-	return page.Sale{State: holdfast.SaleOpen, Stock: page.Stock{Free: 1204}, Held: 188, Paying: 31, Total: 2840}
+	return page.Sale{State: holdfast.SaleOpen, Stock: page.Stock{Available: 1204}, Held: 188, Paying: 31, Total: 2840}
 }
 
 func soon() page.Sale {
-	return page.Sale{State: holdfast.SaleDraft, OpensInMs: 5_000_000, OpensMs: instant, Stock: page.Stock{Free: 2840}, Total: 2840}
+	return page.Sale{State: holdfast.SaleDraft, OpensInMs: 5_000_000, OpensMs: instant, Stock: page.Stock{Available: 2840}, Total: 2840}
 }
 
 // Tiers returns the price categories of the sample event.
@@ -84,22 +84,22 @@ func Tiers() []page.Tier {
 			Index:       0,
 			Name:        "Stalls",
 			Price:       euros(8900),
-			Stock:       page.Stock{Free: 312},
+			Stock:       page.Stock{Available: 312},
 			Total:       900,
 			Step:        "Early bird",
 			StepUntilMs: instant,
 			Zone:        Head().Zone,
 			Others:      PriceTypes()[1:],
 		},
-		{Index: 1, Name: "Circle", Price: euros(6400), Stock: page.Stock{Free: 492}, Total: 1100},
+		{Index: 1, Name: "Circle", Price: euros(6400), Stock: page.Stock{Available: 492}, Total: 1100},
 		{
 			Index: 2,
 			Name:  "Balcony",
 			Price: euros(3900),
-			Stock: page.Stock{Free: 0},
+			Stock: page.Stock{Available: 0},
 			Total: 440,
 		},
-		{Index: 3, Name: "Standing", Price: euros(4500), Stock: page.Stock{Free: 400}, Total: 400},
+		{Index: 3, Name: "Standing", Price: euros(4500), Stock: page.Stock{Available: 400}, Total: 400},
 	}
 }
 
@@ -113,14 +113,14 @@ func PriceTypes() []page.PriceType {
 
 // Sections returns the sections of the sample venue.
 func Sections() []page.Section {
-	section := func(i int, name string, tier int, price int64, free, total int, general bool) page.Section {
+	section := func(i int, name string, tier int, price int64, available, total int, general bool) page.Section {
 		return page.Section{
 			Index:   holdfast.SectionIndex(i),
 			Name:    name,
 			Tier:    holdfast.TierIndex(tier),
 			From:    euros(price),
 			To:      euros(price),
-			Stock:   page.Stock{Free: free},
+			Stock:   page.Stock{Available: available},
 			Total:   total,
 			General: general,
 		}
@@ -202,19 +202,19 @@ func shop() []State {
 	}
 	event := variants("event-", (*page.Pages).Event, func() page.EventView {
 		return page.EventView{
-			Frame:       frame(),
-			Event:       Head(),
-			Sale:        open(),
-			Tiers:       Tiers(),
-			PerHold:     8,
-			PerBuyer:    8,
-			Ends:        "22:30",
-			Performers:  []string{"Harbour Orchestra"},
-			ContactName: "Old Theatre",
-			ContactMail: "tickets@example.org",
-			Calendar:    "/e/moonlight/calendar.ics",
-			OtherDates:  []page.ListedEvent{second},
-			Structured:  map[string]any{"@type": "Event"},
+			Frame:        frame(),
+			Event:        Head(),
+			Sale:         open(),
+			Tiers:        Tiers(),
+			PerHold:      8,
+			PerBuyer:     8,
+			Ends:         "22:30",
+			Performers:   []string{"Harbour Orchestra"},
+			ContactName:  "Old Theatre",
+			ContactEmail: "tickets@example.org",
+			Calendar:     "/e/moonlight/calendar.ics",
+			OtherDates:   []page.ListedEvent{second},
+			Structured:   map[string]any{"@type": "Event"},
 		}
 	})
 	h := hold()
@@ -261,7 +261,7 @@ func shop() []State {
 		event("hold", func(v *page.EventView) { v.Hold = &h }),
 		event("paused", func(v *page.EventView) { v.Sale.State = holdfast.SalePaused }),
 		event("leaderless", func(v *page.EventView) { v.Sale.Leaderless = true }),
-		event("all-reserved", func(v *page.EventView) { v.Sale.Free = 0 }),
+		event("all-reserved", func(v *page.EventView) { v.Sale.Available = 0 }),
 		event("sold-out", func(v *page.EventView) { v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840} }),
 		event("more-coming", func(v *page.EventView) {
 			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840, MoreMs: instant, Zone: Head().Zone}

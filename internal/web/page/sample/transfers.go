@@ -5,22 +5,22 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
-// transfers returns the pages on which a ticket is passed on or returned.
+// transfers returns the pages on which a ticket is transferred or returned.
 func transfers() []State {
 	const deadline = "Friday, 12 March 2027, 17:30"
 	change := variants("change-ticket-", (*page.Pages).ChangeTicket, func() page.ChangeTicketView {
 		return page.ChangeTicketView{
-			Frame:       frame(),
-			Event:       Head(),
-			Seat:        seats()[0],
-			Action:      "/o/evt_7-12/tickets/1?t=x",
-			Tickets:     "/o/evt_7-12?t=x",
-			CanPassOn:   true,
-			PassOnUntil: deadline,
-			CanReturn:   true,
-			ReturnUntil: deadline,
-			Refund:      euros(8900),
-			Kept:        euros(200),
+			Frame:         frame(),
+			Event:         Head(),
+			Seat:          seats()[0],
+			Action:        "/o/evt_7-12/tickets/1?t=x",
+			Tickets:       "/o/evt_7-12?t=x",
+			CanTransfer:   true,
+			TransferUntil: deadline,
+			CanReturn:     true,
+			ReturnUntil:   deadline,
+			Refund:        euros(8900),
+			Kept:          euros(200),
 		}
 	})
 	holder := page.HolderView{Frame: frame(), TicketList: Order().TicketList}
@@ -29,7 +29,7 @@ func transfers() []State {
 	held.OneOf = ""
 	held.Price = holdfast.Money{}
 	held.Change = &page.Link{
-		Text: "Pass on",
+		Text: "Transfer",
 		URL:  "/o/evt_7-12-1/tickets/1?t=x",
 	}
 	verify := variants("verify-", (*page.Pages).Verify, func() page.VerifyView {
@@ -39,15 +39,15 @@ func transfers() []State {
 		verify("address", func(*page.VerifyView) {}),
 		verify("code", func(v *page.VerifyView) {
 			v.Sent = true
-			v.Mail = "ann@example.org"
+			v.Email = "ann@example.org"
 		}),
 		change("both", func(*page.ChangeTicketView) {}),
-		change("offered", func(v *page.ChangeTicketView) {
-			v.OfferedUntil = deadline
-			v.OfferedTo = "bob@example.org"
+		change("pending", func(v *page.ChangeTicketView) {
+			v.PendingUntil = deadline
+			v.PendingTo = "bob@example.org"
 		}),
 		change("returned", func(v *page.ChangeTicketView) {
-			v.CanPassOn = false
+			v.CanTransfer = false
 			v.CanReturn = false
 			v.Returned = true
 		}),

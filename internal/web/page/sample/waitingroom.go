@@ -57,7 +57,7 @@ func waitingRoom() []State {
 			v.Wish.PriceMaxMinor = v.Wish.Prices[1].AmountMinor
 		}),
 		outside("join", joinOpen()),
-		outside("join-mail-code", page.JoinForm{Open: true, NeedsMail: true, NeedsCode: true}),
+		outside("join-email-code", page.JoinForm{Open: true, NeedsEmail: true, NeedsCode: true}),
 		outside("join-account", page.JoinForm{Open: true, NeedsAccount: true, SignIn: "/signin?event=moonlight"}),
 		outside("join-work", page.JoinForm{
 			Open: true,
@@ -114,7 +114,7 @@ func waitingRoom() []State {
 				NextPollMs: 4000,
 			}
 		}),
-		queue("all-reserved", func(v *page.WaitingRoomView) { v.Sale.Free = 0 }),
+		queue("all-reserved", func(v *page.WaitingRoomView) { v.Sale.Available = 0 }),
 		queue("paused", func(v *page.WaitingRoomView) {
 			v.Paused = true
 			v.Entry.WaitMinMs = 0
@@ -131,7 +131,7 @@ func waitingRoom() []State {
 		}),
 		queue("sign-in", func(v *page.WaitingRoomView) {
 			v.SignIn = true
-			v.Join = page.JoinForm{Open: true, NeedsMail: true}
+			v.Join = page.JoinForm{Open: true, NeedsEmail: true}
 		}),
 		queue("requeued", func(v *page.WaitingRoomView) {
 			v.Screen = page.ScreenRequeued

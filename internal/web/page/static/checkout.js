@@ -9,7 +9,7 @@ const returnURL = () => new URL(data.return || location.href, location.href).hre
 const newTab = $('#new-tab');
 let stripe, started, idempotencyKey, polls = 0;
 
-const cannotLoad = () => showError(t('The payment form could not be loaded. Your seats stay reserved: please load this page again.'));
+const cannotLoad = () => showError(t('The payment form could not be loaded. Your seats stay reserved: please reload this page.'));
 if (data?.provider === 'stripe' && (form || direct)) {
   try {
     stripe = mountStripe(data, secret, cannotLoad);
@@ -46,7 +46,7 @@ async function start() {
   if (started) return started;
   const f = form.elements;
   const group = prefix => Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]));
-  const details = { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers: group('answers.'), billing: group('billing.') };
+  const details = { email: f.email.value, name: f.name.value, promo: f.promo.value, answers: group('answers.'), billing: group('billing.') };
   Object.assign(details, { seats: f.seats.value.match(/\d+/g)?.map(Number), total_minor: Number(f.total.value) }, await answer(form));
   const r = await api('POST', `${hold}/checkout`, details, idempotencyKey ||= newKey());
   if (/^(hold_changed|challenge_)/.test(r.body.error?.code)) return void form.submit(); // its answer is the new order, with what was typed
@@ -59,7 +59,7 @@ async function start() {
     showError(errorMessage(r));
     return null;
   }
-  for (const name of ['mail', 'name', 'promo']) f[name].readOnly = true;
+  for (const name of ['email', 'name', 'promo']) f[name].readOnly = true;
   for (const field of $$('[name^="answers."], [name^="billing."]')) field.inert = true;
   $('#edit-details').hidden = false;
   // A payment has its own time limit.
@@ -113,10 +113,10 @@ form?.addEventListener('submit', async e => {
   pay(b.client_secret, form.elements.payment_method?.value);
 });
 
-// A changed price type or extra shows the new total at once.
+// A changed price type or add-on shows the new total at once.
 const update = $('#update-prices');
 if (update) {
-  for (const select of $$('select[name^=type-], select[name^=extra-]')) select.addEventListener('change', () => form.requestSubmit(update));
+  for (const select of $$('select[name^=type-], select[name^=add-on-]')) select.addEventListener('change', () => form.requestSubmit(update));
 }
 
 const unfinished = () => t('The payment is not complete. Your seats stay reserved: press Pay to try again.');
@@ -133,7 +133,7 @@ async function pay(secret, method) {
   }
   if (result.outcome !== 'refused') {
     // The payment may still arrive, as from a scanned code. Another press continues it, and cannot charge twice.
-    showError(result.outcome === 'unfinished' ? unfinished() : t('The connection was lost. Your seats stay reserved: press Pay to try again. You are not charged twice.'));
+    showError(result.outcome === 'unfinished' ? unfinished() : t('The connection was lost. Your seats stay reserved: press Pay to try again. You will not be charged twice.'));
     return awaitResult(5000);
   }
   // The shop explains a decline in the buyer's language, and says what to try.
@@ -161,7 +161,7 @@ if (number) {
   number.addEventListener('input', () => {
     const typed = cases.find(one => one.dataset.number && digits(one.dataset.number) === digits(number.value));
     if (typed) typed.checked = true;
-    number.setCustomValidity(typed ? '' : t('In test mode, only the numbers of the test cases work.'));
+    number.setCustomValidity(typed ? '' : t('In test mode, only test card numbers work.'));
   });
 }
 

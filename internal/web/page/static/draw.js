@@ -66,7 +66,7 @@ async function verify(data, report) {
   await report(t('The list of {count} participants is complete and unchanged', { count: count(r.cohort) }), await recordHash(r) === r.chain);
   await report(t('The draw took place after the list was closed'), r.frozen_ms >= Math.max(r.draw_ms, r.opened_ms) && r.drawn_ms >= r.frozen_ms);
   if (r.beacon) await report(r.fallback ? t('The public random number was not published in time') : t('The public random number is the right one, and its signature is valid'), await verifyBeacon(r));
-  await report(t('The seed results from the secret number, the list and the public random number'),
+  await report(t('The seed is derived from the secret number, the list and the public random number'),
     hex(await hmac(secret, bytes(r.chain), integer(r.cohort, 4), bytes(r.round ? r.round.signature.padEnd(128, '0') : ''))) === r.seed);
   const crowded = (r.crowded || []).map(n => ({ ...n, weight: weight(n, r.networks) }));
   r.deferred = crowded.reduce((sum, n) => sum + n.entries - n.weight, 0);

@@ -1,37 +1,37 @@
-// Moves and zooms the seat map by touch, mouse, wheel and keyboard. The picture is a canvas. When seats are large enough
+// Moves and zooms the seat map by touch, mouse, wheel and keyboard. The image is a canvas. When seats are large enough
 // to press, each one in view also gets an invisible button, for the keyboard and for screen readers.
 import { $, el } from './live.js';
-import { around, FREE, overlap, PITCH } from './hall.js';
+import { around, AVAILABLE, overlap, PITCH } from './venue.js';
 import { endOf, newPainter } from './paint.js';
 
 const SCALE_MAX = 2, SEAT_SCALE = 1.04; // CSS pixels for one unit; from SEAT_SCALE on, a seat is large enough for a finger
 const DIRECTIONS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 const clamp = (value, low, high) => Math.min(Math.max(value, low), high);
 
-// newMap shows the hall in the element plan. The page supplies texts, and is told of the buyer's actions:
+// newMap shows the venue in the element plan. The page supplies texts, and is told of the buyer's actions:
 // note(section), tip(seat, section), describe(button, seat), press(seat), choose(section), leave().
-export function newMap(plan, hall, page) {
-  const { x, y } = hall, painter = newPainter($('canvas', plan), hall, page.note);
+export function newMap(plan, venue, page) {
+  const { x, y } = venue, painter = newPainter($('canvas', plan), venue, page.note);
   const [layer, letters, pointer, tip] = ['.seat-layer', '.letters', '.to-stage', '.tip'].map(name => $(name, plan));
   const view = { scale: 1, x: 0, y: 0, width: 0, height: 0 }, buttons = new Map(), calm = matchMedia('(prefers-reduced-motion: reduce)');
   let changed = [], frame = 0, motion, settling, whole = true, current;
 
   const onScreen = ([px, py]) => [px * view.scale + view.x, py * view.scale + view.y];
-  const inHall = ([px, py]) => [(px - view.x) / view.scale, (py - view.y) / view.scale];
-  const inView = inset => [...inHall([inset, inset]), ...inHall([view.width - inset, view.height - inset])];
+  const inVenue = ([px, py]) => [(px - view.x) / view.scale, (py - view.y) / view.scale];
+  const inView = inset => [...inVenue([inset, inset]), ...inVenue([view.width - inset, view.height - inset])];
   const within = (box, [px, py]) => overlap(box, [px, py, px, py]);
   const middle = () => [view.width / 2, view.height / 2];
   const tools = () => view.width < 700 ? 56 : 0; // the height that the buttons take from a narrow map
   const fit = ([l, t, r, b], margin) => Math.min((view.width - 2 * margin) / (r - l + 80), (view.height - 2 * margin - tools()) / (b - t + 50), 1.5);
   const centre = ([l, t, r, b]) => [(l + r) / 2, (t + b) / 2];
-  const smallest = () => Math.max(fit(hall.box, view.width < 600 ? 6 : 24), 1e-4);
+  const smallest = () => Math.max(fit(venue.box, view.width < 600 ? 6 : 24), 1e-4);
   const put = (element, [px, py]) => { element.style.translate = `${Math.round(px)}px ${Math.round(py)}px`; };
 
-  // viewOf returns the view that has a point of the hall at a point of the screen, as far as the hall stays in sight.
+  // viewOf returns the view that has a point of the venue at a point of the screen, as far as the venue stays in sight.
   function viewOf(scale, point, at = middle()) {
     scale = clamp(scale, smallest(), SCALE_MAX);
     const [px, py] = [view.width, view.height].map((size, i) => {
-      const [low, high] = [hall.box[i] * scale, hall.box[i + 2] * scale];
+      const [low, high] = [venue.box[i] * scale, venue.box[i + 2] * scale];
       const slack = Math.max(0, high - low - size) / 2 + Math.min(size / 2.5, (scale / smallest() - 1) * size), centred = (size - i * tools() - low - high) / 2;
       return clamp(at[i] - point[i] * scale, centred - slack, centred + slack);
     });
@@ -67,9 +67,9 @@ export function newMap(plan, hall, page) {
     changed = [];
     layer.style.transform = `translate(${view.x}px,${view.y}px) scale(${view.scale})`;
     placeLetters();
-    pointer.hidden = !hall.stage || overlap(hall.stage.box, inView(10)) && within(inView(10), hall.stage.label);
+    pointer.hidden = !venue.stage || overlap(venue.stage.box, inView(10)) && within(inView(10), venue.stage.label);
     if (pointer.hidden) return;
-    const [dx, dy] = onScreen(hall.stage.label).map((n, i) => n - middle()[i]);
+    const [dx, dy] = onScreen(venue.stage.label).map((n, i) => n - middle()[i]);
     const reach = Math.min((view.width / 2 - 90) / Math.abs(dx), (view.height / 2 - (dy > 0 ? 80 : 26)) / Math.abs(dy));
     put(pointer, besideNames([view.width / 2 + dx * reach, view.height / 2 + dy * reach]));
     pointer.firstChild.style.rotate = `${Math.atan2(dx, -dy)}rad`;
@@ -77,7 +77,7 @@ export function newMap(plan, hall, page) {
 
   // besideNames moves the pointer to the stage sideways if it would cover the name of a section.
   function besideNames([px, py]) {
-    if (painter.showsSeats(view.scale)) for (const s of hall.drawn) if (!s.general && overlap(s.box, inView(-40))) {
+    if (painter.showsSeats(view.scale)) for (const s of venue.drawn) if (!s.general && overlap(s.box, inView(-40))) {
       const [at, width] = painter.nameAt(s), [nx, ny] = onScreen(at), gap = width / 2 + 54;
       if (Math.abs(px - nx) < gap && Math.abs(py - ny) < 24) px = nx + (nx > view.width / 2 ? -gap : gap);
     }
@@ -88,8 +88,8 @@ export function newMap(plan, hall, page) {
   function placeLetters() {
     const box = inView(14), seen = inView(6), spans = letters.children;
     let n = 0;
-    if (view.scale * PITCH >= 14) for (const row of hall.rowsIn(box)) {
-      const [a, b] = [0, 1].map(side => endOf(hall, row, side));
+    if (view.scale * PITCH >= 14) for (const row of venue.rowsIn(box)) {
+      const [a, b] = [0, 1].map(side => endOf(venue, row, side));
       if (within(seen, a) || within(seen, b)) continue;
       const axis = Number(Math.abs(b[1] - a[1]) > Math.abs(b[0] - a[0])), line = [a, ...Array.from(row.units, u => [x[u], y[u]]), b];
       if (a[axis] > b[axis]) line.reverse();
@@ -107,7 +107,7 @@ export function newMap(plan, hall, page) {
   // placeButtons gives each seat in view its button. Buttons that stay are kept, so that none loses the focus.
   function placeButtons() {
     const box = inView(8), wanted = new Set();
-    if (view.scale >= 0.96) for (const row of hall.rowsIn(box)) for (const u of row.units) if (within(box, [x[u], y[u]])) wanted.add(u);
+    if (view.scale >= 0.96) for (const row of venue.rowsIn(box)) for (const u of row.units) if (within(box, [x[u], y[u]])) wanted.add(u);
     for (const [u, button] of buttons) if (!wanted.has(u)) {
       if (button === document.activeElement) plan.focus({ preventScroll: true });
       button.remove();
@@ -144,13 +144,13 @@ export function newMap(plan, hall, page) {
     else redraw();
   }
 
-  const zoom = (factor, at = middle()) => viewOf(view.scale * factor, inHall(at), at);
-  const moved = (dx, dy) => viewOf(view.scale, inHall(middle()), [view.width / 2 + dx, view.height / 2 + dy]);
-  const showAll = jump => fly(viewOf(0, centre(hall.box)), page.leave, jump);
+  const zoom = (factor, at = middle()) => viewOf(view.scale * factor, inVenue(at), at);
+  const moved = (dx, dy) => viewOf(view.scale, inVenue(middle()), [view.width / 2 + dx, view.height / 2 + dy]);
+  const showAll = jump => fly(viewOf(0, centre(venue.box)), page.leave, jump);
 
   // bestNear returns the seat at which a buyer starts: their own, or else a matching one near a point.
-  const bestNear = (box, [px, py], only) => hall.nearest(box, u => only && hall.rowOf[u].section !== only ? Infinity
-    : Math.hypot(x[u] - px, y[u] - py) + (hall.mine.has(u) ? 0 : hall.match[u] ? 1e6 : hall.states[u] === FREE ? 2e6 : 3e6));
+  const bestNear = (box, [px, py], only) => venue.nearest(box, u => only && venue.rowOf[u].section !== only ? Infinity
+    : Math.hypot(x[u] - px, y[u] - py) + (venue.mine.has(u) ? 0 : venue.match[u] ? 1e6 : venue.states[u] === AVAILABLE ? 2e6 : 3e6));
 
   // showSection zooms to a section. If that does not fit, the point at is shown, or else the seat at which to start.
   function showSection(s, { at, focus, jump }) {
@@ -178,7 +178,7 @@ export function newMap(plan, hall, page) {
   }
 
   function neighbour(from, [right, down]) {
-    return hall.nearest(around(x[from], y[from], 800), u => {
+    return venue.nearest(around(x[from], y[from], 800), u => {
       const dx = x[u] - x[from], dy = y[u] - y[from], ahead = dx * right + dy * down;
       return ahead > PITCH / 3 ? ahead + 2 * Math.abs(right ? dy : dx) : Infinity;
     });
@@ -193,12 +193,12 @@ export function newMap(plan, hall, page) {
 
   // targetAt returns the seat, if it is large enough to hit, and the section at a point of the screen.
   function targetAt(at, finger) {
-    const [px, py] = inHall(at), reach = view.scale * PITCH >= (finger ? 20 : 10) ? 18 : 0;
-    const seat = hall.nearest(around(px, py, reach), u => {
+    const [px, py] = inVenue(at), reach = view.scale * PITCH >= (finger ? 20 : 10) ? 18 : 0;
+    const seat = venue.nearest(around(px, py, reach), u => {
       const far = Math.hypot(x[u] - px, y[u] - py);
       return far < reach ? far : Infinity;
     });
-    return [seat, hall.rowOf[seat]?.section || painter.sectionAt(px, py)];
+    return [seat, venue.rowOf[seat]?.section || painter.sectionAt(px, py)];
   }
 
   function showTip(seat, section, at) {
@@ -227,7 +227,7 @@ export function newMap(plan, hall, page) {
     if (!e.buttons) fingers.delete(e.pointerId); // released outside the map
     if (!fingers.has(e.pointerId)) {
       const [seat, section] = targetAt(placeOf(e));
-      plan.classList.toggle('over', seat === undefined ? Boolean(section) && (section.general || view.scale < SEAT_SCALE) : hall.states[seat] === FREE || hall.mine.has(seat));
+      plan.classList.toggle('over', seat === undefined ? Boolean(section) && (section.general || view.scale < SEAT_SCALE) : venue.states[seat] === AVAILABLE || venue.mine.has(seat));
       return showTip(seat, plan.matches('.over') || seat !== undefined ? section : null, placeOf(e));
     }
     const before = grip();
@@ -237,7 +237,7 @@ export function newMap(plan, hall, page) {
     plan.setPointerCapture(e.pointerId);
     speed = step.map((n, i) => fingers.size > 1 ? 0 : 0.6 * n / Math.max(e.timeStamp - movedAt, 8) + 0.4 * speed[i]);
     movedAt = e.timeStamp;
-    setView(viewOf(view.scale * (span && before.span ? span / before.span : 1), inHall(before.at), at));
+    setView(viewOf(view.scale * (span && before.span ? span / before.span : 1), inVenue(before.at), at));
   });
   for (const name of ['pointerup', 'pointercancel']) plan.addEventListener(name, e => {
     if (!fingers.delete(e.pointerId) || fingers.size || travelled < 8 || calm.matches || e.timeStamp - movedAt > 60) return;
@@ -268,14 +268,14 @@ export function newMap(plan, hall, page) {
     } else if (section?.general) page.choose(section);
     else if (section && view.scale < SEAT_SCALE) {
       page.choose(section);
-      showSection(section, { at: inHall(at) });
+      showSection(section, { at: inVenue(at) });
     } else if (e.detail === 2) fly(zoom(2, at));
   });
 
   plan.addEventListener('focusin', ({ target }) => {
     if (!target.dataset.u || fingers.size || !target.matches(':focus-visible')) return;
     reveal(current = Number(target.dataset.u));
-    showTip(current, hall.rowOf[current].section);
+    showTip(current, venue.rowOf[current].section);
   });
   plan.addEventListener('focusout', () => { tip.hidden = true; });
   plan.addEventListener('keydown', e => {
@@ -284,14 +284,14 @@ export function newMap(plan, hall, page) {
     if (factor) fly(zoom(factor, seat >= 0 ? onScreen([x[seat], y[seat]]) : middle()));
     else if (e.key === 'Escape') showAll();
     else if (seat >= 0 && direction) focusSeat(neighbour(seat, direction));
-    else if (seat >= 0 && (e.key === 'Home' || e.key === 'End')) focusSeat(hall.rowOf[seat].units.at(e.key === 'End' ? -1 : 0));
+    else if (seat >= 0 && (e.key === 'Home' || e.key === 'End')) focusSeat(venue.rowOf[seat].units.at(e.key === 'End' ? -1 : 0));
     else if (direction) fly(moved(-120 * direction[0], -120 * direction[1]));
     else return;
     e.preventDefault();
   });
   // On release, so that a key that is held down does not also press the seat.
   plan.addEventListener('keyup', e => {
-    if (e.key === 'Enter' && e.target === plan) focusSeat(buttons.has(current) ? current : bestNear(inView(0), hall.stage?.label || inHall(middle())));
+    if (e.key === 'Enter' && e.target === plan) focusSeat(buttons.has(current) ? current : bestNear(inView(0), venue.stage?.label || inVenue(middle())));
   });
 
   function resize() {
@@ -300,7 +300,7 @@ export function newMap(plan, hall, page) {
     const top = plan.getBoundingClientRect().top + scrollY;
     view.x += (plan.clientWidth - view.width) / 2; // the middle stays when the phone is turned
     Object.assign(view, { width: plan.clientWidth, height: plan.clientHeight, y: view.y + (view.top ?? top) - top, top });
-    if (whole) return fly(viewOf(0, centre(hall.box)), null, true);
+    if (whole) return fly(viewOf(0, centre(venue.box)), null, true);
     if (current !== undefined && buttons.has(current)) reveal(current);
     draw();
     placeButtons();
@@ -316,7 +316,7 @@ export function newMap(plan, hall, page) {
   function update(sections) {
     const seen = inView(-30), boxes = sections.map(s => s.box).filter(box => overlap(box, seen));
     changed = boxes.length + changed.length > 6 ? [seen] : [...changed, ...boxes];
-    for (const [u, button] of buttons) if (sections.includes(hall.rowOf[u].section)) page.describe(button, u);
+    for (const [u, button] of buttons) if (sections.includes(venue.rowOf[u].section)) page.describe(button, u);
     redraw();
   }
   return { update, showSection, showAll, zoomBy: factor => fly(zoom(factor)) };

@@ -31,7 +31,7 @@ addEventListener('fetch', event => {
   if (request.method !== 'GET' || url.origin !== location.origin) return;
   if (request.mode === 'navigate') {
     if (/^\/o\/[^/]+$/.test(url.pathname)) event.respondWith(open(event, url));
-  } else if (/^\/static\/|\/picture$/.test(url.pathname)) {
+  } else if (/^\/static\/|\/image$/.test(url.pathname)) {
     // These addresses contain a hash of the content.
     event.respondWith(caches.match(request, { ignoreVary: true }).then(file => file || fetch(request)));
   }

@@ -17,7 +17,7 @@ export async function computePosition({ seed, cohort, deferred = 0 }, number, ke
 }
 
 function availability(d, ahead) {
-  const left = d.free * 10 + d.reserved, need = (ahead + 1) * 20;
+  const left = d.available * 10 + d.reserved, need = (ahead + 1) * 20;
   return !left ? 'none' : left >= need * 1.5 ? 'likely' : left * 2 >= need ? 'possible' : 'unlikely';
 }
 

@@ -1,6 +1,6 @@
-// Paints the hall on a canvas: sections from afar, seats from near. Each state and each price category has its own
+// Paints the venue on a canvas: sections from afar, seats from near. Each state and each price category has its own
 // shape, not only a colour.
-import { around, FREE, overlap, PITCH, SOLD } from './hall.js';
+import { around, AVAILABLE, overlap, PITCH, SOLD } from './venue.js';
 
 const SHAPES = ['M-10 0a10 10 0 1 0 20 0a10 10 0 1 0-20 0', 'M-5-9h10q4 0 4 4v10q0 4-4 4h-10q-4 0-4-4v-10q0-4 4-4',
   'M-5.5-9.5h11L11 0 5.5 9.5h-11L-11 0z', 'M-9.5 9V0a9.5 9.5 0 0 1 19 0v9z'];
@@ -15,12 +15,12 @@ export function endOf({ x, y }, { units }, side) {
 }
 
 // newPainter returns the functions that paint. note(section) is the text below a section's name.
-export function newPainter(canvas, hall, note) {
-  const c = canvas.getContext('2d', { alpha: false }), { x, y } = hall, colour = {}, sprites = new Map();
+export function newPainter(canvas, venue, note) {
+  const c = canvas.getContext('2d', { alpha: false }), { x, y } = venue, colour = {}, sprites = new Map();
   const pathOf = ({ points }) => new Path2D(`M${points.join(' ')}z`);
-  for (const area of [...hall.shapes, ...hall.drawn, ...hall.drawn.flatMap(s => s.zones)]) area.path = pathOf(area);
-  const seatCount = hall.drawn.reduce((n, s) => n + (s.general ? 0 : s.total), 0);
-  let fonts, k, ox, oy, dpr; // device pixels for one unit, the position of the hall's origin, and for one CSS pixel
+  for (const area of [...venue.shapes, ...venue.drawn, ...venue.drawn.flatMap(s => s.zones)]) area.path = pathOf(area);
+  const seatCount = venue.drawn.reduce((n, s) => n + (s.general ? 0 : s.total), 0);
+  let fonts, k, ox, oy, dpr; // device pixels for one unit, the position of the venue's origin, and for one CSS pixel
   const showsSeats = scale => scale * PITCH >= (seatCount > 3000 ? 10 : 5);
 
   function readStyle() {
@@ -32,13 +32,13 @@ export function newPainter(canvas, hall, note) {
     k = 0;
   }
 
-  // sprite returns the picture of a seat. Copying it is several times faster than filling its shape.
+  // sprite returns the image of a seat. Copying it is several times faster than filling its shape.
   function sprite(kind, tier, wheelchair) {
     const key = kind * 256 + tier * 2 + wheelchair;
     if (sprites.has(key)) return sprites.get(key);
-    const picture = document.createElement('canvas'), p = picture.getContext('2d');
-    picture.width = picture.height = 2 * Math.ceil(k * 12.5);
-    p.setTransform(k, 0, 0, k, picture.width / 2, picture.width / 2);
+    const image = document.createElement('canvas'), p = image.getContext('2d');
+    image.width = image.height = 2 * Math.ceil(k * 12.5);
+    p.setTransform(k, 0, 0, k, image.width / 2, image.width / 2);
     Object.assign(p, { lineWidth: 1.7, lineCap: 'round', lineJoin: 'round' });
     const fill = (name, path, size = 1) => {
       p.fillStyle = colour[name];
@@ -59,8 +59,8 @@ export function newPainter(canvas, hall, note) {
       () => { p.globalAlpha = 0.5; fill('text', SHAPES[0], 1.2); },
     ][kind]();
     if (wheelchair && kind < 2) stroke(kind ? 'text' : 'on-tier', WHEELCHAIR);
-    sprites.set(key, picture);
-    return picture;
+    sprites.set(key, image);
+    return image;
   }
 
   function font(size, weight = 600) {
@@ -102,9 +102,9 @@ export function newPainter(canvas, hall, note) {
 
   // captionOf returns the place, the colour and the angle of a section's name, in front of its first row, and sets its font.
   function captionOf(s) {
-    const [tx, ty] = hall.stage?.label || [s.label[0], -1e7], middle = ({ units }) => [x, y].map(a => (a[units[units.length >> 1]] + a[units[units.length - 1 >> 1]]) / 2);
+    const [tx, ty] = venue.stage?.label || [s.label[0], -1e7], middle = ({ units }) => [x, y].map(a => (a[units[units.length >> 1]] + a[units[units.length - 1 >> 1]]) / 2);
     const away = ([px, py]) => Math.hypot(px - tx, py - ty), ends = [s.rows[0], s.rows.at(-1)];
-    const row = s.rows.length > 1 && !hall.schematic || away(middle(ends[0])) <= away(middle(ends[1])) ? ends[0] : ends[1];
+    const row = s.rows.length > 1 && !venue.schematic || away(middle(ends[0])) <= away(middle(ends[1])) ? ends[0] : ends[1];
     const [px, py] = middle(row), [a, b] = [row.units[0], row.units.at(-1)];
     const turn = Math.atan((y[b] - y[a]) / (x[b] - x[a])) || 0, [nx, ny] = [Math.sin(turn), -Math.cos(turn)];
     const [dx, dy] = s.rows.length > 1 ? [px - s.label[0], py - s.label[1]] : [tx - px, ty - py];
@@ -113,7 +113,7 @@ export function newPainter(canvas, hall, note) {
     return [[px + nx * far, py + ny * far], 'text', turn];
   }
 
-  // nameAt returns the place of a section's name in the hall, and its width in CSS pixels.
+  // nameAt returns the place of a section's name in the venue, and its width in CSS pixels.
   const nameAt = s => [captionOf(s)[0], c.measureText(s.name).width / dpr];
 
   // fill paints an area. Its edge makes the corners round.
@@ -129,40 +129,40 @@ export function newPainter(canvas, hall, note) {
   const tierOf = (s, zone) => s.matches[zone.tier] ? zone.tier : s.matches.findIndex((n, tier) => n && !s.zones.some(z => z.tier === tier));
 
   function paintSeats(box) {
-    const rows = hall.rowsIn(box), pitch = k * PITCH / dpr, numbers = [];
+    const rows = venue.rowsIn(box), pitch = k * PITCH / dpr, numbers = [];
     c.resetTransform();
     for (const row of rows) for (let i = 0; i < row.seats; i++) {
-      const u = row.units[i], state = hall.states[u];
+      const u = row.units[i], state = venue.states[u];
       if (x[u] < box[0] || x[u] > box[2] || y[u] < box[1] || y[u] > box[3]) continue;
-      const kind = hall.pending.includes(u) ? 5 : hall.mine.has(u) ? 4 : state === FREE ? 1 - hall.match[u] : state < SOLD ? 2 : 3;
-      const picture = sprite(kind, hall.tier[u], hall.access[u] >> 1), half = picture.width / 2;
-      c.drawImage(picture, Math.round(x[u] * k) + ox - half, Math.round(y[u] * k) + oy - half);
-      if (kind < 2 && pitch >= 21 && hall.access[u] < 2) numbers.push([hall.number(row, i), u, kind]);
+      const kind = venue.pending.includes(u) ? 5 : venue.mine.has(u) ? 4 : state === AVAILABLE ? 1 - venue.match[u] : state < SOLD ? 2 : 3;
+      const image = sprite(kind, venue.tier[u], venue.access[u] >> 1), half = image.width / 2;
+      c.drawImage(image, Math.round(x[u] * k) + ox - half, Math.round(y[u] * k) + oy - half);
+      if (kind < 2 && pitch >= 21 && venue.access[u] < 2) numbers.push([venue.number(row, i), u, kind]);
     }
     font(10 * k);
     for (const [text, u, faint] of numbers) {
       c.fillStyle = colour[faint ? 'text' : 'on-tier'];
       c.fillText(text, x[u] * k + ox, (y[u] + 0.6) * k + oy, 16 * k);
-      if (hall.access[u]) c.fillRect((x[u] - 4) * k + ox, (y[u] + 5.5) * k + oy, 8 * k, k);
-      if (hall.restricted.has(u)) c.fillRect((x[u] - 4) * k + ox, (y[u] - 6.5) * k + oy, 8 * k, 1.5 * k);
+      if (venue.access[u]) c.fillRect((x[u] - 4) * k + ox, (y[u] + 5.5) * k + oy, 8 * k, k);
+      if (venue.restricted.has(u)) c.fillRect((x[u] - 4) * k + ox, (y[u] - 6.5) * k + oy, 8 * k, 1.5 * k);
     }
     font(Math.max(Math.min(12 * k, 14 * dpr), Math.min(9 * dpr, 24 * k)));
-    if (pitch >= 6) for (const row of rows) for (const side of [0, 1]) write(row.label, endOf(hall, row, side), 'muted');
+    if (pitch >= 6) for (const row of rows) for (const side of [0, 1]) write(row.label, endOf(venue, row, side), 'muted');
   }
 
   // paint repaints a rectangle of the canvas, given in device pixels.
   function paint(left, top, width, height) {
     if (width <= 0 || height <= 0) return;
     const beyond = far => [(left - ox) / k - far, (top - oy) / k - far, (left + width - ox) / k + far, (top + height - oy) / k + far];
-    const seats = showsSeats(k / dpr), near = area => overlap(area.box, beyond(seats ? 150 * dpr / k : 20)), sections = hall.drawn.filter(near);
+    const seats = showsSeats(k / dpr), near = area => overlap(area.box, beyond(seats ? 150 * dpr / k : 20)), sections = venue.drawn.filter(near);
     c.save();
     c.beginPath();
     c.rect(left, top, width, height);
     c.clip();
     Object.assign(c, { textAlign: 'center', textBaseline: 'middle', lineJoin: 'round', fillStyle: colour.ground });
     c.fillRect(left, top, width, height);
-    for (const shape of hall.shapes.filter(near)) {
-      const dark = shape.stage && shape.label[3] < (hall.box[3] - hall.box[1]) / 4; // not a whole playing field
+    for (const shape of venue.shapes.filter(near)) {
+      const dark = shape.stage && shape.label[3] < (venue.box[3] - venue.box[1]) / 4; // not a whole playing field
       fill(shape, dark ? 'stage' : 'taken', 20);
       writeInto(shape, shape.text, dark ? 'surface' : 'text');
     }
@@ -182,9 +182,9 @@ export function newPainter(canvas, hall, note) {
     if (seats) {
       paintSeats(beyond(45));
       for (const s of sections) if (!s.general) write(s.name, ...captionOf(s));
-    } else for (const u of hall.mine) {
+    } else for (const u of venue.mine) {
       c.setTransform(dpr, 0, 0, dpr, x[u] * k + ox, y[u] * k + oy);
-      if (hall.rowOf[u].section.general) continue;
+      if (venue.rowOf[u].section.general) continue;
       Object.assign(c, { fillStyle: colour.text, strokeStyle: colour.surface, lineWidth: 2 });
       c.scale(0.8, 0.8);
       c.fill(new Path2D(SHAPES[0]));
@@ -193,8 +193,8 @@ export function newPainter(canvas, hall, note) {
     c.restore();
   }
 
-  // show brings the canvas to a view. If the view has only moved, it moves the picture and paints what comes in at the
-  // edges, so that panning costs the same in any hall. changed lists the boxes of the hall that look different now.
+  // show brings the canvas to a view. If the view has only moved, it moves the image and paints what comes in at the
+  // edges, so that panning costs the same in any venue. changed lists the boxes of the venue that look different now.
   function show(view, changed) {
     const ratio = devicePixelRatio, [w, h] = [view.width, view.height].map(n => Math.round(n * ratio));
     const dx = Math.round(view.x * ratio) - ox, dy = Math.round(view.y * ratio) - oy;
@@ -212,7 +212,7 @@ export function newPainter(canvas, hall, note) {
     }
   }
 
-  const sectionAt = (px, py) => hall.drawn.findLast(s => overlap(s.box, around(px, py, 0)) && c.isPointInPath(s.path, px, py));
+  const sectionAt = (px, py) => venue.drawn.findLast(s => overlap(s.box, around(px, py, 0)) && c.isPointInPath(s.path, px, py));
   readStyle();
   return { show, showsSeats, nameAt, sectionAt, readStyle };
 }

@@ -30,11 +30,11 @@ function show(entry) {
   const put = (name, text) => $$(`[data-show=${name}]`).forEach(e => { e.textContent = text; });
   put('ahead', entry.ahead >= 0 ? count(entry.ahead) : '…');
   put('wait', range(entry.wait_min_ms, entry.wait_max_ms));
-  put('connection', t('You keep your place if you reload or close this page.'));
+  put('connection', t('You keep your position if you reload or close this page.'));
   entry.tiers.forEach((tier, i) => {
-    const price = $(`[data-tier-price="${i}"]`), free = $(`[data-tier-free="${i}"]`);
+    const price = $(`[data-tier-price="${i}"]`), available = $(`[data-tier-available="${i}"]`);
     if (price && tier.price_minor) price.textContent = money(tier.price_minor, root().dataset);
-    if (free) free.textContent = tier.or_more ? t('yes') : tier.free ? count(tier.free) : t('none');
+    if (available) available.textContent = tier.or_more ? t('yes') : tier.available ? count(tier.available) : t('none');
   });
   const bar = $('progress[data-show=progress]');
   if (bar) Object.assign(bar, { max: entry.position + 1, value: entry.called_up_to });
@@ -120,7 +120,7 @@ async function poll() {
   if (r.status === 403) return showOwn(); // its button says why
   if (!r.ok) {
     const note = $('[data-show=connection]');
-    if (note) note.textContent = t('Reconnecting. You keep your place.');
+    if (note) note.textContent = t('Reconnecting. You keep your position.');
     return wait(retryAfter(r, 4000));
   }
   updated = Date.now();

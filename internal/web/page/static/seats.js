@@ -1,53 +1,53 @@
 // The page on which buyers choose seats: its filters, the buyer's hold, and the changes that the event stream brings.
 import { $, $$, announce, api, count, el, errorMessage, jitter, money, newKey, pause, retryAfter, t, undecided } from './live.js';
-import { FREE, HELD, readHall, SOLD } from './hall.js';
+import { AVAILABLE, HELD, readVenue, SOLD } from './venue.js';
 import { newMap } from './map.js';
 
 const root = $('#seats'), base = `/api/v1/events/${root.dataset.event}`, perHold = Number(root.dataset.perHold) || 64;
 const form = $('#best'), fields = form.elements, message = $('#unavailable');
-let hall, map, revision = 0, hold = root.dataset.hold || '';
+let venue, map, revision = 0, hold = root.dataset.hold || '';
 
-const sectionOf = u => hall.rowOf[u]?.section;
+const sectionOf = u => venue.rowOf[u]?.section;
 const price = minor => money(minor, root.dataset);
 const roundPrice = minor => {
   const whole = minor / 10 ** root.dataset.decimals;
   return whole % 1 ? price(minor) : money(whole, { ...root.dataset, decimals: 0 });
 };
-const tierOf = u => hall.tiers[hall.tier[u]];
-const stock = n => 'stockHidden' in root.dataset && n >= perHold ? t('Available') : t('{Free} available', { Free: count(n) });
-const available = s => s.free ? stock(s.free) : t('No seats match');
-const viewNote = u => hall.restricted.has(u) ? ` (${t('restricted view')})` : '';
+const tierOf = u => venue.tiers[venue.tier[u]];
+const stock = n => 'stockHidden' in root.dataset && n >= perHold ? t('Available') : t('{Available} available', { Available: count(n) });
+const availability = s => s.available ? stock(s.available) : t('No seats match');
+const viewNote = u => venue.restricted.has(u) ? ` (${t('restricted view')})` : '';
 
 function name(u) {
-  const row = hall.rowOf[u], s = row.section;
+  const row = venue.rowOf[u], s = row.section;
   if (s.general) return s.name;
-  const place = { section: s.name, row: row.label, seat: hall.number(row, row.units.indexOf(u)) };
+  const place = { section: s.name, row: row.label, seat: venue.number(row, row.units.indexOf(u)) };
   return (row.named ? t('{section}, {row}, seat {seat}', place) : t('{section}, row {row}, seat {seat}', place)) + viewNote(u);
 }
 
 const names = units => units.map(name).join('; ');
 
 function stateOf(u) {
-  if (hall.mine.has(u)) return ['mine', t('your seat, press to remove it')];
-  if (hall.states[u] === FREE) return ['free', [t('available'), t('seat for a companion of a wheelchair user'), t('wheelchair space')][hall.access[u]]];
-  return hall.states[u] < SOLD ? ['held', t('reserved by another buyer')] : ['sold', t('not available')];
+  if (venue.mine.has(u)) return ['mine', t('your seat, press to remove it')];
+  if (venue.states[u] === AVAILABLE) return ['available', [t('available'), t('companion seat'), t('wheelchair space')][venue.access[u]]];
+  return venue.states[u] < SOLD ? ['held', t('reserved by another buyer')] : ['sold', t('not available')];
 }
 
 // note returns the lowest price of a section's matching seats.
 function note(s) {
-  const prices = s.matches.flatMap((n, tier) => n ? hall.tiers[tier].price_minor : []), low = Math.min(...prices);
+  const prices = s.matches.flatMap((n, tier) => n ? venue.tiers[tier].price_minor : []), low = Math.min(...prices);
   return !prices.length ? '' : low < Math.max(...prices) ? t('from {price}', { price: roundPrice(low) }) : roundPrice(low);
 }
 
 function tip(u, s) {
-  if (u === undefined) return [s.name, s.free ? `${note(s)} · ${available(s)}` : available(s)];
+  if (u === undefined) return [s.name, s.available ? `${note(s)} · ${availability(s)}` : availability(s)];
   const [kind, text] = stateOf(u);
-  return [name(u), kind === 'free' ? `${price(tierOf(u).price_minor)} · ${hall.access[u] ? text : tierOf(u).name}` : text];
+  return [name(u), kind === 'available' ? `${price(tierOf(u).price_minor)} · ${venue.access[u] ? text : tierOf(u).name}` : text];
 }
 
 function describe(button, u) {
   const [kind, text] = stateOf(u);
-  button.className = `seat ${kind}${hall.match[u] ? ' match' : ''}`;
+  button.className = `seat ${kind}${venue.match[u] ? ' match' : ''}`;
   button.setAttribute('aria-pressed', kind === 'mine');
   button.setAttribute('aria-disabled', kind === 'held' || kind === 'sold');
   button.setAttribute('aria-label', [name(u), tierOf(u).name, price(tierOf(u).price_minor), text].join(', '));
@@ -55,14 +55,14 @@ function describe(button, u) {
 
 // update applies the filters to the sections of some seats, or of all, and shows the result.
 function update(units) {
-  const sections = units ? [...new Set(units.map(sectionOf))].filter(s => s?.points) : hall.drawn;
-  hall.filter({ count: Number(fields.count.value), tier: Number(fields.tier?.value || -1), accessible: fields.accessible?.checked }, sections);
-  for (const s of sections) if (s.listed && s.shown !== s.free) {
-    s.shown = s.free;
-    s.listed.textContent = available(s);
-    s.listed.closest('li').classList.toggle('none', !s.free);
+  const sections = units ? [...new Set(units.map(sectionOf))].filter(s => s?.points) : venue.drawn;
+  venue.filter({ count: Number(fields.count.value), tier: Number(fields.tier?.value || -1), accessible: fields.accessible?.checked }, sections);
+  for (const s of sections) if (s.listed && s.shown !== s.available) {
+    s.shown = s.available;
+    s.listed.textContent = availability(s);
+    s.listed.closest('li').classList.toggle('none', !s.available);
   }
-  $('#no-match').hidden = hall.drawn.some(s => s.free);
+  $('#no-match').hidden = venue.drawn.some(s => s.available);
   map?.update(sections);
 }
 
@@ -102,7 +102,7 @@ async function load(path, least = 0) {
 
 function setStates(seats) {
   revision = seats.revision;
-  hall.states = new TextEncoder().encode(seats.states).map(digit => digit - 48);
+  venue.states = new TextEncoder().encode(seats.states).map(digit => digit - 48);
 }
 
 // fetchSeats reads the states of all seats at the given revision or later.
@@ -118,7 +118,7 @@ async function fetchSeats(least) {
 }
 
 function apply(change) {
-  for (const [u, state] of change.seats) hall.states[u] = state;
+  for (const [u, state] of change.seats) venue.states[u] = state;
   revision = change.revision;
 }
 
@@ -142,35 +142,35 @@ function followStream() {
 
 // heldSeat returns a seat's entry in the list of reserved seats. seats.html has the same.
 function heldSeat(seat) {
-  const types = seat.extra ? [] : seat.price_types || tierOf(seat.index).price_types || [], label = name(seat.index);
-  const row = hall.rowOf[seat.index], at = { row: seat.row, seat: seat.number };
+  const types = seat.add_on ? [] : seat.price_types || tierOf(seat.index).price_types || [], label = name(seat.index);
+  const row = venue.rowOf[seat.index], at = { row: seat.row, seat: seat.number };
   const place = !seat.row ? row.section.name : row.named ? t('{row}, seat {seat}', at) : t('Row {row}, seat {seat}', at);
   const entry = el('li', { 'data-seat': seat.index }, el('span', {}, el('strong', {}, place), el('small', {}, seat.row ? row.section.name + viewNote(seat.index) : '')));
   if (types.length > 1 && types.some(type => type.name === seat.price_type)) {
     entry.append(el('select', { 'aria-label': t('Ticket type for {seat}', { seat: label }) },
       ...types.map(type => new Option(`${price(type.price_minor)} · ${$(`[data-type="${type.index}"]`)?.textContent ?? type.name}`, type.index, false, type.name === seat.price_type))));
   }
-  if (!seat.extra) entry.append(el('button', { type: 'button', class: 'remove', 'aria-label': t('Remove {seat}', { seat: label }) }, '×'));
+  if (!seat.add_on) entry.append(el('button', { type: 'button', class: 'remove', 'aria-label': t('Remove {seat}', { seat: label }) }, '×'));
   return entry;
 }
 
 function setHold(h) {
-  const before = [...hall.mine], seats = (h?.seats || []).filter(s => sectionOf(s.index)), list = $('#held-units');
+  const before = [...venue.mine], seats = (h?.seats || []).filter(s => sectionOf(s.index)), list = $('#held-units');
   const focused = list.contains(document.activeElement) && document.activeElement;
   hold = h?.id || '';
-  hall.mine.clear();
-  for (const u of before) hall.states[u] = FREE;
+  venue.mine.clear();
+  for (const u of before) venue.states[u] = AVAILABLE;
   for (const s of seats) {
-    hall.states[s.index] = HELD;
-    if (!s.extra) hall.mine.add(s.index);
+    venue.states[s.index] = HELD;
+    if (!s.add_on) venue.mine.add(s.index);
   }
-  update([...before, ...hall.mine]);
+  update([...before, ...venue.mine]);
   const entry = focused && focused.closest('li').dataset.seat;
   list.replaceChildren(...seats.map(heldSeat));
   $('#held').hidden = !h;
   if (focused) ($(`[data-seat="${entry}"] select`, list) || $('.remove', list) || $('.plan')).focus({ preventScroll: true });
   if (h) $('#held-total').textContent = price(h.amount.amount_minor);
-  const added = $(`[data-seat="${[...hall.mine].find(u => !before.includes(u))}"]`, list);
+  const added = $(`[data-seat="${[...venue.mine].find(u => !before.includes(u))}"]`, list);
   if (added) list.scrollTo(added.offsetLeft + added.offsetWidth + 16 - list.clientWidth, added.offsetTop + added.offsetHeight - list.clientHeight);
   document.dispatchEvent(new CustomEvent('holdfast:hold', { detail: h }));
 }
@@ -197,27 +197,27 @@ const singleSeat = t('This would leave a single seat empty. Choose that one too,
 // reserve makes the hold consist of the wanted seats; changed are those that the buyer just added or removed.
 async function reserve(wanted, changed) {
   const release = !wanted.length, body = release ? undefined : { seats: wanted };
-  if (body && (fields.accessible?.checked || [...hall.mine].some(u => hall.access[u]))) body.accessible = true;
+  if (body && (fields.accessible?.checked || [...venue.mine].some(u => venue.access[u]))) body.accessible = true;
   if (body && fields.code?.value) body.code = fields.code.value;
-  hall.pending = [...hall.pending, changed[0]];
+  venue.pending = [...venue.pending, changed[0]];
   update(changed);
   const r = release && !hold ? { ok: true, body: {} } : await send(release ? 'DELETE' : hold ? 'PATCH' : 'POST', hold ? `/api/v1/holds/${hold}` : `${base}/holds`, body);
   const { code, unavailable_seats: unavailable = [], alternatives = [] } = r.body.error || {};
-  const drawn = hall.pending;
+  const drawn = venue.pending;
   unfinished = code === 'seat_orphaned' && wanted;
-  hall.pending = unfinished ? [...wanted, ...hall.mine].filter(u => wanted.includes(u) !== hall.mine.has(u)) : [];
-  for (const u of unavailable) hall.states[u] = Math.max(hall.states[u], HELD);
+  venue.pending = unfinished ? [...wanted, ...venue.mine].filter(u => wanted.includes(u) !== venue.mine.has(u)) : [];
+  for (const u of unavailable) venue.states[u] = Math.max(venue.states[u], HELD);
   update([...drawn, ...changed, ...unavailable]);
   if (r.ok) {
     dismiss();
     setHold(release ? null : r.body);
-    const now = { seats: names(changed), count: hall.mine.size, total: $('#held-total').textContent };
-    return announce(release ? t('You have no reserved seats now.') : hall.mine.has(changed[0])
+    const now = { seats: names(changed), count: venue.mine.size, total: $('#held-total').textContent };
+    return announce(release ? t('You have no reserved seats now.') : venue.mine.has(changed[0])
       ? t('Reserved: {seats}. You have {count} reserved, total {total}.', now)
       : t('Removed: {seats}. You have {count} reserved, total {total}.', now));
   }
-  if (code === 'seat_restricted' && !body.accessible && changed.some(u => hall.access[u])) {
-    return say(t('This place is kept for wheelchair users and their companions.'), t('We need a wheelchair space'), () => {
+  if (code === 'seat_restricted' && !body.accessible && changed.some(u => venue.access[u])) {
+    return say(t('This space is reserved for wheelchair users and their companions.'), t('We need a wheelchair space'), () => {
       fields.accessible.checked = true;
       update();
       inTurn(() => reserve(wanted, changed));
@@ -230,14 +230,14 @@ async function reserve(wanted, changed) {
 }
 
 const readOnly = 'readonly' in root.dataset;
-const notYet = () => say(root.dataset.readonly ? t('These seats are given out by ballot.') : t('You can choose seats when it\'s your turn.'));
+const notYet = () => say(root.dataset.readonly ? t('These seats are allocated by ballot.') : t('You can choose seats when it\'s your turn.'));
 
 function press(u) {
   if (readOnly) return notYet();
   inTurn(() => {
-    const mine = unfinished || [...hall.mine];
+    const mine = unfinished || [...venue.mine];
     if (mine.includes(u)) return reserve(mine.filter(m => m !== u), [u]);
-    if (hall.states[u] !== FREE && !hall.mine.has(u)) return announce(`${name(u)}: ${stateOf(u)[1]}`);
+    if (venue.states[u] !== AVAILABLE && !venue.mine.has(u)) return announce(`${name(u)}: ${stateOf(u)[1]}`);
     if (mine.length >= perHold) return say(t('Limit: {count} seats at a time. Remove a seat first.', { count: perHold }));
     return reserve([...mine, u], [u]);
   });
@@ -264,8 +264,8 @@ function choose(s) {
   for (const a of $$('.sections a')) a.setAttribute('aria-current', Number(a.dataset.section) === s?.index);
   if (!s?.general) return;
   if (readOnly) return notYet();
-  if (!s.free) return say(`${s.name}: ${available(s)}`);
-  say(t('{section} has no numbered seats. A ticket costs {price}.', { section: s.name, price: price(hall.tiers[s.tier].price_minor) }),
+  if (!s.available) return say(`${s.name}: ${availability(s)}`);
+  say(t('{section} has no numbered seats. A ticket costs {price}.', { section: s.name, price: price(venue.tiers[s.tier].price_minor) }),
     t('Reserve {tickets}', { tickets: fields.count.selectedOptions[0].text }), () => form.requestSubmit());
 }
 
@@ -287,36 +287,36 @@ root.addEventListener('click', e => {
   } else if (on('[data-zoom]')) Number(on('[data-zoom]').dataset.zoom) ? map.zoomBy(on('[data-zoom]').dataset.zoom) : map.showAll();
   else if (on('[data-section]')) {
     e.preventDefault();
-    open(hall.sections[on('[data-section]').dataset.section], { focus: true });
+    open(venue.sections[on('[data-section]').dataset.section], { focus: true });
   }
 });
 root.addEventListener('change', ({ target }) => {
   if (!map || target === fields.code) return;
   if (target.closest('#held')) return inTurn(() => setPriceType(Number(target.closest('li').dataset.seat), target));
-  if (target === fields.section) return open(hall.sections[target.value], {});
+  if (target === fields.section) return open(venue.sections[target.value], {});
   dismiss();
   update();
-  $('.sections').append(...hall.sections.filter(s => s.listed).sort((a, b) => !a.free - !b.free).map(s => s.listed.closest('li')));
+  $('.sections').append(...venue.sections.filter(s => s.listed).sort((a, b) => !a.available - !b.available).map(s => s.listed.closest('li')));
   // The search for the best seats must not be limited to a section that the new filter rules out.
-  if (hall.sections[fields.section?.value]?.free === 0) open();
-  announce(stock(hall.drawn.reduce((n, s) => n + s.free, 0)));
+  if (venue.sections[fields.section?.value]?.available === 0) open();
+  announce(stock(venue.drawn.reduce((n, s) => n + s.available, 0)));
 });
 
 const [plan, seats] = await Promise.all([load('/map'), load('/seats')]);
 if (plan && seats) {
-  hall = readHall(plan);
+  venue = readVenue(plan);
   setStates(seats);
-  $('#restricted-view').hidden = !hall.restricted.size;
-  for (const entry of $$('#held-units li:has(.remove)')) if (sectionOf(entry.dataset.seat)) hall.mine.add(Number(entry.dataset.seat));
+  $('#restricted-view').hidden = !venue.restricted.size;
+  for (const entry of $$('#held-units li:has(.remove)')) if (sectionOf(entry.dataset.seat)) venue.mine.add(Number(entry.dataset.seat));
   // The page has the names in the buyer's language.
-  for (const e of $$('[data-free]')) Object.assign(hall.sections[e.dataset.free] || {}, { listed: e, name: e.previousElementSibling.textContent });
-  for (const e of $$('.chip small')) Object.assign(hall.tiers[e.parentNode.control.value] || {}, { name: e.textContent });
-  $$('.venue .shape').forEach((e, i) => Object.assign(hall.shapes[i] || {}, e.dataset));
-  for (const shape of hall.shapes) shape.text = { Stage: t('Stage'), Field: t('Field') }[shape.text] || shape.text;
-  if (hall.stage) $('.to-stage span').textContent = hall.stage.text;
+  for (const e of $$('[data-available]')) Object.assign(venue.sections[e.dataset.available] || {}, { listed: e, name: e.previousElementSibling.textContent });
+  for (const e of $$('.chip small')) Object.assign(venue.tiers[e.parentNode.control.value] || {}, { name: e.textContent });
+  $$('.venue .shape').forEach((e, i) => Object.assign(venue.shapes[i] || {}, e.dataset));
+  for (const shape of venue.shapes) shape.text = { Stage: t('Stage'), Field: t('Field') }[shape.text] || shape.text;
+  if (venue.stage) $('.to-stage span').textContent = venue.stage.text;
   update();
-  map = newMap($('.plan'), hall, { note, tip, describe, press, choose, leave: () => choose() });
-  const first = hall.sections[fields.section?.value] || sectionOf([...hall.mine][0]);
+  map = newMap($('.plan'), venue, { note, tip, describe, press, choose, leave: () => choose() });
+  const first = venue.sections[fields.section?.value] || sectionOf([...venue.mine][0]);
   if (first?.points && !first.general) map.showSection(first, { jump: true });
   followStream();
   document.body.dataset.ready = 'seats';

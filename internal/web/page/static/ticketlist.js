@@ -22,7 +22,7 @@ form.addEventListener('click', e => {
   const button = e.target.closest('[data-step]');
   if (!button) return;
   const input = $('input', button.parentNode), step = Number(button.dataset.step);
-  const atLimit = step > 0 && !button.closest('#extras') && tickets() >= Number(form.dataset.perHold);
+  const atLimit = step > 0 && !button.closest('#add-ons') && tickets() >= Number(form.dataset.perHold);
   $('#limit').classList.toggle('error', atLimit);
   if (atLimit) {
     $('#limit').scrollIntoView({ block: 'nearest' });

@@ -13,7 +13,7 @@ async function save(until) {
   const time = new Date().toLocaleString(copy.lang, { dateStyle: 'medium', timeStyle: 'short' });
   $('#copy span', copy).textContent = t('These are your tickets as of {time}. Later changes are not shown.', { time });
   // The files come from the browser's own cache.
-  const urls = [...performance.getEntriesByType('resource').map(r => r.name), ...$$('[rel=stylesheet], .picture').map(e => e.href || e.src)]
+  const urls = [...performance.getEntriesByType('resource').map(r => r.name), ...$$('[rel=stylesheet], .image').map(e => e.href || e.src)]
     .filter(url => url.startsWith(`${location.origin}/static/`) || url.startsWith(`${location.origin}/e/`));
   const files = await Promise.all([...new Set(urls)].map(async url => [url, await fetch(url)]));
   await caches.delete(name);
@@ -39,7 +39,7 @@ async function keep() {
   const refused = localStorage.getItem(refusal);
   if (refused) await caches.delete(name);
   else if (!isCopy()) await save(Number(box.dataset.until));
-  $('p', box).textContent = refused ? t('This page is not saved on this device.') : t('Saved on this device: this page opens without a network.');
+  $('p', box).textContent = refused ? t('This page is not saved on this device.') : t('Saved on this device: this page is available offline.');
   $('button', box).textContent = refused ? t('Save on this device') : t('Remove from this device');
   $('button', box).onclick = () => {
     if (refused) localStorage.removeItem(refusal);

@@ -1,0 +1,65 @@
+package dashboard
+
+// This file has the page on which an owner writes to the holders of a date, and staff read what was written.
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+type holderEmailPage struct {
+	settingsForm
+	Cancelled bool
+	PerDayMax int
+	Preview   *organizer.Announcement // of the inputs; nil before the first step
+	Sent      []organizer.SentEmail   // newest first
+}
+
+// holderEmailPage takes two steps: the form leads to a preview, which posts the same words again with a key.
+func (d *Dashboard) holderEmailPage(req *request) error {
+	page := &holderEmailPage{
+		Cancelled: req.Event.Spec.Status == eventspec.StatusCancelled,
+		PerDayMax: holdfast.MessagesPerDayMax,
+	}
+	page.Inputs = []*settingsInput{
+		{Name: "subject", Label: "Subject", Example: "Such as: Tonight we start at 20:00"},
+		{Name: "text", Label: "Your words", Control: "letter",
+			Hint: "Plain text. The email adds a greeting, the date, a link to the tickets and your signature."},
+	}
+	if req.PostForm.Has("text") {
+		page.fill(req.PostForm)
+		sent, err := page.submit(req)
+		if err != nil {
+			page.explain(req, err)
+		} else if sent {
+			return req.redirectWithSuccess("/write", "Your email is on its way.")
+		}
+	}
+	sent, err := organizer.ListHolderEmails.Call(req.Context(), req.caller(), req.eventRef())
+	if err != nil {
+		return err
+	}
+	page.Sent = sent.Items
+	slices.Reverse(page.Sent)
+	return req.renderStatus(page.status(), "write", page)
+}
+
+func (page *holderEmailPage) submit(req *request) (sent bool, _ error) {
+	in := organizer.HolderEmail{
+		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
+		Subject:     req.PostFormValue("subject"),
+		Text:        req.PostFormValue("text"),
+		Confirm:     true,
+	}
+	if in.IdempotencyKey != "" {
+		return true, call(req, organizer.EmailHolders, in)
+	}
+	preview, err := organizer.PreviewHolderEmail.Call(req.Context(), req.caller(), in)
+	if err == nil {
+		page.Preview = &preview
+	}
+	return false, err
+}

@@ -1,0 +1,146 @@
+package paymentworker_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+)
+
+// refusingProvider fails every capture, void and refund with an error of the stored kind, unless that kind is 0.
+type refusingProvider struct {
+	payment.Provider
+	kind  atomic.Uint32
+	calls atomic.Int32
+}
+
+func (p *refusingProvider) refusal() error {
+	if kind := payment.ErrorKind(p.kind.Load()); kind != 0 {
+		p.calls.Add(1)
+		return &payment.Error{Kind: kind, Op: "test"}
+	}
+	return nil
+}
+
+func (p *refusingProvider) Capture(ctx context.Context, operation payment.Operation) (payment.Payment, error) {
+	if err := p.refusal(); err != nil {
+		return payment.Payment{}, err
+	}
+	return p.Provider.Capture(ctx, operation)
+}
+
+func (p *refusingProvider) Void(ctx context.Context, operation payment.Operation) (payment.Payment, error) {
+	if err := p.refusal(); err != nil {
+		return payment.Payment{}, err
+	}
+	return p.Provider.Void(ctx, operation)
+}
+
+func (p *refusingProvider) Refund(ctx context.Context, operation payment.Operation) (payment.Refund, error) {
+	if err := p.refusal(); err != nil {
+		return payment.Refund{}, err
+	}
+	return p.Provider.Refund(ctx, operation)
+}
+
+// refuse restarts the worker with a provider that refuses captures, voids and refunds.
+func (w *world) refuse(kind payment.ErrorKind) *refusingProvider {
+	w.halt()
+	p := &refusingProvider{Provider: w.provider}
+	p.kind.Store(uint32(kind))
+	w.provider = p
+	w.start()
+	return p
+}
+
+// A bank timeout is not a decline: the buyer keeps the seats, and the capture succeeds on retry.
+func TestCaptureIsRepeatedWhenTheBankDoesNotAnswer(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		w.must(w.bank.SetFaults(sandbox.Fault{Kind: sandbox.BankTimeout, Op: "capture", Count: 3}))
+		b := w.begin(1, 2, manual)
+		w.pay(b, "pm_card_visa")
+		w.settled(10 * time.Minute)
+		w.wantOrder(b, holdfast.OrderPaid)
+	})
+}
+
+// Invalid API keys are a configuration error: captures wait until the keys are fixed, and the alert counter increases.
+func TestCaptureWaitsForValidKeys(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		p := w.refuse(payment.WrongAccount)
+		b := w.begin(1, 2, manual)
+		w.pay(b, "pm_card_visa")
+		w.await("the provider has refused the keys", time.Minute, func() bool { return p.calls.Load() > 3 })
+		w.wantOrder(b, holdfast.OrderCapturing)
+		if n := w.worker.Stats().ProviderCalls[payment.PriorityCapture].Denied.Load(); n < 3 {
+			t.Errorf("%d calls count as denied", n)
+		}
+		p.kind.Store(0)
+		w.settled(10 * time.Minute)
+		w.wantOrder(b, holdfast.OrderPaid)
+	})
+}
+
+// Captures must not be delayed by notifications that hang because the organizer's server never responds.
+func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		w.halt()
+		var silent atomic.Int32
+		w.handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{
+			holdfast.EffectNotify: func(ctx context.Context, _ holdfast.Effect) error {
+				silent.Add(1)
+				defer silent.Add(-1)
+				<-ctx.Done()
+				return ctx.Err()
+			},
+		}
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
+			s.Name = "notified"
+		}))
+		if _, err := conn.Of(w.client).SubmitToShard(t.Context(), w.event.Shard, &command.Subscribe{}); err != nil {
+			t.Fatal(err)
+		}
+		w.start()
+		// The worker runs 16 outbox tasks at a time, so 17 hanging notifications could keep it from doing anything
+		// else.
+		for buyer := range byte(17) {
+			b := w.begin(buyer+1, 1, manual)
+			w.pay(b, "pm_card_visa")
+			w.awaitPaid(b, 3*time.Second)
+		}
+		w.await("all notifications that the worker may send are silent", 3*time.Second, func() bool {
+			return silent.Load() == 16
+		})
+	})
+}
+
+// If the provider rejects a refund permanently, the refund is left to an operator (dead-lettered) at once, instead of
+// being retried for two days.
+func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		b := w.buy(1, "pm_card_visa")
+		p := w.refuse(payment.Invalid)
+		w.must(w.refundAll(b, holdfast.RefundBuyer))
+		// This buyer never pays, so the shard tries to cancel (void) the payment. The provider refuses that too, so the
+		// cancellation must also be left to an operator (dead-lettered).
+		unpaid := w.begin(2, 1, manual)
+		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
+			dead := map[holdfast.EffectKind]bool{}
+			for e, err := range conn.Of(w.client).Effects(w.ctx, w.event.Shard) {
+				dead[e.Kind] = dead[e.Kind] || err == nil && e.DeadLettered()
+			}
+			return dead[holdfast.EffectRefund] && dead[holdfast.EffectVoid]
+		})
+		if n := p.calls.Load(); n != 2 {
+			t.Errorf("%d tries of two effects, the second for %s", n, unpaid.hold.ID)
+		}
+	})
+}
