@@ -14,7 +14,7 @@ import (
 )
 
 // This test runs every membership procedure in docs/operating/operations.md during a sale. Then it adds a shard
-// and migrates the event there.
+// and migrates the event there, as docs/operating/scaling.md says.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
 	// guide returns the arguments of the example command that starts with `begin` in the given section of
@@ -71,9 +71,9 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	startNode("n3", "--listen-raft", "10.0.0.33:7300", "--listen-client", "10.0.0.33:7400", "--bootstrap-expect", "0")
 	g.as("cluster", "health")
 
-	g.runGuide("operations.md", "Add a shard")
+	g.runGuide("scaling.md", "Add a shard")
 	bought := stop()
-	g.runGuide("operations.md", "Migrate an event to another shard")
+	g.runGuide("scaling.md", "Migrate an event to another shard")
 	if sold := g.soldInBackup(); sold < bought {
 		t.Errorf("%d purchases were confirmed, but only %d seats are sold", bought, sold)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// defaultCostsJSON holds the default Costs as JSON. docs/operating/capacity.md says how they were measured.
+// defaultCostsJSON holds the default Costs as JSON. docs/operating/scaling.md says how they were measured.
 //
 //go:embed measured.json
 var defaultCostsJSON []byte
@@ -33,7 +33,7 @@ func Command(out *console.Console) *cobra.Command {
 		Short: "Compute the nodes, frontends, CDN traffic and payment rate limit that a sale needs",
 		Long: `Compute what the sale of an event file needs for a crowd. It needs no cluster. The costs of a visitor and an order
 were measured with "bench minute"; for your own machines, run that there and give its JSON to --measured. See
-docs/operating/capacity.md.`,
+docs/operating/scaling.md.`,
 		Example: `  holdfast event capacity event.yaml --visitors 200000
   holdfast event capacity event.yaml --tickets 48000 --dates 50 --visitors 14000000 --sell-within 8h`,
 		Args: cobra.ExactArgs(1),

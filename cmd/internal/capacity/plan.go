@@ -1,5 +1,5 @@
 // Package capacity computes what a sale needs: nodes, frontends, CDN traffic and the payment provider's rate limit.
-// docs/operating/capacity.md explains the formulas.
+// docs/operating/scaling.md explains the formulas.
 package capacity
 
 import (

@@ -28,7 +28,7 @@ func (a *app) clusterToken() *cobra.Command {
 		Use:   "token",
 		Short: "Print a join token that adds a machine to holdfast serve",
 		Long: `Print a join token that adds a machine to "holdfast serve". Run it on the first machine. The token works once, and
-gives its holder the shop's secrets: treat it like a password. See docs/operating/growing.md.`,
+gives its holder the shop's secrets: treat it like a password. See docs/operating/high-availability.md.`,
 		Example: `  holdfast cluster token
   holdfast cluster token --node-only --valid 1h`,
 		Args: cobra.NoArgs,

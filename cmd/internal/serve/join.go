@@ -240,7 +240,7 @@ func (f *serveFlags) renewCertificates(ctx context.Context) {
 		if pause == renewEvery && ctx.Err() == nil && time.Since(loggedAt) > time.Hour {
 			loggedAt = time.Now()
 			f.frontend.monitoring.log.Warn("this machine's TLS certificates cannot be renewed now, and it cannot sell "+
-				"once they have expired: see docs/operating/growing.md", "expires", f.member.NotAfter(), "error", err)
+				"once they have expired: see docs/operating/high-availability.md", "expires", f.member.NotAfter(), "error", err)
 		}
 	}
 }

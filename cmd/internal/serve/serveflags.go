@@ -37,7 +37,7 @@ creates its secrets and certificates, makes backups, and prints a link at which 
 
 Without settings the shop runs in test mode: buyers pay with test cards, and emails are shown in the dashboard. The
 settings are in holdfast.yaml in the folder; docs/start.md leads from here to real tickets.
-More machines join with a token from "holdfast cluster token": see docs/operating/growing.md.
+More machines join with a token from "holdfast cluster token": see docs/operating/high-availability.md.
 
 Other commands find the shop by its folder: run them in the same place, or give them the same --data-dir.`,
 		Example: `  holdfast serve

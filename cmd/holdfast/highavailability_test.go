@@ -128,12 +128,13 @@ func ageCertificate(t testing.TB, caDir, dir string) {
 	writeFile(t, dir, identity.CertFile, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
 }
 
-// TestGrowingGuide runs the code blocks of docs/operating/growing.md as printed, while people buy. The environment gives
-// each machine ports on loopback. A sandbox outside of the machines stands for Stripe.
-func TestGrowingGuide(t *testing.T) {
+// TestHighAvailabilityGuide runs the code blocks of docs/operating/high-availability.md as printed, while people buy.
+// The environment gives each machine ports on loopback. A sandbox outside of the machines stands for Stripe.
+func TestHighAvailabilityGuide(t *testing.T) {
 	startsProcesses(t)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(readFile(t,
-		"../../docs/operating/growing.md"), -1)
+	guide := readFile(t, "../../docs/operating/high-availability.md")
+	guide = strings.ReplaceAll(guide, "\n   ", "\n") // the blocks are indented below their steps
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(guide, -1)
 	mnt := t.TempDir()
 	must(t, os.Mkdir(filepath.Join(mnt, "safe"), 0o700))
 	next := func(begins string) (line string) {
