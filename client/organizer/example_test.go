@@ -2,6 +2,7 @@ package organizer_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -24,6 +25,115 @@ var concert = eventspec.Spec{
 		{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8}}},
 		{Name: "floor", Tier: eventspec.TierOf(1), Capacity: 100},
 	},
+}
+
+// This example creates an event from its file, opens the sale, and sells two tickets at the box office.
+func Example() {
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	api := cluster.Organizer() // for a real site: &organizer.Client{URL: …, Token: …}
+	ctx := context.Background()
+
+	file := organizer.EventFile{File: `
+name: recital
+title: Piano recital
+venue: {name: City Hall, time_zone: Europe/Berlin}
+starts: 2040-03-12 19:30
+currency: eur
+tiers: [{name: Stalls, price: "25.00"}]
+sections: [{name: Stalls, tier: Stalls, rows: A-B x 12}]
+`}
+	if _, err := organizer.CreateEvent.Call(ctx, api, file); err != nil {
+		log.Fatal(err)
+	}
+	recital := organizer.EventAction{Event: "recital"}
+	if _, err := organizer.OpenSale.Call(ctx, api, recital); err != nil {
+		log.Fatal(err)
+	}
+
+	sale := organizer.SellRequest{EventAction: recital, Selection: organizer.Selection{Best: 2}, By: "cash"}
+	order, err := organizer.Sell.Call(ctx, api, sale)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(order.Status, order.Amount.Decimal())
+
+	event, err := organizer.GetEvent.Call(ctx, api, organizer.EventRef{Event: "recital"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(event.Total.Sold, "sold,", event.Total.Available, "available")
+	// Output:
+	// paid 50.00
+	// 2 sold, 22 available
+}
+
+// A retry with the same idempotency key returns the first order. With another key it is a new sale, which is refused.
+func Example_retry() {
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	cluster.LoadEvent(concert)
+	api := cluster.Organizer()
+	ctx := context.Background()
+
+	sale := organizer.SellRequest{
+		EventAction: organizer.EventAction{Event: "concert", IdempotencyKey: "sale-1"},
+		Selection:   organizer.Selection{Seats: []string{"stalls/A/1"}},
+		By:          "cash",
+	}
+	first, err := organizer.Sell.Call(ctx, api, sale)
+	if err != nil {
+		log.Fatal(err)
+	}
+	retried, err := organizer.Sell.Call(ctx, api, sale)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("same order:", retried.Order == first.Order)
+
+	sale.IdempotencyKey = "sale-2"
+	_, err = organizer.Sell.Call(ctx, api, sale)
+	fmt.Println("already sold:", errors.Is(err, holdfast.SeatSold))
+	// Output:
+	// same order: true
+	// already sold: true
+}
+
+// This example reads three orders in pages of two.
+func ExamplePaging() {
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	cluster.LoadEvent(concert)
+	api := cluster.Organizer()
+	ctx := context.Background()
+	for _, seats := range []int{3, 2, 1} {
+		sale := organizer.SellRequest{Selection: organizer.Selection{Best: seats}, By: "cash"}
+		sale.Event = "concert"
+		if _, err := organizer.Sell.Call(ctx, api, sale); err != nil {
+			log.Fatal(err)
+		}
+	}
+
+	request := organizer.OrderListRequest{EventRef: organizer.EventRef{Event: "concert"}, Limit: 2}
+	for {
+		page, err := organizer.ListOrders.Call(ctx, api, request)
+		if err != nil {
+			log.Fatal(err)
+		}
+		for _, order := range page.Items {
+			fmt.Println(order.Amount.Decimal())
+		}
+		if !page.HasMore {
+			break
+		}
+		fmt.Println("next page")
+		request.Cursor = page.NextCursor
+	}
+	// Output:
+	// 75.00
+	// 50.00
+	// next page
+	// 25.00
 }
 
 // This example refunds one of two tickets, and then 5.00 as goodwill. The other ticket keeps its price and stays valid.

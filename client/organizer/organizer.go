@@ -1,17 +1,3 @@
-// Package organizer is the table of everything that an organizer's staff and programs can do, and the Go client of the
-// HTTP API that serves it. The dashboard and the command line call the same operations.
-//
-//	site := &organizer.Client{URL: "https://tickets.example.org", Token: os.Getenv("HOLDFAST_API_KEY")}
-//	order, err := organizer.GetOrder.Call(ctx, site, organizer.OrderRef{Event: "concert", Order: "K7M3QXA"})
-//
-// Each operation is a variable, such as GetOrder, next to the types of its request and its response. Errors match
-// holdfast.Kind and holdfast.Outcome with errors.Is, as those of package client do.
-//
-// A field of a request is in the JSON body, unless its tag puts it into the path, the query or a header. Such a field
-// is a string, a bool or an integer. One in the query is optional, unless it has the tag required.
-//
-// A request with an IdempotencyKey can be repeated for 24 hours: it is executed once, and the response shows the event
-// or the order as it is now. docs/developers/organizer-api.md has the conventions.
 package organizer
 
 import (
@@ -127,7 +113,8 @@ type File struct {
 	Write func(io.Writer) error
 }
 
-// Parameter is a field of a request that is not in the body.
+// Parameter is a field of a request whose tag puts it into the path, the query or a header instead of the JSON body. It
+// is a string, a bool or an integer. One in the query is optional, unless it has the tag required.
 type Parameter struct {
 	In    string // path, query or header
 	Name  string
