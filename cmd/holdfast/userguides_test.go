@@ -72,9 +72,16 @@ func (r *guideReader) run(script string) string {
 // each sh block. Every line of a text block must be in the output. The pairs of old and new replace example values.
 func (r *guideReader) follow(page string, oldNew ...string) {
 	r.t.Helper()
+	r.followText(readFile(r.t, "../../docs/"+page), oldNew...)
+}
+
+// followText is follow for a part of a page.
+func (r *guideReader) followText(text string, oldNew ...string) {
+	r.t.Helper()
+	heading, _, _ := strings.Cut(text, "\n")
 	var script strings.Builder
 	var expected []string
-	text := strings.NewReplacer(oldNew...).Replace(readFile(r.t, "../../docs/"+page))
+	text = strings.NewReplacer(oldNew...).Replace(text)
 	for _, block := range regexp.MustCompile("(?s)```(\\w*)\n(.*?)```").FindAllStringSubmatch(text, -1) {
 		language := block[1]
 		code := block[2]
@@ -86,12 +93,39 @@ func (r *guideReader) follow(page string, oldNew ...string) {
 		case "text":
 			expected = append(expected, strings.Split(strings.TrimSpace(code), "\n")...)
 		default:
-			r.t.Fatalf("%s has a block that is not tested:\n%s", page, code)
+			r.t.Fatalf("%s has a block that is not tested:\n%s", heading, code)
 		}
 	}
+	if script.Len() == 0 {
+		r.t.Fatalf("got no commands, want at least one block in:\n%s", text)
+	}
 	out := r.run(script.String())
-	r.t.Logf("%s:\n%s", page, out)
+	r.t.Logf("%s:\n%s", heading, out)
 	mustContain(r.t, out, expected...)
+}
+
+// terminalGuide holds the sections of docs/organizers/terminal.md that a test has not taken yet.
+type terminalGuide struct {
+	t    *testing.T
+	rest string
+}
+
+// These sections need the event in another state than the rest, so each has its own test.
+const (
+	boxOfficeSection = "Sell at the box office"
+	exchangeSection  = "Exchange tickets"
+)
+
+func readTerminalGuide(t *testing.T) *terminalGuide {
+	return &terminalGuide{t: t, rest: readFile(t, "../../docs/organizers/terminal.md")}
+}
+
+// take removes a section from the guide and returns it.
+func (g *terminalGuide) take(heading string) string {
+	g.t.Helper()
+	section := find(g.t, `(?s)\n(## `+regexp.QuoteMeta(heading)+`\n.*?)(?:\n## |$)`, g.rest)
+	g.rest = strings.Replace(g.rest, section, "", 1)
+	return section
 }
 
 func TestCurlGuide(t *testing.T) {
@@ -106,7 +140,7 @@ func TestBoxOfficeGuide(t *testing.T) {
 	r.setUp(newSurfer(t))
 	writeFile(t, r.home, "hamlet.yaml", find(t, "(?s)(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md")))
 	r.run("holdfast event apply -f hamlet.yaml; holdfast event publish hamlet")
-	r.follow("organizers/box-office.md")
+	r.followText(readTerminalGuide(t).take(boxOfficeSection))
 	mustContain(t, r.run("holdfast report orders hamlet -o csv; head -c 4 tickets.pdf"), ",cash,", ",card,", "%PDF")
 }
 
@@ -118,7 +152,7 @@ func TestExchangeGuide(t *testing.T) {
 	writeFile(t, r.home, "hamlet.yaml", file+`add_ons: [{name: Parking, price: "8.00", stock: 20}]`)
 	r.run("holdfast event apply -f hamlet.yaml; holdfast event open hamlet")
 	sold := r.run("holdfast order sell hamlet --general 2 --section Gallery --by cash -o json")
-	r.follow("organizers/exchanges.md", "K7M3QXA", find(t, `"code": ?"(\w+)"`, sold))
+	r.followText(readTerminalGuide(t).take(exchangeSection), "K7M3QXA", find(t, `"code": ?"(\w+)"`, sold))
 	mustContain(t, r.run("holdfast order list hamlet"), "8.00 GBP", "32.00 GBP")
 }
 
@@ -141,12 +175,11 @@ func TestOrganizerGuides(t *testing.T) {
 		t.Fatalf("there are no guides: %v", err)
 	}
 	for _, page := range pages {
-		call := `follow("organizers/` + filepath.Base(page)
-		if strings.Contains(readFile(t, page), "```sh") && !strings.Contains(readFile(t, "userguides_test.go"), call) {
-			t.Errorf("no test runs the commands of %s", page)
+		if filepath.Base(page) == "terminal.md" {
+			continue
 		}
-		if strings.Contains(readFile(t, page), "```yaml") && filepath.Base(page) != "terminal.md" {
-			t.Errorf("%s shows a file instead of a form", page)
+		if got := regexp.MustCompile("```(sh|yaml)|`holdfast .*").FindString(readFile(t, page)); got != "" {
+			t.Errorf("%s has %q, want commands and files only in terminal.md", page, got)
 		}
 	}
 
@@ -159,17 +192,20 @@ func TestOrganizerGuides(t *testing.T) {
 		mustContain(t, owner.open(http.StatusOK, find(t, `src="(.*?)"`, snippet)), "iframe")
 	}
 
-	r.follow("organizers/tickets.md", "K7M3QXA", code)
+	guide := readTerminalGuide(t)
+	guide.take(boxOfficeSection)
+	guide.take(exchangeSection)
+	r.followText(guide.take("Print tickets"), "K7M3QXA", code)
 	mustContain(t, r.run("head -c 4 tickets.pdf"), "%PDF")
-	r.follow("organizers/door.md", "K7M3QXA", code)
+	r.followText(guide.take("Check guests in"), "K7M3QXA", code)
 	r.run("holdfast checkin scan hamlet " + code + "-2 --out")
-	r.follow("organizers/reports.md")
-	r.follow("organizers/callers.md", "K7M3QXA", code)
+	r.followText(guide.take("Download reports"))
+	r.followText(guide.take("Help a caller"), "K7M3QXA", code)
 	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
 	mustContain(t, r.run("echo ada lovelase | holdfast order search"), "hamlet", code, "~Ada")
 	mustContain(t, r.run("holdfast order history hamlet "+code), "Payment received", "Entered", "Email address changed",
 		"to Stalls, row B, seat 3", "Refund granted", "operator/")
-	r.follow("organizers/terminal.md")
+	r.followText(guide.rest)
 	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")
 	mustContain(t, r.run("holdfast ballot show final; holdfast ballot demand final; holdfast event show final"),
 		"Ballot: upcoming; entries: 0", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
