@@ -47,14 +47,20 @@ var imports = regexp.MustCompile(`(from|import) '\./([a-z]+\.js)'`)
 
 var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?| // [^'"` + "`" + `\n]*$`)
 
-// shrink strips indentation, comments and some line breaks from a script. This is safe because our scripts have no multi-line strings,
+// shrink strips indentation, comments and some spaces and line breaks from a script. This is safe because our scripts have no multi-line strings,
 // and a comment after code is stripped only if it has no quote, which might end a string.
 func shrink(script []byte) []byte {
-	return needlessBreaks.ReplaceAll(commentsAndIndents.ReplaceAll(script, nil), []byte("$1"))
+	script = commentsAndIndents.ReplaceAll(script, nil)
+	script = needlessBreaks.ReplaceAll(script, []byte("$1"))
+	return spacedOperators.ReplaceAll(script, []byte("$1"))
 }
 
-// needlessBreaks finds empty lines, and the line break after an opening brace or a comma where no comment is left on the line.
-var needlessBreaks = regexp.MustCompile(`(?m)^\n|^([^/\n]*[{,])\n`)
+// spacedOperators finds the spaces around operators that no text for buyers contains.
+var spacedOperators = regexp.MustCompile(` (=>|[=!]==|&&|\|\||\?\?|[-+<>]=) `)
+
+// needlessBreaks finds empty lines, and the line break after an opening brace, a comma or a semicolon where no comment is
+// left on the line.
+var needlessBreaks = regexp.MustCompile(`(?m)^\n|^([^/\n]*[{,;])\n`)
 
 func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
 	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served}
