@@ -28,8 +28,11 @@ function check(shown, out = $("#out").checked, add_ons = $("#add-ons").checked) 
   const settings = { door: doorName(), out, add_ons };
   return queue = queue.then(async () => {
     show("idle", "Checking…");
-    announce(await door.scan(shown, settings));
-  }).catch((error) => show("bad", titleOf("error"), "", String(error)));
+    showVerdict(await door.scan(shown, settings));
+  }).catch((error) => {
+    show("bad", titleOf("error"), "", String(error));
+    speak();
+  });
 }
 
 function doorName() {
@@ -38,7 +41,7 @@ function doorName() {
   return letters.join("");
 }
 
-function announce({ answer }) {
+function showVerdict({ answer }) {
   let detail = answer.verdict === "error" ? answer.message : verdicts[answer.verdict]?.Advice;
   if (answer.verdict === "already_in" && answer.other_door) {
     detail = `Entered at ${answer.other_door}, ${clock(answer.other_at)}`;
@@ -50,6 +53,7 @@ function announce({ answer }) {
   const tone = unpaid ? "warn" : toneOf(answer.verdict);
   show(tone, unpaid ? "Welcome, invoice not paid" : titleOf(answer.verdict), join(answer.seat, answer.price_type),
     join(detail || answer.ticket, answer.offline && "offline"));
+  speak();
   signal(tone);
   // A green screen must not still be there for the next guest.
   if (tone === "good" || tone === "out") fading = setTimeout(showReady, 5000);
@@ -62,8 +66,15 @@ function showReady() {
 
 function show(tone, title, seat = "", detail = "") {
   clearTimeout(fading);
+  $("#spoken-result").textContent = "";
   $("#result").dataset.tone = tone;
   [$("#verdict").textContent, $("#seat").textContent, $("#detail").textContent] = [title, seat, detail];
+}
+
+// speak makes a screen reader read the panel. "Checking…" and the return to "Ready" are silent: they would cut off a verdict.
+function speak() {
+  const parts = ["#verdict", "#seat", "#detail"].map((selector) => $(selector).textContent);
+  $("#spoken-result").textContent = parts.filter(Boolean).join(". ");
 }
 
 // Each signal is a list of notes: frequency in Hz and length in seconds.
@@ -164,7 +175,7 @@ $("#search").onsubmit = async (event) => {
   fill("#guests", []);
   const { guests = [], more, offline, error } = await door.find(text);
   if (text !== $("#text").value) return;
-  note.textContent = error?.message ?? join(guests.length === 0 && "No ticket was found",
+  note.textContent = error?.message ?? join(guests.length ? `Tickets found: ${count(guests.length)}` : "No ticket was found",
     more && "More guests match: type more of the name", offline && "Without a network, search by order code");
   fill("#guests", guests.map((t) => {
     const state = t.door ? `Entered at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
@@ -191,8 +202,8 @@ function render() {
   const { state, waiting, attendance, list } = door;
   const label = { starting: "Starting", online: "Online", offline: "Offline", "signed-out": "Signed out" }[state];
   const unsent = waiting.filter((scan) => scan.todo === "send" || scan.undone).length;
-  const network = join(label, unsent > 0 && `${count(unsent)} to send`);
-  if ($("#network").textContent !== network) $("#network").textContent = network;
+  $("#network").textContent = join(label, unsent > 0 && `${count(unsent)} to send`);
+  if (state !== "starting" && $("#spoken-network").textContent !== label) $("#spoken-network").textContent = label;
   $("#network").dataset.tone = { starting: "idle", online: "good" }[state] ?? "warn";
   $("#signed-out").hidden = state !== "signed-out";
   $("#no-storage").hidden = door.canStore;
@@ -209,6 +220,7 @@ function render() {
       () => {
         door.undo(scan);
         show("idle", "Undone", seat, ticket);
+        speak();
       });
     item.dataset.scan = scan.request.id;
     return item;
@@ -245,6 +257,7 @@ if ($("#door").selectedIndex < 0) { // the door has another name now, or was one
 $("#door").onchange = () => {
   remember("door", doorName());
   showReady();
+  speak();
 };
 for (const name of ["sound", "add-ons"]) {
   $("#" + name).checked = remember(name) ?? $("#" + name).checked;

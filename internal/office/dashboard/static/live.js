@@ -7,7 +7,8 @@ function connect() {
   const stream = new EventSource(status.dataset.stream);
   let silence = setTimeout(reconnect, silenceMaxMs);
   function show(live) {
-    status.textContent = live ? "Live" : "Reconnecting: the figures may be old";
+    const text = live ? "Live" : "Reconnecting: the figures may be old";
+    if (status.textContent !== text) status.textContent = text; // a screen reader reads every write
     status.className = live ? "pill good" : "pill bad";
   }
   function reconnect() {

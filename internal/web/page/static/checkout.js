@@ -31,6 +31,8 @@ function showError(text) {
   setBusy(false);
   box.textContent = text;
   box.hidden = false;
+  // The button lost the focus while it was disabled.
+  if (document.activeElement === document.body) $('#checkout button.main')?.focus({ preventScroll: true });
   box.scrollIntoView({ block: 'nearest' });
 }
 
@@ -96,7 +98,28 @@ async function awaitResult(everyMs = 1500) {
   }
 }
 
+// A new price loads the page again. swapRepriced stores the id of the control that caused it, and returns the previous one.
+function swapRepriced(id) {
+  try {
+    const previous = sessionStorage.getItem('repriced');
+    if (id) sessionStorage.setItem('repriced', id);
+    else sessionStorage.removeItem('repriced');
+    return previous;
+  } catch {
+    return null; // the browser refuses storage
+  }
+}
+
+const repriced = swapRepriced();
+if (repriced && form) {
+  document.getElementById(repriced)?.focus({ preventScroll: true });
+  const verdict = repriced.endsWith('promo') && $('.error, .tag', $('#promo').closest('.field'));
+  if (verdict) announce(verdict.textContent);
+  announce(t('Total: {total}', { total: $('#pay-total')?.textContent ?? t('Free') }));
+}
+
 form?.addEventListener('submit', async e => {
+  if (['promo', 'prices'].includes(e.submitter?.value)) swapRepriced(document.activeElement.id || e.submitter.id);
   if (['promo', 'prices', 'time', 'edit'].includes(e.submitter?.value)) return;
   e.preventDefault();
   if (data.provider === 'stripe' && !stripe) return cannotLoad();

@@ -1,6 +1,6 @@
 // Repeats the draw of the queue order in the visitor's browser, from the published record (package fsm/draw does the same).
 import { verifyRound } from './quicknet.js';
-import { $, api, count, el, errorMessage, t } from './live.js';
+import { $, announce, api, count, el, errorMessage, t } from './live.js';
 import { bytes, computePosition, hmac, join } from './outlook.js';
 
 const hex = b => [...b].map(x => x.toString(16).padStart(2, '0')).join('');
@@ -88,8 +88,9 @@ $('#verify-draw')?.addEventListener('click', async e => {
   try {
     if (!crypto.subtle) throw new Error(t('your browser supports this check on https pages only'));
     await verify($('#verify').dataset, report);
-    list.after(el('p', { class: `notice ${valid ? 'good' : 'bad'}`, id: 'result', role: 'status' },
+    list.after(el('p', { class: `notice ${valid ? 'good' : 'bad'}`, id: 'result' },
       el('strong', {}, valid ? t('The draw is correct.') : t('The data does not match this draw.'))));
+    announce($('#result').textContent);
   } catch (failure) {
     list.append(el('li', {}, t('Not checked: {reason}. You can check the downloaded file with: holdfast queue verify-draw', { reason: failure.message })));
     button.disabled = false;

@@ -19,11 +19,16 @@ export function el(name, attributes = {}, ...inside) {
   return e;
 }
 
-// announce makes a screen reader read the text. The region is emptied first, so that the same text is read again.
+// announce makes a screen reader read the text. The region is emptied first, so that the same text is read again. Texts
+// that arrive meanwhile are read with it, each line as a sentence.
+const unread = [];
 export function announce(text) {
   const region = $('#announcer');
   region.textContent = '';
-  setTimeout(() => { region.textContent = text; }, 50);
+  if (unread.push(text) > 1) return;
+  setTimeout(() => {
+    region.textContent = unread.splice(0).join('\n').replace(/([.!?…])?\n+/g, (_, end = '.') => end + ' ');
+  }, 50);
 }
 
 // newKey makes an Idempotency-Key. crypto.randomUUID exists on https pages only.
@@ -56,6 +61,12 @@ export const retryAfter = (r, otherwise) => r.body.error?.retry_after_ms || r.bo
 export const money = (minor, { prefix, suffix, decimals: d }) =>
   prefix + (minor / 10 ** d).toLocaleString(lang, { minimumFractionDigits: d }) + suffix;
 
+// duration says a time in words, because screen readers read 9:59 as a time of day.
+export function duration(ms) {
+  const s = Math.ceil(ms / 1000), m = (s + 10) / 60 | 0;
+  return s < 60 ? plural(s, 'second', 'seconds') : plural(m, 'minute', 'minutes');
+}
+
 function clock(ms) {
   const s = Math.max(0, ms / 1000), two = n => String(n % 60 | 0).padStart(2, '0');
   if (s >= 2 * 86400) return t('{count} days', { count: s / 86400 | 0 });
@@ -74,8 +85,8 @@ function tick() {
     const ms = c.end - Date.now();
     element.textContent = clock(ms);
     element.classList.toggle('soon', ms < 60e3);
-    const due = announceAt.find(at => ms <= at && c.announced > at);
-    if (due && element.dataset.announce) announce(`${element.dataset.announce} ${plural(due / 1e3, 'second', 'seconds')}`);
+    const due = ms > 0 && announceAt.some(at => ms <= at && c.announced > at);
+    if (due && element.dataset.announce) announce(`${element.dataset.announce} ${duration(ms)}`);
     c.announced = ms;
     if (!element.isConnected) countdowns.delete(element);
     else if (ms <= 0) {

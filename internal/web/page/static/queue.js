@@ -26,7 +26,19 @@ function range(low, high) {
 
 const availabilityTags = { likely: ['good', '●', t('likely')], possible: ['warn', '◐', t('possible')], unlikely: ['bad', '○', t('unlikely')] };
 
+// announcePosition speaks when the number of people ahead is first known, has halved or has grown, so that a long wait
+// has few interruptions.
+let announcedAhead = Infinity;
+function announcePosition({ ahead, wait_min_ms: low, wait_max_ms: high }) {
+  const isNews = ahead > announcedAhead || ahead < announcedAhead / 2;
+  if (!(ahead >= 0 && isNews && $('[data-show=ahead]'))) return;
+  announcedAhead = ahead;
+  announce(t('People ahead of you: {count}.', { count: count(ahead) }));
+  if (high) announce(t('Estimated wait: {time}.', { time: range(low, high) }));
+}
+
 function show(entry) {
+  announcePosition(entry);
   const put = (name, text) => $$(`[data-show=${name}]`).forEach(e => { e.textContent = text; });
   put('ahead', entry.ahead >= 0 ? count(entry.ahead) : '…');
   put('wait', range(entry.wait_min_ms, entry.wait_max_ms));
@@ -44,7 +56,11 @@ function show(entry) {
     tag.replaceChildren(el('i', { 'aria-hidden': true }, sign), ' ' + text);
   }
   const message = $('[data-show=message]'), said = entry.message || '';
-  if (message && message.textContent !== said) message.parentNode.hidden = !(message.textContent = said);
+  if (message && message.textContent !== said) {
+    message.textContent = said;
+    message.parentNode.hidden = !said;
+    if (said) announce(message.parentNode.innerText);
+  }
   if (entry.deferred) $('[data-show=deferred]')?.removeAttribute('hidden');
   const delay = $('[data-show=delay]');
   if (delay && !me) delay.hidden = !(delay.textContent = entry.wait_reason || '');
@@ -96,7 +112,7 @@ async function holdWish() {
   if (claiming || !stored() || !card) return claiming;
   claiming = true;
   card.hidden = false;
-  announce(card.textContent);
+  announce(card.innerText);
   showTurn(card);
   const [next] = await Promise.all([claim(), audio && pause(800)]);
   if (next) location.assign(next);
@@ -119,8 +135,11 @@ async function poll() {
   if (r.status === 401) await showOwn(); // renews an expired token
   if (r.status === 403) return showOwn(); // its button says why
   if (!r.ok) {
-    const note = $('[data-show=connection]');
-    if (note) note.textContent = t('Reconnecting. You keep your position.');
+    const note = $('[data-show=connection]'), text = t('Reconnecting. You keep your position.');
+    if (note && note.textContent !== text) {
+      note.textContent = text;
+      announce(text);
+    }
     return wait(retryAfter(r, 4000));
   }
   updated = Date.now();

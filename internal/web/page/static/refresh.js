@@ -1,6 +1,16 @@
 // For pages that stay open while their content changes.
 import { $, $$, activate, announce } from './live.js';
 
+// headlines returns the texts that say what state the page is in, beginning with its heading.
+const headlines = () => [$('h1'), ...$$('main .notice[role=status], .card.message:not([hidden])')].map(e => e.innerText);
+
+// announceChanges reads the headlines that are new, or the heading if a notice has gone.
+function announceChanges(before) {
+  const now = headlines(), news = now.filter(text => !before.includes(text));
+  if (news.length) news.forEach(announce);
+  else if (now.length < before.length) announce(now[0]);
+}
+
 // refresh loads this page again and replaces its content, without a flash and without stopping the sound.
 export async function refresh(url = location.href) {
   try {
@@ -9,6 +19,7 @@ export async function refresh(url = location.href) {
     const page = new DOMParser().parseFromString(await r.text(), 'text/html'), main = $('main', page);
     if (!main || r.redirected) return location.assign(r.url);
     const focused = $('main').contains(document.activeElement);
+    const before = headlines();
     $('main').replaceWith(document.adoptNode(main));
     document.title = page.title;
     document.body.className = page.body.className;
@@ -18,7 +29,7 @@ export async function refresh(url = location.href) {
     for (const input of $$('input[name=csrf]')) input.value = csrf.content;
     activate();
     if (focused) $('main').focus();
-    announce($('h1').textContent);
+    announceChanges(before);
     return true;
   } catch {
     return false;

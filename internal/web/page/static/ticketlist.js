@@ -1,5 +1,5 @@
 // The plus and minus buttons of the ticket list, and its running total. The form works without them.
-import { $, $$, announce, api } from './live.js';
+import { $, $$, announce, api, t } from './live.js';
 
 const form = $('#tickets');
 const tickets = () => $$('.stepper input[name^=tickets]').reduce((sum, input) => sum + Number(input.value), 0);
@@ -13,7 +13,10 @@ function showTotal() {
   timer = setTimeout(async () => {
     const chosen = $$('.stepper input').filter(input => input.value > 0).map(input => [input.name, input.value]);
     const r = chosen.length ? await api('GET', `${form.dataset.total}?${new URLSearchParams(chosen)}`) : {};
-    if (mine === asked) total.textContent = r.ok ? r.body.total : '';
+    if (mine !== asked) return;
+    const text = r.ok ? r.body.total : '';
+    if (text && text !== total.textContent) announce(t('Total: {total}', { total: text }));
+    total.textContent = text;
   }, 150);
 }
 

@@ -1,6 +1,6 @@
 // The timer in the header: counts down, reports the buyer's activity, warns a minute before the end, and asks for more
 // time. The shard decides how much is left, so the timer asks before it warns, and again at zero.
-import { $, $$, announce, api, countDown, errorMessage, newKey, t } from './live.js';
+import { $, $$, announce, api, countDown, duration, errorMessage, newKey, t } from './live.js';
 
 const WARN_MS = 60e3, LAST_CALL_MS = 20e3, REPORT_EVERY_MS = 30e3;
 const box = $('#timer'), warning = $('#time-warning'), { event, from } = box.dataset;
@@ -8,6 +8,7 @@ const queue = `/api/v1/events/${event}/queue`, hasQueue = 'queue' in box.dataset
 // hold is empty while the time is that to choose seats. Answers to requests from before the last change are ignored.
 let hold, extendable, end, askedAt, active, busy, lastCall, changes = 0;
 const left = () => end - Date.now();
+const announceTime = () => announce(t('Time left: {time}.', { time: duration(left()) }));
 
 function show(id, ms, more) {
   [hold, extendable, end, askedAt] = [id, more, Date.now() + ms, Date.now()];
@@ -66,12 +67,15 @@ $('#more-time')?.addEventListener('click', async e => {
   const r = await ask(hold ? `/api/v1/holds/${hold}/extend` : `${queue}/activity`);
   announce(r.ok ? t('You have more time.') : errorMessage(r));
   if (r.status === 409) await ask();
-  if (r.ok) $('main').focus({ preventScroll: true });
+  if (!r.ok) return;
+  announceTime();
+  $('main').focus({ preventScroll: true });
 });
 
 // The seat map and the checkout say when they have changed the hold. null means that it was given back.
 document.addEventListener('holdfast:hold', ({ detail: h }) => {
   if (!event) return;
+  if (h && !hold) queueMicrotask(announceTime); // after the page has named the seats
   if (h) show(h.id, h.remaining_ms, false);
   else show('', 0);
   if (h ? h.remaining_ms <= WARN_MS : hasQueue) ask();

@@ -1,5 +1,5 @@
 // Seat wishes. A wish stays in the browser's storage, which all tabs share, until the visitor's turn has come.
-import { $, $$, announce, api, el, jitter, money, newKey, pause, retryAfter, undecided } from './live.js';
+import { $, $$, announce, api, el, jitter, money, newKey, pause, retryAfter, t, undecided } from './live.js';
 
 const event = () => $('#queue')?.dataset.event;
 // kept replaces the storage in a browser that refuses it. draft has the values of the form, saved or not.
@@ -58,12 +58,20 @@ function edit(save) {
   showWish();
 }
 
-document.addEventListener('change', e => { if (e.target.closest('#wish')) edit(stored()); });
+document.addEventListener('change', e => {
+  if (!e.target.closest('#wish')) return;
+  const hidden = $$('#wish .warn[hidden]');
+  edit(stored());
+  for (const warning of hidden.filter(w => !w.hidden)) {
+    announce(`${warning.previousElementSibling.selectedOptions[0].text}: ${warning.textContent}`);
+  }
+});
 document.addEventListener('click', e => {
   if (!e.target.matches('#wish button')) return;
   edit(e.target.value === 'save');
   $(stored() || e.target.value !== 'save' ? `#wish button:not([value=${e.target.value}])` : '#wish [name^=tickets]').focus();
   if (stored()) announce($('#wish .saved p').textContent);
+  else announce(e.target.value === 'save' ? t('Choose at least one ticket.') : t('Your wish was removed.'));
 });
 addEventListener('storage', showWish);
 
