@@ -88,6 +88,9 @@ func goMessages(t *testing.T, file string, add func(text, plural string)) {
 		switch {
 		case (name == "Text" || name == "Message") && len(texts) > 0 && constant(call.Args[0]) != "":
 			add(texts[0], "")
+			if name == "Text" {
+				checkValues(t, file, call)
+			}
 		case name == "Plural" && len(texts) == 2:
 			add(texts[0], texts[1])
 		}

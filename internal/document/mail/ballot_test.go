@@ -43,7 +43,7 @@ func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 	cluster.Advance(time.Second)
 	must(t, conn.Of(c).Send(ctx, second, &command.DrawBallot{Secret: holdfast.QueueSecret{1}}))
 
-	box := new(mail.Mailbox)
+	box := newMailbox(t)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(c), PersonalData: person.StoreOf(c),
 		Vault: vault, Sender: box, PublicURL: "https://tickets.example",
 		OrderLink: func(holdfast.EventID, holdfast.OrderID, uint16) string { return "" },

@@ -90,5 +90,5 @@ func TestRefundEmailNamesWhatWasRefunded(t *testing.T) {
 func TestALongTitleDoesNotStopAnEmail(t *testing.T) {
 	message, err := mail.Letter{Subject: strings.Repeat("ü", 300)}.To(anna)
 	must(t, err)
-	must(t, new(mail.Mailbox).Deliver(t.Context(), message))
+	must(t, newMailbox(t).Deliver(t.Context(), message))
 }

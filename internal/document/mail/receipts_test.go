@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -333,7 +334,7 @@ func TestPreviousAddressGetsANoticeWithoutLink(t *testing.T) {
 
 // keep returns a service like that of the shop, which keeps its messages.
 func (s *shop) keep(t *testing.T) (*mail.Receipts, *mail.Mailbox) {
-	box := new(mail.Mailbox)
+	box := newMailbox(t)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{
 		Orders:       ordersummary.NewOrderReader(s.client),
 		PersonalData: person.StoreOf(s.client),
@@ -415,4 +416,15 @@ func TestACancellationRemovesWhatTheTicketsEmailHasAdded(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
+}
+
+// newMailbox returns a mailbox whose emails must have all their values.
+func newMailbox(t *testing.T) *mail.Mailbox {
+	box := new(mail.Mailbox)
+	t.Cleanup(func() {
+		for _, m := range box.Messages() {
+			missingvalue.CheckEmail(t, m.Subject, m.Text, m.HTML, m.Tickets, m.Invoice)
+		}
+	})
+	return box
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
 var (
@@ -54,6 +55,7 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 		pages                  int
 	}{{sale.Number, "en", "E7-000012.pdf", 1}, {"", "de", "receipts-" + sale.Code.String() + ".pdf", 5}} {
 		made, err := PDF(all, c.number, person.Person{}, locale.Find(c.language))
+		missingvalue.Check(t, "the receipt in "+c.language, "application/pdf", made.Content)
 		file := made.Content
 		name := made.Name
 		if err != nil || name != c.name || !bytes.Contains(file, fmt.Appendf(nil, "/Count %d/", c.pages)) {
@@ -161,6 +163,7 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 		if err = cmp.Or(err, os.WriteFile(path, file.Content, 0o600)); err != nil {
 			t.Fatal(err)
 		}
+		missingvalue.Check(t, name, "application/pdf", file.Content)
 		out, err := exec.Command("pdftotext", "-layout", path, "-").Output()
 		text := strings.Join(strings.Fields(string(out)), " ")
 		for _, part := range slices.Concat(c.has, c.lacks) {

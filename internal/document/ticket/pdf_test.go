@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
 var (
@@ -120,6 +121,19 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 	largest, _ := printer.PDF(setOf(t, order(holdfast.UnitsPerHoldMax), ticket.Holder{}), ticket.A4, locale.English)
 	if len(first) > 50_000 || len(largest) > 400_000 {
 		t.Errorf("too large for an email: %d bytes for two tickets, %d for the largest order", len(first), len(largest))
+	}
+}
+
+func TestPDFHasAllItsValues(t *testing.T) {
+	set := setOf(t, order(2), ticket.Holder{Person: person.Person{Name: "Ada"}})
+	for _, l := range locale.All {
+		for _, paper := range []ticket.Paper{ticket.A4, ticket.Stock} {
+			file, err := new(ticket.Printer).PDF(set, paper, l)
+			if text := missingvalue.Text("application/pdf", file); err != nil || !strings.Contains(text, "Stalls") {
+				t.Errorf("got the text %q and the error %v, want a ticket for the Stalls", text, err)
+			}
+			missingvalue.Check(t, "tickets in "+l.Name, "application/pdf", file)
+		}
 	}
 }
 

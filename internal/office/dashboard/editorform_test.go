@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/html"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
 // form is the main form of a page, with the values that a browser would send.
@@ -34,6 +36,7 @@ func (b *browser) parseForm(r *http.Response, err error) *form {
 	defer r.Body.Close()
 	text, err := io.ReadAll(r.Body)
 	b.must(err)
+	missingvalue.CheckResponse(b, r, text)
 	f := &form{page: page{b.site, r, html.UnescapeString(string(text))}, browser: b, values: url.Values{},
 		inputs: map[string]bool{}, multipart: bytes.Contains(text, []byte("multipart/form-data"))}
 	_, main, _ := bytes.Cut(text, []byte("<main>"))

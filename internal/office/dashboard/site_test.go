@@ -31,6 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -213,6 +214,7 @@ func (b *browser) read(r *http.Response, err error) page {
 	}
 	text, err := io.ReadAll(r.Body)
 	b.must(err)
+	missingvalue.CheckResponse(b, r, text)
 	return page{b.site, r, html.UnescapeString(string(text))}
 }
 

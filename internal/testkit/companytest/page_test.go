@@ -9,8 +9,11 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"testing"
 
 	"golang.org/x/net/html"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
 // This file reads the links and buttons of a page, as a browser without JavaScript does.
@@ -33,20 +36,25 @@ type page struct {
 	actions []action
 }
 
-func readPage(response *http.Response) (*page, error) {
+func readPage(t *testing.T, response *http.Response) (*page, error) {
 	defer response.Body.Close()
 	p := &page{url: response.Request.URL, status: response.StatusCode}
-	switch kind := response.Header.Get("Content-Type"); {
-	case kind == "text/event-stream":
+	kind := response.Header.Get("Content-Type")
+	if kind == "text/event-stream" {
 		return p, nil
-	case !strings.HasPrefix(kind, "text/html"):
-		body, err := io.ReadAll(response.Body)
+	}
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return nil, err
+	}
+	missingvalue.CheckResponse(t, response, body)
+	if !strings.HasPrefix(kind, "text/html") {
 		if p.status != http.StatusOK {
 			p.text = string(body)
 		}
-		return p, err
+		return p, nil
 	}
-	document, err := html.Parse(response.Body)
+	document, err := html.Parse(bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}

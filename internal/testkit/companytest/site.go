@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -57,6 +58,11 @@ type Site struct {
 func New(tb testing.TB, size company.Size) *Site {
 	tb.Helper()
 	s := &Site{tb: tb, Secrets: clustersecret.New(secretfile.Secret{1}), Mailbox: &mail.Mailbox{}}
+	tb.Cleanup(func() {
+		for _, m := range s.Mailbox.Messages() {
+			missingvalue.CheckEmail(tb, m.Subject, m.Text, m.HTML, m.Tickets, m.Invoice)
+		}
+	})
 	var err error
 	s.ca, err = ca.Create(tb.TempDir(), "tickets.example.org")
 	s.must(err)

@@ -279,7 +279,7 @@ func (w *walker) send(a *action) *page {
 	w.site.must(err)
 	response, err := w.browser.Do(request)
 	w.site.must(err)
-	p, err := readPage(response)
+	p, err := readPage(w.T, response)
 	if err != nil {
 		w.Fatalf("%s: %s %s: %v", w.name, a.method, a.to.Path, err)
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -69,6 +70,11 @@ type Shop struct {
 func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb}
+	tb.Cleanup(func() {
+		for _, m := range s.Mailbox.Messages() {
+			missingvalue.CheckEmail(tb, m.Subject, m.Text, m.HTML, m.Tickets, m.Invoice)
+		}
+	})
 	s.start(proxy, spec, options)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

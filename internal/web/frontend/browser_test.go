@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
@@ -106,6 +107,7 @@ func (b *browser) send(r *http.Request) answer {
 	}
 	raw, err := io.ReadAll(resp.Body)
 	must(b.t, err)
+	missingvalue.CheckResponse(b.t, resp, raw)
 	return answer{b.t, resp.StatusCode, resp.Header, raw}
 }
 

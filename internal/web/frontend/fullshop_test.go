@@ -31,6 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
@@ -87,6 +88,7 @@ type sentEmail struct {
 type effectKey struct{}
 
 func (s *fullShop) Deliver(ctx context.Context, m mail.Message) error {
+	missingvalue.CheckEmail(s.t, m.Subject, m.Text, m.HTML, m.Tickets, m.Invoice)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	effect, _ := ctx.Value(effectKey{}).(holdfast.Effect)

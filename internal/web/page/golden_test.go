@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/page/sample"
 )
@@ -127,6 +128,7 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 				t.Errorf("%s has %s: %s", state.Name, what, found)
 			}
 		}
+		missingvalue.Check(t, state.Name, "text/html", []byte(html))
 		unlabelled(t, state.Name, html)
 	}
 }

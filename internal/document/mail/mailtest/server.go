@@ -26,6 +26,8 @@ import (
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
 // Server is a running email server. It is safe for concurrent use.
@@ -62,7 +64,7 @@ func (m Email) Message(tb testing.TB) *mail.Message {
 	return parsed
 }
 
-// New starts a server that runs until the test ends.
+// New starts a server that runs until the test ends. An email that lacks a value fails the test.
 func New(tb testing.TB) *Server {
 	tb.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -83,6 +85,9 @@ func New(tb testing.TB) *Server {
 		_ = server.Close()
 		_ = listener.Close() // Serve may not have begun
 		running.Wait()
+		for _, m := range s.Emails() {
+			missingvalue.Check(tb, "an email", "message/rfc822", m.Raw)
+		}
 	})
 	return s
 }
