@@ -115,8 +115,9 @@ type tab struct {
 	base   string
 	screen screen
 
-	mu     sync.Mutex // guards faults
-	faults []string   // exceptions of the page's scripts
+	mu      sync.Mutex          // guards faults and reports
+	faults  []string            // exceptions of the page's scripts
+	reports map[string][]string // of the screen reader, by kind
 }
 
 // frontendURL returns the URL of the frontend to test. It uses the -base flag if set, starts a demo cluster if -binary
@@ -165,6 +166,7 @@ func (v *tab) openTab(parent context.Context, options ...chromedp.ContextOption)
 	t.Cleanup(cancel)
 	// Open the tab without a timeout, because chromedp closes a tab when the context of its first action ends.
 	must(t, chromedp.Do(ctx))
+	v.startScreenReader()
 	v.emulate()
 }
 
@@ -196,8 +198,11 @@ func (v *tab) emulate() {
 	}))
 }
 
-// listen records exceptions of the page's scripts.
+// listen records exceptions of the page's scripts, and the screen reader's reports.
 func (v *tab) listen(event any) {
+	if call, ok := event.(*runtime.EventBindingCalled); ok {
+		v.record(call)
+	}
 	thrown, ok := event.(*runtime.EventExceptionThrown)
 	if !ok {
 		return

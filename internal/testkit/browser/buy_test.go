@@ -61,8 +61,10 @@ func TestBuyWithAnAddOnAndAnswers(t *testing.T) {
 		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"), click(`[name="answers.terms"]`))
 	v.until("the script runs", `!document.querySelector('#update-prices').offsetParent`)
 	v.eval("add parking",
-		`{ const s = document.querySelector('.add-ons select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
+		`{ const s = document.querySelector('.add-ons select'); s.focus(); s.value = 1; s.dispatchEvent(new Event('change')); }`)
 	v.until("the total has it", `document.querySelector('#quote').textContent.includes('Parking')`)
+	v.hears("*Total: " + v.text("#pay-total"))
+	v.until("the focus is back", `document.activeElement.matches('.add-ons select')`)
 	v.check("add-ons-checkout")
 	v.do("pay", click(`#pay button.large`), whenShown(".tickets .ticket"))
 	v.until("the tickets have the answer and the add-on",
@@ -155,7 +157,7 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	v.do("hold it", chromedp.KeyEvent(kb.Enter))
 	v.until("it is held, and the focus stays on it",
 		`document.activeElement.matches('.seat.mine[aria-pressed=true]') && !document.querySelector('#held').hidden`)
-	v.until("it is said", `document.querySelector('#announcer').textContent.includes('reserved')`)
+	v.hears("*Reserved: *, row *, seat *. You have 1 reserved, total €*. Time left: *.")
 	v.tabTo("the checkout", `document.activeElement.matches('#held a.main')`)
 	v.do("go there", chromedp.KeyEvent(kb.Enter), whenShown("#pay"))
 	v.tabTo("the email address", `document.activeElement.id === 'email'`)

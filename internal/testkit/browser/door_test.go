@@ -266,6 +266,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s := v.openScanner("North", "127.0.0.1")
 	s.check("scanner-ready")
 
+	s.hears("*Ready. Show a ticket to the scanner.*")
 	s.film(codes[0])
 	s.says("Welcome", "good", "Stalls centre, row B, seat 4")
 	screens := []image.Image{s.image("body")}
@@ -283,8 +284,10 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.do("stop the camera", click("#camera-stop"))
 	s.eval("undo", `void document.querySelector('#recent button').click()`)
 	s.untilText("the undo is sent", "#inside", "0 of 5 inside")
+	s.hears("*Refunded*Already in*Entered at North*Undone. Stalls centre, row B, seat 4. *")
 	s.press(codes[0], french)
 	s.says("Welcome", "good")
+	s.hears("Welcome. Stalls centre, row B, seat 4. " + order.Code.String() + "-1")
 	s.eval("scan out, with the focus in a field", `void(out.click(), text.focus())`)
 	s.press(codes[0], german)
 	s.says("Goodbye", "out")
@@ -296,6 +299,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.says("Welcome", "good", "row B, seat 6")
 
 	s.find("hopper")
+	s.hears("Goodbye*Not a valid code*Welcome*Searching… Tickets found: 2")
 	s.eval("let the guest in", `void document.querySelector('#guests li button').click()`)
 	s.says("Welcome", "good", "seat 7")
 	s.find(order.Code.String())

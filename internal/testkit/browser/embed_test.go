@@ -49,6 +49,7 @@ func (v *tab) attach(kind, prefix string) *tab {
 					chromedp.WithListener(found.listen))
 				v.t.Cleanup(cancel)
 				must(v.t, chromedp.Do(found.ctx))
+				found.startScreenReader()
 				return found
 			}
 		}

@@ -40,7 +40,8 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	v.shoot("queue-paused-live")
 	s.ResumeQueue()
 	v.until("the turn comes without reloading",
-		`window.mark === 1 && document.querySelector('#queue .turn .main') !== null && document.querySelector('#announcer').textContent !== ''`)
+		`window.mark === 1 && document.querySelector('#queue .turn .main') !== null`)
+	v.hears("*You can buy tickets now")
 	v.wellBehaved()
 }
 
@@ -88,6 +89,8 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	leaving.until("the visitor can join again", `document.querySelector('#join') !== null`)
 	v.until("the page polls the document", requests("/events/"+*event+"/queue")+` > 3`)
 	v.shoot("queue-shared")
+	v.hears("One moment … You're in the queue. The queue is paused. You keep your position. " +
+		"The queue continues from where it stopped. People ahead of you: 1.")
 	if n := eval[int](v, requests("/entry")+" + "+requests("/e/"+*event+"/queue")); n != 0 {
 		t.Errorf("%d personal requests while waiting", n)
 	}

@@ -29,7 +29,7 @@ func TestMoreTime(t *testing.T) {
 	v.until("the warning", `document.querySelector('#time-warning.shown')?.innerText.includes('Your reservation ends')`)
 	v.tabTo("more time", `document.activeElement.id === 'more-time'`)
 	v.do("ask for it", chromedp.KeyEvent(kb.Enter))
-	v.untilText("it is said", "#announcer", "You have more time")
+	v.hears("*Your reservation ends in less than a minute. I need more time*You have more time. Time left: 2* minutes.")
 	v.until("the timer has it",
 		`!document.querySelector('#time-warning.shown') && parseInt(document.querySelector('#timer .countdown').textContent) > 9`)
 	v.eval("scroll down", `scrollTo(0, 9999)`)
@@ -37,6 +37,8 @@ func TestMoreTime(t *testing.T) {
 		`scrollY > 0 && document.querySelector('#timer').getBoundingClientRect().top >= 0`)
 	v.payWith("pm_card_chargeDeclinedExpiredCard", "ada@example.org")
 	v.untilText("the reason", "#payment-error", "it has expired. Please use another card.")
+	v.hears(v.text("#payment-error"))
+	v.until("Pay has the focus again", `document.activeElement.matches('#pay button.large')`)
 	v.wellBehaved()
 }
 
