@@ -121,8 +121,9 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 		}
 		for what, is := range map[string]*regexp.Regexp{
 			"an inline style": regexp.MustCompile(`<style|\sstyle="`), "an inline handler": regexp.MustCompile(`\son[a-z]+="`), "an address of a script": regexp.MustCompile(`(?i)javascript:`),
-			"a value that html/template refused": regexp.MustCompile(`ZgotmplZ`),
-			"a missing value":                    regexp.MustCompile(`<no value>|%!|undefined`),
+			"a value that html/template refused":                        regexp.MustCompile(`ZgotmplZ`),
+			"a missing value":                                           regexp.MustCompile(`<no value>|%!|undefined`),
+			"a countdown in a live region, which is read at every tick": regexp.MustCompile(`role="(alert|status)"([^<]|<[^/]|</[^d])*role="timer"`),
 		} {
 			if found := is.FindString(html); found != "" {
 				t.Errorf("%s has %s: %s", state.Name, what, found)
