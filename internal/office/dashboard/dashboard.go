@@ -228,28 +228,6 @@ func Patterns() (all []string) {
 	return all
 }
 
-// tab is one link in the navigation bar of an event's dashboard.
-type tab struct {
-	Text, Path string // Path is relative to request.Base
-	roles      roles
-}
-
-var tabs = []tab{
-	{"Overview", "", figureReaders},
-	{"Ballot", "/ballot", organizer.GetBallotDemand.Roles},
-	{"Sell", "/sell", seatManagers},
-	{"Edit", "/edit", owners},
-	{"Controls", "/controls", seatManagers},
-	{"Orders", "/orders", orderReaders},
-	{"Review", "/review", organizer.Reviewers},
-	{"Door", "/door", allStaff},
-	{"Reports", "/reports", allStaff},
-	{"All dates", "/dates", allStaff},
-	{"Rehearsals", "/rehearsals", figureReaders},
-	{"Email to holders", "/write", orderReaders},
-	{"Postpone or cancel", "/date", owners},
-}
-
 func New(c Config) *Dashboard {
 	d := &Dashboard{
 		Config: c,

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
-	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -139,28 +138,6 @@ func (req *request) hasCSRF() bool {
 
 // Base returns the path prefix of the event's dashboard pages.
 func (req *request) Base() string { return Path + "/events/" + url.PathEscape(req.Event.Name) }
-
-// Tabs returns the event's dashboard pages that the signed-in user may open.
-func (req *request) Tabs() []tab {
-	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool {
-		return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow() ||
-			t.Path == "/ballot" && req.BallotPhases() == nil || t.Path == "/review" && !report.IsWorthReviewing(&req.Event.Spec)
-	})
-}
-
-// Home returns the path of the event's first dashboard tab that the user's role may open, or of the editor for a draft.
-func (req *request) Home() string {
-	if req.IsOwner() && req.IsDraft() {
-		return req.Base() + "/edit"
-	}
-	return req.Base() + req.Tabs()[0].Path
-}
-
-// In reports whether the requested page belongs to the dashboard tab t.
-func (req *request) In(t tab) bool {
-	rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.Event.Name)
-	return rest == t.Path || t.Path != "" && strings.HasPrefix(rest, t.Path+"/")
-}
 
 // redirectWithSuccess redirects to path, relative to Base, and shows text there as a one-time success message.
 func (req *request) redirectWithSuccess(path, text string) error {

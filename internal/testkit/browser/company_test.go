@@ -83,7 +83,8 @@ func TestAnOwnerCancelsAGroup(t *testing.T) {
 	o := &organizerTab{tab: visit(t, site.URL, desktop)}
 	o.open(strings.TrimPrefix(site.SignInLink(s.Organizations[0].Staff(holdfast.RoleOwner)), site.URL))
 	o.open("/dashboard/events/" + s.Everything.Name)
-	o.press(`header a[href$="/review"]`, "Who is behind the orders")
+	o.press(`.event nav a[href$="/orders"]`, "Find an order")
+	o.press(`.subtabs a[href$="/review"]`, "Who is behind the orders")
 	o.look("review")
 	o.press("#groups a", "Exclude, cancel and refund")
 	o.fill("appeal", "Write to help@example.org.")

@@ -264,7 +264,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#confirm-refund button", "History")
 	o.press(".linked a", "exchanged for order")
 	o.look("order-history")
-	o.press(`nav a[href$="/dates"]`, "All dates that take place")
+	o.press(`header a[href$="/dates"]`, "All dates that take place")
 	o.look("all-dates")
 	o.press(`header a[href$="/ledger"]`, "not for the books")
 	o.look("ledger")

@@ -31,13 +31,6 @@ function connect() {
 }
 if (status) connect();
 
-// On a phone the tabs scroll, and the current one may be out of sight.
-const tab = document.querySelector("header nav [aria-current]");
-if (tab) {
-  const [own, all] = [tab, tab.parentNode].map((element) => element.getBoundingClientRect());
-  if (own.right > all.right) tab.parentNode.scrollBy(own.x - all.x - (all.width - own.width) / 2, 0);
-}
-
 const print = document.getElementById("print");
 if (print) {
   print.hidden = false;
