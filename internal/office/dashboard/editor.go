@@ -57,16 +57,21 @@ type editor struct {
 type stepLink struct {
 	Path, Title string
 	Current     bool
+	Number      int // 0 for a tool, which is not a step towards publishing
 }
 
 // Steps returns the pages of the editor.
 func (req *request) Steps() (links []stepLink) {
-	for _, step := range eventform.Steps {
-		links = append(links, stepLink{Path: step.Path, Title: step.Title})
+	for i, step := range eventform.Steps {
+		links = append(links, stepLink{Path: step.Path, Title: step.Title, Number: i + 1})
+	}
+	last := stepLink{Path: "publish", Title: "Readiness checks", Number: len(links) + 1}
+	if req.IsDraft() {
+		last.Title = "Publish"
 	}
 	links = append(
 		links,
-		stepLink{Path: "publish", Title: map[bool]string{true: "Publish", false: "Checks"}[req.IsDraft()]},
+		last,
 		stepLink{Path: eventform.Website.Path, Title: eventform.Website.Title},
 		stepLink{Path: "copy", Title: "Repeat or copy"},
 		stepLink{Path: "file", Title: "Event file"},

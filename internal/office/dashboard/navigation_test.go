@@ -44,3 +44,21 @@ func TestAnEventsPagesAreArrangedByTask(t *testing.T) {
 	owner.get(gala+"/guests").want(200, "<title>Guest list · Winter Gala")
 	owner.get("/dashboard/organization/venues").want(200, "<title>Venues · ")
 }
+
+func TestTheEditorNumbersItsStepsAndFoldsWhatIsNotInUse(t *testing.T) {
+	const (
+		open   = `<details class="card" open><summary><h2>([^<]+)`
+		closed = `<details class="card"><summary><h2>([^<]+)`
+		prices = hamlet + "/edit/prices"
+	)
+	b := newHamlet(t)
+	p := b.get(prices)
+	p.matches(`data-step="(\d+)"`, "1 | 2 | 3 | 4 | 5 | 6 | 7 | 8")
+	p.matches(`(?s)^.*?<h2>([^<]+)`, "Price categories")
+	p.matches(closed, "Price types | Early bird prices | Booking fees | Tax on fees and add-ons | Seller details")
+
+	b.form(prices).send("add", "price_steps").matches(open, "Early bird prices")
+	b.form(prices).send("checkout.fees.per_seat", "much").matches(open, "Booking fees")
+	b.form(prices).send("seller.name", "Acme Ltd").saved()
+	b.get(prices).matches(open, "Seller details")
+}

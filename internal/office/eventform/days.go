@@ -11,6 +11,7 @@ import (
 
 var days = group{
 	title:  "Days of a festival",
+	folded: true,
 	list:   "days",
 	add:    "Add a day",
 	sortBy: "starts",
@@ -32,10 +33,11 @@ func daysField(hint string) field {
 }
 
 var entrances = group{
-	title: "Entrances",
-	list:  "entrances",
-	add:   "Add an entrance",
-	intro: "Door staff choose one on their scanners. Without any, they type a name.",
+	title:  "Entrances",
+	folded: true,
+	list:   "entrances",
+	add:    "Add an entrance",
+	intro:  "Door staff choose one on their scanners. Without any, they type a name.",
 	fields: []field{
 		name,
 		{key: "admits", label: "Only for", kind: ticks, width: 8, hint: "None ticked: every ticket, and no add-on.",

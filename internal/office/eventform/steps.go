@@ -33,7 +33,7 @@ type Step struct {
 type group struct {
 	title, intro string
 	fields       []field
-	folded       bool // closed until it is opened, or has a mistake
+	folded       bool // shown after the others, and closed while it is not in use
 	shown        func(*Form) bool
 	button       string // text of a button of its own, for a group that does not write the event file
 
@@ -163,7 +163,7 @@ var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSea
 
 // Prices is the step for prices, fees, tax and the payment account.
 var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices, groups: []group{
-	{title: "Price types", list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
+	{title: "Price types", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
 		intro: "Different prices for different people, such as children. Buyers choose one for each seat.",
 		refs:  []string{"tiers.*.prices.?", priceSteps + ".*.prices.?"}, fields: []field{
 			name,
@@ -174,6 +174,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 	priceCategories,
 	{
 		title:   "Early bird prices",
+		folded:  true,
 		list:    priceSteps,
 		key:     "id",
 		add:     "Add an early price",
@@ -187,20 +188,25 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			{key: "seats", label: "Or after this many seats", kind: number, width: 6},
 		},
 	},
-	{title: "Fees and tax", fields: []field{
+	{title: "Booking fees", folded: true, fields: []field{
 		{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price},
 		{key: "checkout.fees.per_order", label: "Fee per order", kind: price},
 		{key: "checkout.fees.percent", label: "Fee on the price", kind: percent},
 		{key: "checkout.fees.name", label: "What buyers read", example: "Fees"},
 		{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
+	}},
+	{title: "Tax", fields: []field{
 		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "VAT or sales tax. Enter 0 if you charge no tax."},
-		{key: "checkout.tax.fees", label: "Other rate for fees", kind: percent},
-		{key: "checkout.tax.add_ons", label: "Other rate for add-ons", kind: percent},
 		{key: "checkout.tax.included", label: "Prices and fees include the tax", kind: tick, width: 8},
 	}},
+	{title: "Tax on fees and add-ons", folded: true, intro: "Only needed if their rate differs from that of tickets.", fields: []field{
+		{key: "checkout.tax.fees", label: "Other rate for fees", kind: percent},
+		{key: "checkout.tax.add_ons", label: "Other rate for add-ons", kind: percent},
+	}},
 	{
-		title: "Seller",
-		intro: "Receipts and credit notes name the seller. A change applies to later ones.",
+		title:  "Seller details",
+		folded: true,
+		intro:  "Receipts and credit notes name the seller. A change applies to later ones.",
 		fields: []field{
 			{key: "seller.name", label: "Legal name"},
 			{key: "seller.address", label: "Postal address"},
@@ -230,7 +236,7 @@ var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: alloc
 }}
 
 // Phases is the step for the phases of the sale, with their waiting rooms and ballots.
-var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, edit: editPhases, groups: []group{
+var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBeacons, edit: editPhases, groups: []group{
 	{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
 		intro: "Who may buy, and when. Phases open and close by themselves. Without any, you open the sale manually.",
 		fields: append([]field{
@@ -302,6 +308,15 @@ var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, e
 
 // Codes is the step for codes. Access codes are not part of the event file: the caller reads their inputs.
 var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
+	{title: "Promotion codes", list: "checkout.promos", key: "hash", add: "Add a promotion code",
+		intro: "Buyers type one at the checkout for a discount. Note it down: it cannot be shown again.",
+		fields: []field{
+			{key: "code", label: "Code", width: 3, shown: isNew},
+			{key: "hash", label: "Code", kind: fixed, width: 3, shown: has("hash"), get: endOfHash},
+			{key: "percent", label: "Discount", kind: percent, width: 3},
+			{key: "amount", label: "Or an amount", kind: price, width: 3},
+			{key: "uses", label: "Orders at most", kind: number, width: 3, example: "No limit"},
+		}},
 	{title: "New access codes", button: "Create the codes",
 		intro: "They let buyers into a presale, or unlock an allocation or a price type.", fields: []field{
 			{key: "access.count", label: "How many random codes", kind: number, get: always("")},
@@ -332,15 +347,6 @@ var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
 		{key: "access.revoke", label: "Codes to revoke", kind: lines, width: 12, get: always(""),
 			hint: "One on each line. Orders that used them stay."},
 	}},
-	{title: "Promotion codes", list: "checkout.promos", key: "hash", add: "Add a promotion code",
-		intro: "Buyers type one at the checkout for a discount. Note it down: it cannot be shown again.",
-		fields: []field{
-			{key: "code", label: "Code", width: 3, shown: isNew},
-			{key: "hash", label: "Code", kind: fixed, width: 3, shown: has("hash"), get: endOfHash},
-			{key: "percent", label: "Discount", kind: percent, width: 3},
-			{key: "amount", label: "Or an amount", kind: price, width: 3},
-			{key: "uses", label: "Orders at most", kind: number, width: 3, example: "No limit"},
-		}},
 }}
 
 // Website is the form for the sites that may embed the shop.
@@ -387,7 +393,7 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 		{key: "ticket_codes.from_hours_before", label: "Ticket codes appear, in hours before the start", kind: number,
 			width: 6, example: "At once", hint: "Late codes make resale hard."},
 	}},
-	{title: "Add-ons", list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
+	{title: "Add-ons", folded: true, list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
 		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
 			{key: "name", label: "Name", width: 3, standIn: anyName},
 			{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},
@@ -396,7 +402,7 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 			daysField("It is good once on each. None ticked: once in all."),
 		}},
 	entrances,
-	{title: "Questions", list: "questions", add: "Add a question", intro: "What buyers fill in before they pay.",
+	{title: "Questions", folded: true, list: "questions", add: "Add a question", intro: "What buyers fill in before they pay.",
 		fields: []field{
 			{key: "label", label: "Question", width: 8, standIn: anyName},
 			{key: "name", label: "Column in reports", standIn: anyName, derive: fromLabel},

@@ -13,9 +13,11 @@ import (
 
 var (
 	ticketTypes = group{title: "Ticket types", list: "tiers", add: "Add a ticket type", columns: tierColumns, refs: tierRefs,
+		intro:  "What you sell, such as General admission or VIP.",
 		fields: tierFields, shown: func(f *Form) bool { return !f.hasSeats() }}
 	priceCategories = group{title: "Price categories", list: "tiers", add: "Add a price category", columns: tierColumns,
-		refs: tierRefs, fields: tierFields, shown: (*Form).hasSeats}
+		intro: "The price of a seat depends on its category, such as Stalls or Balcony. For concessions, add price types below.",
+		refs:  tierRefs, fields: tierFields, shown: (*Form).hasSeats}
 
 	tierRefs = []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "plans.*.sections.*.tier",
 		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "dates.*.prices.?", "entrances.*.admits.*"}

@@ -13,7 +13,8 @@ import (
 // Card is a group of inputs, or a list of rows.
 type Card struct {
 	Title, Intro string
-	Folded       bool
+	Foldable     bool
+	InUse        bool   // it has an entry, a value or an error, so a foldable card starts open
 	Button       string // text of its own button, if it has one
 	List, Add    string // the list's name, and the text of the button that adds a row; empty without a list
 	Rows         []Row  // one, if there is no list
@@ -51,10 +52,11 @@ func anchor(name string) string {
 	return fmt.Sprintf("f%x", sum[:6])
 }
 
-// Cards returns what the page shows.
-func (f *Form) Cards() (cards []Card) {
+// Cards returns what the page shows: the common settings, and then the foldable ones.
+func (f *Form) Cards() []Card {
+	var common, foldable []Card
 	for _, g := range f.groups() {
-		card := Card{Title: g.title, Intro: g.intro, Folded: g.folded, Button: g.button, List: g.list, Add: g.add}
+		card := Card{Title: g.title, Intro: g.intro, Foldable: g.folded, Button: g.button, List: g.list, Add: g.add}
 		for _, r := range f.rowsOf(g) {
 			out := Row{
 				ID:     r.id,
@@ -68,13 +70,19 @@ func (f *Form) Cards() (cards []Card) {
 				in := f.input(r.prefix+x.key, x)
 				in.Focus = j == 0 && r.name != "" && r.name == f.focus
 				out.Inputs = append(out.Inputs, in)
-				card.Folded = card.Folded && in.Error == "" && in.Value == ""
+				if g.list != "" || in.Error != "" || in.Value != "" {
+					card.InUse = true
+				}
 			}
 			card.Rows = append(card.Rows, out)
 		}
-		cards = append(cards, card)
+		if card.Foldable {
+			foldable = append(foldable, card)
+		} else {
+			common = append(common, card)
+		}
 	}
-	return cards
+	return append(common, foldable...)
 }
 
 func (f *Form) input(name string, x field) Input {

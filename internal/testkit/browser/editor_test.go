@@ -26,7 +26,15 @@ type organizerTab struct {
 func (o *organizerTab) click(selector string) {
 	o.t.Helper()
 	o.clicks++
+	o.unfold(selector)
 	o.do("click "+selector, click(selector))
+}
+
+// unfold opens the folded card that has an element, if there is one.
+func (v *tab) unfold(selector string) {
+	v.t.Helper()
+	v.eval("unfold "+selector, fmt.Sprintf(
+		`void document.querySelector(%q)?.closest("details.card:not([open])")?.querySelector("summary").click()`, selector))
 }
 
 // press clicks, and waits for a new page with the text.
@@ -70,6 +78,16 @@ func (o *organizerTab) fill(pairs ...string) {
 
 func named(input string) string { return fmt.Sprintf("[name=%q]", input) }
 
+// cutOffDates is a script that lists the visible date inputs that are narrower than their text.
+const cutOffDates = `[...document.querySelectorAll("[type=datetime-local]")].filter(input => {
+  const free = input.cloneNode();
+  Object.assign(free.style, {position: "absolute", width: "auto"});
+  input.after(free);
+  const needed = free.offsetWidth;
+  free.remove();
+  return input.checkVisibility() && input.offsetWidth < needed;
+}).map(input => input.name)`
+
 // look checks the page with axe: in a short run on one of three screens in turn, and otherwise on all of them.
 func (o *organizerTab) look(name string) {
 	o.t.Helper()
@@ -83,6 +101,9 @@ func (o *organizerTab) look(name string) {
 		o.screen.mobile = false // changing this needs a reload
 		o.emulate()
 		o.check("editor-" + name)
+		if cut := eval[[]string](o.tab, cutOffDates); len(cut) > 0 {
+			o.t.Errorf("%s on screen %s cuts off the dates %q, want none", name, o.screen.name, cut)
+		}
 		o.wellBehaved()
 	}
 	o.screen = own

@@ -150,6 +150,7 @@ func (v *tab) cardForDocs(file, card string) {
 	if *images == "" {
 		return
 	}
+	v.unfold(card)
 	screen := v.image(card).(interface {
 		SubImage(image.Rectangle) image.Image
 	})
