@@ -22,6 +22,23 @@ type ledgerView struct {
 	Year, Show, Organization string
 	Shows, Organizations     []string
 	Months                   []ledgerMonth // those with documents, the latest first
+	Summaries                []ledgerSummary
+}
+
+// ledgerSummary has the year in one currency, and either in test mode or not.
+type ledgerSummary struct {
+	Sum    view.LedgerTotal
+	Months []monthSum
+}
+
+type monthSum struct {
+	Name string
+	view.LedgerTotal
+}
+
+// Money returns an amount in the summary's currency.
+func (s ledgerSummary) Money(minor int64) holdfast.Money {
+	return holdfast.Money{AmountMinor: minor, Currency: s.Sum.Currency}
 }
 
 type ledgerMonth struct {
@@ -98,7 +115,29 @@ func (d *Dashboard) ledgerPage(req *request) error {
 			})
 		}
 	}
+	page.Summaries = summarize(page.Months)
 	return req.render("ledger", page)
+}
+
+func summarize(months []ledgerMonth) (all []ledgerSummary) {
+	var sums view.LedgerTotals
+	for _, month := range months {
+		for _, table := range month.Tables {
+			sums.Add(table.Sum)
+		}
+	}
+	for _, sum := range sums {
+		summary := ledgerSummary{Sum: sum}
+		for _, month := range months {
+			for _, table := range month.Tables {
+				if table.Sum.Currency == sum.Currency && table.Sum.Test == sum.Test {
+					summary.Months = append(summary.Months, monthSum{month.Name, table.Sum})
+				}
+			}
+		}
+		all = append(all, summary)
+	}
+	return all
 }
 
 func ledgerTables(totals []view.LedgerTotal) (tables []ledgerTable) {

@@ -114,6 +114,9 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 		`{"tax_bps":700,"net_minor":-2336,"tax_minor":-164,"gross_minor":-2500}`)
 	auditor.get("/dashboard/ledger?year=2051").want(200, "January 2051", "Closed", "Open", "<option>abroad",
 		"<td>All<td>7%<td>€46.72<td>€3.28<td>€50.00", "<td>Total<td><td>€50.08<td>€3.92<td>€54.00", "$25.00")
+	year := auditor.get("/dashboard/ledger?year=2051").want(200, "<td>January 2051<td>€50.08<td>€3.92<td>€54.00")
+	year.matches(`<dt>Gross</dt><dd><b>([^<]+)`, "€54.00 | $25.00")
+	year.matches(`on sales of ([^<]+)`, "€81.00 | $25.00")
 
 	auditor.get("/dashboard/ledger/receipts.csv?period=March").want(400, "2027-03")
 	auditor.get("/dashboard/ledger?year=2051&organization=rival").want(403)
