@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,13 +26,19 @@ type chart struct {
 
 type bar struct{ Path, Text string }
 
-func newChart(title string, maxValue int, fromMs, toMs int64, zone string) chart {
-	c := chart{Title: title, Half: roundUp((maxValue + 1) / 2), zone: zone, timeLayout: time.TimeOnly}
-	if span := time.Duration(toMs-fromMs) * time.Millisecond; span > 12*time.Hour {
-		c.timeLayout = "2 Jan 15:04"
-	} else if span > 40*time.Minute {
-		c.timeLayout = "15:04"
+// layoutFor returns how an axis of this length writes its times.
+func layoutFor(spanMs int64) string {
+	switch {
+	case spanMs > 12*hourMs:
+		return "2 Jan 15:04"
+	case spanMs >= 20*minuteMs:
+		return "15:04"
 	}
+	return time.TimeOnly
+}
+
+func newChart(title string, maxValue int, fromMs, toMs int64, zone, timeLayout string) chart {
+	c := chart{Title: title, Half: roundUp((maxValue + 1) / 2), zone: zone, timeLayout: timeLayout}
 	c.Top = 2 * c.Half
 	c.From = c.time(fromMs)
 	c.To = c.time(toMs)
@@ -59,24 +66,87 @@ func salesCharts(s *view.Sales) (all []chart) {
 	if s.Timeline.StepMs > s.LastHour.StepMs && slices.Max(s.LastHour.Sold) > 0 {
 		all = append(all, barChart(s.LastHour, zone))
 	}
-	if len(s.Timeline.Sold) > 0 {
-		all = append(all, barChart(s.Timeline, zone))
+	switch {
+	case s.Timeline.StepMs > hourMs && len(s.Days) > 0:
+		all = append(all, calendarChart(s.Days))
+	case len(s.Timeline.Sold) > 0:
+		all = append(all, barChart(inFittingUnit(s.Timeline), zone))
 	}
 	return all
+}
+
+const (
+	minuteMs = 60_000
+	hourMs   = 60 * minuteMs
+	dayMs    = 24 * hourMs
+)
+
+// inFittingUnit merges intervals that are too short to mean anything. Only a rush is counted in seconds.
+func inFittingUnit(s view.Series) view.Series {
+	const rushPerSecond = 10
+	isRush := int64(slices.Max(s.Sold))*1000 >= rushPerSecond*s.StepMs && len(s.Sold) > 1
+	switch {
+	case s.StepMs < minuteMs && !isRush:
+		return merged(s, minuteMs)
+	case s.StepMs >= 15*minuteMs && s.StepMs < hourMs:
+		return merged(s, hourMs)
+	}
+	return s
+}
+
+// merged returns a series with longer intervals. stepMs must be a multiple of the series' own.
+func merged(s view.Series, stepMs int64) view.Series {
+	factor := int(stepMs / s.StepMs)
+	sold := make([]int, (len(s.Sold)+factor-1)/factor)
+	for i, n := range s.Sold {
+		sold[i/factor] += n
+	}
+	return view.Series{FromMs: s.FromMs, StepMs: stepMs, Sold: sold}
+}
+
+// calendarChart draws a long sale by the venue's days, as the reports count them, or by week.
+func calendarChart(days []view.Group) chart {
+	const dailyBarsMax = 70
+	sold := map[int64]int{}
+	for _, day := range days {
+		date, _ := time.Parse(time.DateOnly, day.Name) // the shard names days in this layout
+		sold[date.UnixMilli()] = day.NetSold()
+	}
+	dates := slices.Sorted(maps.Keys(sold))
+	s := view.Series{FromMs: dates[0], StepMs: dayMs}
+	for ms := s.FromMs; ms <= dates[len(dates)-1]; ms += dayMs {
+		s.Sold = append(s.Sold, sold[ms])
+	}
+	title := "Tickets per day, after refunds"
+	if len(s.Sold) > dailyBarsMax {
+		title = "Tickets per week, after refunds"
+		s = merged(s, daysPerWeek*dayMs)
+	}
+	c := newChart(title, slices.Max(s.Sold), s.FromMs, dates[len(dates)-1], "UTC", "2 Jan 2006")
+	c.addBars(s, len(s.Sold))
+	return c
 }
 
 func barChart(s view.Series, zone string) chart {
 	// Reserve room for this many bars, so that the first few bars of a sale are not stretched across the chart.
 	const barsAtLeast = 20
 	bars := max(len(s.Sold), barsAtLeast)
+	spanMs := int64(bars) * s.StepMs
 	per := strings.TrimPrefix(locale.English.Duration(s.StepMs), "1 ")
-	c := newChart("Tickets per "+per, slices.Max(s.Sold), s.FromMs, s.FromMs+int64(bars)*s.StepMs, zone)
+	c := newChart("Tickets per "+per, slices.Max(s.Sold), s.FromMs, s.FromMs+spanMs, zone, layoutFor(spanMs))
+	c.addBars(s, bars)
+	return c
+}
+
+// addBars draws a series in a chart that has room for so many bars. More refunds than sales leave a gap.
+func (c *chart) addBars(s view.Series, bars int) {
 	width := 100 / float64(bars)
 	for i, n := range s.Sold {
-		c.Bars = append(c.Bars, bar{fmt.Sprintf("M%.2f 100V%.1fh%.2fV100z", (float64(i)+.1)*width, c.y(n), .8*width),
-			c.time(s.FromMs+int64(i)*s.StepMs) + ": " + count(n)})
+		c.Bars = append(c.Bars, bar{
+			Path: fmt.Sprintf("M%.2f 100V%.1fh%.2fV100z", (float64(i)+.1)*width, c.y(max(n, 0)), .8*width),
+			Text: c.time(s.FromMs+int64(i)*s.StepMs) + ": " + count(n),
+		})
 	}
-	return c
 }
 
 // queueChart draws the queue's length as an area and the admissions as a line. It returns nil if there are fewer than
@@ -92,7 +162,7 @@ func queueChart(s *view.Sales) *chart {
 	}
 	from := samples[0].AtMs
 	to := samples[len(samples)-1].AtMs
-	c := newChart("Visitors waiting, and admitted so far", maxValue, from, to, s.Event.Spec.TimeZone.Name)
+	c := newChart("Visitors waiting, and admitted so far", maxValue, from, to, s.Event.Spec.TimeZone.Name, layoutFor(to-from))
 	var waiting, admitted strings.Builder
 	for _, sample := range samples {
 		x := 100 * float64(sample.AtMs-from) / float64(to-from)
