@@ -333,6 +333,9 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if x == "" || y == "" {
 				return len(y) - len(x)
 			}
+			if order := alphabet.CompareString(surname(x), surname(y)); order != 0 {
+				return order
+			}
 			return alphabet.CompareString(x, y)
 		})
 		rowSeq(rows)(yield)

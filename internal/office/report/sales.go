@@ -23,7 +23,7 @@ var Kinds = []Kind{
 	{"sales", "Sales by price category, price type, payment method, phase and day, and the money at the payment provider", false},
 	{"tickets", "One line for each ticket, with name, seat, category, price, fees, tax and payment reference", true},
 	{"orders", "One line for each order, with name, amounts, refunds and payment reference", true},
-	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
+	{"guests", "Names and seats of all valid tickets, sorted by surname, for the door", true},
 }
 
 // Open returns the report of the given kind, or an error of kind holdfast.NotFound if Kinds has no such report. Buyers'

@@ -183,8 +183,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 		must(t, err)
 		guests = append(guests, row[:2]...)
 	}
-	if !slices.Equal(guests, []any{"Ann Vogel", 1, "Bob Baum", 1}) {
-		t.Errorf("guests: %v", guests)
+	if want := []any{"Bob Baum", 1, "Ann Vogel", 1}; !slices.Equal(guests, want) {
+		t.Errorf("guests: %v, want by surname %v", guests, want)
 	}
 	b.api(s, "POST", apiOf(bobs, "/tickets/2/transfer"), orders.TransferRequest{Email: "eve@example.org"}).
 		wantError(403, "verification_required")
