@@ -101,6 +101,9 @@ func (r *reading) dailySales(c *query.Call, q query.DaysRequest) (query.Part[vie
 			total.Day = day
 			total.Test = b.Test
 			total.Currency = b.Currency
+			if q.ByShow {
+				total.Show = b.Show
+			}
 			totals.Add(total)
 		}
 	})

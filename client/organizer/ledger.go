@@ -32,8 +32,9 @@ var GetDailySales = define[DailySalesRequest, DailySales](Row{Name: "getDailySal
 
 // DailySalesRequest names some days, in the time zone of each venue.
 type DailySalesRequest struct {
-	From string `json:"-" query:"from" help:"the first day, such as 2027-03-08; by default the last day is today, in UTC"`
-	Days int    `json:"-" query:"days" help:"how many days, up to 366; by default 7"`
+	From   string `json:"-" query:"from" help:"the first day, such as 2027-03-08; by default the last day is today, in UTC"`
+	Days   int    `json:"-" query:"days" help:"how many days, up to 366; by default 7"`
+	ByShow bool   `json:"-" query:"by_show" help:"split each total by show, for up to 31 days"`
 }
 
 // DailySales has a total for each currency and mode.

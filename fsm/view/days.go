@@ -13,6 +13,7 @@ type DayTotal struct {
 	Day      string            `json:"day,omitempty"` // such as 2027-03-12, in the time zone of each venue
 	Test     bool              `json:"test"`          // of events whose payments are in test mode
 	Currency holdfast.Currency `json:"currency"`
+	Show     string            `json:"show,omitempty"` // only if the totals are split by show
 
 	Orders      int `json:"orders"`
 	Tickets     int `json:"tickets"`      // sold, without add-ons
@@ -23,13 +24,14 @@ type DayTotal struct {
 	GrossMinor   int64 `json:"gross_minor"`   // both together
 }
 
-// DayTotals is sorted by day, real money first, and then by currency.
+// DayTotals is sorted by day, real money first, and then by currency and show.
 type DayTotals []DayTotal
 
-// Add adds t to the total of its day, mode and currency.
+// Add adds t to the total of its day, mode, currency and show.
 func (all *DayTotals) Add(t DayTotal) {
 	at, found := slices.BinarySearchFunc(*all, t, func(a, b DayTotal) int {
-		return cmp.Or(cmp.Compare(a.Day, b.Day), compareModes(a.Test, b.Test), cmp.Compare(a.Currency, b.Currency))
+		return cmp.Or(cmp.Compare(a.Day, b.Day), compareModes(a.Test, b.Test), cmp.Compare(a.Currency, b.Currency),
+			cmp.Compare(a.Show, b.Show))
 	})
 	if !found {
 		*all = slices.Insert(*all, at, t)

@@ -197,7 +197,11 @@ func drawDailySales(w io.Writer, o organizer.DailySales) {
 		money := func(minor int64) string {
 			return console.Money(holdfast.Money{AmountMinor: minor, Currency: t.Currency})
 		}
-		console.Row(w, cmp.Or(t.Day, "total"), mode, t.Orders, t.Tickets, t.TicketsBack, money(t.SalesMinor),
+		label := cmp.Or(t.Day, "total")
+		if t.Show != "" {
+			label += " " + t.Show
+		}
+		console.Row(w, label, mode, t.Orders, t.Tickets, t.TicketsBack, money(t.SalesMinor),
 			money(t.CreditsMinor), money(t.GrossMinor))
 	}
 }

@@ -50,7 +50,7 @@ var functions = template.FuncMap{
 	"wait":    report.FormatWait,
 	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounds down, so 99.9% is not shown as 100%
 	"meter":   func(sold, held, available int) meter { return meter{sold, held, max(sold+held+available, 1)} },
-	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },
+	"part":    func(n, all int) meter { return meter{Done: max(n, 0), All: max(all, 1)} },
 }
 
 var tones = map[string]string{report.OnSale: "good", report.InBallot: "good", report.SoldOut: "good", report.Paused: "warn",

@@ -4,8 +4,10 @@ package dashboard
 // page of the list of events, the events on it, and the sums of two weeks, however many events the organization has.
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -16,6 +18,7 @@ import (
 
 const (
 	weekDatesMax = 12 // tonight's and the coming ones together
+	weekShowsMax = 10 // those with a row of their own in the sales
 	daysPerWeek  = 7
 	// nightEndsHour is the hour until which a time after midnight belongs to the evening before.
 	nightEndsHour = 6
@@ -49,12 +52,24 @@ type weekSales struct {
 	Sum        view.DayTotal
 	WeekBefore view.DayTotal
 	TicketsMax int // of a day
+
+	Shows      []showSales   // highest revenue first
+	OtherShows int           // how many more have sold
+	Others     view.DayTotal // their sum
+}
+
+type showSales struct {
+	Title string
+	view.DayTotal
 }
 
 type daySales struct {
 	Date time.Time
 	view.DayTotal
 }
+
+// NetTickets returns the tickets of a total after refunds, as the reports count them.
+func (weekSales) NetTickets(total view.DayTotal) int { return total.Tickets - total.TicketsBack }
 
 // Gross returns the amount of a total: sales less refunds, with tax.
 func (s weekSales) Gross(total view.DayTotal) holdfast.Money {
@@ -139,7 +154,7 @@ func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, er
 	w.ReadsSales = w.HasEvents && slices.Contains(organizer.GetDailySales.Roles, user.Role)
 	if w.ReadsSales {
 		zone := slices.Concat(dates, past)[0].TimeZone
-		if w.Sales, err = req.readWeekSales(caller, timezone.In(now.UnixMilli(), zone)); err != nil {
+		if w.Sales, err = req.readWeekSales(caller, timezone.In(now.UnixMilli(), zone), dates); err != nil {
 			w.SalesProblem = sentence(req.explain(err))
 		}
 	}
@@ -165,11 +180,12 @@ func (date *listedDate) isOfEarlierNight(now time.Time) bool {
 
 // readWeekSales returns the seven days that end with the day of now, or with the next if a venue further east has sold
 // something on it.
-func (req *request) readWeekSales(caller organizer.Caller, now time.Time) (all []weekSales, _ error) {
+func (req *request) readWeekSales(caller organizer.Caller, now time.Time, listed []listedDate) (all []weekSales, _ error) {
 	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
 	sales, err := organizer.GetDailySales.Call(req.Context(), caller, organizer.DailySalesRequest{
-		From: today.AddDate(0, 0, 1-2*daysPerWeek).Format(time.DateOnly),
-		Days: 2*daysPerWeek + 1,
+		From:   today.AddDate(0, 0, 1-2*daysPerWeek).Format(time.DateOnly),
+		Days:   2*daysPerWeek + 1,
+		ByShow: true,
 	})
 	if err != nil {
 		return nil, err
@@ -177,27 +193,68 @@ func (req *request) readWeekSales(caller organizer.Caller, now time.Time) (all [
 	if n := len(sales.Days); n > 0 && sales.Days[n-1].Day > today.Format(time.DateOnly) {
 		today = today.AddDate(0, 0, 1)
 	}
-	for _, kind := range sales.Totals {
-		s := weekSales{Sum: view.DayTotal{Test: kind.Test, Currency: kind.Currency}}
-		for ago := 2*daysPerWeek - 1; ago >= 0; ago-- {
-			day := daySales{Date: today.AddDate(0, 0, -ago)}
-			at := slices.IndexFunc(sales.Days, func(t view.DayTotal) bool {
-				return t.Day == day.Date.Format(time.DateOnly) && t.Test == kind.Test && t.Currency == kind.Currency
-			})
-			if at >= 0 {
-				day.DayTotal = sales.Days[at]
-			}
-			if ago >= daysPerWeek {
-				s.WeekBefore.AddAmounts(day.DayTotal)
-				continue
-			}
-			s.Sum.AddAmounts(day.DayTotal)
-			s.TicketsMax = max(s.TicketsMax, day.Tickets)
-			s.Days = append(s.Days, day)
+	var kinds view.DayTotals
+	for _, total := range sales.Totals {
+		kinds.Add(view.DayTotal{Test: total.Test, Currency: total.Currency})
+	}
+	for _, kind := range kinds {
+		s := addUpWeek(kind, sales.Days, today)
+		for i, show := range s.Shows {
+			s.Shows[i].Title = req.titleOfShow(caller, show.Show, listed)
 		}
 		all = append(all, s)
 	}
 	return all, nil
+}
+
+// addUpWeek adds up the totals that have the currency and mode of kind, by day and by show.
+func addUpWeek(kind view.DayTotal, totals []view.DayTotal, today time.Time) weekSales {
+	byDay := map[string][]view.DayTotal{}
+	for _, total := range totals {
+		if total.Test == kind.Test && total.Currency == kind.Currency {
+			byDay[total.Day] = append(byDay[total.Day], total)
+		}
+	}
+	s := weekSales{Sum: kind}
+	var shows view.DayTotals
+	for ago := daysPerWeek - 1; ago >= 0; ago-- {
+		day := daySales{Date: today.AddDate(0, 0, -ago)}
+		for _, total := range byDay[day.Date.Format(time.DateOnly)] {
+			day.AddAmounts(total)
+			total.Day = ""
+			shows.Add(total)
+		}
+		for _, total := range byDay[day.Date.AddDate(0, 0, -daysPerWeek).Format(time.DateOnly)] {
+			s.WeekBefore.AddAmounts(total)
+		}
+		s.Sum.AddAmounts(day.DayTotal)
+		s.TicketsMax = max(s.TicketsMax, s.NetTickets(day.DayTotal))
+		s.Days = append(s.Days, day)
+	}
+	slices.SortStableFunc(shows, func(a, b view.DayTotal) int { return cmp.Compare(b.GrossMinor, a.GrossMinor) })
+	for i, show := range shows {
+		if i < weekShowsMax {
+			s.Shows = append(s.Shows, showSales{DayTotal: show})
+		} else {
+			s.OtherShows++
+			s.Others.AddAmounts(show)
+		}
+	}
+	return s
+}
+
+// titleOfShow asks the list of events only for a show that has no listed date. If that fails, it returns the show's name.
+func (req *request) titleOfShow(caller organizer.Caller, show string, listed []listedDate) string {
+	for _, date := range listed {
+		if strings.EqualFold(date.Show, show) {
+			return date.Title
+		}
+	}
+	dates, err := organizer.ListEvents.Call(req.Context(), caller, organizer.EventsRequest{Show: show, Limit: 1})
+	if err != nil || len(dates.Items) == 0 {
+		return show
+	}
+	return cmp.Or(dates.Items[0].Title, show)
 }
 
 // MaySell reports whether the signed-in user may sell tickets of the event.

@@ -201,3 +201,23 @@ func TestAnOwnerWritesToTheHolders(t *testing.T) {
 	owner.post(gala+"/date/cancel", "cancel-text", "Our singer is ill.").want(200, "\nOur singer is ill.\n",
 		`name="cancel-text" value="Our singer is ill."`)
 }
+
+func TestTheFirstPageHasTheWeeksSalesByShow(t *testing.T) {
+	s := newSite(t)
+	s.setClocks(s.berlin(1, 12))
+	s.sell(0) // in the week before
+	past := s.addEvent("past", "Closed Play", s.berlin(8, 20))
+	s.setClocks(s.berlin(8, 12))
+	s.sell(1)
+	refunded := s.sellAtCounter(s.event, holdfast.SoldForCash)
+	_, err := conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: refunded, Reason: holdfast.RefundOrganizer})
+	s.must(err)
+	s.event = past
+	s.sell(0, 1)
+	s.setClocks(s.berlin(11, 12))
+
+	viewer := s.as(holdfast.RoleViewer)
+	viewer.get("/dashboard/").want(200, "<td>Total<td><td>3<td>€75.00").
+		matches(`<td class="show">(.*)`, "Closed Play<td>2<td>€50.00 | Winter Gala<td>1<td>€25.00")
+	viewer.get("/dashboard/api/sales?by_show=true&days=32").want(400, "1 to 31")
+}

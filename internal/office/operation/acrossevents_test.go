@@ -137,8 +137,8 @@ func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
 		})
 		s.reads("the sales of a week", func() {
 			week := do(s.shop, organizer.GetDailySales, organizer.DailySalesRequest{From: "2090-01-30"})
-			if got := fmt.Sprint(week); got != "{[{2090-01-31 true eur 2 2 0 4000 0 4000} "+
-				"{2090-02-01 true eur 2 2 0 4000 0 4000}] [{ true eur 4 4 0 8000 0 8000}]}" {
+			if got := fmt.Sprint(week); got != "{[{2090-01-31 true eur  2 2 0 4000 0 4000} "+
+				"{2090-02-01 true eur  2 2 0 4000 0 4000}] [{ true eur  4 4 0 8000 0 8000}]}" {
 				t.Errorf("the week has %s", got)
 			}
 		})

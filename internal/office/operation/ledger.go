@@ -84,13 +84,16 @@ func getDailySales(c *Call, in *organizer.DailySalesRequest) (out organizer.Dail
 	if days < 1 || days > query.DaysMax {
 		return out, apierror.Invalid("days", "it must be 1 to %d", query.DaysMax)
 	}
+	if in.ByShow && days > query.DaysByShowMax {
+		return out, apierror.Invalid("days", "it is 1 to %d when split by show", query.DaysByShowMax)
+	}
 	first := c.now().UTC().AddDate(0, 0, 1-days)
 	if in.From != "" {
 		if first, err = time.Parse(time.DateOnly, in.From); err != nil {
 			return out, apierror.Invalid("from", "give a date such as 2027-03-08")
 		}
 	}
-	byDay, err := report.DailySales(c, c.Client, c.User.Organization, first, days)
+	byDay, err := report.DailySales(c, c.Client, c.User.Organization, first, days, in.ByShow)
 	totals := view.DayTotals{}
 	for _, total := range byDay {
 		total.Day = ""

@@ -78,10 +78,10 @@ func dayNumber(day time.Time) int32 {
 
 // DailySales adds up each of some days, at most query.DaysMax, over the events of an organization, or of all if that is
 // empty. Only the date of first counts. Like Ledger, it reads no event.
-func DailySales(ctx context.Context, c *client.Client, organization string, first time.Time, days int) (
+func DailySales(ctx context.Context, c *client.Client, organization string, first time.Time, days int, byShow bool) (
 	sum view.DayTotals, _ error,
 ) {
-	request := query.DaysRequest{Organization: organization, First: dayNumber(first), Count: uint16(days)}
+	request := query.DaysRequest{Organization: organization, First: dayNumber(first), Count: uint16(days), ByShow: byShow}
 	parts, err := conn.AskShards(ctx, c, query.DailySales, request)
 	for _, part := range parts {
 		for _, total := range part.Answer {

@@ -26,15 +26,22 @@ type LedgerPart struct {
 // DaysMax limits a DaysRequest.
 const DaysMax = 366
 
+// DaysByShowMax limits a DaysRequest with ByShow, whose answer grows with the number of shows too.
+const DaysByShowMax = 31
+
 // DaysRequest names some days, in the time zone of each event.
 type DaysRequest struct {
 	Organization string `cbor:",omitzero"`
 	First        int32  // days since 1 January 1970
 	Count        uint16
+	ByShow       bool `cbor:",omitzero"` // DailySales splits each day by show
 }
 
 // Validate limits the number of days.
 func (q *DaysRequest) Validate() error {
+	if q.ByShow && q.Count > DaysByShowMax {
+		return invalid("Count", "%d days by show, at most %d", q.Count, DaysByShowMax)
+	}
 	if q.Count > DaysMax {
 		return invalid("Count", "%d days, at most %d", q.Count, DaysMax)
 	}
