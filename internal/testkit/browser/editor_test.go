@@ -97,10 +97,16 @@ func (o *organizerTab) look(name string) {
 	if *shots == "" && !soak.Enabled() {
 		screens = screens[o.looks%len(screens):][:1]
 	}
+	o.lookOn("editor-"+name, screens...)
+}
+
+func (o *organizerTab) lookOn(name string, screens ...screen) {
+	o.t.Helper()
+	own := o.screen
 	for _, o.screen = range screens {
 		o.screen.mobile = false // changing this needs a reload
 		o.emulate()
-		o.check("editor-" + name)
+		o.check(name)
 		if cut := eval[[]string](o.tab, cutOffDates); len(cut) > 0 {
 			o.t.Errorf("%s on screen %s cuts off the dates %q, want none", name, o.screen.name, cut)
 		}

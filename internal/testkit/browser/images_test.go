@@ -21,6 +21,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/companytest"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
@@ -93,6 +95,66 @@ func TestImages(t *testing.T) {
 	night.open(eval[string](buyer, `location.pathname + location.search`))
 	printed := rasterize(t, eval[string](night, `document.querySelector('a[href*="tickets.pdf"]').href`), 660)
 	writeImage(t, "ticket.png", sideBySide([]image.Image{night.image(".ticket"), printed}))
+}
+
+// TestImagesOfTheDashboard visits the dashboard of a company. With -images it makes the images of the organizers' guides,
+// and with -shots it checks and photographs each page on a desktop and a phone.
+func TestImagesOfTheDashboard(t *testing.T) {
+	if *images == "" && *shots == "" {
+		t.Skip("needs -images or -shots")
+	}
+	s, site := serveCompany(t, companytest.Small)
+	wide := screen{name: "1100", width: 1100, height: 800}
+	o := &organizerTab{tab: visit(t, site.URL, wide)}
+	inGuides := []string{"order", "box-office", "cash-report", "reports", "ledger", "team", "payments", "review",
+		"email-holders", "editor-prices"}
+	take := func(name string) {
+		if *images != "" && slices.Contains(inGuides, name) {
+			writeImage(t, name+".png", o.image("body"))
+		}
+		if *shots != "" {
+			o.lookOn("page-"+name, wide, phone)
+		}
+	}
+	o.open("/dashboard/")
+	take("signin")
+	o.open(strings.TrimPrefix(site.SignInLink(s.Organizations[0].Staff(holdfast.RoleOwner)), site.URL))
+
+	tonight := "/events/" + s.Tonight.Name
+	o.open("/dashboard" + tonight + "/sell")
+	o.fill("count", "2")
+	o.click("[value=add]")
+	o.untilText("the basket", "#basket", "Total")
+	take("box-office")
+	o.fill("name", "Ada Lovelace", "email", "ada@example.org")
+	o.press("[value=cash]", "Last sale")
+	order := eval[string](o.tab, `document.querySelector('#sold a[href$="#buyer"]').pathname.replace("/dashboard", "")`)
+
+	event := "/events/" + s.Everything.Name
+	show := "/events/" + s.Show[0].Name
+	pages := map[string]string{
+		"home": "/", "events": "/events", "search": "/orders", "new": "/new",
+		"ledger": "/ledger?year=" + s.Finished.Starts.Format("2006"),
+		"order":  order, "exchange": order + "/change", "reseat": order + "/reseat", "tickets": order + "/tickets",
+		"cash-report": tonight + "/sell/cash-report", "check-in": tonight + "/door", "guests": tonight + "/guests",
+		"overview": event, "orders": event + "/orders?state=paid", "email-holders": event + "/write",
+		"statement": event + "/reports/statement", "dates": show + "/dates",
+		"editor-details": show + "/edit/details", "editor-prices": show + "/edit/prices",
+		"branding": "/organization", "team": "/organization/people", "api-keys": "/api-keys",
+	}
+	for name := range strings.FieldsSeq("review reports controls date rehearsals ballot") {
+		pages[name] = event + "/" + name
+	}
+	for name := range strings.FieldsSeq("seating seats plan allocations phases codes checkout publish website copy file") {
+		pages["editor-"+name] = event + "/edit/" + name
+	}
+	for name := range strings.FieldsSeq("defaults venues translations payments webhooks") {
+		pages[name] = "/organization/" + name
+	}
+	for _, name := range slices.Sorted(maps.Keys(pages)) {
+		o.open("/dashboard" + pages[name])
+		take(name)
+	}
 }
 
 // rasterize returns the top of a PDF's first page.
