@@ -223,13 +223,13 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("eve", "event show yard", exitOK, "yard")
 	s.prints("anna", "event show yard", exitNotFound, "")
 	s.prints("anna", "user remove acme vic@example.org", exitOK, "")
-	s.prints("vic", "event list", exitDenied, `^holdfast: event list: you are not signed in any more`)
+	s.prints("vic", "event list", exitDenied, `^holdfast: event list: your session has expired`)
 	s.write("copy.json", readFile(t, s.file("anna.json")))
 	s.prints("copy", "event list", exitOK, "hall")
 	s.prints("anna", "user set acme new@example.org viewer", exitOK, "new@example.org +viewer")
 	s.prints("anna", "invitation list acme", exitOK, "new@example.org")
 	s.prints("anna", "logout", exitOK, "")
-	s.prints("copy", "event list", exitDenied, "not signed in any more")
+	s.prints("copy", "event list", exitDenied, "session has expired")
 }
 
 func TestLoginWithoutTLSWorksOnlyOnThisMachine(t *testing.T) {

@@ -15,7 +15,7 @@ func (d *Dashboard) keysPage(req *request) (err error) {
 		Keys []organizer.APIKey
 		New  organizer.APIKey
 	}
-	page.Inputs = []*settingsInput{{Name: "name", Label: "What it is for", Example: "web shop"}, roleInput()}
+	page.Inputs = []*settingsInput{{Name: "name", Label: "Key name", Example: "web shop"}, roleInput()}
 	if name := req.PostFormValue("revoke"); name != "" {
 		if err = call(req, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: name}); err == nil {
 			return req.saved("The key is revoked.")

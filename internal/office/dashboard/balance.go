@@ -14,16 +14,16 @@ import (
 // This file has the payments and refunds on an order's page, and the forms that record what staff have done about them.
 
 var methodTexts = map[holdfast.PaymentMethod]string{holdfast.Online: "Online", holdfast.InCash: "Cash",
-	holdfast.ByCard: "Card on your terminal", holdfast.ByBankTransfer: "Bank transfer", holdfast.External: "Outside the shop"}
+	holdfast.ByCard: "Card terminal", holdfast.ByBankTransfer: "Bank transfer", holdfast.External: "Outside the shop"}
 
 // MethodText returns the label of a payment method.
 func (req *request) MethodText(method holdfast.PaymentMethod) string { return methodTexts[method] }
 
 var refundStateTexts = map[holdfast.RefundState]string{
-	holdfast.RefundIsDue:     "You must pay it out",
+	holdfast.RefundIsDue:     "Manual refund due",
 	holdfast.RefundIsPending: "On its way",
 	holdfast.RefundIsAtBank:  "At the buyer's bank",
-	holdfast.RefundIsOnHold:  "Waits for the dispute",
+	holdfast.RefundIsOnHold:  "On hold: disputed",
 	holdfast.RefundHasFailed: "Failed",
 	holdfast.RefundIsPaid:    "Paid",
 	holdfast.RefundIsOffset:  "Replaced by a chargeback",
@@ -37,9 +37,9 @@ func (req *request) RefundState(state holdfast.RefundState) string { return refu
 func (req *request) Payouts(all []organizer.Payout) (sentences []string) {
 	for _, p := range all {
 		text := map[string]string{
-			"paid cash":      "Pay %s out in cash: it counts in your cash report of today.",
-			"paid card":      "Pay %s out on your card terminal: it counts in your cash report of today.",
-			"paid transfer":  "Transfer %s yourself: the shop only records it.",
+			"paid cash":      "Pay %s out in cash: it appears in today's cash report.",
+			"paid card":      "Pay %s out on your card terminal: it appears in today's cash report.",
+			"paid transfer":  "Send %s by bank transfer yourself: the shop only records it.",
 			"pending online": "The payment provider refunds %s.",
 			"on_hold online": "The refund of %s waits until the dispute is decided.",
 			"failed online": "The payment account is disconnected, so %s cannot be sent until you connect it again, " +
@@ -102,7 +102,7 @@ func correctPayment(req *request, id holdfast.OrderID) (string, error) {
 }
 
 func payOutRefund(req *request, id holdfast.OrderID) (string, error) {
-	return "Recorded: the buyer has the money.", call(req, organizer.PayOutRefund, organizer.RefundPayout{
+	return "Recorded: the buyer has been refunded.", call(req, organizer.PayOutRefund, organizer.RefundPayout{
 		OrderAction: req.orderAction(id), Refund: req.PostFormValue("refund"), By: req.PostFormValue("by"),
 		Reference: req.PostFormValue("reference")})
 }
@@ -114,10 +114,10 @@ func retryRefund(req *request, id holdfast.OrderID) (string, error) {
 	}
 	refund, _ := o.Refund(req.PostFormValue("refund"))
 	if refund.State != holdfast.RefundHasFailed {
-		return "This refund is no longer a failed one.", nil
+		return "This refund no longer needs a retry.", nil
 	}
 	payersDate := cmp.Or(refund.Payer, id).Event().String()
-	return "The refund is tried again.", call(req, organizer.RetryEffects, organizer.EffectsRetry{
+	return "The refund is being retried.", call(req, organizer.RetryEffects, organizer.EffectsRetry{
 		EventAction: organizer.EventAction{Event: payersDate, IdempotencyKey: req.formKey()},
 		Effects:     []string{refund.Effect.String()}})
 }

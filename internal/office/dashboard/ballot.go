@@ -67,7 +67,7 @@ func (d *Dashboard) ballotPage(req *request) error {
 		Tables: []demandTable{
 			{By: "Date", First: "First choice", Any: "Any date", Rows: demand.Dates},
 			{By: "Section", First: "First choice", Any: "Any section", Rows: demand.Sections},
-			{By: "Price", First: "Highest accepted", Rows: demand.Prices},
+			{By: "Price", First: "Maximum price", Rows: demand.Prices},
 		},
 	})
 }

@@ -93,7 +93,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	cashier := s.as(holdfast.RoleBoxOffice)
 	viewer := s.as(holdfast.RoleViewer)
 	door := s.as(holdfast.RoleCheckIn)
-	const tooMany = "People want more tickets than there are"
+	const tooMany = "Demand exceeds capacity"
 
 	s.enter(1, 6, holdfast.BallotWish{Count: 5, Dates: []holdfast.EventID{s.encore.ID, s.event.ID}})
 	owner.get(gala+"/ballot").want(200, "People can enter until", "for 30 tickets", "the 2 dates").
@@ -119,7 +119,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	owner.get(ballotAPI + "/record").want(404)
 
 	s.seal()
-	digest := viewer.get(gala+"/ballot").want(200, "The draw is due on", "Publish the digest now").
+	digest := viewer.get(gala+"/ballot").want(200, "The draw is due on", "Publish the verification details now").
 		lacks(tooMany, "not drawn").find(`id="digest">(\w+)`)
 	record := door.get(ballotAPI + "/record").want(200)
 	if got := fmt.Sprintf("%x", sha256.Sum256([]byte(record.text))); got != digest {
@@ -129,7 +129,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	s.setTime(s.closes.Add(10*time.Minute + 10*time.Second))
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}}))
 	s.await(holdfast.BallotDecided)
-	p := viewer.get(gala+"/ballot").want(200, "The draw is done", digest).lacks("Publish the digest")
+	p := viewer.get(gala+"/ballot").want(200, "The draw is done", digest).lacks("Publish the verification details")
 	awards := strings.Count(viewer.get(p.find(`href="([^"]+)">Download the record`)).want(200).text, `{"award"`)
 	p.want(200, fmt.Sprintf(`"winners">%d<`, awards), fmt.Sprintf(`"waiting">%d<`, 10-awards))
 	if awards < 4 {
@@ -169,7 +169,7 @@ func TestADrawThatWaitsIsShown(t *testing.T) {
 
 	s.setTime(s.closes.Add(12 * time.Minute))
 	for _, path := range []string{gala + "/ballot", gala, "/dashboard/api/events/gala/overview"} {
-		owner.get(path).want(200, "The ballot is not drawn", "of the beacon has not arrived")
+		owner.get(path).want(200, "The ballot is not drawn", "its public random number (round", "has not arrived")
 	}
 }
 
@@ -215,7 +215,7 @@ func TestAPhaseBecomesABallotInTheEditor(t *testing.T) {
 	const stored = "phases[Fans]."
 	f = owner.form(gala+"/edit/phases").is(200, "Entries: everyone", `value="36"`)
 	f.send(stored+"ballot.beacon", "none", stored+"ballot.draw_after", "0").
-		is(200, "Phases › Fans › The order comes from").confirm()
+		is(200, "Phases › Fans › Draw method").confirm()
 	want.Beacon = holdfast.Beacon{}
 	want.DrawDelayMs = 0
 	check()

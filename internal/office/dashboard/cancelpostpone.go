@@ -83,7 +83,7 @@ func (d *Dashboard) postpone(req *request) error {
 	if req.PostFormValue("returns") == "" {
 		in.RefundUntil = organizer.NoReturns
 	}
-	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and inform buyers",
+	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and notify buyers",
 		Form: req.fields("starts", "doors", "ends", "returns", "refund-until", "postpone-text")}
 	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewPostponement, organizer.PostponeEvent, in,
 		func() error { return req.redirectWithSuccess("/date?watch", "The event has its new date.") })
@@ -97,7 +97,7 @@ func (d *Dashboard) changeVenue(req *request) error {
 		City:        req.PostFormValue("city"),
 		Address:     req.PostFormValue("address"),
 	}
-	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and inform buyers",
+	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and notify buyers",
 		Form: req.fields("name", "city", "address")}
 	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewVenueChange, organizer.ChangeVenue, in,
 		func() error {

@@ -55,16 +55,16 @@ func resumeSale(req *request) (string, error) {
 	if req.Event.Sale == holdfast.SaleDraft {
 		return "", apierror.Invalid("sale", "it is not paused; nothing was changed")
 	}
-	return "The sale continues.", call(req, organizer.OpenSale, organizer.EventAction{Event: req.Event.Name})
+	return "Sales have resumed.", call(req, organizer.OpenSale, organizer.EventAction{Event: req.Event.Name})
 }
 
 func pauseQueue(req *request) (string, error) {
-	return "Admission is paused. Visitors keep their positions.",
+	return "The queue is paused. Visitors keep their positions.",
 		call(req, organizer.PauseQueue, organizer.EventAction{Event: req.Event.Name})
 }
 
 func resumeQueue(req *request) (string, error) {
-	return "Admission continues.", call(req, organizer.ResumeQueue, organizer.EventAction{Event: req.Event.Name})
+	return "The queue has resumed.", call(req, organizer.ResumeQueue, organizer.EventAction{Event: req.Event.Name})
 }
 
 func setRate(req *request) (string, error) {

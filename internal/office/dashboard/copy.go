@@ -18,12 +18,12 @@ import (
 func (d *Dashboard) copyPage(req *request) error {
 	spec := &req.Event.Spec
 	form := &settingsForm{Inputs: []*settingsInput{
-		{Name: "weeks", Label: "For how many more weeks", Control: "numeric"},
-		{Name: "until", Label: "Or until", Control: "date"},
+		{Name: "weeks", Label: "Number of weeks to add", Control: "numeric"},
+		{Name: "until", Label: "Or repeat weekly until", Control: "date"},
 		{Name: "title", Label: "Title", Value: spec.Title},
 		{Name: "starts", Label: "First date", Control: "datetime-local"},
 		{Name: "name", Label: "URL slug",
-			Hint: "Empty: made from the title and the date. It cannot be changed later."},
+			Hint: "Leave blank to generate it from the title and the date. It cannot be changed later."},
 	}}
 	if req.PostForm.Has("weeks") || req.PostForm.Has("starts") {
 		submit := req.repeatDate

@@ -188,12 +188,12 @@ func TestSignInByEmail(t *testing.T) {
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: anna}))
 	b := s.stranger()
 	b.post("/dashboard/signin", "email", "").want(400, "Email: ")
-	b.post("/dashboard/signin", "email", "eve@example.org").want(200, "sent it a code")
+	b.post("/dashboard/signin", "email", "eve@example.org").want(200, "sent it a sign-in code")
 	if s.emails.String() != "" {
 		t.Error("an address without a role got a code")
 	}
 	state := b.post("/dashboard/signin", "email", "Anna@example.org").find(`name="state" value="([^"]+)"`)
-	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is wrong", state)
+	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is invalid", state)
 	// The sign-in form's hidden "state" field must not work as a sign-in link. That would bypass the emailed code.
 	b.get("/dashboard/signin/" + state).want(403)
 	b.get(gala).want(401)
@@ -213,7 +213,7 @@ func TestAccessEnds(t *testing.T) {
 	viewer.get(gala).want(401)
 	s.ahead.Add(int64(2 * time.Hour))
 	stream.streamUntil("event: denied")
-	s.stranger().get(link).want(403, "too old")
+	s.stranger().get(link).want(403, "has expired")
 	s.stranger().get(s.link("nobody@example.org", 3*time.Hour)).want(403)
 	owner.get(gala).want(200)
 	s.ahead.Add(int64(11 * time.Hour))
@@ -243,8 +243,8 @@ func TestControls(t *testing.T) {
 	for _, step := range []struct{ path, field, value, says, state string }{
 		{"/pause", "", "", "Resume the sale", `paused false 0 ""`},
 		{"/resume", "", "", "Pause the sale", `open false 0 ""`},
-		{"/queue/pause", "", "", "Resume admission", `open true 0 ""`},
-		{"/queue/resume", "", "", "Pause admission", `open false 0 ""`},
+		{"/queue/pause", "", "", "Resume the queue", `open true 0 ""`},
+		{"/queue/resume", "", "", "Pause the queue", `open false 0 ""`},
 		{"/queue/rate", "rate", "40", `value="40"`, `open false 40 ""`},
 		{"/queue/rate", "rate", "-1", "Rate: give a whole number", `open false 40 ""`},
 		{"/queue/message", "message", "Doors\r\nat 7", "shows your message", `open false 40 "Doors at 7"`},

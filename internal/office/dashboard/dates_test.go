@@ -77,7 +77,7 @@ func TestAnExchangedTicketIsInTheBooksOnce(t *testing.T) {
 
 	support.get(order).want(200, "Exchange, or sell add-ons")
 	support.get(order+"/change").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2">`)
-	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Mark one seat")
+	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Select one seat")
 	for range 2 { // the form is sent twice
 		support.post(order+"/change", "key", "k", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").
 			want(200, "This is the new, linked order", "Großmann", "These tickets replace those of")
@@ -131,7 +131,7 @@ func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
 	owner.get(exchanged).want(200, "You owe the buyer €25.00")
 	for range 2 {
 		owner.post(exchanged+"/pay-out", "key", "k", "refund", "1", "reference", "till 1").
-			want(200, "the buyer has the money", "· till 1").lacks("You owe")
+			want(200, "the buyer has been refunded", "· till 1").lacks("You owe")
 	}
 	owner.get(payer).want(200, `name="ticket" value="1"`, ">Paid<")
 	owner.get(pending).want(200).lacks(exchanged)
@@ -231,9 +231,9 @@ func TestAFailedRefundShowsOnTheLinkedOrder(t *testing.T) {
 	owner.post(exchanged+"/refund", "ticket", "1").want(200)
 	answer(holdfast.EffectFailed)
 	cashier := s.as(holdfast.RoleBoxOffice)
-	cashier.get(exchanged).want(200, "The refund of €25.00 failed").lacks("Try the refund again")
+	cashier.get(exchanged).want(200, "The refund of €25.00 failed").lacks("Retry the refund")
 	cashier.get(payer).want(200, ">Exchanged<", `</a> <span class="pill bad">Refund failed`) // the event's alert leads here
-	cashier.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has the money", ">Refunded<")
+	cashier.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has been refunded", ">Refunded<")
 	owner.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
 }
 

@@ -37,7 +37,7 @@ func TestDoorStaffSeeWhoIsInAndOnlyNames(t *testing.T) {
 	call(b, "/scans", `{"ticket": "`+name+`", "door": "North"}`).want(200, "welcome", "Stalls, row A, seat 1")
 	call(b, "/scans", `{"ticket": "`+name+`", "door": "South", "offline_at": "2099-01-01T00:00:00Z"}`).
 		want(200, `"conflict":true`)
-	b.get(gala+"/door").want(200, "<b>1</b> of 2 tickets", "Had entered at North", "Open the scanner").lacks("Jürgen")
+	b.get(gala+"/door").want(200, "<b>1</b> of 2 tickets", "Already checked in at North", "Open the scanner").lacks("Jürgen")
 	next := b.get("/dashboard/api/events/gala/scans?limit=1").want(200, `"door":"South"`).find(`"next_cursor":"(\w+)"`)
 	b.get("/dashboard/api/events/gala/scans?cursor="+next).want(200, `"door":"North"`).lacks(`"door":"South"`, "next")
 	s.as(holdfast.RoleOwner).get(gala+"/orders/"+order.ID.String()).want(200, "In: South")

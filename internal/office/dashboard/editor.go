@@ -373,7 +373,7 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 		labels = append(labels, seat.Label)
 	}
 	if labels != nil {
-		message += ". In the way: " + strings.Join(labels, "; ")
+		message += ". Conflicting seats: " + strings.Join(labels, "; ")
 	}
 	return &apierror.Error{Status: http.StatusConflict, Field: plan.Field, Message: message}
 }

@@ -156,7 +156,7 @@ func TestTwoPeopleEditAtOnce(t *testing.T) {
 
 	file.send().is(422, "colleague has changed the event").send().is(200, "What this changes", "Price categories › Box")
 	b.form(hamlet+"/edit/plan").send("seating.rows", "5").confirm()
-	seats.send("allocations[#1].name", "Press", "seat", "30").is(422, "mark the seats again")
+	seats.send("allocations[#1].name", "Press", "seat", "30").is(422, "select the seats again")
 }
 
 // The examples use many settings that no form shows.
@@ -263,7 +263,7 @@ func TestChangesForBuyersAreShownAndConfirmed(t *testing.T) {
 	s := newSite(t, func(e *eventspec.Spec) { e.Details.Venue.Name = "Old Hall" })
 	s.sell(0, 1)
 	b := s.as(holdfast.RoleOwner)
-	f := b.form(gala+"/edit/details").send("venue.name", "New Hall").is(200, "People have tickets: 1 order.",
+	f := b.form(gala+"/edit/details").send("venue.name", "New Hall").is(200, "This affects ticket holders: 1 order.",
 		"Every buyer gets an email", `<td>Venue<td class="note">Old Hall<td>New Hall`)
 	// A confirmation holds only for what was shown.
 	f = f.send("venue.name", "Other Hall", "confirm", f.token()).is(200, "<td>Other Hall")

@@ -146,7 +146,7 @@ func (e *editor) block(req *request) bool {
 		seatsPerCall = 500
 	)
 	if len(e.Marked) > seatsMax {
-		e.Fail("", fmt.Sprintf("mark at most %s seats at a time, or keep them back in an allocation", count(seatsMax)))
+		e.Fail("", fmt.Sprintf("select at most %s seats at a time, or keep them back in an allocation", count(seatsMax)))
 		return false
 	}
 	op := organizer.BlockSeats

@@ -77,7 +77,7 @@ func (req *request) receive() (free func(), err error) {
 			"the files have more than %d MB; nothing was changed: go back, and choose smaller ones",
 			UploadBytesMax>>20))
 	}
-	return nil, apierror.Invalid("form", "it did not arrive whole; nothing was changed: go back, and send it again")
+	return nil, apierror.Invalid("form", "the upload was incomplete; nothing was changed: go back, and send it again")
 }
 
 // uploaded returns the files of an input.

@@ -111,7 +111,7 @@ func (d *Dashboard) editFile(req *request) error {
 	}
 	page := &filePage{Text: exported.File, Version: exported.Version}
 	if req.Method == http.MethodPost && page.submit(req) {
-		return req.redirectWithSuccess("/edit/file", "The event is as its file describes it.")
+		return req.redirectWithSuccess("/edit/file", "The event now matches the file.")
 	}
 	return req.renderForm("file", page, page.Mistakes != nil)
 }

@@ -78,7 +78,7 @@ func TestADayTicketBecomesAPassOnlyAfterAWarning(t *testing.T) {
 	b.sellAtFestival("Sunday ticket")
 	f := b.form(dunes + "/edit/prices")
 	f.values.Del("tiers[Sunday%20ticket].days")
-	f.send().is(422, "its days, or all days").send("tiers[Sunday%20ticket].days", "all").is(200, "People have tickets", "becomes a pass for all days")
+	f.send().is(422, "its days, or all days").send("tiers[Sunday%20ticket].days", "all").is(200, "This affects ticket holders", "becomes a pass for all days")
 }
 
 func TestAHolderOfAFullDayCanExchangeItForAPass(t *testing.T) {

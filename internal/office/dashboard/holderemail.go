@@ -25,8 +25,8 @@ func (d *Dashboard) holderEmailPage(req *request) error {
 		PerDayMax: holdfast.MessagesPerDayMax,
 	}
 	page.Inputs = []*settingsInput{
-		{Name: "subject", Label: "Subject", Example: "Such as: Tonight we start at 20:00"},
-		{Name: "text", Label: "Your words", Control: "letter",
+		{Name: "subject", Label: "Subject", Example: "For example: Tonight we start at 20:00"},
+		{Name: "text", Label: "Message", Control: "letter",
 			Hint: "Plain text. The email adds a greeting, the date, a link to the tickets and your signature."},
 	}
 	if req.PostForm.Has("text") {

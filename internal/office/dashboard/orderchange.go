@@ -66,7 +66,7 @@ func (d *Dashboard) changeOrder(req *request) error {
 		}
 	}
 	if page.Date == nil {
-		return req.redirect("/orders/"+o.ID.String(), notice{Failed: true, Text: "The show has no such date to come."})
+		return req.redirect("/orders/"+o.ID.String(), notice{Failed: true, Text: "The show has no such upcoming date."})
 	}
 	date := page.Date.Event
 	page.Eligible = req.ticketsThatAllow(page.orderView, holdfast.StaffMayExchange)
@@ -145,7 +145,7 @@ func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organiz
 		change.By = by
 	}
 	if len(change.Seats) != wanted {
-		return change, apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was changed",
+		return change, apierror.Invalid("seat", "select one seat for each chosen ticket (%d), not %d; nothing was changed",
 			wanted, len(change.Seats))
 	}
 	return change, nil

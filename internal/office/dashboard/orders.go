@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -39,9 +40,19 @@ func (req *request) orderView(o pagedata.LinkedOrder) orderView {
 		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }
 
-// StateText returns the label that the dashboard shows for an order's state.
+// stateTexts has the labels of the API's values that do not read well as they are.
+var stateTexts = map[string]string{
+	"capturing":  "Payment processing",
+	"sealed":     "Awaiting the draw",
+	"decided":    "Drawn",
+	"abandoned":  "Ended without a draw",
+	"box-office": "Box office",
+	listComing:   "Upcoming",
+}
+
+// StateText returns the label that the dashboard shows for a value of the API, such as an order's state or a role.
 func (req *request) StateText(state string) string {
-	return capitalize(strings.ReplaceAll(state, "_", " "))
+	return cmp.Or(stateTexts[state], capitalize(strings.ReplaceAll(state, "_", " ")))
 }
 
 // Local formats a time in the venue's time zone.
@@ -124,7 +135,7 @@ func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 	}
 	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), change)
 	if o.Email == "" {
-		return "It is saved. The order has no address, so no email was sent.", err
+		return "Saved. The order has no email address, so no email was sent.", err
 	}
 	return "The email is on its way.", err
 }
@@ -135,7 +146,7 @@ func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
 	}
 	erased, err := organizer.EraseBuyer.Call(req.Context(), req.caller(),
 		organizer.OrderRef{Event: req.Event.Name, Order: id.String()})
-	return fmt.Sprintf("The buyer is erased. Records: %d. Events: %d.", erased.Records, erased.Events), err
+	return fmt.Sprintf("The buyer's personal data was erased. Records: %d. Events: %d.", erased.Records, erased.Events), err
 }
 
 // linkView describes a linked order.
@@ -144,7 +155,7 @@ type linkView struct{ Text, Path, Code, When, Status, Tone string }
 // linksOf describes the orders that are linked to one. It needs req.Dates.
 func (req *request) linksOf(o orderView) (all []linkView, _ error) {
 	for _, link := range o.Links {
-		v := linkView{Text: "Also of this purchase:", Code: link.Code.String()}
+		v := linkView{Text: "Part of the same purchase:", Code: link.Code.String()}
 		switch {
 		case link.Relation == holdfast.PendingChange:
 			continue

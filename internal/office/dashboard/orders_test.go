@@ -150,7 +150,7 @@ func TestSearchSaysThatItStopped(t *testing.T) {
 	s := newSite(t)
 	s.sell(0)
 	b := s.as(holdfast.RoleSupport)
-	b.post(gala+"/orders", "query", "grossmann").want(200, "has not read all orders").lacks("No order was found")
+	b.post(gala+"/orders", "query", "grossmann").want(200, "Results may be incomplete").lacks("No order was found")
 	b.post(gala+"/orders", "query", "grossmann", "format", "csv").want(200, "Großmann")
 }
 
@@ -166,7 +166,7 @@ func TestInvoiceIsRefundedManually(t *testing.T) {
 	b.get("/dashboard/").want(200, "1 refund to pay out")
 	b.post(order+"/refund", "ticket", "2", "by", "cash").want(200, "You owe the buyer €25.00")
 	b.post(order+"/pay-out", "refund", "2", "reference", "SEPA 7").want(200, "· SEPA 7").lacks("You owe")
-	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Money refunded<td>€50.00").lacks("this money yourself")
+	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Amount refunded<td>€50.00").lacks("refund these manually")
 }
 
 // sellByCard sells a seat through the provider. It returns the order's page, and a function with which the provider answers

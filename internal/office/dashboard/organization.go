@@ -15,12 +15,12 @@ import (
 
 // settingsTabs have paths relative to Path.
 var settingsTabs = []tab{
-	{Text: "Look and texts", Path: "/organization"},
-	{Text: "Defaults for events", Path: "/organization/defaults"},
+	{Text: "Branding", Path: "/organization"},
+	{Text: "Event defaults", Path: "/organization/defaults"},
 	{Text: "Venues", Path: venuesPath},
 	{Text: "Translations", Path: "/organization/translations"},
 	{Text: "Payments", Path: "/organization/payments"},
-	{Text: "Colleagues", Path: "/organization/people"},
+	{Text: "Team", Path: "/organization/people"},
 	{Text: "API keys", Path: "/api-keys"},
 	{Text: "Webhooks", Path: "/organization/webhooks"},
 }
@@ -142,12 +142,12 @@ func (f *settingsForm) status() int {
 // DescribeRole returns a role with what it may do, such as "Viewer (reads figures)".
 func DescribeRole(role holdfast.UserRole) string {
 	return map[holdfast.UserRole]string{
-		holdfast.RoleOwner:     "Owner (does everything)",
+		holdfast.RoleOwner:     "Owner (full access)",
 		holdfast.RoleBoxOffice: "Box office (sells and refunds)",
-		holdfast.RoleCheckIn:   "Check-in (checks tickets)",
-		holdfast.RoleViewer:    "Viewer (reads figures)",
+		holdfast.RoleCheckIn:   "Check-in (scans tickets)",
+		holdfast.RoleViewer:    "Viewer (sees sales figures)",
 		holdfast.RoleSupport:   "Support (helps buyers and refunds)",
-		holdfast.RoleAuditor:   "Auditor (reads everything)",
+		holdfast.RoleAuditor:   "Auditor (read-only access)",
 	}[role]
 }
 

@@ -225,7 +225,7 @@ func TestColleaguesAreInvitedByEmail(t *testing.T) {
 
 	owner.post(people, "action", "role", "email", "sam@example.org", "role", "viewer").want(200, "new role")
 	sam.get(gala + "/orders").want(403)
-	owner.post(people, "action", "remove", "email", "sam@example.org").want(200, "no access")
+	owner.post(people, "action", "remove", "email", "sam@example.org").want(200, "no longer has access")
 	sam.get(gala).want(401)
 	owner.post(people, "action", "remove", "email", "owner@example.org").want(422, "last owner")
 

@@ -33,11 +33,11 @@ func (d *Dashboard) paymentsPage(req *request) error {
 	}
 	page.Inputs = []*settingsInput{
 		{Name: "secret_key", Label: "Restricted key", Control: "password", Example: "rk_…"},
-		{Name: "webhook_secrets", Label: "Signing secret of the webhook", Control: "password", Example: "whsec_…"},
+		{Name: "webhook_secrets", Label: "Webhook signing secret", Control: "password", Example: "whsec_…"},
 		{Name: "publishable_key", Label: "Publishable key", Example: "pk_…"},
 		{Name: "methods", Label: "Payment methods", Example: "card, paypal, ideal",
-			Hint: "By Stripe's names, and activated there. Without any, buyers pay by card, Apple Pay or Google Pay."},
-		{Name: "requests_per_second", Label: "Requests a second", Control: "numeric",
+			Hint: "Use Stripe's names, and enable them in Stripe first. Leave blank for cards, Apple Pay and Google Pay."},
+		{Name: "requests_per_second", Label: "Requests per second", Control: "numeric",
 			Hint: "Only if Stripe has raised your limit of 100."},
 	}
 	if req.Method == http.MethodPost {
@@ -97,7 +97,7 @@ func (req *request) AccountName(a organizer.PaymentAccount) string {
 		return "This site's account"
 	}
 	const shown = 4
-	return "Your account at Stripe, ending in " + a.Account[max(0, len(a.Account)-shown):]
+	return "Your Stripe account ending in " + a.Account[max(0, len(a.Account)-shown):]
 }
 
 // UnconfirmedAccounts returns the addresses of the payment pages on which the signed-in person is asked about the account of a

@@ -31,7 +31,7 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 	}
 	page.Inputs = []*settingsInput{
 		{Name: "email", Label: "Email address", Control: "email", Example: "anna@example.org"}, roleInput(),
-		{Name: "days", Label: "Can be accepted for", Control: "select",
+		{Name: "days", Label: "Invitation expires after", Control: "select",
 			Options: []settingsOption{{"1", "1 day", false}, {"7", "7 days", true}, {"30", "30 days", false}}},
 	}
 	if req.Method == http.MethodPost {
@@ -112,7 +112,7 @@ func (d *Dashboard) changePeople(req *request) (notice, error) {
 	who := organizer.UserRef{Email: req.PostFormValue("email")}
 	switch req.PostFormValue("action") {
 	case "remove":
-		return notice{Text: who.Email + " has no access any more."}, call(req, organizer.RemoveUser, who)
+		return notice{Text: who.Email + " no longer has access."}, call(req, organizer.RemoveUser, who)
 	case "revoke":
 		return notice{Text: "The invitation is withdrawn."}, call(req, organizer.RevokeInvitation, who)
 	case "role":

@@ -38,7 +38,7 @@ func (d *Dashboard) profilePage(req *request) error {
 	update := organizer.ProfileUpdate{Version: &p.Version}
 	page := &profilePage{Before: map[string]string{}, Logo: template.URL(strings.TrimPrefix(p.LogoURL, d.PublicURL))}
 	page.Inputs = []*settingsInput{{Name: "logo", Label: "Logo",
-		Hint: "Any usual image, of any size. It is trimmed and scaled to fit."}}
+		Hint: "Any common image format. It is trimmed and scaled to fit."}}
 	for _, f := range []struct {
 		settingsInput
 		stored string
@@ -47,15 +47,15 @@ func (d *Dashboard) profilePage(req *request) error {
 		{settingsInput{Name: "name", Label: "Name", Example: "City Theatre",
 			Hint: "On every page, and the sender of your emails."}, p.Name, &update.Name},
 		{settingsInput{Name: "colour", Label: "Brand colour", Control: "colour", Example: "#2f4bc0",
-			Hint: "Any colour works. Text gets a shade of it that can be read."}, p.Colour, &update.Colour},
-		{settingsInput{Name: "email", Label: "Address for replies", Control: "email", Example: "tickets@example.org",
-			Hint: "Unless an event has a contact of its own."}, p.Email, &update.Email},
+			Hint: "Any colour works. Text colours are adjusted for contrast."}, p.Colour, &update.Colour},
+		{settingsInput{Name: "email", Label: "Reply-to email address", Control: "email", Example: "tickets@example.org",
+			Hint: "Used unless the event has its own contact."}, p.Email, &update.Email},
 		{settingsInput{Name: "welcome", Label: "Welcome", Control: "lines",
 			Hint: "Above the list of events, if the site has no other organization."}, p.Welcome, &update.Welcome},
 		{settingsInput{Name: "order_note", Label: "Note with the tickets", Control: "lines",
-			Hint: "On their page and in their email: how to get there, when to come."}, p.OrderNote, &update.OrderNote},
+			Hint: "Shown on the order page and in the ticket email, such as directions or arrival times."}, p.OrderNote, &update.OrderNote},
 		{settingsInput{Name: "signature", Label: "Signature", Control: "lines",
-			Hint: "Ends the emails about an order."}, p.Signature, &update.Signature},
+			Hint: "Added at the end of order emails."}, p.Signature, &update.Signature},
 		{settingsInput{Name: "footer", Label: "Footer", Control: "lines",
 			Hint: "Below every page and email, such as your postal address."}, p.Footer, &update.Footer},
 		{settingsInput{Name: "legal_notice_url", Label: "Legal notice", Control: "url"}, p.LegalNoticeURL, &update.LegalNoticeURL},
@@ -149,7 +149,7 @@ func (d *Dashboard) sendTestEmail(req *request) error {
 	if err != nil {
 		return err
 	}
-	result := notice{Text: "The test email was sent to your address. Look for it, also among the spam."}
+	result := notice{Text: "The test email was sent to your address. If you cannot find it, check your spam folder."}
 	if !test.Sent {
 		result = notice{Text: "The test email was not sent: " + test.Problem + ".", Failed: true}
 	}
@@ -215,7 +215,7 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 	}
 	if req.Method == http.MethodPost {
 		if err = call(req, organizer.UpdateTranslations, update); err == nil {
-			return req.saved("Saved. Buyers now read these translations.", "language", page.Language.Tag,
+			return req.saved("Saved. Buyers now see these translations.", "language", page.Language.Tag,
 				"event", page.Event)
 		}
 		page.explain(req, err)

@@ -98,7 +98,7 @@ func (d *Dashboard) publish(req *request) error {
 		return req.redirect("/edit/publish", notice{Failed: true,
 			Text: "Not done. " + capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
 	case e.Sale == holdfast.SaleOpen.String() && slices.ContainsFunc(e.Phases, isOpenBallot):
-		return req.redirectWithSuccess("/edit/publish", "The event is published. The tab Ballot shows where its ballot stands.")
+		return req.redirectWithSuccess("/edit/publish", "The event is published. Follow its ballot under Overview › Ballot.")
 	case e.Sale == holdfast.SaleOpen.String():
 		return req.redirectWithSuccess("/edit/publish", "The event is published and on sale.")
 	}

@@ -51,9 +51,9 @@ const (
 )
 
 var (
-	errNoRole = apierror.New(http.StatusUnauthorized, "no_role", "you no longer work for an organization here")
+	errNoRole = apierror.New(http.StatusUnauthorized, "no_role", "you are no longer a member of any organization on this site")
 	errRole   = apierror.New(http.StatusForbidden, "denied", "your role does not allow this; ask an owner")
-	errCSRF   = apierror.New(http.StatusForbidden, "denied", "the form is too old; nothing was changed: load it again")
+	errCSRF   = apierror.New(http.StatusForbidden, "denied", "the form has expired; nothing was changed: reload the page")
 )
 
 func (d *Dashboard) handler(route route) http.HandlerFunc {

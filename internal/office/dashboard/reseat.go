@@ -141,7 +141,7 @@ func (d *Dashboard) reseat(req *request) error {
 	case len(reseat.Tickets) == 0:
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	case len(reseat.To) != len(reseat.Tickets):
-		err = apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was changed",
+		err = apierror.Invalid("seat", "select one seat for each chosen ticket (%d), not %d; nothing was changed",
 			len(reseat.Tickets), len(reseat.To))
 	case req.PostFormValue("reviewed") == "":
 		return req.renderReseatReview(&reseat)

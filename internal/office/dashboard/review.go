@@ -29,7 +29,7 @@ type groupPage struct {
 func (d *Dashboard) groupPage(req *request) (err error) {
 	page := &groupPage{}
 	page.Inputs = []*settingsInput{{Name: "appeal", Label: "How buyers can appeal", Control: "letter",
-		Hint: "It goes into their email. Give an address and a deadline."}}
+		Hint: "Included in the cancellation email. Give a contact and a deadline."}}
 	if contact := req.Event.Spec.Details.Contact.Email; contact != "" {
 		page.fill(url.Values{"appeal": {"Write to " + contact + " within 7 days, with your order number."}})
 	}
@@ -50,10 +50,10 @@ func (d *Dashboard) groupPage(req *request) (err error) {
 }
 
 var decisionNotices = map[string]string{
-	holdfast.Undecided.String():          "The decision is taken back.",
+	holdfast.Undecided.String():          "The decision was undone.",
 	holdfast.Allowed.String():            "The group is allowed.",
-	holdfast.Banned.String():             "The group is excluded from the sale.",
-	holdfast.BannedAndCancelled.String(): "The group is excluded. Its orders are being cancelled and refunded.",
+	holdfast.Banned.String():             "The group is banned from the sale.",
+	holdfast.BannedAndCancelled.String(): "The group is banned. Its orders are being cancelled and refunded.",
 }
 
 // submit returns a notice if it has recorded a decision, and otherwise "".

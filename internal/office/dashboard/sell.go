@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -127,7 +128,7 @@ func (req *request) saleProblem(err error) string {
 	case errors.Is(err, holdfast.HoldExpired):
 		return "The basket has expired, and nothing was sold." + moneyBack + ", or choose the seats again and press the same button."
 	case errors.Is(err, holdfast.HoldAlreadySold):
-		return "This basket is sold already, perhaps by a colleague: look under Orders." + moneyBack + "."
+		return "This basket has already been sold, perhaps by a colleague: look under Orders." + moneyBack + "."
 	}
 	e := *req.explain(err)
 	e.Field = map[string]string{"name": "name", "email": "email address"}[e.Field]
@@ -240,7 +241,7 @@ func (req *request) SellOptions() []sellOption {
 	}
 	if len(sections) > 0 {
 		best = []sellOption{{"Best seats", "", func(n int) organizer.Selection { return organizer.Selection{Best: n} }}}
-		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], sellOption{"Best seats, even apart", "",
+		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], sellOption{"Best seats, split if needed", "",
 			func(n int) organizer.Selection { return organizer.Selection{Best: n, AllowApart: true} }})
 	}
 	if e.Spec.Accessible.Allocation != holdfast.Public {
@@ -356,10 +357,10 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		at := slices.IndexFunc(options, func(o sellOption) bool { return o.Text == req.PostFormValue("option") })
 		count, _ := strconv.Atoi(req.PostFormValue("count"))
 		if at < 0 {
-			return change, apierror.Invalid("option", "the event has changed: load the page again")
+			return change, apierror.Invalid("option", "the event has changed: reload the page")
 		} else if count < 1 || count > holdfast.UnitsPerHoldMax {
 			return change, apierror.Invalid("count", "an order has 1 to %d tickets; sell a larger group in parts, "+
-				"which get the rows behind each other", holdfast.UnitsPerHoldMax)
+				"which are seated in consecutive rows", holdfast.UnitsPerHoldMax)
 		}
 		change.Selection = options[at].choose(count)
 		change.Allocation = req.PostFormValue("from")
@@ -464,13 +465,17 @@ func (d *Dashboard) showTickets(req *request) error {
 	return req.render("tickets", shown)
 }
 
-var saleKindTexts = map[string]string{"payment": "Online", "card": "Card on your terminal", "free": "Free of charge"}
+var saleKindTexts = map[string]string{"payment": "Online", "card": "Card terminal", "free": "Free of charge",
+	"transfer": "Bank transfer"}
 
 // PaidBy returns the label of a payment method, given the name of its holdfast.SaleKind.
 func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[name], capitalize(name)) }
 
 // CashierName returns a cashier's name without the organization.
 func (req *request) CashierName(author string) string {
+	if author == permission.LocalAuthor {
+		return "the site operator"
+	}
 	return strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
 }
 

@@ -44,7 +44,7 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 		order = b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "70,50")...).
 			want(200, "change €9.50", "by email").find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
-	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409, "sold already", "give it back")
+	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409, "already been sold", "give it back")
 	if e := s.current(); e.Orders != 1 || e.Total.Sold != 3 {
 		t.Fatalf("%d orders with %d seats", e.Orders, e.Total.Sold)
 	}
@@ -224,7 +224,7 @@ func TestAConfirmationBooksOnlyTheMoneyThatItsPageShowed(t *testing.T) {
 	b.post(order+"/invoice", "due", "5000").want(200, "more than is due", "€40.00 is not paid yet")
 
 	b.post(order+"/refund/preview", "ticket", "1").
-		want(200, "The invoice falls by", `name="expected" value="2500"`, `name="paid_out" value=""`)
+		want(200, "Invoice reduced by", `name="expected" value="2500"`, `name="paid_out" value=""`)
 	b.post(order+"/invoice", "due", "4000", "by", "cash").want(200, "the invoice is paid")
 	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "").want(200, "changed since the preview")
 	b.post(order+"/refund", "ticket", "1", "expected", "2400", "paid_out", "cash").want(200, "changed since the preview")

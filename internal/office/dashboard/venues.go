@@ -62,7 +62,7 @@ func (d *Dashboard) venuesPage(req *request) error {
 	}
 	page := &venuesPage{Venues: list.Items}
 	page.Inputs = []*settingsInput{{Name: "name", Label: "Name"}, {Name: "city", Label: "City"},
-		{Name: "address", Label: "Address", Hint: "In one line, as a map finds it."}, zone}
+		{Name: "address", Label: "Address", Hint: "On one line, as you would type it into a map."}, zone}
 	if slug := req.FormValue("venue"); slug != "" {
 		at := slices.IndexFunc(list.Items, func(v organizer.Venue) bool { return v.Slug == slug })
 		if at < 0 {
@@ -96,7 +96,7 @@ func (p *venuesPage) submit(req *request) (slug, text string, err error) {
 	}
 	in := organizer.VenueDetails{Name: req.PostFormValue("name"), City: req.PostFormValue("city"),
 		Address: req.PostFormValue("address"), TimeZone: req.PostFormValue("time_zone")}
-	text = "Saved. Dates that are at this venue already keep what they have."
+	text = "Saved. Existing dates at this venue are not affected."
 	if slug == "" {
 		slug = p.freeSlug(&in)
 		text = "The venue is saved. Add its seating plan."

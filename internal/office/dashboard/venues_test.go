@@ -106,7 +106,7 @@ func TestSeatsAreEditedOnTheMap(t *testing.T) {
 
 	b.get(gala+"/orders/"+b.sell(8, 9).String()).want(200, "seat 10 (restricted view)").lacks("seat 9 (restricted")
 	mark(gala, "tier:Gold", "8").send().is(422)
-	mark(gala, "restricted", "8").send().is(200, "People have tickets", "restricted view: 1")
+	mark(gala, "restricted", "8").send().is(200, "This affects ticket holders", "restricted view: 1")
 }
 
 func TestTheStageDecidesWhichSeatsAreBest(t *testing.T) {

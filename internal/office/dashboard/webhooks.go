@@ -26,7 +26,7 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		Name:    "topics",
 		Label:   "Topics",
 		Control: "ticks",
-		Hint:    "With no tick, it gets all topics.",
+		Hint:    "Leave all unticked to receive every topic.",
 	}
 	for _, topic := range webhook.Topics() {
 		topics.Options = append(topics.Options, settingsOption{Value: topic, Text: strings.ReplaceAll(topic, "_", " ")})
@@ -34,7 +34,7 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 	page := &webhooksPage{settingsForm: settingsForm{Inputs: []*settingsInput{
 		{Name: "url", Label: "Endpoint URL", Control: "url", Example: "https://shop.example.org/hooks"}, topics,
 		{Name: "personal_data", Label: "Personal data", Control: "ticks",
-			Options: []settingsOption{{Value: "yes", Text: "Send the buyer's name, address and answers too"}}},
+			Options: []settingsOption{{Value: "yes", Text: "Send the buyer's name, email address and answers too"}}},
 	}}}
 	id := req.FormValue("webhook")
 	action := req.PostFormValue("action")

@@ -62,7 +62,7 @@ func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 		holdfast.RoleCheckIn:   "scanner door",
 	} {
 		p := s.as(role).get("/dashboard/").want(200, "<b>3</b> · 17 available", "<b>0</b> of 3").lacks("Last Night")
-		tonight, coming, _ := strings.Cut(p.text, "Coming dates")
+		tonight, coming, _ := strings.Cut(p.text, "Upcoming dates")
 		if !strings.Contains(tonight, "Big Evening") || !strings.Contains(tonight, "After Midnight") ||
 			!strings.Contains(coming, "Next Evening") || !strings.Contains(coming, "Winter Gala") {
 			t.Errorf("%s: the dates are in the wrong parts of\n%s", role, p.text)
@@ -75,7 +75,7 @@ func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 		if role == holdfast.RoleCheckIn {
 			p.lacks("€", "Sales")
 		} else {
-			p.want(200, "<b>€50.00</b>", "€25.00 in the 7 days before")
+			p.want(200, "<b>€50.00</b>", "€25.00 in the previous 7 days")
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestListsOfEventsReadOnlyWhatTheyShow(t *testing.T) {
 	get("/dashboard/events?list=drafts", 1).want(200, "Rehearsal").lacks("Play")
 	get("/dashboard/events?search=37+PLAY", 1).want(200, "New Play 37")
 	get("/dashboard/events?search=37+play%ff", 1).want(200, "New Play 37")
-	none := get("/dashboard/events?search=old-0", 0).want(200, "No coming event was found")
+	none := get("/dashboard/events?search=old-0", 0).want(200, "No upcoming event was found")
 	get(none.find(`href="([^"]+)">Search the past`), 0).want(200, "Old Play 0")
 	owner.get("/dashboard/events?organization=rival").want(404)
 	owner.get("/dashboard/events?cursor=7").want(400, "Cursor")
@@ -184,11 +184,11 @@ func TestAnOwnerWritesToTheHolders(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	const page = gala + "/write"
 	words := []string{"subject", "Come by tram", "text", "The car park is closed."}
-	owner.post(page, words...).want(200, "There is nobody to send it to").lacks("Send to")
+	owner.post(page, words...).want(200, "There are no recipients").lacks("Send to")
 	s.sell(0)
 	s.sell(1, 2)
 	owner.post(page, "text", "The car park is closed.").want(422, "Fill this in", "The car park is closed.")
-	key := owner.post(page, words...).want(200, "Not sent yet", "Send to 1 person", "Nothing has been written").
+	key := owner.post(page, words...).want(200, "Not sent yet", "Send to 1 person", "No emails have been sent").
 		find(`name="key" value="(\w+)"`)
 	for range 2 {
 		sent := owner.post(page, append(words, "key", key)...).want(200, "on its way", "to 1 person")

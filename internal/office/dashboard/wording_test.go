@@ -33,7 +33,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 
 	b.form(hamlet+"/edit/checkout").send("rules.hold_ttl", "7", "transfers.enabled", "yes", "resale.enabled", "yes").lists(
 		"Seats are held for | – | 7 minutes",
-		"People can transfer a ticket to a friend | No | Yes",
+		"Ticket holders can transfer tickets | No | Yes",
 		"Buyers can return tickets for resale | No | Yes")
 	b.form(hamlet+"/edit/details").send("doors", "2041-03-14T18:45", "title", "true").lists(
 		"Title | Hamlet | true",
@@ -49,7 +49,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 	b.form(hamlet+"/edit/phases").send("add", "phases").send("phases[#1].name", "Friends",
 		"phases[#1].opens", "2041-01-10T10:00", "phases[#1].audience", "invited",
 		"phases[#1].invite", "ann@example.org bob@example.org").lists(
-		"Buyers identify themselves | Not at all | With a link in an email",
+		"Buyer verification | Not at all | Email link",
 		"Phases › Friends |  | Added",
 		"Phases › Friends › Opens | – | Thursday, 10 January 2041, 10:00",
 		"Phases › Friends › Who may buy | – | 2 invited email addresses").confirm()
@@ -111,7 +111,7 @@ func TestAnotherTimeZoneShowsTheTimesThatItChanges(t *testing.T) {
 	s.as(holdfast.RoleOwner).form(gala+"/edit/details").send("venue.time_zone", "Europe/London").lists(
 		"Time zone | Europe/Berlin | Europe/London",
 		"Starts | Thursday, 14 March 2041, 19:30 | Thursday, 14 March 2041, 18:30",
-		"Allocations › Press › The rest goes on sale | Thursday, 14 March 2041, 18:30 | Thursday, 14 March 2041, 17:30")
+		"Allocations › Press › Release unsold seats | Thursday, 14 March 2041, 18:30 | Thursday, 14 March 2041, 17:30")
 }
 
 func TestALongTextIsShownWhereItChanges(t *testing.T) {

@@ -23,7 +23,7 @@ func Drand(ctx context.Context, e *view.Event, now time.Time, probe func(context
 	r := Result{Check: "public randomness"}
 	if errors.Is(err, dependency.ErrNotProbed) {
 		r.Skipped = true
-		r.Warning = `not checked: the operator can try drand with "holdfast settings check"`
+		r.Warning = `not checked: the operator can test it with "holdfast settings check"`
 	} else if err != nil { // its text has the operator's addresses
 		r.Problem = "the site cannot reach the public random number service, which the draw needs: tell the operator"
 	}

@@ -57,7 +57,7 @@ func (f *Form) readTarget(posted url.Values) {
 	f.Target = posted.Get("target")
 	if len(f.Marked) > 0 && posted.Get("seating") != f.SeatingPlanDigest() {
 		f.Marked = nil
-		f.Fail("", "a colleague has just changed the seating plan: mark the seats again")
+		f.Fail("", "a colleague has just changed the seating plan: select the seats again")
 	}
 }
 
@@ -84,7 +84,7 @@ func allocate(f *Form, spec *eventspec.Spec) {
 	}
 	target := indexOf(f.Target)
 	if len(f.Marked) > 0 && f.Target != "" && target == holdfast.Public && !f.Failed() {
-		f.Fail("", "name the allocation that gets the marked seats, or choose another one")
+		f.Fail("", "name the allocation that gets the selected seats, or choose another one")
 	}
 	for _, seat := range f.Marked {
 		isAccessible := of[seat] != holdfast.Public && of[seat] == spec.Accessible.Allocation

@@ -13,22 +13,22 @@ import (
 const (
 	ballotKey = "ballot"
 
-	publicRandomness = "Public randomness (drand)"
-	ownRandomness    = "This site's own randomness"
+	publicRandomness = "Public lottery (verifiable)"
+	ownRandomness    = "Internal lottery"
 )
 
 var ballotFields = []field{
-	{key: ballotKey, label: "As a ballot: people enter a wish, and a draw gives out the seats", kind: tick, width: 12,
+	{key: ballotKey, label: "As a ballot: people enter a wish, and a draw allocates the seats", kind: tick, width: 12,
 		get: func(_ *Form, phase object) string { return block.show(phase.get(ballotKey), "") }},
 	{key: "ballot.closes", label: "Entries close", kind: saleTime, width: 6,
 		hint: "Leave time until the phase ends, for the winners to pay."},
 	{key: "ballot.pay_within", label: "Winners pay within", kind: hours, width: 6,
 		example: strconv.Itoa(eventspec.BallotPayWithinMsDefault / hourMs), hint: "Unpaid seats go to the next entries."},
-	{key: "ballot.beacon", label: "The order comes from", kind: choice, width: 6,
+	{key: "ballot.beacon", label: "Draw method", kind: choice, width: 6,
 		options: options("", publicRandomness, string(eventfile.BeaconNone), ownRandomness),
-		hint:    "Only with public randomness can anyone check that the order is random."},
-	{key: "ballot.draw_after", label: "The draw follows the close after", kind: minutes, width: 6, example: "Default",
-		hint: "Nothing can be sold meanwhile. Empty: 5 minutes with public randomness, else at once."},
+		hint:    "A public lottery uses an independent random number, so anyone can verify the draw."},
+	{key: "ballot.draw_after", label: "Delay between closing and the draw", kind: minutes, width: 6, example: "Default",
+		hint: "Nothing can be sold meanwhile. The default is 5 minutes for a public lottery, and otherwise none."},
 }
 
 // hideDefaultBeacons leaves out the default beacon, because a choice's default must be empty: see Form.writeList.

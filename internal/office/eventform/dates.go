@@ -27,10 +27,10 @@ var (
 		columns: dateColumns,
 		shown:   isShow,
 		intro: "Each date has its own seats, and can have its own venue, seating plan and prices. " +
-			"What it leaves empty is the show's. All else is edited once, for all dates.",
+			"Blank fields use the show's settings. Everything else applies to all dates.",
 	}
 	furtherDates = group{
-		title:   "Further dates",
+		title:   "More dates",
 		list:    "dates",
 		add:     "Add a date",
 		sortBy:  "starts",
@@ -50,11 +50,11 @@ const dateColumnsMax = 8
 func dateColumns(f *Form) []field {
 	all := []field{
 		venueOfDate,
-		{key: "venue.name", label: "Other venue", width: 3},
+		{key: "venue.name", label: "Different venue", width: 3},
 		{key: "venue.city", label: "City", width: 2},
-		{key: "venue.address", label: "Its address", width: 3},
+		{key: "venue.address", label: "Address", width: 3},
 		{key: timeZone.key, label: timeZone.label, kind: choice, options: func(f *Form) []Option {
-			return append([]Option{{Text: "As the show"}}, zones(f)[1:]...)
+			return append([]Option{{Text: "Same as the show"}}, zones(f)[1:]...)
 		}},
 	}
 	tiersByPlan := map[string][]string{}
@@ -96,7 +96,7 @@ func joinDates(f *Form, file object) {
 	dates, _ := file["dates"].([]any)
 	switch {
 	case len(dates) == 0 && isShow(f) && len(f.skipped) == 0:
-		f.Fail("", "keep at least one date, or delete the draft on the page Publish")
+		f.Fail("", "keep at least one date, or delete the draft on the Publish page")
 	case len(dates) == 0 || isShow(f):
 	case file["starts"] == nil && file["doors"] == nil && file["ends"] == nil:
 		dates[0].(object)["name"] = file["name"]

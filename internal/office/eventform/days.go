@@ -10,14 +10,14 @@ import (
 // This file has the days of a festival, and its entrances.
 
 var days = group{
-	title:  "Days of a festival",
+	title:  "Festival days",
 	folded: true,
 	list:   "days",
 	add:    "Add a day",
 	sortBy: "starts",
 	refs:   []string{"tiers.*.days.*", "add_ons.*.days.*"},
 	shown:  func(f *Form) bool { return !isShow(f) },
-	intro: "The festival lasts from its first day to its last. A ticket enters once on each of its days, which you choose " +
+	intro: "The festival lasts from its first day to its last. A ticket is valid for one entry on each of its days, which you choose " +
 		"under Prices. A day can end after midnight. Day tickets and passes share its capacity.",
 	fields: []field{
 		{key: "name", label: "Name", width: 2, example: "Friday", standIn: anyName},
@@ -40,7 +40,7 @@ var entrances = group{
 	intro:  "Door staff choose one on their scanners. Without any, they type a name.",
 	fields: []field{
 		name,
-		{key: "admits", label: "Only for", kind: ticks, width: 8, hint: "None ticked: every ticket, and no add-on.",
+		{key: "admits", label: "Restricted to", kind: ticks, width: 8, hint: "Leave unticked to accept all tickets and no add-ons.",
 			options: func(f *Form) []Option {
 				return slices.Concat(namesOf("tiers", "")(f)[1:], namesOf("add_ons", "")(f)[1:])
 			}},

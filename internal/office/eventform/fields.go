@@ -38,7 +38,7 @@ const (
 	minutes // a time span; a plain number means minutes
 	hours   // an eventfile.Period; a plain number means hours
 	dateTime
-	saleTime // a dateTime, or a distance from the start
+	saleTime // a dateTime, or a time relative to the start
 	tick
 	block  // a tick that says whether the file has a block, which may be empty
 	ticks  // a list of options

@@ -189,7 +189,7 @@ func (f *Form) Read(posted url.Values) {
 	if text := posted.Get("saved"); text != "" {
 		loaded = nil
 		if jsonsize.Values([]byte(text)) > savedValuesMax || json.Unmarshal([]byte(text), &loaded) != nil {
-			f.Fail("", "the form is damaged")
+			f.Fail("", "the form could not be read: reload the page")
 		}
 	}
 	for _, g := range f.groups() {

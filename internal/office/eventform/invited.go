@@ -21,7 +21,7 @@ const (
 func hasInvited(_ *Form, phase object) bool { return len(phase.list("audience")) > 0 }
 
 func countInvited(_ *Form, phase object) string {
-	return plural(len(phase.list("audience")), "address", "addresses") + ". The shop keeps only their fingerprints."
+	return plural(len(phase.list("audience")), "address", "addresses") + ". For privacy, the list cannot be displayed."
 }
 
 func editPhases(f *Form, file object) {

@@ -100,7 +100,7 @@ var otherSettings = map[string]field{
 
 	"prices":             {label: "Own prices"},
 	"tiers.days":         {label: "Days", kind: ticks, options: options(eventfile.AllDays, "All days")},
-	"entrances.admits":   {label: "Only for", kind: ticks, options: options("", "Every ticket")},
+	"entrances.admits":   {label: "Restricted to", kind: ticks, options: options("", "Every ticket")},
 	"tiers.price":        {label: "Price"},
 	"tiers.price_minor":  {label: "Price"},
 	"tiers.prices":       {label: "Prices"},
@@ -110,7 +110,7 @@ var otherSettings = map[string]field{
 	"checkout.least":     {label: "Smallest payment"},
 	"checkout.pay_again": {label: "Time to pay an unpaid order", kind: minutes},
 	"checkout.at_once":   {label: "Time for a payment that is charged at once", kind: minutes},
-	"checkout.promos":    {label: "Promotion codes", summarized: true},
+	"checkout.promos":    {label: "Discount codes", summarized: true},
 
 	"rules.pay_window":      {label: "Time to pay", kind: minutes},
 	"rules.extension":       {label: "More time on request", kind: minutes},
@@ -121,13 +121,13 @@ var otherSettings = map[string]field{
 	"queue":                 {label: "Waiting room"},
 	"queue.enabled":         {label: "The event has a waiting room", kind: tick},
 	"queue.idle":            {label: "Inactive buyers lose their turn after", kind: minutes},
-	"queue.call":            {label: "Time to come when it is one's turn", kind: minutes},
+	"queue.call":            {label: "Time to respond when called", kind: minutes},
 	"queue.offer":           {label: "Time to take an offer without an email", kind: minutes},
-	"queue.beacon.network":  {label: "The waiting room's order comes from", kind: choice, options: beacons},
+	"queue.beacon.network":  {label: "Draw method of the waiting room", kind: choice, options: beacons},
 	"queue.beacon.fallback": {label: "Longest wait for public randomness", kind: minutes},
 	"phases.join_before":    {label: "The waiting room opens earlier by", kind: minutes},
 	"phases.ballot":         {label: "Ballot"},
-	"phases.ballot.beacon":  {label: "The order comes from", kind: choice, options: beacons},
+	"phases.ballot.beacon":  {label: "Draw method", kind: choice, options: beacons},
 }
 
 var beacons = options(string(eventfile.BeaconQuicknet), publicRandomness, string(eventfile.BeaconNone), ownRandomness)

@@ -73,11 +73,11 @@ func (f *Form) readSaleTime(name, fixed string, posted url.Values, loaded string
 	}
 	switch {
 	case relative == "":
-		f.Fail(name, "give the distance from the start as a number")
+		f.Fail(name, "give the time before or after the start as a number")
 	case fixed == "" || fixed == loaded:
 		return relative
 	case relative != loaded:
-		f.Fail(name, "give either a date or a distance from the start")
+		f.Fail(name, "give either a date or a time relative to the start")
 	}
 	return fixed
 }

@@ -113,7 +113,7 @@ func (f *Form) narrowToChosen(file object) {
 	for _, a := range file.list("allocations") {
 		if a.get("seats") != nil {
 			delete(a, "seats")
-			f.note("the allocations have no seats in the new plan yet: mark them under Allocations")
+			f.note("the allocations have no seats in the new plan yet: select them under Allocations")
 		}
 	}
 }

@@ -31,18 +31,18 @@ const (
 // Seats is the step for the seat map. It changes Form.Marked.
 var Seats = &Step{Path: "seats", Title: "Seat map", edit: addNewTier, redraw: editSeats, ofPlan: true, groups: []group{
 	datesOfPlan,
-	{title: "Change the marked seats", fields: []field{
-		{key: ActionKey, label: "What they become", kind: choice, width: 6, get: always(""), options: seatActions},
+	{title: "Change the selected seats", fields: []field{
+		{key: ActionKey, label: "Change to", kind: choice, width: 6, get: always(""), options: seatActions},
 		{key: newTierKey, label: "Name of the new price category", width: 6, get: always("")},
 	}},
 	{title: "Stage", shown: func(f *Form) bool { return !f.OrderIsFixed },
 		intro: "Best available means nearest to the stage: section by section, and row by row within each.",
 		fields: []field{
 			{key: stageKey, label: "Place the stage", kind: choice, width: 6, get: always(""),
-				options: options("", "Where it is", "top", "At the top", "bottom", "At the bottom", "left", "On the left",
+				options: options("", "Keep its position", "top", "At the top", "bottom", "At the bottom", "left", "On the left",
 					"right", "On the right", "middle", "In the middle", stageAtPoint, "At a point of the drawing")},
-			{key: "stage.x", label: "Across", kind: number, width: 3, get: always("")},
-			{key: "stage.y", label: "Down", kind: number, width: 3, get: always("")},
+			{key: "stage.x", label: "Horizontal position", kind: number, width: 3, get: always("")},
+			{key: "stage.y", label: "Vertical position", kind: number, width: 3, get: always("")},
 		}},
 }}
 
@@ -78,7 +78,7 @@ func (f *Form) Blocks() bool {
 	blocks := f.typed[ActionKey] == Block || f.typed[ActionKey] == Unblock
 	switch {
 	case blocks && len(f.Marked) == 0:
-		f.Fail("", "mark seats on the map first")
+		f.Fail("", "select seats on the map first")
 	case blocks && f.typed[stageKey] != "":
 		f.Fail(stageKey, "block the seats first, and then place the stage")
 	case blocks && f.show != nil && len(f.ChosenDates()) == 0:
@@ -111,7 +111,7 @@ func editSeats(f *Form, spec *eventspec.Spec) *eventspec.Spec {
 	case action == "" && len(f.Marked) > 0:
 		f.Fail(ActionKey, "choose one")
 	case action != "" && len(f.Marked) == 0:
-		f.Fail("", "mark seats on the map first")
+		f.Fail("", "select seats on the map first")
 	}
 	if f.Failed() || action == "" && f.typed[stageKey] == "" {
 		return nil

@@ -64,7 +64,7 @@ func TestTransfersAndResaleCanBeSet(t *testing.T) {
 func TestAFormWithTooManySavedValuesIsNotDecoded(t *testing.T) {
 	f := Draft("eur")
 	f.Read(url.Values{"saved": {"{" + strings.Repeat(`"a":"",`, 300_000) + `"a":""}`}})
-	if got := strings.Join(f.general, "; "); got != "the form is damaged" {
-		t.Errorf("got the mistakes %q, want that the form is damaged", got)
+	if got := strings.Join(f.general, "; "); got != "the form could not be read: reload the page" {
+		t.Errorf("got the mistakes %q, want that the form could not be read: reload the page", got)
 	}
 }

@@ -50,13 +50,13 @@ func (f *Form) savedVenueOptions() (all []Option) {
 }
 
 func venuesOfDate(f *Form) []Option {
-	all := []Option{{Text: "As entered here"}, {Value: showsVenue, Text: "The show's"}}
+	all := []Option{{Text: "As entered here"}, {Value: showsVenue, Text: "Same as the show"}}
 	listed := map[[2]string]bool{{}: true}
 	for _, date := range f.stored.list("dates") {
 		if key := [2]string{date.text("venue.name"), date.text("venue.plan")}; !listed[key] {
 			listed[key] = true
 			place := strings.Trim(date.text("venue.city")+", "+key[0], ", ")
-			all = append(all, Option{Value: venueOfPrefix + date.text("name"), Text: "As on " + date.text("starts") + ": " + place})
+			all = append(all, Option{Value: venueOfPrefix + date.text("name"), Text: "Same as " + date.text("starts") + ": " + place})
 		}
 	}
 	return append(all, f.savedVenueOptions()...)

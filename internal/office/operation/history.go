@@ -77,7 +77,7 @@ var historyTexts = map[string]string{
 	"refund":              "Refund granted",
 	"refund_paid":         "Refund paid out",
 	"refund_failed":       "The refund failed",
-	"refund_retried":      "Refund tried again",
+	"refund_retried":      "Refund retried",
 	"provider_refund":     "Refunded at the payment provider",
 	"dispute_opened":      "The payment is disputed",
 	"dispute_inquiry":     "Dispute inquiry: respond at the payment provider",

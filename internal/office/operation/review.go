@@ -105,7 +105,7 @@ var groupLabels = [holdfast.TraitKindCount]string{
 // able to rename their group by changing an address.
 func (c *Call) labelOf(g holdfast.Group, p person.Person) string {
 	const shownDigits = 6
-	name := "#" + g.Trait.String()[:shownDigits]
+	name := "(anonymous ref. " + g.Trait.String()[:shownDigits] + ")"
 	if own := c.traitsOf(p); own.IsIn(g) {
 		name = [...]string{
 			holdfast.Mailbox: p.Email.Mailbox().String(),

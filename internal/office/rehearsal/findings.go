@@ -166,7 +166,7 @@ func (d diagnosis) servers() *organizer.RehearsalFinding {
 		Cause:  causeServers,
 		Title:  "The servers were the bottleneck",
 		Text:   "They were so busy that the waiting room slowed down, to keep the shop quick for those inside.",
-		Advice: "To sell faster, add frontends, give the servers more cores, or move other programs off them.",
+		Advice: "To sell faster, add web servers, give the servers more cores, or move other programs off them.",
 	})
 }
 

@@ -82,13 +82,13 @@ func summarizeBallot(b *holdfast.Ballot, spec *eventspec.Spec) string {
 	case b.State == holdfast.BallotUpcoming:
 		return fmt.Sprintf("People can enter from %s until %s.", local(b.OpensAt), local(b.ClosesAt))
 	case b.State == holdfast.BallotOpen:
-		return fmt.Sprintf("People can enter until %s. The draw then follows by itself.", local(b.ClosesAt))
+		return fmt.Sprintf("People can enter until %s. The draw then runs automatically.", local(b.ClosesAt))
 	case b.State == holdfast.BallotClosed:
 		return "Entries have closed, and the record is being written. " + sealed
 	case b.State == holdfast.BallotSealed:
 		return fmt.Sprintf("Entries have closed. The draw is due on %s. %s", local(b.DrawAt), sealed)
 	case b.State == holdfast.BallotDrawing:
-		return "The draw is giving out the seats. " + sealed
+		return "The draw is allocating seats. " + sealed
 	case b.Entries == 0:
 		return "The ballot closed without entries, so there was no draw."
 	case b.Ended:
@@ -109,9 +109,9 @@ func BallotProblem(b *holdfast.Ballot, now time.Time) string {
 	case now.Before(b.DrawAt.Add(drawGrace)):
 		return ""
 	case b.Beacon.Kind == holdfast.BeaconNone:
-		return "The draw is overdue, because no frontend has started it. Tell the operator." + deadline
+		return "The draw is overdue, because the site has not started it. Tell the operator." + deadline
 	}
-	return fmt.Sprintf("The draw is overdue, because round %d of the beacon has not arrived. "+
+	return fmt.Sprintf("The draw is overdue, because its public random number (round %d) has not arrived. "+
 		"Ask the operator whether the site can reach the public random number service.%s", b.Round, deadline)
 }
 

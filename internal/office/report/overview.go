@@ -139,9 +139,9 @@ func addFunnel(o *organizer.Overview, s *view.Sales) {
 	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
 	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
 	o.Reasons = []organizer.Count{
-		count("gave the seats back before checkout", int(d.Released)),
+		count("released their seats before checkout", int(d.Released)),
 		count("let the hold expire before checkout", int(d.Expired)),
-		count("gave the seats back at payment", int(d.Cancelled)),
+		count("released their seats at payment", int(d.Cancelled)),
 		count("were declined or did not pay in time", int(d.NotPaid)),
 	}
 	if q := s.Queue; q != nil {
@@ -150,10 +150,10 @@ func addFunnel(o *organizer.Overview, s *view.Sales) {
 			count("entered the shop", o.Queue.Admitted),
 		}
 		o.Reasons = append(o.Reasons, count("left the queue", int(q.Counts[holdfast.QueueEntryLeft])),
-			count("did not come when called", int(q.Counts[holdfast.QueueEntryNoShow])),
+			count("missed their turn", int(q.Counts[holdfast.QueueEntryNoShow])),
 			count("left the shop without choosing seats", max(o.Queue.Admitted-int(q.Browsing)-holds, 0)))
 		if o.Status == SoldOut {
-			o.Reasons = append(o.Reasons, count("still waited when it sold out", int(q.Counts[holdfast.QueueEntryWaiting])))
+			o.Reasons = append(o.Reasons, count("were still waiting when it sold out", int(q.Counts[holdfast.QueueEntryWaiting])))
 		}
 	}
 	o.Funnel = append(o.Funnel, count("held seats", holds),
@@ -208,11 +208,11 @@ func alerts(s *view.Sales) []organizer.Alert {
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
 	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or refund it manually.")
-	add(p.StuckEmails, "Emails refused", "These people may lack their tickets or their offer. "+
+	add(p.StuckEmails, "Emails refused", "These people may not have received their tickets or offer. "+
 		"Correct a wrong address and send the email again; if there are many, ask the operator about the email server.")
 	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
 	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
-	add(p.UsedReturns, "Returned tickets that have entered", "They are not refunded unless you refund them.")
+	add(p.UsedReturns, "Returned tickets that were checked in", "They are not refunded unless you refund them.")
 	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")
 	return all
 }

@@ -41,8 +41,8 @@ func Suspicion(review *holdfast.Review) []organizer.Alert {
 	add(g.Tickets, review.Tickets, "tickets")
 	add(g.Entries, review.Entries, "entries")
 	return []organizer.Alert{{
-		Title: "A tout may be at work",
-		Text:  fmt.Sprintf("Buyers with %s have %s. Review them, and allow or exclude them.", traitWords[g.Kind], strings.Join(has, " and ")),
+		Title: "Possible tout activity",
+		Text:  fmt.Sprintf("Buyers with %s have %s. Review them, and allow or ban them.", traitWords[g.Kind], strings.Join(has, " and ")),
 		Group: g.Group.String(),
 	}}
 }

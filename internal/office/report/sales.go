@@ -20,9 +20,9 @@ type Kind struct {
 
 // Kinds lists the reports that Open makes.
 var Kinds = []Kind{
-	{"sales", "Sales by price category, price type, payment method, phase and day, and the money at the payment provider", false},
-	{"tickets", "One line for each ticket, with name, seat, category, price, fees, tax and payment reference", true},
-	{"orders", "One line for each order, with name, amounts, refunds and payment reference", true},
+	{"sales", "Sales by price category, price type, payment method, phase and day, with the expected payout", false},
+	{"tickets", "One row per ticket, with name, seat, category, price, fees, tax and payment reference", true},
+	{"orders", "One row per order, with name, amounts, refunds and payment reference", true},
 	{"guests", "Names and seats of all valid tickets, sorted by surname, for the door", true},
 }
 
@@ -105,8 +105,8 @@ func Adjustments(f *view.Figures) (all []Adjustment) {
 	card := atCounter[holdfast.SoldByCard.String()]
 	for _, a := range []Adjustment{
 		{"taken in cash", -cash}, {"taken on your own card terminal", -card}, {"open invoices", -f.OpenInvoicesMinor},
-		{"sold by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},
-		{"not captured yet", -b.CapturingMinor},
+		{"paid by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},
+		{"payments still processing", -b.CapturingMinor},
 		{"refunds not completed", b.PendingMinor},
 		{"went to other dates in exchanges", b.ExchangedMinor},
 		{"refunded manually", b.ManualMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},

@@ -69,7 +69,7 @@ type CodeRequest struct {
 }
 
 var errCode = apierror.New(http.StatusForbidden, "code_wrong",
-	"this code is wrong or too old; check it, or ask for a new one")
+	"this code is invalid or has expired; check it, or ask for a new one")
 
 // FinishEmail verifies an emailed code and returns a session.
 func (s *Service) FinishEmail(ctx context.Context, req *CodeRequest) (Session, error) {

@@ -84,7 +84,8 @@ func New(c Config) *Service {
 }
 
 var errNotConfigured = apierror.New(http.StatusNotFound, "login_unavailable",
-	"sign-in is not configured on this frontend: use a payment frontend with --identity, and configure a sign-in provider or an email server")
+	"sign-in is not configured on this server: the operator must start it with the payment role's --identity, "+
+		"and with a sign-in provider or an email server")
 
 // Available returns an error if this frontend cannot give out user tokens. s may be nil.
 func (s *Service) Available() error {
@@ -147,7 +148,7 @@ type Session struct {
 }
 
 var errNoRole = apierror.New(http.StatusForbidden, "no_role",
-	"this address works for no organization here; ask an owner to add it")
+	"this email address is not on any team; ask an owner to invite you")
 
 // NewSession returns a session for a person whose email address is verified.
 func (s *Service) NewSession(ctx context.Context, mail email.Address) (Session, error) {
@@ -163,7 +164,7 @@ func (s *Service) beginSignIn(mail email.Address) signedState {
 }
 
 var errSignedOut = apierror.New(http.StatusForbidden, "sign_in_failed",
-	"this link or code has ended, because you have signed out since; ask for a new one")
+	"this link or code expired when you signed out; request a new one")
 
 func (s *Service) finishSignIn(ctx context.Context, state signedState) (Session, error) {
 	roles, err := s.rolesOf(ctx, state)
@@ -181,7 +182,7 @@ func (s *Service) finishSignIn(ctx context.Context, state signedState) (Session,
 }
 
 var errSession = apierror.New(http.StatusUnauthorized, "session_expired",
-	"you are not signed in any more: sign in again")
+	"your session has expired: sign in again")
 
 // Roles returns the current roles of a session's user, one per organization. The oldest comes first.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
@@ -290,7 +291,7 @@ func (s *Service) Link(mail email.Address, lifetime time.Duration) (string, erro
 	return s.sign(purposeLink, min(lifetime, identity.StaffTokenLife), s.beginSignIn(mail))
 }
 
-var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
+var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is invalid or has expired; ask for a new one")
 
 // FinishLink verifies the token of a sign-in link, and returns a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {

@@ -40,7 +40,7 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 
 	o.press(`.steps a[href$="/publish"]`, "ends before the winners' payment deadline")
 	o.look("ballot-publish")
-	o.press("#publish", "where its ballot stands")
+	o.press("#publish", "Follow its ballot")
 	o.press(".event nav a", "Tickets sold")
 	o.press(`.subtabs a[href$="/ballot"]`, "People can enter until")
 	o.look("ballot-open")

@@ -34,7 +34,7 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.screen = desktop
 	o.emulate()
 
-	o.press(`.tonight a[href$="/write"]`, "Write to the holders")
+	o.press(`.tonight a[href$="/write"]`, "Email ticket holders for")
 	o.fill("subject", "Tonight we start at 20:00", "text", "The ferry is late, and so are we.\nThe bar is open.")
 	o.press("#write button", "Not sent yet")
 	o.look("week-email")
@@ -48,7 +48,7 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.look("week-events")
 
 	o.fill("search", "winter tale")
-	o.press("[role=search] button", "No coming event was found")
+	o.press("[role=search] button", "No upcoming event was found")
 	o.press(`.note a[href*="list=past"]`, "Finished")
 	o.press(".dates a.title", "Tickets sold")
 	o.open("/dashboard/events/" + s.Offloaded.Name + "/edit/copy")
@@ -84,12 +84,12 @@ func TestAnOwnerCancelsAGroup(t *testing.T) {
 	o.open(strings.TrimPrefix(site.SignInLink(s.Organizations[0].Staff(holdfast.RoleOwner)), site.URL))
 	o.open("/dashboard/events/" + s.Everything.Name)
 	o.press(`.event nav a[href$="/orders"]`, "Find an order")
-	o.press(`.subtabs a[href$="/review"]`, "Who is behind the orders")
+	o.press(`.subtabs a[href$="/review"]`, "Possible touts")
 	o.look("review")
-	o.press("#groups a", "Exclude, cancel and refund")
+	o.press("#groups a", "Ban, cancel and refund")
 	o.fill("appeal", "Write to help@example.org.")
-	o.press("#preview button", "Not done yet")
+	o.press("#preview button", "Not confirmed yet")
 	o.look("review-preview")
-	o.press("#cancel button", "Excluded and cancelled")
+	o.press("#cancel button", "Banned and cancelled")
 	o.wellBehaved()
 }

@@ -181,7 +181,7 @@ func TestDashboardControlsTheSale(t *testing.T) {
 		owner.do("press "+button, click(button))
 		owner.untilText("the page confirms", ".notice", says)
 	}
-	press(`[formaction$="queue/pause"]`, "Admission is paused")
+	press(`[formaction$="queue/pause"]`, "The queue is paused")
 	buyer.about(s.Event)
 	buyer.open("/e/" + s.Event + "/queue")
 	buyer.do("join", click("form button.main"), chromedp.WaitReady(chromedp.CSS(".waiting")))
@@ -190,7 +190,7 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	press(`[action$=message] button`, "shows your message")
 	buyer.until("the message arrives", `document.body.innerText.includes('Seats are left')`)
 	buyer.shoot("queue-message")
-	press(`[formaction$="queue/resume"]`, "continues")
+	press(`[formaction$="queue/resume"]`, "has resumed")
 	owner.eval("write", `void(document.querySelector('[name=name]').value = 'promoter')`)
 	press(`[action$=links] button`, "The link is ready")
 

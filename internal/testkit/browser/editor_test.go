@@ -167,7 +167,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.clicks = clicks
 	o.fields = fields
 	for n := 1; n <= 2; n++ {
-		o.press(`[name=add][value=dates]`, "Further dates")
+		o.press(`[name=add][value=dates]`, "More dates")
 		o.fill(fmt.Sprintf("dates[#%d].starts", n), day(90+n, "19:30"))
 	}
 	o.look("2-dates")
@@ -186,12 +186,12 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 
 	clicks = o.clicks
 	fields = o.fields
-	o.press(`[name=add]`, "Give the marked seats to")
+	o.press(`[name=add]`, "Assign the selected seats to")
 	o.fill("allocations[#1].name", "Press")
 	o.click(".seatmap g:nth-of-type(4) text")
 	o.click(`.seatmap [value="55"]`)
 	o.do("mark with the keys", chromedp.KeyEvent(kb.ArrowRight+" "))
-	o.untilText("a row and two seats", "#marked", "26 seats marked")
+	o.untilText("a row and two seats", "#marked", "26 seats selected")
 	o.press(".save [name=stay]", "Press: 26")
 	o.look("5-allocations")
 	forDocs("editor-seats.png", "body")
@@ -232,7 +232,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.do("choose a logo", chromedp.SetUploadFiles(chromedp.CSS(named("logo")), []string{logo}))
 	o.until("the logo is drawn", `document.getElementById('logo').files[0]?.type === 'image/png'`)
 	o.press(".save button", "Saved")
-	o.press(`nav a[href*="/people"]`, "Invite a colleague")
+	o.press(`nav a[href*="/people"]`, "Invite a team member")
 	o.fill("email", "sam@example.org", "role", "box-office")
 	o.press("[value=invite]", "on its way")
 	t.Logf("with the logo and the invitation: %d clicks and %d fields", o.clicks, o.fields)
@@ -240,7 +240,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	sam.open(o.invitation())
 	sam.press("[name=accept]", "You have joined")
 	sam.fill("email", "sam@example.org")
-	sam.press("main form button", "Ask for a new code")
+	sam.press("main form button", "Request a new code")
 	sam.fill("code", o.signInCode())
 	sam.click("main form button")
 	sam.untilText("the colleague sees the show", "main", "3 dates")
@@ -291,7 +291,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#confirm-refund button", "History")
 	o.press(".linked a", "exchanged for order")
 	o.look("order-history")
-	o.press(`header a[href$="/dates"]`, "All dates that take place")
+	o.press(`header a[href$="/dates"]`, "Total, excluding cancelled dates")
 	o.look("all-dates")
 	o.press(`header a[href$="/ledger"]`, "not for the books")
 	o.look("ledger")

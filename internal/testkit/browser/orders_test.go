@@ -42,7 +42,7 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	owner.markASeatForEachTicket()
 	inspect(owner, "reseat", "marked")
 	owner.do("review the seats", click("#reseat button"))
-	inspect(owner, "reseat-review", "No money moves")
+	inspect(owner, "reseat-review", "no charge or refund")
 	owner.do("reseat the tickets", click("#confirm-reseat button"))
 	inspect(owner, "history", "Reseated from")
 

@@ -70,7 +70,7 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	o.press(`[value=check]`, "3-D Secure")
 	o.look("payment-checks")
 
-	o.press(`nav a[href*="/people"]`, "Invite a colleague")
+	o.press(`nav a[href*="/people"]`, "Invite a team member")
 	o.fill("email", "sam@example.org")
 	o.press("[value=invite]", "on its way")
 	o.look("people")

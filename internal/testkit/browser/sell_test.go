@@ -33,7 +33,7 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	if !strings.HasSuffix(shown, change) {
 		t.Errorf("the page computed %s, and the server %s", change, shown)
 	}
-	v.do("load the page again", chromedp.Reload())
+	v.do("reload the page", chromedp.Reload())
 	v.check("sell-sold")
 
 	// Three quick clicks, of which the last takes back the first.
@@ -54,7 +54,7 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	v.untilText("the sale is confirmed", "#sold", "Card")
 	v.open(page + "/cash-report")
 	if rows := eval[string](v, `[...document.querySelectorAll('tr:has(td)')].map(
-		row => [...row.cells].slice(0, 3).map(cell => cell.innerText.trim())).join(';')`); rows != "Card on your terminal,1,1;Cash,1,2" {
+		row => [...row.cells].slice(0, 3).map(cell => cell.innerText.trim())).join(';')`); rows != "Card terminal,1,1;Cash,1,2" {
 		t.Errorf("the totals are %s", rows)
 	}
 	v.check("sell-cash-report")

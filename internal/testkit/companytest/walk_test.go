@@ -187,13 +187,13 @@ var (
 	wildcard = regexp.MustCompile(`\{[^}]*\}`)
 	digits   = regexp.MustCompile(`\d+`)
 	// ending matches the buttons after which others have less to work on.
-	ending = regexp.MustCompile(`(?i)sign out|cancel|delete|remove|revoke|close|pause|publish|empty|leave|×`)
+	ending = regexp.MustCompile(`(?i)sign out|cancel|delete|remove|revoke|close|pause|publish|empty|clear|leave|×`)
 	// deadEnd matches what a page says if the link or button that led to it should not have been there.
 	deadEnd = regexp.MustCompile(`(?i)there is no such|has no waitlist|role does not allow|role (?:may not|cannot view)|form is too old|` +
-		`something went wrong|internal error`)
+		`form has expired|something went wrong|internal error`)
 	// programmersWord matches words of our code, names of fields and ids of the provider, which all have an underscore,
 	// and times that are written for programs.
-	programmersWord = regexp.MustCompile(`(?i)\b(revision|shards?|frontends?|log index|tiers?|[a-z]+_[a-z_]+|\d+T\d\d:\d\d)\b`)
+	programmersWord = regexp.MustCompile(`(?i)\b(revision|shards?|frontends?|log index|drand|capturing|tiers?|[a-z]+_[a-z_]+|\d+T\d\d:\d\d)\b`)
 	// forProgrammers matches the pages that show or explain a file, or what must be typed into the provider's pages.
 	forProgrammers = regexp.MustCompile(`/(file|plan|organization/payments)$`)
 )

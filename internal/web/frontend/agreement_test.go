@@ -477,7 +477,7 @@ func (h *history) compareOrder(o *holdfast.Order) {
 	}
 	if b.DueMinor > 0 {
 		page.wantText("Please pay " + euros(b.DueMinor))
-		staff.wantText("Still to pay<td>" + euros(b.DueMinor))
+		staff.wantText("Balance due<td>" + euros(b.DueMinor))
 	}
 	if b.TotalMinor != o.Amount.AmountMinor {
 		page.wantText(`New total</th><td class="num">` + euros(b.TotalMinor))

@@ -44,9 +44,9 @@ function doorName() {
 function showVerdict({ answer }) {
   let detail = answer.verdict === "error" ? answer.message : verdicts[answer.verdict]?.Advice;
   if (answer.verdict === "already_in" && answer.other_door) {
-    detail = `Entered at ${answer.other_door}, ${clock(answer.other_at)}`;
+    detail = `Checked in at ${answer.other_door}, ${clock(answer.other_at)}`;
   } else if (answer.verdict === "welcome" && answer.unlisted) {
-    detail = join("Newer than the offline list", door.list.day_ends && "look at its days");
+    detail = join("Newer than the offline list", door.list.day_ends && "check which days it is valid for");
   }
   const unpaid = answer.verdict === "welcome" && answer.invoice_open;
   if (unpaid) detail = "The guest may enter. Tell the box office.";
@@ -61,7 +61,7 @@ function showVerdict({ answer }) {
 
 function showReady() {
   show("idle", $("#out").checked ? "Scanning out" : "Ready", "",
-    $("#door").selectedOptions?.[0].dataset.takes || `Show ${$("#add-ons").checked ? "an add-on" : "a ticket"} to the scanner.`);
+    $("#door").selectedOptions?.[0].dataset.takes || `Scan ${$("#add-ons").checked ? "an add-on" : "a ticket"}.`);
 }
 
 function show(tone, title, seat = "", detail = "") {
@@ -117,7 +117,7 @@ async function openCamera() {
   } catch (error) {
     $("#camera-note").textContent = error.name === "NotAllowedError"
       ? "The camera is blocked. Allow it in the browser's settings for this site."
-      : "The camera does not start. A hand scanner and the search still work.";
+      : "The camera could not start. A handheld scanner and the search still work.";
   }
   $("#camera-start").disabled = false;
 }
@@ -176,12 +176,12 @@ $("#search").onsubmit = async (event) => {
   const { guests = [], more, offline, error } = await door.find(text);
   if (text !== $("#text").value) return;
   note.textContent = error?.message ?? join(guests.length ? `Tickets found: ${count(guests.length)}` : "No ticket was found",
-    more && "More guests match: type more of the name", offline && "Without a network, search by order code");
+    more && "More guests match: type more of the name", offline && "While offline, search by order code");
   fill("#guests", guests.map((t) => {
-    const state = t.door ? `Entered at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
-    const action = t.door ? "Scan out" : !t.refusal && "Let in";
+    const state = t.door ? `Checked in at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
+    const action = t.door ? "Scan out" : !t.refusal && "Check in";
     return row(t.door ? "warn" : t.refusal ? "bad" : "idle", join(t.name, t.ticket),
-      join(t.seat, t.price_type, t.transferred_version && "Has changed hands", state), action, async ({ target }) => {
+      join(t.seat, t.price_type, t.transferred_version && "Transferred or reissued", state), action, async ({ target }) => {
         target.disabled = true;
         // Like a scan, it uses up an add-on only at a door for add-ons.
         await check({ ticket: t.ticket }, Boolean(t.door), t.door ? Boolean(t.add_on) : undefined);

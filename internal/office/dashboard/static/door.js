@@ -8,6 +8,6 @@ for (;;) {
   const next = new DOMParser().parseFromString(html, "text/html").getElementById("door");
   const shown = document.getElementById("door");
   if (next && !next.isEqualNode(shown)) shown.replaceWith(next);
-  fresh.textContent = next ? freshText : "No connection: the figures may be old";
+  fresh.textContent = next ? freshText : "No connection: figures may be out of date";
   fresh.className = next ? "pill good" : "pill bad";
 }

@@ -7,7 +7,7 @@ function connect() {
   const stream = new EventSource(status.dataset.stream);
   let silence = setTimeout(reconnect, silenceMaxMs);
   function show(live) {
-    const text = live ? "Live" : "Reconnecting: the figures may be old";
+    const text = live ? "Live" : "Reconnecting: figures may be out of date";
     if (status.textContent !== text) status.textContent = text; // a screen reader reads every write
     status.className = live ? "pill good" : "pill bad";
   }

@@ -11,7 +11,7 @@ function mark(some, marked) {
 function count() {
   const n = seats.filter((seat) => seat.checked).length;
   document.getElementById("marked").textContent = n
-    ? `${n} ${n === 1 ? "seat" : "seats"} marked`
+    ? `${n} ${n === 1 ? "seat" : "seats"} selected`
     : "Click seats, drag a box around them, or click a row's label.";
 }
 map.addEventListener("change", count);

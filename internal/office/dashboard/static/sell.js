@@ -24,7 +24,7 @@ function change(pressed) {
       if (value === "add" && response.ok) field("cash").focus();
     } catch {
       const problem = Object.assign(document.createElement("p"), { className: "notice bad", role: "alert" });
-      problem.textContent = "The basket could not be changed. Try again, or load the page again.";
+      problem.textContent = "The basket could not be changed. Try again, or reload the page.";
       basket().querySelector(".notice")?.remove();
       basket().prepend(problem);
     } finally {
@@ -64,7 +64,7 @@ function showChange() {
   const rest = parseFloat(field("cash").value.replace(",", ".")) - total;
   document.getElementById("change").textContent = isNaN(rest)
     ? ""
-    : `${rest < 0 ? "Missing" : "Change"} ${Math.abs(rest).toFixed(digits)}`;
+    : `${rest < 0 ? "Short by" : "Change"} ${Math.abs(rest).toFixed(digits)}`;
 }
 
 form.addEventListener("input", showChange);
