@@ -196,6 +196,10 @@ func TestOneWaitingRoomForATour(t *testing.T) {
 	s.ResumeQueue()
 	late.until("the checkout of the second date", `location.pathname === '/e/rostock/checkout'`)
 	late.check("tour-checkout")
+	late.until("a long date is not cut off", `(date => {
+		date.textContent = "Wednesday, 29 September 2027, 19:30 to Saturday, 2 October 2027, 23:00";
+		return date.scrollWidth <= date.clientWidth;
+	})(document.querySelector(".crumb p span"))`)
 	late.payWith("pm_card_visa", "ada@example.org")
 	late.untilText("the tickets are for Rostock", ".tickets", "Rostock")
 	late.wellBehaved()
