@@ -121,3 +121,10 @@ func TestALongTextIsShownWhereItChanges(t *testing.T) {
 	s.as(holdfast.RoleOwner).form(gala+"/edit/details").send("description", story+"Age 18").
 		is(200, "Age 12<td>…", "Age 18</table>")
 }
+
+func TestPagesHaveLabelsInsteadOfTheValuesOfTheAPI(t *testing.T) {
+	t.Parallel()
+	owner := newSite(t).as(holdfast.RoleOwner)
+	owner.get(gala+"/orders").want(200, ">Payment processing").lacks("Capturing")
+	owner.form(gala+"/edit/phases").send("add", "phases").is(200, "Public lottery").lacks("drand")
+}
