@@ -23,7 +23,7 @@ var (
 		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "dates.*.prices.?", "entrances.*.admits.*"}
 	tierFields = []field{
 		name,
-		{key: "description", label: "Description", example: "Shown if there are no numbered seats"},
+		{key: "description", label: "Description", example: "For unseated events"},
 		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
 			return append([]Option{{Value: eventfile.AllDays, Text: "All days"}}, namesOf("days", "")(f)[1:]...)
 		}},
