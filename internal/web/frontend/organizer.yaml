@@ -1559,6 +1559,7 @@ paths:
       parameters:
         - {name: from, in: query, required: false, description: "the first day, such as 2027-03-08; by default the last day is today, in UTC", schema: {type: string}}
         - {name: days, in: query, required: false, description: "how many days, up to 366; by default 7", schema: {type: integer}}
+        - {name: by_show, in: query, required: false, description: "split each total by show, for up to 31 days", schema: {type: boolean}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DailySales"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -2322,6 +2323,7 @@ components:
         day: {type: string, description: 'such as 2027-03-12, in the time zone of each venue'}
         test: {type: boolean, description: of events whose payments are in test mode}
         currency: {type: string, pattern: '^[a-z]{3}$'}
+        show: {type: string, description: only if the totals are split by show}
         orders: {type: integer}
         tickets: {type: integer, description: 'sold, without add-ons'}
         tickets_back: {type: integer, description: 'refunded or never paid, whenever they were sold'}
