@@ -273,7 +273,7 @@ func TestChangesForBuyersAreShownAndConfirmed(t *testing.T) {
 	f.confirm()
 	b.file("gala").want(200, "name: Other Hall")
 	b.form(gala+"/edit/prices").send("currency", "usd").wrong("currency", "eur")
-	b.form(gala+"/edit/plan").send("seating.template", "standing").is(422, "In the way: Stalls, row A, seat")
+	b.form(gala+"/edit/plan").send("seating.template", "standing").is(422, "Conflicting seats: Stalls, row A, seat")
 	b.post(gala+"/edit/delete").want(200, "notice bad")
 }
 

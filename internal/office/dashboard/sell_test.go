@@ -197,7 +197,7 @@ func TestPayoutsCountUnderTheirOwnMethod(t *testing.T) {
 	b.post(cash+"/pay-out", "refund", "1", "by", "transfer").want(200, "Refund 1: ")
 	b.post(invoice+"/pay-out", "refund", "2", "by", "cash", "reference", "till 1").want(200, "Refund 2: Cash")
 	b.get(cashReport).want(200, "<td>€50.00<td>€0.00<td>€50.00<td><b>€25.00",
-		"<td>Transfer<td>0<td>0<td>€0.00<td>€0.00<td>€0.00<td>€25.00")
+		"<td>Bank transfer<td>0<td>0<td>€0.00<td>€0.00<td>€0.00<td>€25.00")
 }
 
 func TestAnExpiredBasketDoesNotSayThatNothingWasCharged(t *testing.T) {

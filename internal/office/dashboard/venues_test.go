@@ -47,7 +47,7 @@ func TestAnUploadedPlanIsForTheDatesOfItsVenue(t *testing.T) {
 	upload().send().is(200, "This date changes", "13 March 2041, 19:30 · Leeds, Barn").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 2 20]")
 	b.form(gala+"/edit/prices").send("tiers[Loft].name", "Attic", "tiers[Loft].price", "12").is(200, "This date changes").confirm()
-	b.form(atBarn+"/edit/plan").send("seating.template", "standing", "for_dates", "gala").is(422, "In the way: Stalls, row A, seat 1")
+	b.form(atBarn+"/edit/plan").send("seating.template", "standing", "for_dates", "gala").is(422, "Conflicting seats: Stalls, row A, seat 1")
 	b.stranger().get("/e/"+secondDate).want(200, "Attic", "€12.00").lacks("stalls")
 }
 

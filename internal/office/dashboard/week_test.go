@@ -214,7 +214,7 @@ func TestTheFirstPageHasTheWeeksSalesByShow(t *testing.T) {
 	s.must(err)
 	s.event = past
 	s.sell(0, 1)
-	s.setClocks(s.berlin(11, 12))
+	s.setClocks(s.berlin(3, 12))
 
 	viewer := s.as(holdfast.RoleViewer)
 	viewer.get("/dashboard/").want(200, "<td>Total<td><td>3<td>€75.00").
