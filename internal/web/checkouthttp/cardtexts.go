@@ -57,7 +57,8 @@ var declineTexts = map[string]string{
 	"processing_error":                      declinedForNow,
 }
 
-func declinedText(l *locale.Locale, code string) string {
+// DeclinedText tells a buyer why a card was declined, given the provider's decline code.
+func DeclinedText(l *locale.Locale, code string) string {
 	return l.Text(cmp.Or(declineTexts[code], declinedByBank)) + " " +
 		l.Text("Nothing was charged, and your seats are still reserved.")
 }

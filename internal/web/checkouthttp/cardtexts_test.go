@@ -1,15 +1,16 @@
-package checkouthttp
+package checkouthttp_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 )
 
 func TestDeclinedText(t *testing.T) {
 	for code, want := range map[string]string{"insufficient_funds": "insufficient funds", "payment_intent_authentication_failure": "your identity", "generic_decline": "Try another card"} {
-		if said := declinedText(locale.English, code); !strings.Contains(said, want) || strings.Contains(said, "_") {
+		if said := checkouthttp.DeclinedText(locale.English, code); !strings.Contains(said, want) || strings.Contains(said, "_") {
 			t.Errorf("%s: %q", code, said)
 		}
 	}

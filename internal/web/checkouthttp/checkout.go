@@ -212,7 +212,7 @@ func (s *Service) newPaymentStatusResponse(
 		response.NextPollMs = 0
 	case status.DeclineCode != "":
 		response.State = "declined"
-		response.Message = declinedText(r.Language(), status.DeclineCode)
+		response.Message = DeclinedText(r.Language(), status.DeclineCode)
 		response.NextPollMs = 0
 	}
 	return response

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -35,8 +36,11 @@ type access struct {
 }
 
 func (x access) forStranger() expected { return x.stranger }
-func (x access) forOther() expected    { return x.other }
-func (x access) forToken() expected    { return cmp.Or(x.token, x.other) }
+
+func (x access) forOther() expected { return x.other }
+
+func (x access) forToken() expected { return cmp.Or(x.token, x.other) }
+
 func (x access) forSignedIn() expected { return x.signedIn }
 
 // The type `expected` describes the response that a test requires: its class, such as refused, and its HTTP status.
@@ -53,21 +57,23 @@ const (
 	isRefused answerClass = "refused"
 )
 
-func public(status int) expected  { return expected{isPublic, status} }
-func own(status int) expected     { return expected{isOwn, status} }
+func public(status int) expected { return expected{isPublic, status} }
+
+func own(status int) expected { return expected{isOwn, status} }
+
 func refused(status int) expected { return expected{isRefused, status} }
 
 // The method reports whether got has the expected status, and was accepted or refused as expected. A refused form
 // submission gets a redirect rather than an error status, so the method also checks the cookie that carries the error
 // message to the next page.
-func (e expected) is(got answer, isPageRoute bool) bool {
-	no := got.status >= http.StatusBadRequest
-	for _, c := range (&http.Response{Header: got.header}).Cookies() {
-		if raw, err := b64.DecodeString(c.Value); c.Name == server.CookieNotice && err == nil && len(raw) > 0 {
+func (e expected) is(got webtest.Response, isPageRoute bool) bool {
+	no := got.Status >= http.StatusBadRequest
+	for _, c := range (&http.Response{Header: got.Header}).Cookies() {
+		if raw, err := webtest.Base64.DecodeString(c.Value); c.Name == server.CookieNotice && err == nil && len(raw) > 0 {
 			no = no || page.NoticeKind(raw[0]) == page.NoticeRefusal || page.NoticeKind(raw[0]) == page.NoticeFailure
 		}
 	}
-	return got.status == e.status && no == (e.class == isRefused) && (!no || isPageRoute || got.code() != "")
+	return got.Status == e.status && no == (e.class == isRefused) && (!no || isPageRoute || got.Code() != "")
 }
 
 func everybody(e expected) access { return access{stranger: e, other: e, signedIn: e} }
@@ -85,7 +91,7 @@ const (
 )
 
 var (
-	twoSeats = bestSeats(2)
+	twoSeats = webtest.BestSeats(2)
 	details  = checkouthttp.CheckoutRequest{Email: "other@example.org", Name: "Otto Other"}
 	noFields = url.Values{}
 	twoBest  = url.Values{"count": {"2"}}
@@ -96,11 +102,11 @@ var (
 func paymentOf(a *accessTest, o *seatOwner) any {
 	h := a.read(o).hold
 	return map[string]any{
-		"event":    a.s.g.event.ID,
+		"event":    a.s.Cluster.Event.ID,
 		"hold":     h.ID.String(),
 		"attempt":  h.Attempt,
 		"amount":   h.Amount,
-		"since_ms": a.s.cfg.Now().UnixMilli(),
+		"since_ms": a.s.Config.Now().UnixMilli(),
 	}
 }
 

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"errors"
@@ -19,8 +19,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -37,7 +39,7 @@ func TestAccess(t *testing.T) {
 		t.Run(signin.IdentityNames[identity], func(t *testing.T) {
 			a := newAccessTest(t, identity)
 			a.ownersSeeTheirSecrets()
-			for _, r := range a.s.routes() {
+			for _, r := range a.s.Routes() {
 				if row, ok := accessTable[r.Pattern]; ok {
 					t.Run(r.Pattern, func(t *testing.T) {
 						a.T = t
@@ -53,7 +55,7 @@ func TestAccess(t *testing.T) {
 
 // TestAccessTableHasNoOldRoutes checks that every route in accessTable still exists.
 func TestAccessTableHasNoOldRoutes(t *testing.T) {
-	routes := newTestCluster(t, hallSpec("evening")).serve().routes()
+	routes := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve().Routes()
 	for pattern := range accessTable {
 		if !slices.ContainsFunc(routes, func(r server.Route) bool { return r.Pattern == pattern }) {
 			t.Errorf("accessTable has a row for %s, which is not in the route table", pattern)
@@ -64,7 +66,7 @@ func TestAccessTableHasNoOldRoutes(t *testing.T) {
 // A seatOwner is a buyer whose private data the other visitors in the test try to access.
 type seatOwner struct {
 	what    string // describes the owner in failure messages, such as "paid order"
-	browser *browser
+	browser *webtest.Browser
 	entry   queue.EntryRef
 	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
@@ -82,8 +84,8 @@ const (
 type accessTest struct {
 	*testing.T
 	identity eventspec.Identity // the kind of identity that the event requires
-	s        *testFrontend
-	money    *bank
+	s        *webtest.Frontend
+	money    *webtest.Bank
 	persons  *person.Vault
 	owners   []*seatOwner
 	others   int // number of unauthorized visitors created so far
@@ -93,7 +95,7 @@ type accessTest struct {
 // an open hold, one is paying, one has a paid order, and one has an order whose payment failed. The fifth is in the
 // waiting room and on the waitlist.
 func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
-	spec := pricedSpec()
+	spec := webtest.PricedSpec()
 	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
 	spec.Queue = eventspec.QueueRules{Enabled: true, Identity: identity}
 	spec.Allocations = nil
@@ -111,16 +113,16 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 			Seats: 2,
 		})
 	}
-	g := newTestCluster(t, spec)
+	g := webtest.NewCluster(t, spec)
 	a := &accessTest{
 		T:        t,
 		identity: identity,
-		money:    newBank(g),
-		persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.cluster.Client())),
+		money:    webtest.NewBank(g),
+		persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Shards.Client())),
 	}
-	a.s = g.serve(a.money.payments, withEmail(&mailbox{}), func(c *Config) {
+	a.s = g.Serve(a.money.Configure, webtest.WithEmail(&webtest.Mailbox{}), func(c *frontend.Config) {
 		c.Persons = a.persons
-		c.Limits = Limits{
+		c.Limits = frontend.Limits{
 			AddressPerSecond:             1e6,
 			AddressBurst:                 1e6,
 			AddressJoinsPerMinute:        1e6,
@@ -132,7 +134,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	for _, m := range methods {
 		a.addOwner(m.what)
 	}
-	a.s.admit(len(methods))
+	a.s.Admit(len(methods))
 	for i, m := range methods {
 		a.buy(a.owners[i], []holdfast.SeatIndex{holdfast.SeatIndex(2 * i), holdfast.SeatIndex(2*i + 1)}, m.card)
 	}
@@ -142,13 +144,13 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	o := a.addOwner("waitlist entry")
 	a.enter(10)
 	o.secrets["number on pages"] = fmt.Sprintf("%d,%03d", (o.entry.Number+1)/1000, (o.entry.Number+1)%1000)
-	a.call(o.browser, joinWaitlist, o, shop.JoinWaitlistRequest{Count: 2}).want(http.StatusOK)
+	a.call(o.browser, joinWaitlist, o, shop.JoinWaitlistRequest{Count: 2}).Want(http.StatusOK)
 	return a
 }
 
 func (a *accessTest) enter(count int) {
 	a.Helper()
-	_, err := conn.Of(a.s.g.client).Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
+	_, err := conn.Of(a.s.Cluster.Client).Submit(a.Context(), a.s.Cluster.Event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
 	must(a, err)
 }
 
@@ -160,14 +162,14 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	a.Helper()
 	o := &seatOwner{
 		what:    what,
-		browser: newBrowser(a),
-		paths:   map[string]string{"{event}": a.s.g.event.Name, "{organization}": "acme", "{file}": "logo"},
+		browser: webtest.NewBrowser(a),
+		paths:   map[string]string{"{event}": a.s.Cluster.Event.Name, "{organization}": "acme", "{file}": "logo"},
 		secrets: map[string]string{},
 	}
 	address := fmt.Sprintf("owner%d@example.org", len(a.owners))
 	a.signIn(o.browser, address)
-	p := o.browser.join(a.s)
-	o.entry = a.s.g.proof(a.T, p)
+	p := o.browser.Join(a.s)
+	o.entry = a.s.Cluster.Proof(a.T, p)
 	o.secrets[emailOfOwner] = address
 	o.secrets[nameOfOwner] = fmt.Sprintf("Ann Vogel %d", len(a.owners))
 	o.secrets["key of the place"] = p.Key
@@ -175,23 +177,23 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	return o
 }
 
-// signIn signs the browser in with an emailed link, if the event requires a verified email address.
-func (a *accessTest) signIn(b *browser, address string) {
+// SignIn signs the browser in with an emailed link, if the event requires a verified email address.
+func (a *accessTest) signIn(b *webtest.Browser, address string) {
 	a.Helper()
 	if a.identity == eventspec.Anonymous {
 		return
 	}
-	b.signInByEmail(a.s, address)
+	b.SignInByEmail(a.s, address)
 }
 
 // buy holds seats for an owner and pays with the given test card. If card is empty, the seats just stay held.
 func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) {
 	a.Helper()
-	o.browser.poll(a.s)
-	h := a.call(o.browser, holdSeats, o, shop.CreateHoldRequest{Seats: seats}).want(http.StatusCreated).hold()
+	o.browser.Poll(a.s)
+	h := a.call(o.browser, holdSeats, o, shop.CreateHoldRequest{Seats: seats}).Want(http.StatusCreated).Hold()
 	id, err := holdfast.ParseHoldID(h.ID)
 	must(a, err)
-	event := a.s.g.event.ID
+	event := a.s.Cluster.Event.ID
 	o.hold = id
 	o.paths["{hold}"] = h.ID
 	o.secrets[rowOfSeats] = h.Seats[0].Row
@@ -201,23 +203,23 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	}
 	var c checkouthttp.CheckoutResponse
 	a.call(o.browser, beginPayment, o, checkouthttp.CheckoutRequest{Email: o.secrets[emailOfOwner], Name: o.secrets[nameOfOwner]}).
-		want(http.StatusOK).
-		into(&c)
+		Want(http.StatusOK).
+		Into(&c)
 	o.secrets["client secret of the payment"] = c.ClientSecret
 	o.paths["{action}"] = "begin"
 	if card == noCard {
 		return
 	}
-	a.money.pay(c.ClientSecret, card)
-	a.call(o.browser, confirmPayment, o, nil).want(http.StatusOK)
+	a.money.Pay(c.ClientSecret, card)
+	a.call(o.browser, confirmPayment, o, nil).Want(http.StatusOK)
 	o.paths["{order}"] = id.Order().String()
-	o.secrets["order link"] = a.s.cfg.Secret.OrderToken(event, id.Order(), 0)
-	until(a, "the order is paid or unpaid", func() bool {
-		order, err := a.s.g.client.GetOrder(a.Context(), a.s.g.event, id.Order())
+	o.secrets["order link"] = a.s.Config.Secret.OrderToken(event, id.Order(), 0)
+	webtest.Until(a, "the order is paid or unpaid", func() bool {
+		order, err := a.s.Cluster.Client.GetOrder(a.Context(), a.s.Cluster.Event, id.Order())
 		return err == nil && order.State != holdfast.OrderCapturing
 	})
 	var tickets orders.TicketsResponse
-	a.call(o.browser, listTickets, o, nil).want(http.StatusOK).into(&tickets)
+	a.call(o.browser, listTickets, o, nil).Want(http.StatusOK).Into(&tickets)
 	if code := tickets.Tickets[0].Code; code != "" {
 		o.secrets["ticket code"] = code
 	}
@@ -238,10 +240,10 @@ func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 const sameKey = "the-same-for-all"
 
 // call sends an API request from browser b. It fills the wildcards in pattern with the ids of buyer o.
-func (a *accessTest) call(b *browser, pattern string, o *seatOwner, body any) answer {
+func (a *accessTest) call(b *webtest.Browser, pattern string, o *seatOwner, body any) webtest.Response {
 	a.Helper()
 	method, path, _ := o.path(pattern)
-	return b.do(method, a.s.base+path, body, "Idempotency-Key", sameKey)
+	return b.Do(method, a.s.URL+path, body, "Idempotency-Key", sameKey)
 }
 
 // ownersSeeTheirSecrets checks that the leak detection works: it must find each secret in the owner's own responses.
@@ -255,7 +257,7 @@ func (a *accessTest) ownersSeeTheirSecrets() {
 			if !ok || method != http.MethodGet || row.stranger.class == isPublic {
 				continue
 			}
-			text := a.text(o.browser.do(method, a.s.base+path, nil))
+			text := a.text(o.browser.Do(method, a.s.URL+path, nil))
 			for what, secret := range o.secrets {
 				seen[what] = seen[what] || strings.Contains(text, secret)
 			}
@@ -271,8 +273,8 @@ func (a *accessTest) ownersSeeTheirSecrets() {
 }
 
 // text joins a response's status, headers and body into one string that can be searched for secrets.
-func (a *accessTest) text(got answer) string {
-	return fmt.Sprintln(got.status, got.header, html.UnescapeString(string(got.body)))
+func (a *accessTest) text(got webtest.Response) string {
+	return fmt.Sprintln(got.Status, got.Header, html.UnescapeString(string(got.Body)))
 }
 
 // owned is the data that the cluster and the payment provider store about one seatOwner.
@@ -289,8 +291,8 @@ type owned struct {
 // clock.
 func (a *accessTest) read(o *seatOwner) (now owned) {
 	ctx := a.Context()
-	c := a.s.g.client
-	event := a.s.g.event
+	c := a.s.Cluster.Client
+	event := a.s.Cluster.Event
 	now.payments = len(a.money.Payments())
 	now.entry, now.errs[0] = queue.ReadEntry(ctx, c, o.entry)
 	if !o.hold.IsZero() {
@@ -317,7 +319,7 @@ const stranger = "stranger"
 type visitorKind struct {
 	name   string
 	answer func(access) expected
-	open   func(a *accessTest, o *seatOwner) *browser
+	open   func(a *accessTest, o *seatOwner) *webtest.Browser
 	// ofOwner is true if the visitor has the seat owner's cookies. The test skips such visitors at events without
 	// sign-in, because there anyone with those cookies counts as the owner.
 	ofOwner bool
@@ -328,23 +330,23 @@ var visitorKinds = []visitorKind{
 	{
 		name:   stranger,
 		answer: access.forStranger,
-		open:   func(a *accessTest, _ *seatOwner) *browser { return newBrowser(a) },
+		open:   func(a *accessTest, _ *seatOwner) *webtest.Browser { return webtest.NewBrowser(a) },
 	},
-	{name: "other visitor", answer: access.forOther, open: func(a *accessTest, _ *seatOwner) *browser {
-		b := newBrowser(a)
+	{name: "other visitor", answer: access.forOther, open: func(a *accessTest, _ *seatOwner) *webtest.Browser {
+		b := webtest.NewBrowser(a)
 		a.signInOther(b)
-		b.join(a.s)
+		b.Join(a.s)
 		return b
 	}},
 	{
 		name:    "other visitor with a token",
 		apiOnly: true,
 		answer:  access.forToken,
-		open: func(a *accessTest, _ *seatOwner) *browser {
-			cookies := newBrowser(a)
-			token := newBrowser(a)
+		open: func(a *accessTest, _ *seatOwner) *webtest.Browser {
+			cookies := webtest.NewBrowser(a)
+			token := webtest.NewBrowser(a)
 			a.signInOther(cookies)
-			token.header.Set("Authorization", "Queue "+cookies.join(a.s).Token)
+			token.Header.Set("Authorization", "Queue "+cookies.Join(a.s).Token)
 			return token
 		},
 	},
@@ -358,25 +360,25 @@ var visitorKinds = []visitorKind{
 		name:    "other person who joined with the owner's browser",
 		ofOwner: true,
 		answer:  access.forOther,
-		open: func(a *accessTest, o *seatOwner) *browser {
+		open: func(a *accessTest, o *seatOwner) *webtest.Browser {
 			b := a.takeOver(o)
-			b.join(a.s)
+			b.Join(a.s)
 			return b
 		},
 	},
 }
 
-func (a *accessTest) signInOther(b *browser) {
+func (a *accessTest) signInOther(b *webtest.Browser) {
 	a.others++
 	a.signIn(b, fmt.Sprintf("other%d@example.org", a.others))
 }
 
 // takeOver simulates a shared computer. It returns a browser that has all of this buyer's cookies, but in which another
 // person has since signed in.
-func (a *accessTest) takeOver(o *seatOwner) *browser {
-	b := newBrowser(a)
-	u, _ := url.Parse(a.s.base)
-	b.http.Jar.SetCookies(u, o.browser.http.Jar.Cookies(u))
+func (a *accessTest) takeOver(o *seatOwner) *webtest.Browser {
+	b := webtest.NewBrowser(a)
+	u, _ := url.Parse(a.s.URL)
+	b.HTTP.Jar.SetCookies(u, o.browser.HTTP.Jar.Cookies(u))
 	a.signInOther(b)
 	return b
 }
@@ -419,20 +421,20 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	address := path
 	if strings.Contains(pattern, "{order}") && v.name != stranger {
 		// Attach a token that is valid for a different order. It must not give access to the requested order.
-		address += "?t=" + a.s.cfg.Secret.OrderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
+		address += "?t=" + a.s.Config.Secret.OrderToken(a.s.Cluster.Event.ID, holdfast.OrderID{1}, 0)
 	}
-	var got answer
+	var got webtest.Response
 	switch body := row.body.(type) {
 	case func(*accessTest, *seatOwner) any:
-		got = b.do(method, a.s.base+address, body(a, o))
+		got = b.Do(method, a.s.URL+address, body(a, o))
 	default:
 		if row.form != nil && v.name != stranger {
-			got = b.form(a.s, pageWithForm, address, maps.Clone(row.form))
+			got = b.Form(a.s, pageWithForm, address, maps.Clone(row.form))
 		} else {
-			got = b.do(method, a.s.base+address, body, "Idempotency-Key", sameKey)
+			got = b.Do(method, a.s.URL+address, body, "Idempotency-Key", sameKey)
 		}
 	}
-	about := fmt.Sprintf("%s, %s: %d %s %.500s", v.name, o.what, got.status, got.header.Get("Location"), got.body)
+	about := fmt.Sprintf("%s, %s: %d %s %.500s", v.name, o.what, got.Status, got.Header.Get("Location"), got.Body)
 	if !want.is(got, isPageRoute(path)) {
 		a.Errorf("want %+v: %s", want, about)
 	}
@@ -444,7 +446,7 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 
 // findSecrets fails the test if the response contains a buyer's private data. There are two exceptions: data that was
 // part of the request (`sent`), and the one item that this route may reveal (`shown`).
-func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
+func (a *accessTest) findSecrets(about, sent, shown string, got webtest.Response) {
 	a.Helper()
 	text := a.text(got)
 	for _, o := range a.owners {
@@ -454,7 +456,7 @@ func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 			}
 		}
 		for _, token := range queueToken.FindAllString(text, -1) {
-			parsed, err := queue.ParseToken(token, a.s.cfg.Secret.Keys(clustersecret.ForQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
+			parsed, err := queue.ParseToken(token, a.s.Config.Secret.Keys(clustersecret.ForQueueTokens, a.s.Cluster.Event.ID), a.s.Cluster.Event.ID)
 			if err != nil || parsed.Key == o.entry.Key {
 				a.Errorf("the answer contains a queue token of the owner of the %s (%v): %s", o.what, err, about)
 			}

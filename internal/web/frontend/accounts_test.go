@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"context"
@@ -31,18 +31,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 // twoSellers is a site without an account of its own, on which two organizations sell with theirs. Buyers and webhooks
 // come to an edge frontend, and two payment frontends are behind it.
 type twoSellers struct {
 	*testing.T
-	g          *testCluster
+	g          *webtest.Cluster
 	store      *accounts.Store
-	edge       *testFrontend
-	behind     []*testFrontend
+	edge       *webtest.Frontend
+	behind     []*webtest.Frontend
 	acme, bolt *seller
 }
 
@@ -55,8 +57,8 @@ type seller struct {
 }
 
 func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
-	w := &twoSellers{T: t, g: newEmptyCluster(t, testcluster.Config{})}
-	w.g.cluster.SetWall(time.Now())
+	w := &twoSellers{T: t, g: webtest.NewEmptyCluster(t, testcluster.Config{})}
+	w.g.Shards.SetWall(time.Now())
 	cfg.SecretKey = payment.NewSecret("sk_test_hidden")
 	cfg.PublishableKey = payment.NewSecret("pk_test_public")
 	cfg.ReadsPerSecond = 1000
@@ -70,11 +72,11 @@ func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
 	}
 	w.acme = open("acme")
 	w.bolt = open("bolt")
-	c := w.g.client
+	c := w.g.Client
 	w.store = &accounts.Store{Client: c, Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
 		Stripe: stripe.Config{BaseURL: "http://bank", Transport: sandbox.HandlerTransport(sandbox.Accounts(w.acme.Server, w.bolt.Server))}}
 	info := checkout.ProviderInfo{Name: "sandbox", TestMode: true}
-	settles := func(cfg *Config) {
+	settles := func(cfg *frontend.Config) {
 		cfg.OwnAccounts = &checkout.OwnAccounts{Store: w.store, Info: info,
 			Worker: paymentworker.Config{Client: cfg.Client, Name: cfg.Name, Stats: &paymentworker.Stats{}}}
 	}
@@ -89,21 +91,21 @@ func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
 				must(t, err)
 			}
 		}
-		s.event = w.g.load(eventspec.Spec{Name: s.name + "-night", Organization: s.name, Currency: "eur",
+		s.event = w.g.Load(eventspec.Spec{Name: s.name + "-night", Organization: s.name, Currency: "eur",
 			Tiers:        []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
 			Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 100}},
 			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_" + s.name}})
 	}
-	first := w.g.serve(settles, withoutLimits)
-	second := w.g.serve(settles, withoutLimits)
-	w.behind = []*testFrontend{first, second}
-	w.edge = w.g.serveEdge(info, first.base, second.base)
+	first := w.g.Serve(settles, withoutLimits)
+	second := w.g.Serve(settles, withoutLimits)
+	w.behind = []*webtest.Frontend{first, second}
+	w.edge = w.g.ServeEdge(info, first.URL, second.URL)
 	for _, s := range []*seller{w.acme, w.bolt} {
-		must(t, s.AddEndpoint(sandbox.Endpoint{URL: w.edge.base + accounts.WebhookPathOf(s.name),
+		must(t, s.AddEndpoint(sandbox.Endpoint{URL: w.edge.URL + accounts.WebhookPathOf(s.name),
 			Secret: payment.NewSecret(s.keys.WebhookSecrets[0])}))
-		for _, f := range []*testFrontend{first, second, w.edge} {
-			until(t, "the frontend has the account", func() bool {
-				p := f.accounts.ByID("acct_" + s.name)
+		for _, f := range []*webtest.Frontend{first, second, w.edge} {
+			webtest.Until(t, "the frontend has the account", func() bool {
+				p := f.Accounts().ByID("acct_" + s.name)
 				return p != nil && p.ProviderInfo().PublishableKey == s.keys.PublishableKey
 			})
 		}
@@ -113,13 +115,13 @@ func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
 
 // begin holds a place, and tries a few times to begin its payment. It returns "" if that fails.
 func (w *twoSellers) begin(s *seller) payment.Ref {
-	b := newBrowser(w.T)
-	held := b.api(w.edge, "POST", "/api/v1/events/"+s.event.Name+"/holds", map[string]any{"general": map[string]any{"count": 1}})
-	h := held.want(201).hold()
+	b := webtest.NewBrowser(w.T)
+	held := b.API(w.edge, "POST", "/api/v1/events/"+s.event.Name+"/holds", map[string]any{"general": map[string]any{"count": 1}})
+	h := held.Want(201).Hold()
 	for range 5 {
-		if answer := b.requestCheckout(w.edge, h, annsDetails); answer.status == 200 {
+		if answer := b.RequestCheckout(w.edge, h, webtest.AnnsDetails); answer.Status == 200 {
 			var c checkouthttp.CheckoutResponse
-			answer.into(&c)
+			answer.Into(&c)
 			if c.PublishableKey != s.keys.PublishableKey {
 				w.Errorf("a buyer of %s got the key %s", s.name, c.PublishableKey)
 			}
@@ -144,10 +146,10 @@ func (w *twoSellers) buy(s *seller) payment.Ref {
 // awaitBooks waits until the organization's books and its account both have this much.
 func (w *twoSellers) awaitBooks(s *seller, capturedMinor int64) {
 	w.Helper()
-	until(w.T, "the books of "+s.name+" equal its account's", func() bool {
-		w.g.cluster.Advance(50 * time.Millisecond)
+	webtest.Until(w.T, "the books of "+s.name+" equal its account's", func() bool {
+		w.g.Shards.Advance(50 * time.Millisecond)
 		s.Advance(50 * time.Millisecond)
-		books, err := w.g.client.Payments(w.Context(), s.event)
+		books, err := w.g.Client.Payments(w.Context(), s.event)
 		atProvider := int64(0)
 		for _, p := range s.Payments() {
 			if key, _ := payment.ParseKey(p.Key); key.Event != s.event.ID {
@@ -188,7 +190,7 @@ func TestTwoOrganizationsSellAtOnceUnderFaults(t *testing.T) {
 	must(t, w.bolt.Act(late, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 	paid[w.bolt] += 5000
 	before := maps.Clone(paid)
-	w.g.cluster.StepDown()
+	w.g.Shards.StepDown()
 	rush()
 	if paid[w.bolt] != before[w.bolt] || paid[w.acme] < before[w.acme]+7*5000 {
 		t.Errorf("with its key revoked, bolt has taken %d, and acme %d", paid[w.bolt]-before[w.bolt], paid[w.acme]-before[w.acme])
@@ -202,18 +204,18 @@ func TestTwoOrganizationsSellAtOnceUnderFaults(t *testing.T) {
 func TestHangingAccountDelaysNoOther(t *testing.T) {
 	w := newTwoSellers(t, sandbox.Config{})
 	must(t, w.bolt.SetFaults(sandbox.Fault{Kind: sandbox.Silent}))
-	hanging := w.edge.accounts.ByID("acct_bolt").(*checkout.LimitedPayments).Buyers
+	hanging := w.edge.Accounts().ByID("acct_bolt").(*checkout.LimitedPayments).Buyers
 	ctx, cancel := context.WithCancel(t.Context())
 	var waiting sync.WaitGroup
 	defer waiting.Wait()
 	defer cancel()
 	for i := range hanging.CallsMax + 1 {
 		waiting.Go(func() {
-			_, _ = w.edge.accounts.ByID("acct_bolt").GetOrCreate(ctx, checkout.Attempt{Event: w.bolt.event, Hold: holdfast.HoldID{byte(i), 1},
+			_, _ = w.edge.Accounts().ByID("acct_bolt").GetOrCreate(ctx, checkout.Attempt{Event: w.bolt.event, Hold: holdfast.HoldID{byte(i), 1},
 				Number: 1, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, EarliestStart: time.Now()})
 		})
 	}
-	until(t, "the account has no room left", func() bool { return hanging.Refused() > 0 })
+	webtest.Until(t, "the account has no room left", func() bool { return hanging.Refused() > 0 })
 	w.buy(w.acme)
 	w.awaitBooks(w.acme, 5000)
 }
@@ -252,11 +254,11 @@ func TestWebhookOfOneAccountChangesNothingOfAnother(t *testing.T) {
 	must(t, err)
 	must(t, w.bolt.Act(twin.Ref, sandbox.ActCancel, sandbox.ActArguments{}))
 	post := func(to, by *seller, ref payment.Ref) int {
-		return postWebhook(t, w.edge.base+accounts.WebhookPathOf(to.name), by.keys.WebhookSecrets[0], map[string]any{
+		return postWebhook(t, w.edge.URL+accounts.WebhookPathOf(to.name), by.keys.WebhookSecrets[0], map[string]any{
 			"type": "payment_intent.canceled", "data": map[string]any{"object": map[string]any{"id": ref}}})
 	}
 	statuses := fmt.Sprint(post(w.acme, w.bolt, victim), post(w.bolt, w.bolt, victim), post(w.bolt, w.bolt, twin.Ref))
-	h, err := w.g.client.GetHold(t.Context(), w.acme.event, key.Hold)
+	h, err := w.g.Client.GetHold(t.Context(), w.acme.event, key.Hold)
 	if err != nil || h.State != holdfast.HoldPaying || statuses != "400 204 204" {
 		t.Errorf("the webhooks got %s, and the hold is %s: %v", statuses, h.State, err)
 	}
@@ -313,7 +315,7 @@ func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
 	_, err = organizer.DisconnectPaymentAccount.Call(t.Context(), w.acme.owner, organizer.PaymentAccountRef{Account: "acct_acme"})
 	must(t, err)
 	for _, f := range w.behind {
-		until(t, "the frontend has dropped the account", func() bool { return f.accounts.ByID("acct_acme") == nil })
+		webtest.Until(t, "the frontend has dropped the account", func() bool { return f.Accounts().ByID("acct_acme") == nil })
 	}
 	if ref := w.begin(w.acme); ref != "" {
 		t.Errorf("a buyer can pay %s into an account that is disconnected", ref)
@@ -352,7 +354,7 @@ func TestStripeFixturesAsWebhooks(t *testing.T) {
 				event = map[string]any{"id": event["id"], "object": "v2.core.event", "type": "v1." + eventType, "livemode": false,
 					"created": "2026-12-01T10:00:00.000Z", "related_object": map[string]any{"id": object["id"], "type": kind}}
 			}
-			if status := postWebhook(t, w.edge.base+accounts.WebhookPathOf("acme"), w.acme.keys.WebhookSecrets[0], event); status != 204 {
+			if status := postWebhook(t, w.edge.URL+accounts.WebhookPathOf("acme"), w.acme.keys.WebhookSecrets[0], event); status != 204 {
 				t.Errorf("%s, thin %v: status %d", eventType, thin, status)
 			}
 		}
@@ -366,7 +368,7 @@ func TestStripeFixturesAsWebhooks(t *testing.T) {
 		post("payment_intent.amount_capturable_updated", "payment_intent", map[string]any{"id": ref})
 		w.awaitBooks(w.acme, 5000)
 		books := func() holdfast.Payment {
-			all, err := w.g.client.Payments(t.Context(), w.acme.event)
+			all, err := w.g.Client.Payments(t.Context(), w.acme.event)
 			must(t, err)
 			return all.Payments[0]
 		}
@@ -379,9 +381,9 @@ func TestStripeFixturesAsWebhooks(t *testing.T) {
 			must(t, json.Unmarshal(answer.Body.Bytes(), &list))
 			return map[string]any{"id": list.Data[0].ID, "payment_intent": ref}
 		}
-		must(t, conn.Of(w.g.client).Send(t.Context(), w.acme.event, &command.Refund{Order: books().Order, NoTickets: true,
+		must(t, conn.Of(w.g.Client).Send(t.Context(), w.acme.event, &command.Refund{Order: books().Order, NoTickets: true,
 			Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, Reason: holdfast.RefundOrganizer}))
-		until(t, "the refund is made", func() bool { return books().Ledger.Refunded == 100 })
+		webtest.Until(t, "the refund is made", func() bool { return books().Ledger.Refunded == 100 })
 		must(t, w.acme.Act(ref, sandbox.ActFailRefunds, sandbox.ActArguments{}))
 		post("charge.refund.updated", "refund", newest("refund"))
 		must(t, w.acme.Act(ref, sandbox.ActInquire, sandbox.ActArguments{}))

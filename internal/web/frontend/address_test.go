@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"net/url"
@@ -6,74 +6,50 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 )
 
 // lookalike is at another domain than ada@mail.example, although strings.ToLower turns it into that address.
 const lookalike = "ada@ma\u0130l.example"
 
-// recipients returns the address of each email, the oldest first.
-func (m *mailbox) recipients() (all []string) {
-	for _, sent := range m.all() {
-		to, _, _ := strings.Cut(sent, "\n")
-		all = append(all, to)
-	}
-	return all
-}
-
-// askForLink requests a sign-in link, and returns the status of the response.
-func (b *browser) askForLink(s *testFrontend, typed string) int {
-	b.t.Helper()
-	return b.form(s, "/find", "/signin/link", url.Values{"email": {typed}}).status
-}
-
-// signInThroughMailbox requests a sign-in link and opens it. It returns false if the request is refused.
-func (b *browser) signInThroughMailbox(s *testFrontend, box *mailbox, typed string) bool {
-	b.t.Helper()
-	if b.askForLink(s, typed) != 303 {
-		return false
-	}
-	b.get(s, box.link(len(box.all())-1)).want(303)
-	return true
-}
-
 func TestAnotherDomainGetsNothingOfAnOrder(t *testing.T) {
-	w := newHandoverShop(t)
-	order := w.buy(newBrowser(t), bestSeats(1), "ada@mail.example")
-	stranger := newBrowser(t)
+	w := webtest.NewTransferShop(t)
+	order := w.Buy(webtest.NewBrowser(t), webtest.BestSeats(1), "ada@mail.example")
+	stranger := webtest.NewBrowser(t)
 	// Searches run in order, so the stranger's has ended when Ann has her email.
 	for _, typed := range []string{lookalike, "Ann@Example.org"} {
-		stranger.form(w.s, "/find", "/find", url.Values{"email": {typed}}).want(200)
+		stranger.Form(w.Frontend, "/find", "/find", url.Values{"email": {typed}}).Want(200)
 	}
-	until(t, "Ann has her email", func() bool {
-		return slices.ContainsFunc(w.found.all(), func(text string) bool { return strings.Contains(text, w.order.String()) })
+	webtest.Until(t, "Ann has her email", func() bool {
+		return slices.ContainsFunc(w.Found.All(), func(text string) bool { return strings.Contains(text, w.Order.String()) })
 	})
-	verification := apiOf(testSecrets.OrderPath(w.s.g.event.ID, order, 0), "/verification")
-	if got := stranger.api(w.s, "POST", verification, orders.VerificationRequest{Email: lookalike}).status; got != 400 {
+	verification := webtest.APIOf(webtest.Secrets.OrderPath(w.Frontend.Cluster.Event.ID, order, 0), "/verification")
+	if got := stranger.API(w.Frontend, "POST", verification, orders.VerificationRequest{Email: lookalike}).Status; got != 400 {
 		t.Errorf("the request for a confirmation code has the status %d, want 400", got)
 	}
-	stranger.api(w.s, "POST", verification, orders.VerificationRequest{Email: "Ada@\uff4dail.example"}).want(204)
-	if got, want := w.found.recipients(), []string{"ann@example.org", "ada@mail.example"}; !slices.Equal(got, want) {
+	stranger.API(w.Frontend, "POST", verification, orders.VerificationRequest{Email: "Ada@\uff4dail.example"}).Want(204)
+	if got, want := w.Found.Recipients(), []string{"ann@example.org", "ada@mail.example"}; !slices.Equal(got, want) {
 		t.Errorf("emails went to %q, want %q", got, want)
 	}
 }
 
 func TestBallotEntryBelongsToOneMailbox(t *testing.T) {
-	s := newBallotShop(t, nil, pairSpec("evening"))
-	s.put(s.visitor("ada@mail.example"), twoTickets, "").want(200)
-	until(t, "the receipt is sent", func() bool { return len(s.box.all()) == 1 })
+	s := webtest.NewBallotShop(t, nil, webtest.PairSpec("evening"))
+	s.Put(s.Visitor("ada@mail.example"), webtest.TwoTickets, "").Want(200)
+	webtest.Until(t, "the receipt is sent", func() bool { return len(s.Mailbox.All()) == 1 })
 	for typed, want := range map[string]int{
 		"ADA@MAIL.example":       200,
 		"ada@\uff4dail.example":  200, // a full-width letter
 		"ada@ma\u034fil.example": 200, // a character that IDNA ignores
-		"ada@mail\u3002example": 200, // an ideographic full stop
+		"ada@mail\u3002example":  200, // an ideographic full stop
 		"ada@mai\u217c.example":  200, // the Roman numeral fifty
 		lookalike:                404,
 	} {
-		b := newBrowser(t)
-		if !b.signInThroughMailbox(s.testFrontend, s.box, typed) {
+		b := webtest.NewBrowser(t)
+		if !b.SignInThroughMailbox(s.Frontend, s.Mailbox, typed) {
 			t.Errorf("%+q cannot sign in", typed)
-		} else if got := s.call(b, "GET", "/entry", nil).status; got != want {
+		} else if got := s.Call(b, "GET", "/entry", nil).Status; got != want {
 			t.Errorf("%+q reads Ada's entry with the status %d, want %d", typed, got, want)
 		}
 	}
@@ -91,22 +67,22 @@ func spelling(n int) string {
 }
 
 func TestSpellingsOfAnAddressShareItsLimit(t *testing.T) {
-	box := &mailbox{}
-	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withEmail(box), withPersons)
-	b := newBrowser(t)
+	box := &webtest.Mailbox{}
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(withoutLimits, webtest.WithEmail(box), webtest.WithPersons)
+	b := webtest.NewBrowser(t)
 	for n := range 20 {
-		b.askForLink(s, spelling(n))
+		b.AskForLink(s, spelling(n))
 	}
-	if got, want := box.recipients(), slices.Repeat([]string{"ada@mail.example"}, 3); !slices.Equal(got, want) {
+	if got, want := box.Recipients(), slices.Repeat([]string{"ada@mail.example"}, 3); !slices.Equal(got, want) {
 		t.Errorf("emails went to %+q, want %q", got, want)
 	}
 }
 
 // A search for ann+x@ finds none of the orders of ann@, so it must not use up her searches.
 func TestSearchesForASubaddressLockNobodyOut(t *testing.T) {
-	w := newHandoverShop(t)
+	w := webtest.NewTransferShop(t)
 	for range 5 {
-		newBrowser(t).form(w.s, "/find", "/find", url.Values{"email": {"ann+x@example.org"}})
+		webtest.NewBrowser(t).Form(w.Frontend, "/find", "/find", url.Values{"email": {"ann+x@example.org"}})
 	}
-	newBrowser(t).form(w.s, "/find", "/find", url.Values{"email": {"ann@example.org"}}).want(200)
+	webtest.NewBrowser(t).Form(w.Frontend, "/find", "/find", url.Values{"email": {"ann@example.org"}}).Want(200)
 }

@@ -1,8 +1,6 @@
-package frontend
+package frontend_test
 
 import (
-	"bytes"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 )
@@ -31,9 +30,9 @@ import (
 
 // A history is a purchase, with all orders that changes have made of it.
 type history struct {
-	*fullShop
+	*webtest.FullShop
 	random *rand.Rand
-	buyer  *browser // nil if staff have sold it
+	buyer  *webtest.Browser // nil if staff have sold it
 	orders []string
 	latest map[string]organizer.Order // from the newest webhook of each order
 	steps  int
@@ -99,13 +98,13 @@ func TestEverythingAgreesAboutAnOrder(t *testing.T) {
 
 func playHistory(t *testing.T, seed int) (played []string) {
 	random := rand.New(rand.NewPCG(uint64(seed), 67))
-	file := []string{twoDatesFile, festivalFile}[seed%2] + []string{withFees, withFees, withoutFees}[seed%3]
-	h := &history{fullShop: newFullShop(t, file), random: random, latest: map[string]organizer.Order{}}
+	file := []string{webtest.TwoDatesFile, webtest.FestivalFile}[seed%2] + []string{webtest.WithFees, webtest.WithFees, webtest.WithoutFees}[seed%3]
+	h := &history{FullShop: webtest.NewFullShop(t, file), random: random, latest: map[string]organizer.Order{}}
 	if channel := salesChannels[seed%len(salesChannels)]; channel == "online" {
-		h.buyer = newBrowser(t)
-		h.orders = []string{h.buy(h.buyer, 3, "ann@example.org")}
+		h.buyer = webtest.NewBrowser(t)
+		h.orders = []string{h.Buy(h.buyer, 3, "ann@example.org")}
 	} else {
-		h.orders = []string{staffCall(h.fullShop, organizer.Sell, organizer.SellRequest{
+		h.orders = []string{webtest.StaffCall(h.FullShop, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{General: 3, Section: "Good"},
 			By: channel, Name: "Ann", Email: "ann@example.org"}).Order}
 	}
@@ -116,7 +115,7 @@ func playHistory(t *testing.T, seed int) (played []string) {
 		if tries == 0 { // each step gets its turn on a fresh order
 			step = historySteps[(seed+7)%len(historySteps)]
 		}
-		err := step.play(h, new(h.order(oneOf(random, h.orders...))))
+		err := step.play(h, new(h.Order(oneOf(random, h.orders...))))
 		if err != nil {
 			if err != errSkipped && !errors.As(err, new(*holdfast.Refusal)) && !errors.Is(err, holdfast.Invalid) {
 				t.Fatalf("%s: %v", step.name, err)
@@ -136,7 +135,7 @@ func playHistory(t *testing.T, seed int) (played []string) {
 func oneOf[T any](random *rand.Rand, all ...T) T { return all[random.IntN(len(all))] }
 
 func tryCall[In, Out any](h *history, op organizer.Operation[In, Out], in In) error {
-	_, err := op.Call(h.t.Context(), h.staff, in)
+	_, err := op.Call(h.T.Context(), h.Staff, in)
 	return err
 }
 
@@ -148,7 +147,7 @@ func (h *history) anyTicket(o *holdfast.Order) holdfast.Ticket {
 
 // hasFailedRefund reports whether reconciliation would stop at a dead letter.
 func (h *history) hasFailedRefund() bool {
-	return slices.ContainsFunc(h.orders, func(id string) bool { return h.order(id).Balance.RefundFailedMinor > 0 })
+	return slices.ContainsFunc(h.orders, func(id string) bool { return h.Order(id).Balance.RefundFailedMinor > 0 })
 }
 
 func (h *history) refundTicket(o *holdfast.Order) error {
@@ -156,17 +155,17 @@ func (h *history) refundTicket(o *holdfast.Order) error {
 	if t.Actions&holdfast.StaffMayRefund == 0 {
 		return errSkipped
 	}
-	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.action(o.ID.String()),
+	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.Action(o.ID.String()),
 		Tickets: []string{strconv.Itoa(int(t.Number))}, AmountMinor: oneOf(h.random, nil, nil, new(int64(5_00))),
 		By: oneOf(h.random, "", "", "", "cash"), Reason: oneOf(h.random, "buyer", "organizer")})
 }
 
 func (h *history) refundAmount(o *holdfast.Order) error {
-	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.action(o.ID.String()), AmountMinor: new(int64(3_33))})
+	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.Action(o.ID.String()), AmountMinor: new(int64(3_33))})
 }
 
 func (h *history) payInvoice(o *holdfast.Order) error {
-	return tryCall(h, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: h.action(o.ID.String()),
+	return tryCall(h, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: h.Action(o.ID.String()),
 		AmountMinor: oneOf(h.random, nil, new(o.Balance.DueMinor/2)), By: oneOf(h.random, "cash", "transfer")})
 }
 
@@ -175,7 +174,7 @@ func (h *history) correctPayment(o *holdfast.Order) error {
 	if len(o.Payments) == 0 || o.Payments[len(o.Payments)-1].Method.String() == by {
 		return errSkipped
 	}
-	return tryCall(h, organizer.CorrectPayment, organizer.PaymentCorrection{OrderAction: h.action(o.ID.String()),
+	return tryCall(h, organizer.CorrectPayment, organizer.PaymentCorrection{OrderAction: h.Action(o.ID.String()),
 		Payment: strconv.Itoa(len(o.Payments)), By: by})
 }
 
@@ -184,15 +183,15 @@ func (h *history) payOut(o *holdfast.Order) error {
 	if len(owed) == 0 {
 		return errSkipped
 	}
-	staffCall(h.fullShop, organizer.PayOutRefund, organizer.RefundPayout{OrderAction: h.action(o.ID.String()),
+	webtest.StaffCall(h.FullShop, organizer.PayOutRefund, organizer.RefundPayout{OrderAction: h.Action(o.ID.String()),
 		Refund: strconv.Itoa(int(owed[0].Number)), By: oneOf(h.random, "cash", "transfer")})
 	return nil
 }
 
 // target returns a date, and either a tier with seats or a section.
 func (h *history) target() (date, tier, section string) {
-	date = oneOf(h.random, h.dates...).Name
-	if section = oneOf(h.random, "Good", "Best"); section == "Best" && len(h.dates) > 1 {
+	date = oneOf(h.random, h.Dates...).Name
+	if section = oneOf(h.random, "Good", "Best"); section == "Best" && len(h.Dates) > 1 {
 		return date, "Best", ""
 	}
 	return date, "", section
@@ -201,7 +200,7 @@ func (h *history) target() (date, tier, section string) {
 func (h *history) exchangeAtCounter(o *holdfast.Order) error {
 	t := h.anyTicket(o)
 	date, tier, section := h.target()
-	in := organizer.ChangeRequest{OrderAction: h.action(o.ID.String()), Date: date, Tickets: []string{strconv.Itoa(int(t.Number))},
+	in := organizer.ChangeRequest{OrderAction: h.Action(o.ID.String()), Date: date, Tickets: []string{strconv.Itoa(int(t.Number))},
 		Selection: organizer.Selection{General: 1, Section: section}, By: oneOf(h.random, "", "cash", "card")}
 	if tier != "" {
 		in.Selection = organizer.Selection{Best: 1, Tier: tier}
@@ -211,22 +210,22 @@ func (h *history) exchangeAtCounter(o *holdfast.Order) error {
 }
 
 func (h *history) sellAddOn(o *holdfast.Order) error {
-	return h.changeAtCounter(organizer.ChangeRequest{OrderAction: h.action(o.ID.String()), By: "cash",
+	return h.changeAtCounter(organizer.ChangeRequest{OrderAction: h.Action(o.ID.String()), By: "cash",
 		Selection: organizer.Selection{AddOns: map[string]int{"Parking": 1}}})
 }
 
 func (h *history) changeAtCounter(in organizer.ChangeRequest) error {
-	preview, err := organizer.PreviewChange.Call(h.t.Context(), h.staff, in)
+	preview, err := organizer.PreviewChange.Call(h.T.Context(), h.Staff, in)
 	if err != nil {
 		return err
 	}
-	made, err := organizer.ChangeOrder.Call(h.t.Context(), h.staff, in)
+	made, err := organizer.ChangeOrder.Call(h.T.Context(), h.Staff, in)
 	if err != nil {
 		return err
 	}
 	h.orders = append(h.orders, made.Order)
 	if moved := made.PaidMinor - made.RefundedMinor - made.OwedMinor(); moved != preview.DifferenceMinor {
-		h.t.Errorf("the difference was %d, and its preview %d", moved, preview.DifferenceMinor)
+		h.T.Errorf("the difference was %d, and its preview %d", moved, preview.DifferenceMinor)
 	}
 	return nil
 }
@@ -245,11 +244,11 @@ func (h *history) changeOnline(o *holdfast.Order, in checkouthttp.ChangeRequest)
 	if h.buyer == nil {
 		return errSkipped
 	}
-	a, path := h.change(h.buyer, o.ID.String(), in, "pm_card_visa")
+	a, path := h.Change(h.buyer, o.ID.String(), in, "pm_card_visa")
 	if path == "" {
 		return errSkipped
 	}
-	h.orders = append(h.orders, a.wantPayment("sold").Order)
+	h.orders = append(h.orders, a.WantPayment("sold").Order)
 	return nil
 }
 
@@ -258,21 +257,21 @@ func (h *history) bounce(o *holdfast.Order) error {
 	if o.Ledger.Refunded == o.Ledger.ManuallyRefunded || o.Disputed || o.Ledger.ChargedBack > 0 || h.hasFailedRefund() {
 		return errSkipped
 	}
-	h.atBank(o.ID.String(), sandbox.ActFailRefunds)
+	h.AtBank(o.ID.String(), sandbox.ActFailRefunds)
 	return nil
 }
 
 func (h *history) refundWithoutAccount(o *holdfast.Order) error {
-	h.setAccount(false)
-	defer h.setAccount(true)
+	h.SetAccount(false)
+	defer h.SetAccount(true)
 	if err := h.refundAmount(o); err != nil {
 		return err
 	}
 	for _, id := range h.orders {
-		if b := h.order(id).Balance; b.RefundPendingMinor > 0 {
-			h.t.Errorf("money is on its way without an account: %+v", b)
+		if b := h.Order(id).Balance; b.RefundPendingMinor > 0 {
+			h.T.Errorf("money is on its way without an account: %+v", b)
 		}
-		h.compareOrder(new(h.order(id)))
+		h.compareOrder(new(h.Order(id)))
 	}
 	return nil
 }
@@ -284,11 +283,11 @@ func (h *history) dispute(o *holdfast.Order) error {
 	}) {
 		return errSkipped
 	}
-	h.atBank(o.ID.String(), sandbox.ActDispute)
+	h.AtBank(o.ID.String(), sandbox.ActDispute)
 	for _, id := range h.orders {
-		h.compareOrder(new(h.order(id)))
+		h.compareOrder(new(h.Order(id)))
 	}
-	h.atBank(o.ID.String(), oneOf(h.random, sandbox.ActWinDispute, sandbox.ActWinDispute, sandbox.ActLoseDispute))
+	h.AtBank(o.ID.String(), oneOf(h.random, sandbox.ActWinDispute, sandbox.ActWinDispute, sandbox.ActLoseDispute))
 	return nil
 }
 
@@ -297,10 +296,10 @@ func (h *history) cancelDate(o *holdfast.Order) error {
 		return errSkipped
 	}
 	h.isOver = true
-	must(h.t, conn.Of(h.g.client).Send(h.t.Context(), o.Event, &command.CancelEvent{Confirm: true}))
-	until(h.t, "the date's orders are refunded", func() bool {
+	must(h.T, conn.Of(h.Cluster.Client).Send(h.T.Context(), o.Event, &command.CancelEvent{Confirm: true}))
+	webtest.Until(h.T, "the date's orders are refunded", func() bool {
 		return !slices.ContainsFunc(h.orders, func(id string) bool {
-			other := h.order(id)
+			other := h.Order(id)
 			return other.Event.ID == o.Event.ID && other.AllowsAny(holdfast.StaffMayRefund, time.Time{})
 		})
 	})
@@ -309,8 +308,8 @@ func (h *history) cancelDate(o *holdfast.Order) error {
 
 // compareMessages waits for the emails and webhooks of a step, and checks what they say.
 func (h *history) compareMessages(step historyStep) {
-	t := h.t
-	emails, hooks := h.settle()
+	t := h.T
+	emails, hooks := h.Settle()
 	allowed := strings.Fields(step.hooks)
 	var topics []string
 	for _, hook := range hooks {
@@ -329,7 +328,7 @@ func (h *history) compareMessages(step historyStep) {
 		t.Errorf("%s: the webhooks are %v, want those of %v", step.name, topics, allowed)
 	}
 	for _, email := range emails {
-		o := h.order(email.Hold.Order().String())
+		o := h.Order(email.Hold.Order().String())
 		if !slices.Contains(strings.Fields(step.emails), email.Reason.String()) {
 			t.Errorf("%s: the buyer got the email %q", step.name, email.Message.Subject)
 		}
@@ -343,7 +342,7 @@ func (h *history) compareMessages(step historyStep) {
 		if claimsMoney && !slices.ContainsFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Method == holdfast.Online }) {
 			t.Errorf("%s: the provider refunds nothing, but the email says:\n%s", step.name, text)
 		}
-		if o.InvoiceOpen && !strings.Contains(text, "Please pay "+euros(o.Balance.DueMinor)) {
+		if o.InvoiceOpen && !strings.Contains(text, "Please pay "+webtest.Euros(o.Balance.DueMinor)) {
 			t.Errorf("%s: %d is due, and the email says:\n%s", step.name, o.Balance.DueMinor, text)
 		}
 	}
@@ -352,7 +351,7 @@ func (h *history) compareMessages(step historyStep) {
 // sentenceOf returns how buyers are told of refunded money, or "" if they are not.
 func sentenceOf(state holdfast.RefundState, method holdfast.PaymentMethod, minor int64) string {
 	if state == holdfast.RefundIsPaid && method != holdfast.Online {
-		return "The organizer has paid " + euros(minor) + " back"
+		return "The organizer has paid " + webtest.Euros(minor) + " back"
 	}
 	return strings.Replace(map[holdfast.RefundState]string{
 		holdfast.RefundIsPaid:    "We have refunded AMOUNT",
@@ -360,17 +359,17 @@ func sentenceOf(state holdfast.RefundState, method holdfast.PaymentMethod, minor
 		holdfast.RefundIsDue:     "The organizer owes you AMOUNT",
 		holdfast.RefundIsOnHold:  "A refund of AMOUNT waits",
 		holdfast.RefundHasFailed: "Your refund of AMOUNT could not be sent",
-	}[state], "AMOUNT", euros(minor), 1)
+	}[state], "AMOUNT", webtest.Euros(minor), 1)
 }
 
 // compareAll compares each order, and then the sums of all.
 func (h *history) compareAll() {
-	t := h.t
+	t := h.T
 	var sum holdfast.Balance
 	byMethod := map[string]int64{}
 	valid := 0
 	for _, id := range h.orders {
-		o := h.order(id)
+		o := h.Order(id)
 		h.compareOrder(&o)
 		if sent := h.latest[id]; sent.Balance != o.Balance || sent.Status != o.Status.String() {
 			t.Errorf("the last webhook of %s has %s %+v, want %s %+v", o.Code, sent.Status, sent.Balance, o.Status, o.Balance)
@@ -393,11 +392,11 @@ func (h *history) compareAll() {
 	if valid != 3 || sum.CreditMinor != 0 {
 		t.Errorf("exchanges have made %d of 3 tickets, and %d of money", valid, sum.CreditMinor)
 	}
-	for _, p := range h.bank.Payments() {
+	for _, p := range h.Bank.Payments() {
 		byMethod["online"] -= p.CapturedMinor - p.RefundedMinor
 	}
 	for _, day := range []time.Time{time.Now().Add(-24 * time.Hour), time.Now()} { // the test may pass midnight
-		for _, total := range staffCall(h.fullShop, organizer.GetCashReport,
+		for _, total := range webtest.StaffCall(h.FullShop, organizer.GetCashReport,
 			organizer.CashReportRequest{Day: day.UTC().Format(time.DateOnly)}).Totals {
 			if total.By != "invoice" {
 				byMethod[total.By] -= total.NetMinor()
@@ -412,17 +411,17 @@ func (h *history) compareAll() {
 }
 
 func (h *history) compareStatement(sum holdfast.Balance) {
-	s := staffCall(h.fullShop, organizer.GetStatement,
+	s := webtest.StaffCall(h.FullShop, organizer.GetStatement,
 		organizer.StatementRequest{EventRef: organizer.EventRef{Event: "first"}, Dates: "all"})
 	var revenue, tax int64
-	for _, date := range h.dates {
-		sales, err := report.Sales(h.t.Context(), h.g.client, date)
-		must(h.t, err)
+	for _, date := range h.Dates {
+		sales, err := report.Sales(h.T.Context(), h.Cluster.Client, date)
+		must(h.T, err)
 		revenue += sales.Total.RevenueMinor
 		tax += sales.Total.TaxMinor
 	}
 	if s.GrossMinor != sum.TotalMinor || revenue != sum.TotalMinor || s.TaxMinor != -tax || s.OpenInvoicesMinor != sum.DueMinor {
-		h.t.Errorf("the orders are worth %d with %d due; the sales report has %d with %d tax, and the statement %+v",
+		h.T.Errorf("the orders are worth %d with %d due; the sales report has %d with %d tax, and the statement %+v",
 			sum.TotalMinor, sum.DueMinor, revenue, tax, s.Statement)
 	}
 	var subtotal int64
@@ -433,69 +432,69 @@ func (h *history) compareStatement(sum holdfast.Balance) {
 		if !line.IsSubtotal {
 			subtotal += line.Minor
 		} else if line.Minor != subtotal {
-			h.t.Errorf("%s is %d, and the lines above it add up to %d", line.Text, line.Minor, subtotal)
+			h.T.Errorf("%s is %d, and the lines above it add up to %d", line.Text, line.Minor, subtotal)
 		}
 	}
 }
 
 // compareOrder compares the shard's order with both JSON forms, both pages and the report.
 func (h *history) compareOrder(o *holdfast.Order) {
-	t := h.t
+	t := h.T
 	id := o.ID.String()
 	b := o.Balance
 	if b.PaidMinor+b.CreditMinor+b.DueMinor != b.TotalMinor+b.ExchangedMinor+b.RefundedMinor+b.OwedMinor()+b.ChargedBackMinor &&
 		b.ChargedBackMinor == 0 {
 		t.Errorf("the balance of %s is uneven: %+v", o.Code, b)
 	}
-	link := h.link(id)
+	link := h.Link(id)
 	var buyers orders.OrderResponse
-	visitor := newBrowser(t)
-	visitor.api(h.testFrontend, "GET", "/api/v1/orders/"+strings.TrimPrefix(link, "/o/"), nil).want(200).into(&buyers)
-	for name, json := range map[string]organizer.OrderBasics{"buyers": buyers.OrderBasics, "organizers": h.show(id).OrderBasics} {
+	visitor := webtest.NewBrowser(t)
+	visitor.API(h.Frontend, "GET", "/api/v1/orders/"+strings.TrimPrefix(link, "/o/"), nil).Want(200).Into(&buyers)
+	for name, json := range map[string]organizer.OrderBasics{"buyers": buyers.OrderBasics, "organizers": h.Show(id).OrderBasics} {
 		if json.Balance != b || json.Status != o.Status.String() || len(json.Links) != len(h.orders)-1 {
 			t.Errorf("the JSON for %s has %+v, want %s %+v", name, json, o.Status, b)
 		}
 	}
-	page := visitor.get(h.testFrontend, link).want(200)
+	page := visitor.Get(h.Frontend, link).Want(200)
 	status := strings.ReplaceAll(o.Status.String(), "_", " ")
-	staff := h.dashboard(id).wantText(">" + strings.ToUpper(status[:1]) + status[1:] + "</span>")
+	staff := h.Dashboard(id).WantText(">" + strings.ToUpper(status[:1]) + status[1:] + "</span>")
 	for _, state := range []holdfast.RefundState{holdfast.RefundIsPaid, holdfast.RefundIsPending, holdfast.RefundIsDue,
 		holdfast.RefundIsOnHold, holdfast.RefundHasFailed} {
 		sums := map[string]int64{sentenceOf(state, holdfast.Online, 0): 0, sentenceOf(state, holdfast.InCash, 0): 0}
 		for _, r := range o.RefundsIn(state) {
 			sums[sentenceOf(state, r.Method, 0)] += r.AmountMinor
-			staff.wantText("<td>−" + euros(r.AmountMinor))
+			staff.WantText("<td>−" + webtest.Euros(r.AmountMinor))
 		}
 		for sentence, minor := range sums {
-			start, _, _ := strings.Cut(sentence, euros(0))
+			start, _, _ := strings.Cut(sentence, webtest.Euros(0))
 			if minor == 0 {
-				page.wantNoText(start + "€")
+				page.WantNoText(start + "€")
 			} else {
-				page.wantText(strings.Replace(sentence, euros(0), euros(minor), 1))
+				page.WantText(strings.Replace(sentence, webtest.Euros(0), webtest.Euros(minor), 1))
 			}
 		}
 	}
 	if b.DueMinor > 0 {
-		page.wantText("Please pay " + euros(b.DueMinor))
-		staff.wantText("Balance due<td>" + euros(b.DueMinor))
+		page.WantText("Please pay " + webtest.Euros(b.DueMinor))
+		staff.WantText("Balance due<td>" + webtest.Euros(b.DueMinor))
 	}
 	if b.TotalMinor != o.Amount.AmountMinor {
-		page.wantText(`New total</th><td class="num">` + euros(b.TotalMinor))
-		staff.wantText("New total</strong><td><strong>" + euros(b.TotalMinor))
+		page.WantText(`New total</th><td class="num">` + webtest.Euros(b.TotalMinor))
+		staff.WantText("New total</strong><td><strong>" + webtest.Euros(b.TotalMinor))
 	}
 	h.compareReport(o)
 }
 
 func (h *history) compareReport(o *holdfast.Order) {
 	b := o.Balance
-	row := h.reportRow(o)
+	row := h.ReportRow(o)
 	want := map[string]any{"state": o.Status.String()}
 	if len(o.Payments) > 0 && o.SaleKind != holdfast.SoldByInvoice {
 		want["sold_by"] = map[holdfast.PaymentMethod]string{holdfast.InCash: "cash", holdfast.ByCard: "card",
 			holdfast.ByBankTransfer: "invoice", holdfast.Online: "payment"}[o.Payments[len(o.Payments)-1].Method]
 	}
 	var fees int64
-	for _, entry := range h.show(o.ID.String()).Ledger {
+	for _, entry := range h.Show(o.ID.String()).Ledger {
 		fees += entry.FeesMinor
 	}
 	for column, minor := range map[string]int64{"revenue": b.TotalMinor, "revenue_fees": fees, "paid": b.PaidMinor,
@@ -506,26 +505,7 @@ func (h *history) compareReport(o *holdfast.Order) {
 	}
 	for column, value := range want {
 		if got := row[sheet.Heading(column)]; got != value {
-			h.t.Errorf("the report has %s %q for %s, want %q", column, got, o.Code, value)
+			h.T.Errorf("the report has %s %q for %s, want %q", column, got, o.Code, value)
 		}
 	}
-}
-
-// reportRow returns an order's cells in the report of orders, by their headings.
-func (s *fullShop) reportRow(o *holdfast.Order) map[string]any {
-	file := staffCall(s, organizer.GetReport,
-		organizer.ReportRequest{EventRef: organizer.EventRef{Event: o.Event.ID.String()}, Report: "orders", Format: "csv"})
-	var text bytes.Buffer
-	must(s.t, file.Write(&text))
-	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(text.String(), "\ufeff"))).ReadAll()
-	must(s.t, err)
-	cells := map[string]any{}
-	for _, row := range rows {
-		for i := range row {
-			if row[0] == o.ID.String() {
-				cells[rows[0][i]] = row[i]
-			}
-		}
-	}
-	return cells
 }

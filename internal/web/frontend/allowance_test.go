@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"fmt"
@@ -11,26 +11,28 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
-	box := &mailbox{}
-	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withEmail(box), withPersons)
-	b := newBrowser(t)
+	box := &webtest.Mailbox{}
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(withoutLimits, webtest.WithEmail(box), webtest.WithPersons)
+	b := webtest.NewBrowser(t)
 	for n := range 5 {
-		b.askForLink(s, fmt.Sprintf("ada+%d@mail.example", n))
+		b.AskForLink(s, fmt.Sprintf("ada+%d@mail.example", n))
 	}
 	const want = "ada+0@mail.example ada+1@mail.example ada+2@mail.example"
-	if got := strings.Join(box.recipients(), " "); got != want {
+	if got := strings.Join(box.Recipients(), " "); got != want {
 		t.Errorf("emails went to %s, want %s", got, want)
 	}
 }
 
 // Whatever a limit allows for one address, its subaddresses together get no more. Mailer.AllowSearch says why it differs.
 func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
-	m := newTestCluster(t, hallSpec("evening")).serve(withEmail(&mailbox{}), withPersons).mailer
+	m := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons).Mailer()
 	var order holdfast.OrderID // another for each transfer, so that only the address limits them
 	for name, allow := range map[string]func(email.Address) (time.Duration, bool){
 		"corrections": func(to email.Address) (time.Duration, bool) { return m.AllowTo(mailer.AddressChange, to) },
@@ -59,46 +61,46 @@ func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
 // no more, however often and at whichever frontend it is used.
 func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
 	// Each flow requests an email, and returns a function that uses it at a frontend.
-	for name, flow := range map[string]func(*handoverShop, *browser) func(*testFrontend){
-		"sign-in": func(w *handoverShop, b *browser) func(*testFrontend) {
-			b.askForLink(w.s, "bot@example.org")
-			site, _ := url.Parse(w.s.base)
-			cookies := b.http.Jar.Cookies(site)
-			return func(s *testFrontend) {
+	for name, flow := range map[string]func(*webtest.TransferShop, *webtest.Browser) func(*webtest.Frontend){
+		"sign-in": func(w *webtest.TransferShop, b *webtest.Browser) func(*webtest.Frontend) {
+			b.AskForLink(w.Frontend, "bot@example.org")
+			site, _ := url.Parse(w.Frontend.URL)
+			cookies := b.HTTP.Jar.Cookies(site)
+			return func(s *webtest.Frontend) {
 				for _, cookie := range cookies {
-					b.setCookie(s, cookie)
+					b.SetCookie(s, cookie)
 				}
-				b.get(s, w.found.link(0)).want(303)
+				b.Get(s, w.Found.Link(0)).Want(303)
 			}
 		},
-		"waitlist": func(w *handoverShop, b *browser) func(*testFrontend) {
-			b.get(w.s, "/find")
+		"waitlist": func(w *webtest.TransferShop, b *webtest.Browser) func(*webtest.Frontend) {
+			b.Get(w.Frontend, "/find")
 			join := shop.JoinWaitlistRequest{Count: 1, Email: "bot@example.org"}
-			b.api(w.s, "POST", "/api/v1/events/"+w.s.g.event.Name+"/waitlist", join).want(200)
-			path, token, _ := strings.Cut(w.found.link(0), "?"+shop.WaitlistLinkField+"=")
-			return func(s *testFrontend) {
-				b.form(s, "/find", path, url.Values{shop.WaitlistLinkField: {token}}).want(303)
+			b.API(w.Frontend, "POST", "/api/v1/events/"+w.Frontend.Cluster.Event.Name+"/waitlist", join).Want(200)
+			path, token, _ := strings.Cut(w.Found.Link(0), "?"+shop.WaitlistLinkField+"=")
+			return func(s *webtest.Frontend) {
+				b.Form(s, "/find", path, url.Values{shop.WaitlistLinkField: {token}}).Want(303)
 			}
 		},
-		"confirmation code": func(w *handoverShop, b *browser) func(*testFrontend) {
-			path := below(w.link, "/verify")
-			b.form(w.s, "/find", path, url.Values{"email": {"ann@example.org"}}).want(200)
-			code := regexp.MustCompile(`Your code is (\S+)`).FindStringSubmatch(w.found.all()[0])[1]
-			return func(s *testFrontend) {
-				b.form(s, "/find", path, url.Values{"action": {"code"}, "code": {code}}).want(303)
+		"confirmation code": func(w *webtest.TransferShop, b *webtest.Browser) func(*webtest.Frontend) {
+			path := webtest.Below(w.Link, "/verify")
+			b.Form(w.Frontend, "/find", path, url.Values{"email": {"ann@example.org"}}).Want(200)
+			code := regexp.MustCompile(`Your code is (\S+)`).FindStringSubmatch(w.Found.All()[0])[1]
+			return func(s *webtest.Frontend) {
+				b.Form(s, "/find", path, url.Values{"action": {"code"}, "code": {code}}).Want(303)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newHandoverShopOf(t, floorSpec(1), oneGeneralTicket) // sold out, for the waitlist
-			other := w.s.g.serve(withEmail(w.found), func(c *Config) { c.Persons = w.vault })
-			use := flow(w, newBrowser(t))
-			for s, want := range map[*testFrontend]int{w.s: 1, other: 0} {
-				tokensLeft(s.mailer.UnusedLinks)
+			w := webtest.NewTransferShopOf(t, webtest.FloorSpec(1), oneGeneralTicket) // sold out, for the waitlist
+			other := w.Frontend.Cluster.Serve(webtest.WithEmail(w.Found), func(c *frontend.Config) { c.Persons = w.Vault })
+			use := flow(w, webtest.NewBrowser(t))
+			for s, want := range map[*webtest.Frontend]int{w.Frontend: 1, other: 0} {
+				tokensLeft(s.Mailer().UnusedLinks)
 				use(s)
 				use(s)
-				if got := tokensLeft(s.mailer.UnusedLinks); got != want {
-					t.Errorf("at the frontend that sent it (%t), the email has earned %d more, want %d", s == w.s, got, want)
+				if got := tokensLeft(s.Mailer().UnusedLinks); got != want {
+					t.Errorf("at the frontend that sent it (%t), the email has earned %d more, want %d", s == w.Frontend, got, want)
 				}
 			}
 		})

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -46,38 +48,38 @@ func (r *relay) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 // The waiting room's lottery needs a random value (a round) from the public beacon drand. This test checks that the
 // frontend polls drand's relay servers until the round is published, and that a forged round is rejected.
 func TestFrontendFetchesRandomness(t *testing.T) {
-	spec := hallSpec("evening")
+	spec := webtest.VenueSpec("evening")
 	spec.Queue = eventspec.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
-	g := newTestCluster(t, spec)
+	g := webtest.NewCluster(t, spec)
 	var r relay
 	web := httptest.NewServer(&r)
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer web.Close()
 	down.Close()
-	fetch := func(cfg *Config) {
+	fetch := func(cfg *frontend.Config) {
 		cfg.DrandRelays = []string{down.URL, web.URL + "/"}
-		cfg.beaconInterval = 5 * time.Millisecond
+		cfg.SetBeaconInterval(5 * time.Millisecond)
 	}
-	s := g.serve(fetch)
-	other := g.serve(fetch)
-	newBrowser(t).join(s)
-	newBrowser(t).join(other)
-	g.cluster.SetWall(time.UnixMilli(spec.Queue.Beacon.RoundTimeMs(lateRound) - 1000))
-	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetQueue{Change: holdfast.QueueFreeze}))
-	until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
+	s := g.Serve(fetch)
+	other := g.Serve(fetch)
+	webtest.NewBrowser(t).Join(s)
+	webtest.NewBrowser(t).Join(other)
+	g.Shards.SetWall(time.UnixMilli(spec.Queue.Beacon.RoundTimeMs(lateRound) - 1000))
+	must(t, conn.Of(g.Client).Send(t.Context(), g.Event, &command.SetQueue{Change: holdfast.QueueFreeze}))
+	webtest.Until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
 	// Forge the signature by flipping its sign bit. The result is still well-formed, but does not verify.
 	forged := strings.Replace(lateSignature, "88", "a8", 1)
 	r.signature.Store(&forged)
-	failed := s.beaconFetcher.Failures() + 2
-	until(t, "the forged round is noticed", func() bool { return s.beaconFetcher.Failures() > failed })
-	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.State != holdfast.QueueFrozen ||
+	failed := s.BeaconFetcher().Failures() + 2
+	webtest.Until(t, "the forged round is noticed", func() bool { return s.BeaconFetcher().Failures() > failed })
+	if q, err := g.Client.Queue(t.Context(), g.Event); err != nil || q.State != holdfast.QueueFrozen ||
 		q.BeaconRound != lateRound {
 		t.Fatalf("with a forged round: %+v, %v", q, err)
 	}
 	right := lateSignature
 	r.signature.Store(&right)
-	s.sees("the queue is drawn", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() })
-	record, err := g.client.DrawRecord(t.Context(), g.event)
+	s.Sees("the queue is drawn", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() })
+	record, err := g.Client.DrawRecord(t.Context(), g.Event)
 	if err != nil || record.Round == nil || record.Round.Round != lateRound || record.Fallback ||
 		record.Participants != 2 {
 		t.Fatalf("%+v, %v", record, err)
@@ -85,10 +87,10 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	if err := draw.Verify(record); err != nil {
 		t.Error(err)
 	}
-	until(t, "a frontend has submitted the round", func() bool {
-		return s.beaconFetcher.Draws()+other.beaconFetcher.Draws() > 0
+	webtest.Until(t, "a frontend has submitted the round", func() bool {
+		return s.BeaconFetcher().Draws()+other.BeaconFetcher().Draws() > 0
 	})
-	newBrowser(t).get(s, "/e/evening/draw").want(200).wantText("drand quicknet, round 33,721,081")
+	webtest.NewBrowser(t).Get(s, "/e/evening/draw").Want(200).WantText("drand quicknet, round 33,721,081")
 }
 
 func TestFrontendDrawsBallots(t *testing.T) {
@@ -96,30 +98,30 @@ func TestFrontendDrawsBallots(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			quicknet := holdfast.Quicknet()
 			closes := time.UnixMilli(quicknet.RoundTimeMs(lateRound) - 2500)
-			spec := hallSpec("evening")
+			spec := webtest.VenueSpec("evening")
 			spec.Phases = []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: 1},
 				Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: closes.UnixMilli()}, Beacon: beacon}}}
-			g := newTestCluster(t, spec)
+			g := webtest.NewCluster(t, spec)
 			ask := func() holdfast.Ballot {
-				ballot, err := conn.Ask(t.Context(), g.client, g.event, query.Ballot, query.BallotRequest{})
+				ballot, err := conn.Ask(t.Context(), g.Client, g.Event, query.Ballot, query.BallotRequest{})
 				must(t, err)
 				return ballot
 			}
-			must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.EnterBallot{Buyer: holdfast.BuyerID{1},
-				Wish: holdfast.BallotWish{Count: 2}, Entry: holdfast.NewBallotEntryID(g.event.ID, closes, [6]byte{}), Person: []byte{1}}))
-			g.cluster.SetWall(closes)
-			until(t, "the ballot is sealed", func() bool { return ask().State == holdfast.BallotSealed })
+			must(t, conn.Of(g.Client).Send(t.Context(), g.Event, &command.EnterBallot{Buyer: holdfast.BuyerID{1},
+				Wish: holdfast.BallotWish{Count: 2}, Entry: holdfast.NewBallotEntryID(g.Event.ID, closes, [6]byte{}), Person: []byte{1}}))
+			g.Shards.SetWall(closes)
+			webtest.Until(t, "the ballot is sealed", func() bool { return ask().State == holdfast.BallotSealed })
 
 			var r relay
 			r.signature.Store(new(lateSignature))
 			web := httptest.NewServer(&r)
 			defer web.Close()
-			g.serve(func(cfg *Config) {
+			g.Serve(func(cfg *frontend.Config) {
 				cfg.DrandRelays = []string{web.URL}
-				cfg.beaconInterval = 5 * time.Millisecond
+				cfg.SetBeaconInterval(5 * time.Millisecond)
 				cfg.Now = func() time.Time { return closes.Add(time.Minute) }
 			})
-			until(t, "the ballot is decided", func() bool { return ask().State == holdfast.BallotDecided })
+			webtest.Until(t, "the ballot is decided", func() bool { return ask().State == holdfast.BallotDecided })
 			if ballot := ask(); ballot.Winners != 1 || (ballot.Round == lateRound) != (name == "quicknet") {
 				t.Errorf("%+v", ballot)
 			}
@@ -128,12 +130,12 @@ func TestFrontendDrawsBallots(t *testing.T) {
 			}
 			// A draw that is repeated after a restore must give the same order.
 			var record []byte
-			for page, err := range conn.Pages(t.Context(), g.client, g.event, query.BallotRecord, query.BallotRequest{}) {
+			for page, err := range conn.Pages(t.Context(), g.Client, g.Event, query.BallotRecord, query.BallotRequest{}) {
 				must(t, err)
 				record = append(record, page...)
 			}
 			digest := ask().Digest
-			if secret := testSecrets.BallotSecret(digest[:]); !bytes.Contains(record, fmt.Appendf(nil, "%x", secret[:])) {
+			if secret := webtest.Secrets.BallotSecret(digest[:]); !bytes.Contains(record, fmt.Appendf(nil, "%x", secret[:])) {
 				t.Errorf("the draw's secret does not follow from the digest:\n%s", record)
 			}
 		})

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bufio"
@@ -13,25 +13,28 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 // BenchmarkPoll measures how fast a frontend answers waiting visitors' status polls over HTTP. The metric polls/s/core
 // is based on CPU time, so it does not depend on the number of cores or on other load. That time includes the test's
 // clients, so they do minimal work: they send prepared bytes and do not parse the responses.
 func BenchmarkPoll(b *testing.B) {
-	g := newTestCluster(b, queuedSpec("evening"))
-	s := g.serve(func(c *Config) {
-		c.Limits = Limits{AddressPerSecond: 1e9, AddressBurst: 1e9, AddressJoinsPerMinute: 1e9, InFlightMax: 1 << 20}
+	g := webtest.NewCluster(b, webtest.QueuedSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) {
+		c.Limits = frontend.Limits{AddressPerSecond: 1e9, AddressBurst: 1e9, AddressJoinsPerMinute: 1e9, InFlightMax: 1 << 20}
 		c.Now = time.Now
 	})
 	const crowd = 64
 	requests := make([][]byte, crowd)
 	for i := range requests {
-		p := newBrowser(b).join(s)
+		p := webtest.NewBrowser(b).Join(s)
 		requests[i] = fmt.Appendf(nil,
 			"GET /api/v1/events/evening/queue/entry HTTP/1.1\r\nHost: x\r\nAuthorization: Queue %s\r\n\r\n", p.Token)
 	}
-	s.draw()
+	s.Draw()
 	var left atomic.Int64
 	left.Store(int64(b.N))
 	b.ReportAllocs()
@@ -39,7 +42,7 @@ func BenchmarkPoll(b *testing.B) {
 	b.ResetTimer()
 	done := make(chan error, crowd)
 	for i := range crowd {
-		go func() { done <- pollFor(s.base, requests[i], &left) }()
+		go func() { done <- pollFor(s.URL, requests[i], &left) }()
 	}
 	for range crowd {
 		must(b, <-done)
@@ -97,26 +100,28 @@ func processorTime() time.Duration {
 
 // BenchmarkPollHandler measures a queue status poll by calling the handler directly, without a network connection.
 func BenchmarkPollHandler(b *testing.B) {
-	g := newTestCluster(b, queuedSpec("evening"))
-	s := g.serve(func(c *Config) {
-		c.Limits = Limits{AddressPerSecond: 1e9, AddressBurst: 1e9, AddressJoinsPerMinute: 1e9}
+	g := webtest.NewCluster(b, webtest.QueuedSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) {
+		c.Limits = frontend.Limits{AddressPerSecond: 1e9, AddressBurst: 1e9, AddressJoinsPerMinute: 1e9}
 		c.Now = time.Now
 	})
-	p := newBrowser(b).join(s)
-	s.draw()
+	p := webtest.NewBrowser(b).Join(s)
+	s.Draw()
 	r, _ := http.NewRequest("GET", "/api/v1/events/evening/queue/entry", nil)
 	r.RemoteAddr = "127.0.0.1:1"
 	r.Header.Set("Authorization", "Queue "+p.Token)
 	b.ReportAllocs()
 	for b.Loop() {
 		w := discardWriter{}
-		s.http.Handler.ServeHTTP(w, r)
+		s.Handler().ServeHTTP(w, r)
 	}
 }
 
 // discardWriter is an http.ResponseWriter that discards the response.
 type discardWriter struct{}
 
-func (discardWriter) Header() http.Header         { return http.Header{} }
+func (discardWriter) Header() http.Header { return http.Header{} }
+
 func (discardWriter) Write(b []byte) (int, error) { return len(b), nil }
-func (discardWriter) WriteHeader(int)             {}
+
+func (discardWriter) WriteHeader(int) {}

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -26,16 +28,16 @@ const (
 // cancellingBrowser sends every request twice. It cancels the first attempt, and expects the retry to get the normal
 // response.
 type cancellingBrowser struct {
-	*browser
-	site *testFrontend
+	*webtest.Browser
+	site *webtest.Frontend
 	when cancelPoint
 }
 
 // api sends an API request, cancels it, and retries it with the same idempotency key.
-func (q *cancellingBrowser) api(method, path string, body any, status int) answer {
-	q.t.Helper()
+func (q *cancellingBrowser) api(method, path string, body any, status int) webtest.Response {
+	q.T.Helper()
 	return q.twice(method+" "+path, status, func() *http.Request {
-		r := newRequest(q.t, method, q.site.base+path, body)
+		r := webtest.NewRequest(q.T, method, q.site.URL+path, body)
 		r.Header.Set("Idempotency-Key", method+path)
 		return r
 	})
@@ -43,10 +45,10 @@ func (q *cancellingBrowser) api(method, path string, body any, status int) answe
 
 // post sends a form, as a browser without scripts does.
 func (q *cancellingBrowser) post(page, action string, fields url.Values) {
-	q.t.Helper()
-	form := q.formRequest(q.site, page, action, fields)
+	q.T.Helper()
+	form := q.FormRequest(q.site, page, action, fields)
 	body, err := io.ReadAll(form.Body)
-	must(q.t, err)
+	must(q.T, err)
 	q.twice("form "+action, http.StatusSeeOther, func() *http.Request {
 		r := form.Clone(context.Background())
 		r.Body = io.NopCloser(bytes.NewReader(body))
@@ -54,8 +56,8 @@ func (q *cancellingBrowser) post(page, action string, fields url.Values) {
 	})
 }
 
-func (q *cancellingBrowser) twice(name string, status int, request func() *http.Request) answer {
-	q.t.Helper()
+func (q *cancellingBrowser) twice(name string, status int, request func() *http.Request) webtest.Response {
+	q.T.Helper()
 	r := request()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -63,20 +65,20 @@ func (q *cancellingBrowser) twice(name string, status int, request func() *http.
 	begin := func(r *http.Request) {
 		go func() {
 			defer close(ended)
-			if resp, err := q.http.Do(r.WithContext(ctx)); err == nil {
+			if resp, err := q.HTTP.Do(r.WithContext(ctx)); err == nil {
 				resp.Body.Close()
-				q.t.Errorf("%s %s: the cancelled request was answered with %d", name, q.when, resp.StatusCode)
+				q.T.Errorf("%s %s: the cancelled request was answered with %d", name, q.when, resp.StatusCode)
 			}
 		}()
 	}
 	switch {
 	case q.when != inBody:
-		batch := q.site.g.cluster.SuspendNext(q.site.g.event.Shard, q.when == afterCommit)
+		batch := q.site.Cluster.Shards.SuspendNext(q.site.Cluster.Event.Shard, q.when == afterCommit)
 		begin(r)
 		select {
 		case <-batch.Arrived():
 		case <-time.After(10 * time.Second):
-			q.t.Fatalf("%s: the shard got no command", name)
+			q.T.Fatalf("%s: the shard got no command", name)
 		}
 		cancel()
 		<-ended
@@ -86,10 +88,10 @@ func (q *cancellingBrowser) twice(name string, status int, request func() *http.
 		q.sendHalf(r)
 		q.handlersEnd(name)
 	}
-	a := q.send(request())
-	if a.status != status {
-		q.t.Fatalf("%s, repeated after it was cancelled %s, returned %d, want %d: %s",
-			name, q.when, a.status, status, a.body)
+	a := q.Send(request())
+	if a.Status != status {
+		q.T.Fatalf("%s, repeated after it was cancelled %s, returned %d, want %d: %s",
+			name, q.when, a.Status, status, a.Body)
 	}
 	return a
 }
@@ -97,31 +99,31 @@ func (q *cancellingBrowser) twice(name string, status int, request func() *http.
 // sendHalf sends a request with an incomplete body, and closes the connection while the handler is waiting for the
 // rest.
 func (q *cancellingBrowser) sendHalf(r *http.Request) {
-	q.t.Helper()
-	for _, c := range q.http.Jar.Cookies(r.URL) {
+	q.T.Helper()
+	for _, c := range q.HTTP.Jar.Cookies(r.URL) {
 		r.AddCookie(c)
 	}
 	var whole bytes.Buffer
-	must(q.t, r.Write(&whole))
+	must(q.T, r.Write(&whole))
 	conn, err := net.Dial("tcp", r.URL.Host)
-	must(q.t, err)
+	must(q.T, err)
 	defer conn.Close()
 	if _, err := conn.Write(whole.Bytes()[:whole.Len()-1]); err != nil {
-		q.t.Fatal(err)
+		q.T.Fatal(err)
 	}
-	until(q.t, "the frontend waits for the rest", func() bool { return q.site.server.Uploads() > 0 })
+	webtest.Until(q.T, "the frontend waits for the rest", func() bool { return q.site.Parts().Server.Uploads() > 0 })
 }
 
 func (q *cancellingBrowser) handlersEnd(name string) {
-	q.t.Helper()
-	until(q.t, name+" has left the frontend", func() bool { return q.site.gate.InFlight()+q.site.server.Uploads() == 0 })
+	q.T.Helper()
+	webtest.Until(q.T, name+" has left the frontend", func() bool { return q.site.Gate().InFlight()+q.site.Parts().Server.Uploads() == 0 })
 }
 
 // newCancellingBrowser returns a visitor of an event with two seats. The frontend allows only four concurrent requests,
 // so the test fails if cancelled requests keep counting towards that limit.
 func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	t.Helper()
-	g := newTestCluster(t, eventspec.Spec{
+	g := webtest.NewCluster(t, eventspec.Spec{
 		Name:     "evening",
 		Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "A"}},
@@ -131,19 +133,19 @@ func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 		},
 		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
 	})
-	s := g.serve(withoutLimits, func(c *Config) { c.Limits.InFlightMax = 4 })
-	q := &cancellingBrowser{browser: newBrowser(t), site: s, when: when}
-	q.get(s, "/e/evening").want(200) // sets the visitor's cookie
+	s := g.Serve(withoutLimits, func(c *frontend.Config) { c.Limits.InFlightMax = 4 })
+	q := &cancellingBrowser{Browser: webtest.NewBrowser(t), site: s, when: when}
+	q.Get(s, "/e/evening").Want(200) // sets the visitor's cookie
 	return q
 }
 
 // callIn admits the visitor from the waiting room, after checking that the retries created only one queue entry.
 func (q *cancellingBrowser) callIn() {
-	q.t.Helper()
-	if joined := q.site.g.queue().Joined; joined != 1 {
-		q.t.Errorf("one visitor has %d queue entries", joined)
+	q.T.Helper()
+	if joined := q.site.Cluster.Queue().Joined; joined != 1 {
+		q.T.Errorf("one visitor has %d queue entries", joined)
 	}
-	q.site.admit(1)
+	q.site.Admit(1)
 }
 
 // TestCancelledRequestsCanBeRepeated cancels and then retries each API call and form submission that changes state.
@@ -156,16 +158,16 @@ func TestCancelledRequestsCanBeRepeated(t *testing.T) {
 
 // buyAndLeave holds seats, changes and releases them, and then leaves the queue and the waitlist.
 func (q *cancellingBrowser) buyAndLeave() {
-	q.t.Helper()
+	q.T.Helper()
 	event := "/api/v1/events/evening"
 	q.api("POST", event+"/queue", map[string]any{}, 200)
 	q.callIn()
 	q.api("GET", event+"/queue/entry", nil, 200) // the first poll after admission starts the shopping session
-	h := q.api("POST", event+"/holds", theSeats(0), 201).hold()
-	q.api("PATCH", "/api/v1/holds/"+h.ID, theSeats(0, 1), 200)
-	other := newBrowser(q.t)
-	other.join(q.site)
-	waits := &cancellingBrowser{browser: other, site: q.site, when: q.when}
+	h := q.api("POST", event+"/holds", webtest.TheSeats(0), 201).Hold()
+	q.api("PATCH", "/api/v1/holds/"+h.ID, webtest.TheSeats(0, 1), 200)
+	other := webtest.NewBrowser(q.T)
+	other.Join(q.site)
+	waits := &cancellingBrowser{Browser: other, site: q.site, when: q.when}
 	waits.api("POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}, 200)
 	waits.api("DELETE", event+"/waitlist", nil, 204)
 	waits.api("DELETE", event+"/queue/entry", nil, 204)
@@ -175,24 +177,24 @@ func (q *cancellingBrowser) buyAndLeave() {
 
 // buyWithForms holds a seat, releases it, holds it again, and buys it.
 func (q *cancellingBrowser) buyWithForms() {
-	q.t.Helper()
+	q.T.Helper()
 	q.post("/e/evening/queue", "/e/evening/queue", nil)
 	q.callIn()
 	// The first poll after admission starts the shopping session.
-	q.poll(q.site)
+	q.Poll(q.site)
 	seat := url.Values{"count": {"1"}}
 	q.post("/e/evening/seats", "/e/evening/hold", seat)
 	q.post("/e/evening/checkout", "/e/evening/release", nil)
 	q.post("/e/evening/seats", "/e/evening/hold", seat)
 	q.post("/e/evening/checkout", "/e/evening/checkout", url.Values{"email": {"ann@example.org"}, "name": {"Ann"}})
 	orders := 0
-	for _, err := range q.site.g.client.Orders(q.t.Context(), q.site.g.event) {
+	for _, err := range q.site.Cluster.Client.Orders(q.T.Context(), q.site.Cluster.Event) {
 		orders++
 		if err != nil {
-			q.t.Fatal(err)
+			q.T.Fatal(err)
 		}
 	}
 	if orders != 1 {
-		q.t.Errorf("%d orders, want 1", orders)
+		q.T.Errorf("%d orders, want 1", orders)
 	}
 }

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
@@ -22,9 +23,9 @@ import (
 // held without a buyer.
 func TestOverloadAtTheOpening(t *testing.T) {
 	soak.Parallel(t)
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve(func(c *Config) {
-		c.Limits = Limits{
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) {
+		c.Limits = frontend.Limits{
 			InFlightMax:           40,
 			AddressPerSecond:      1e6,
 			AddressBurst:          1e6,
@@ -37,9 +38,9 @@ func TestOverloadAtTheOpening(t *testing.T) {
 	defer tr.CloseIdleConnections()
 	crowd := &http.Client{Transport: tr, Timeout: 10 * time.Second}
 	join := func(secret [32]byte) (queuehttp.EntryResponse, int, string) {
-		body, _ := json.Marshal(queuehttp.JoinQueueRequest{Secret: b64.EncodeToString(secret[:])})
+		body, _ := json.Marshal(queuehttp.JoinQueueRequest{Secret: webtest.Base64.EncodeToString(secret[:])})
 		began := time.Now()
-		resp, err := crowd.Post(s.base+"/api/v1/events/evening/queue", "application/json", bytes.NewReader(body))
+		resp, err := crowd.Post(s.URL+"/api/v1/events/evening/queue", "application/json", bytes.NewReader(body))
 		if err != nil {
 			t.Error(err)
 			return queuehttp.EntryResponse{}, 0, ""
@@ -83,11 +84,11 @@ func TestOverloadAtTheOpening(t *testing.T) {
 	if len(numbers) != herd {
 		t.Errorf("%d queue numbers for %d visitors", len(numbers), herd)
 	}
-	queue, err := g.client.Queue(t.Context(), g.event)
+	queue, err := g.Client.Queue(t.Context(), g.Event)
 	if err != nil || queue.Joined != herd {
 		t.Errorf("the shard has %d queue entries, %v", queue.Joined, err)
 	}
-	if e, err := g.client.Event(t.Context(), g.event); err != nil || e.Total.Held != 0 || e.Holds != 0 {
+	if e, err := g.Client.Event(t.Context(), g.Event); err != nil || e.Total.Held != 0 || e.Holds != 0 {
 		t.Errorf("%+v are held without a buyer, %v", e.Total, err)
 	}
 	if queue.JoinBatches >= herd/2 {
@@ -99,28 +100,28 @@ func TestOverloadAtTheOpening(t *testing.T) {
 // Joining the waiting room earlier does not give an earlier turn, because a lottery decides the order. The test also
 // checks that a request for several kinds of seats holds either all of them or none.
 func TestNoAdvantageForFastClicks(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve()
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve()
 	const people = 24
-	crowd := make([]*browser, people)
+	crowd := make([]*webtest.Browser, people)
 	for i := range crowd {
-		crowd[i] = newBrowser(t)
-		crowd[i].join(s)
+		crowd[i] = webtest.NewBrowser(t)
+		crowd[i].Join(s)
 	}
-	s.draw()
+	s.Draw()
 	inOrder := 0
 	for i, b := range crowd {
-		if p := b.poll(s); *p.Position == uint32(i) {
+		if p := b.Poll(s); *p.Position == uint32(i) {
 			inOrder++
 		}
 	}
 	if inOrder > people/2 {
 		t.Errorf("%d of %d have the position in which they joined: the draw changed nothing", inOrder, people)
 	}
-	free := newTestCluster(t, hallSpec("matinee"))
-	f := free.serve()
-	ann := newBrowser(t)
-	h := ann.hold(f, shop.CreateHoldRequest{
+	free := webtest.NewCluster(t, webtest.VenueSpec("matinee"))
+	f := free.Serve()
+	ann := webtest.NewBrowser(t)
+	h := ann.Hold(f, shop.CreateHoldRequest{
 		Best:    &shop.BestRequest{Count: 2, Section: new(1)},
 		Seats:   []holdfast.SeatIndex{0},
 		General: &shop.GeneralRequest{Section: 2, Count: 3},
@@ -128,10 +129,10 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 	if len(h.Seats) != 6 {
 		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
 	}
-	bob := newBrowser(t)
-	bob.requestHold(f, shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &shop.GeneralRequest{Section: 2, Count: 3}}).
-		want(409)
-	if e, err := free.client.Event(t.Context(), free.event); err != nil || e.Total.Held != 6 {
+	bob := webtest.NewBrowser(t)
+	bob.RequestHold(f, shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &shop.GeneralRequest{Section: 2, Count: 3}}).
+		Want(409)
+	if e, err := free.Client.Event(t.Context(), free.Event); err != nil || e.Total.Held != 6 {
 		t.Errorf("a refused hold changed the seats: %+v %v", e.Total, err)
 	}
 }
@@ -139,45 +140,38 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 // TestBotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors can
 // hold seats, a buyer whose hold expired must wait before the next, and polling faster reveals nothing more.
 func TestBotsGainNothing(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve()
-	bot := newBrowser(t)
-	first := bot.join(s)
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve()
+	bot := webtest.NewBrowser(t)
+	first := bot.Join(s)
 	var tabs sync.WaitGroup
 	for range 20 {
 		tabs.Go(func() {
-			if p := bot.join(s); p.Number != first.Number {
+			if p := bot.Join(s); p.Number != first.Number {
 				t.Errorf("a tab has queue number %d", p.Number)
 			}
 		})
 	}
 	tabs.Wait()
-	if l, _ := g.client.Queue(t.Context(), g.event); l.Joined != 1 {
+	if l, _ := g.Client.Queue(t.Context(), g.Event); l.Joined != 1 {
 		t.Errorf("20 tabs have %d queue entries", l.Joined)
 	}
 	for range 10 {
-		bot.requestHold(s, bestSeats(1)).wantError(403, "session_required")
+		bot.RequestHold(s, webtest.BestSeats(1)).WantError(403, "session_required")
 	}
-	before := g.logIndex()
+	before := g.LogIndex()
 	for range 50 {
-		bot.poll(s)
+		bot.Poll(s)
 	}
-	if after := g.logIndex(); after != before {
+	if after := g.LogIndex(); after != before {
 		t.Errorf("50 polls caused %d log entries", after-before)
 	}
 
-	free := newTestCluster(t, hallSpec("matinee"))
-	f := free.serve()
-	freezer := newBrowser(t)
-	freezer.hold(f, bestSeats(8))
-	free.cluster.Advance(5*time.Minute + time.Second)
-	freezer.requestHold(f, bestSeats(8)).wantError(429, "buyer_cooling_down") // checkAnswer requires a Retry-After
-	newBrowser(t).hold(f, bestSeats(8))
-}
-
-// logIndex returns the shard's current log index. Tests use it to check that polls write nothing to the log.
-func (g *testCluster) logIndex() uint64 {
-	e, err := g.client.Event(g.t.Context(), g.event, client.AllowStale())
-	must(g.t, err)
-	return e.LogPosition.Index
+	free := webtest.NewCluster(t, webtest.VenueSpec("matinee"))
+	f := free.Serve()
+	freezer := webtest.NewBrowser(t)
+	freezer.Hold(f, webtest.BestSeats(8))
+	free.Shards.Advance(5*time.Minute + time.Second)
+	freezer.RequestHold(f, webtest.BestSeats(8)).WantError(429, "buyer_cooling_down") // CheckResponse requires a Retry-After
+	webtest.NewBrowser(t).Hold(f, webtest.BestSeats(8))
 }

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"cmp"
@@ -33,8 +33,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -51,7 +53,7 @@ type setting struct {
 	// values are set one after the other. Each is read, so that a process has it in its cache when the next is set.
 	values              []string
 	set                 func(s *runningSite, value string)
-	read                func(s *runningSite, f *testFrontend) string
+	read                func(s *runningSite, f *webtest.Frontend) string
 	paymentFrontendOnly bool // edge frontends do not use it
 }
 
@@ -65,7 +67,7 @@ var directorySettings = []setting{
 			}
 			s.connect()
 		},
-		read: func(_ *runningSite, f *testFrontend) string {
+		read: func(_ *runningSite, f *webtest.Frontend) string {
 			if providerInfo(f).PublishableKey != "" {
 				return "connected"
 			}
@@ -78,7 +80,7 @@ var directorySettings = []setting{
 			s.keys.SecretKey = payment.NewSecret(value)
 			s.connect()
 		},
-		read: func(s *runningSite, f *testFrontend) string {
+		read: func(s *runningSite, f *webtest.Frontend) string {
 			s.secretKeyUsed.Store("")
 			must(s, s.sendStripeWebhook(f, s.keys.WebhookSecrets[0].Reveal())) // the frontend then asks for the payment
 			return s.secretKeyUsed.Load().(string)
@@ -94,7 +96,7 @@ var directorySettings = []setting{
 			}
 			s.connect()
 		},
-		read: func(s *runningSite, f *testFrontend) string {
+		read: func(s *runningSite, f *webtest.Frontend) string {
 			isRefused := func(secret string) bool { return s.sendStripeWebhook(f, secret) != nil }
 			return strings.Join(slices.DeleteFunc([]string{"whsec_a", "whsec_b"}, isRefused), " ")
 		},
@@ -105,7 +107,7 @@ var directorySettings = []setting{
 			s.keys.PublishableKey = value
 			s.connect()
 		},
-		read: func(_ *runningSite, f *testFrontend) string { return providerInfo(f).PublishableKey },
+		read: func(_ *runningSite, f *webtest.Frontend) string { return providerInfo(f).PublishableKey },
 	},
 	{
 		name: "payment account: Methods", values: []string{"card ideal", "card"},
@@ -113,7 +115,7 @@ var directorySettings = []setting{
 			s.keys.Methods = strings.Fields(value)
 			s.connect()
 		},
-		read: func(_ *runningSite, f *testFrontend) string { return strings.Join(providerInfo(f).Methods, " ") },
+		read: func(_ *runningSite, f *webtest.Frontend) string { return strings.Join(providerInfo(f).Methods, " ") },
 	},
 	{
 		name: "payment account: RequestsPerSecond", values: []string{"400", "200"}, paymentFrontendOnly: true,
@@ -122,7 +124,7 @@ var directorySettings = []setting{
 			must(s, err)
 			s.connect()
 		},
-		read: func(_ *runningSite, f *testFrontend) string { return fmt.Sprint(providerInfo(f).RequestsPerSecond) },
+		read: func(_ *runningSite, f *webtest.Frontend) string { return fmt.Sprint(providerInfo(f).RequestsPerSecond) },
 	},
 
 	{
@@ -131,7 +133,7 @@ var directorySettings = []setting{
 			s.profile.Profile.Name = value
 			s.putProfile()
 		},
-		read: func(_ *runningSite, f *testFrontend) string {
+		read: func(_ *runningSite, f *webtest.Frontend) string {
 			return foundOnAll(f, []string{"/organizers/acme", "/e/evening"}, "First name", "Second name")
 		},
 	},
@@ -142,8 +144,8 @@ var directorySettings = []setting{
 			s.profile.Logo = []byte(`<svg xmlns="http://www.w3.org/2000/svg" fill="` + value + `"/>`)
 			s.putProfile()
 		},
-		read: func(s *runningSite, f *testFrontend) string {
-			b, err := f.brands.Of(s.Context(), "acme")
+		read: func(s *runningSite, f *webtest.Frontend) string {
+			b, err := f.Brands().Of(s.Context(), "acme")
 			must(s, err)
 			return foundOnAll(f, []string{b.Look(locale.English).LogoURL}, "red", "blue")
 		},
@@ -154,7 +156,7 @@ var directorySettings = []setting{
 			s.submit(&command.PutTranslations{Organization: "acme",
 				Translations: []organization.Translation{{Language: "de", Original: "An evening", Text: value}}})
 		},
-		read: func(_ *runningSite, f *testFrontend) string {
+		read: func(_ *runningSite, f *webtest.Frontend) string {
 			return foundOnAll(f, []string{"/e/evening?lang=de"}, "Ein Abend", "Eine Nacht")
 		},
 	},
@@ -169,7 +171,7 @@ var directorySettings = []setting{
 			}
 			s.submit(put)
 		},
-		read: func(s *runningSite, _ *testFrontend) string {
+		read: func(s *runningSite, _ *webtest.Frontend) string {
 			s.receiver.lastPath.Store("")
 			must(s, s.webhooks.Send(s.Context(), s.paid))
 			return s.receiver.lastPath.Load().(string)
@@ -189,7 +191,7 @@ var directorySettings = []setting{
 			}
 			must(s, err)
 		},
-		read: func(s *runningSite, f *testFrontend) string {
+		read: func(s *runningSite, f *webtest.Frontend) string {
 			api := &organizer.Client{URL: "http://127.0.0.1", Token: s.apiKey.Key, HTTP: inProcess(f)}
 			scan := organizer.ScanRequest{Ticket: "K7M3QXA-2", Door: "North"}
 			scan.Event = "evening"
@@ -203,12 +205,12 @@ var directorySettings = []setting{
 
 	{
 		name: "signing key of another frontend", commands: "put_key", values: []string{"valid", "valid"},
-		set: func(s *runningSite, _ string) { s.frontends[0].queue.SigningKeys.Rotate(s.Context()) },
-		read: func(s *runningSite, f *testFrontend) string {
-			token := queue.Token{Event: s.g.event.ID}
-			text := token.Issue(testSecrets.Keys(clustersecret.ForQueueTokens, token.Event),
-				s.frontends[0].queue.SigningKeys.Signer(), time.Now())
-			if err := f.queue.SigningKeys.Verify(s.Context(), &token, text); err != nil {
+		set: func(s *runningSite, _ string) { s.frontends[0].Parts().Queue.SigningKeys.Rotate(s.Context()) },
+		read: func(s *runningSite, f *webtest.Frontend) string {
+			token := queue.Token{Event: s.g.Event.ID}
+			text := token.Issue(webtest.Secrets.Keys(clustersecret.ForQueueTokens, token.Event),
+				s.frontends[0].Parts().Queue.SigningKeys.Signer(), time.Now())
+			if err := f.Parts().Queue.SigningKeys.Verify(s.Context(), &token, text); err != nil {
 				return err.Error()
 			}
 			return "valid"
@@ -217,8 +219,8 @@ var directorySettings = []setting{
 
 	{
 		name: "list of events", commands: "assign_event", values: []string{"matinee", "matinee encore"},
-		set: func(s *runningSite, value string) { s.g.load(acmeSpec(value[strings.LastIndex(value, " ")+1:])) },
-		read: func(_ *runningSite, f *testFrontend) string {
+		set: func(s *runningSite, value string) { s.g.Load(acmeSpec(value[strings.LastIndex(value, " ")+1:])) },
+		read: func(_ *runningSite, f *webtest.Frontend) string {
 			return foundOnAll(f, []string{"/api/v1/events"}, "matinee", "encore")
 		},
 	},
@@ -229,13 +231,13 @@ var directorySettings = []setting{
 			sale := &command.SetSale{State: holdfast.SalePaused}
 			if value == "open" {
 				var err error
-				s.g.event, err = admin.Of(s.g.client).MigrateEvent(s.Context(), s.g.event, 3-s.g.event.Shard)
+				s.g.Event, err = admin.Of(s.g.Client).MigrateEvent(s.Context(), s.g.Event, 3-s.g.Event.Shard)
 				must(s, err)
 				sale.State = holdfast.SaleOpen
 			}
-			must(s, conn.Of(s.g.client).Send(s.Context(), s.g.event, sale))
+			must(s, conn.Of(s.g.Client).Send(s.Context(), s.g.Event, sale))
 		},
-		read: func(_ *runningSite, f *testFrontend) string {
+		read: func(_ *runningSite, f *webtest.Frontend) string {
 			return strings.Trim(foundOnAll(f, []string{"/api/v1/events/evening"}, `"open"`, `"paused"`), `"`)
 		},
 	},
@@ -244,8 +246,8 @@ var directorySettings = []setting{
 		name: "rehearsal", commands: "start_rehearsal host_rehearsal stop_rehearsal end_rehearsal",
 		values: []string{"running", "none", "running"},
 		set:    (*runningSite).setRehearsal,
-		read: func(s *runningSite, f *testFrontend) string {
-			if f.accounts.ByID(checkout.RehearsalAccount(s.rehearsal)) != nil {
+		read: func(s *runningSite, f *webtest.Frontend) string {
+			if f.Accounts().ByID(checkout.RehearsalAccount(s.rehearsal)) != nil {
 				return "running"
 			}
 			return "none"
@@ -299,11 +301,11 @@ func TestAChangedSettingReachesRunningFrontends(t *testing.T) {
 					setting.set(s, value)
 					time.Sleep(changeDelayMax)
 					for _, f := range s.frontends {
-						if setting.paymentFrontendOnly && f.cfg.PaymentFrontends != nil {
+						if setting.paymentFrontendOnly && f.Config.PaymentFrontends != nil {
 							continue
 						}
 						if got := setting.read(s, f); got != value {
-							t.Errorf("the %s frontend has %q, want %q", f.cfg.Name, got, value)
+							t.Errorf("the %s frontend has %q, want %q", f.Config.Name, got, value)
 						}
 					}
 				}
@@ -332,8 +334,8 @@ func newWebhookReceiver(t *testing.T) *webhookReceiver {
 // with one order.
 type runningSite struct {
 	*testing.T
-	g         *testCluster
-	frontends []*testFrontend
+	g         *webtest.Cluster
+	frontends []*webtest.Frontend
 	webhooks  *webhook.Webhooks
 	receiver  *webhookReceiver
 	paid      ordersummary.Notification
@@ -351,14 +353,14 @@ type runningSite struct {
 }
 
 func acmeSpec(name string) eventspec.Spec {
-	spec := hallSpec(name)
+	spec := webtest.VenueSpec(name)
 	spec.Organization = "acme"
 	return spec
 }
 
 func newRunningSite(t *testing.T, receiver *webhookReceiver) *runningSite {
-	s := &runningSite{T: t, g: newEmptyCluster(t, testcluster.Config{Shards: 2, Wall: time.Now()}), receiver: receiver}
-	c := s.g.client
+	s := &runningSite{T: t, g: webtest.NewEmptyCluster(t, testcluster.Config{Shards: 2, Wall: time.Now()}), receiver: receiver}
+	c := s.g.Client
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
 	s.keys = accounts.Settings{SecretKey: payment.NewSecret("sk_test_a"), PublishableKey: "pk_test_a",
 		WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_a")}}
@@ -367,28 +369,28 @@ func newRunningSite(t *testing.T, receiver *webhookReceiver) *runningSite {
 	t.Cleanup(operations.Close)
 	s.operator = operations.AsOperator("acme")
 
-	s.g.event = s.g.load(acmeSpec("evening"))
-	hold, err := c.Hold(t.Context(), client.HoldRequest{Event: s.g.event, Buyer: holdfast.BuyerID{1},
+	s.g.Event = s.g.Load(acmeSpec("evening"))
+	hold, err := c.Hold(t.Context(), client.HoldRequest{Event: s.g.Event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{20}}})
 	must(t, err)
 	order, err := c.Sell(t.Context(),
-		client.SellRequest{Event: s.g.event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount})
+		client.SellRequest{Event: s.g.Event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount})
 	must(t, err)
-	s.paid = ordersummary.Notification{Event: s.g.event, Order: order.ID, Reason: holdfast.NotificationPaid}
+	s.paid = ordersummary.Notification{Event: s.g.Event, Order: order.ID, Reason: holdfast.NotificationPaid}
 	s.webhooks, err = webhook.New(webhook.Options{Client: c, Orders: ordersummary.NewOrderReader(c), Vault: s.vault,
 		Config: webhook.Config{AllowPrivate: true}})
 	must(t, err)
 	t.Cleanup(s.webhooks.Close)
 
 	info := checkout.ProviderInfo{Name: "sandbox", TestMode: true}
-	s.serve("payment", func(cfg *Config) {
+	s.serve("payment", func(cfg *frontend.Config) {
 		cfg.Persons = s.vault
 		cfg.OwnAccounts = &checkout.OwnAccounts{Store: s.store(), Info: info,
 			Worker: paymentworker.Config{Client: cfg.Client, Name: cfg.Name, Stats: &paymentworker.Stats{}}}
 	})
-	forwarded, err := checkout.NewForwardedPayments(testSecrets.ForwardingKeys, []string{"https://payment"}, info)
+	forwarded, err := checkout.NewForwardedPayments(webtest.Secrets.ForwardingKeys, []string{"https://payment"}, info)
 	must(t, err)
-	s.serve("edge", func(cfg *Config) {
+	s.serve("edge", func(cfg *frontend.Config) {
 		cfg.Payments = forwarded
 		cfg.PaymentFrontends = forwarded
 	})
@@ -396,10 +398,10 @@ func newRunningSite(t *testing.T, receiver *webhookReceiver) *runningSite {
 }
 
 // serve starts a frontend on a network in memory, so that virtual time passes.
-func (s *runningSite) serve(name string, change func(*Config)) {
+func (s *runningSite) serve(name string, change func(*frontend.Config)) {
 	listener, err := memcluster.NewNetwork(1).Host(name).Listen(name + ":80")
 	must(s, err)
-	s.frontends = append(s.frontends, s.g.serve(func(cfg *Config) {
+	s.frontends = append(s.frontends, s.g.Serve(func(cfg *frontend.Config) {
 		must(s, cfg.Listener.Close())
 		cfg.Listener = listener
 		cfg.Name = name
@@ -421,7 +423,7 @@ func (s *runningSite) openProvider() {
 }
 
 func (s *runningSite) store() *accounts.Store {
-	return &accounts.Store{Client: s.g.client, Vault: s.vault,
+	return &accounts.Store{Client: s.g.Client, Vault: s.vault,
 		Stripe: stripe.Config{BaseURL: "http://bank", Transport: s.provider}}
 }
 
@@ -432,7 +434,7 @@ func (s *runningSite) connect() {
 
 func (s *runningSite) submit(c command.Command) {
 	s.Helper()
-	must(s, conn.Of(s.g.client).SubmitToDirectory(s.Context(), c))
+	must(s, conn.Of(s.g.Client).SubmitToDirectory(s.Context(), c))
 }
 
 func (s *runningSite) putProfile() {
@@ -460,21 +462,21 @@ func (s *runningSite) setRehearsal(state string) {
 }
 
 // sendStripeWebhook tells a frontend of a payment that does not exist.
-func (s *runningSite) sendStripeWebhook(f *testFrontend, secret string) error {
+func (s *runningSite) sendStripeWebhook(f *webtest.Frontend, secret string) error {
 	body := `{"type": "payment_intent.canceled", "data": {"object": {"id": "pi_unknown"}}}`
-	return f.accounts.HandleWebhook(s.Context(), "acme", []byte(body), stripeSignature(secret, []byte(body)))
+	return f.Accounts().HandleWebhook(s.Context(), "acme", []byte(body), stripeSignature(secret, []byte(body)))
 }
 
 // providerInfo is that of acme's account. It has no key if the frontend does not have the account.
-func providerInfo(f *testFrontend) (none checkout.ProviderInfo) {
-	if payments := f.accounts.ByID("acct_acme"); payments != nil {
+func providerInfo(f *webtest.Frontend) (none checkout.ProviderInfo) {
+	if payments := f.Accounts().ByID("acct_acme"); payments != nil {
 		return payments.ProviderInfo()
 	}
 	return none
 }
 
 // inProcess returns an HTTP client whose requests go to a frontend's handler.
-func inProcess(f *testFrontend) *http.Client {
+func inProcess(f *webtest.Frontend) *http.Client {
 	return &http.Client{Transport: sandbox.HandlerTransport(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.RemoteAddr = "127.0.0.1:1000"
 		f.Handler().ServeHTTP(w, r)
@@ -482,12 +484,12 @@ func inProcess(f *testFrontend) *http.Client {
 }
 
 // foundOnAll returns those of the texts that are on all of the pages.
-func foundOnAll(f *testFrontend, paths []string, texts ...string) string {
+func foundOnAll(f *webtest.Frontend, paths []string, texts ...string) string {
 	for _, path := range paths {
 		response, err := inProcess(f).Get("http://127.0.0.1" + path)
-		must(f.g.t, err)
+		must(f.Cluster.T, err)
 		body, err := io.ReadAll(response.Body)
-		must(f.g.t, cmp.Or(err, response.Body.Close()))
+		must(f.Cluster.T, cmp.Or(err, response.Body.Close()))
 		texts = slices.DeleteFunc(texts, func(text string) bool { return !strings.Contains(string(body), text) })
 	}
 	return strings.Join(texts, " ")

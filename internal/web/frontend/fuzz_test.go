@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -30,7 +30,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/commandtest"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -83,10 +85,10 @@ func TestFuzzedShopHaltsNoShard(t *testing.T) {
 type shopFuzzer struct {
 	*rand.Rand
 	t         *testing.T
-	g         *testCluster
-	money     *bank
-	box       *mailbox
-	frontends []*testFrontend
+	g         *webtest.Cluster
+	money     *webtest.Bank
+	box       *webtest.Mailbox
+	frontends []*webtest.Frontend
 	events    []*fuzzedEvent
 	visitors  []*fuzzedVisitor
 
@@ -105,7 +107,7 @@ type fuzzedEvent struct {
 }
 
 type fuzzedVisitor struct {
-	*browser
+	*webtest.Browser
 	event                     *fuzzedEvent
 	csrf, hold, order, secret string // the latest ones that the visitor was told
 }
@@ -133,18 +135,18 @@ func takeAny[T any](f *shopFuzzer, list *[]T, all func() []T) T {
 func (f *shopFuzzer) oneIn(n int) bool { return f.IntN(n) == 0 }
 
 func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
-	f := &shopFuzzer{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, g: newEmptyCluster(t, testcluster.Config{Shards: 2}),
-		box: &mailbox{}, fields: url.Values{}, done: done}
+	f := &shopFuzzer{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, g: webtest.NewEmptyCluster(t, testcluster.Config{Shards: 2}),
+		box: &webtest.Mailbox{}, fields: url.Values{}, done: done}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log("the last steps:\n" + strings.Join(f.trace[max(len(f.trace)-40, 0):], "\n"))
 		}
 	})
-	f.money = newBank(f.g)
-	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.client))
+	f.money = webtest.NewBank(f.g)
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.Client))
 	for range 2 {
 		f.frontends = append(f.frontends,
-			f.g.serve(withoutLimits, behindProxy, withEmail(f.box), f.money.payments, func(c *Config) {
+			f.g.Serve(withoutLimits, behindProxy, webtest.WithEmail(f.box), f.money.Configure, func(c *frontend.Config) {
 				c.Persons = vault
 			}))
 	}
@@ -160,7 +162,7 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 
 // newEvent puts an event of one of five sorts on sale.
 func (f *shopFuzzer) newEvent(sort int) fuzzedEvent {
-	spec := []eventspec.Spec{pricedSpec(), pricedSpec(), dinnerSpec(), floorSpec(6), pricedSpec()}[sort]
+	spec := []eventspec.Spec{webtest.PricedSpec(), webtest.PricedSpec(), webtest.DinnerSpec(), webtest.FloorSpec(6), webtest.PricedSpec()}[sort]
 	if sort == 2 {
 		spec.Sections[0].Rows[0].Seats = 12
 	}
@@ -171,26 +173,26 @@ func (f *shopFuzzer) newEvent(sort int) fuzzedEvent {
 	spec.HoldRules.SkipCoolDown = true
 	spec.HoldRules.ManyOpenHolds = f.oneIn(3)
 	spec.HoldRules.NoOrphans = f.oneIn(3)
-	spec.Details.Starts.UnixMs = f.g.cluster.Wall().Add(240 * time.Hour).Truncate(time.Hour).UnixMilli()
+	spec.Details.Starts.UnixMs = f.g.Shards.Wall().Add(240 * time.Hour).Truncate(time.Hour).UnixMilli()
 	if sort == 3 && f.oneIn(2) {
 		spec.PaymentRules = eventspec.PaymentRules{}
 		spec.Tiers[0].PriceMinor = 0
 	}
 	if sort == 4 {
 		spec.Queue.Enabled = false
-		spec = withBallot(spec, f.g.cluster.Wall())
+		spec = webtest.WithBallot(spec, f.g.Shards.Wall())
 		spec.Phases[0].Ballot = eventspec.BallotRules{PayWithinMs: 60_000}
-		spec.Phases[0].Ballot.Closes.UnixMs = f.g.cluster.Wall().Add(40 * time.Second).UnixMilli()
+		spec.Phases[0].Ballot.Closes.UnixMs = f.g.Shards.Wall().Add(40 * time.Second).UnixMilli()
 	}
-	f.g.event = f.g.load(spec)
-	f.g.putCode("SESAME", holdfast.CodeTerms{Allocation: holdfast.AllocationIndex(len(spec.Allocations))})
-	return fuzzedEvent{ref: f.g.event, spec: spec}
+	f.g.Event = f.g.Load(spec)
+	f.g.PutCode("SESAME", holdfast.CodeTerms{Allocation: holdfast.AllocationIndex(len(spec.Allocations))})
+	return fuzzedEvent{ref: f.g.Event, spec: spec}
 }
 
 // replaceEndedEvents keeps something on sale. Requests for the old events are still repeated.
 func (f *shopFuzzer) replaceEndedEvents() {
 	for sort, e := range f.events {
-		now, err := f.g.client.Event(f.t.Context(), e.ref)
+		now, err := f.g.Client.Event(f.t.Context(), e.ref)
 		if (err != nil || now.Sale == holdfast.SaleClosed || f.oneIn(8)) && !f.oneIn(3) {
 			*e = f.newEvent(sort)
 			for _, v := range f.visitors {
@@ -204,8 +206,8 @@ func (f *shopFuzzer) replaceEndedEvents() {
 }
 
 func (f *shopFuzzer) newVisitor(e *fuzzedEvent) *fuzzedVisitor {
-	v := &fuzzedVisitor{browser: newBrowser(f.t), event: e}
-	v.csrf = v.get(f.frontends[0], pageWithForm).find(csrfField)
+	v := &fuzzedVisitor{Browser: webtest.NewBrowser(f.t), event: e}
+	v.csrf = v.Get(f.frontends[0], pageWithForm).Find(webtest.CSRFField)
 	return v
 }
 
@@ -217,7 +219,7 @@ func (f *shopFuzzer) step() {
 		f.buy(v)
 	case n < 64:
 		pattern := takeAny(f, &f.routes, func() (all []string) {
-			for _, r := range f.frontends[0].routes() {
+			for _, r := range f.frontends[0].Routes() {
 				all = append(all, r.Pattern)
 			}
 			return all
@@ -242,13 +244,13 @@ func (f *shopFuzzer) step() {
 	default:
 		d := pick(f, time.Second, time.Second, 5*time.Second, 25*time.Second)
 		f.trace = append(f.trace, fmt.Sprint("wait ", d))
-		f.g.cluster.Advance(d)
+		f.g.Shards.Advance(d)
 	}
 }
 
 // buy takes the next step of an ordinary purchase, so that the other steps find holds, payments and orders.
 func (f *shopFuzzer) buy(v *fuzzedVisitor) {
-	call := func(pattern string, body any) answer {
+	call := func(pattern string, body any) webtest.Response {
 		r := f.request(v, pattern)
 		r.path = strings.NewReplacer("{event}", v.event.ref.Name, "{hold}", v.hold).Replace(strings.Fields(pattern)[1])
 		r.body = body
@@ -256,26 +258,26 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 	}
 	switch {
 	case v.hold == "" && v.event.spec.BallotPhaseAt(0) >= 0:
-		v.signInByEmail(f.frontends[0], fmt.Sprintf("entrant%d@example.org", slices.Index(f.visitors, v)))
+		v.SignInByEmail(f.frontends[0], fmt.Sprintf("entrant%d@example.org", slices.Index(f.visitors, v)))
 		call(enterBallot, shop.EnterBallotRequest{Wish: seatwish.Wish{Count: 1 + f.IntN(4)}})
 		f.submit(v.event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
-		v.hold = call(takeBallotOffer, nil).hold().ID
+		v.hold = call(takeBallotOffer, nil).Hold().ID
 	case v.hold == "":
 		if v.event.spec.Queue.Enabled {
 			call("POST /api/v1/events/{event}/queue", queuehttp.JoinQueueRequest{})
-			f.survive("draw", conn.Of(f.g.client).Send(f.t.Context(), v.event.ref, &command.Draw{}))
+			f.survive("draw", conn.Of(f.g.Client).Send(f.t.Context(), v.event.ref, &command.Draw{}))
 			f.submit(v.event, &command.SetQueue{Change: holdfast.QueueResume})
 			f.submit(v.event, &command.AdvanceQueue{Count: uint32(1 + f.IntN(3))})
 			call("GET /api/v1/events/{event}/queue/entry", nil)
 		}
-		if call(holdSeats, f.seats(v.event)).status == http.StatusConflict && f.oneIn(3) {
+		if call(holdSeats, f.seats(v.event)).Status == http.StatusConflict && f.oneIn(3) {
 			call(joinWaitlist, shop.JoinWaitlistRequest{Count: 1, Email: pick(f, "", f.mail())})
 		}
 	case f.oneIn(5):
 		call("PATCH /api/v1/holds/{hold}", f.seats(v.event))
 	case f.oneIn(5):
 		var in shop.PriceTypesRequest
-		for _, seat := range call("GET /api/v1/holds/{hold}", nil).hold().Seats {
+		for _, seat := range call("GET /api/v1/holds/{hold}", nil).Hold().Seats {
 			if !seat.AddOn {
 				in.Seats = append(in.Seats, shop.SeatPriceTypeRequest{
 					Index:     seat.Index,
@@ -290,20 +292,20 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 		v.secret = ""
 	case v.secret == "":
 		in := checkouthttp.CheckoutRequest{Email: f.mail(), Name: "Ann", Promo: pick(f, "", "", "FRIENDS")}
-		if a := call("GET /api/v1/holds/{hold}", nil); a.status == http.StatusOK && len(v.event.spec.Questions) > 0 {
+		if a := call("GET /api/v1/holds/{hold}", nil); a.Status == http.StatusOK && len(v.event.spec.Questions) > 0 {
 			in.Promo = ""
 			in.Answers = map[string]string{"terms": "yes"}
-			for _, seat := range a.hold().Seats {
+			for _, seat := range a.Hold().Seats {
 				if !seat.AddOn {
 					in.Answers[fmt.Sprint("guest.", seat.Index)] = "Ben"
 				}
 			}
 		}
-		if call(beginPayment, in).status != http.StatusOK || v.secret == "" {
+		if call(beginPayment, in).Status != http.StatusOK || v.secret == "" {
 			v.hold = ""
 		}
 	default:
-		f.money.pay(v.secret,
+		f.money.Pay(v.secret,
 			pick(f, "pm_card_visa", "pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_refundFail"))
 		call(confirmPayment, nil)
 		v.hold = ""
@@ -316,7 +318,7 @@ func (f *shopFuzzer) seats(e *fuzzedEvent) shop.CreateHoldRequest {
 	if e.spec.Sections[0].General() {
 		return shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1 + f.IntN(3)}}
 	}
-	seats := pick(f, bestSeats(1+f.IntN(2)), theSeats(holdfast.SeatIndex(f.IntN(12))))
+	seats := pick(f, webtest.BestSeats(1+f.IntN(2)), webtest.TheSeats(holdfast.SeatIndex(f.IntN(12))))
 	if len(e.spec.Questions) > 0 {
 		seats.AddOns = map[string]int{"Parking": f.IntN(2)}
 	}
@@ -344,7 +346,7 @@ func (f *shopFuzzer) request(v *fuzzedVisitor, pattern string) fuzzedRequest {
 		}
 		return known
 	})
-	if _, operation := described().operation(method, r.path); operation != nil {
+	if _, operation := webtest.Described().Operation(method, r.path); operation != nil {
 		if schema := lookUp(operation, "requestBody", "content", "application/json", "schema"); schema != nil {
 			r.body = f.value(schema, "")
 		}
@@ -380,7 +382,7 @@ func lookUp(object map[string]any, path ...string) map[string]any {
 // value returns a value for a JSON schema. It is mostly valid and small, and now and then extreme or of another type.
 func (f *shopFuzzer) value(schema map[string]any, name string) any {
 	if ref, ok := schema["$ref"].(string); ok {
-		schema = lookUp(described().doc, strings.Split(ref, "/")[1:]...)
+		schema = lookUp(webtest.Described().Doc, strings.Split(ref, "/")[1:]...)
 	}
 	if f.oneIn(60) {
 		return pick[any](f, nil, true, 0.5, "", []any{}, map[string]any{})
@@ -442,15 +444,15 @@ func (f *shopFuzzer) repeat() {
 	if f.oneIn(4) {
 		r.body = f.request(r.from, r.pattern).body
 	}
-	if f.send(r).status < http.StatusMultipleChoices {
+	if f.send(r).Status < http.StatusMultipleChoices {
 		f.done["repeat"]++
 	}
 }
 
 // openEmail follows the link of an email, and presses the button of a page that asks for a confirmation.
 func (f *shopFuzzer) openEmail(v *fuzzedVisitor) {
-	if count := len(f.box.all()); count > 0 {
-		link, err := url.Parse(f.box.link(count - 1 - f.IntN(min(count, 5))))
+	if count := len(f.box.All()); count > 0 {
+		link, err := url.Parse(f.box.Link(count - 1 - f.IntN(min(count, 5))))
 		must(f.t, err)
 		f.send(fuzzedRequest{from: v, pattern: "emailed link", method: http.MethodGet, path: link.String()})
 		form := link.Query()
@@ -459,29 +461,29 @@ func (f *shopFuzzer) openEmail(v *fuzzedVisitor) {
 	}
 }
 
-func (f *shopFuzzer) send(r fuzzedRequest) answer {
+func (f *shopFuzzer) send(r fuzzedRequest) webtest.Response {
 	v := r.from
-	address := pick(f, f.frontends...).base + r.path
-	out := newRequest(f.t, r.method, address, r.body)
+	address := pick(f, f.frontends...).URL + r.path
+	out := webtest.NewRequest(f.t, r.method, address, r.body)
 	if r.form != nil && r.method == http.MethodPost {
-		out = newFormRequest(f.t, address, r.form)
+		out = webtest.NewFormRequest(f.t, address, r.form)
 	}
 	out.Header.Set("Idempotency-Key", r.key)
 	out.Header.Set("X-Forwarded-For", fmt.Sprintf("10.0.%d.%d", f.IntN(256), f.IntN(256)))
 	body, _ := json.Marshal(r.body)
 	f.trace = append(f.trace, fmt.Sprintf("%p %s %.200s key %q %.300s %v", v, r.method, r.path, r.key, body, r.form))
-	a := v.send(out)
-	f.trace[len(f.trace)-1] += fmt.Sprint(": ", a.status, " ", a.code())
-	if a.status == http.StatusInternalServerError || a.code() == holdfast.Halted.String() {
-		f.t.Errorf("%s %s: %d %s", r.method, r.path, a.status, a.body)
+	a := v.Send(out)
+	f.trace[len(f.trace)-1] += fmt.Sprint(": ", a.Status, " ", a.Code())
+	if a.Status == http.StatusInternalServerError || a.Code() == holdfast.Halted.String() {
+		f.t.Errorf("%s %s: %d %s", r.method, r.path, a.Status, a.Body)
 	}
 	if strings.HasPrefix(r.path, "/api/") {
-		checkAnswer(f.t, r.method, r.path, a)
+		webtest.CheckResponse(f.t, r.method, r.path, a)
 		if r.method != http.MethodGet {
 			f.sent = append(f.sent, r)
 		}
 	}
-	if a.status < http.StatusBadRequest {
+	if a.Status < http.StatusBadRequest {
 		f.done[r.pattern]++
 	}
 	f.learn(v, a)
@@ -489,22 +491,22 @@ func (f *shopFuzzer) send(r fuzzedRequest) answer {
 }
 
 // learn remembers the ids, secrets and form fields in an answer.
-func (f *shopFuzzer) learn(v *fuzzedVisitor, a answer) {
-	for _, told := range toldToVisitor.FindAllString(string(a.body), -1) {
+func (f *shopFuzzer) learn(v *fuzzedVisitor, a webtest.Response) {
+	for _, told := range toldToVisitor.FindAllString(string(a.Body), -1) {
 		switch told[:3] {
 		case "hol":
 			v.hold = told
 		case "pi_":
 			v.secret = told
 		case "ord":
-			if id := mustOrder(f.t, told); a.status == http.StatusOK && !slices.Contains(v.event.orders, id) {
+			if id := webtest.MustOrder(f.t, told); a.Status == http.StatusOK && !slices.Contains(v.event.orders, id) {
 				v.order = told
 				v.event.orders = append(v.event.orders, id)
 				f.done["order"]++
 			}
 		}
 	}
-	for _, field := range formField.FindAllStringSubmatch(string(a.body), -1) {
+	for _, field := range formField.FindAllStringSubmatch(string(a.Body), -1) {
 		if name, value := field[1], html.UnescapeString(field[2]); !slices.Contains(f.fields[name], value) {
 			f.fields.Add(name, value)
 		}
@@ -547,7 +549,7 @@ func (f *shopFuzzer) organize(e *fuzzedEvent) {
 	case 1:
 		f.submit(e, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: f.oneIn(2)})
 	case 2:
-		if o, err := f.g.client.GetOrder(f.t.Context(), e.ref, order); err == nil {
+		if o, err := f.g.Client.GetOrder(f.t.Context(), e.ref, order); err == nil {
 			from := []holdfast.SeatIndex{pick(f, o.Tickets...).Seat}
 			f.submit(e, pick[command.Command](
 				f,
@@ -583,7 +585,7 @@ func (f *shopFuzzer) aim(e *fuzzedEvent, v reflect.Value) {
 	case *holdfast.SeatIndex:
 		*p %= 30
 	case *holdfast.EffectID:
-		for effect, err := range f.g.client.Effects(f.t.Context(), e.ref) {
+		for effect, err := range f.g.Client.Effects(f.t.Context(), e.ref) {
 			*p = effect.ID
 			if err != nil || effect.Kind == holdfast.EffectRefund {
 				break
@@ -612,7 +614,7 @@ func (f *shopFuzzer) aim(e *fuzzedEvent, v reflect.Value) {
 
 func (f *shopFuzzer) submit(e *fuzzedEvent, c command.Command) {
 	f.trace = append(f.trace, fmt.Sprintf("%s %T %.400s", e.ref.Name, c, fmt.Sprint(command.AuditValues(c))))
-	_, err := conn.Of(f.g.client).Submit(f.t.Context(), e.ref, c)
+	_, err := conn.Of(f.g.Client).Submit(f.t.Context(), e.ref, c)
 	f.survive(command.KindOfCommand(c).String(), err)
 }
 
@@ -639,7 +641,7 @@ func (f *shopFuzzer) edit(e *fuzzedEvent) {
 	}
 	spec.Name = e.spec.Name
 	spec.Organization = e.spec.Organization
-	applied, err := eventplan.Put(f.t.Context(), f.g.client, spec, eventplan.Confirm())
+	applied, err := eventplan.Put(f.t.Context(), f.g.Client, spec, eventplan.Confirm())
 	f.survive("edit", err)
 	if err == nil {
 		e.ref = applied.EventRef
@@ -719,7 +721,7 @@ func (f *shopFuzzer) mutateList(v reflect.Value) string {
 func (f *shopFuzzer) checkShards() {
 	for shard := range holdfast.ShardID(2) {
 		var snapshot bytes.Buffer
-		f.g.cluster.Machine(shard+1, func(m *fsm.Machine) {
+		f.g.Shards.Machine(shard+1, func(m *fsm.Machine) {
 			for _, violation := range m.Check() {
 				f.t.Errorf("shard %d: %v", shard+1, violation)
 			}

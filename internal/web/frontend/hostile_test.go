@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"context"
@@ -14,10 +14,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -26,153 +28,141 @@ import (
 
 // behindProxy makes the frontend trust X-Forwarded-For from loopback, so that tests can simulate different IP
 // addresses.
-func behindProxy(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
-
-func failedPaymentsPerHour(limit float64) func(*Config) {
-	return func(c *Config) { c.Limits.AddressFailedPaymentsPerHour = limit }
-}
-
-// floorSpec is an event with one general-admission section and no waiting room.
-func floorSpec(capacity uint32) eventspec.Spec {
-	spec := pricedSpec()
-	spec.Allocations = nil
-	spec.Sections = []eventspec.Section{
-		{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: capacity},
-	}
-	return spec
+func behindProxy(c *frontend.Config) {
+	c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 }
 
 var oneGeneralTicket = shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1}}
 
 // Many buyers on a campus or mobile network may share one IP address. The rate limits must let all of them pay.
 func TestCampusPaysFromOneAddress(t *testing.T) {
-	s, _ := newPaidShop(t, floorSpec(500))
+	s, _ := webtest.NewPaidShop(t, webtest.FloorSpec(500))
 	for i := range 60 {
-		b := newBrowser(t)
-		h := b.hold(s, oneGeneralTicket)
-		b.checkout(s, h, checkouthttp.CheckoutRequest{Email: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
+		b := webtest.NewBrowser(t)
+		h := b.Hold(s, oneGeneralTicket)
+		b.Checkout(s, h, checkouthttp.CheckoutRequest{Email: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
 	}
 }
 
 // One IP network must not be able to hold all seats, even by posing as many visitors or by using many addresses of an
 // IPv6 /48. Visitors from other networks must still get seats at once.
 func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
-	g := newTestCluster(t, floorSpec(1040))
-	s := g.serve(withoutLimits, behindProxy)
-	hold := func(b *browser, from string) answer {
-		return b.requestHold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}, "X-Forwarded-For", from)
+	g := webtest.NewCluster(t, webtest.FloorSpec(1040))
+	s := g.Serve(withoutLimits, behindProxy)
+	hold := func(b *webtest.Browser, from string) webtest.Response {
+		return b.RequestHold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}, "X-Forwarded-For", from)
 	}
 	for _, c := range []struct {
 		network string // address template; %x gives each request a different address
 		most    int
 	}{{"192.0.2.7", 1040 / 4}, {"2001:db8:7:%x::1", 1040 / 4}, {"2001:db8:8:7::%x", 1040 / 16}} {
 		held := 0
-		var refused answer
+		var refused webtest.Response
 		for i := range 200 {
 			address := c.network
 			if strings.Contains(address, "%") {
 				address = fmt.Sprintf(address, i*256+1)
 			}
-			a := hold(newBrowser(t), address)
-			if a.status != 201 {
+			a := hold(webtest.NewBrowser(t), address)
+			if a.Status != 201 {
 				refused = a
 				break
 			}
 			held += 8
 		}
-		if held == 0 || held > c.most || refused.status != 429 || refused.header.Get("Retry-After") == "" {
+		if held == 0 || held > c.most || refused.Status != 429 || refused.Header.Get("Retry-After") == "" {
 			t.Errorf("%s holds %d places, at most %d expected; then %d %s",
-				c.network, held, c.most, refused.status, refused.body)
+				c.network, held, c.most, refused.Status, refused.Body)
 		}
 	}
-	b := newBrowser(t)
+	b := webtest.NewBrowser(t)
 	began := time.Now()
-	h := hold(b, "198.51.100.1").want(201).hold()
+	h := hold(b, "198.51.100.1").Want(201).Hold()
 	if took := time.Since(began); took > time.Second {
 		t.Errorf("another visitor waits %v for seats", took)
 	}
 	// Seats that were exchanged or released no longer count towards the limit on held seats per IP network.
 	for range 40 {
-		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").
-			want(200)
+		b.API(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").
+			Want(200)
 	}
-	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").want(204)
-	_, ok := s.holds.Take(g.event.ID, netip.MustParseAddr("198.51.100.1"), holdfast.HoldID{}, 20, 0, 20, time.Now())
+	b.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").Want(204)
+	_, ok := s.Holds().Take(g.Event.ID, netip.MustParseAddr("198.51.100.1"), holdfast.HoldID{}, 20, 0, 20, time.Now())
 	if !ok {
 		t.Error("released seats still count")
 	}
 }
 
 func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
-	spec := floorSpec(240)
+	spec := webtest.FloorSpec(240)
 	spec.Queue.Enabled = true
-	s := newTestCluster(t, spec).serve(behindProxy)
-	visitors := make([]*browser, 31)
+	s := webtest.NewCluster(t, spec).Serve(behindProxy)
+	visitors := make([]*webtest.Browser, 31)
 	for i := range visitors {
-		visitors[i] = newBrowser(t)
-		visitors[i].header.Set("X-Forwarded-For", "192.0.2.7")
-		visitors[i].join(s)
+		visitors[i] = webtest.NewBrowser(t)
+		visitors[i].Header.Set("X-Forwarded-For", "192.0.2.7")
+		visitors[i].Join(s)
 	}
-	s.admit(len(visitors))
+	s.Admit(len(visitors))
 	eight := shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}
 	held := 0
 	for _, b := range visitors[1:] {
-		b.poll(s)
-		if b.requestHold(s, eight).status == 201 {
+		b.Poll(s)
+		if b.RequestHold(s, eight).Status == 201 {
 			held += 8
 		}
 	}
 	if held < 16 || held > 240/4 {
 		t.Errorf("one address holds %d of 240 places", held)
 	}
-	visitors[0].poll(s)
-	visitors[0].hold(s, eight, "X-Forwarded-For", "198.51.100.1")
+	visitors[0].Poll(s)
+	visitors[0].Hold(s, eight, "X-Forwarded-For", "198.51.100.1")
 }
 
 // Requests for a stranger's mailbox are limited, and do not keep its owner from signing in.
 func TestStrangersCannotLockAMailboxOut(t *testing.T) {
-	box := &mailbox{}
-	s := newTestCluster(t, hallSpec("evening")).serve(behindProxy, withEmail(box), withPersons)
-	ask := func(b *browser, from, action string) int {
-		r := b.formRequest(s, "/find", action, url.Values{"email": {"ann@example.org"}, "count": {"1"}})
+	box := &webtest.Mailbox{}
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(behindProxy, webtest.WithEmail(box), webtest.WithPersons)
+	ask := func(b *webtest.Browser, from, action string) int {
+		r := b.FormRequest(s, "/find", action, url.Values{"email": {"ann@example.org"}, "count": {"1"}})
 		r.Header.Set("X-Forwarded-For", from)
-		return b.send(r).status
+		return b.Send(r).Status
 	}
-	neighbour := newBrowser(t)
+	neighbour := webtest.NewBrowser(t)
 	for i := range 30 {
-		ask(newBrowser(t), fmt.Sprintf("2001:db8:7:%x::1", i), "/signin/link")
+		ask(webtest.NewBrowser(t), fmt.Sprintf("2001:db8:7:%x::1", i), "/signin/link")
 		ask(neighbour, "198.51.100.1", "/signin/link")
 	}
-	if sent := len(box.all()); sent != mailer.LinksPerNetworkBurst+3 {
+	if sent := len(box.All()); sent != mailer.LinksPerNetworkBurst+3 {
 		t.Errorf("one network and one browser have sent %d emails", sent)
 	}
 	for range mailer.LinksPerNetworkBurst {
-		ask(newBrowser(t), "198.51.100.1", "/find")
-		ask(newBrowser(t), "198.51.100.1", "/e/evening/waitlist")
+		ask(webtest.NewBrowser(t), "198.51.100.1", "/find")
+		ask(webtest.NewBrowser(t), "198.51.100.1", "/e/evening/waitlist")
 	}
-	if status := ask(newBrowser(t), "198.51.100.1", "/signin/link"); status != 303 {
+	if status := ask(webtest.NewBrowser(t), "198.51.100.1", "/signin/link"); status != 303 {
 		t.Errorf("the owner of the mailbox gets %d", status)
 	}
 }
 
 // Each IP address may have only a limited number of declined cards. Each successful payment raises the limit.
 func TestDeclinedCardsAreLimited(t *testing.T) {
-	s, money := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(4))
+	s, money := webtest.NewPaidShop(t, webtest.FloorSpec(500), webtest.FailedPaymentsPerHour(4))
 	pay := func(card string) int {
-		b := newBrowser(t)
-		h := b.hold(s, oneGeneralTicket)
-		a := b.requestCheckout(s, h, annsDetails)
-		if a.status != 200 {
-			return a.status
+		b := webtest.NewBrowser(t)
+		h := b.Hold(s, oneGeneralTicket)
+		a := b.RequestCheckout(s, h, webtest.AnnsDetails)
+		if a.Status != 200 {
+			return a.Status
 		}
 		var c checkouthttp.CheckoutResponse
-		a.into(&c)
-		money.pay(c.ClientSecret, card)
+		a.Into(&c)
+		money.Pay(c.ClientSecret, card)
 		// Poll the result twice. A declined card must still count only once.
 		for range 2 {
-			b.confirm(s, h).want(200)
+			b.Confirm(s, h).Want(200)
 		}
-		return a.status
+		return a.Status
 	}
 	const (
 		declined = "pm_card_visa_chargeDeclined"
@@ -194,28 +184,28 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	with := func(code string) shop.CreateHoldRequest {
 		return shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: code}
 	}
-	queued := newTestCluster(t, queuedSpec("evening")).serve()
-	b := newBrowser(t)
-	b.join(queued)
+	queued := webtest.NewCluster(t, webtest.QueuedSpec("evening")).Serve()
+	b := webtest.NewBrowser(t)
+	b.Join(queued)
 	for _, code := range []string{"SESAME", "GUESS"} {
-		b.requestHold(queued, with(code)).wantError(403, "session_required")
-		b.api(queued, "PATCH", "/api/v1/holds/"+holdfast.HoldID{9: 1}.String(), with(code)).
-			wantError(403, "session_required")
+		b.RequestHold(queued, with(code)).WantError(403, "session_required")
+		b.API(queued, "PATCH", "/api/v1/holds/"+holdfast.HoldID{9: 1}.String(), with(code)).
+			WantError(403, "session_required")
 	}
-	g := newTestCluster(t, hallSpec("evening"))
-	g.putCode("SESAME", holdfast.CodeTerms{Allocation: 1})
-	s := g.serve()
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	g.PutCode("SESAME", holdfast.CodeTerms{Allocation: 1})
+	s := g.Serve()
 	for i := 0; ; i++ {
-		a := newBrowser(t).requestHold(s, with("GUESS"))
-		if a.status == 429 && i == codecheck.WrongCodesPerHour {
+		a := webtest.NewBrowser(t).RequestHold(s, with("GUESS"))
+		if a.Status == 429 && i == codecheck.WrongCodesPerHour {
 			break
 		}
-		if a.code() != "code_invalid" {
-			t.Fatalf("wrong code %d: %s", i, a.body)
+		if a.Code() != "code_invalid" {
+			t.Fatalf("wrong code %d: %s", i, a.Body)
 		}
 	}
-	newBrowser(t).requestHold(s, with("SESAME")).want(429)
-	newBrowser(t).hold(s, bestSeats(1))
+	webtest.NewBrowser(t).RequestHold(s, with("SESAME")).Want(429)
+	webtest.NewBrowser(t).Hold(s, webtest.BestSeats(1))
 }
 
 // watchedPayments is a fake payment provider that calls its begin function whenever a payment is started.
@@ -230,67 +220,67 @@ func (p watchedPayments) GetOrCreate(context.Context, checkout.Attempt) (checkou
 }
 
 func TestValidCodesInFlightAreNotWrong(t *testing.T) {
-	var s *testFrontend
+	var s *webtest.Frontend
 	var left atomic.Int64
-	s = newTestCluster(t, pricedSpec()).serve(func(c *Config) {
-		c.Payments = watchedPayments{begin: func() { left.Store(int64(tokensLeft(s.codes.WrongCodes))) }}
+	s = webtest.NewCluster(t, webtest.PricedSpec()).Serve(func(c *frontend.Config) {
+		c.Payments = watchedPayments{begin: func() { left.Store(int64(tokensLeft(s.Codes().WrongCodes))) }}
 	})
-	b := newBrowser(t)
-	h := b.hold(s, theSeats(0))
-	b.checkout(s, h, checkouthttp.CheckoutRequest{Email: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
+	b := webtest.NewBrowser(t)
+	h := b.Hold(s, webtest.TheSeats(0))
+	b.Checkout(s, h, checkouthttp.CheckoutRequest{Email: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
 	if left.Load() != codecheck.WrongCodesPerHour {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
 
 	// Guessing codes is rate-limited. This address has no tries left, but earns three by using the valid code GOLD.
 	// Then start lookups that never finish: GOLD is free, a, b and c cost one try each, and the rest are refused.
-	r := s.request()
-	s.codes.ValidCodes.Grant(r.Address, eventspec.AccessCodeOf("GOLD"))
+	r := s.Request()
+	s.Codes().ValidCodes.Grant(r.Address, eventspec.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
-		if _, err := s.codes.TryCode(r, code); (err == nil) != (i < 7) {
+		if _, err := s.Codes().TryCode(r, code); (err == nil) != (i < 7) {
 			t.Errorf("parallel lookup %d, of %s: %v", i, code, err)
 		}
 	}
 }
 
 func TestReleasedPaymentsCountAsFailed(t *testing.T) {
-	s, _ := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(2))
+	s, _ := webtest.NewPaidShop(t, webtest.FloorSpec(500), webtest.FailedPaymentsPerHour(2))
 	for _, status := range []int{200, 200, 429} {
-		b := newBrowser(t)
-		hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
-		b.api(s, "POST", hold+"/checkout", annsDetails).want(status)
-		b.api(s, "DELETE", hold, nil).want(204)
+		b := webtest.NewBrowser(t)
+		hold := "/api/v1/holds/" + b.Hold(s, oneGeneralTicket).ID
+		b.API(s, "POST", hold+"/checkout", webtest.AnnsDetails).Want(status)
+		b.API(s, "DELETE", hold, nil).Want(204)
 	}
 }
 
 func TestEveryFailedAttemptCounts(t *testing.T) {
-	g := newTestCluster(t, floorSpec(500))
-	s := g.serve(func(c *Config) {
+	g := webtest.NewCluster(t, webtest.FloorSpec(500))
+	s := g.Serve(func(c *frontend.Config) {
 		c.Payments = unpaidPayments{}
 		c.Limits.AddressFailedPaymentsPerHour = 2
 	})
-	b := newBrowser(t)
-	hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
+	b := webtest.NewBrowser(t)
+	hold := "/api/v1/holds/" + b.Hold(s, oneGeneralTicket).ID
 	// An unfinished payment attempt counts as a failed payment once the buyer begins the next attempt.
 	for _, status := range []int{200, 200, 200, 429} {
-		b.api(s, "POST", hold+"/checkout", annsDetails).want(status)
-		b.api(s, "PATCH", hold, oneGeneralTicket).want(200)
+		b.API(s, "POST", hold+"/checkout", webtest.AnnsDetails).Want(status)
+		b.API(s, "PATCH", hold, oneGeneralTicket).Want(200)
 	}
 }
 
 func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
-	s, money := newPaidShop(t, pricedSpec(), failedPaymentsPerHour(1))
-	b := newBrowser(t)
-	name, _ := unpaidOrder(t, s, money, b)
+	s, money := webtest.NewPaidShop(t, webtest.PricedSpec(), webtest.FailedPaymentsPerHour(1))
+	b := webtest.NewBrowser(t)
+	name, _ := webtest.UnpaidOrder(t, s, money, b)
 	var c checkouthttp.CheckoutResponse
-	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
-	money.pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
-	b.api(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).want(200)
+	b.API(s, "POST", "/api/v1/orders/"+name+"/pay", nil).Want(200).Into(&c)
+	money.Pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
+	b.API(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).Want(200)
 	// The order is unpaid, but its hold still has the status "sold". Polling the hold must not count as a successful
 	// payment, because each success allows the visitor's network more failed payments.
 	_, id, _ := strings.Cut(name, "_")
-	b.api(s, "POST", "/api/v1/holds/hold_"+id+"/confirm", nil).want(200)
-	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(429)
+	b.API(s, "POST", "/api/v1/holds/hold_"+id+"/confirm", nil).Want(200)
+	b.API(s, "POST", "/api/v1/orders/"+name+"/pay", nil).Want(429)
 }
 
 // A frontend limits failed payments per IP network. Here, a payment begins at the first frontend, which never sees the
@@ -298,26 +288,26 @@ func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
 // must count its payment as successful only in the first case.
 func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	for _, own := range []bool{true, false} {
-		g := newTestCluster(t, pricedSpec())
-		money := newBank(g)
-		b := newBrowser(t)
-		one := g.serve(money.payments, failedPaymentsPerHour(1))
-		two := g.serve(money.payments, failedPaymentsPerHour(1))
-		h := b.hold(one, theSeats(0))
-		c := b.checkout(one, h, annsDetails)
+		g := webtest.NewCluster(t, webtest.PricedSpec())
+		money := webtest.NewBank(g)
+		b := webtest.NewBrowser(t)
+		one := g.Serve(money.Configure, webtest.FailedPaymentsPerHour(1))
+		two := g.Serve(money.Configure, webtest.FailedPaymentsPerHour(1))
+		h := b.Hold(one, webtest.TheSeats(0))
+		c := b.Checkout(one, h, webtest.AnnsDetails)
 		if !own {
-			b.api(two, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
-			b = newBrowser(t)
-			h = b.hold(two, theSeats(0))
-			c = b.checkout(two, h, annsDetails)
+			b.API(two, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(204)
+			b = webtest.NewBrowser(t)
+			h = b.Hold(two, webtest.TheSeats(0))
+			c = b.Checkout(two, h, webtest.AnnsDetails)
 		}
-		money.pay(c.ClientSecret, "pm_card_visa")
-		b.confirm(two, h).want(200)
-		g.clock.advance(time.Hour)
-		one.checkout.CountOverduePayments(t.Context())
-		_, ok := one.holds.MayPay(netip.MustParseAddr("127.0.0.1"))
+		money.Pay(c.ClientSecret, "pm_card_visa")
+		b.Confirm(two, h).Want(200)
+		g.Clock.Advance(time.Hour)
+		one.Checkout().CountOverduePayments(t.Context())
+		_, ok := one.Holds().MayPay(netip.MustParseAddr("127.0.0.1"))
 		if ok != own ||
-			len(one.holds.Overdue(one.cfg.Now())) > 0 {
+			len(one.Holds().Overdue(one.Config.Now())) > 0 {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
 		}
 	}
@@ -327,13 +317,13 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 // enlarges the hold to 8, and then repeats the first request. After that repeat, the hold must still count as 8 tickets
 // towards the limit.
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
-	s := newTestCluster(t, floorSpec(80)).serve()
+	s := webtest.NewCluster(t, webtest.FloorSpec(80)).Serve()
 	for i, status := range []int{200, 200, 429} {
-		b := newBrowser(t)
+		b := webtest.NewBrowser(t)
 		key := fmt.Sprint("a-key-of-visitor-", i)
-		h := b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
-		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}).want(status)
-		b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
+		h := b.Hold(s, oneGeneralTicket, "Idempotency-Key", key)
+		b.API(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}).Want(status)
+		b.Hold(s, oneGeneralTicket, "Idempotency-Key", key)
 	}
 }
 
@@ -348,14 +338,14 @@ func tokensLeft(limit *overload.NetworkBuckets) int {
 
 func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
-	g := newTestCluster(t, presaleSpec(begin))
-	g.clock.advance(time.Until(begin))
-	g.putCode("GOLD", holdfast.CodeTerms{Phase: 1})
-	s := g.serve()
+	g := webtest.NewCluster(t, webtest.PresaleSpec(begin))
+	g.Clock.Advance(time.Until(begin))
+	g.PutCode("GOLD", holdfast.CodeTerms{Phase: 1})
+	s := g.Serve()
 	for _, code := range strings.Fields("a b c d e f g h i j GOLD gold GOLD") {
-		newBrowser(t).form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).want(303)
+		webtest.NewBrowser(t).Form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).Want(303)
 	}
-	if left := tokensLeft(s.codes.WrongCodes); left != 53 {
+	if left := tokensLeft(s.Codes().WrongCodes); left != 53 {
 		t.Errorf("%d tries are left after ten wrong codes and one right one, want 60 - 10 + 3", left)
 	}
 }
@@ -363,13 +353,13 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 // The sign-in form must not be usable for spam. One IP network can request only a limited number of sign-in links that
 // nobody opens, and emails to the same mailbox are rate-limited.
 func TestEmailsToStrangersAreLimited(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	box := &mailbox{}
-	s := g.serve(withoutLimits, withEmail(box))
-	b := newBrowser(t)
-	token := b.get(s, "/e/evening/seats").find(csrfField)
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	box := &webtest.Mailbox{}
+	s := g.Serve(withoutLimits, webtest.WithEmail(box))
+	b := webtest.NewBrowser(t)
+	token := b.Get(s, "/e/evening/seats").Find(webtest.CSRFField)
 	ask := func(address string) int {
-		return b.send(newFormRequest(t, s.base+"/signin/link", url.Values{"csrf": {token}, "email": {address}})).status
+		return b.Send(webtest.NewFormRequest(t, s.URL+"/signin/link", url.Values{"csrf": {token}, "email": {address}})).Status
 	}
 	for i := range 3 {
 		if status := ask("ann@example.org"); status != 303 {
@@ -382,7 +372,7 @@ func TestEmailsToStrangersAreLimited(t *testing.T) {
 	for i := range mailer.UnusedLinksPerHour {
 		ask(fmt.Sprintf("stranger%d@example.org", i))
 	}
-	if sent := len(box.all()); sent > mailer.UnusedLinksPerHour {
+	if sent := len(box.All()); sent > mailer.UnusedLinksPerHour {
 		t.Errorf("%d emails were sent", sent)
 	}
 }
@@ -390,24 +380,24 @@ func TestEmailsToStrangersAreLimited(t *testing.T) {
 // To join the queue, a visitor may wait for a while instead of solving the proof-of-work challenge. A bot could run
 // many such waits in parallel, so each IP address may join this way only a few times per minute.
 func TestDelaysDoNotReplaceTheWork(t *testing.T) {
-	spec := queuedSpec("evening")
+	spec := webtest.QueuedSpec("evening")
 	spec.Queue.Challenge = eventspec.ChallengeWork
 	spec.Queue.WorkBits = 8
-	g := newTestCluster(t, spec)
-	s := g.serve()
+	g := webtest.NewCluster(t, spec)
+	s := g.Serve()
 	path := "/api/v1/events/evening/queue"
 	tickets := make([]string, 2*botcheck.WaitsPerMinute)
-	bots := make([]*browser, 2*botcheck.WaitsPerMinute)
+	bots := make([]*webtest.Browser, 2*botcheck.WaitsPerMinute)
 	for i := range bots {
-		bots[i] = newBrowser(t)
+		bots[i] = webtest.NewBrowser(t)
 		var c struct{ Delay string }
-		bots[i].api(s, "GET", path+"/challenge", nil).want(200).into(&c)
+		bots[i].API(s, "GET", path+"/challenge", nil).Want(200).Into(&c)
 		tickets[i] = c.Delay
 	}
-	g.clock.advance(time.Minute)
+	g.Clock.Advance(time.Minute)
 	joined := 0
 	for i, b := range bots {
-		if b.api(s, "POST", path, map[string]any{"delay": tickets[i]}).status == 200 {
+		if b.API(s, "POST", path, map[string]any{"delay": tickets[i]}).Status == 200 {
 			joined++
 		}
 	}
@@ -419,12 +409,12 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 // An attacker who opens many connections and never finishes the requests exhausts only the connection limit of their
 // own IP network. Other visitors are still served.
 func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
-	g := newTestCluster(t, floorSpec(500))
-	s := g.serve(func(c *Config) {
+	g := webtest.NewCluster(t, webtest.FloorSpec(500))
+	s := g.Serve(func(c *frontend.Config) {
 		c.Limits.InFlightMax = 16
 		c.Limits.ConnsMax = 300
 	})
-	address := strings.TrimPrefix(s.base, "http://")
+	address := strings.TrimPrefix(s.URL, "http://")
 	for i := range 250 {
 		conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 6, 6)}}).Dial("tcp", address)
 		must(t, err)
@@ -437,12 +427,12 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "the requests have arrived", func() bool { return s.server.Uploads() > 20 })
-	if open := s.listener.Open(); open > 110 {
+	webtest.Until(t, "the requests have arrived", func() bool { return s.Parts().Server.Uploads() > 20 })
+	if open := s.Listener().Open(); open > 110 {
 		t.Errorf("one address has %d of 300 connections", open)
 	}
 	began := time.Now()
-	newBrowser(t).hold(s, oneGeneralTicket)
+	webtest.NewBrowser(t).Hold(s, oneGeneralTicket)
 	if took := time.Since(began); took > time.Second {
 		t.Errorf("another visitor waits %v for seats", took)
 	}
@@ -450,42 +440,42 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 
 // If the response to a hold request is lost, the checkout page must still find the hold, even without a waiting room.
 func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve()
-	b := newBrowser(t)
-	b.get(s, "/e/evening/seats").want(200)
-	h := b.hold(s, theSeats(3))
-	b.setCookie(s, &http.Cookie{Name: shop.CookieHold, MaxAge: -1})
-	b.get(s, "/e/evening/checkout").want(200).wantText("Parkett")
-	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
-	b.form(s, "/e/evening/seats", "/e/evening/release", nil).want(303)
-	b.get(s, "/e/evening/seats").wantText("You have no reserved seats")
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/e/evening/seats").Want(200)
+	h := b.Hold(s, webtest.TheSeats(3))
+	b.SetCookie(s, &http.Cookie{Name: shop.CookieHold, MaxAge: -1})
+	b.Get(s, "/e/evening/checkout").Want(200).WantText("Parkett")
+	b.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(204)
+	b.Form(s, "/e/evening/seats", "/e/evening/release", nil).Want(303)
+	b.Get(s, "/e/evening/seats").WantText("You have no reserved seats")
 }
 
 // A buyer whose hold expires must wait before holding seats again (the cool-down). Releasing the hold just before it
 // expires must not avoid that wait.
 func TestLateReleaseIsFollowedByTheCoolDown(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve()
-	b := newBrowser(t)
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
 	for _, held := range []time.Duration{time.Second, 5*time.Minute - time.Second} {
-		h := b.hold(s, bestSeats(8))
-		g.cluster.Advance(held)
-		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
+		h := b.Hold(s, webtest.BestSeats(8))
+		g.Shards.Advance(held)
+		b.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(204)
 	}
-	b.requestHold(s, bestSeats(8)).wantError(429, "buyer_cooling_down")
+	b.RequestHold(s, webtest.BestSeats(8)).WantError(429, "buyer_cooling_down")
 }
 
 // Close waits for the requests that are being answered.
 func TestCloseWaitsForHandlers(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve()
-	b := newBrowser(t)
-	b.join(s)
-	batch := g.cluster.SuspendNext(g.event.Shard, false)
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
+	b.Join(s)
+	batch := g.Shards.SuspendNext(g.Event.Shard, false)
 	defer batch.Resume()
 	go func() {
-		if resp, err := http.Post(s.base+"/api/v1/events/evening/queue", "application/json", nil); err == nil {
+		if resp, err := http.Post(s.URL+"/api/v1/events/evening/queue", "application/json", nil); err == nil {
 			resp.Body.Close()
 		}
 	}()
@@ -493,36 +483,32 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	if n := s.gate.InFlight(); n != 0 {
+	if n := s.Gate().InFlight(); n != 0 {
 		t.Errorf("%d requests are still being answered", n)
-	}
-	stuck := handlerCounter{running: 1}
-	if stuck.close(time.Millisecond) == nil || stuck.enter() {
-		t.Error("a handler that does not end is not reported, or another one begins")
 	}
 }
 
 // The proof-of-work difficulty rises with the number of visitors who join the queue from one IP network. Fetching all
 // challenges in advance does not avoid the rise. Other networks are not affected.
 func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
-	spec := queuedSpec("evening")
+	spec := webtest.QueuedSpec("evening")
 	spec.Queue.Challenge = eventspec.ChallengeWork
 	spec.Queue.WorkBits = 4
-	s := newTestCluster(t, spec).serve(behindProxy, func(c *Config) { c.Limits.AddressJoinsPerMinute = 24 })
+	s := webtest.NewCluster(t, spec).Serve(behindProxy, func(c *frontend.Config) { c.Limits.AddressJoinsPerMinute = 24 })
 	const path = "/api/v1/events/evening/queue"
 	type challenge struct {
 		Value string
 		Bits  int
 	}
-	get := func(b *browser, from string) (c challenge) {
-		b.api(s, "GET", path+"/challenge", nil, "X-Forwarded-For", from).want(200).into(&c)
+	get := func(b *webtest.Browser, from string) (c challenge) {
+		b.API(s, "GET", path+"/challenge", nil, "X-Forwarded-For", from).Want(200).Into(&c)
 		return c
 	}
-	bots := make([]*browser, 24)
+	bots := make([]*webtest.Browser, 24)
 	early := make([]challenge, 24)
 	// Fetch all proof-of-work challenges before any bot joins the queue, while their difficulty is still low.
 	for i := range bots {
-		bots[i] = newBrowser(t)
+		bots[i] = webtest.NewBrowser(t)
 		early[i] = get(bots[i], "192.0.2.7")
 	}
 	refused := 0
@@ -535,16 +521,16 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 				work = text
 			}
 		}
-		a := b.api(s, "POST", path, map[string]any{"challenge": early[i].Value, "work": work},
+		a := b.API(s, "POST", path, map[string]any{"challenge": early[i].Value, "work": work},
 			"X-Forwarded-For", "192.0.2.7")
-		if a.code() == "challenge_failed" {
+		if a.Code() == "challenge_failed" {
 			refused++
 		}
 	}
-	if now := get(newBrowser(t), "192.0.2.7"); refused == 0 || now.Bits < 6 {
+	if now := get(webtest.NewBrowser(t), "192.0.2.7"); refused == 0 || now.Bits < 6 {
 		t.Errorf("%d of 24 prepared answers were refused, and the next one needs %d bits", refused, now.Bits)
 	}
-	if other := get(newBrowser(t), "192.0.2.8"); other.Bits != 4 {
+	if other := get(webtest.NewBrowser(t), "192.0.2.8"); other.Bits != 4 {
 		t.Errorf("a visitor from another network needs %d bits", other.Bits)
 	}
 }

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"fmt"
@@ -7,22 +7,24 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 func TestOnlyThePagesOfALargeVenueAskTheBudget(t *testing.T) {
-	large := hallSpec("large")
+	large := webtest.VenueSpec("large")
 	for i := range 500 {
 		large.Sections = append(large.Sections, eventspec.Section{Name: fmt.Sprint(i), Tier: eventspec.TierOf(0), Capacity: 1})
 	}
-	cluster := newTestCluster(t, hallSpec("evening"))
-	cluster.load(large)
-	s := cluster.serve(func(c *Config) { c.Limits.WorkMemoryMiB = 1 }) // it has room for no page
-	b := newBrowser(t)
-	b.get(s, "/e/evening/seats").want(http.StatusOK)
-	b.get(s, "/e/large").want(http.StatusOK)
-	b.get(s, "/e/large/seats")
-	b.get(s, "/e/large/waitlist")
-	if refused := s.budget.Stats(budget.SeatingPlan).Refused; refused != 2 {
+	cluster := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	cluster.Load(large)
+	s := cluster.Serve(func(c *frontend.Config) { c.Limits.WorkMemoryMiB = 1 }) // it has room for no page
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/e/evening/seats").Want(http.StatusOK)
+	b.Get(s, "/e/large").Want(http.StatusOK)
+	b.Get(s, "/e/large/seats")
+	b.Get(s, "/e/large/waitlist")
+	if refused := s.Budget().Stats(budget.SeatingPlan).Refused; refused != 2 {
 		t.Errorf("the budget has refused %d pages, want 2", refused)
 	}
 }

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bufio"
@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
@@ -19,78 +21,78 @@ import (
 // An overloaded frontend refuses less important requests first. This test checks over HTTP which classes of requests
 // are refused at which load.
 func TestClassesAreShedInOrder(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve(func(c *Config) { c.Limits.InFlightMax = 100 })
-	b := newBrowser(t)
-	b.join(s)
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
+	b := webtest.NewBrowser(t)
+	b.Join(s)
 	for _, c := range []struct {
 		busy                   int64
 		join, wait, view, hold int
 	}{{0, 200, 200, 200, 403}, {70, 429, 200, 200, 403}, {80, 429, 429, 200, 403}, {90, 429, 429, 429, 403}, {100, 429, 429, 429, 429}} {
-		for s.gate.InFlight() < c.busy {
-			must(t, s.gate.Enter(t.Context(), overload.Buyer, netip.Addr{}))
+		for s.Gate().InFlight() < c.busy {
+			must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
 		}
-		b.api(s, "GET", "/api/v1/events/evening", nil).want(c.view)
-		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)
-		b.requestHold(s, bestSeats(1)).want(c.hold)
-		b.api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).want(c.join)
-		if a := newBrowser(t).get(s, "/e/evening").want(c.join); c.join == 429 &&
-			(a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
-			t.Errorf("the page of a refused arrival: %v", a.header)
+		b.API(s, "GET", "/api/v1/events/evening", nil).Want(c.view)
+		b.API(s, "GET", "/api/v1/events/evening/queue/entry", nil).Want(c.wait)
+		b.RequestHold(s, webtest.BestSeats(1)).Want(c.hold)
+		b.API(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).Want(c.join)
+		if a := webtest.NewBrowser(t).Get(s, "/e/evening").Want(c.join); c.join == 429 &&
+			(a.Header.Get("Refresh") == "" || a.Header.Get("Set-Cookie") != "") {
+			t.Errorf("the page of a refused arrival: %v", a.Header)
 		}
 		if c.join == 429 && c.wait == 200 {
-			newBrowser(t).get(s, "/e/evening?lang=de").want(429).wantText("stark besucht")
-			newBrowser(t).form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).want(429)
+			webtest.NewBrowser(t).Get(s, "/e/evening?lang=de").Want(429).WantText("stark besucht")
+			webtest.NewBrowser(t).Form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).Want(429)
 		}
-		b.get(s, "/livez").want(200)
+		b.Get(s, "/livez").Want(200)
 		for _, path := range []string{"/webhooks/stripe", "/dashboard/"} {
-			if a := b.do("POST", s.base+path, nil); a.status == 429 {
+			if a := b.Do("POST", s.URL+path, nil); a.Status == 429 {
 				t.Errorf("%s was shed", path)
 			}
 		}
 	}
-	for s.gate.InFlight() > 0 {
-		s.gate.Leave(overload.Buyer, netip.Addr{})
+	for s.Gate().InFlight() > 0 {
+		s.Gate().Leave(overload.Buyer, netip.Addr{})
 	}
 }
 
 func TestVisitorsWhoWaitOrBuyAreNoArrivals(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve(func(c *Config) { c.Limits.InFlightMax = 100 })
-	if got, limit := s.gate.WaitingMax, int64(s.cfg.Limits.ConnsMax); got == 0 || got > limit/2 {
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
+	if got, limit := s.Gate().WaitingMax, int64(s.Config.Limits.ConnsMax); got == 0 || got > limit/2 {
 		t.Errorf("%d arrivals may wait, want some, and at most half of the %d connections", got, limit)
 	}
-	buyer := newBrowser(t)
-	buyer.join(s)
-	s.admit(1)
-	buyer.poll(s)
-	buyer.hold(s, bestSeats(1))
-	waiter := newBrowser(t)
-	token := waiter.join(s).Token
-	forger := newBrowser(t)
-	forger.setCookie(s, &http.Cookie{Name: queuehttp.TokenCookie(g.event.ID), Value: strings.ToUpper(token), Path: "/"})
+	buyer := webtest.NewBrowser(t)
+	buyer.Join(s)
+	s.Admit(1)
+	buyer.Poll(s)
+	buyer.Hold(s, webtest.BestSeats(1))
+	waiter := webtest.NewBrowser(t)
+	token := waiter.Join(s).Token
+	forger := webtest.NewBrowser(t)
+	forger.SetCookie(s, &http.Cookie{Name: queuehttp.TokenCookie(g.Event.ID), Value: strings.ToUpper(token), Path: "/"})
 
 	for _, c := range []struct {
 		busy                  int64
 		forger, waiter, buyer int
 	}{{70, 429, 200, 200}, {90, 429, 429, 200}} {
-		for s.gate.InFlight() < c.busy {
-			must(t, s.gate.Enter(t.Context(), overload.Buyer, netip.Addr{}))
-			defer s.gate.Leave(overload.Buyer, netip.Addr{})
+		for s.Gate().InFlight() < c.busy {
+			must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
+			defer s.Gate().Leave(overload.Buyer, netip.Addr{})
 		}
 		for _, path := range []string{"/e/evening", "/api/v1/events"} {
-			forger.get(s, path).want(c.forger)
-			waiter.get(s, path).want(c.waiter)
-			buyer.get(s, path).want(c.buyer)
+			forger.Get(s, path).Want(c.forger)
+			waiter.Get(s, path).Want(c.waiter)
+			buyer.Get(s, path).Want(c.buyer)
 		}
-		buyer.api(s, "GET", "/api/v1/events/evening/queue/challenge", nil).want(429)
-		buyer.api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).want(429)
+		buyer.API(s, "GET", "/api/v1/events/evening/queue/challenge", nil).Want(429)
+		buyer.API(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).Want(429)
 	}
 }
 
 func TestLimitsOfOneAddress(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve(behindProxy, func(c *Config) {
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve(behindProxy, func(c *frontend.Config) {
 		c.Limits.AddressBurst = 40
 		c.Limits.AddressPerSecond = 0.001
 		c.Limits.AddressJoinsPerMinute = 5
@@ -98,24 +100,24 @@ func TestLimitsOfOneAddress(t *testing.T) {
 	joined := 0
 	refused := 0
 	for range 10 {
-		b := newBrowser(t)
-		switch a := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.7"); a.status {
+		b := webtest.NewBrowser(t)
+		switch a := b.API(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.7"); a.Status {
 		case 200:
 			joined++
 		case 429:
 			refused++
 		default:
-			t.Fatalf("%d %s", a.status, a.body)
+			t.Fatalf("%d %s", a.Status, a.Body)
 		}
 	}
 	if joined != 5 || refused != 5 {
 		t.Errorf("%d joined and %d refused", joined, refused)
 	}
-	newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").
-		want(200)
+	webtest.NewBrowser(t).API(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").
+		Want(200)
 	last := 200
 	for range 45 {
-		last = newBrowser(t).api(s, "GET", "/api/v1/events", nil, "X-Forwarded-For", "192.0.2.7").status
+		last = webtest.NewBrowser(t).API(s, "GET", "/api/v1/events", nil, "X-Forwarded-For", "192.0.2.7").Status
 	}
 	if last != 429 {
 		t.Error("the address's rate is not limited")
@@ -124,10 +126,10 @@ func TestLimitsOfOneAddress(t *testing.T) {
 
 // A connection over the limit gets a response that says when to retry.
 func TestConnectionOverTheLimitGetsAResponse(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve(func(c *Config) { c.Limits.ConnsMax = 2 })
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) { c.Limits.ConnsMax = 2 })
 	connect := func() (net.Conn, *http.Response) {
-		c, err := net.Dial("tcp", s.base[len("http://"):])
+		c, err := net.Dial("tcp", s.URL[len("http://"):])
 		must(t, err)
 		t.Cleanup(func() { c.Close() })
 		fmt.Fprintf(c, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -147,5 +149,5 @@ func TestConnectionOverTheLimitGetsAResponse(t *testing.T) {
 		t.Errorf("%s", body)
 	}
 	first.Close()
-	until(t, "the slot of the closed connection is free", func() bool { return s.listener.Open() < 2 })
+	webtest.Until(t, "the slot of the closed connection is free", func() bool { return s.Listener().Open() < 2 })
 }

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -20,15 +20,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // crawler follows every link of a shop as one visitor, and submits every form with every button.
 type crawler struct {
 	t       *testing.T
-	s       *testFrontend
-	b       *browser
+	s       *webtest.Frontend
+	b       *webtest.Browser
 	visited map[string]bool
 	forms   []form
 }
@@ -47,10 +49,10 @@ func (f *form) key() string {
 }
 
 // check fails the test if the response shows that a link or button is broken.
-func (c *crawler) check(what, from string, a answer) {
+func (c *crawler) check(what, from string, a webtest.Response) {
 	c.t.Helper()
-	if a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed || a.status >= 500 {
-		c.t.Errorf("%s on %s answers %d", what, from, a.status)
+	if a.Status == http.StatusNotFound || a.Status == http.StatusMethodNotAllowed || a.Status >= 500 {
+		c.t.Errorf("%s on %s answers %d", what, from, a.Status)
 	}
 }
 
@@ -61,20 +63,20 @@ func (c *crawler) follow(address, from string) {
 		c.t.Errorf("%s has the link %q: %v", from, address, err)
 		return
 	}
-	base, _ := url.Parse(c.s.base + from)
+	base, _ := url.Parse(c.s.URL + from)
 	u = base.ResolveReference(u)
 	u.Fragment = ""
 	if u.Scheme != "http" || u.Host != base.Host || c.visited[u.RequestURI()] || len(c.visited) > 200 {
 		return
 	}
 	c.visited[u.RequestURI()] = true
-	a := c.b.do("GET", u.String(), nil)
+	a := c.b.Do("GET", u.String(), nil)
 	c.check("the link "+u.RequestURI(), from, a)
-	if to := a.header.Get("Location"); to != "" {
+	if to := a.Header.Get("Location"); to != "" {
 		c.follow(to, u.RequestURI())
 	}
-	if strings.HasPrefix(a.header.Get("Content-Type"), "text/html") {
-		c.read(a.body, u.RequestURI())
+	if strings.HasPrefix(a.Header.Get("Content-Type"), "text/html") {
+		c.read(a.Body, u.RequestURI())
 	}
 }
 
@@ -160,16 +162,16 @@ func (c *crawler) submit() {
 		}
 		f := c.forms[at]
 		done[f.key()] = true
-		if strings.HasPrefix(f.action, "http") && !strings.HasPrefix(f.action, c.s.base) {
+		if strings.HasPrefix(f.action, "http") && !strings.HasPrefix(f.action, c.s.URL) {
 			continue // this form posts to the payment provider
 		}
 		if !f.post {
 			c.follow(f.action+"?"+f.fields.Encode(), f.from)
 			continue
 		}
-		a := c.b.send(newFormRequest(c.t, c.s.base+f.action, f.fields))
+		a := c.b.Send(webtest.NewFormRequest(c.t, c.s.URL+f.action, f.fields))
 		c.check("the form to "+f.action, f.from, a)
-		if to := a.header.Get("Location"); to != "" {
+		if to := a.Header.Get("Location"); to != "" {
 			clear(c.visited) // the submission may have changed any page, so crawl them again
 			c.follow(to, f.action)
 		}
@@ -178,9 +180,9 @@ func (c *crawler) submit() {
 
 // prepare puts the visitor and the event into the state to be tested. steps is a space-separated list of step names. It
 // returns the path at which the crawl starts.
-func (c *crawler) prepare(money *bank, steps string) (start string) {
+func (c *crawler) prepare(money *webtest.Bank, steps string) (start string) {
 	s := c.s
-	g := c.s.g
+	g := c.s.Cluster
 	ctx := c.t.Context()
 	var h shop.HoldResponse
 	var begun checkouthttp.CheckoutResponse
@@ -188,24 +190,24 @@ func (c *crawler) prepare(money *bank, steps string) (start string) {
 	for step := range strings.FieldsSeq(steps) {
 		switch step {
 		case "join":
-			c.b.join(s)
+			c.b.Join(s)
 		case "draw":
-			g.draw()
+			g.Draw()
 		case "hold":
-			h = c.b.hold(s, theSeats(2))
+			h = c.b.Hold(s, webtest.TheSeats(2))
 		case "checkout":
-			begun = c.b.checkout(s, h, annsDetails)
+			begun = c.b.Checkout(s, h, webtest.AnnsDetails)
 		case "pay":
-			money.pay(begun.ClientSecret, "pm_card_visa")
-			start = strings.TrimPrefix(c.b.confirm(s, h).wantPayment("sold").URL, s.cfg.PublicURL)
+			money.Pay(begun.ClientSecret, "pm_card_visa")
+			start = strings.TrimPrefix(c.b.Confirm(s, h).WantPayment("sold").URL, s.Config.PublicURL)
 		case "pause":
-			must(c.t, conn.Of(g.client).Send(ctx, g.event, &command.SetSale{State: holdfast.SalePaused}))
+			must(c.t, conn.Of(g.Client).Send(ctx, g.Event, &command.SetSale{State: holdfast.SalePaused}))
 		case "sell-out":
 			for seat := range holdfast.SeatIndex(46) {
-				_ = conn.Of(g.client).Send(ctx, g.event, &command.Block{Seats: []holdfast.SeatIndex{seat}})
+				_ = conn.Of(g.Client).Send(ctx, g.Event, &command.Block{Seats: []holdfast.SeatIndex{seat}})
 			}
 		case "close":
-			must(c.t, conn.Of(g.client).Send(ctx, g.event, &command.SetSale{State: holdfast.SaleClosed}))
+			must(c.t, conn.Of(g.Client).Send(ctx, g.Event, &command.SetSale{State: holdfast.SaleClosed}))
 		default:
 			c.t.Fatalf("unknown step %q", step)
 		}
@@ -214,12 +216,12 @@ func (c *crawler) prepare(money *bank, steps string) (start string) {
 }
 
 // newDraft makes a cluster with an event whose sale is not open.
-func newDraft(t testing.TB, spec eventspec.Spec) *testCluster {
+func newDraft(t testing.TB, spec eventspec.Spec) *webtest.Cluster {
 	t.Helper()
-	g := newEmptyCluster(t, testcluster.Config{})
-	applied, err := eventplan.Put(t.Context(), g.client, spec)
+	g := webtest.NewEmptyCluster(t, testcluster.Config{})
+	applied, err := eventplan.Put(t.Context(), g.Client, spec)
 	must(t, err)
-	g.event = applied.EventRef
+	g.Event = applied.EventRef
 	return g
 }
 
@@ -254,23 +256,23 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	} {
 		for _, emails := range soak.Pick([]bool{true}, []bool{false, true}) {
 			t.Run(fmt.Sprintf("%s, emails %t", name, emails), func(t *testing.T) {
-				spec := pricedSpec()
-				newCluster := newTestCluster
+				spec := webtest.PricedSpec()
+				newCluster := webtest.NewCluster
 				spec.Queue = c.queue
 				if c.queue == announced {
 					newCluster = newDraft
 				}
 				g := newCluster(t, spec)
-				money := newBank(g)
-				options := []func(*Config){money.payments}
+				money := webtest.NewBank(g)
+				options := []func(*frontend.Config){money.Configure}
 				if emails {
-					options = append(options, withEmail(&mailbox{}), withPersons)
+					options = append(options, webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons)
 				}
-				s := g.serve(options...)
-				b := newBrowser(t)
+				s := g.Serve(options...)
+				b := webtest.NewBrowser(t)
 				crawl := &crawler{t: t, s: s, b: b, visited: map[string]bool{}}
 				start := crawl.prepare(money, c.steps)
-				until(t, "the frontend knows the event", func() bool { return b.get(s, "/e/evening").status == 200 })
+				webtest.Until(t, "the frontend knows the event", func() bool { return b.Get(s, "/e/evening").Status == 200 })
 				crawl.follow(start, "/")
 				for _, path := range []string{"/", "/e/evening", "/e/evening/seats", "/e/evening/checkout"} {
 					crawl.follow(path, "/")
@@ -287,49 +289,49 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 // A draft event is not listed and cannot be opened by name or number. Opening or scheduling its sale makes it public.
 func TestDraftsAreNotPublic(t *testing.T) {
 	soak.Parallel(t)
-	spec := hallSpec("secret-reunion")
+	spec := webtest.VenueSpec("secret-reunion")
 	spec.Title = "The Reunion Tour"
 	g := newDraft(t, spec)
-	s := g.serve()
-	b := newBrowser(t)
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
 	public := func(path string) bool {
-		a := b.get(s, path)
-		return a.status == http.StatusOK && bytes.Contains(a.body, []byte("Reunion"))
+		a := b.Get(s, path)
+		return a.Status == http.StatusOK && bytes.Contains(a.Body, []byte("Reunion"))
 	}
 	paths := []string{
 		"/", "/api/v1/events", "/e/secret-reunion", "/e/evt_1", "/api/v1/events/secret-reunion", "/api/v1/events/evt_1",
 	}
 	for _, path := range append(paths, "/api/v1/events/evt_1/map", "/api/v1/events/evt_1/seats") {
-		a := b.get(s, path)
-		if bytes.Contains(a.body, []byte("Reunion")) ||
-			a.status == http.StatusOK && strings.Contains(path, "evt_1") {
+		a := b.Get(s, path)
+		if bytes.Contains(a.Body, []byte("Reunion")) ||
+			a.Status == http.StatusOK && strings.Contains(path, "evt_1") {
 			t.Errorf("a draft is public on %s", path)
 		}
 	}
 	// The error page must not link to an event that visitors cannot see.
-	b.get(s, "/e/secret-reunion").wantNoText(`href="/e/`)
-	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleOpen}))
+	b.Get(s, "/e/secret-reunion").WantNoText(`href="/e/`)
+	must(t, conn.Of(g.Client).Send(t.Context(), g.Event, &command.SetSale{State: holdfast.SaleOpen}))
 	for _, path := range paths {
-		until(t, path+" shows the event", func() bool { return public(path) })
+		webtest.Until(t, path+" shows the event", func() bool { return public(path) })
 	}
 }
 
 func TestDeletedDraftStaysHiddenAndItsNameCanBeReused(t *testing.T) {
 	t.Parallel()
-	draft := hallSpec("gala")
+	draft := webtest.VenueSpec("gala")
 	draft.Title = "The secret draft"
 	g := newDraft(t, draft)
-	s := g.serve()
-	b := newBrowser(t)
-	b.get(s, "/e/gala").want(http.StatusNotFound) // the frontend now has the draft in both of its caches
-	must(t, eventplan.Delete(t.Context(), g.client, g.event))
-	again, err := eventplan.Put(t.Context(), g.client, hallSpec("gala"))
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/e/gala").Want(http.StatusNotFound) // the frontend now has the draft in both of its caches
+	must(t, eventplan.Delete(t.Context(), g.Client, g.Event))
+	again, err := eventplan.Put(t.Context(), g.Client, webtest.VenueSpec("gala"))
 	must(t, err)
-	must(t, conn.Of(g.client).Send(t.Context(), again.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
-	until(t, "the new event has a page", func() bool {
+	must(t, conn.Of(g.Client).Send(t.Context(), again.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
+	webtest.Until(t, "the new event has a page", func() bool {
 		time.Sleep(100 * time.Millisecond)
-		a := b.get(s, "/e/gala")
-		a.wantNoText("secret draft")
-		return a.status == http.StatusOK
+		a := b.Get(s, "/e/gala")
+		a.WantNoText("secret draft")
+		return a.Status == http.StatusOK
 	})
 }

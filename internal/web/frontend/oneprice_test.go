@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -41,7 +41,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -67,7 +69,7 @@ func TestOnePriceFromFileToReport(t *testing.T) {
 			})
 			w.day(func(e *pricedEvent) {
 				e.drawFeesAndTax(w.random)
-				_, err := eventplan.Put(t.Context(), w.g.client, w.parse(e))
+				_, err := eventplan.Put(t.Context(), w.g.Client, w.parse(e))
 				must(t, err)
 				w.refundEach(e)
 			})
@@ -87,9 +89,9 @@ func TestOnePriceFromFileToReport(t *testing.T) {
 type priceWorld struct {
 	t      *testing.T
 	random *rand.Rand
-	g      *testCluster
-	site   *testFrontend
-	bank   *bank
+	g      *webtest.Cluster
+	site   *webtest.Frontend
+	bank   *webtest.Bank
 	now    time.Time // noon at the venue
 	events []*pricedEvent
 
@@ -109,7 +111,7 @@ type pricedEvent struct {
 
 type followedOrder struct {
 	*wantedOrder
-	browser       *browser
+	browser       *webtest.Browser
 	id            holdfast.OrderID
 	name, address string
 	payment       string
@@ -121,7 +123,7 @@ type followedOrder struct {
 // readRounding adopts what the credit notes of an order have moved between net and tax. The reference model checks how
 // much that is, and this test that every report has it.
 func (w *priceWorld) readRounding(e *pricedEvent, o *followedOrder) {
-	order, err := w.g.client.GetOrder(w.t.Context(), e.ref, o.id)
+	order, err := w.g.Client.GetOrder(w.t.Context(), e.ref, o.id)
 	must(w.t, err)
 	o.rounding = books{}
 	for _, entry := range order.Entries {
@@ -151,21 +153,21 @@ type priceWebhook struct {
 }
 
 func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
-	w := &priceWorld{t: t, random: rand.New(rand.NewPCG(seed, 13)), g: newEmptyCluster(t, testcluster.Config{}),
+	w := &priceWorld{t: t, random: rand.New(rand.NewPCG(seed, 13)), g: webtest.NewEmptyCluster(t, testcluster.Config{}),
 		emails: map[string]string{}, webhooks: map[string]priceWebhook{}, granted: map[string]priceWebhook{}}
-	w.bank = newBank(w.g)
+	w.bank = webtest.NewBank(w.g)
 	year, month, day := time.Now().Date()
 	w.setTime(time.Date(year, month, day+2, 12, 0, 0, 0, time.FixedZone("Tokyo", 9*3600)))
 	for i := range 5 {
 		e := &pricedEvent{terms: randomTerms(w.random, i, w.now.Add(12*time.Hour)), days: map[string]books{}}
-		e.ref = w.g.load(w.parse(e))
+		e.ref = w.g.Load(w.parse(e))
 		w.events = append(w.events, e)
 	}
 
-	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(w.g.client))
-	orders := ordersummary.NewOrderReader(w.g.client)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: person.StoreOf(w.g.client),
-		Vault: vault, Sender: w, OrderLink: testSecrets.OrderPath})
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(w.g.Client))
+	orders := ordersummary.NewOrderReader(w.g.Client)
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: person.StoreOf(w.g.Client),
+		Vault: vault, Sender: w, OrderLink: webtest.Secrets.OrderPath})
 	must(t, err)
 	receiver := httptest.NewServer(w)
 	secret := filepath.Join(t.TempDir(), "secret")
@@ -175,10 +177,10 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 		Endpoints: []webhook.Endpoint{{URL: receiver.URL, AllowPrivate: true, SecretFiles: []string{secret}}}}})
 	must(t, err)
 	t.Cleanup(hooks.Close)
-	w.bank.handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{
+	w.bank.Handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{
 		holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}
-	must(t, webhook.Subscribe(t.Context(), w.g.client, ""))
-	w.site = w.g.serve(w.bank.payments, withoutLimits, func(c *Config) { c.Persons = vault })
+	must(t, webhook.Subscribe(t.Context(), w.g.Client, ""))
+	w.site = w.g.Serve(w.bank.Configure, withoutLimits, func(c *frontend.Config) { c.Persons = vault })
 	return w
 }
 
@@ -215,18 +217,18 @@ func (w *priceWorld) parse(e *pricedEvent) eventspec.Spec {
 
 func (w *priceWorld) setTime(to time.Time) {
 	w.now = to
-	w.g.cluster.SetWall(to)
-	w.g.clock.advance(to.Sub(w.g.clock.now()))
+	w.g.Shards.SetWall(to)
+	w.g.Clock.Advance(to.Sub(w.g.Clock.Now()))
 	w.bank.Advance(to.Sub(w.bank.Now()))
 }
 
 // awaitSettings waits until the frontend has the event's latest fees, which it reads every few seconds of real time.
 // Before that, a checkout has the right total, but lists its tickets as charged instead of as advertised.
 func (w *priceWorld) awaitSettings(e *pricedEvent) {
-	latest, err := w.g.client.Event(w.t.Context(), e.ref)
+	latest, err := w.g.Client.Event(w.t.Context(), e.ref)
 	must(w.t, err)
-	until(w.t, "the frontend has the new fees", func() bool {
-		cached, err := w.site.events.Get(w.t.Context(), e.name)
+	webtest.Until(w.t, "the frontend has the new fees", func() bool {
+		cached, err := w.site.Parts().Events.Get(w.t.Context(), e.name)
 		return err == nil && cached.Settings().Version == latest.Version
 	})
 }
@@ -239,12 +241,12 @@ func (w *priceWorld) day(act func(*pricedEvent)) {
 		act(e)
 	}
 	for _, e := range w.events {
-		until(w.t, "the outbox is empty", func() bool {
-			progress, err := conn.Ask(w.t.Context(), w.g.client, e.ref, query.Progress, query.None{})
+		webtest.Until(w.t, "the outbox is empty", func() bool {
+			progress, err := conn.Ask(w.t.Context(), w.g.Client, e.ref, query.Progress, query.None{})
 			must(w.t, err)
-			for _, err := range w.g.client.Effects(w.t.Context(), e.ref) {
+			for _, err := range w.g.Client.Effects(w.t.Context(), e.ref) {
 				must(w.t, err)
-				w.g.cluster.Advance(100 * time.Millisecond)
+				w.g.Shards.Advance(100 * time.Millisecond)
 				return false
 			}
 			return progress.Unprocessed == 0
@@ -322,13 +324,13 @@ func (w *priceWorld) checkAdvertised(e *pricedEvent) {
 	for i := range 4 {
 		want = append(want, newWantedOrder(e.terms, w.now, []billLine{{tier: i / 2, priceType: i % 2}}, false).total)
 	}
-	page := newBrowser(w.t).get(w.site, "/e/"+e.name).want(200)
-	table := page.find(`(?s)(<table class="tiers">.*?</table>)`)
+	page := webtest.NewBrowser(w.t).Get(w.site, "/e/"+e.name).Want(200)
+	table := page.Find(`(?s)(<table class="tiers">.*?</table>)`)
 	w.prints("the event's page", e, strings.ReplaceAll(table, "Free<", "€"+e.decimal(0)+"<"), want...)
 }
 
 func (w *priceWorld) buy(e *pricedEvent) {
-	b := newBrowser(w.t)
+	b := webtest.NewBrowser(w.t)
 	request := shop.CreateHoldRequest{AddOns: map[string]int{"Parking": w.random.IntN(3)}}
 	var types []map[string]any
 	wanted := map[holdfast.SeatIndex]billLine{}
@@ -355,9 +357,9 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		w.same("tickets", len(tickets), len(wanted)+request.AddOns["Parking"])
 		return newWantedOrder(e.terms, w.now, tickets, promo)
 	}
-	h := b.api(w.site, "POST", "/api/v1/events/"+e.name+"/holds", request).want(201).hold()
+	h := b.API(w.site, "POST", "/api/v1/events/"+e.name+"/holds", request).Want(201).Hold()
 	w.checkSeats("the new hold", priced(h, false, false), h.Seats, h.OrderFeeMinor, h.Amount)
-	h = b.api(w.site, "POST", "/api/v1/holds/"+h.ID+"/price-types", map[string]any{"seats": types}).want(200).hold()
+	h = b.API(w.site, "POST", "/api/v1/holds/"+h.ID+"/price-types", map[string]any{"seats": types}).Want(200).Hold()
 	o := &followedOrder{wantedOrder: priced(h, true, false), browser: b, changed: true,
 		address: fmt.Sprintf("%s-%d@example.org", e.name, len(e.orders))}
 	w.checkSeats("the hold", o.wantedOrder, h.Seats, h.OrderFeeMinor, h.Amount)
@@ -368,10 +370,10 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		o.wantedOrder = cheaper
 		form.Promo = "save"
 	}
-	page := b.get(w.site, "/e/"+e.name+"/checkout?promo="+form.Promo).want(200)
-	w.prints("the checkout page", e, page.find(`(?s)<div id="quote">(.*?)</div>`),
+	page := b.Get(w.site, "/e/"+e.name+"/checkout?promo="+form.Promo).Want(200)
+	w.prints("the checkout page", e, page.Find(`(?s)<div id="quote">(.*?)</div>`),
 		append(o.lineItems(), o.printed()...)...)
-	c := b.checkout(w.site, h, form)
+	c := b.Checkout(w.site, h, form)
 	var rows []int64
 	for _, item := range c.Quote.LineItems {
 		rows = append(rows, item.AmountMinor)
@@ -380,10 +382,10 @@ func (w *priceWorld) buy(e *pricedEvent) {
 	o.name = c.Order
 	if o.total > 0 {
 		o.payment, _, _ = strings.Cut(c.ClientSecret, "_secret_")
-		w.bank.pay(c.ClientSecret, "pm_card_visa")
-		o.name = b.confirm(w.site, h).wantPayment("sold").Order
+		w.bank.Pay(c.ClientSecret, "pm_card_visa")
+		o.name = b.Confirm(w.site, h).WantPayment("sold").Order
 	}
-	o.id = mustOrder(w.t, o.name)
+	o.id = webtest.MustOrder(w.t, o.name)
 	e.orders = append(e.orders, o)
 }
 
@@ -440,15 +442,15 @@ func (w *priceWorld) refundEach(e *pricedEvent) {
 		o.lastRefund = o.refund(tickets, "refunded", keepFees, request.Amount.AmountMinor)
 		o.lastTickets = tickets
 		o.changed = true
-		preview, err := conn.Ask(w.t.Context(), w.g.client, e.ref, query.RefundPreview, request)
+		preview, err := conn.Ask(w.t.Context(), w.g.Client, e.ref, query.RefundPreview, request)
 		must(w.t, err)
 		w.same("the preview", preview.Entry.AmountMinor, o.lastRefund)
-		must(w.t, conn.Of(w.g.client).Send(w.t.Context(), e.ref, &request))
+		must(w.t, conn.Of(w.g.Client).Send(w.t.Context(), e.ref, &request))
 	}
 }
 
 func (w *priceWorld) cancel(e *pricedEvent) {
-	must(w.t, conn.Of(w.g.client).Send(w.t.Context(), e.ref, &command.CancelEvent{Confirm: true}))
+	must(w.t, conn.Of(w.g.Client).Send(w.t.Context(), e.ref, &command.CancelEvent{Confirm: true}))
 	for _, o := range e.orders {
 		tickets := o.validTickets()
 		o.refund(tickets, "event_cancelled", false, 0)
@@ -461,7 +463,7 @@ func (w *priceWorld) cancel(e *pricedEvent) {
 // checkOrder checks what the buyer and the provider see of an order, and returns its code.
 func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) {
 	var order orders.OrderResponse
-	o.browser.api(w.site, "GET", "/api/v1/orders/"+o.name, nil).want(200).into(&order)
+	o.browser.API(w.site, "GET", "/api/v1/orders/"+o.name, nil).Want(200).Into(&order)
 	var seats []present.SeatResponse
 	for _, t := range order.Tickets {
 		seats = append(seats, present.SeatResponse{TicketSeat: t.Seat})
@@ -470,7 +472,7 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 	w.same("refunded", order.RefundedMinor, sumOf(o.refunds))
 
 	var tickets orders.TicketsResponse
-	o.browser.api(w.site, "GET", "/api/v1/orders/"+o.name+"/tickets", nil).want(200).into(&tickets)
+	o.browser.API(w.site, "GET", "/api/v1/orders/"+o.name+"/tickets", nil).Want(200).Into(&tickets)
 	w.same("tickets", len(tickets.Tickets), len(o.tickets))
 	for i, t := range tickets.Tickets {
 		l := o.tickets[i]
@@ -482,7 +484,7 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 		}
 	}
 
-	page := o.browser.get(w.site, "/o/"+o.name).want(200).wantText("<dd>"+order.Code+"</dd>", order.Code+"-1")
+	page := o.browser.Get(w.site, "/o/"+o.name).Want(200).WantText("<dd>"+order.Code+"</dd>", order.Code+"-1")
 	var usable, others []int64 // the page shows the usable tickets first
 	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
 		if l.status == "valid" {
@@ -491,7 +493,7 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 			others = append(others, l.total)
 		}
 	}
-	w.printsBill("the order's page", e, page.find(`(?s)(<ul class="tickets">.*?</section>)`), o,
+	w.printsBill("the order's page", e, page.Find(`(?s)(<ul class="tickets">.*?</section>)`), o,
 		append(usable, others...))
 
 	if o.total > 0 {
@@ -558,9 +560,9 @@ func (r reportRow) cells(columns string) (cells []string) {
 
 // report returns the rows of a report's CSV file.
 func (w *priceWorld) report(e *pricedEvent, kind string) (rows []reportRow) {
-	event, err := w.g.client.Event(w.t.Context(), e.ref)
+	event, err := w.g.Client.Event(w.t.Context(), e.ref)
 	must(w.t, err)
-	table, err := report.Open(w.t.Context(), w.g.client, nil, &event, kind)
+	table, err := report.Open(w.t.Context(), w.g.Client, nil, &event, kind)
 	must(w.t, err)
 	var file bytes.Buffer
 	must(w.t, sheet.Write(&file, sheet.CSV, table))

@@ -23,6 +23,9 @@ var (
 	organizerOpenAPI = serveAsJSON(organizerYAML)
 )
 
+// OpenAPI returns the OpenAPI document of the API for buyers, as JSON.
+func OpenAPI() ([]byte, error) { return yamlToJSON(openAPIYAML) }
+
 // serveAsJSON returns a handler that sends a YAML document as JSON.
 func serveAsJSON(text []byte) server.Handler {
 	converted := sync.OnceValues(func() ([]byte, error) { return yamlToJSON(text) })

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -111,7 +112,7 @@ func TestReferenceSchemasAreUpToDate(t *testing.T) {
 	want := generatedOpenAPI(t)
 	if *rewrite {
 		must(t, os.WriteFile("openapi.yaml", want, 0o644))
-	} else if !bytes.Equal(openAPIYAML, want) {
+	} else if !bytes.Equal(frontend.OpenAPIYAML, want) {
 		t.Error(
 			"openapi.yaml differs from the structs; update it with go test ./internal/web/frontend -run Reference -rewrite")
 	}
@@ -120,7 +121,7 @@ func TestReferenceSchemasAreUpToDate(t *testing.T) {
 // generatedOpenAPI returns openapi.yaml with newly generated schemas.
 func generatedOpenAPI(t *testing.T) []byte {
 	const start = "\n  schemas:\n"
-	written, _, _ := strings.Cut(string(openAPIYAML), start)
+	written, _, _ := strings.Cut(string(frontend.OpenAPIYAML), start)
 	out := bytes.NewBufferString(
 		written + start + "    # Generated from here on: go test ./internal/web/frontend -run Reference -rewrite\n")
 	newSchemaGenerator(t, bodies).write(out)

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -25,14 +25,16 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 // orderShop calls the organizers' API, and checks each response against its OpenAPI document.
 type orderShop struct {
 	t        *testing.T
-	site     *testFrontend
+	site     *webtest.Frontend
 	key      string
-	document *description
+	document *webtest.Description
 }
 
 const orderShopFile = `name: gala
@@ -50,7 +52,7 @@ organization: acme
 // valid checks a body against the schema at a JSON pointer, and returns it decoded.
 func (s *orderShop) valid(pointer string, body []byte) map[string]any {
 	s.t.Helper()
-	schema, err := s.document.schema(pointer)
+	schema, err := s.document.Schema(pointer)
 	must(s.t, err)
 	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(body))
 	must(s.t, err)
@@ -70,7 +72,7 @@ func (s *orderShop) call(row *organizer.Row, order string, body any) map[string]
 	if body == nil {
 		text = nil
 	}
-	request, err := http.NewRequestWithContext(s.t.Context(), method, s.site.base+path, bytes.NewReader(text))
+	request, err := http.NewRequestWithContext(s.t.Context(), method, s.site.URL+path, bytes.NewReader(text))
 	must(s.t, err)
 	request.Header.Set("Authorization", "Bearer "+s.key)
 	response, err := http.DefaultClient.Do(request)
@@ -103,16 +105,16 @@ func isPartOf(part, whole any) bool {
 }
 
 func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
-	g := newEmptyCluster(t, testcluster.Config{})
+	g := webtest.NewEmptyCluster(t, testcluster.Config{})
 	ctx := t.Context()
-	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.client))
-	operator := operation.New(operation.Config{DataClient: g.client}).AsOperator("acme")
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Client))
+	operator := operation.New(operation.Config{DataClient: g.Client}).AsOperator("acme")
 	event, err := organizer.CreateEvent.Call(ctx, operator, organizer.EventFile{File: orderShopFile})
 	must(t, err)
 	key, err := organizer.CreateAPIKey.Call(ctx, operator, organizer.APIKeyRequest{Name: "shop", Role: holdfast.RoleOwner})
 	must(t, err)
-	s := &orderShop{t: t, key: key.Key, document: parseDescription(organizerYAML),
-		site: g.serve(func(c *Config) { c.Persons = vault })}
+	s := &orderShop{t: t, key: key.Key, document: webtest.ParseDescription(frontend.OrganizerOpenAPI),
+		site: g.Serve(func(c *frontend.Config) { c.Persons = vault })}
 
 	s.call(organizer.OpenSale.Row, "", nil)
 	id := s.call(organizer.Sell.Row, "", organizer.SellRequest{Selection: organizer.Selection{Best: 2}, By: "invoice",
@@ -141,10 +143,10 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 		t.Errorf("the ticket %v is no part of %v", withCode, order["tickets"])
 	}
 
-	link, err := url.Parse(testSecrets.OrderPath(mustOrder(t, id).Event(), mustOrder(t, id), 0))
+	link, err := url.Parse(webtest.Secrets.OrderPath(webtest.MustOrder(t, id).Event(), webtest.MustOrder(t, id), 0))
 	must(t, err)
 	read := func(below string) map[string]any {
-		body := newBrowser(t).api(s.site, "GET", "/api/v1/orders/"+id+below+"?"+link.RawQuery, nil).want(200).body
+		body := webtest.NewBrowser(t).API(s.site, "GET", "/api/v1/orders/"+id+below+"?"+link.RawQuery, nil).Want(200).Body
 		value, err := jsonschema.UnmarshalJSON(bytes.NewReader(body))
 		must(t, err)
 		return value.(map[string]any)
@@ -175,7 +177,7 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 }
 
 // deliver sends a webhook with personal data about the refund of an order's second ticket, and returns what has arrived.
-func deliver(t *testing.T, g *testCluster, vault *person.Vault, event organizer.Event, order string) []byte {
+func deliver(t *testing.T, g *webtest.Cluster, vault *person.Vault, event organizer.Event, order string) []byte {
 	arrived := make(chan []byte, 1)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // a part of it would fail the test
@@ -186,11 +188,11 @@ func deliver(t *testing.T, g *testCluster, vault *person.Vault, event organizer.
 	must(t, os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
 	endpoint := webhook.Endpoint{URL: receiver.URL, Organization: "acme", AllowPrivate: true, IncludePersonalData: true,
 		SecretFiles: []string{secret}}
-	hooks, err := webhook.New(webhook.Options{Orders: ordersummary.NewOrderReader(g.client), Vault: vault,
-		PersonalData: person.StoreOf(g.client), Config: webhook.Config{Endpoints: []webhook.Endpoint{endpoint}}})
+	hooks, err := webhook.New(webhook.Options{Orders: ordersummary.NewOrderReader(g.Client), Vault: vault,
+		PersonalData: person.StoreOf(g.Client), Config: webhook.Config{Endpoints: []webhook.Endpoint{endpoint}}})
 	must(t, err)
 	defer hooks.Close()
-	e, err := g.client.Event(t.Context(), client.Named(event.Name))
+	e, err := g.Client.Event(t.Context(), client.Named(event.Name))
 	must(t, err)
 	id, err := holdfast.ParseOrderID(order)
 	must(t, err)

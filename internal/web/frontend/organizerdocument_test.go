@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -40,7 +41,7 @@ func TestOrganizerReferenceIsUpToDate(t *testing.T) {
 
 func generatedOrganizerAPI(t *testing.T) []byte {
 	const start = "\npaths:\n"
-	written, _, _ := strings.Cut(string(organizerYAML), start)
+	written, _, _ := strings.Cut(string(frontend.OrganizerYAML), start)
 	out := bytes.NewBufferString(written + start)
 	path := ""
 	g := newSchemaGenerator(t, organizerBodies())

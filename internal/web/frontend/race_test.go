@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bufio"
@@ -18,15 +18,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
 
 // withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
-func withoutLimits(c *Config) {
-	c.eventsMax = 6
-	c.Limits = Limits{
+func withoutLimits(c *frontend.Config) {
+	c.SetEventsMax(6)
+	c.Limits = frontend.Limits{
 		AddressPerSecond:             1e6,
 		AddressBurst:                 1e6,
 		AddressJoinsPerMinute:        1e6,
@@ -46,16 +48,16 @@ func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 		events = 8
 		visitors = 3
 	}
-	g := newEmptyCluster(t, testcluster.Config{Shards: 2})
-	sites := []*testFrontend{g.serve(withoutLimits), g.serve(withoutLimits)}
+	g := webtest.NewEmptyCluster(t, testcluster.Config{Shards: 2})
+	sites := []*webtest.Frontend{g.Serve(withoutLimits), g.Serve(withoutLimits)}
 	var work sync.WaitGroup
 	orders := make(chan string, events*visitors)
 	for n := range events {
-		spec := hallSpec(fmt.Sprintf("event-%d", n))
+		spec := webtest.VenueSpec(fmt.Sprintf("event-%d", n))
 		if n%2 == 1 {
-			spec = queuedSpec(spec.Name)
+			spec = webtest.QueuedSpec(spec.Name)
 		}
-		work.Go(func() { g.organize(spec, sites, visitors, orders) })
+		work.Go(func() { organize(g, spec, sites, visitors, orders) })
 	}
 	work.Wait()
 	close(orders)
@@ -72,28 +74,28 @@ func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 }
 
 // organize acts as an organizer: it creates an event, changes the event while visitors buy, and closes it.
-func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visitors int, orders chan<- string) {
+func organize(g *webtest.Cluster, spec eventspec.Spec, sites []*webtest.Frontend, visitors int, orders chan<- string) {
 	ctx := context.Background()
 	must := func(what string, err error) {
 		if err != nil {
-			g.t.Errorf("%s: %s: %v", spec.Name, what, err)
+			g.T.Errorf("%s: %s: %v", spec.Name, what, err)
 		}
 	}
-	applied, err := eventplan.Put(ctx, g.client, spec)
+	applied, err := eventplan.Put(ctx, g.Client, spec)
 	if err != nil {
 		must("create", err)
 		return
 	}
 	event := applied.EventRef
-	must("open", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
+	must("open", conn.Of(g.Client).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
 	if spec.Queue.Enabled {
-		must("open the waiting room", queue.Open(ctx, g.client, event))
+		must("open the waiting room", queue.Open(ctx, g.Client, event))
 	}
 	var crowd sync.WaitGroup
 	for i := range visitors {
 		crowd.Go(func() {
 			v := &shopper{
-				browser: newBrowser(g.t),
+				Browser: webtest.NewBrowser(g.T),
 				site:    sites[i%len(sites)],
 				event:   spec.Name,
 				seat:    holdfast.SeatIndex(20 + i),
@@ -105,15 +107,15 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 	}
 	for change := range 4 {
 		spec.Title = fmt.Sprintf("An evening, version %d", change)
-		_, err := eventplan.Put(ctx, g.client, spec, eventplan.Confirm())
+		_, err := eventplan.Put(ctx, g.Client, spec, eventplan.Confirm())
 		must("change", err)
-		must("pause", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
-		must("open again", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
+		must("pause", conn.Of(g.Client).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
+		must("open again", conn.Of(g.Client).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
 		if change == 1 && spec.Queue.Enabled {
-			must("draw", conn.Of(g.client).Send(ctx, event, &command.Draw{}))
+			must("draw", conn.Of(g.Client).Send(ctx, event, &command.Draw{}))
 		}
 		if change >= 1 && spec.Queue.Enabled {
-			g.cluster.AdvanceQueue(event, visitors)
+			g.Shards.AdvanceQueue(event, visitors)
 		}
 	}
 	done := make(chan struct{})
@@ -123,7 +125,7 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 	}()
 	for bought := false; !bought; {
 		if spec.Queue.Enabled {
-			g.cluster.AdvanceQueue(event, visitors) // keep admitting visitors until all of them have finished
+			g.Shards.AdvanceQueue(event, visitors) // keep admitting visitors until all of them have finished
 		}
 		select {
 		case <-done:
@@ -131,40 +133,40 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	must("close", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}))
-	g.waitUntilClosed(event, sites[0])
+	must("close", conn.Of(g.Client).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}))
+	waitUntilClosed(g, event, sites[0])
 }
 
 // waitUntilClosed waits until the frontend knows that the sale is closed.
-func (g *testCluster) waitUntilClosed(event holdfast.EventRef, s *testFrontend) {
-	until(g.t, event.Name+" is seen as closed", func() bool {
-		c, err := s.events.Get(context.Background(), event.Name)
-		return err == nil && c.View(g.clock.now()).Sale == holdfast.SaleClosed
+func waitUntilClosed(g *webtest.Cluster, event holdfast.EventRef, s *webtest.Frontend) {
+	webtest.Until(g.T, event.Name+" is seen as closed", func() bool {
+		c, err := s.Parts().Events.Get(context.Background(), event.Name)
+		return err == nil && c.View(g.Clock.Now()).Sale == holdfast.SaleClosed
 	})
 }
 
 // TestCloseWhileVisitorsArrive closes a frontend under load, so that the race detector can check that Close waits for
 // all work started by the last requests.
 func TestCloseWhileVisitorsArrive(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
 	for range 4 {
-		s := g.serve(withoutLimits)
+		s := g.Serve(withoutLimits)
 		var crowd sync.WaitGroup
 		for range 8 {
-			b := newBrowser(t)
+			b := webtest.NewBrowser(t)
 			crowd.Go(func() {
 				for {
-					resp, err := b.http.Post(s.base+"/api/v1/events/evening/queue", "application/json", nil)
+					resp, err := b.HTTP.Post(s.URL+"/api/v1/events/evening/queue", "application/json", nil)
 					if err != nil {
 						return // the frontend is closed
 					}
 					resp.Body.Close()
-					b.http.Jar, _ = cookiejar.New(nil) // start over as a new visitor
+					b.HTTP.Jar, _ = cookiejar.New(nil) // start over as a new visitor
 				}
 			})
 		}
-		until(t, "some have joined", func() bool {
-			c, err := s.events.Get(t.Context(), "evening")
+		webtest.Until(t, "some have joined", func() bool {
+			c, err := s.Parts().Events.Get(t.Context(), "evening")
 			if err != nil {
 				return false
 			}
@@ -179,17 +181,17 @@ func TestCloseWhileVisitorsArrive(t *testing.T) {
 
 // shopper is a visitor who buys one free seat.
 type shopper struct {
-	*browser
-	site  *testFrontend
+	*webtest.Browser
+	site  *webtest.Frontend
 	event string
 	seat  holdfast.SeatIndex
 }
 
 // ask sends a request. Server errors fail the test; refusals are left to the caller.
-func (v *shopper) ask(method, path string, body any) answer {
-	a := v.do(method, v.site.base+path, body)
-	if a.status == http.StatusInternalServerError {
-		v.t.Errorf("%s %s gave %d: %s", method, path, a.status, a.body)
+func (v *shopper) ask(method, path string, body any) webtest.Response {
+	a := v.Do(method, v.site.URL+path, body)
+	if a.Status == http.StatusInternalServerError {
+		v.T.Errorf("%s %s gave %d: %s", method, path, a.Status, a.Body)
 	}
 	return a
 }
@@ -204,21 +206,21 @@ func (v *shopper) visit(queued bool) (order string) {
 	}
 	v.stream(api + "/stream")
 	for range 50 {
-		a := v.ask("POST", api+"/holds", theSeats(v.seat))
-		if a.status != http.StatusCreated {
+		a := v.ask("POST", api+"/holds", webtest.TheSeats(v.seat))
+		if a.Status != http.StatusCreated {
 			time.Sleep(2 * time.Millisecond) // the sale may be paused, so wait and retry
 			continue
 		}
-		hold := "/api/v1/holds/" + a.hold().ID
-		v.ask("PATCH", hold, theSeats(v.seat))
+		hold := "/api/v1/holds/" + a.Hold().ID
+		v.ask("PATCH", hold, webtest.TheSeats(v.seat))
 		if v.seat%3 == 0 {
 			v.ask("DELETE", hold, nil)
 			v.ask("DELETE", api+"/queue/entry", nil)
 			return ""
 		}
 		var paid checkouthttp.CheckoutResponse
-		if a := v.ask("POST", hold+"/checkout", annsDetails); a.status == http.StatusOK {
-			a.into(&paid)
+		if a := v.ask("POST", hold+"/checkout", webtest.AnnsDetails); a.Status == http.StatusOK {
+			a.Into(&paid)
 			v.ask("GET", "/api/v1/orders/"+paid.Order+"/tickets", nil)
 		}
 		return paid.Order
@@ -231,27 +233,27 @@ func (v *shopper) wait(queue string) bool {
 	a := v.ask("POST", queue, map[string]any{})
 	for range 500 {
 		// Status 429 is expected when the event cache is full and every cached event has visitors.
-		if a.status != http.StatusTooManyRequests {
+		if a.Status != http.StatusTooManyRequests {
 			break
 		}
 		time.Sleep(10 * time.Millisecond)
 		a = v.ask("POST", queue, map[string]any{})
 	}
-	if a.status != http.StatusOK {
-		v.t.Errorf("joining gave %d: %s", a.status, a.body)
+	if a.Status != http.StatusOK {
+		v.T.Errorf("joining gave %d: %s", a.Status, a.Body)
 		return false
 	}
 	for range 500 {
 		var p queuehttp.EntryResponse
-		if a := v.ask("GET", queue+"/entry", nil); a.status == http.StatusOK {
-			a.into(&p)
+		if a := v.ask("GET", queue+"/entry", nil); a.Status == http.StatusOK {
+			a.Into(&p)
 		}
 		if p.Page == "admitted" {
 			return true
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	v.t.Errorf("%s: the visitor's turn never came: %s", v.event, v.do("GET", v.site.base+queue+"/entry", nil).body)
+	v.T.Errorf("%s: the visitor's turn never came: %s", v.event, v.Do("GET", v.site.URL+queue+"/entry", nil).Body)
 	return false
 }
 
@@ -259,14 +261,14 @@ func (v *shopper) wait(queue string) bool {
 func (v *shopper) stream(path string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, "GET", v.site.base+path, nil)
+	r, err := http.NewRequestWithContext(ctx, "GET", v.site.URL+path, nil)
 	if err != nil {
-		v.t.Error(err)
+		v.T.Error(err)
 		return
 	}
-	resp, err := v.http.Do(r)
+	resp, err := v.HTTP.Do(r)
 	if err != nil {
-		v.t.Error(err)
+		v.T.Error(err)
 		return
 	}
 	defer resp.Body.Close()
@@ -274,7 +276,7 @@ func (v *shopper) stream(path string) {
 	for range 6 {
 		if _, err := lines.ReadString('\n'); err != nil {
 			if !errors.Is(err, io.EOF) {
-				v.t.Error(err)
+				v.T.Error(err)
 			}
 			return
 		}

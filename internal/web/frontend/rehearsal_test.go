@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"net/url"
@@ -9,7 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/document/wallet/wallettest"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -22,32 +24,32 @@ func TestARehearsalsCopyReachesNothingOutside(t *testing.T) {
 		return eventspec.Spec{Name: name, Organization: organization, Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}},
 			Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}}
 	}
-	g := newTestCluster(t, specOf("copy", eventspec.RehearsalOrganization))
-	g.load(specOf("real", "acme"))
-	box := &mailbox{}
-	s := g.serve(withEmail(box), withPersons, func(c *Config) { c.Wallets = keys })
+	g := webtest.NewCluster(t, specOf("copy", eventspec.RehearsalOrganization))
+	g.Load(specOf("real", "acme"))
+	box := &webtest.Mailbox{}
+	s := g.Serve(webtest.WithEmail(box), webtest.WithPersons, func(c *frontend.Config) { c.Wallets = keys })
 
 	for _, event := range []string{"copy", "real"} {
-		buyer := newBrowser(t)
-		buyer.get(s, "/find")
+		buyer := webtest.NewBrowser(t)
+		buyer.Get(s, "/find")
 		api := "/api/v1/events/" + event
-		h := buyer.api(s, "POST", api+"/holds", shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1}}).hold()
+		h := buyer.API(s, "POST", api+"/holds", shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1}}).Hold()
 		address := event + "-buyer@example.org"
-		order := buyer.checkout(s, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"}).Order
-		id := mustOrder(t, order)
-		if got := buyer.get(s, testSecrets.OrderPath(id.Event(), id, 0)).want(200).has("wallet=google"); got != (event == "real") {
+		order := buyer.Checkout(s, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"}).Order
+		id := webtest.MustOrder(t, order)
+		if got := buyer.Get(s, webtest.Secrets.OrderPath(id.Event(), id, 0)).Want(200).Has("wallet=google"); got != (event == "real") {
 			t.Errorf("%s: a wallet is offered: got %v, want %v", event, got, !got)
 		}
-		waiter := newBrowser(t)
-		waiter.get(s, "/find")
-		waiter.api(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: event + "-waiter@example.org"}).want(200)
-		buyer.form(s, "/find", "/find", url.Values{"email": {address}}).want(200)
+		waiter := webtest.NewBrowser(t)
+		waiter.Get(s, "/find")
+		waiter.API(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: event + "-waiter@example.org"}).Want(200)
+		buyer.Form(s, "/find", "/find", url.Values{"email": {address}}).Want(200)
 	}
 
 	var got []string
-	until(t, "the last search has ended", func() bool {
+	webtest.Until(t, "the last search has ended", func() bool {
 		got = nil
-		for _, email := range box.all() {
+		for _, email := range box.All() {
 			to, _, _ := strings.Cut(email, "@")
 			got = append(got, to)
 		}

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"net/http/httptest"
@@ -14,32 +14,34 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 // startRehearsal starts a rehearsal of an event of acme, and waits until the frontend has reserved its memory.
-func startRehearsal(t *testing.T, visitors uint32) *testFrontend {
-	spec := hallSpec("evening")
+func startRehearsal(t *testing.T, visitors uint32) *webtest.Frontend {
+	spec := webtest.VenueSpec("evening")
 	spec.Organization = "acme"
-	g := newTestCluster(t, spec)
-	must(t, conn.Of(g.client).SubmitToDirectory(t.Context(), &command.StartRehearsal{
+	g := webtest.NewCluster(t, spec)
+	must(t, conn.Of(g.Client).SubmitToDirectory(t.Context(), &command.StartRehearsal{
 		Organization: "acme",
 		Rehearsal:    "rh_1",
 		Original:     "evening",
 		Key:          make([]byte, organization.RehearsalKeyBytes),
 		Plan:         organization.RehearsalPlan{Visitors: visitors, Generators: 1, ArrivalSeconds: 1, SaleSeconds: 1},
 	}))
-	s := g.serve(func(c *Config) { c.Limits.WorkMemoryMiB = 256 })
-	until(t, "the rehearsal is in the budget", func() bool { return s.budget.Stats(budget.Rehearsal).Running == 1 })
+	s := g.Serve(func(c *frontend.Config) { c.Limits.WorkMemoryMiB = 256 })
+	webtest.Until(t, "the rehearsal is in the budget", func() bool { return s.Budget().Stats(budget.Rehearsal).Running == 1 })
 	return s
 }
 
-func (s *testFrontend) awaitEndOfRehearsal() {
-	t := s.g.t
-	until(t, "the copy is removed", func() bool {
-		copies, err := s.g.client.FindEvents(t.Context(), holdfast.EventFilter{Organization: eventspec.RehearsalOrganization})
+func awaitEndOfRehearsal(s *webtest.Frontend) {
+	t := s.Cluster.T
+	webtest.Until(t, "the copy is removed", func() bool {
+		copies, err := s.Cluster.Client.FindEvents(t.Context(), holdfast.EventFilter{Organization: eventspec.RehearsalOrganization})
 		return err == nil && len(copies) == 0
 	})
-	if got := s.budget.Stats(budget.Rehearsal).Bytes; got != 0 {
+	if got := s.Budget().Stats(budget.Rehearsal).Bytes; got != 0 {
 		t.Errorf("%d bytes are still reserved, want 0", got)
 	}
 }
@@ -48,28 +50,28 @@ func TestARehearsalCountsAgainstItsOrganizationsBudget(t *testing.T) {
 	soak.Parallel(t)
 	s := startRehearsal(t, 1_000_000)
 	for name, want := range map[string]bool{"acme": false, "bolt": true} {
-		err := s.budget.Do(t.Context(), budget.Party{Organization: name}, budget.Export, 0, func() error { return nil })
+		err := s.Budget().Do(t.Context(), budget.Party{Organization: name}, budget.Export, 0, func() error { return nil })
 		if got := err == nil; got != want {
 			t.Errorf("an export of %s is admitted: got %v, want %v", name, got, want)
 		}
 	}
-	must(t, conn.Of(s.g.client).SubmitToDirectory(t.Context(), &command.StopRehearsal{Organization: "acme", Rehearsal: "rh_1"}))
-	s.awaitEndOfRehearsal()
+	must(t, conn.Of(s.Cluster.Client).SubmitToDirectory(t.Context(), &command.StopRehearsal{Organization: "acme", Rehearsal: "rh_1"}))
+	awaitEndOfRehearsal(s)
 }
 
 // Otherwise an owner could ask for a crowd within the quota, and send a larger one.
 func TestARehearsalEndsIfItsCrowdExceedsThePlan(t *testing.T) {
 	soak.Parallel(t)
 	s := startRehearsal(t, 10)
-	queue := s.base + "/api/v1/events/rehearsal-" + strings.Repeat("00", organization.RehearsalKeyBytes) + "/queue"
-	until(t, "the waiting room is open", func() bool { return newBrowser(t).do("POST", queue, struct{}{}).status == 200 })
+	queue := s.URL + "/api/v1/events/rehearsal-" + strings.Repeat("00", organization.RehearsalKeyBytes) + "/queue"
+	webtest.Until(t, "the waiting room is open", func() bool { return webtest.NewBrowser(t).Do("POST", queue, struct{}{}).Status == 200 })
 	for range 20 {
-		newBrowser(t).do("POST", queue, struct{}{}).want(200)
+		webtest.NewBrowser(t).Do("POST", queue, struct{}{}).Want(200)
 	}
-	s.awaitEndOfRehearsal()
+	awaitEndOfRehearsal(s)
 	var all []organizer.Rehearsal
-	until(t, "the rehearsal has ended", func() bool {
-		all, _ = rehearsal.List(t.Context(), s.g.client, "evening")
+	webtest.Until(t, "the rehearsal has ended", func() bool {
+		all, _ = rehearsal.List(t.Context(), s.Cluster.Client, "evening")
 		return len(all) == 1 && all[0].State == organizer.RehearsalAborted
 	})
 	if want := "more than twice as many"; !strings.Contains(all[0].Summary, want) {
@@ -83,7 +85,7 @@ func TestTheKeyLiftsNoLimitOfARealEventThatIsNamedLikeTheCopy(t *testing.T) {
 	s := startRehearsal(t, 10)
 	key := strings.Repeat("00", organization.RehearsalKeyBytes)
 	copyName := rehearsal.CopyName(key)
-	s.g.load(hallSpec(copyName + "-x"))
+	s.Cluster.Load(webtest.VenueSpec(copyName + "-x"))
 	for name, want := range map[string]int{copyName: 200, copyName + "-x": 404} {
 		request := httptest.NewRequest("GET", "/api/v1/events/"+name, nil)
 		request.Header.Set(rehearsal.VisitorHeader, key+" 10.0.0.9")

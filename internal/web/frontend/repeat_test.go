@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"context"
@@ -22,8 +22,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
@@ -34,14 +36,14 @@ type sentRequest struct {
 	method, path string
 	body         any
 	key          string
-	first        answer
+	first        webtest.Response
 }
 
 // repeatWorld is the property test's state: two frontends, a few buyers, and the requests sent so far.
 type repeatWorld struct {
-	*testCluster
-	frontends []*testFrontend
-	buyers    []*browser
+	*webtest.Cluster
+	frontends []*webtest.Frontend
+	buyers    []*webtest.Browser
 	holds     []string
 	owners    map[string]int // index in buyers, by hold
 	sent      []sentRequest
@@ -60,28 +62,28 @@ func (unpaidPayments) GetOrCreate(context.Context, checkout.Attempt) (checkout.F
 }
 
 func newRepeatWorld(t *testing.T) *repeatWorld {
-	spec := pricedSpec()
+	spec := webtest.PricedSpec()
 	spec.Prices.Types = []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", TierMinor: []int64{3000, 0}}}
-	g := newTestCluster(t, spec)
-	many := func(c *Config) {
-		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
+	g := webtest.NewCluster(t, spec)
+	many := func(c *frontend.Config) {
+		c.Limits = frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
 			AddressFailedPaymentsPerHour: 1e6}
 		c.Payments = unpaidPayments{}
-		c.Persons = person.NewVault(person.NewMasterKeys(testSecrets.Set), person.StoreOf(c.Client))
+		c.Persons = person.NewVault(person.NewMasterKeys(webtest.Secrets.Set), person.StoreOf(c.Client))
 	}
-	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
+	return &repeatWorld{Cluster: g, frontends: []*webtest.Frontend{g.Serve(many), g.Serve(many)}}
 }
 
 // Each case sends some requests that begin, continue or cancel a payment, and then repeats one of the earlier requests.
 // This late duplicate must not change the hold, its payment or the buyer's details.
 func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 	soak.Parallel(t)
-	ann := sentRequest{method: "POST", path: "/checkout", body: annsDetails}
+	ann := sentRequest{method: "POST", path: "/checkout", body: webtest.AnnsDetails}
 	bob := sentRequest{method: "POST", path: "/checkout", body: checkouthttp.CheckoutRequest{Email: "bob@example.org", Name: "Bob"}}
 	promo := sentRequest{method: "POST", path: "/checkout",
 		body: checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
-	change := sentRequest{method: "PATCH", body: theSeats(0, 1)}
-	free := sentRequest{method: "PATCH", body: theSeats(20)}
+	change := sentRequest{method: "PATCH", body: webtest.TheSeats(0, 1)}
+	free := sentRequest{method: "PATCH", body: webtest.TheSeats(20)}
 	child := sentRequest{method: "POST", path: "/price-types",
 		body: shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}}
 	for name, c := range map[string]struct {
@@ -97,21 +99,21 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRepeatWorld(t)
-			b := newBrowser(t)
+			b := webtest.NewBrowser(t)
 			s := w.frontends[0]
-			w.holds = []string{b.hold(s, theSeats(0)).ID}
-			send := func(i int) answer {
+			w.holds = []string{b.Hold(s, webtest.TheSeats(0)).ID}
+			send := func(i int) webtest.Response {
 				r := c.requests[i]
-				return b.api(s, r.method, "/api/v1/holds/"+w.holds[0]+r.path, r.body, "Idempotency-Key", fmt.Sprint(i))
+				return b.API(s, r.method, "/api/v1/holds/"+w.holds[0]+r.path, r.body, "Idempotency-Key", fmt.Sprint(i))
 			}
 			for i := range c.requests {
-				send(i).want(200)
+				send(i).Want(200)
 			}
-			w.cluster.Advance(time.Second)
+			w.Shards.Advance(time.Second)
 			before := w.state()
 			for range 10 { // enough to use up the encryption keys of a hold, if each duplicate took one
-				if a := send(c.duplicate); a.status != 200 && a.code() != "payment_over" {
-					t.Fatalf("the duplicate was answered with %s", a.body)
+				if a := send(c.duplicate); a.Status != 200 && a.Code() != "payment_over" {
+					t.Fatalf("the duplicate was answered with %s", a.Body)
 				}
 			}
 			if after := w.state(); !reflect.DeepEqual(before, after) {
@@ -125,21 +127,21 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 // begin a payment either.
 func TestARefusedCheckoutChangesNothing(t *testing.T) {
 	w := newRepeatWorld(t)
-	b := newBrowser(t)
+	b := webtest.NewBrowser(t)
 	s := w.frontends[0]
-	w.holds = []string{b.hold(s, theSeats(0)).ID}
+	w.holds = []string{b.Hold(s, webtest.TheSeats(0)).ID}
 	refused := func(in checkouthttp.CheckoutRequest, key string) {
 		t.Helper()
 		before := w.state()
-		a := b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", in, "Idempotency-Key", key)
-		if after := w.state(); a.status < 400 || !reflect.DeepEqual(before, after) {
-			t.Errorf("%+v was answered with %s, and changed\n%v to\n%v", in, a.body, before, after)
+		a := b.API(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", in, "Idempotency-Key", key)
+		if after := w.state(); a.Status < 400 || !reflect.DeepEqual(before, after) {
+			t.Errorf("%+v was answered with %s, and changed\n%v to\n%v", in, a.Body, before, after)
 		}
 	}
-	ann := annsDetails
+	ann := webtest.AnnsDetails
 	refused(checkouthttp.CheckoutRequest{Email: ann.Email, Name: ann.Name, Promo: "WRONG"}, "first")
 	refused(ann, "first")
-	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
+	b.API(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").Want(200)
 	refused(
 		checkouthttp.CheckoutRequest{Email: ann.Email, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
 		"third")
@@ -151,9 +153,9 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 // change any seat, hold or order.
 func TestARepeatedRequestChangesNothing(t *testing.T) {
 	w := newRepeatWorld(t)
-	g := w.testCluster
+	g := w.Cluster
 	run := 0
-	g.cluster.Advance(time.Second) // the clock of a real shard is never 0
+	g.Shards.Advance(time.Second) // the clock of a real shard is never 0
 	rapid.Check(t, func(t *rapid.T) {
 		run++
 		w.buyers = nil
@@ -161,9 +163,9 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 		w.owners = map[string]int{}
 		w.sent = nil
 		for i := range 3 {
-			b := newBrowser(g.t)
+			b := webtest.NewBrowser(g.T)
 			secret := sha256.Sum256(fmt.Append(nil, run, i))
-			b.header.Set("Authorization", "Visitor "+hex.EncodeToString(secret[:]))
+			b.Header.Set("Authorization", "Visitor "+hex.EncodeToString(secret[:]))
 			w.buyers = append(w.buyers, b)
 		}
 		for range 8 { // send some requests first, so that there is something to repeat
@@ -174,18 +176,18 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 			"repeat":  w.repeat,
 			"again":   w.repeat,
 			"wait": func(t *rapid.T) {
-				g.cluster.Advance(
+				g.Shards.Advance(
 					rapid.SampledFrom([]time.Duration{time.Second, 700 * time.Millisecond, 20 * time.Second, 2 * time.Minute}).
 						Draw(t, "time"),
 				)
 			},
-			"new leader": func(*rapid.T) { g.cluster.StepDown() },
+			"new leader": func(*rapid.T) { g.Shards.StepDown() },
 			"lost answer": func(t *rapid.T) {
-				g.cluster.DropReply(1)
+				g.Shards.DropReply(1)
 				w.repeat(t)
 			},
 		})
-		g.cluster.Advance(30 * time.Minute) // let all holds expire before the next run
+		g.Shards.Advance(30 * time.Minute) // let all holds expire before the next run
 	})
 }
 
@@ -238,19 +240,19 @@ func (w *repeatWorld) request(t *rapid.T) {
 			Name: r.key, Promo: rapid.SampledFrom([]string{"", "FRIENDS"}).Draw(t, "promo")}
 	}
 	r.first = w.send(t, &r)
-	if r.first.status == 503 || r.first.status == 429 {
+	if r.first.Status == 503 || r.first.Status == 429 {
 		return // the request was not executed, so a repeat may have another result
 	}
-	if kind == "hold" && r.first.status == 201 {
-		w.holds = append(w.holds, r.first.hold().ID)
-		w.owners[r.first.hold().ID] = r.buyer
+	if kind == "hold" && r.first.Status == 201 {
+		w.holds = append(w.holds, r.first.Hold().ID)
+		w.owners[r.first.Hold().ID] = r.buyer
 	}
 	w.sent = append(w.sent, r)
 }
 
-func (w *repeatWorld) send(t *rapid.T, r *sentRequest) answer {
+func (w *repeatWorld) send(t *rapid.T, r *sentRequest) webtest.Response {
 	to := rapid.SampledFrom(w.frontends).Draw(t, "frontend")
-	return w.buyers[r.buyer].api(to, r.method, r.path, r.body, "Idempotency-Key", r.key)
+	return w.buyers[r.buyer].API(to, r.method, r.path, r.body, "Idempotency-Key", r.key)
 }
 
 // repeat sends an earlier request again.
@@ -264,33 +266,33 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 	if after := w.state(); !reflect.DeepEqual(before, after) {
 		t.Fatalf("repeating %s %s of buyer %d changed\n%v to\n%v", r.method, r.path, r.buyer, before, after)
 	}
-	if again.status == 429 || again.status == 503 {
+	if again.Status == 429 || again.Status == 503 {
 		return // the outcome is unknown, so a client would retry again
 	}
 	var first, now struct{ ID, Order string }
-	_ = json.Unmarshal(r.first.body, &first)
-	_ = json.Unmarshal(again.body, &now)
-	ended := r.first.status < 300 && r.method != "DELETE" &&
-		(again.code() == "hold_expired" || again.code() == "hold_released")
+	_ = json.Unmarshal(r.first.Body, &first)
+	_ = json.Unmarshal(again.Body, &now)
+	ended := r.first.Status < 300 && r.method != "DELETE" &&
+		(again.Code() == "hold_expired" || again.Code() == "hold_released")
 	// A refused checkout may be refused with a different error when repeated, because the frontend first checks the
 	// hold's current state.
-	refused := strings.HasSuffix(r.path, "/checkout") && r.first.status >= 400 && again.status >= 400
+	refused := strings.HasSuffix(r.path, "/checkout") && r.first.Status >= 400 && again.Status >= 400
 	// A repeated checkout reports the current state of the payment, which may have ended since the first response.
-	began := strings.HasSuffix(r.path, "/checkout") && r.first.status == 200 && first.Order == ""
-	movedOn := began && (again.code() == "payment_over" || now.Order != "")
+	began := strings.HasSuffix(r.path, "/checkout") && r.first.Status == 200 && first.Order == ""
+	movedOn := began && (again.Code() == "payment_over" || now.Order != "")
 	if !ended && !refused && !movedOn &&
-		(again.status != r.first.status || again.code() != r.first.code() || first != now) {
+		(again.Status != r.first.Status || again.Code() != r.first.Code() || first != now) {
 		t.Fatalf("%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s",
-			r.method, r.path, r.buyer, r.first.status, r.first.body, again.status, again.body)
+			r.method, r.path, r.buyer, r.first.Status, r.first.Body, again.Status, again.Body)
 	}
 }
 
 // state returns a snapshot of all seats and holds, for comparison before and after a repeated request.
 func (w *repeatWorld) state() (all []any) {
-	w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) {
+	w.Shards.Machine(w.Event.Shard, func(m *fsm.Machine) {
 		view := m.StateView()
 		defer view.Release()
-		states, revision, _ := view.Seats(w.event.ID)
+		states, revision, _ := view.Seats(w.Event.ID)
 		all = append(all, states, revision)
 		for _, name := range w.holds {
 			id, _ := holdfast.ParseHoldID(name)
@@ -300,7 +302,7 @@ func (w *repeatWorld) state() (all []any) {
 	})
 	for _, name := range w.holds {
 		id, _ := holdfast.ParseHoldID(name)
-		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), person.StoreOf(w.client), w.event, id)
+		buyer, _, _ := w.frontends[0].Config.Persons.Lookup(w.T.Context(), person.StoreOf(w.Client), w.Event, id)
 		all = append(all, buyer)
 	}
 	return all
@@ -309,33 +311,33 @@ func (w *repeatWorld) state() (all []any) {
 // A visitor joins the queue, but the response is lost. The browser retries with the same secret and idempotency key,
 // but without the token that the response would have given it. The retry must not add a second queue entry.
 func TestARepeatedJoinAddsNoEntry(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	var s *testFrontend
-	var b *browser
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	var s *webtest.Frontend
+	var b *webtest.Browser
 	var token string
 	join := func(visitor string) holdfast.QueueNumber {
-		s = g.serve()
-		b = newBrowser(t)
+		s = g.Serve()
+		b = webtest.NewBrowser(t)
 		in := queuehttp.JoinQueueRequest{Secret: strings.Repeat(visitor, 64)}
-		p := b.api(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").entry()
+		p := b.API(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").Entry()
 		token = p.Token
 		return holdfast.QueueNumber(p.Number)
 	}
 	join("a")
 	first := join("b")
-	for i, between := range []func(){func() {}, func() { g.cluster.StepDown() }, func() { g.cluster.DropReply(1) },
-		g.draw, func() { g.cluster.Advance(2 * time.Minute) }} {
+	for i, between := range []func(){func() {}, func() { g.Shards.StepDown() }, func() { g.Shards.DropReply(1) },
+		g.Draw, func() { g.Shards.Advance(2 * time.Minute) }} {
 		between()
 		again := join("b")
-		if q, err := g.client.Queue(t.Context(), g.event); err != nil || again != first || q.Joined != 2 {
+		if q, err := g.Client.Queue(t.Context(), g.Event); err != nil || again != first || q.Joined != 2 {
 			t.Fatalf("repetition %d has the number %d, want %d; the queue has %d entries, want 2; %v",
 				i, again, first, q.Joined, err)
 		}
 	}
-	g.cluster.AdvanceQueue(g.event, 2)
-	s.sees("both are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == 2 })
-	b.header.Set("Authorization", "Queue "+token)
-	if p := b.poll(s); p.Page != "admitted" {
+	g.Shards.AdvanceQueue(g.Event, 2)
+	s.Sees("both are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == 2 })
+	b.Header.Set("Authorization", "Queue "+token)
+	if p := b.Poll(s); p.Page != "admitted" {
 		t.Errorf("the entry opens no session: %+v", p)
 	}
 }
@@ -344,19 +346,19 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 // copies reach the shard in the same command, each visitor must get exactly one queue entry.
 func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	const visitors = 2*holdfast.JoinLeavesMax + 1
-	g := newTestCluster(t, queuedSpec("evening"))
-	many := func(c *Config) {
-		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, InFlightMax: 1e5}
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	many := func(c *frontend.Config) {
+		c.Limits = frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, InFlightMax: 1e5}
 	}
-	frontends := []*testFrontend{g.serve(many), g.serve(many)}
-	var answers [visitors][3]answer
+	frontends := []*webtest.Frontend{g.Serve(many), g.Serve(many)}
+	var answers [visitors][3]webtest.Response
 	var joining sync.WaitGroup
 	for v := range answers {
 		for i := range answers[v] {
-			b := newBrowser(t)
+			b := webtest.NewBrowser(t)
 			in := queuehttp.JoinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
 			joining.Go(func() {
-				answers[v][i] = b.api(frontends[i%2], "POST", "/api/v1/events/evening/queue", in,
+				answers[v][i] = b.API(frontends[i%2], "POST", "/api/v1/events/evening/queue", in,
 					"Idempotency-Key", "join")
 			})
 		}
@@ -364,15 +366,15 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	joining.Wait()
 	numbers := map[any]bool{}
 	for v := range answers {
-		first := answers[v][0].entry()
+		first := answers[v][0].Entry()
 		numbers[first.Number] = true
 		for _, a := range answers[v][1:] {
-			if again := a.entry(); again.Number != first.Number || !slices.Equal(again.Proof, first.Proof) {
+			if again := a.Entry(); again.Number != first.Number || !slices.Equal(again.Proof, first.Proof) {
 				t.Fatalf("visitor %d got the entries %+v and %+v", v, first, again)
 			}
 		}
 	}
-	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.Joined != visitors || len(numbers) != visitors {
+	if q, err := g.Client.Queue(t.Context(), g.Event); err != nil || q.Joined != visitors || len(numbers) != visitors {
 		t.Errorf("%d visitors have %d numbers in a queue of %d entries; %v", visitors, len(numbers), q.Joined, err)
 	}
 }
@@ -382,22 +384,22 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 // duplicate request would. The shard must refuse them.
 func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	w := newRepeatWorld(t)
-	b := newBrowser(t)
+	b := webtest.NewBrowser(t)
 	s := w.frontends[0]
-	w.holds = []string{b.hold(s, theSeats(0)).ID}
+	w.holds = []string{b.Hold(s, webtest.TheSeats(0)).ID}
 	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
-	b.api(s, "POST", path, annsDetails, "Idempotency-Key", "first").want(200)
-	b.api(s, "POST", path, checkouthttp.CheckoutRequest{Email: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
+	b.API(s, "POST", path, webtest.AnnsDetails, "Idempotency-Key", "first").Want(200)
+	b.API(s, "POST", path, checkouthttp.CheckoutRequest{Email: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).Want(200)
 	id, _ := holdfast.ParseHoldID(w.holds[0])
-	h, err := w.client.GetHold(t.Context(), w.event, id)
+	h, err := w.Client.GetHold(t.Context(), w.Event, id)
 	must(t, err)
 	before := w.state()
-	ref := client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
-	_, err = w.client.CancelPaymentBefore(t.Context(), client.StepBeginPayment, ref)
+	ref := client.HoldRef{IdempotencyKey: "first", Event: w.Event, Buyer: h.Buyer, Hold: id}
+	_, err = w.Client.CancelPaymentBefore(t.Context(), client.StepBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a late cancellation returned %v", err)
 	}
-	_, err = w.client.BeginPayment(t.Context(), client.PaymentRequest{IdempotencyKey: "first", Event: w.event,
+	_, err = w.Client.BeginPayment(t.Context(), client.PaymentRequest{IdempotencyKey: "first", Event: w.Event,
 		Buyer: h.Buyer, Hold: id, Attempt: h.Attempt + 1, Amount: h.Amount, Person: []byte("Ann")})
 	if !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a late payment with personal data returned %v", err)

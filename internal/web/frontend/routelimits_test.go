@@ -1,37 +1,30 @@
-package frontend
+package frontend_test
 
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // withBursts lets an address make so many requests at each rate, and no more.
-func withBursts(requests int) func(*Config) {
-	return func(c *Config) {
-		for i := range c.rates {
-			c.rates[i] = server.RateLimit{PerSecond: 0.001, Burst: requests}
+func withBursts(requests int) func(*frontend.Config) {
+	return func(c *frontend.Config) {
+		for i := range c.Rates() {
+			c.Rates()[i] = server.RateLimit{PerSecond: 0.001, Burst: requests}
 		}
 	}
 }
 
-// send passes a request from one address to the frontend's handler, and returns the status.
-func (s *testFrontend) send(route string, body io.Reader) int {
-	method, path, _ := strings.Cut(route, " ")
-	w := httptest.NewRecorder()
-	s.Handler().ServeHTTP(w, httptest.NewRequest(method, path, body))
-	return w.Code
-}
-
 // Each kind of sender has a rate of its own, so that buyers on a venue's network cannot use up that of its scanners.
 func TestRoutesThatAreNeverShedHaveARateLimit(t *testing.T) {
-	s := newTestCluster(t, hallSpec("evening")).serve(withBursts(3))
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(withBursts(3))
 	for _, routes := range [][]string{
 		{"GET /api/v1/events"},
 		{"GET /static/none", "OPTIONS /api/v1/events"},
@@ -42,12 +35,12 @@ func TestRoutesThatAreNeverShedHaveARateLimit(t *testing.T) {
 		{"POST /api/v1/rehearsals/key/join", "GET /api/v1/rehearsals/key/provider/v1/account"},
 	} {
 		for range 3 {
-			if got := s.send(routes[0], nil); got == http.StatusTooManyRequests {
+			if got := s.Send(routes[0], nil); got == http.StatusTooManyRequests {
 				t.Errorf("%s is refused within its burst", routes[0])
 			}
 		}
 		for _, route := range routes {
-			if got := s.send(route, nil); got != http.StatusTooManyRequests {
+			if got := s.Send(route, nil); got != http.StatusTooManyRequests {
 				t.Errorf("%s: got %d after the burst, want 429", route, got)
 			}
 		}
@@ -66,23 +59,23 @@ func (e *endless) Read(p []byte) (int, error) {
 }
 
 func TestEveryRouteLimitsAStranger(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	withSandbox := func(c *Config) { c.Sandbox = http.NotFoundHandler() }
-	s := g.serve(withSandbox)
-	exhausted := g.serve(withSandbox, withBursts(1))
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	withSandbox := func(c *frontend.Config) { c.Sandbox = http.NotFoundHandler() }
+	s := g.Serve(withSandbox)
+	exhausted := g.Serve(withSandbox, withBursts(1))
 	wildcard := regexp.MustCompile(`{.*?}`)
-	for _, route := range append(s.allRoutes(), server.Route{Pattern: "/unknown"}) {
+	for _, route := range append(s.AllRoutes(), server.Route{Pattern: "/unknown"}) {
 		request := wildcard.ReplaceAllString(strings.TrimSuffix(route.Pattern, "{$}"), "x")
 		if strings.HasPrefix(request, "/") {
 			request = "POST " + request
 		}
 		var body endless
-		s.send(request, &body)
+		s.Send(request, &body)
 		if want := checkout.MessageBytesMax + 1; body.read > want {
 			t.Errorf("%s has read %d bytes, want at most %d", request, body.read, want)
 		}
-		exhausted.send(request, nil)
-		if got := exhausted.send(request, nil); got != http.StatusTooManyRequests {
+		exhausted.Send(request, nil)
+		if got := exhausted.Send(request, nil); got != http.StatusTooManyRequests {
 			t.Errorf("%s: got %d after the burst, want 429", request, got)
 		}
 	}

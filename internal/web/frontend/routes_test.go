@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"context"
@@ -16,14 +16,16 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/reachability"
 )
 
 // A known path with the wrong method returns 405 and an Allow header, not 404.
 func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	s := g.serve()
-	b := newBrowser(t)
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
 	for _, c := range []struct{ method, path, allow string }{
 		{"PUT", "/api/v1/events/evening/queue", "GET, HEAD, POST"},
 		{"GET", "/api/v1/events/evening/holds", "POST"},
@@ -33,18 +35,18 @@ func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
 		{"DELETE", "/livez", "GET, HEAD"},
 		{"PUT", "/e/evening/queue", "GET, HEAD, POST"},
 	} {
-		a := b.do(c.method, s.base+c.path, nil).want(405)
-		if got := a.header.Get("Allow"); got != c.allow {
+		a := b.Do(c.method, s.URL+c.path, nil).Want(405)
+		if got := a.Header.Get("Allow"); got != c.allow {
 			t.Errorf("%s %s: Allow is %q, want %q", c.method, c.path, got, c.allow)
 		}
 	}
-	b.do("PUT", s.base+"/api/v1/events/evening/queue", nil).wantError(405, "method_not_allowed")
+	b.Do("PUT", s.URL+"/api/v1/events/evening/queue", nil).WantError(405, "method_not_allowed")
 	for _, path := range []string{"/api/v1/nothing", "/e/evening/nothing", "/nothing"} {
-		if a := b.do("PUT", s.base+path, nil).want(404); a.header.Get("Allow") != "" {
+		if a := b.Do("PUT", s.URL+path, nil).Want(404); a.Header.Get("Allow") != "" {
 			t.Errorf("%s exists", path)
 		}
 	}
-	b.do("HEAD", s.base+"/api/v1/events/evening", nil).want(200)
+	b.Do("HEAD", s.URL+"/api/v1/events/evening", nil).Want(200)
 }
 
 // cuttableConn dials the cluster and tracks the connections, so that a test can cut them to simulate an outage.
@@ -83,97 +85,97 @@ func (w *cuttableConn) set(cut bool) {
 // longer than an election. It keeps serving cached data, and no request has to wait for the timeout of another.
 func TestReadyzWithoutTheCluster(t *testing.T) {
 	soak.Parallel(t)
-	g := newEmptyCluster(t, testcluster.Config{Loopback: true})
-	g.event = g.load(hallSpec("evening"))
+	g := webtest.NewEmptyCluster(t, testcluster.Config{Loopback: true})
+	g.Event = g.Load(webtest.VenueSpec("evening"))
 	var w cuttableConn
-	cl, err := client.New(g.cluster.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))
+	cl, err := client.New(g.Shards.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))
 	must(t, err)
 	defer cl.Close()
-	s := g.serve(func(c *Config) { c.Client = cl })
-	b := newBrowser(t)
-	b.get(s, "/readyz").want(200)
-	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
+	s := g.Serve(func(c *frontend.Config) { c.Client = cl })
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/readyz").Want(200)
+	b.API(s, "GET", "/api/v1/events/evening", nil).Want(200)
 	w.set(true)
 	// Let the cached event list expire. The frontend cannot refresh the list, but must still report that it is ready.
-	g.clock.advance(3 * time.Second)
-	b.get(s, "/readyz?exclude=sales").want(200)
-	b.get(s, "/readyz").want(503)
+	g.Clock.Advance(3 * time.Second)
+	b.Get(s, "/readyz?exclude=sales").Want(200)
+	b.Get(s, "/readyz").Want(503)
 	began := time.Now()
 	var all sync.WaitGroup
 	statuses := make([]int, 20)
 	for i := range statuses {
-		all.Go(func() { statuses[i] = newBrowser(t).get(s, "/api/v1/events").status })
+		all.Go(func() { statuses[i] = webtest.NewBrowser(t).Get(s, "/api/v1/events").Status })
 	}
 	all.Wait()
 	if slices.ContainsFunc(statuses, func(status int) bool { return status != 200 }) ||
 		time.Since(began) > 4*time.Second {
 		t.Errorf("%v after %v", statuses, time.Since(began))
 	}
-	g.clock.advance(clusterTimeout)
-	b.get(s, "/readyz?exclude=sales").want(503)
-	b.get(s, "/livez").want(200)
-	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
+	g.Clock.Advance(frontend.ClusterTimeout)
+	b.Get(s, "/readyz?exclude=sales").Want(503)
+	b.Get(s, "/livez").Want(200)
+	b.API(s, "GET", "/api/v1/events/evening", nil).Want(200)
 	w.set(false)
-	until(t, "the frontend is ready again", func() bool {
-		g.clock.advance(2 * time.Second)
-		return b.get(s, "/readyz").status == 200
+	webtest.Until(t, "the frontend is ready again", func() bool {
+		g.Clock.Advance(2 * time.Second)
+		return b.Get(s, "/readyz").Status == 200
 	})
 }
 
 func TestAFrontendThatCannotSellLeavesTheLoadBalancer(t *testing.T) {
 	soak.Parallel(t)
-	g := newEmptyCluster(t, testcluster.Config{Loopback: true})
-	g.event = g.load(hallSpec("evening"))
+	g := webtest.NewEmptyCluster(t, testcluster.Config{Loopback: true})
+	g.Event = g.Load(webtest.VenueSpec("evening"))
 	var w cuttableConn
-	cl, err := client.New(g.cluster.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))
+	cl, err := client.New(g.Shards.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))
 	must(t, err)
 	defer cl.Close()
-	other := g.serve()
-	s := g.serve(func(c *Config) {
+	other := g.Serve()
+	s := g.Serve(func(c *frontend.Config) {
 		c.Client = cl
 		c.SiteSells = func(context.Context) bool { return other.CheckHolds() == nil }
 	})
 	must(t, s.Ready())
 	w.set(true)
-	until(t, "it leaves", func() bool { return errors.Is(s.Ready(), reachability.ErrCutOff) })
-	newBrowser(t).get(s, "/readyz?exclude=sales").want(503)
+	webtest.Until(t, "it leaves", func() bool { return errors.Is(s.Ready(), reachability.ErrCutOff) })
+	webtest.NewBrowser(t).Get(s, "/readyz?exclude=sales").Want(503)
 	w.set(false)
-	until(t, "it returns", func() bool { return s.Ready() == nil })
+	webtest.Until(t, "it returns", func() bool { return s.Ready() == nil })
 }
 
 func TestReadyzSaysNoWhileHoldsFail(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve()
-	b := newBrowser(t)
-	b.get(s, "/readyz").want(200)
-	must(t, admin.Of(g.client).SetRestoreEpoch(t.Context(), g.event.Shard, 7, false))
-	g.clock.advance(holdsCheckMaxAge)
-	b.get(s, "/readyz").want(503).wantText("payments resume")
-	b.get(s, "/readyz?exclude=sales").want(200)
-	must(t, admin.Of(g.client).SetRestoreEpoch(t.Context(), g.event.Shard, 7, true))
-	g.clock.advance(holdsCheckMaxAge)
-	b.get(s, "/readyz").want(200)
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve()
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/readyz").Want(200)
+	must(t, admin.Of(g.Client).SetRestoreEpoch(t.Context(), g.Event.Shard, 7, false))
+	g.Clock.Advance(frontend.HoldsCheckMaxAge)
+	b.Get(s, "/readyz").Want(503).WantText("payments resume")
+	b.Get(s, "/readyz?exclude=sales").Want(200)
+	must(t, admin.Of(g.Client).SetRestoreEpoch(t.Context(), g.Event.Shard, 7, true))
+	g.Clock.Advance(frontend.HoldsCheckMaxAge)
+	b.Get(s, "/readyz").Want(200)
 }
 
 // A stopping frontend fails its health check, and serves everything else until a load balancer can have noticed.
 func TestStopIsAnnouncedToALoadBalancer(t *testing.T) {
-	g := newTestCluster(t, queuedSpec("evening"))
-	alone := g.serve()
-	checked := g.serve()
-	b := newBrowser(t)
-	b.get(alone, "/readyz").want(200)
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	alone := g.Serve()
+	checked := g.Serve()
+	b := webtest.NewBrowser(t)
+	b.Get(alone, "/readyz").Want(200)
 	alone.AnnounceStop(time.Hour) // returns at once, because nothing checks this frontend
 
-	b.get(checked, "/readyz").want(200)
-	b.get(checked, "/readyz").want(200)
+	b.Get(checked, "/readyz").Want(200)
+	b.Get(checked, "/readyz").Want(200)
 	announced := make(chan struct{})
 	go func() {
 		defer close(announced)
 		checked.AnnounceStop(time.Hour)
 	}()
-	until(t, "the check fails", func() bool { return b.get(checked, "/readyz").status == 503 })
-	b.join(checked)
-	b.get(checked, "/api/v1/events/evening/stream").want(200)
+	webtest.Until(t, "the check fails", func() bool { return b.Get(checked, "/readyz").Status == 503 })
+	b.Join(checked)
+	b.Get(checked, "/api/v1/events/evening/stream").Want(200)
 	select {
 	case <-announced:
 		t.Error("the frontend did not wait for the load balancer")
@@ -182,24 +184,24 @@ func TestStopIsAnnouncedToALoadBalancer(t *testing.T) {
 }
 
 func TestHTTP2WithoutTLS(t *testing.T) {
-	s := newTestCluster(t, hallSpec("evening")).serve()
-	b := newBrowser(t)
-	transport := b.http.Transport.(*http.Transport)
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve()
+	b := webtest.NewBrowser(t)
+	transport := b.HTTP.Transport.(*http.Transport)
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetUnencryptedHTTP2(true)
-	b.get(s, "/livez").want(200)
+	b.Get(s, "/livez").Want(200)
 }
 
 func TestPublicURLIsAnOrigin(t *testing.T) {
-	s := newTestCluster(t, hallSpec("evening")).serve()
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve()
 	for address, valid := range map[string]bool{
 		"https://tickets.test": true, "http://[::1]:8080/": true, "https://shop.test/tickets": false,
 		"https://shop.test?a": false, "https://ann@shop.test": false, "shop.test": false, "https://": false,
 	} {
-		cfg := s.cfg
+		cfg := *s.Config
 		cfg.PublicURL = address
-		cfg = cfg.withDefaults()
-		if err := cfg.validate(); (err == nil) != valid {
+		cfg = cfg.WithDefaults()
+		if err := cfg.Validate(); (err == nil) != valid {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"testing"
@@ -6,35 +6,37 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 // The cluster secret is rotated during a sale, and the frontends load the new one at different times. Queue entries,
 // sign-ins, open forms, holds and order links must all stay valid.
 func TestSecretIsReplacedDuringTheSale(t *testing.T) {
-	g := newTestCluster(t, signInSpec(eventspec.ByLink))
+	g := webtest.NewCluster(t, webtest.SignInSpec(eventspec.ByLink))
 	old := secretfile.Secret{1}
 	added := secretfile.Secret{2}
 	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
 	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, ChangedAt: time.Now()}
 	inUse := &secretfile.Set{Secrets: copied.Secrets, ChangedAt: time.Now().Add(-secretfile.PropagationDelay)}
 	sets := []*secretfile.Set{before, before}
-	serve := func(i int) *testFrontend {
-		return g.serve(func(c *Config) {
+	serve := func(i int) *webtest.Frontend {
+		return g.Serve(func(c *frontend.Config) {
 			c.Secret = clustersecret.Following(func() *secretfile.Set { return sets[i] })
 			c.PublicURL = "http://shop.test"
-			c.Email = &mailbox{}
+			c.Email = &webtest.Mailbox{}
 		})
 	}
 	one := serve(0)
 	two := serve(1)
-	b := newBrowser(t)
-	b.signInByEmail(one, "ann@example.org")
-	p := b.join(one)
-	one.admit(1)
-	b.poll(one)
-	h := b.hold(one, bestSeats(1))
-	path := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0)
+	b := webtest.NewBrowser(t)
+	b.SignInByEmail(one, "ann@example.org")
+	p := b.Join(one)
+	one.Admit(1)
+	b.Poll(one)
+	h := b.Hold(one, webtest.BestSeats(1))
+	path := one.Config.Secret.OrderPath(g.Event.ID, webtest.MustOrder(t, "ord_"+h.ID[len("hold_"):]), 0)
 	at := one
 	for _, step := range []struct {
 		name      string
@@ -44,19 +46,19 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 		{"the first signs with it", inUse, copied, true}, {"both sign with it", inUse, inUse, true}} {
 		sets[0] = step.one
 		sets[1] = step.two
-		for _, s := range []*testFrontend{two, one} {
-			b.move(at, s)
+		for _, s := range []*webtest.Frontend{two, one} {
+			b.Move(at, s)
 			at = s
-			if q := b.join(s); q.Number != p.Number || q.Key != p.Key {
+			if q := b.Join(s); q.Number != p.Number || q.Key != p.Key {
 				t.Errorf("%s: the visitor has entry %d, had %d", step.name, q.Number, p.Number)
 			}
-			b.form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).want(303)
-			b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
+			b.Form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).Want(303)
+			b.API(s, "GET", "/api/v1/holds/"+h.ID, nil).Want(200)
 			// The link's token is accepted; only the order does not exist.
-			newBrowser(t).get(s, path).want(410).wantText("order_lost")
+			webtest.NewBrowser(t).Get(s, path).Want(410).WantText("order_lost")
 		}
-		if signs := one.cfg.Secret.OrderPath(g.event.ID,
-			mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
+		if signs := one.Config.Secret.OrderPath(g.Event.ID,
+			webtest.MustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
 			t.Errorf("%s: the new secret signs: %t", step.name, signs)
 		}
 	}

@@ -15,7 +15,8 @@
 //	officehttp    the organizers' API, the staff's sign-in and the dashboard
 //
 // Package server has what every handler needs. openapi.yaml describes the buyers' API, and a test compares that
-// description with the handlers. The tests in this package drive the whole site over HTTP.
+// description with the handlers. Each part has its own tests, and this package has those that span several parts.
+// Both drive a whole frontend over HTTP, with package webtest.
 //
 // # Two roles
 //
@@ -93,4 +94,19 @@ type Server struct {
 	health      healthChecks
 	draining    atomic.Bool // the server is about to stop
 	serveResult chan error  // delivers the error that stopped the HTTP server: see Failed
+}
+
+// Parts is what the tests of other packages need of a running frontend, for example to sign a link as it would.
+type Parts struct {
+	Config *Config // with its defaults
+	Server *server.Server
+	Events *eventcache.Cache
+	SignIn *signin.Service
+	Queue  *queuehttp.Service
+	Orders *orders.Service
+}
+
+// Parts returns the frontend's parts. Only tests call it.
+func (s *Server) Parts() Parts {
+	return Parts{Config: &s.cfg, Server: s.server, Events: s.events, SignIn: s.signIn, Queue: s.queue, Orders: s.orders}
 }

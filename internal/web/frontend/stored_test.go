@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"context"
@@ -22,7 +22,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -61,20 +63,20 @@ var storedFile = filepath.Join("testdata", "stored.json")
 //
 //	go test ./internal/web/frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
 	who := eventspec.QueueRules{
 		Enabled:   true,
 		Identity:  eventspec.ByLink,
 		Challenge: eventspec.ChallengeWork,
 		WorkBits:  8,
 	}
-	club := hallSpec("club")
-	crowd := queuedSpec("crowd")
+	club := webtest.VenueSpec("club")
+	crowd := webtest.QueuedSpec("crowd")
 	club.Queue = who
 	crowd.Queue.Identity = eventspec.ByLink
-	g.load(club)
-	g.load(crowd)
-	_, err := conn.Of(g.cluster.Client()).SubmitToShard(t.Context(), holdfast.Directory, &command.PutTicketSalt{Salt: [32]byte{1}})
+	g.Load(club)
+	g.Load(crowd)
+	_, err := conn.Of(g.Shards.Client()).SubmitToShard(t.Context(), holdfast.Directory, &command.PutTicketSalt{Salt: [32]byte{1}})
 	must(t, err)
 	if *rewrite {
 		writeStored(t, g)
@@ -84,19 +86,19 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	var f stored
 	must(t, json.Unmarshal(raw, &f))
 	f.prepare(t, g)
-	g.clock.ahead = time.Until(f.At)
-	s := g.serve()
+	g.Clock.Ahead = time.Until(f.At)
+	s := g.Serve()
 	for _, q := range f.Requests {
-		r, err := http.NewRequestWithContext(context.Background(), q.Method, s.base+q.Path, strings.NewReader(q.Body))
+		r, err := http.NewRequestWithContext(context.Background(), q.Method, s.URL+q.Path, strings.NewReader(q.Body))
 		must(t, err)
 		r.Header.Set("Cookie", q.Cookie)
 		for name, value := range q.Header {
 			r.Header.Set(name, value)
 		}
-		a := newBrowser(t).send(r)
-		got := fmt.Sprint(a.header["Set-Cookie"]) + string(a.body)
-		if a.status != q.Status || !strings.Contains(got, q.Answer) {
-			t.Errorf("%s: status %d, want %d with %q: %.200s", q.Name, a.status, q.Status, q.Answer, got)
+		a := webtest.NewBrowser(t).Send(r)
+		got := fmt.Sprint(a.Header["Set-Cookie"]) + string(a.Body)
+		if a.Status != q.Status || !strings.Contains(got, q.Answer) {
+			t.Errorf("%s: status %d, want %d with %q: %.200s", q.Name, a.Status, q.Status, q.Answer, got)
 		}
 	}
 }
@@ -108,31 +110,31 @@ func storedOrder(n int) holdfast.OrderID {
 }
 
 // prepare creates the orders, the queue entry and the signing key that the fixture's requests refer to.
-func (f *stored) prepare(t *testing.T, g *testCluster) {
+func (f *stored) prepare(t *testing.T, g *webtest.Cluster) {
 	t.Helper()
 	for i, text := range f.Buyers {
 		buyer, err := holdfast.ParseBuyerID(text)
 		must(t, err)
-		h, err := g.client.Hold(t.Context(), client.HoldRequest{
-			CommandID: holdfast.CommandID(storedOrder(i)), Event: g.event, Buyer: buyer,
+		h, err := g.Client.Hold(t.Context(), client.HoldRequest{
+			CommandID: holdfast.CommandID(storedOrder(i)), Event: g.Event, Buyer: buyer,
 			Selections: []client.Selection{client.SeatIndexes{20 + holdfast.SeatIndex(i)}},
 		})
 		must(t, err)
-		sale := client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: h.Amount}
-		_, err = g.client.Sell(t.Context(), sale)
+		sale := client.SellRequest{Event: g.Event, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: h.Amount}
+		_, err = g.Client.Sell(t.Context(), sale)
 		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
-	_, err := conn.Of(g.client).Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
+	_, err := conn.Of(g.Client).Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
 	must(t, err)
-	must(t, admin.Of(g.client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
+	must(t, admin.Of(g.Client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))
 }
 
 // writeStored regenerates the test fixture from links and cookies that the current code issues.
-func writeStored(t *testing.T, g *testCluster) {
+func writeStored(t *testing.T, g *webtest.Cluster) {
 	at := time.Date(2026, time.January, 1, 12, 0, 0, 0, time.UTC)
-	s := g.serve(func(c *Config) { c.Now = func() time.Time { return at } })
+	s := g.Serve(func(c *frontend.Config) { c.Now = func() time.Time { return at } })
 	by, err := queue.NewSigner(at)
 	must(t, err)
 	f := stored{At: at, Signer: by.Public, PlaceKey: make([]byte, 32)}
@@ -154,15 +156,15 @@ func writeStored(t *testing.T, g *testCluster) {
 // storedBrowser is the cookie of a browser whose secret begins with b.
 func storedBrowser(b byte) string {
 	secret := [32]byte{b}
-	return "hf_visitor=" + b64.EncodeToString(secret[:])
+	return "hf_visitor=" + webtest.Base64.EncodeToString(secret[:])
 }
 
 // ordersStored returns the test requests that access orders through links, tokens and cookies.
-func ordersStored(s *testFrontend) []storedRequest {
-	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
+func ordersStored(s *webtest.Frontend) []storedRequest {
+	link := s.Config.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
-	order, _ := s.cfg.Client.GetOrder(context.Background(), holdfast.EventRef{ID: 1}, storedOrder(0))
-	code := s.ticketSigner().Code(ticketcode.Ticket{TicketRef: order.TicketRef(holdfast.Ticket{Number: 1})})
+	order, _ := s.Config.Client.GetOrder(context.Background(), holdfast.EventRef{ID: 1}, storedOrder(0))
+	code := s.TicketSigner().Code(ticketcode.Ticket{TicketRef: order.TicketRef(holdfast.Ticket{Number: 1})})
 	first := "/api/v1/orders/" + storedOrder(0).String()
 	second := "/api/v1/orders/" + storedOrder(1).String()
 	browser := storedBrowser(7)
@@ -176,7 +178,7 @@ func ordersStored(s *testFrontend) []storedRequest {
 
 // queueEntriesStored returns the fixture's requests that present a queue token: in a cookie, in a day-old emailed link,
 // and in the Authorization header.
-func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedRequest {
+func (f *stored) queueEntriesStored(s *webtest.Frontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
 		tk := queue.Token{
 			Event:    event,
@@ -184,7 +186,7 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 			State:    queue.TokenWaiting,
 			Key:      holdfast.QueueKey(f.PlaceKey),
 		}
-		return tk.Issue(s.cfg.Secret.Keys(clustersecret.ForQueueTokens, event), by, issued)
+		return tk.Issue(s.Config.Secret.Keys(clustersecret.ForQueueTokens, event), by, issued)
 	}
 	link := "/e/crowd/queue?token=" + place(3, f.At.Add(-24*time.Hour))
 	return []storedRequest{
@@ -197,11 +199,11 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 }
 
 // formsStored returns the test requests that carry a CSRF token, or a cookie with a message for the visitor.
-func formsStored(s *testFrontend) []storedRequest {
+func formsStored(s *webtest.Frontend) []storedRequest {
 	v := server.Visitor{Secret: [32]byte{7}, HasSecret: true}
-	form := url.Values{"csrf": {s.server.CSRF(&v)}, "email": {"none"}}.Encode()
+	form := url.Values{"csrf": {s.Parts().Server.CSRF(&v)}, "email": {"none"}}.Encode()
 	notice := append([]byte{1}, "A stored notice."...)
-	notice = s.cfg.Secret.CookieKeys().Append(notice, []byte("notice"), notice)
+	notice = s.Config.Secret.CookieKeys().Append(notice, []byte("notice"), notice)
 	return []storedRequest{
 		{
 			Name:   "a form; 400 since the address is none, past the check of the token",
@@ -212,17 +214,17 @@ func formsStored(s *testFrontend) []storedRequest {
 			Body:   form,
 			Status: 400,
 		},
-		{Name: "a notice", Method: "GET", Path: "/e/evening", Cookie: "hf_notice=" + b64.EncodeToString(notice),
+		{Name: "a notice", Method: "GET", Path: "/e/evening", Cookie: "hf_notice=" + webtest.Base64.EncodeToString(notice),
 			Status: 200, Answer: "A stored notice."},
 	}
 }
 
 // signInsStored returns the test requests that carry a sign-in, a solved proof-of-work challenge, or the signature with
 // which frontends authenticate to each other.
-func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest {
+func signInsStored(t *testing.T, s *webtest.Frontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
-		a := s.signIn.NewAccount(eventspec.ByLink, address)
-		return "hf_account=" + s.server.EncodeAccount(a, at.Add(server.AccountLife)), s.signIn.AccountKey(a, 2)
+		a := s.Parts().SignIn.NewAccount(eventspec.ByLink, address)
+		return "hf_account=" + s.Parts().Server.EncodeAccount(a, at.Add(server.AccountLife)), s.Parts().SignIn.AccountKey(a, 2)
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
@@ -232,21 +234,21 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	}
 	c := queue.Challenger{
 		Event:   2,
-		MACKeys: func() mac.Keys { return s.cfg.Secret.Keys(clustersecret.ForChallenges, 2) },
+		MACKeys: func() mac.Keys { return s.Config.Secret.Keys(clustersecret.ForChallenges, 2) },
 	}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
 	value := c.Issue(&rules, annKey, at).Value
-	work := fmt.Sprintf(`{"challenge":%q,"work":%q}`, value, solve(value, 8))
+	work := fmt.Sprintf(`{"challenge":%q,"work":%q}`, value, webtest.Solve(value, 8))
 	delay := fmt.Sprintf(`{"delay":%q}`, c.Issue(&rules, bobKey, at.Add(-11*time.Second)).WaitToken)
 	signIn := []byte(fmt.Sprintf("state\nnonce\nverifier\n%d\n/", at.Add(signin.SignInLife).Unix()))
-	signIn = s.cfg.Secret.CookieKeys().Append(signIn, []byte("sign in"), signIn)
+	signIn = s.Config.Secret.CookieKeys().Append(signIn, []byte("sign in"), signIn)
 	const look = "/internal/payments/look"
 	now := fmt.Sprint(at.Unix())
-	edge := s.cfg.Secret.ForwardingKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
+	edge := s.Config.Secret.ForwardingKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
 	return []storedRequest{
-		{Name: "an emailed sign-in link", Method: "GET", Path: s.signIn.SignInLink(email.MustParse("ann@example.org"), "/", make([]byte, 32)),
-			Cookie: "hf_link=" + b64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_email="},
+		{Name: "an emailed sign-in link", Method: "GET", Path: s.Parts().SignIn.SignInLink(email.MustParse("ann@example.org"), "/", make([]byte, 32)),
+			Cookie: "hf_link=" + webtest.Base64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_email="},
 		{Name: "an account with a proof of work", Method: "POST", Path: line, Cookie: ann, Header: asJSON, Body: work,
 			Status: 200, Answer: "hf1."},
 		{
@@ -263,14 +265,14 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 			Name:   "a sign-in under way; 404 since there is no provider, past the check of the cookie",
 			Method: "GET",
 			Path:   "/signin/oidc/callback?state=state",
-			Cookie: "hf_signin_state=" + b64.EncodeToString(signIn),
+			Cookie: "hf_signin_state=" + webtest.Base64.EncodeToString(signIn),
 			Status: 404,
 		},
 		{
 			Name:   "an edge; it names no hold, which is noticed past the check of the signature",
 			Method: "POST",
 			Path:   look,
-			Header: map[string]string{"Holdfast-Fleet": now + "." + b64.EncodeToString(edge)},
+			Header: map[string]string{"Holdfast-Fleet": now + "." + webtest.Base64.EncodeToString(edge)},
 			Body:   "{}",
 			Status: 400,
 			Answer: "is not a hold id",

@@ -1,4 +1,4 @@
-package frontend
+package frontend_test
 
 import (
 	"bufio"
@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -21,10 +23,10 @@ type sse struct{ name, id, data string }
 
 // listen opens the event's stream. It returns a channel of the messages, and a function that closes the stream. last is
 // the Last-Event-ID to send, if any.
-func listen(t *testing.T, s *testFrontend, query, last string) (<-chan sse, context.CancelFunc) {
+func listen(t *testing.T, s *webtest.Frontend, query, last string) (<-chan sse, context.CancelFunc) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	r, _ := http.NewRequestWithContext(ctx, "GET", s.base+"/api/v1/events/"+s.g.event.Name+"/stream"+query, nil)
+	r, _ := http.NewRequestWithContext(ctx, "GET", s.URL+"/api/v1/events/"+s.Cluster.Event.Name+"/stream"+query, nil)
 	if last != "" {
 		r.Header.Set("Last-Event-ID", last)
 	}
@@ -84,30 +86,30 @@ func next(t *testing.T, events <-chan sse, name string) sse {
 // A browser whose stream of seat updates reconnects to another frontend must get every change that it missed.
 func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	soak.Parallel(t)
-	g := newTestCluster(t, hallSpec("evening"))
-	one := g.serve()
-	two := g.serve()
-	b := newBrowser(t)
-	for _, s := range []*testFrontend{one, two} {
-		until(t, "the seats are known", func() bool {
-			return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	one := g.Serve()
+	two := g.Serve()
+	b := webtest.NewBrowser(t)
+	for _, s := range []*webtest.Frontend{one, two} {
+		webtest.Until(t, "the seats are known", func() bool {
+			return b.API(s, "GET", "/api/v1/events/evening/seats", nil).Status == 200
 		})
 	}
 	events, stop := listen(t, one, "", "")
 	next(t, events, "sale")
 	next(t, events, "queue")
-	b.hold(one, theSeats(3))
+	b.Hold(one, webtest.TheSeats(3))
 	e := next(t, events, "seats")
 	if !strings.Contains(e.data, "[[3,1]]") {
 		t.Errorf("%+v", e)
 	}
 	stop()
-	newBrowser(t).hold(one, theSeats(5))
+	webtest.NewBrowser(t).Hold(one, webtest.TheSeats(5))
 	events, _ = listen(t, two, "", e.id)
 	if e := next(t, events, "seats"); !strings.Contains(e.data, "[[5,1]]") {
 		t.Errorf("resumed: %+v", e)
 	}
-	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SalePaused}))
+	must(t, conn.Of(g.Client).Send(t.Context(), g.Event, &command.SetSale{State: holdfast.SalePaused}))
 	var sale shop.SaleMessage
 	for sale.Sale != "paused" {
 		must(t, json.Unmarshal([]byte(next(t, events, "sale").data), &sale))
@@ -117,8 +119,8 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 // A stream of server-sent events stays open beyond the server's read timeout. It ends at once when the frontend begins
 // to shut down.
 func TestStreamOutlivesTheReadTimeout(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve(func(c *Config) { c.readTimeout = 50 * time.Millisecond })
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) { c.SetReadTimeout(50 * time.Millisecond) })
 	events, _ := listen(t, s, "", "")
 	next(t, events, "queue")
 	ended := time.After(300 * time.Millisecond)

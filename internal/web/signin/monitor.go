@@ -37,9 +37,9 @@ func discoveryFailure(err error) error {
 	return fmt.Errorf("discovery: %.300v", err)
 }
 
-// exchangeFailure returns an error of the token endpoint without its body, which may quote the request. It returns nil if a
+// ExchangeFailure returns an error of the token endpoint without its body, which may quote the request. It returns nil if a
 // visitor's wrong code can be the cause.
-func exchangeFailure(err error) error {
+func ExchangeFailure(err error) error {
 	answer, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
 		return err

@@ -1,4 +1,4 @@
-package signin
+package signin_test
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/oauth2"
+
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 func TestAVisitorsWrongCodeIsNoFailureOfTheProvider(t *testing.T) {
@@ -15,7 +17,7 @@ func TestAVisitorsWrongCodeIsNoFailureOfTheProvider(t *testing.T) {
 		code   string
 		fails  bool
 	}{{400, "invalid_grant", false}, {400, "invalid_request", false}, {401, "invalid_client", true}, {503, "", true}} {
-		err := exchangeFailure(&oauth2.RetrieveError{Response: &http.Response{StatusCode: c.status}, ErrorCode: c.code,
+		err := signin.ExchangeFailure(&oauth2.RetrieveError{Response: &http.Response{StatusCode: c.status}, ErrorCode: c.code,
 			Body: []byte("hunter2"), ErrorDescription: "hunter2"})
 		if (err != nil) != c.fails || strings.Contains(fmt.Sprint(err), "hunter2") {
 			t.Errorf("%+v: %v", c, err)

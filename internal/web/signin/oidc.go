@@ -132,7 +132,7 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 	}
 	granted, err := p.oauth.Exchange(ctx, r.FormValue("code"), oauth2.VerifierOption(parts[2]))
 	if err != nil {
-		if failure := exchangeFailure(err); failure != nil {
+		if failure := ExchangeFailure(err); failure != nil {
 			s.cfg.Dependencies.ObservePart(tokenPart, failure)
 		}
 		return a, address, "", s.oidcRefusal(err)

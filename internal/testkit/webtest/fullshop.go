@@ -1,0 +1,319 @@
+package webtest
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"encoding/csv"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+)
+
+const shopRules = `title: Gala
+organization: acme
+venue: {name: Hall, time_zone: UTC}
+currency: eur
+exchanges: {enabled: true}
+add_ons: [{name: Parking, price: "8.00", stock: 50, per_order: 4}]
+`
+
+// The shows of a FullShop. In both, Good costs 30 and Best 50.
+const (
+	TwoDatesFile = shopRules + `name: gala
+dates: [{starts: 2091-05-02 20:00, name: first}, {starts: 2091-05-03 20:00, name: second}]
+tiers: [{name: Good, price: "30.00"}, {name: Best, price: "50.00"}]
+sections: [{name: Stalls, tier: Best, rows: "A-C x 20"}, {name: Good, tier: Good, capacity: 60}]
+`
+	FestivalFile = shopRules + `name: first
+days:
+  - {name: Friday, starts: 2091-09-07 14:00, ends: 2091-09-08 02:00, capacity: 80}
+  - {name: Saturday, starts: 2091-09-08 12:00, ends: 2091-09-09 02:00, capacity: 80}
+tiers: [{name: Good, price: "30.00", days: [Saturday]}, {name: Best, price: "50.00"}]
+sections: [{name: Best, tier: Best, capacity: 60}, {name: Good, tier: Good, capacity: 60}]
+`
+	WithoutFees = "checkout: {mode: test, account: acct_sandbox, invoices: true}\n"
+	WithFees    = `checkout: {mode: test, account: acct_sandbox, invoices: true, tax: {percent: 19, included: true},
+  fees: {per_seat: "1.50", per_order: "2.00", keep: true}}
+`
+)
+
+// FullShop is a site with everything that tells of an order: pages, both APIs, the dashboard, emails and a webhook.
+type FullShop struct {
+	*Frontend
+	T      *testing.T
+	Bank   *Bank
+	Vault  *person.Vault
+	Staff  organizer.Caller
+	Owner  *Browser
+	Dates  []holdfast.EventRef
+	mu     sync.Mutex
+	emails []SentEmail
+	hooks  []organizer.WebhookMessage
+}
+
+// SentEmail is an email with the effect that caused it.
+type SentEmail struct {
+	mail.Message
+	holdfast.Effect
+}
+
+type effectKey struct{}
+
+func (s *FullShop) Deliver(ctx context.Context, m mail.Message) error {
+	missingvalue.CheckEmail(s.T, m.Subject, m.Text, m.HTML, m.Tickets, m.Invoice)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	effect, _ := ctx.Value(effectKey{}).(holdfast.Effect)
+	s.emails = append(s.emails, SentEmail{m, effect})
+	return nil
+}
+
+func (s *FullShop) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+	var message organizer.WebhookMessage
+	if body, _ := io.ReadAll(r.Body); json.Unmarshal(body, &message) != nil {
+		s.T.Errorf("the webhook has got %s", body)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hooks = append(s.hooks, message)
+}
+
+// NewFullShop creates the show of an event file, opens its sales, and signs its owner in.
+func NewFullShop(t *testing.T, file string) *FullShop {
+	g := NewEmptyCluster(t, testcluster.Config{})
+	ctx := t.Context()
+	s := &FullShop{T: t, Bank: NewBank(g), Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Client))}
+	s.Staff = operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true}).AsOperator("acme")
+	must(t, admin.Of(g.Client).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_sandbox"}}))
+	StaffCall(s, organizer.CreateEvent, organizer.EventFile{File: file})
+	for _, date := range StaffCall(s, organizer.ListDates, organizer.EventRef{Event: "first"}).Items {
+		StaffCall(s, organizer.OpenSale, organizer.EventAction{Event: date.Name})
+		e, err := g.Client.Event(ctx, client.Named(date.Name))
+		must(t, err)
+		s.Dates = append(s.Dates, e.EventRef)
+	}
+	g.Event = s.Dates[0]
+	s.Bank.Handlers = s.effectHandlers(g)
+	s.Frontend = g.Serve(s.Bank.Configure, func(c *frontend.Config) {
+		c.Persons = s.Vault
+		c.Email = s
+		c.PublicURL = "http://" + c.Listener.Addr().String()
+		c.Limits = frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
+	})
+	owner := holdfast.User{Organization: "acme", Email: "owner@example.org", Role: holdfast.RoleOwner}
+	must(t, conn.Of(g.Client).SubmitToDirectory(ctx, &command.PutUser{User: owner}))
+	link, err := officehttp.DashboardLink(Secrets, nil, "", owner.Email, time.Hour)
+	must(t, err)
+	s.Owner = NewBrowser(t)
+	s.Owner.Get(s.Frontend, link)
+	return s
+}
+
+func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentworker.EffectHandler {
+	t := s.T
+	reader := ordersummary.NewOrderReader(g.Client)
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
+		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, BounceKeys: Secrets.BounceKeys})
+	must(t, err)
+	receiver := httptest.NewServer(s)
+	t.Cleanup(receiver.Close)
+	secret := filepath.Join(t.TempDir(), "secret")
+	must(t, os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
+	endpoint := webhook.Endpoint{URL: receiver.URL, Organization: "acme", AllowPrivate: true, SecretFiles: []string{secret}}
+	hooks, err := webhook.New(webhook.Options{Orders: reader, Vault: s.Vault, PersonalData: person.StoreOf(g.Client),
+		Config: webhook.Config{Endpoints: []webhook.Endpoint{endpoint}}})
+	must(t, err)
+	t.Cleanup(hooks.Close)
+	must(t, webhook.Subscribe(t.Context(), g.Client, "acme"))
+	return map[holdfast.EffectKind]paymentworker.EffectHandler{
+		holdfast.EffectNotify: hooks.Handle,
+		holdfast.EffectReceipt: func(ctx context.Context, e holdfast.Effect) error {
+			return receipts.Handle(context.WithValue(ctx, effectKey{}, e), e)
+		},
+	}
+}
+
+// StaffCall calls an operation that must succeed.
+func StaffCall[In, Out any](s *FullShop, op organizer.Operation[In, Out], in In) Out {
+	s.T.Helper()
+	out, err := op.Call(s.T.Context(), s.Staff, in)
+	must(s.T, err)
+	return out
+}
+
+// Settle waits until the workers have nothing to do, and returns the emails and webhooks since the last call.
+func (s *FullShop) Settle() (emails []SentEmail, hooks []organizer.WebhookMessage) {
+	s.T.Helper()
+	Until(s.T, "the outbox is empty", func() bool {
+		for e, err := range conn.Of(s.Cluster.Client).Effects(s.T.Context(), s.Cluster.Event.Shard) {
+			if err != nil || !e.DeadLettered() {
+				return false
+			}
+		}
+		return true
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	emails = s.emails
+	hooks = s.hooks
+	s.emails = nil
+	s.hooks = nil
+	return emails, hooks
+}
+
+// Order reads an order from its shard.
+func (s *FullShop) Order(id string) holdfast.Order {
+	s.T.Helper()
+	o, err := s.Cluster.Client.GetOrder(s.T.Context(), holdfast.EventRef{ID: MustOrder(s.T, id).Event()}, MustOrder(s.T, id))
+	must(s.T, err)
+	return o
+}
+
+func (s *FullShop) Action(id string) organizer.OrderAction {
+	return organizer.OrderAction{Event: MustOrder(s.T, id).Event().String(), Order: id}
+}
+
+func (s *FullShop) Show(id string) organizer.Order {
+	s.T.Helper()
+	return StaffCall(s, organizer.GetOrder, organizer.OrderRef{Event: s.Action(id).Event, Order: id})
+}
+
+// Link returns the path of an order's page, as its emails have it.
+func (s *FullShop) Link(id string) string {
+	o := s.Order(id)
+	return Secrets.OrderPath(o.Event.ID, o.ID, o.TicketVersion)
+}
+
+func (s *FullShop) Dashboard(id string) Response {
+	s.T.Helper()
+	return s.Owner.Get(s.Frontend, "/dashboard/events/"+s.Show(id).EventName+"/orders/"+id).Want(200)
+}
+
+// Buy has a browser buy tickets of the section Good for the first date, and returns the order.
+func (s *FullShop) Buy(b *Browser, count int, address string) string {
+	s.T.Helper()
+	e := s.CachedEvent().Settings()
+	section := slices.IndexFunc(e.Spec.Sections, func(section eventspec.Section) bool { return section.Name == "Good" })
+	h := b.API(s.Frontend, "POST", "/api/v1/events/first/holds",
+		shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: section, Count: count}}).Want(201).Hold()
+	c := b.Checkout(s.Frontend, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"})
+	s.Bank.Pay(c.ClientSecret, "pm_card_visa")
+	order := b.Confirm(s.Frontend, h).WantPayment("sold").Order
+	b.AwaitOrder(s.Frontend, order, "paid")
+	return order
+}
+
+// Change has a buyer hold a change and confirm it. If there is a difference, they try to pay it with the card. It returns the
+// answer of the last step, and the path of the change.
+func (s *FullShop) Change(b *Browser, order string, in checkouthttp.ChangeRequest, card string) (_ Response, path string) {
+	s.T.Helper()
+	path = "/api/v1/orders/" + order + "/changes"
+	a := b.API(s.Frontend, "POST", path, in)
+	if a.Status != http.StatusCreated {
+		return a, ""
+	}
+	var held checkouthttp.ChangeResponse
+	a.Into(&held)
+	path += "/" + held.ID
+	var begun checkouthttp.CheckoutResponse
+	b.API(s.Frontend, "POST", path+"/checkout", checkouthttp.ChangeConfirmation{DifferenceMinor: held.DifferenceMinor}).
+		Want(200).Into(&begun)
+	if begun.Order == "" {
+		s.Bank.Pay(begun.ClientSecret, card)
+	}
+	return b.API(s.Frontend, "POST", path+"/confirm", nil), path
+}
+
+// AtBank has something happen to an order's payment at the provider, and the shop learn of it.
+func (s *FullShop) AtBank(id string, act sandbox.Act) {
+	s.T.Helper()
+	o := s.Order(id)
+	must(s.T, s.Bank.Act(payment.Ref(o.Payment), act, sandbox.ActArguments{}))
+	_, err := s.Bank.worker.Reconcile(s.T.Context(), o.Event, paymentworker.ReconcileOptions{Repair: true})
+	must(s.T, err)
+}
+
+// SetAccount tells the shard that the payment account is connected or not.
+func (s *FullShop) SetAccount(isConnected bool) {
+	s.T.Helper()
+	_, err := conn.Of(s.Cluster.Client).SubmitToShard(s.T.Context(), s.Cluster.Event.Shard,
+		&command.SetAccount{Account: "acct_sandbox", Connected: isConnected})
+	must(s.T, err)
+}
+
+func Euros(minor int64) string {
+	return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: "eur"})
+}
+
+// WantEmail returns the only email with a reason, which must contain the texts.
+func WantEmail(t *testing.T, emails []SentEmail, reason holdfast.NotificationReason, texts ...string) SentEmail {
+	t.Helper()
+	found := slices.DeleteFunc(slices.Clone(emails), func(e SentEmail) bool { return e.Reason != reason })
+	if len(found) != 1 {
+		t.Fatalf("%d of %d emails are about %s, want 1", len(found), len(emails), reason)
+	}
+	for _, text := range texts {
+		if !strings.Contains(found[0].Message.Text, text) {
+			t.Errorf("the email lacks %q:\n%s", text, found[0].Message.Text)
+		}
+	}
+	return found[0]
+}
+
+// ReportRow returns an order's cells in the report of orders, by their headings.
+func (s *FullShop) ReportRow(o *holdfast.Order) map[string]any {
+	file := StaffCall(s, organizer.GetReport,
+		organizer.ReportRequest{EventRef: organizer.EventRef{Event: o.Event.ID.String()}, Report: "orders", Format: "csv"})
+	var text bytes.Buffer
+	must(s.T, file.Write(&text))
+	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(text.String(), "\ufeff"))).ReadAll()
+	must(s.T, err)
+	cells := map[string]any{}
+	for _, row := range rows {
+		for i := range row {
+			if row[0] == o.ID.String() {
+				cells[rows[0][i]] = row[i]
+			}
+		}
+	}
+	return cells
+}
+
+func (s *FullShop) Apply(file string) {
+	s.T.Helper()
+	in := organizer.EventFile{File: file}
+	StaffCall(s, organizer.UpdateEvent, organizer.EventUpdate{EventAction: organizer.EventAction{Event: "first"}, EventFile: in,
+		Version: StaffCall(s, organizer.PlanEvent, in).Version, Confirm: true})
+}

@@ -1,0 +1,105 @@
+package orders_test
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/mac"
+)
+
+// bounceText is cut off in the email that it quotes.
+const bounceText = `From MAILER-DAEMON  Fri Jan  1 00:00:00 2027
+Content-Type: multipart/report; report-type=delivery-status;
+	boundary="b"
+
+--b
+
+Your message could not be delivered.
+--b
+Content-Type: message/delivery-status
+
+Reporting-MTA: dns; mail.example.org
+
+Final-Recipient: rfc822; forwarded@example.net
+Action: %s
+Status: 5.1.1
+
+--b
+Content-Type: message/rfc822
+
+X-Holdfast-Ref:
+ %s
+
+Hel`
+
+func TestStaffSeeTheAddressThatBounced(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	order := s.Buy(webtest.NewBrowser(t), 1, "typo@example.org")
+	emails, _ := s.Settle()
+	token := emails[0].BounceToken
+	s.Buy(webtest.NewBrowser(t), 1, "bob@example.org")
+	post := func(what, action, token string, wantFailed bool) {
+		t.Helper()
+		status := s.Send("POST /webhooks/bounces", strings.NewReader(fmt.Sprintf(bounceText, action, token)))
+		if failed := s.Show(order).EmailFailed; status != 204 || failed != wantFailed {
+			t.Fatalf("%s: status %d, email_failed %v", what, status, failed)
+		}
+	}
+	origin := mail.Origin{Order: webtest.MustOrder(t, order), SentUnix: uint32(time.Now().Unix())}
+	post("forged", "failed", origin.Token(mac.Keys{{1}}), false)
+	origin.SentUnix -= 15 * 86400
+	post("expired", "failed", origin.Token(webtest.Secrets.BounceKeys()), false)
+	post("without a token", "failed", "", false)
+	post("a delay", "delayed", token, false)
+	post("a bounce", "failed", token, true)
+	post("its repeat", "failed", token, true)
+	s.Dashboard(order).WantText("An email to typo@example.org was not delivered", "Email to typo@example.org bounced: tickets")
+	const list = "/dashboard/events/first/orders?state=email_failed"
+	s.Owner.Get(s.Frontend, "/dashboard/").WantText("1 failed email address", list)
+	s.Owner.Get(s.Frontend, list).WantText("typo@example.org").WantNoText("bob@example.org")
+
+	s.Settle()
+	webtest.StaffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(order), Email: "ann@example.org"})
+	post("stale", "failed", token, false)
+	s.Owner.Get(s.Frontend, "/dashboard/").Want(200).WantNoText("Needs attention")
+	emails, _ = s.Settle()
+	tokens := map[string]string{}
+	for _, email := range emails {
+		tokens[email.To.Email.String()] = email.BounceToken
+	}
+	post("the notice to the old address", "failed", tokens["typo@example.org"], false)
+	post("the new address", "failed", tokens["ann@example.org"], true)
+	var bounced []string
+	for _, entry := range webtest.StaffCall(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "first", Order: order}).Items {
+		if entry.Kind == "email_bounced" {
+			bounced = append(bounced, entry.Address)
+		}
+	}
+	if fmt.Sprint(bounced) != "[typo@example.org ann@example.org]" {
+		t.Errorf("the history has bounces of %v", bounced)
+	}
+	webtest.StaffCall(s, organizer.EraseBuyer, organizer.OrderRef{Event: "first", Order: order})
+	post("erased", "failed", tokens["ann@example.org"], false)
+	s.Dashboard(order).WantNoText("typo@", "ann@")
+}
+
+func TestAnOwnerGetsAFewTestEmails(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	const page = "/dashboard/organization"
+	for _, want := range []string{"was sent", "was sent", "was sent", "was not sent: too many"} {
+		s.Owner.Form(s.Frontend, page, page+"/email", url.Values{"email": {"other@example.org"}}).Want(303)
+		s.Owner.Get(s.Frontend, page).WantText("The test email " + want)
+	}
+	emails, _ := s.Settle()
+	if len(emails) != 3 || emails[0].To.Email.String() != "owner@example.org" {
+		t.Errorf("%d emails were sent, or not to the owner", len(emails))
+	}
+}
