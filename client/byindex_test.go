@@ -16,13 +16,14 @@ func TestSelectionsByIndexHoldAndSwap(t *testing.T) {
 	first.AddBest(2, holdfast.AnySection, 0, false)
 	request := client.HoldRequest{Event: event, Buyer: anna, ByIndex: first, Selections: wantSeats(9)}
 	if _, err := c.Hold(t.Context(), request); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("selections by name and by index together give %v", err)
+		t.Errorf("selections by name and by index together give %v, want %v", err, holdfast.Invalid)
 	}
 	request.Selections = nil
 	h, err := c.Hold(t.Context(), request)
 	must(t, err)
 	if len(h.Seats) != 3 || !slices.Contains(h.Seats, 0) || h.Amount.AmountMinor != 75_00 {
-		t.Errorf("the hold has the seats %v for %d", h.Seats, h.Amount.AmountMinor)
+		t.Errorf("the hold has the seats %v for %d; want len(h.Seats) = 3, h.Seats to contain 0, h.Amount.AmountMinor = 7500",
+			h.Seats, h.Amount.AmountMinor)
 	}
 
 	var floor, cheap client.IndexSelections

@@ -58,7 +58,8 @@ func (q *cancellingCaller) call(
 		cancel()
 		_, err := do(ctx, id)
 		if !errors.Is(err, context.Canceled) || !errors.Is(err, holdfast.Unavailable) {
-			q.t.Errorf("%s: cancelled %s, the caller got %v", name, q.when, err)
+			q.t.Errorf("%s: cancelled %s, the caller got %v, want Unknown and context.Canceled with a command other than %v",
+				name, q.when, err, id)
 		}
 	} else {
 		batch := q.cluster.SuspendNext(shard, q.when == afterCommit)
@@ -78,7 +79,8 @@ func (q *cancellingCaller) call(
 		var failure *holdfast.Error
 		if !errors.As(err, &failure) || failure.Kind != holdfast.Unknown || !errors.Is(err, context.Canceled) ||
 			failure.Command == id {
-			q.t.Errorf("%s: cancelled %s, the caller got %v", name, q.when, err)
+			q.t.Errorf("%s: cancelled %s, the caller got %v, want Unknown and context.Canceled with a command other than %v",
+				name, q.when, err, id)
 			return
 		}
 		id = failure.Command
@@ -230,7 +232,7 @@ func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
 	lease, err := paymentworker.Lease(q.t.Context(), q.Client, query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
-		q.t.Fatalf("leased %+v, %v", lease, err)
+		q.t.Fatalf("leased %+v, %v, want len(lease.Effects) = 1", lease, err)
 	}
 	capture := lease.Effects[0]
 	q.call("acknowledge effect", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -381,17 +383,17 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-leased; !errors.Is(err, holdfast.Unavailable) {
-		t.Errorf("the worker whose answer was lost got %v", err)
+		t.Errorf("the worker whose answer was lost got %v, want %v", err, holdfast.Unavailable)
 	}
 	other := ask
 	other.Worker = "other"
 	other.Wait = 0
 	if lease, err := paymentworker.Lease(t.Context(), c, other); err != nil || len(lease.Effects) != 0 {
-		t.Errorf("another worker got %+v, %v", lease.Effects, err)
+		t.Errorf("another worker got %+v, %v, want len(lease.Effects) = 0", lease.Effects, err)
 	}
 	ask.Sequence++
 	if lease, err := paymentworker.Lease(t.Context(), c, ask); err != nil || len(lease.Effects) != 1 {
-		t.Errorf("the worker got %+v, %v", lease.Effects, err)
+		t.Errorf("the worker got %+v, %v, want len(lease.Effects) = 1", lease.Effects, err)
 	}
 }
 
@@ -410,10 +412,10 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	)
 	c := cluster.Client(client.WithDialOptions(cancelled))
 	if _, err := c.Event(ctx, event); !errors.Is(err, context.Canceled) || !errors.Is(err, holdfast.Unavailable) {
-		t.Errorf("a cancelled read returned %v", err)
+		t.Errorf("a cancelled read returned %v; want err = %v, err = %v", err, context.Canceled, holdfast.Unavailable)
 	}
 	if _, err := admin.Of(c).Status(ctx, cluster.Leader()); !errors.Is(err, context.Canceled) {
-		t.Errorf("a cancelled request to one node returned %v", err)
+		t.Errorf("a cancelled request to one node returned %v, want %v", err, context.Canceled)
 	}
 
 	// Now cancel while the client is still looking for a leader.
@@ -423,6 +425,6 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	must(t, err)
 	defer unreachable.Close()
 	if _, err := unreachable.Event(ctx, event); !errors.Is(err, context.Canceled) {
-		t.Errorf("a read cancelled between two attempts returned %v", err)
+		t.Errorf("a read cancelled between two attempts returned %v, want %v", err, context.Canceled)
 	}
 }

@@ -38,11 +38,11 @@ func TestBlockAllSeatsOrNone(t *testing.T) {
 	_, event, c := evening(t)
 	hold(t, c, event, anna, 3)
 	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Seats: []holdfast.SeatIndex{2, 3}}); !errors.Is(err, holdfast.SeatTaken) {
-		t.Errorf("blocking a held seat returned %v", err)
+		t.Errorf("blocking a held seat returned %v, want %v", err, holdfast.SeatTaken)
 	}
 	must(t, conn.Of(c).Send(t.Context(), event, &command.Block{Seats: []holdfast.SeatIndex{1, 2}}))
 	if e, err := c.Event(t.Context(), event, client.AllowStale()); err != nil || e.Total.Blocked != 2 {
-		t.Errorf("reading the event returned %+v, %v", e, err)
+		t.Errorf("reading the event returned %+v, %v, want e.Total.Blocked = 2", e, err)
 	}
 	must(t, conn.Of(c).Send(t.Context(), event, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1, 2}}))
 }
@@ -51,20 +51,21 @@ func TestEventsAreFoundByNameAndNumber(t *testing.T) {
 	_, event, c := evening(t)
 	for _, ref := range []holdfast.EventRef{client.Named("evening"), {ID: event.ID}, event} {
 		if e, err := c.Event(t.Context(), ref); err != nil || e.EventRef != event {
-			t.Errorf("%+v is %+v, %v", ref, e.EventRef, err)
+			t.Errorf("%+v is %+v, %v, want %+v", ref, e.EventRef, err, event)
 		}
 	}
 	for _, ref := range []holdfast.EventRef{client.Named("morning"), {ID: 77}} {
 		if _, err := c.Event(t.Context(), ref); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("%+v returned %v", ref, err)
+			t.Errorf("%+v returned %v, want %v", ref, err, holdfast.NotFound)
 		}
 	}
 	if _, err := c.Event(t.Context(), holdfast.EventRef{}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("an empty reference returned %v", err)
+		t.Errorf("an empty reference returned %v, want %v", err, holdfast.Invalid)
 	}
 	all, err := c.Events(t.Context())
 	if err != nil || len(all) != 1 || all[0].EventRef != event || all[0].Title != "An evening" {
-		t.Errorf("the events are %+v, %v", all, err)
+		t.Errorf("the events are %+v, %v; want len(all) = 1, all[0].EventRef = %+v, all[0].Title = %q",
+			all, err, event, "An evening")
 	}
 }
 
@@ -87,6 +88,6 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 	}
 	if _, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index-1); !errors.Is(err,
 		holdfast.NotFound) {
-		t.Errorf("the hash of an entry without HashState returned %v", err)
+		t.Errorf("the hash of an entry without HashState returned %v, want %v", err, holdfast.NotFound)
 	}
 }

@@ -79,15 +79,16 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	if h.Amount != (holdfast.Money{AmountMinor: 5000, Currency: "eur"}) || len(h.Seats) != 2 ||
 		h.Remaining != 5*time.Minute ||
 		h.State != holdfast.HoldHeld {
-		t.Errorf("the hold is %+v", h)
+		t.Errorf("the hold is %+v; want h.Amount = %+v, len(h.Seats) = 2, h.Remaining = %v, h.State = %v",
+			h, holdfast.Money{AmountMinor: 5000, Currency: "eur"}, 5*time.Minute, holdfast.HoldHeld)
 	}
 	h, err := c.Swap(ctx, client.SwapRequest{Event: event, Buyer: anna, Hold: h.ID, Selections: wantSeats(4, 5)})
 	if err != nil || h.Seats[1] != 5 {
-		t.Fatalf("Swap returned %+v, %v", h, err)
+		t.Fatalf("Swap returned %+v, %v, want h.Seats[1] = 5", h, err)
 	}
 	ref := client.HoldRef{Event: event, Buyer: anna, Hold: h.ID}
 	if h, err = c.Extend(ctx, ref); err != nil || h.Remaining != 7*time.Minute {
-		t.Fatalf("Extend returned %+v, %v", h, err)
+		t.Fatalf("Extend returned %+v, %v, want h.Remaining = %v", h, err, 7*time.Minute)
 	}
 	h, err = c.BeginPayment(ctx, client.PaymentRequest{
 		Event:   event,
@@ -98,11 +99,12 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	})
 	if err != nil ||
 		h.Attempt != 1 {
-		t.Fatalf("BeginPayment returned %+v, %v", h, err)
+		t.Fatalf("BeginPayment returned %+v, %v, want h.Attempt = 1", h, err)
 	}
 	read, err := c.GetHold(ctx, event, h.ID)
 	if err != nil || read.State != holdfast.HoldPaying || !read.Extended || read.Buyer != anna {
-		t.Errorf("reading the hold returned %+v, %v", read, err)
+		t.Errorf("reading the hold returned %+v, %v; want read.State = %v, read.Extended = true, read.Buyer = %v",
+			read, err, holdfast.HoldPaying, anna)
 	}
 	sale := client.SellRequest{
 		Event:    event,
@@ -120,7 +122,8 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	}
 	o, err := c.GetOrder(ctx, event, h.ID.Order())
 	if err != nil || o.Payment != "pi_1" || o.Buyer != anna || len(o.Seats) != 2 {
-		t.Errorf("reading the order returned %+v, %v", o, err)
+		t.Errorf("reading the order returned %+v, %v; want o.Payment = %q, o.Buyer = %v, len(o.Seats) = 2",
+			o, err, "pi_1", anna)
 	}
 	n := 0
 	for o, err := range c.Orders(ctx, event) {
@@ -152,10 +155,10 @@ func TestRefusalHasReasonAndDetails(t *testing.T) {
 
 	cluster.Advance(5 * time.Minute)
 	if _, err := c.GetHold(t.Context(), event, first.ID); !errors.Is(err, holdfast.HoldExpired) {
-		t.Errorf("reading an expired hold returned %v", err)
+		t.Errorf("reading an expired hold returned %v, want %v", err, holdfast.HoldExpired)
 	}
 	if _, err := c.GetHold(t.Context(), event, holdfast.HoldID{9}); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("reading a hold that never existed returned %v", err)
+		t.Errorf("reading a hold that never existed returned %v, want %v", err, holdfast.NotFound)
 	}
 }
 
@@ -208,7 +211,8 @@ func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 	}()
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
 	if !errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.CommandExpired) {
-		t.Errorf("an expired id after an unknown attempt returned %v", err)
+		t.Errorf("an expired id after an unknown attempt returned %v; want err = %v, err not %v",
+			err, holdfast.Unknown, holdfast.CommandExpired)
 	}
 	if _, err := c.GetHold(t.Context(), event, h.ID); err != nil {
 		t.Error(err)
@@ -229,7 +233,8 @@ func TestLateRepeatDoesNotClaimThatNothingHappened(t *testing.T) {
 	})
 	if !errors.Is(err, holdfast.CommandExpired) ||
 		!strings.Contains(err.Error(), "an earlier attempt may have been executed") {
-		t.Errorf("after the id's validity the repeat returned %v", err)
+		t.Errorf("after the id's validity the repeat returned %v; want err = %v, err to contain %q",
+			err, holdfast.CommandExpired, "an earlier attempt may have been executed")
 	}
 }
 
@@ -243,7 +248,7 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 	cluster.Advance(2 * time.Minute)
 	results, err := conn.Of(c).SubmitBatch(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
-		t.Errorf("a batch returned %+v, %v", results, err)
+		t.Errorf("a batch returned %+v, %v, want results[0].Outcome = %v", results, err, holdfast.OK)
 	}
 }
 
@@ -260,7 +265,7 @@ func TestClientFollowsLeader(t *testing.T) {
 	// Reads must also find the new leader.
 	cluster.StepDown()
 	if e, err := c.Event(t.Context(), event); err != nil || e.Total.Held != 8 {
-		t.Errorf("reading the event returned %+v, %v", e, err)
+		t.Errorf("reading the event returned %+v, %v, want e.Total.Held = 8", e, err)
 	}
 }
 
@@ -292,10 +297,10 @@ func TestNoLeaderIsUnavailable(t *testing.T) {
 		Buyer:      anna,
 		Selections: wantSeats(1),
 	}); !errors.Is(err, holdfast.Unavailable) {
-		t.Errorf("without a cluster Hold returned %v", err)
+		t.Errorf("without a cluster Hold returned %v, want %v", err, holdfast.Unavailable)
 	}
 	if _, err := c.Event(t.Context(), event); !errors.Is(err, holdfast.Unavailable) {
-		t.Errorf("without a cluster a read returned %v", err)
+		t.Errorf("without a cluster a read returned %v, want %v", err, holdfast.Unavailable)
 	}
 }
 
@@ -325,11 +330,11 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 	} {
 		_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: selections})
 		if !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("%s returned %v", name, err)
+			t.Errorf("%s returned %v, want %v", name, err, holdfast.Invalid)
 		}
 	}
 	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Seats: make([]holdfast.SeatIndex, 20_000)}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("blocking 20,000 seats returned %v", err)
+		t.Errorf("blocking 20,000 seats returned %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -376,7 +381,7 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 	for side := range won {
 		for seat, n := range won[side] {
 			if n != 1 {
-				t.Errorf("side %d: seat %d has %d owners", side, seat, n)
+				t.Errorf("side %d: seat %d has %d owners, want 1", side, seat, n)
 			}
 		}
 	}
@@ -395,7 +400,8 @@ func TestSubmitBatchReturnsOneOutcomePerCommand(t *testing.T) {
 	cmds := []command.Command{first, second}
 	results, err := conn.Of(c).SubmitBatch(t.Context(), event, cmds, nil)
 	if err != nil || results[0].Outcome != holdfast.OK || results[1].Outcome != holdfast.SeatHeld {
-		t.Fatalf("the batch returned %+v, %v", results, err)
+		t.Fatalf("the batch returned %+v, %v; want results[0].Outcome = %v, results[1].Outcome = %v",
+			results, err, holdfast.OK, holdfast.SeatHeld)
 	}
 	if results[0].LogPosition.Index != results[1].LogPosition.Index ||
 		results[1].LogPosition.Slot != results[0].LogPosition.Slot+1 {
@@ -408,7 +414,7 @@ func TestSubmitBatchReturnsOneOutcomePerCommand(t *testing.T) {
 		t.Errorf("the repeated batch returned %+v, %v", again, err)
 	}
 	if _, err := conn.Of(c).SubmitBatch(t.Context(), event, nil, nil); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("an empty batch returned %v", err)
+		t.Errorf("an empty batch returned %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -424,11 +430,11 @@ func TestCloseEndsRunningCalls(t *testing.T) {
 	cluster.AwaitStalled()
 	must(t, c.Close())
 	if err := <-ended; !errors.Is(err, holdfast.Unknown) {
-		t.Errorf("a call during Close returned %v", err)
+		t.Errorf("a call during Close returned %v, want %v", err, holdfast.Unknown)
 	}
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
 	if !errors.Is(err, holdfast.Unavailable) {
-		t.Errorf("a call after Close returned %v", err)
+		t.Errorf("a call after Close returned %v, want %v", err, holdfast.Unavailable)
 	}
 	if err := c.Close(); err != nil {
 		t.Errorf("a second Close returned %v", err)
@@ -441,11 +447,11 @@ func TestReleaseDeletesHold(t *testing.T) {
 	must(t, c.Release(t.Context(), client.HoldRef{Event: event, Buyer: anna, Hold: h.ID}))
 	cluster.Machine(event.Shard, func(m *fsm.Machine) {
 		if n := m.Stats().Holds; n != 0 {
-			t.Errorf("%d holds are left", n)
+			t.Errorf("%d holds are left, want 0", n)
 		}
 	})
 	err := c.Release(t.Context(), client.HoldRef{Event: event, Buyer: anna, Hold: h.ID})
 	if !errors.Is(err, holdfast.HoldReleased) {
-		t.Errorf("releasing again returned %v", err)
+		t.Errorf("releasing again returned %v, want %v", err, holdfast.HoldReleased)
 	}
 }

@@ -30,11 +30,12 @@ func TestPaymentIsCancelledOnce(t *testing.T) {
 	pay(1, "")
 	if _, err := c.CancelPaymentBefore(ctx, client.StepBeginPayment, ref); err != nil ||
 		state() != holdfast.HoldHeld {
-		t.Fatalf("the first request: %v; the hold is %s", err, state())
+		t.Fatalf("the first request: %v; the hold is %s, want %v", err, state(), holdfast.HoldHeld)
 	}
 	pay(2, ref.IdempotencyKey)
 	_, err := c.CancelPaymentBefore(ctx, client.StepBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) || state() != holdfast.HoldPaying {
-		t.Errorf("the repeated request: %v; the hold is %s", err, state())
+		t.Errorf("the repeated request: %v; the hold is %s; want err = %v, state() = %v",
+			err, state(), holdfast.CommandReused, holdfast.HoldPaying)
 	}
 }

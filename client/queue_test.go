@@ -66,7 +66,8 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	must(t, err)
 	event := applied.EventRef
 	if l, err := c.Queue(ctx, event); err != nil || l.State != holdfast.QueueUnopened || l.Commitment != (draw.Hash{}) {
-		t.Errorf("before the queue opens: %+v, %v", l, err)
+		t.Errorf("before the queue opens: %+v, %v; want l.State = %v, l.Commitment = %x",
+			l, err, holdfast.QueueUnopened, draw.Hash{})
 	}
 	must(t, queue.Open(ctx, c, event))
 	early := &command.JoinBatch{Count: 1, Root: draw.Hash{1}}
@@ -87,7 +88,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	must(t, conn.Of(c).Send(ctx, event, &command.Draw{}))
 	record, err := c.DrawRecord(ctx, event)
 	if err != nil || draw.Verify(record) != nil || record.Participants != 3 {
-		t.Fatalf("the record of the draw: %+v, %v, %v", record, err, draw.Verify(record))
+		t.Fatalf("the record of the draw: %+v, %v, %v, want record.Participants = 3", record, err, draw.Verify(record))
 	}
 	l, err := c.Queue(ctx, event, client.AllowStale())
 	if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 4 || l.DrawnEntries != 3 || l.Seed != record.Seed ||
@@ -98,7 +99,8 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	cluster.SetWall(start.Add(3 * time.Hour))
 	if e, err := c.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil ||
 		e.Queue.Units.Available != 20 {
-		t.Errorf("the event when its sale opens: %+v, %v", e, err)
+		t.Errorf("the event when its sale opens: %+v, %v; want e.Sale = %v, e.Queue != nil, e.Queue.Units.Available = 20",
+			e, err, holdfast.SaleOpen)
 	}
 	if _, err := queue.StartSession(ctx, c, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 ||
 		refused.Entry.CalledUpTo != 0 {
@@ -118,23 +120,25 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	}
 	turn, err := queue.StartSession(ctx, c, first)
 	if err != nil || turn.Position != front || turn.CalledUpTo != 3 || turn.Remaining <= 0 {
-		t.Fatalf("starting a session after the call returned %+v, %v", turn, err)
+		t.Fatalf("starting a session after the call returned %+v, %v; want turn.Position = %v, turn.CalledUpTo = 3, turn.Remaining > %v",
+			turn, err, front, 0)
 	}
 	buyer := first.Key.Buyer()
 	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || v.State != holdfast.QueueEntryAdmitted || v.Number != first.Number ||
 		v.SessionRemaining <= 0 {
-		t.Errorf("the visitor: %+v, %v", v, err)
+		t.Errorf("the visitor: %+v, %v; want v.State = %v, v.Number = %v, v.SessionRemaining > %v",
+			v, err, holdfast.QueueEntryAdmitted, first.Number, 0)
 	}
 	if _, err := c.Hold(ctx, client.HoldRequest{
 		Event:      event,
 		Buyer:      late.Key.Buyer(),
 		Selections: wantSeats(1),
 	}); !errors.Is(err, holdfast.SessionRequired) {
-		t.Errorf("a hold without a session: %v", err)
+		t.Errorf("a hold without a session: %v, want %v", err, holdfast.SessionRequired)
 	}
 	held := hold(t, c, event, buyer, 1)
 	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
-		t.Errorf("the visitor with a hold: %+v, %v", v, err)
+		t.Errorf("the visitor with a hold: %+v, %v; want len(v.Holds) = 1, v.Holds[0] = %v", v, err, held.ID)
 	}
 	if _, err := c.Sell(ctx, client.SellRequest{
 		Event:    event,
@@ -145,12 +149,13 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if p, err := queue.ReadEntry(ctx, c, first); err != nil || p.State != holdfast.QueueEntryFinished {
-		t.Errorf("the queue entry of a buyer with an order: %+v, %v", p, err)
+		t.Errorf("the queue entry of a buyer with an order: %+v, %v, want p.State = %v",
+			p, err, holdfast.QueueEntryFinished)
 	}
 	forged := late
 	forged.Key[0] ^= 1
 	if _, err := queue.ReadEntry(ctx, c, forged); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("an entry with a wrong proof: %v", err)
+		t.Errorf("an entry with a wrong proof: %v, want %v", err, holdfast.NotFound)
 	}
 }
 
@@ -184,7 +189,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		t.Errorf("leaving returned %v", err)
 	}
 	if _, err := queue.StartSession(ctx, c, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
-		t.Errorf("starting a session after leaving returned %v", err)
+		t.Errorf("starting a session after leaving returned %v, want %v", err, holdfast.QueueEntryUsed)
 	}
 	request := command.JoinWaitlist{
 		Proof:   entries[1].Proof(),
@@ -193,11 +198,11 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		Tier:    holdfast.AnyTier,
 	}
 	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
-		t.Errorf("joining the waitlist while seats are available returned %v", err)
+		t.Errorf("joining the waitlist while seats are available returned %v, want %v", err, holdfast.WaitlistNotNeeded)
 	}
 	request.Count = 0
 	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("joining the waitlist for zero seats returned %v", err)
+		t.Errorf("joining the waitlist for zero seats returned %v, want %v", err, holdfast.Invalid)
 	}
 	if _, err := conn.Of(c).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
@@ -207,10 +212,10 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	}
 	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(err,
 		holdfast.QueueEnded) {
-		t.Errorf("joining a closed queue returned %v", err)
+		t.Errorf("joining a closed queue returned %v, want %v", err, holdfast.QueueEnded)
 	}
 	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("joining with 0 entries returned %v", err)
+		t.Errorf("joining with 0 entries returned %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -236,7 +241,8 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 		}
 	}
 	if len(states) < 3 || states[0] != holdfast.QueueOpen || states[len(states)-1] != holdfast.QueueDrawn {
-		t.Errorf("the watcher got the queue states %v", states)
+		t.Errorf("the watcher got the queue states %v; want len(states) >= 3, states[0] = %v, states[len(states)-1] = %v",
+			states, holdfast.QueueOpen, holdfast.QueueDrawn)
 	}
 }
 
@@ -256,7 +262,7 @@ func TestFrontendKeysArePublished(t *testing.T) {
 	}
 	keys, err := admin.Of(c).Keys(ctx)
 	if err != nil || len(keys) != 1 || keys[0] != key {
-		t.Errorf("the keys are %+v, %v", keys, err)
+		t.Errorf("the keys are %+v, %v; want len(keys) = 1, keys[0] = %+v", keys, err, key)
 	}
 	cluster.SetWall(now.Add(2 * time.Hour))
 	next := key
@@ -264,10 +270,10 @@ func TestFrontendKeysArePublished(t *testing.T) {
 	next.NotAfterMs = now.Add(3 * time.Hour).UnixMilli()
 	must(t, admin.Of(c).PutKey(ctx, next))
 	if keys, err := admin.Of(c).Keys(ctx, client.AllowStale()); err != nil || len(keys) != 1 || keys[0] != next {
-		t.Errorf("after the first key has expired: %+v, %v", keys, err)
+		t.Errorf("after the first key has expired: %+v, %v; want len(keys) = 1, keys[0] = %+v", keys, err, next)
 	}
 	key.Frontend = ""
-	if !errors.Is(admin.Of(c).PutKey(ctx, key), holdfast.Invalid) {
-		t.Error("an empty key was published")
+	if err := admin.Of(c).PutKey(ctx, key); !errors.Is(err, holdfast.Invalid) {
+		t.Errorf("an empty key was published: got %v, want %v", err, holdfast.Invalid)
 	}
 }

@@ -64,7 +64,8 @@ func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
 		_, refused := errors.AsType[*holdfast.Refusal](err)
 		if !slices.Equal(h.Seats, want.seats) ||
 			refused != (want.seats == nil) {
-			t.Errorf("%+v got %v, %v", want.best, h.Seats, err)
+			t.Errorf("%+v got %v, %v; got refused = %v; want h.Seats = %+v, refused = %v",
+				want.best, h.Seats, err, refused, want.seats, want.seats == nil)
 		}
 	}
 }
@@ -83,7 +84,7 @@ func TestZeroValuesAreRefused(t *testing.T) {
 	wantInvalid(t, hold(holdOf(event, 1, client.General{Count: 257})), "count", "")
 	_, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: holdfast.HoldID{1}})
 	if !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("a sale without a kind: %v", err)
+		t.Errorf("a sale without a kind: %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -161,7 +162,7 @@ func TestNamesFollowEdits(t *testing.T) {
 	press.Allocation = "press"
 	press.IdempotencyKey = "a key that the outdated try must not use up"
 	if h, err := c.Hold(ctx, press); err != nil || !slices.Equal(h.Seats, []holdfast.SeatIndex{0}) {
-		t.Errorf("the press got %v, %v", h.Seats, err)
+		t.Errorf("the press got %v, %v, want %+v", h.Seats, err, []holdfast.SeatIndex{0})
 	}
 
 	// The client now sends another version of the description, but the request is the same.
@@ -175,7 +176,7 @@ func TestNamesFollowEdits(t *testing.T) {
 	edit()
 	for id, repeat := range map[holdfast.HoldID]client.HoldRequest{held.ID: first, third.ID: byID} {
 		if h, err := cluster.Client().Hold(ctx, repeat); err != nil || h.ID != id || !h.Repeated {
-			t.Errorf("a repeat after an edit gave %+v, %v", h, err)
+			t.Errorf("a repeat after an edit gave %+v, %v; want h.ID = %v, h.Repeated = true", h, err, id)
 		}
 	}
 
@@ -183,7 +184,7 @@ func TestNamesFollowEdits(t *testing.T) {
 	h, err := c.SetPriceTypes(ctx, client.PriceTypesRequest{Event: event, Buyer: first.Buyer, Hold: held.ID,
 		Types: map[holdfast.SeatIndex]string{held.Seats[0]: "child"}})
 	if err != nil || h.Amount.AmountMinor != 400 {
-		t.Errorf("the child's ticket costs %v, %v", h.Amount, err)
+		t.Errorf("the child's ticket costs %v, %v, want h.Amount.AmountMinor = 400", h.Amount, err)
 	}
 
 	slices.Reverse(spec.Allocations)
@@ -191,7 +192,7 @@ func TestNamesFollowEdits(t *testing.T) {
 	h, err = c.Swap(ctx, client.SwapRequest{Event: event, Buyer: byID.Buyer, Hold: third.ID, Allocation: "sponsor",
 		Selections: []client.Selection{client.Best{Count: 1}}})
 	if err != nil || !slices.Equal(h.Seats, []holdfast.SeatIndex{9}) {
-		t.Errorf("the sponsor got %v, %v", h.Seats, err)
+		t.Errorf("the sponsor got %v, %v, want %+v", h.Seats, err, []holdfast.SeatIndex{9})
 	}
 }
 
@@ -214,7 +215,7 @@ func TestOneTargetMatchesEverythingThatDoesNotExist(t *testing.T) {
 		"ReturnOrder":   c.ReturnOrder(ctx, event, id.Order()),
 	} {
 		if !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("%s returned %v", call, err)
+			t.Errorf("%s returned %v, want %v", call, err, holdfast.NotFound)
 		}
 	}
 }

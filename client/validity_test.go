@@ -38,10 +38,10 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	both := func(when string, repeated bool) {
 		t.Helper()
 		if h, err := c.Hold(t.Context(), made); err != nil || h.Repeated != repeated {
-			t.Errorf("%s: the repeated successful hold returned %+v, %v", when, h, err)
+			t.Errorf("%s: the repeated successful hold returned %+v, %v, want h.Repeated = %v", when, h, err, repeated)
 		}
 		if _, err := c.Hold(t.Context(), refused); !errors.Is(err, holdfast.SeatHeld) {
-			t.Errorf("%s: the repeated refused hold returned %v", when, err)
+			t.Errorf("%s: the repeated refused hold returned %v, want %v", when, err, holdfast.SeatHeld)
 		}
 	}
 	foreign := made
@@ -63,7 +63,7 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	cluster.Advance(time.Microsecond)
 	for _, q := range []client.HoldRequest{made, refused} {
 		if _, err := c.Hold(t.Context(), q); !errors.Is(err, holdfast.CommandExpired) {
-			t.Errorf("a microsecond after the validity: %v", err)
+			t.Errorf("a microsecond after the validity: %v, want %v", err, holdfast.CommandExpired)
 		}
 	}
 }
@@ -79,6 +79,6 @@ func TestClientAdoptsEarlierClockAfterRestore(t *testing.T) {
 	c.SawClock(event.Shard, ahead)
 	results, err := conn.Of(c).SubmitBatch(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
-		t.Errorf("a batch returned %+v, %v", results, err)
+		t.Errorf("a batch returned %+v, %v, want results[0].Outcome = %v", results, err, holdfast.OK)
 	}
 }

@@ -72,7 +72,8 @@ func TestWatchContinuesFromRevision(t *testing.T) {
 	hold(t, c, event, anna, 3, 4)
 	changes, err, _ := watch(t, c, event, before.Revision+1).next()
 	if err != nil || changes.Full || len(changes.Seats) != 2 || changes.Revision != before.Revision+2 {
-		t.Errorf("the first changes are %+v, %v", changes, err)
+		t.Errorf("the first changes are %+v, %v; want changes.Full = false, len(changes.Seats) = 2, changes.Revision = %v",
+			changes, err, before.Revision+2)
 	}
 }
 
@@ -88,13 +89,13 @@ func TestWatchEndsWithContext(t *testing.T) {
 		}
 	}
 	if !errors.Is(last, context.Canceled) {
-		t.Errorf("a cancelled watch returned %v", last)
+		t.Errorf("a cancelled watch returned %v, want %v", last, context.Canceled)
 	}
 	for _, err := range c.Watch(t.Context(), holdfast.EventRef{ID: 77, Shard: event.Shard}, 0) {
 		last = err
 	}
 	if !errors.Is(last, holdfast.NotFound) {
-		t.Errorf("watching an unknown event returned %v", last)
+		t.Errorf("watching an unknown event returned %v, want %v", last, holdfast.NotFound)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestAWishIsHeldOrAnsweredWithChoices(t *testing.T) {
 	wish := client.Wish{Count: 2, Sections: []string{"Stalls", ""}, PriceMaxMinor: 5000}
 	h, err := c.Hold(t.Context(), holdOf(event, 1, wish))
 	if err != nil || !slices.Equal(h.Seats, []holdfast.SeatIndex{2, 3}) {
-		t.Fatalf("got %v, %v", h.Seats, err)
+		t.Fatalf("got %v, %v, want %+v", h.Seats, err, []holdfast.SeatIndex{2, 3})
 	}
 	_, err = c.Hold(t.Context(), holdOf(event, 2, wish))
 	no, _ := errors.AsType[*holdfast.Refusal](err)
@@ -36,7 +36,7 @@ func TestAWishIsHeldOrAnsweredWithChoices(t *testing.T) {
 	}
 	h, err = c.Hold(t.Context(), holdOf(event, 2, client.Choice(no.Choices[0])))
 	if err != nil || h.Total().AmountMinor != 2*5200 {
-		t.Errorf("got %v for %v, %v", h.Seats, h.Total(), err)
+		t.Errorf("got %v for %v, %v, want h.Total().AmountMinor = %v", h.Seats, h.Total(), err, 2*5200)
 	}
 
 	_, err = c.Hold(t.Context(), holdOf(event, 3, client.Wish{Count: 1, Wheelchairs: 1}))

@@ -36,7 +36,8 @@ func TestKubernetesGuide(t *testing.T) {
 	for name, pod := range pods {
 		c := pod.Containers[0]
 		if !strings.HasPrefix(c.Image, "images.example.org/") {
-			t.Errorf("%s has the image %s, which is not in the reader's registry", name, c.Image)
+			t.Errorf("%s has the image %s, which is not in the reader's registry, want it to begin with %q",
+				name, c.Image, "images.example.org/")
 		}
 		provided := providedTo(t, pod)
 		for _, needed := range regexp.MustCompile(`\$\(\w+\)|/secrets/\S+`).FindAllString(strings.Join(c.Args, " "), -1) {

@@ -112,7 +112,7 @@ func TestPodsRunInTheImage(t *testing.T) {
 	m := &machines{T: t, root: buildah("mount", container), prefix: fmt.Sprintf("hfd%d-", os.Getpid()),
 		user: buildah("inspect", "--format", "{{.OCIv1.Config.User}}", container)}
 	if m.user != "65532:65532" {
-		t.Fatalf("the image runs as %q", m.user)
+		t.Fatalf("the image runs as %q, want %q", m.user, "65532:65532")
 	}
 	run(t, "ip", "netns", "exec", m.namespace("hub"), "sh", "-ec",
 		"ip link add br0 type bridge; ip addr add 10.0.0.100/24 dev br0; ip link set br0 up")

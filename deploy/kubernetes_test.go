@@ -73,7 +73,7 @@ func check(t *testing.T, text string) (byName map[string]core.PodSpec, settings 
 		}
 	}
 	if len(pods) != 3 {
-		t.Fatalf("%d kinds of pods", len(pods))
+		t.Fatalf("%d kinds of pods, want 3", len(pods))
 	}
 	byName = map[string]core.PodSpec{}
 	for _, pod := range pods {
@@ -84,7 +84,8 @@ func check(t *testing.T, text string) (byName map[string]core.PodSpec, settings 
 		}
 		own := labels.FormatLabels(pod.Labels)
 		if n := selected[own]; n != map[string]int{"node": 3, "frontend": 3, "backup": 1}[c.Name] {
-			t.Errorf("%d objects select %s", n, c.Name)
+			t.Errorf("%d objects select %s, want n = %v",
+				n, c.Name, map[string]int{"node": 3, "frontend": 3, "backup": 1}[c.Name])
 		}
 		if c.Name != "node" && !reachNodes[own] {
 			t.Errorf("the network policy keeps %s from the nodes", c.Name)
@@ -117,10 +118,12 @@ frontend:
 	_, settings := check(t, text)
 	if strings.Contains(text, "e+06") ||
 		settings != `{"limits":{"connections":1048576,"frontends":2,"streams":2097152}}` {
-		t.Errorf("large numbers are changed:\n%s", text)
+		t.Errorf("large numbers are changed; got settings = %q; want text not to contain %q, settings = %q:\n%s",
+			settings, "e+06", `{"limits":{"connections":1048576,"frontends":2,"streams":2097152}}`, text)
 	}
 	if !strings.Contains(text, `proxy-body-size":"32m"`) || !strings.Contains(text, `host: "tickets.example.org"`) {
-		t.Errorf("no ingress takes uploads:\n%s", text)
+		t.Errorf("no ingress takes uploads; want text to contain %q, text to contain %q:\n%s",
+			`proxy-body-size":"32m"`, `host: "tickets.example.org"`, text)
 	}
 	if without := run(t, "helm", "template", "helm/holdfast", "--set", "backup.enabled=false"); strings.Contains(without,
 		"--recipient") {

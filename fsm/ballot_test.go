@@ -184,7 +184,8 @@ func TestEntryCanChangeUntilTheClose(t *testing.T) {
 	s.must(holdfast.BallotNotOpen, enter(3, rowOfLeft))
 	equal(t, "the entries", s.ballotStatus(1).Ballot.Entries, 1)
 	if record := s.ballotRecord(); !bytes.Contains(record, []byte(receipt+"\n")) || !strings.Contains(receipt, `"count":3`) {
-		t.Errorf("the receipt %s is not that of the new wish, or not in the record:\n%s", receipt, record)
+		t.Errorf("the receipt %s is not that of the new wish, or not in the record; want record to contain %q, receipt to contain %q:\n%s",
+			receipt, receipt+"\n", `"count":3`, record)
 	}
 }
 
@@ -476,7 +477,7 @@ func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
 	s.offload(theEvent)
 
 	if b, err := answerBallot(s.m, &query.Call{Event: second.Event}, query.BallotRequest{}); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("the other date shows %+v, %v", b, err)
+		t.Errorf("the other date shows %+v, %v, want %v", b, err, holdfast.NotFound)
 	}
 }
 
@@ -486,7 +487,7 @@ func TestARefusedMigrationNamesTheBallot(t *testing.T) {
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	s.must(holdfast.EventNotMigratable, &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: 1, To: 4})
 	if text := holdfast.EventNotMigratable.Error(); !strings.Contains(text, "ballot") {
-		t.Errorf("the refusal says: %s", text)
+		t.Errorf("the refusal says: %s, want it to contain %q", text, "ballot")
 	}
 }
 

@@ -365,7 +365,7 @@ func BenchmarkPutEvent(b *testing.B) {
 		m.Apply(m.Index()+1, entry, &command.Output{WantResults: true})
 		b.StopTimer()
 		if o := m.output.result.Outcome; o != holdfast.OK {
-			b.Fatal(o.String())
+			b.Fatalf("got %v, want %v", o.String(), holdfast.OK)
 		}
 	}
 	b.Run("create", func(b *testing.B) {

@@ -70,7 +70,7 @@ func (q *queue) admitUntil(i int) (seconds int) {
 	q.Helper()
 	for ; q.entryView(i).State == holdfast.QueueEntryWaiting || q.entryView(i).State == holdfast.QueueEntryRequeued; seconds++ {
 		if seconds > 1000 {
-			q.Fatalf("person %d is never called: %+v", i, q.queueView())
+			q.Fatalf("person %d is never called: %+v; got seconds = %v, want at most 1000", i, q.queueView(), seconds)
 		}
 		q.must(holdfast.OK, &command.AdvanceQueue{Count: 10})
 		q.wait(1_000)
@@ -92,7 +92,7 @@ func TestLeavingDoesNotBlockTheQueue(t *testing.T) {
 		}
 	}
 	if s := q.admitUntil(35); s > 60 {
-		t.Errorf("the 36th person waited %d s behind people who had left", s)
+		t.Errorf("the 36th person waited %d s behind people who had left, want at most 60", s)
 	}
 	q.redeem(holdfast.OK, 35)
 	equal(t, "people who left", q.queueView().Counts[holdfast.QueueEntryLeft], 15)
@@ -317,7 +317,7 @@ func TestFreezingStockCostsTheTurn(t *testing.T) {
 		q.wait(310_000)
 	}
 	if frozen != 1 {
-		t.Errorf("one queue entry blocked seats %d times", frozen)
+		t.Errorf("one queue entry blocked seats %d times, want 1", frozen)
 	}
 }
 

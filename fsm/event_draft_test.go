@@ -48,11 +48,12 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 		s.wait(500)
 	}
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleDraft || e.phaseIndex != 1 {
-		t.Errorf("sale state %v in phase %d", e.saleState, e.phaseIndex)
+		t.Errorf("sale state %v in phase %d; want e.saleState = %v, e.phaseIndex = 1",
+			e.saleState, e.phaseIndex, holdfast.SaleDraft)
 	}
 	s.must(holdfast.OK, &command.PublishEvent{})
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
-		t.Error("the sale is not open although its phase has come")
+		t.Errorf("the sale is not open although its phase has come: got %v, want %v", e.saleState, holdfast.SaleOpen)
 	}
 }
 

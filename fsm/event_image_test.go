@@ -48,7 +48,7 @@ func TestEventsShareAnImage(t *testing.T) {
 
 	image := snapshot(t, s.m)
 	if n := bytes.Count(image, first); n != 1 {
-		t.Errorf("the snapshot has the shared image %d times", n)
+		t.Errorf("the snapshot has the shared image %d times, want 1", n)
 	}
 	twin := restored(t, image)
 	for id, want := range map[holdfast.EventID][]byte{1: second, 2: first, 3: first, 4: first} {

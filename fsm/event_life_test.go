@@ -195,7 +195,7 @@ func TestPostponementRestoresTheSaleOfAnEventThatIsOver(t *testing.T) {
 		}
 		s.must(holdfast.OK, postponeTo(5*day, 0))
 		if e := s.eventView(); e.Over || e.Sale != c.want {
-			t.Errorf("%s: over: %t, sale %s", name, e.Over, e.Sale)
+			t.Errorf("%s: over: %t, sale %s; want e.Over = false, e.Sale = %v", name, e.Over, e.Sale, c.want)
 		}
 		s.at(6 * day)
 		s.must(holdfast.EventClosed, wantSeats(1, 0))

@@ -154,7 +154,7 @@ func TestMigrationsChangeNothingThatReadersSee(t *testing.T) {
 		}
 	}
 	if migrated < 30 {
-		t.Errorf("only %d migrations", migrated)
+		t.Errorf("only %d migrations, want at least 30", migrated)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := describeState(m); got != string(want) {
-		t.Errorf("the stored snapshot is read as\n%s", got)
+		t.Errorf("the stored snapshot is read as\n%s\nwant %q", got, string(want))
 	}
 	s := &m.state
 	for part, n := range map[string]int{"events": len(s.events), "holds": s.holds.Len(), "orders": s.orders.Len(), "buyers": s.buyers.Len(), "who waits": s.waitlist.Len(),
@@ -106,7 +106,8 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 	for s.m.state.persons.Len() == 0 || s.m.state.waitlist.Len() == 0 || s.m.state.effects.Len() == 0 || len(s.m.event(theEvent).queue.admission.calledGroups) == 0 ||
 		s.m.state.promos.Len() == 0 {
 		if s.index > 5000 {
-			t.Fatalf("with the seed %d, the state never has every kind of record: choose another", seed)
+			t.Fatalf("with the seed %d, the state never has every kind of record: choose another; got s.index = %v, want at most 5000",
+				seed, s.index)
 		}
 		cmds := []command.Command{r.command(s)}
 		r.after(s, cmds, s.entry(3, cmds...))

@@ -46,16 +46,17 @@ func TestASeatingPlanCannotRaiseTheWorkOfACommand(t *testing.T) {
 
 	s.must(holdfast.WishUnmet, wishFor(8, true, 1))
 	if s.m.plan.steps > seating.StepsMax/10 {
-		t.Errorf("a refused wish takes %d steps: the command looks for choices", s.m.plan.steps)
+		t.Errorf("a refused wish takes %d steps: the command looks for choices, want at most %v",
+			s.m.plan.steps, seating.StepsMax/10)
 	}
 	choices, _ := s.m.WishChoices(theEvent, query.WishChoicesOf(wishFor(8, true, 1)))
 	if s.m.plan.steps > seating.StepsMax+slack {
-		t.Errorf("the choices %v take %d steps", choices, s.m.plan.steps)
+		t.Errorf("the choices %v take %d steps, want at most %v", choices, s.m.plan.steps, seating.StepsMax+slack)
 	}
 
 	s.must(holdfast.SearchTooLong, wishFor(64, false, 100))
 	if s.m.plan.steps > seating.StepsMax+slack {
-		t.Errorf("the search stops after %d steps", s.m.plan.steps)
+		t.Errorf("the search stops after %d steps, want at most %v", s.m.plan.steps, seating.StepsMax+slack)
 	}
 	inOneSection := wishFor(1, false, 100)
 	inOneSection.Selections[0].Wish.Sections = []holdfast.SectionIndex{4031}
@@ -66,7 +67,7 @@ func TestAStadiumIsFarFromTheBound(t *testing.T) {
 	s := newSale(t, manySections(1000, 12, 12, 8))
 	s.must(holdfast.OK, wishFor(10, false, 100))
 	if s.m.plan.steps > seating.StepsMax/2 {
-		t.Errorf("ten of the cheapest seats take %d steps", s.m.plan.steps)
+		t.Errorf("ten of the cheapest seats take %d steps, want at most %v", s.m.plan.steps, seating.StepsMax/2)
 	}
 	choices, _ := s.m.WishChoices(theEvent, query.WishChoicesOf(wishFor(10, true, 99)))
 	if len(choices) != 1 || choices[0].Count != 10 || choices[0].PriceMinor != 100 {
@@ -100,7 +101,8 @@ func TestAPassThroughTheWaitlistIsBounded(t *testing.T) {
 	}
 	s.m.offerUnits(s.m.event(theEvent))
 	if n := len(s.m.unmetSelections); n == 0 || n == unmetSelectionsMax || s.m.plan.steps > seating.StepsMax*11/10 {
-		t.Errorf("the pass has made %d searches in %d steps", n, s.m.plan.steps)
+		t.Errorf("the pass has made %d searches in %d steps; want n != 0, n != %v, s.m.plan.steps <= %v",
+			n, s.m.plan.steps, unmetSelectionsMax, seating.StepsMax*11/10)
 	}
 }
 

@@ -125,7 +125,7 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		t.Error("the audit log has the secret of the draw")
 	}
 	if again := restored(t, image); !reflect.DeepEqual(again.state.audit.Records(), records) {
-		t.Error("a snapshot changes the audit log")
+		t.Errorf("the restored audit log is %+v, want %+v", again.state.audit.Records(), records)
 	}
 }
 
@@ -159,6 +159,7 @@ func TestAuditLogIsBounded(t *testing.T) {
 		t.Errorf("%d records, the first %d", n, first)
 	}
 	if n := len(l.Records()); n == 0 || n*holdfast.SpecBytesMax > auditlog.BytesMax {
-		t.Errorf("%d records of a MiB", n)
+		t.Errorf("%d records of a MiB; got n*holdfast.SpecBytesMax = %v; want n != 0, n*holdfast.SpecBytesMax <= %v",
+			n, n*holdfast.SpecBytesMax, auditlog.BytesMax)
 	}
 }

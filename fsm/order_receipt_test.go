@@ -135,7 +135,8 @@ func TestAReceiptNeverChanges(t *testing.T) {
 		"E7-000003 sale, platinum 5000/455@10, service 200/32@19")
 	all := s.receipts()
 	if !reflect.DeepEqual(all[0], before) || before.SellerAddress != "1 Old Street" || before.SellerTaxID != "DE1" {
-		t.Errorf("the receipt was %+v, and is %+v", before, all[0])
+		t.Errorf("the receipt was %+v, and is %+v; want all[0] = %+v, before.SellerAddress = %q, before.SellerTaxID = %q",
+			before, all[0], before, "1 Old Street", "DE1")
 	}
 	equal(t, "the address on the credit note", all[1].SellerAddress, "2 New Street")
 	equal(t, "letterheads", len(s.m.event(theEvent).Receipts.Letterheads), 3)

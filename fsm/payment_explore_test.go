@@ -64,7 +64,8 @@ func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 				reached[name] += x.seen[name]
 			}
 			if len(x.states) < p.statesMin || len(x.ends) == 0 {
-				t.Errorf("%d states and %d final states: the exploration has lost coverage", len(x.states), len(x.ends))
+				t.Errorf("%d states and %d final states: the exploration has lost coverage; want len(x.states) >= %v, len(x.ends) != 0",
+					len(x.states), len(x.ends), p.statesMin)
 			}
 		})
 	}

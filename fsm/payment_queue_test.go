@@ -141,7 +141,7 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 			want.Owed = r.Amount.AmountMinor
 		}
 		if p.Ledger != want {
-			t.Errorf("with a waitlist: %t; ledger %+v", returns, p.Ledger)
+			t.Errorf("with a waitlist: %t; ledger %+v, want %+v", returns, p.Ledger, want)
 		}
 		if !returns {
 			equal(t, "the place", q.entryView(0).State, holdfast.QueueEntryFinished)

@@ -354,7 +354,9 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 		ledger := s.m.Ledger(theEvent)
 		states["refunds by other means"] += int(min(ledger.ManuallyRefunded, 1))
 		if ledger.Captured+ledger.Capturing+ledger.ChargebackLoss != ledger.NetSales+ledger.RetainedFees+ledger.Owed+ledger.Refunded+ledger.ChargedBack {
-			t.Errorf("seed %d: the event's ledger does not balance: %+v", seed, ledger)
+			t.Errorf("seed %d: the event's ledger does not balance: %+v; got ledger.Captured+ledger.Capturing+ledger.ChargebackLoss = %v, want %v",
+				seed, ledger, ledger.Captured+ledger.Capturing+ledger.ChargebackLoss,
+				ledger.NetSales+ledger.RetainedFees+ledger.Owed+ledger.Refunded+ledger.ChargedBack)
 		}
 	}
 	t.Log(states)

@@ -46,7 +46,7 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 		})
 	}
 	if rows < 50 {
-		t.Errorf("the table has only %d rows", rows)
+		t.Errorf("the table has only %d rows, want at least 50", rows)
 	}
 }
 

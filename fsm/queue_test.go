@@ -181,8 +181,8 @@ func TestViewOfAQueueDoesNotChange(t *testing.T) {
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 50})
 	q.redeem(holdfast.OK, 0)
 	q.wait(100_000)
-	if view.Digest() != before {
-		t.Error("a state view changed")
+	if got := view.Digest(); got != before {
+		t.Errorf("a state view changed: got %x, want %x", got, before)
 	}
 }
 
@@ -294,7 +294,7 @@ func BenchmarkApplyStartSession(b *testing.B) {
 		s.m.Apply(s.index+1, entry, &command.Output{})
 		b.StopTimer()
 		if v, _ := s.m.Queue(theEvent); v.Sessions != people {
-			b.Fatalf("%+v", v)
+			b.Fatalf("got %+v, want v.Sessions = %v", v, people)
 		}
 		b.StartTimer()
 	}

@@ -20,7 +20,8 @@ func (s *shard) salesAddUp(atProvider int64) {
 	revenue := int64(0)
 	for i, n := range e.Tiers {
 		if g := t.Tiers[i]; g.Taken() != n.Sold || g.Held != n.Held+n.Paying {
-			s.Fatalf("entry %d: tier %d has %v, but the figures say %+v", s.index, i, n, g)
+			s.Fatalf("entry %d: tier %d has %v, but the figures say %+v; want g.Taken() = %v, g.Held = %v",
+				s.index, i, n, g, n.Sold, n.Held+n.Paying)
 		}
 		revenue += t.Tiers[i].RevenueMinor
 	}
@@ -37,7 +38,8 @@ func (s *shard) salesAddUp(atProvider int64) {
 	}
 	for unit, heat := range t.Seats {
 		if heat == view.Heat(holdfast.Sold) || heat >= view.HeatLevels {
-			s.Fatalf("entry %d: unit %d has heat %d", s.index, unit, heat)
+			s.Fatalf("entry %d: unit %d has heat %d; want heat != %v, heat < %v",
+				s.index, unit, heat, view.Heat(holdfast.Sold), view.HeatLevels)
 		}
 	}
 }

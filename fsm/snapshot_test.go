@@ -38,7 +38,7 @@ func snapshot(t testing.TB, m *Machine) []byte {
 		t.Fatalf("WriteTo returned %d bytes, wrote %d: %v", n, b.Len(), err)
 	}
 	if c.Digest() != sha256.Sum256(b.Bytes()) {
-		t.Fatal("Digest differs from the snapshot's hash")
+		t.Fatalf("Digest is %x, want the snapshot's hash %x", c.Digest(), sha256.Sum256(b.Bytes()))
 	}
 	return b.Bytes()
 }
@@ -249,12 +249,13 @@ func TestSnapshotIsWrittenWhileTheMachineContinues(t *testing.T) {
 		readers.Go(func() {
 			defer c.Release()
 			for range 3 {
-				if c.Digest() != want {
-					t.Error("a state view changed while it was read")
+				if got := c.Digest(); got != want {
+					t.Errorf("a state view changed while it was read: got %x, want %x", got, want)
 				}
 			}
 			if now, at, _ := c.Seats(theEvent); at != revision || !slices.Equal(now, seats) {
-				t.Error("the seats of a state view changed")
+				t.Errorf("the seats of a state view changed: got at = %v, now = %+v; want at = %v, now = %+v",
+					at, now, revision, seats)
 			}
 			for range c.Orders(theEvent) {
 			}
@@ -331,12 +332,13 @@ func TestRestoreErrors(t *testing.T) {
 	} {
 		_, err := Restore(Config{Shard: c.shard}, bytes.NewReader(c.b))
 		if message := fmt.Sprint(err); !errors.Is(err, holdfast.Invalid) || !strings.Contains(message, c.says) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v; got message = %.2000q; want err = %v, message to contain %q",
+				c.name, err, message, holdfast.Invalid, c.says)
 		}
 	}
 	broken := errors.New("the disk is gone")
 	if _, err := Restore(Config{Shard: 3}, iotest.ErrReader(broken)); !errors.Is(err, broken) {
-		t.Errorf("a reader's error: %v", err)
+		t.Errorf("a reader's error: %v, want %v", err, broken)
 	}
 	m, err := Restore(Config{Shard: 3}, iotest.OneByteReader(bytes.NewReader(whole)))
 	if err != nil ||
@@ -367,7 +369,8 @@ func TestWriteToReturnsTheWritersError(t *testing.T) {
 	c := s.m.StateView()
 	for left := range len(snapshot(t, s.m)) {
 		if n, err := c.WriteTo(&fullDisk{left}); !errors.Is(err, errDiskFull) || n != int64(left) {
-			t.Fatalf("with a writer limited to %d bytes: %d, %v", left, n, err)
+			t.Fatalf("with a writer limited to %d bytes: %d, %v; want err = %v, n = %v",
+				left, n, err, errDiskFull, int64(left))
 		}
 	}
 	c.Release()

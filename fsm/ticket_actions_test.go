@@ -47,7 +47,7 @@ func TestEveryStateHasAnAction(t *testing.T) {
 		}
 	}
 	if rows[5] < 10 || rows[4] < 7 || rows[3] < 5 {
-		t.Errorf("the tables have %v rows", rows)
+		t.Errorf("the tables have %v rows; want rows[5] >= 10, rows[4] >= 7, rows[3] >= 5", rows)
 	}
 }
 

@@ -73,7 +73,7 @@ func checkDetector(t *testing.T, d detector) {
 		}
 	case "sim":
 		if _, err := sim.NewPlan(d.args[1], 1, simLength); err != nil || d.args[0] != "--plan" {
-			t.Errorf("%s names no plan: %v", d, err)
+			t.Errorf("%s names no plan: %v, want d.args[0] = %q", d, err, "--plan")
 		}
 	case "run":
 		known := map[string][]string{"--workload": workloadNames(), "--nemesis": append(nemesisNames(), "none")}
@@ -145,14 +145,14 @@ func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
 func TestFailureMessage(t *testing.T) {
 	const out = "=== RUN x\n--- FAIL: TestX (0.1s)\n    --- FAIL: TestX/a (0.1s)\n        x_test.go:7: got 1\nmore\n"
 	if m := failedTest.FindStringSubmatch(out); m == nil || m[1] != "TestX" {
-		t.Errorf("failed test: %v", m)
+		t.Errorf("failed test: %v; want m != nil, m[1] = %q", m, "TestX")
 	}
 	said := out[strings.Index(out, "--- FAIL: TestX"):]
 	if s := failureMessage(said, ""); s != "x_test.go:7: got 1" {
-		t.Errorf("message %q", s)
+		t.Errorf("message %q, want %q", s, "x_test.go:7: got 1")
 	}
 	if s := failureMessage(said, "panic: a seat [recovered]\ngoroutine 1\n"); s != "panic: a seat [recovered]" {
-		t.Errorf("message of a panic: %q", s)
+		t.Errorf("message of a panic: %q, want %q", s, "panic: a seat [recovered]")
 	}
 }
 
@@ -182,21 +182,22 @@ func TestDetectorOrderAndControlRuns(t *testing.T) {
 	r, err := play(false, first, second)
 	if err != nil || r.Injected != 3 || r.Detected != 2 || !slices.Equal(r.Undetected, []string{"c"}) ||
 		len(r.Controls) != 2 {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("got %+v, %v; want r.Injected = 3, r.Detected = 2, r.Undetected = %q, len(r.Controls) = 2",
+			r, err, []string{"c"})
 	}
 	if len(r.Faults[0].Attempts) != 1 || len(r.Faults[1].Attempts) != 2 || len(r.Faults[2].Attempts) != 2 {
 		t.Errorf("the first detector that detects a bug must be the last to run: %+v", r.Faults)
 	}
 	r, err = play(true, first, second)
 	if err != nil || len(r.Faults[0].Attempts) != 2 || r.Detected != 2 {
-		t.Errorf("with all detectors: %+v, %v", r, err)
+		t.Errorf("with all detectors: %+v, %v; want len(r.Faults[0].Attempts) = 2, r.Detected = 2", r, err)
 	}
 	var out bytes.Buffer
 	err = r.print(&out)
-	if err != nil || !strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
-		t.Errorf("%v: %s", err, out.String())
+	if want := "3 faults injected, 2 detected, not detected: [c]"; err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("%v: %s, want it to contain %q", err, out.String(), want)
 	}
 	if _, err = play(false, detector{"test", []string{"a", "control"}}); !errors.Is(err, errControlFailed) {
-		t.Errorf("a detector with a false positive: %v", err)
+		t.Errorf("a detector with a false positive: %v, want %v", err, errControlFailed)
 	}
 }

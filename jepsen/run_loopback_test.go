@@ -33,10 +33,11 @@ func TestRunOnLoopback(t *testing.T) {
 	)
 	var got runResult
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
-		t.Fatalf("exit %d: %v: %s", code, err, out.String())
+		t.Fatalf("exit %d, want %v: %v: %s", code, exitOK, err, out.String())
 	}
 	if got.Histories != 4 || got.Operations < 1000 || len(got.Nemeses) < 3 || got.Violations != 0 {
-		t.Errorf("the run says %+v", got)
+		t.Errorf("the run says %+v; want got.Histories = 4, got.Operations >= 1000, len(got.Nemeses) >= 3, got.Violations = 0",
+			got)
 	}
 	if got.Commands["hold"] < 100 || !slices.Contains(got.NeverSent, "migrate_event") {
 		t.Errorf("the logs have %v, and lack %v", got.Commands, got.NeverSent)
@@ -57,7 +58,8 @@ func checkAgain(t *testing.T, dir string) {
 	code := run(t.Context(), append([]string{"check", "-o", "json"}, files...), &out, testLog{t})
 	if len(files) != 4 ||
 		code != exitOK {
-		t.Fatalf("check of %d histories: exit %d: %s", len(files), code, out.String())
+		t.Fatalf("check of %d histories: exit %d: %s; want len(files) = 4, code = %v",
+			len(files), code, out.String(), exitOK)
 	}
 	seats, _ := filepath.Glob(filepath.Join(dir, "seats*"))
 	h, err := history.Load(seats[0])
@@ -70,6 +72,6 @@ func checkAgain(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	if code := run(t.Context(), []string{"check", lie}, &out, testLog{t}); code != exitViolations {
-		t.Errorf("a history with a lost sale: exit %d", code)
+		t.Errorf("a history with a lost sale: exit %d, want %v", code, exitViolations)
 	}
 }

@@ -36,7 +36,8 @@ func TestLongRunNeedsEveryKindOfCommand(t *testing.T) {
 		}
 		r.finish()
 		if r.result.Violations != violations || !slices.Equal(r.result.NeverSent, []string{"hold"}) {
-			t.Errorf("a run of %v without a hold: %+v", duration, r.result)
+			t.Errorf("a run of %v without a hold: %+v; want r.result.Violations = %v, r.result.NeverSent = %q",
+				duration, r.result, violations, []string{"hold"})
 		}
 	}
 }

@@ -43,7 +43,7 @@ func TestSimCommand(t *testing.T) {
 	)
 	var got simResult
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
-		t.Fatalf("exit %d: %v: %s", code, err, out.String())
+		t.Fatalf("exit %d, want %v: %v: %s", code, exitOK, err, out.String())
 	}
 	if got.Seeds != 3 || got.VirtualHours < 0.0125 || got.VirtualHours > 0.0126 || got.Faults == 0 ||
 		got.LeaderChanges == 0 ||

@@ -41,7 +41,8 @@ func TestNewLeaderFinishesTheDraw(t *testing.T) {
 		c.isolate(old)
 		time.Sleep(50 * time.Millisecond) // for the entries that are committed already
 		if b := c.ballot(old, shard, event); b.State != holdfast.BallotDrawing || b.Winners == 0 {
-			t.Fatalf("the leader is not in the middle of the draw: %+v", b)
+			t.Fatalf("the leader is not in the middle of the draw: %+v; want b.State = %v, b.Winners != 0",
+				b, holdfast.BallotDrawing)
 		}
 		c.Kill(old)
 		c.Network.HealAll()

@@ -45,7 +45,8 @@ func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 			d := node.NextBootstrapStep(from(all, i), node.DefaultTiming())
 			if i > 0 {
 				if d.Cluster != "" || d.Founders != nil || !strings.Contains(d.WaitReason, "a:1") {
-					t.Errorf("node %d of %d: %+v", i, n, d)
+					t.Errorf("node %d of %d: %+v; want d.Cluster = %q, d.Founders = nil, d.WaitReason to contain %q",
+						i, n, d, "", "a:1")
 				}
 				continue
 			}
@@ -99,7 +100,7 @@ func TestMemberJoinsExistingCluster(t *testing.T) {
 	for _, expect := range []int{0, 3} {
 		all[0].BootstrapExpect = expect
 		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "hf-1" || d.Founders != nil {
-			t.Errorf("%+v", d)
+			t.Errorf("got %+v; want d.Cluster = %q, d.Founders = nil", d, "hf-1")
 		}
 	}
 }
@@ -132,7 +133,7 @@ func TestAtMostOneClusterIsCreated(t *testing.T) {
 			}
 		}
 		if len(clusters) > 1 {
-			t.Fatalf("%d clusters were founded", len(clusters))
+			t.Fatalf("%d clusters were founded, want at most 1", len(clusters))
 		}
 	})
 }

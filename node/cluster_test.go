@@ -265,7 +265,7 @@ func (c *cluster) checkReplicas(shard holdfast.ShardID) {
 	c.t.Helper()
 	results, at := c.do(shard, &command.HashState{Header: c.header(shard, 0)})
 	if results[0].Outcome != holdfast.OK {
-		c.t.Fatalf("the state was not hashed: %v", results[0].Outcome)
+		c.t.Fatalf("the state was not hashed: %v, want %v", results[0].Outcome, holdfast.OK)
 	}
 	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 	defer cancel()
@@ -282,7 +282,7 @@ func (c *cluster) checkReplicas(shard holdfast.ShardID) {
 			first = sum
 		}
 		if sum != first {
-			c.t.Errorf("shard %d: node %d differs at %d", shard, i+1, at.Index)
+			c.t.Errorf("shard %d: node %d differs at %d; got sum = %x, want %x", shard, i+1, at.Index, sum, first)
 		}
 		c.await("the node serves stale reads", func() bool {
 			_, err := n.Read(ctx, shard, true, func(*fsm.Machine) {})

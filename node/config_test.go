@@ -52,7 +52,7 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 		c := good()
 		c.RaftAddress = address
 		if err := c.withDefaults().check(); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("%s: %v", address, err)
+			t.Errorf("%s: %v, want %v", address, err, holdfast.Invalid)
 		}
 	}
 	many := good()
@@ -61,7 +61,7 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 	}
 	if err := many.withDefaults().check(); !errors.Is(err, holdfast.Invalid) ||
 		!strings.Contains(err.Error(), "peers") {
-		t.Errorf("too many peers: %v", err)
+		t.Errorf("too many peers: %v; want err = %v, err to contain %q", err, holdfast.Invalid, "peers")
 	}
 }
 

@@ -27,10 +27,11 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 		died := time.Now()
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 6))
 		if gap := time.Since(died); gap > 2*time.Second {
-			t.Errorf("the next claim was acknowledged after %v", gap)
+			t.Errorf("the next claim was acknowledged after %v, want at most %v", gap, 2*time.Second)
 		}
 		if r, _ := c.do(shard, first); r[0].Outcome != holdfast.OK || !r[0].Repeated {
-			t.Errorf("the claim that was acknowledged before the failover: %+v", r[0])
+			t.Errorf("the claim that was acknowledged before the failover: %+v; want r[0].Outcome = %v, r[0].Repeated = true",
+				r[0], holdfast.OK)
 		}
 	})
 }
@@ -53,7 +54,7 @@ func TestWritesResumeSoonWithAFollowerThatWasBehind(t *testing.T) {
 		died := time.Now()
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, missed))
 		if gap := time.Since(died); gap > time.Second {
-			t.Errorf("the next claim was acknowledged after %v", gap)
+			t.Errorf("the next claim was acknowledged after %v, want at most %v", gap, time.Second)
 		}
 	})
 }
@@ -81,7 +82,8 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 		}
 		slices.Sort(took)
 		if median := took[losses/2]; median > 500*time.Millisecond {
-			t.Errorf("another node leads after %v, while the old leader still serves", median)
+			t.Errorf("another node leads after %v, while the old leader still serves, want at most %v",
+				median, 500*time.Millisecond)
 		}
 		t.Logf("%v", took)
 	})
@@ -116,7 +118,7 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 		unknown := 0
 		for i := range batches {
 			if n := answers[i].Load(); n != 1 {
-				t.Fatalf("batch %d was answered %d times", i, n)
+				t.Fatalf("batch %d was answered %d times, want 1", i, n)
 			}
 			switch kind := holdfast.KindOf(replies[i].Err); kind {
 			case holdfast.Unknown:
@@ -158,7 +160,8 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 		}
 		strict, err := c.Nodes[leader].Read(t.Context(), shard, false, count)
 		if err != nil || held != 1 || strict.Index < at.Index || strict.Stale != 0 {
-			t.Errorf("strict on the leader: %d held at %+v, %v", held, strict, err)
+			t.Errorf("strict on the leader: %d held at %+v, %v; want held = 1, strict.Index >= %v, strict.Stale = %v",
+				held, strict, err, at.Index, 0)
 		}
 		var failure *holdfast.Error
 		if _, err := c.Nodes[follower].Read(t.Context(), shard, false, count); !errors.As(err, &failure) ||
@@ -175,7 +178,7 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		stale, err := c.Nodes[follower].Read(t.Context(), shard, true, count)
 		if err != nil || held != 1 || stale.Stale < 9*time.Second {
-			t.Errorf("stale: %d held at %+v, %v", held, stale, err)
+			t.Errorf("stale: %d held at %+v, %v; want held = 1, stale.Stale >= %v", held, stale, err, 9*time.Second)
 		}
 	})
 }
@@ -212,7 +215,8 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 		failovers := 0
 		for lives() {
 			if time.Since(began) > 2*ttl {
-				t.Fatalf("the hold still exists after %v and %d failovers", time.Since(began), failovers)
+				t.Fatalf("the hold still exists after %v and %d failovers, want time.Since(began) <= %v",
+					time.Since(began), failovers, 2*ttl)
 			}
 			if failovers < 5 {
 				failovers++
@@ -226,7 +230,8 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 		}
 		lived := time.Since(began)
 		if lived < ttl-50*time.Millisecond {
-			t.Errorf("the hold ended after %v of %v, over %d failovers", lived, ttl, failovers)
+			t.Errorf("the hold ended after %v of %v, over %d failovers, want lived >= %v",
+				lived, ttl, failovers, ttl-50*time.Millisecond)
 		}
 		t.Logf("a hold of %v ended after %v, over %d failovers", ttl, lived, failovers)
 	})
@@ -260,7 +265,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 					return nil
 				})
 			if !errors.Is(err, enough) {
-				t.Errorf("watch: %v", err)
+				t.Errorf("watch: %v, want %v", err, enough)
 			}
 		}
 		held := func(n int) func() bool {
@@ -330,11 +335,11 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 			return enough
 		})
 		if !errors.Is(err, enough) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want %v", err, enough)
 		}
 		for seat := range 64 * 10 * 62 {
 			if states[seat] != holdfast.Held {
-				t.Fatalf("seat %d is %v", seat, holdfast.SeatState(states[seat]))
+				t.Fatalf("seat %d is %v, want %v", seat, holdfast.SeatState(states[seat]), holdfast.Held)
 			}
 		}
 	})
@@ -364,7 +369,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		select {
 		case err := <-c.Nodes[bad].Failed():
 			if !errors.Is(err, syscall.EIO) {
-				t.Errorf("the node stopped with %v", err)
+				t.Errorf("the node stopped with %v, want %v", err, syscall.EIO)
 			}
 		case <-time.After(10 * time.Second):
 			t.Error("the node still runs")
@@ -403,21 +408,25 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		// This command's log write hangs on the stalled disk, so its outcome must be reported as unknown.
 		lost := submit(c.Nodes[old], shard, c.hold(shard, event, 1, 5))
 		if kind := holdfast.KindOf(lost.Err); kind != holdfast.Unknown {
-			t.Errorf("the command that was being written got %v", lost.Err)
+			t.Errorf("the command that was being written got %v; got kind = %v, want %v",
+				lost.Err, kind, holdfast.Unknown)
 		}
 		refused := submit(c.Nodes[old], shard, c.hold(shard, event, 2, 6))
 		if holdfast.KindOf(refused.Err) != holdfast.Unavailable {
-			t.Errorf("the command after it got %v", refused.Err)
+			t.Errorf("the command after it got %v, want holdfast.KindOf(refused.Err) = %v",
+				refused.Err, holdfast.Unavailable)
 		}
 		r, _ := c.do(shard, c.hold(shard, event, 3, 7))
 		if gap := time.Since(began); r[0].Outcome != holdfast.OK || gap > 2*time.Second {
-			t.Errorf("a claim got %v after %v", r[0].Outcome, gap)
+			t.Errorf("a claim got %v after %v; want r[0].Outcome = %v, gap <= %v",
+				r[0].Outcome, gap, holdfast.OK, 2*time.Second)
 		}
 		if c.Nodes[old].IsLeader(shard) || c.Nodes[old].Ready() {
 			t.Error("the node reports that it serves although its disk is stalled")
 		}
 		if s := c.Nodes[old].Status(); s.Shards[shard].Role == "leader" || s.LastAppend < 600*time.Millisecond {
-			t.Errorf("the node reports role %s and a write time of %v", s.Shards[shard].Role, s.LastAppend)
+			t.Errorf("the node reports role %s and a write time of %v; want s.Shards[shard].Role != %q, s.LastAppend >= %v",
+				s.Shards[shard].Role, s.LastAppend, "leader", 600*time.Millisecond)
 		}
 		c.Disks[old].SetFaults(memcluster.Faults{})
 		c.awaitReady()
@@ -438,7 +447,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 			hold()
 		}
 		if now := c.awaitLeader(shard); now != leader {
-			t.Errorf("leadership went from node %d to %d", leader+1, now+1)
+			t.Errorf("leadership went from node %d to %d; got now = %v, want %v", leader+1, now+1, now, leader)
 		}
 		for _, disk := range c.Disks {
 			disk.SetFaults(memcluster.Faults{})
@@ -489,7 +498,7 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 			if refused > 2*time.Second {
-				t.Errorf("a claim waited for %v", refused)
+				t.Errorf("a claim waited for %v, want at most %v", refused, 2*time.Second)
 			}
 			if c.Nodes[old].IsLeader(shard) {
 				t.Error("a node without free disk space leads")
@@ -498,8 +507,8 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 		last := c.awaitLeader(shard)
 		c.Disks[last].Fill(disk.HeadroomDefault / 2)
 		time.Sleep(5 * time.Second)
-		if c.Leader(shard) != last {
-			t.Error("leadership went to another node that has no free disk space")
+		if got := c.Leader(shard); got != last {
+			t.Errorf("leadership went to another node that has no free disk space: got %v, want %v", got, last)
 		}
 	})
 }

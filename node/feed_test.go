@@ -44,7 +44,7 @@ func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 		must(t, follower.FallBack(shard, &older))
 		err = <-watched
 		if seen < 3 {
-			t.Errorf("the watcher saw revision %d, then %v", seen, err)
+			t.Errorf("the watcher saw revision %d, then %v, want at least 3", seen, err)
 		}
 	})
 }

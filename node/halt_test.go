@@ -53,17 +53,17 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 				}
 				_, err := n.Read(t.Context(), faulty, true, func(*fsm.Machine) {})
 				if !errors.Is(err, holdfast.Halted) {
-					t.Errorf("a read on the halted shard got %v", err)
+					t.Errorf("a read on the halted shard got %v, want %v", err, holdfast.Halted)
 				}
 				err = n.Watch(t.Context(), faulty, one, 0, func(holdfast.Changes) error { return nil })
 				if !errors.Is(err, holdfast.Halted) {
-					t.Errorf("a watcher of the halted shard got %v", err)
+					t.Errorf("a watcher of the halted shard got %v, want %v", err, holdfast.Halted)
 				}
 				if n.Ready() {
 					t.Error("the node reports that it is ready")
 				}
 				if s := n.Status().Shards[faulty]; s.AppliedIndex != 0 || s.HaltReason == "" {
-					t.Errorf("status %+v", s)
+					t.Errorf("status %+v; want s.AppliedIndex = 0, s.HaltReason != %q", s, "")
 				}
 			}
 			c.expect(holdfast.OK, well, c.hold(well, two, 1, 5))
@@ -86,7 +86,7 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 	must(t, err)
 	names, err := dir.Names()
 	if err != nil || len(names) != 2 {
-		t.Fatalf("evidence: %v, %v", names, err)
+		t.Fatalf("evidence: %v, %v, want len(names) = 2", names, err)
 	}
 	read := func(name string) []byte {
 		f, err := dir.Open(name)
@@ -104,7 +104,8 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 	must(t, json.Unmarshal(read(names[1]), &about))
 	if about.Shard != uint32(shard) || about.Index == 0 || !strings.Contains(about.Cause, "assign_event") ||
 		!strings.Contains(about.Stack, "Apply") {
-		t.Errorf("evidence %+v", about)
+		t.Errorf("evidence %+v; want about.Shard = %v, about.Index != 0, about.Cause to contain %q, about.Stack to contain %q",
+			about, uint32(shard), "assign_event", "Apply")
 	}
 	if _, err := command.OpenLogEntry(read(names[0])); err != nil {
 		t.Errorf("the entry in the evidence: %v", err)
@@ -125,11 +126,11 @@ func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 			"a wrong count": miscounted, "nothing": {Shard: shard}, "no command": {Shard: shard, Commands: []byte{1, 2, 3}, Count: 1},
 		} {
 			if r := submitBatch(c.Nodes[0], b); !errors.Is(r.Err, holdfast.Invalid) {
-				t.Errorf("%s: %v", what, r.Err)
+				t.Errorf("%s: %v, want %v", what, r.Err, holdfast.Invalid)
 			}
 		}
 		if r := submit(c.Nodes[0], 7, hold); !errors.Is(r.Err, holdfast.NotFound) {
-			t.Errorf("a shard that does not exist: %v", r.Err)
+			t.Errorf("a shard that does not exist: %v, want %v", r.Err, holdfast.NotFound)
 		}
 		c.expect(holdfast.OK, shard, hold)
 	})

@@ -31,7 +31,8 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 				return err == nil && gone
 			})
 			if lived := time.Since(began); lived < ttl-50*time.Millisecond || lived > ttl+500*time.Millisecond {
-				t.Errorf("a hold of %v ended after %v", ttl, lived)
+				t.Errorf("a hold of %v ended after %v; want lived >= %v, lived <= %v",
+					ttl, lived, ttl-50*time.Millisecond, ttl+500*time.Millisecond)
 			}
 			// Wait for all timers to expire, including the buyer's waiting period after an expired hold and the
 			// lifetime of the command id.

@@ -21,7 +21,7 @@ func TestStrictReadsAreLimited(t *testing.T) {
 		}
 	}
 	if err := b.enqueueRead(c); !errors.Is(err, holdfast.Overloaded) {
-		t.Errorf("a reader above the limit: %v", err)
+		t.Errorf("a reader above the limit: %v, want %v", err, holdfast.Overloaded)
 	}
 	b.setLeading(false)
 	if len(c) != pendingReadsMax {

@@ -43,7 +43,7 @@ func TestTransferLosesNoRequest(t *testing.T) {
 			}
 			c.await("the other leads", func() bool { return c.Leader(shard) == to })
 			if took := time.Since(began); took > time.Second {
-				t.Errorf("round %d: the transfer took %v", round, took)
+				t.Errorf("round %d: the transfer took %v, want at most %v", round, took, time.Second)
 			}
 			c.await("all claims are answered", func() bool {
 				return yes.Load()+elsewhere.Load()+other.Load() == claims
@@ -78,7 +78,7 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 		})
 		err := c.Nodes[leader].TransferLeadership(t.Context(), shard, testcluster.Name(away))
 		if holdfast.KindOf(err) != holdfast.Unavailable {
-			t.Errorf("the transfer returned %v", err)
+			t.Errorf("the transfer returned %v, want holdfast.KindOf(err) = %v", err, holdfast.Unavailable)
 		}
 	})
 }
@@ -95,24 +95,24 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 			return holdfast.KindOf(c.Nodes[on].TransferLeadership(ctx, shard, to))
 		}
 		if got := kind(follower, shard, testcluster.Name(follower)); got != holdfast.NotLeader {
-			t.Errorf("from a follower: %v", got)
+			t.Errorf("from a follower: %v, want %v", got, holdfast.NotLeader)
 		}
 		if got := kind(leader, shard, "nobody"); got != holdfast.NotFound {
-			t.Errorf("to an unknown member: %v", got)
+			t.Errorf("to an unknown member: %v, want %v", got, holdfast.NotFound)
 		}
 		if got := kind(leader, 9, testcluster.Name(follower)); got != holdfast.NotFound {
-			t.Errorf("of an unknown shard: %v", got)
+			t.Errorf("of an unknown shard: %v, want %v", got, holdfast.NotFound)
 		}
 		// Disconnect one node. A leadership transfer to that node must fail, both before and after the leader
 		// notices the disconnection.
 		c.isolate(dead)
 		time.Sleep(100 * time.Millisecond)
 		if got := kind(leader, shard, testcluster.Name(dead)); got != holdfast.Unavailable {
-			t.Errorf("to a node that was just cut off: %v", got)
+			t.Errorf("to a node that was just cut off: %v, want %v", got, holdfast.Unavailable)
 		}
 		time.Sleep(10 * time.Second)
 		if got := kind(c.awaitLeader(shard), shard, testcluster.Name(dead)); got != holdfast.Unavailable {
-			t.Errorf("to a node that was cut off for ten seconds: %v", got)
+			t.Errorf("to a node that was cut off for ten seconds: %v, want %v", got, holdfast.Unavailable)
 		}
 		// The shard still accepts commands.
 		event, _ := c.event("one", 10, eventspec.HoldRules{})
@@ -144,7 +144,8 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 				t.Fatalf("after %d refusals: %v", refused, err)
 			}
 			if took := time.Since(began); took > 50*time.Millisecond {
-				t.Errorf("claims waited %v for a transfer that failed: %v", took, err)
+				t.Errorf("claims waited %v for a transfer that failed: %v, want at most %v",
+					took, err, 50*time.Millisecond)
 			}
 		}
 		c.await("the other leads", func() bool { return c.Leader(shard) == gone })
@@ -162,7 +163,7 @@ func TestLearnerCannotLead(t *testing.T) {
 		})
 		err := c.Nodes[c.awaitLeader(shard)].TransferLeadership(t.Context(), shard, testcluster.Name(gone))
 		if !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("to a learner: %v", err)
+			t.Errorf("to a learner: %v, want %v", err, holdfast.Invalid)
 		}
 	})
 }

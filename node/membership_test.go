@@ -59,7 +59,8 @@ func (c *cluster) addShard(shard holdfast.ShardID) {
 		add.Members = append(add.Members, command.ShardMember{ID: id, Address: host + ":7000"})
 	}
 	if r, _ := c.do(holdfast.Directory, add); r[0].Outcome != holdfast.OK || r[0].Shard != shard {
-		c.t.Fatalf("%s, %s shards", r[0].Outcome, r[0].Shard)
+		c.t.Fatalf("%s, %s shards; want r[0].Outcome = %v, r[0].Shard = %v",
+			r[0].Outcome, r[0].Shard, holdfast.OK, shard)
 	}
 	c.awaitLeader(shard)
 }
@@ -91,7 +92,7 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 			c.change(node.Remove, old)
 		}
 		if got := c.voters(shard); len(got) != 3 {
-			t.Errorf("the voters are %v", got)
+			t.Errorf("the voters are %v, want len(got) = 3", got)
 		}
 		// Kill the only member that was never wiped. The two replacements must keep the shard running.
 		c.Kill(2)
@@ -190,12 +191,13 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 			err := c.Nodes[leader].ChangeMember(t.Context(), shard, change, follower)
 			if !errors.Is(err, holdfast.Invalid) ||
 				!strings.Contains(err.Error(), "2 voters, of which 1") {
-				t.Errorf("change %d: %v", change, err)
+				t.Errorf("change %d: %v; want err = %v, err to contain %q",
+					change, err, holdfast.Invalid, "2 voters, of which 1")
 			}
 		}
 		err := c.Nodes[leader].ChangeMember(t.Context(), shard, node.Promote, "n9-00000000")
 		if !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("an unknown node: %v", err)
+			t.Errorf("an unknown node: %v, want %v", err, holdfast.NotFound)
 		}
 		if err := c.Nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
 			t.Errorf("the silent node cannot be removed: %v", err)
@@ -271,10 +273,10 @@ func TestTwoChangesDecidedOnTheSameReading(t *testing.T) {
 		must(t, demote(second, third))
 		lead(first)
 		if err := <-outdated; !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("the outdated change: %v", err)
+			t.Errorf("the outdated change: %v, want %v", err, holdfast.Unavailable)
 		}
 		if voters := c.voters(shard); len(voters) != 3 {
-			t.Errorf("the voters are %v", voters)
+			t.Errorf("the voters are %v, want len(voters) = 3", voters)
 		}
 	})
 }
@@ -301,7 +303,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		c.addShard(2)
 		event, shard := c.event("two", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		if shard != 2 {
-			t.Errorf("the new event is on shard %s", shard)
+			t.Errorf("the new event is on shard %s, want %v", shard, 2)
 		}
 		sell := func(seat holdfast.SeatIndex) {
 			t.Helper()
@@ -355,7 +357,7 @@ func TestAddedShardSurvivesCrashes(t *testing.T) {
 			c.openAll()
 			c.awaitLeader(2)
 			if voters := c.voters(2); len(voters) != 3 {
-				t.Errorf("after %v: the voters are %v", wait, voters)
+				t.Errorf("after %v: the voters are %v, want len(voters) = 3", wait, voters)
 			}
 		})
 	}
@@ -407,7 +409,7 @@ func TestLeadersAreSpreadOverZones(t *testing.T) {
 			leading[zones[c.awaitLeader(shard)]]++
 		}
 		if len(leading) != 3 {
-			t.Errorf("the number of shards that each zone leads is %v", leading)
+			t.Errorf("the number of shards that each zone leads is %v, want len(leading) = 3", leading)
 		}
 	})
 }
@@ -439,7 +441,8 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.Kill(2)
 		if _, err := recover(true); !errors.Is(err, holdfast.Invalid) ||
 			!strings.Contains(err.Error(), "belongs to the same cluster") {
-			t.Errorf("while others run: %v", err)
+			t.Errorf("while others run: %v; want err = %v, err to contain %q",
+				err, holdfast.Invalid, "belongs to the same cluster")
 		}
 		c.Kill(0)
 		c.Kill(1)
@@ -470,7 +473,8 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		r, _ := c.do(shard, reconciled, c.hold(shard, event, 2, 5))
 		if r[0].Outcome != holdfast.OK ||
 			r[1].Outcome != holdfast.SeatHeld {
-			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
+			t.Errorf("the seat that was held before: %s, %s; want r[0].Outcome = %v, r[1].Outcome = %v",
+				r[0].Outcome, r[1].Outcome, holdfast.OK, holdfast.SeatHeld)
 		}
 		// Restart the two nodes with the old data. They are a quorum of the old cluster, but must not elect a
 		// leader.
@@ -503,7 +507,7 @@ func TestNewMemberAnswersStaleReadsOnlyWhenItHasCaughtUp(t *testing.T) {
 			return err
 		}
 		if err := read(); !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("before it has caught up: %v", err)
+			t.Errorf("before it has caught up: %v, want %v", err, holdfast.Unavailable)
 		}
 		c.await("the learner answers", func() bool { return read() == nil })
 		if !found {

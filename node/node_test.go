@@ -15,14 +15,15 @@ func TestHoldIsReplicatedToThreeNodes(t *testing.T) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		won, at := c.do(shard, c.hold(shard, event, 1, 5, 6))
 		if won[0].Outcome != holdfast.OK || len(won[0].Seats) != 2 {
-			t.Fatalf("%+v", won[0])
+			t.Fatalf("got %+v; want won[0].Outcome = %v, len(won[0].Seats) = 2", won[0], holdfast.OK)
 		}
 		lost, later := c.do(shard, c.hold(shard, event, 2, 6, 7))
 		if lost[0].Outcome != holdfast.SeatHeld {
-			t.Fatalf("%+v", lost[0])
+			t.Fatalf("got %+v, want lost[0].Outcome = %v", lost[0], holdfast.SeatHeld)
 		}
 		if later.Index <= at.Index || later.Clock < at.Clock || at.Shard != shard || at.Term == 0 {
-			t.Errorf("log positions %+v, %+v", at, later)
+			t.Errorf("log positions %+v, %+v; want later.Index > %v, later.Clock >= %v, at.Shard = %v, at.Term != 0",
+				at, later, at.Index, at.Clock, shard)
 		}
 		c.checkReplicas(shard)
 	})
@@ -35,7 +36,7 @@ func TestCloseAfterFailedOpen(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 		if err := n.Open(t.Context()); !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("%s: opened after it was closed: %v", what, err)
+			t.Errorf("%s: opened after it was closed: %v, want %v", what, err, holdfast.Unavailable)
 		}
 	}
 	cfg := node.Config{Name: "n1", RaftAddress: "127.0.0.1:1", Dir: t.TempDir()}

@@ -71,7 +71,7 @@ func BenchmarkFinishedEvents(b *testing.B) {
 			last.orders = last.ordersOn(0)
 			read := time.Since(began)
 			if len(last.orders) != ordersPerEvent {
-				b.Fatalf("the last event has %d orders", len(last.orders))
+				b.Fatalf("the last event has %d orders, want %v", len(last.orders), ordersPerEvent)
 			}
 			began = time.Now()
 			last.reload()

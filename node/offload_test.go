@@ -59,7 +59,7 @@ func (f *finished) sell(orders byte) {
 		)
 	}
 	if all, _ := f.do(f.shard, cmds...); all[len(all)-1].Outcome != holdfast.OK {
-		f.t.Fatalf("the last sale: %v", all[len(all)-1].Outcome)
+		f.t.Fatalf("the last sale: %v, want %v", all[len(all)-1].Outcome, holdfast.OK)
 	}
 }
 
@@ -213,12 +213,13 @@ func TestNewMemberFetchesColdFilesBeforeItVotes(t *testing.T) {
 		one.checkOrders() // it reads from its peers meanwhile
 		err := c.Nodes[c.awaitLeader(one.shard)].ChangeMember(t.Context(), one.shard, node.Promote, id)
 		if !strings.Contains(fmt.Sprint(err), "files of offloaded events") {
-			t.Errorf("the promotion of a node without the files: %v", err)
+			t.Errorf("the promotion of a node without the files: %v, want it to contain %q",
+				err, "files of offloaded events")
 		}
 		resume()
 		c.change(node.Promote, id)
 		if names, _ := one.coldDir(wiped).Names(); len(names) != 2 {
-			t.Errorf("the new voter has the files %v", names)
+			t.Errorf("the new voter has the files %v, want len(names) = 2", names)
 		}
 		two.checkOrders()
 	})
@@ -234,8 +235,8 @@ func TestDamagedColdFileIsReplaced(t *testing.T) {
 		for _, i := range []int{leader, unread} {
 			must(t, disk.ReplaceFile(f.coldDir(i), coldstore.FileName(cold.Hash), coldstore.Compress([]byte("other"))))
 		}
-		if !reflect.DeepEqual(f.ordersOn(leader), f.orders) {
-			t.Error("the leader reads other orders")
+		if got := f.ordersOn(leader); !reflect.DeepEqual(got, f.orders) {
+			t.Errorf("the leader reads other orders: got %+v, want %+v", got, f.orders)
 		}
 		time.Sleep(time.Minute + time.Second)
 		for _, i := range []int{leader, unread} {

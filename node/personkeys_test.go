@@ -80,7 +80,7 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 		c.await("all nodes have the erasures", c.equalKeyrings)
 		for i, n := range c.Nodes {
 			if _, err := n.PersonKeys().Get(personKey(3).Hold, personKey(3).Salt); !errors.Is(err, holdfast.ErrErased) {
-				t.Errorf("node %d answers %v", i+1, err)
+				t.Errorf("node %d answers %v, want %v", i+1, err, holdfast.ErrErased)
 			}
 			// Poll, because the node may still be rewriting its files after learning of the erasure.
 			c.await(fmt.Sprintf("the key is in no file of node %d", i+1), func() bool {
@@ -114,7 +114,7 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 		}
 		for i, n := range c.Nodes {
 			if err := n.PersonKeys().Put(ctx, personKey(1)); !errors.Is(err, holdfast.ErrErased) {
-				t.Errorf("node %d accepted a key for an erased hold: %v", i+1, err)
+				t.Errorf("node %d accepted a key for an erased hold: %v, want %v", i+1, err, holdfast.ErrErased)
 			}
 		}
 	})
@@ -135,11 +135,11 @@ func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
 		}
 		c.wipe(2)
 		if err := c.Nodes[2].CheckPersonKeys(); !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("a node with an empty disk: %v", err)
+			t.Errorf("a node with an empty disk: %v, want %v", err, holdfast.Unavailable)
 		}
 		c.await("it serves keys", func() bool { return c.Nodes[2].CheckPersonKeys() == nil })
 		if err := c.Nodes[2].PersonKeys().Put(t.Context(), key); !errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("it stores an erased key: %v", err)
+			t.Errorf("it stores an erased key: %v, want %v", err, holdfast.ErrErased)
 		}
 	})
 }
@@ -161,10 +161,10 @@ func TestErasureWinsOverALateKey(t *testing.T) {
 		c.await("all agree", func() bool { return c.equalKeyrings() && c.Nodes[0].PersonKeys().Status().Erased == 1 })
 		for i, n := range c.Nodes {
 			if _, err := n.PersonKeys().Get(hold, personKey(1).Salt); !errors.Is(err, holdfast.ErrErased) {
-				t.Errorf("node %d answers %v", i+1, err)
+				t.Errorf("node %d answers %v, want %v", i+1, err, holdfast.ErrErased)
 			}
 			if s := n.PersonKeys().Status(); s.Keys != 0 {
-				t.Errorf("node %d has %d keys", i+1, s.Keys)
+				t.Errorf("node %d has %d keys, want 0", i+1, s.Keys)
 			}
 		}
 	})
@@ -229,7 +229,8 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 			calls.Wait()
 		}
 		if len(kept) < 40 || len(gone) < 5 {
-			t.Errorf("only %d keys and %d erasures were acknowledged: too few for this test", len(kept), len(gone))
+			t.Errorf("only %d keys and %d erasures were acknowledged: too few for this test; want len(kept) >= 40, len(gone) >= 5",
+				len(kept), len(gone))
 		}
 		c.open(0)
 	})
@@ -249,22 +250,22 @@ func TestPutRefusesInvalidKeys(t *testing.T) {
 		}
 		k.Salt[7] = 8
 		if err := n.PersonKeys().Put(ctx, k); !errors.Is(err, holdfast.Denied) {
-			t.Errorf("a ninth key of one hold gave %v", err)
+			t.Errorf("a ninth key of one hold gave %v, want %v", err, holdfast.Denied)
 		}
 		k.Salt[7] = 7
 		k.Wrapped[0]++
 		if err := n.PersonKeys().Put(ctx, k); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("another key under the same name gave %v", err)
+			t.Errorf("another key under the same name gave %v, want %v", err, holdfast.Invalid)
 		}
 		if err := n.PersonKeys().Put(ctx, holdfast.PersonKey{}); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("a key without a hold gave %v", err)
+			t.Errorf("a key without a hold gave %v, want %v", err, holdfast.Invalid)
 		}
 		if err := n.PersonKeys().Erase(ctx, make([]holdfast.HoldID, personkeys.EraseMax+1)); !errors.Is(err,
 			holdfast.Invalid) {
-			t.Errorf("too many keys at once gave %v", err)
+			t.Errorf("too many keys at once gave %v, want %v", err, holdfast.Invalid)
 		}
 		if _, err := n.PersonKeys().Get(personKey(2).Hold, personKey(2).Salt); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("a key that was never stored gave %v", err)
+			t.Errorf("a key that was never stored gave %v, want %v", err, holdfast.NotFound)
 		}
 		gone, cancel := context.WithCancel(ctx)
 		cancel()

@@ -90,7 +90,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 		r := cr.one(&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}})
 		if r.Outcome != holdfast.OK {
-			t.Fatal(r.Outcome)
+			t.Fatalf("got %v, want %v", r.Outcome, holdfast.OK)
 		}
 		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, available int) holdfast.Queue {
 			t.Helper()
@@ -118,7 +118,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 		v := state("after the members have bought", holdfast.QueueDrawn, holdfast.SaleOpen, 1140)
 		if v.Units.Sold != 40 || cr.people[20].step != 1 {
-			t.Errorf("%d seats are sold to 20 members; the visitor without a code is at step %d",
+			t.Errorf("%d seats are sold to 20 members; the visitor without a code is at step %d; want v.Units.Sold = 40, cr.people[20].step = 1",
 				v.Units.Sold, cr.people[20].step)
 		}
 
@@ -130,7 +130,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 			Code:       codes[0],
 			Selections: best(2),
 		}); r.Outcome != holdfast.EventNotOpen {
-			t.Errorf("a member after the presale: %s", r.Outcome)
+			t.Errorf("a member after the presale: %s, want %v", r.Outcome, holdfast.EventNotOpen)
 		}
 		until(3, 9, 30)
 		cr.people = nil
@@ -208,7 +208,8 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 		}
 		if p.step == 0 {
 			if r := c.one(&command.StartSession{Proof: p.proof()}); r.Outcome != holdfast.OK {
-				c.t.Errorf("the visitor at position %d of %d called: %s", p.at, v.CalledUpTo, r.Outcome)
+				c.t.Errorf("the visitor at position %d of %d called: %s, want %v",
+					p.at, v.CalledUpTo, r.Outcome, holdfast.OK)
 				continue
 			}
 			p.step = 1
@@ -220,7 +221,7 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 		r := c.one(hold)
 		if i >= len(codes) {
 			if r.Outcome != holdfast.CodeRequired {
-				c.t.Errorf("a visitor without a code: %s", r.Outcome)
+				c.t.Errorf("a visitor without a code: %s, want %v", r.Outcome, holdfast.CodeRequired)
 			}
 			continue
 		}
@@ -228,7 +229,7 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 			r = c.one(&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount})
 		}
 		if r.Outcome != holdfast.OK {
-			c.t.Fatalf("visitor %d: %s", i, r.Outcome)
+			c.t.Fatalf("visitor %d: %s, want %v", i, r.Outcome, holdfast.OK)
 		}
 		p.step = 2
 	}

@@ -98,7 +98,7 @@ func kindOf(r Reply) holdfast.Kind { return holdfast.KindOf(r.Err) }
 func TestNothingIsProposedBeforeTheBarrierIsApplied(t *testing.T) {
 	b := newProposerFixture(t)
 	if err := b.submit(b.batch(1)); !errors.Is(err, holdfast.NotLeader) {
-		t.Errorf("a follower took a batch: %v", err)
+		t.Errorf("a follower took a batch: %v, want %v", err, holdfast.NotLeader)
 	}
 	b.setLeading(true)
 	read := make(chan error, 1)
@@ -111,7 +111,7 @@ func TestNothingIsProposedBeforeTheBarrierIsApplied(t *testing.T) {
 	}
 	b.apply(barrier)
 	if !b.isServing() || len(read) != 0 || len(b.replies) != 0 {
-		t.Error("the barrier answered a batch or a reader")
+		t.Errorf("after the barrier: serving %t, %d reads, %d replies, want true, 0, 0", b.isServing(), len(read), len(b.replies))
 	}
 	b.apply(b.pack(1)[0])
 	if len(b.replies) != 1 || len(read) != 1 || <-read != nil {
@@ -141,19 +141,19 @@ func TestClockDeltasMatchElapsedTime(t *testing.T) {
 		sum += step(1500 * time.Nanosecond)
 	}
 	if sum != 1500*time.Microsecond {
-		t.Errorf("a thousand deltas of 1.5 µs add up to %v", sum)
+		t.Errorf("a thousand deltas of 1.5 µs add up to %v, want %v", sum, 1500*time.Microsecond)
 	}
 	if got := step(time.Hour); got != holdfast.ClockDeltaMax {
-		t.Errorf("after an hour without entries the clock delta is %v", got)
+		t.Errorf("after an hour without entries the clock delta is %v, want %v", got, holdfast.ClockDeltaMax)
 	}
 	if got := step(time.Millisecond); got != time.Millisecond {
-		t.Errorf("the clock delta after it is %v", got)
+		t.Errorf("the clock delta after it is %v, want %v", got, time.Millisecond)
 	}
 	b.setLeading(false)
 	b.clock.now += time.Second
 	b.serve()
 	if got := step(5 * time.Millisecond); got != 5*time.Millisecond {
-		t.Errorf("the first clock delta of the next leader is %v", got)
+		t.Errorf("the first clock delta of the next leader is %v, want %v", got, 5*time.Millisecond)
 	}
 }
 
@@ -194,13 +194,15 @@ func TestFullQueueReturnsRetryDelay(t *testing.T) {
 	for b.queue.len() > 0 {
 		e, _ := b.nextEntry()
 		if size := 32 * e.commandCount; size > defaultLimits.bytesMax || e.commandCount > defaultLimits.commandsMax {
-			t.Fatalf("an entry of %d commands", e.commandCount)
+			t.Fatalf("an entry of %d commands; got size = %v; want size <= %v, e.commandCount <= %v",
+				e.commandCount, size, defaultLimits.bytesMax, defaultLimits.commandsMax)
 		}
 		e.data = []byte{0}
 		b.apply(e)
 	}
 	if b.queue.totalBytes != 0 || b.queue.commandCount != 0 {
-		t.Errorf("an empty queue has %d bytes and %d commands", b.queue.totalBytes, b.queue.commandCount)
+		t.Errorf("an empty queue has %d bytes and %d commands; want b.queue.totalBytes = 0, b.queue.commandCount = 0",
+			b.queue.totalBytes, b.queue.commandCount)
 	}
 }
 
@@ -211,7 +213,7 @@ func TestFullDedupTableRefusesBatches(t *testing.T) {
 	// The deduplication table has 900 of its 1,000 entries used, and 30 more commands are queued. The remaining room is
 	// reserved for commands that release seats or complete a payment.
 	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) {
-		t.Errorf("a hold above its share of the table: %v", err)
+		t.Errorf("a hold above its share of the table: %v, want %v", err, holdfast.Overloaded)
 	}
 	settling := b.batch(30)
 	settling.Priority = true
@@ -238,7 +240,7 @@ func TestBatchIsNeverSplit(t *testing.T) {
 		b.apply(e)
 	}
 	if !slices.Equal(counts, []int{10, 1, 20}) {
-		t.Errorf("entries of %v commands", counts)
+		t.Errorf("entries of %v commands, want %+v", counts, []int{10, 1, 20})
 	}
 }
 
@@ -250,7 +252,7 @@ func TestExpiredBatchesAreNotProposed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if e := b.pack(1)[0]; e.commandCount != 2 {
-		t.Errorf("%d commands are packed", e.commandCount)
+		t.Errorf("%d commands are packed, want 2", e.commandCount)
 	}
 	if len(b.replies) != 1 || kindOf(b.replies[0]) != holdfast.Unavailable {
 		t.Errorf("the expired batch got %+v", b.replies)
@@ -309,7 +311,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 	b.setLeading(false) // the transfer ends when this node loses leadership
 	b.clock.now += time.Hour
 	if got := b.transferStuckFor(); got != 0 {
-		t.Errorf("on a follower the transfer is stuck for %v", got)
+		t.Errorf("on a follower the transfer is stuck for %v, want %v", got, 0)
 	}
 }
 
@@ -355,11 +357,12 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 	}
 	a.snapshotWritten(1, 2*snapshotBytesMin, a.appliedCounts())
 	if after := counts(a); after < 2*first-2 {
-		t.Errorf("after a snapshot of twice the minimum size the next is due after %d entries", after)
+		t.Errorf("after a snapshot of twice the minimum size the next is due after %d entries, want at least %v",
+			after, 2*first-2)
 	}
 	a.recordEntry(500, size)
 	if got := a.trailingEntries(); got != trailingBytes/(size+1) {
-		t.Errorf("%d trailing entries are kept", got)
+		t.Errorf("%d trailing entries are kept, want %v", got, trailingBytes/(size+1))
 	}
 }
 
@@ -374,18 +377,20 @@ func TestFailedSnapshotStaysDue(t *testing.T) {
 	failed := a.appliedCounts()
 	a.recordEntry(1, 100)
 	if len(a.due) != 1 {
-		t.Fatal("a failed snapshot is no longer due")
+		t.Fatalf("a failed snapshot is no longer due: got len(a.due) = %v, want 1", len(a.due))
 	}
 	<-a.due
 	held := a.appliedCounts()
 	a.recordEntry(1, 100)
 	a.snapshotWritten(1, 0, held)
 	if len(a.due) != 0 || a.sinceSnapshot() != (entryCounts{1, 1, 100}) {
-		t.Errorf("after the snapshot was written: due %v, since %+v", len(a.due) == 1, a.sinceSnapshot())
+		t.Errorf("after the snapshot was written: due %v, since %+v; got len(a.due) = %v; want len(a.due) = 0, a.sinceSnapshot() = %+v",
+			len(a.due) == 1, a.sinceSnapshot(), len(a.due), entryCounts{1, 1, 100})
 	}
 	a.snapshotWritten(1, 0, failed)
 	if a.sinceSnapshot().entries != 1 {
-		t.Errorf("an older snapshot that ends late resets the count: %+v", a.sinceSnapshot())
+		t.Errorf("an older snapshot that ends late resets the count: %+v, want a.sinceSnapshot().entries = 1",
+			a.sinceSnapshot())
 	}
 }
 
@@ -410,7 +415,7 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 		}
 		got, err := command.OpenLogEntry(e.data)
 		if err != nil || got.ClockDeltaMicros != want || got.Count != 1 {
-			t.Errorf("in term %d: %+v, %v", term, got, err)
+			t.Errorf("in term %d: %+v, %v; want got.ClockDeltaMicros = %v, got.Count = 1", term, got, err, want)
 		}
 		b.apply(e)
 	}

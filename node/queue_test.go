@@ -110,7 +110,7 @@ func (c *crowd) join(count int, codes ...holdfast.AccessCode) {
 	}
 	r := c.one(batch)
 	if r.Outcome != holdfast.OK {
-		c.t.Fatal(r.Outcome)
+		c.t.Fatalf("got %v, want %v", r.Outcome, holdfast.OK)
 	}
 	if len(codes) > 0 {
 		r.QueueNumber = r.Entries[0].QueueNumber
@@ -166,7 +166,8 @@ func (c *crowd) act(p *person) {
 			p.step = 1
 			p.next = time.Now().Add(browseTime)
 		} else if r.Outcome != holdfast.SessionsFull {
-			c.t.Fatalf("the visitor at position %d, with %d called, got %s", p.at, r.CalledUpTo, r.Outcome)
+			c.t.Fatalf("the visitor at position %d, with %d called, got %s, want %v",
+				p.at, r.CalledUpTo, r.Outcome, holdfast.SessionsFull)
 		}
 	case 1:
 		want := &command.Hold{
@@ -180,7 +181,7 @@ func (c *crowd) act(p *person) {
 			p.step = 2
 			r = c.one(&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount})
 			if r.Outcome != holdfast.OK {
-				c.t.Fatal(r.Outcome)
+				c.t.Fatalf("got %v, want %v", r.Outcome, holdfast.OK)
 			}
 		case holdfast.NotEnough, holdfast.SoldOut:
 			p.next = time.Now().Add(5 * time.Second)
@@ -227,7 +228,7 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 		until(65 * time.Second)
 		state("a minute before it opens", holdfast.QueueUnopened, true, holdfast.SaleDraft)
 		if r := cr.one(&command.JoinBatch{Count: 1, Root: [32]byte{1}}); r.Outcome != holdfast.QueueNotOpen {
-			t.Errorf("a visitor joined a queue that is not open: %s", r.Outcome)
+			t.Errorf("a visitor joined a queue that is not open: %s, want %v", r.Outcome, holdfast.QueueNotOpen)
 		}
 		until(2*time.Minute - 10*time.Millisecond)
 		state("just before it opens", holdfast.QueueUnopened, true, holdfast.SaleDraft)
@@ -237,7 +238,8 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 		until(3*time.Minute + 50*time.Millisecond)
 		v, _ := cr.queueView()
 		if v.State < holdfast.QueueFrozen || v.DrawnEntries != 80 {
-			t.Errorf("just after the cut-off the queue is %s with %d entries", v.State, v.DrawnEntries)
+			t.Errorf("just after the cut-off the queue is %s with %d entries; want v.State >= %v, v.DrawnEntries = 80",
+				v.State, v.DrawnEntries, holdfast.QueueFrozen)
 		}
 		until(3*time.Minute + 2*time.Second)
 		state("soon after the cut-off", holdfast.QueueDrawn, true, holdfast.SaleDraft)
@@ -269,7 +271,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 				mean, most, nextMean, nextMost)
 		}
 		if v = cr.live(400); v.Units.Sold != 3000 {
-			t.Errorf("the sale did not end: %v", v.Units)
+			t.Errorf("the sale did not end: %v, want v.Units.Sold = 3000", v.Units)
 		}
 		cr.inOrder(v)
 		cr.checkReplicas(cr.shard)
@@ -290,7 +292,8 @@ func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 			c.awaitLeader(cr.shard)
 			before, _ := cr.queueView()
 			if v := cr.live(2); v.CalledUpTo <= before.CalledUpTo {
-				t.Errorf("leader %d called no visitor in two seconds: %d of %d", term+1, v.CalledUpTo, v.Tail)
+				t.Errorf("leader %d called no visitor in two seconds: %d of %d, want v.CalledUpTo > %v",
+					term+1, v.CalledUpTo, v.Tail, before.CalledUpTo)
 			}
 			c.open(dead)
 			cr.live(1)
@@ -342,7 +345,8 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		c.openAll()
 		c.awaitReady()
 		if now := place(inside); now.State != holdfast.QueueEntryAdmitted || now.Until != session.Until {
-			t.Errorf("the session was %+v and is %+v", session, now)
+			t.Errorf("the session was %+v and is %+v; want now.State = %v, now.Until = %v",
+				session, now, holdfast.QueueEntryAdmitted, session.Until)
 		}
 		if now := place(waiting); now.Position != place1.Position || now.Number != place1.Number {
 			t.Errorf("the queue entry was %+v and is %+v", place1, now)
@@ -352,19 +356,20 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
 		})
 		if r.Outcome != holdfast.OK {
-			t.Errorf("a hold with a session: %s", r.Outcome)
+			t.Errorf("a hold with a session: %s, want %v", r.Outcome, holdfast.OK)
 		}
 		inside.step = 2
 		if r := cr.one(&command.Hold{
 			Buyer:      waiting.buyer(),
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
 		}); r.Outcome != holdfast.SessionRequired {
-			t.Errorf("a hold without a session: %s", r.Outcome)
+			t.Errorf("a hold without a session: %s, want %v", r.Outcome, holdfast.SessionRequired)
 		}
 		from := len(cr.called)
 		cr.live(10)
 		if cr.called[len(cr.called)-1].served <= cr.called[from-1].served {
-			t.Error("no visitor was called after the restart")
+			t.Errorf("no visitor was called after the restart: got %v, want more than %v",
+				cr.called[len(cr.called)-1].served, cr.called[from-1].served)
 		}
 		cr.checkReplicas(cr.shard)
 	})
@@ -386,7 +391,8 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		// frontend submits one, so the queue must stay frozen.
 		time.Sleep(15 * time.Second)
 		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.BeaconRound == 0 {
-			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.BeaconRound)
+			t.Errorf("before the fallback is due the queue is %s, waiting for round %d; want v.State = %v, v.BeaconRound != 0",
+				v.State, v.BeaconRound, holdfast.QueueFrozen)
 		}
 		time.Sleep(20 * time.Second)
 		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon ||
@@ -410,11 +416,12 @@ func TestOpeningKeepsThePositionsOfLateVisitors(t *testing.T) {
 			crowd.join(500)
 			time.Sleep(42 * time.Second)
 			if q, _ := crowd.queueView(); q.CalledUpTo < 60 || q.CalledUpTo > 63 || q.LimitedBy != limit {
-				t.Errorf("%s allows 60 visitors, but %d were called, limited by %s", limit, q.CalledUpTo, q.LimitedBy)
+				t.Errorf("%s allows 60 visitors, but %d were called, limited by %s; want q.CalledUpTo >= 60, q.CalledUpTo <= 63, q.LimitedBy = %v",
+					limit, q.CalledUpTo, q.LimitedBy, limit)
 			}
 			time.Sleep(10 * time.Second)
 			if q, _ := crowd.queueView(); q.CalledUpTo < 110 {
-				t.Errorf("%s: after the opening, only %d were called", limit, q.CalledUpTo)
+				t.Errorf("%s: after the opening, only %d were called, want at least 110", limit, q.CalledUpTo)
 			}
 		})
 	}

@@ -60,7 +60,8 @@ func TestAReadWithoutAnEntryPromisesNoMoreTimeThanIsLeft(t *testing.T) {
 				})
 			})
 			if left > want || left < want-20*time.Millisecond {
-				t.Fatalf("%v are left, but the read says %v", want, left)
+				t.Fatalf("%v are left, but the read says %v; want left <= %v, left >= %v",
+					want, left, want, want-20*time.Millisecond)
 			}
 		}
 	})
@@ -86,7 +87,8 @@ func TestReadsOfAnIdleDirectoryWriteAnEntryEveryTenSeconds(t *testing.T) {
 		}
 		time.Sleep(8 * time.Second)
 		if at, err := read(); err != nil || at.Index != first.Index+1 {
-			t.Fatalf("the first read is at index %d, and one ten seconds later at %d: %v", first.Index, at.Index, err)
+			t.Fatalf("the first read is at index %d, and one ten seconds later at %d, want %v: %v",
+				first.Index, at.Index, first.Index+1, err)
 		}
 		c.isolate(leader)
 		if _, err := read(); err == nil {

@@ -33,7 +33,7 @@ func TestAllNodesRestart(t *testing.T) {
 		c.awaitReady()
 		r, at := c.do(shard, hold)
 		if r[0].Outcome != holdfast.OK || !r[0].Repeated {
-			t.Errorf("%+v", r[0])
+			t.Errorf("got %+v; want r[0].Outcome = %v, r[0].Repeated = true", r[0], holdfast.OK)
 		}
 		if at.Index <= before.Index || at.Term <= before.Term || at.Clock < before.Clock {
 			t.Errorf("before %+v, after %+v", before, at)
@@ -60,14 +60,14 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 		c.awaitReady()
 		c.read(0, shard, false, func(m *fsm.Machine) {
 			if view, _ := m.Event(event); view.Total.Held != 200 {
-				t.Errorf("%d units are held", view.Total.Held)
+				t.Errorf("%d units are held, want 200", view.Total.Held)
 			}
 		})
 		if s := c.Nodes[0].Status().Shards[shard]; s.SnapshotIndex == 0 || s.Entries > 150 {
-			t.Errorf("status %+v", s)
+			t.Errorf("status %+v; want s.SnapshotIndex != 0, s.Entries <= 150", s)
 		}
 		if second, _ := c.event("two", 10, eventspec.HoldRules{}); second != event+1 {
-			t.Errorf("the directory has lost the event: creating it again gives %v", second)
+			t.Errorf("the directory has lost the event: creating it again gives %v, want %v", second, event+1)
 		}
 	})
 }
@@ -173,7 +173,8 @@ func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 		select {
 		case err := <-told:
 			if holdfast.KindOf(err) != holdfast.Unavailable {
-				t.Errorf("the call for the state hash returned %v", err)
+				t.Errorf("the call for the state hash returned %v, want holdfast.KindOf(err) = %v",
+					err, holdfast.Unavailable)
 			}
 		case <-time.After(10 * time.Second):
 			t.Fatal("the call for the state hash did not return in ten seconds")
@@ -286,8 +287,8 @@ func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 		c.Nodes[i].Restored(shard, 5)
 		c.Nodes[i].Restored(shard, 6)
 		time.Sleep(2 * time.Second)
-		if c.Nodes[i].GroupOf(shard) != was {
-			t.Error("two different snapshots caused a restart of the group")
+		if got := c.Nodes[i].GroupOf(shard); got != was {
+			t.Errorf("two different snapshots caused a restart of the group: got %+v, want %+v", got, was)
 		}
 		c.Nodes[i].Restored(shard, 6)
 		c.await("the group is restarted", func() bool {
@@ -359,7 +360,7 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 		<-done
 		c.checkReplicas(shard)
 		if longest > 300*time.Millisecond {
-			t.Errorf("the longest time between two claims was %v", longest)
+			t.Errorf("the longest time between two claims was %v, want at most %v", longest, 300*time.Millisecond)
 		}
 		t.Logf("%d claims, %d refused, longest gap %v", claims, refused, longest)
 	})
@@ -373,7 +374,7 @@ func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
 		c.Disks[0].Fill(512 << 10)
 		c.await("the disk is low", func() bool { return c.Nodes[0].Status().DiskLow })
 		if r := submit(c.Nodes[0], shard, c.hold(shard, event, 2, 6)); !errors.Is(r.Err, holdfast.Overloaded) {
-			t.Errorf("a hold: %v", r.Err)
+			t.Errorf("a hold: %v, want %v", r.Err, holdfast.Overloaded)
 		}
 		b := batch(shard, c.release(shard, hold))
 		b.Priority = true
@@ -400,7 +401,7 @@ func TestFailedOpenReleasesEverything(t *testing.T) {
 		return n.Close()
 	}
 	if err := open(l.Addr().String()); !errors.Is(err, holdfast.Unavailable) {
-		t.Errorf("an address in use: %v", err)
+		t.Errorf("an address in use: %v, want %v", err, holdfast.Unavailable)
 	}
 	l.Close()
 	if err := open(l.Addr().String()); err != nil {

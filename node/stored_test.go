@@ -57,7 +57,7 @@ func TestFolderOfAnotherFormatIsRefused(t *testing.T) {
 	n, err := node.New(node.Config{Name: "n1", Dir: dir, RaftAddress: "127.0.0.1:7000", HeadroomBytes: 1 << 20})
 	must(t, err)
 	if err := n.Open(t.Context()); err == nil || !strings.Contains(err.Error(), "has format 0") {
-		t.Errorf("opening the folder: %v", err)
+		t.Errorf("opening the folder: %v, want an error with %q", err, "has format 0")
 	}
 }
 
@@ -127,14 +127,15 @@ func checkStoredSale(t *testing.T, n *node.Node) {
 		})
 	}
 	if !reflect.DeepEqual(orders, storedOrders) {
-		t.Errorf("the orders are %+v", orders)
+		t.Errorf("the orders are %+v, want %+v", orders, storedOrders)
 	}
 	_, err = n.Read(t.Context(), 1, false, func(m *fsm.Machine) {
 		event, _ := m.Event(1)
 		held := event.Total.Held
 		sold := event.Total.Sold
 		if event.Spec.Name != "stored" || held != 3 || sold != 3 {
-			t.Errorf("the event is %+v", event)
+			t.Errorf("the event is %+v; got held = %v, sold = %v; want event.Spec.Name = %q, held = 3, sold = 3",
+				event, held, sold, "stored")
 		}
 	})
 	must(t, err)
@@ -143,10 +144,10 @@ func checkStoredSale(t *testing.T, n *node.Node) {
 func checkStoredKeys(t *testing.T, n *node.Node) {
 	t.Helper()
 	if k, err := n.PersonKeys().Get(personKey(1).Hold, personKey(1).Salt); err != nil || k != personKey(1) {
-		t.Errorf("a key of personal data is %v, %v", k, err)
+		t.Errorf("a key of personal data is %v, %v, want %v", k, err, personKey(1))
 	}
 	if _, err := n.PersonKeys().Get(personKey(2).Hold, personKey(2).Salt); !errors.Is(err, holdfast.ErrErased) {
-		t.Errorf("the key of erased personal data: %v", err)
+		t.Errorf("the key of erased personal data: %v, want %v", err, holdfast.ErrErased)
 	}
 }
 
@@ -161,7 +162,8 @@ func verifyArchives(t *testing.T, dir string) {
 		r, err := archive.Verify(path, nil)
 		must(t, err)
 		if r.Entries == 0 || r.Checkpoints == 0 || len(r.Gaps) != 0 || r.TornTail != 0 {
-			t.Errorf("%s: %+v", filepath.Base(filepath.Dir(path)), r)
+			t.Errorf("%s: %+v; want r.Entries != 0, r.Checkpoints != 0, len(r.Gaps) = 0, r.TornTail = 0",
+				filepath.Base(filepath.Dir(path)), r)
 		}
 	}
 }

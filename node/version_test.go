@@ -11,7 +11,7 @@ func TestNewClusterHasTheLatestVersion(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		for _, n := range c.Nodes {
 			if v := n.Status().ClusterVersion; v != upgrade.Latest {
-				t.Errorf("version %d", v)
+				t.Errorf("version %d, want %v", v, upgrade.Latest)
 			}
 		}
 	})

@@ -204,16 +204,17 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 			"all orders":       func() error { return firstError(edge.Orders(ctx, event)) },
 		} {
 			if err := try(); !errors.Is(err, holdfast.Denied) {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: %v, want %v", what, err, holdfast.Denied)
 			}
 		}
 		for record, err := range operation.ReadAudit(ctx, operator, event) {
 			if err != nil || record.Author != "operator/n1" {
-				t.Errorf("the audit log has %+v, %v", record, err)
+				t.Errorf("the audit log has %+v, %v, want record.Author = %q", record, err, "operator/n1")
 			}
 		}
 		if e, err := operator.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Holds != 1 {
-			t.Errorf("after the attempts the event is %+v, %v", e, err)
+			t.Errorf("after the attempts the event is %+v, %v; want e.Sale = %v, e.Holds = 1",
+				e, err, holdfast.SaleOpen)
 		}
 	})
 }
@@ -347,15 +348,15 @@ func TestUserTokens(t *testing.T) {
 		}
 		for what, try := range refused {
 			if err := try(); !errors.Is(err, holdfast.Denied) {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: %v, want %v", what, err, holdfast.Denied)
 			}
 		}
 		if all, err := other.Events(ctx); err != nil || len(all) != 0 {
-			t.Errorf("another organization sees %v, %v", all, err)
+			t.Errorf("another organization sees %v, %v, want len(all) = 0", all, err)
 		}
 		for record, err := range operation.ReadAudit(ctx, anna, event.EventRef) {
 			if err != nil || record.Author != "acme/anna@example.org" {
-				t.Errorf("the audit log has %+v, %v", record, err)
+				t.Errorf("the audit log has %+v, %v, want record.Author = %q", record, err, "acme/anna@example.org")
 			}
 		}
 		edge := g.identity(g.ca, identity.Edge)

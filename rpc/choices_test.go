@@ -30,7 +30,8 @@ func TestAFloodOfChoicesLeavesAShardMostOfItsTime(t *testing.T) {
 		}
 		readers.Wait()
 		if busy := time.Duration(searches.Load()) * took; busy == 0 || busy > choicesWaitMax/4 {
-			t.Errorf("the searches have taken %v of %v", busy, time.Since(began))
+			t.Errorf("the searches have taken %v of %v; want busy != %v, busy <= %v",
+				busy, time.Since(began), 0, choicesWaitMax/4)
 		}
 		time.Sleep(time.Second) // lets the last turn end
 	})

@@ -36,7 +36,7 @@ func TestOpenStreamsFollowTheRole(t *testing.T) {
 		viewer.Role = holdfast.RoleViewer
 		must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: viewer}))
 		if err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}); !errors.Is(err, holdfast.Denied) {
-			t.Errorf("a former owner pauses the sale: %v", err)
+			t.Errorf("a former owner pauses the sale: %v, want %v", err, holdfast.Denied)
 		}
 		if _, err := c.Event(ctx, event); err != nil {
 			t.Errorf("a viewer reads: %v", err)
@@ -45,10 +45,10 @@ func TestOpenStreamsFollowTheRole(t *testing.T) {
 		must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: owner.Organization, Email: owner.Email, Role: holdfast.NoRole}}))
 		for _, when := range []string{"on the open stream", "on a new stream"} {
 			if err := conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}); !errors.Is(err, holdfast.Denied) {
-				t.Errorf("a removed owner adds herself %s: %v", when, err)
+				t.Errorf("a removed owner adds herself %s: %v, want %v", when, err, holdfast.Denied)
 			}
 			if _, err := c.Event(ctx, event); !errors.Is(err, holdfast.Denied) {
-				t.Errorf("a removed owner reads: %v", err)
+				t.Errorf("a removed owner reads: %v, want %v", err, holdfast.Denied)
 			}
 			time.Sleep(5 * time.Second)
 		}

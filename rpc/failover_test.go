@@ -109,7 +109,7 @@ func TestAFollowerThatReturnsCountsAtOnce(t *testing.T) {
 			_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(i + 1)},
 				Selections: wantSeats(holdfast.SeatIndex(i))})
 			if took := time.Since(began); err != nil || took > time.Second {
-				t.Errorf("after an absence of %v, a hold took %v: %v", away, took, err)
+				t.Errorf("after an absence of %v, a hold took %v, want at most %v: %v", away, took, time.Second, err)
 			}
 			must(t, s.Start(second))
 			time.Sleep(15 * time.Second)

@@ -22,10 +22,10 @@ func TestTransferThroughAnyMember(t *testing.T) {
 			s.await("the node leads", func() bool { return s.Nodes[to].IsLeader(1) })
 		}
 		if err := admin.Of(c).TransferLeadership(t.Context(), 1, "nobody"); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("to an unknown member: %v", err)
+			t.Errorf("to an unknown member: %v, want %v", err, holdfast.NotFound)
 		}
 		if err := admin.Of(c).TransferLeadership(t.Context(), 1, ""); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("to an empty name: %v", err)
+			t.Errorf("to an empty name: %v, want %v", err, holdfast.Invalid)
 		}
 	})
 }

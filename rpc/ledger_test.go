@@ -34,17 +34,19 @@ func TestReceiptsGoOnAfterAMigrationAndAnOffload(t *testing.T) {
 		must(t, admin.Of(c).OffloadEvent(ctx, event))
 		time.Sleep(2 * time.Second)
 		if got := list(); len(got) != 2 || !reflect.DeepEqual(got, before) {
-			t.Errorf("the receipts were %+v, and are %+v", before, got)
+			t.Errorf("the receipts were %+v, and are %+v; want len(got) = 2, the result = %+v", before, got, before)
 		}
 		_, err = conn.Of(c).Submit(ctx, event, &command.Refund{Order: orders[0].ID, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
 		must(t, err)
 		if got := list(); len(got) != 3 || got[2].Number != "E1-000003" || got[2].Corrects != "E1-000001" {
-			t.Errorf("after a refund, the documents are %+v", got)
+			t.Errorf("after a refund, the documents are %+v; want len(got) = 3, got[2].Number = %q, got[2].Corrects = %q",
+				got, "E1-000003", "E1-000001")
 		}
 		ledger, err := report.Ledger(ctx, c, year)
 		must(t, err)
 		if len(ledger.Totals) != 1 || ledger.Totals[0].SalesMinor != 5000 || ledger.Totals[0].CreditsMinor != -2500 {
-			t.Errorf("the ledger is %+v", ledger)
+			t.Errorf("the ledger is %+v; want len(ledger.Totals) = 1, ledger.Totals[0].SalesMinor = 5000, ledger.Totals[0].CreditsMinor = %v",
+				ledger, -2500)
 		}
 	})
 }

@@ -16,14 +16,14 @@ func TestPanicInHandlerFailsOnlyItsCall(t *testing.T) {
 	s := bareServer()
 	_, err := s.interceptUnary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/x"},
 		func(context.Context, any) (any, error) { panic("requested by the test") })
-	if status.Code(err) != codes.Internal {
-		t.Errorf("a panic returned %v", err)
+	if got := status.Code(err); got != codes.Internal {
+		t.Errorf("a panic returned %v; got %v, want %v", err, got, codes.Internal)
 	}
 	err = s.interceptStream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/x"}, func(any, grpc.ServerStream) error {
 		panic("requested by the test")
 	})
-	if status.Code(err) != codes.Internal {
-		t.Errorf("a panic in a stream returned %v", err)
+	if got := status.Code(err); got != codes.Internal {
+		t.Errorf("a panic in a stream returned %v; got %v, want %v", err, got, codes.Internal)
 	}
 }
 

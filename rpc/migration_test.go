@@ -25,7 +25,7 @@ func TestClientsFollowAnInterruptedMigration(t *testing.T) {
 		must(t, err)
 		for shard, want := range map[holdfast.ShardID]error{2: holdfast.EventNotMigratable, 3: holdfast.Invalid} {
 			if _, err := admin.Of(c).MigrateEvent(ctx, event, shard); !errors.Is(err, want) {
-				t.Errorf("migration of an open sale to shard %s: %v", shard, err)
+				t.Errorf("migration of an open sale to shard %s: %v, want %v", shard, err, want)
 			}
 		}
 		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
@@ -80,10 +80,11 @@ func TestClientsFollowAnInterruptedMigration(t *testing.T) {
 
 		e, err := c.Event(ctx, event)
 		if err != nil || e.Shard != 2 || e.Total.Held != 1 || e.Total.Blocked != 1 {
-			t.Errorf("on shard %s with %+v: %v", e.Shard, e.Total, err)
+			t.Errorf("on shard %s with %+v: %v; want e.Shard = %v, e.Total.Held = 1, e.Total.Blocked = 1",
+				e.Shard, e.Total, err, 2)
 		}
 		if all, err := c.Events(ctx); err != nil || all[0].Shard != 2 {
-			t.Errorf("the directory has %+v: %v", all, err)
+			t.Errorf("the directory has %+v: %v, want all[0].Shard = %v", all, err, 2)
 		}
 	})
 }

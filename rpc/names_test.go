@@ -60,7 +60,8 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 				&command.PutEvent{ExpectedVersion: 1, Spec: spec}, &command.PutEvent{Confirm: true, ExpectedVersion: 1, Spec: spec},
 			} {
 				if err := send(own.Shard, own.ID, cmd); !errors.Is(err, holdfast.EventConflict) {
-					t.Errorf("%T to %s of %q: %v", cmd, spec.Name, spec.Organization, err)
+					t.Errorf("%T to %s of %q: %v, want %v",
+						cmd, spec.Name, spec.Organization, err, holdfast.EventConflict)
 				}
 			}
 		}

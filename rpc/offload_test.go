@@ -33,7 +33,7 @@ func soldAndClosed(
 		orders = append(orders, o)
 	}
 	if err := admin.Of(c).OffloadEvent(ctx, event); !errors.Is(err, holdfast.EventNotFinished) {
-		t.Fatalf("the offload of an open sale: %v", err)
+		t.Fatalf("the offload of an open sale: %v, want %v", err, holdfast.EventNotFinished)
 	}
 	must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}))
 	return event, orders

@@ -87,7 +87,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		number = 1
 		id := given.Effects[0].ID
 		if l := lease("b", 0); len(l.Effects) != 0 {
-			t.Errorf("another worker got the same effects: %+v", l.Effects)
+			t.Errorf("another worker got the same effects: %+v, want len(l.Effects) = 0", l.Effects)
 		}
 		for _, other := range []query.LeaseRequest{{Account: "acct_2", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
 			{Account: "acct_1", Mode: holdfast.ModeLive, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
@@ -97,14 +97,14 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			other.Max = 10
 			s.sell(c, event, "pi_"+other.Account+other.Mode.String()+other.Kinds[0].String())
 			if l, err := paymentworker.Lease(t.Context(), c, other); err != nil || len(l.Effects) != 0 {
-				t.Errorf("a worker for other effects got %+v, %v", l.Effects, err)
+				t.Errorf("a worker for other effects got %+v, %v, want len(l.Effects) = 0", l.Effects, err)
 			}
 		}
 		if l := lease("b", 0); len(l.Effects) != 3 {
-			t.Errorf("b got %d effects", len(l.Effects))
+			t.Errorf("b got %d effects, want 3", len(l.Effects))
 		}
 		if l := lease("c", 0); len(l.Effects) != 0 {
-			t.Errorf("c got %d effects that are leased to b", len(l.Effects))
+			t.Errorf("c got %d effects that are leased to b, want 0", len(l.Effects))
 		}
 		number++
 		// A lease request lists the tasks that the worker is still running. This request lists none, so worker b gives
@@ -127,22 +127,23 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
 		})
 		if !errors.Is(err, holdfast.EffectNotFound) {
-			t.Errorf("acknowledged twice: %v", err)
+			t.Errorf("acknowledged twice: %v, want %v", err, holdfast.EffectNotFound)
 		}
 		if o, err := c.GetOrder(t.Context(), event,
 			hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 ||
 			o.Amounts != (holdfast.Amounts{PriceMinor: 1000}) {
-			t.Errorf("the order is %+v, %v", o, err)
+			t.Errorf("the order is %+v, %v; want o.State = %v, o.Ledger.Captured = 1000, o.Amounts = %+v",
+				o, err, holdfast.OrderPaid, holdfast.Amounts{PriceMinor: 1000})
 		}
 
 		// Lease the remaining tasks to worker "a", and stop the leader. Leases are not replicated, so the new leader
 		// gives the same tasks to worker "d".
 		if l := lease("a", 0); len(l.Effects) != 3 {
-			t.Errorf("a got %d of the effects that b released", len(l.Effects))
+			t.Errorf("a got %d of the effects that b released, want 3", len(l.Effects))
 		}
 		s.stop(s.leader(event.Shard))
 		if l := lease("d", 5*time.Second); len(l.Effects) != 3 {
-			t.Errorf("the next leader leased %d", len(l.Effects))
+			t.Errorf("the next leader leased %d, want 3", len(l.Effects))
 		}
 
 		// The captures that are pending in the outbox must agree with the event's list of payments.
@@ -150,7 +151,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		for e, err := range conn.Of(c).Effects(t.Context(), event.Shard) {
 			owed++
 			if err != nil || e.Kind != holdfast.EffectCapture {
-				t.Errorf("%+v, %v", e, err)
+				t.Errorf("got %+v, %v, want e.Kind = %v", e, err, holdfast.EffectCapture)
 			}
 		}
 		book, err := c.Payments(t.Context(), event)
@@ -160,7 +161,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("%d captures are pending; the payments are %+v, %v", owed, book, err)
 		}
 		if _, err := c.Payments(t.Context(), holdfast.EventRef{ID: 77, Shard: 1}); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("the payments of an unknown event: %v", err)
+			t.Errorf("the payments of an unknown event: %v, want %v", err, holdfast.NotFound)
 		}
 	})
 }
@@ -181,7 +182,8 @@ func TestProviderBudgetIsShared(t *testing.T) {
 		first := ask(a, 1)
 		if len(first.Permits) != payment.NumPriorityClasses || first.Permits[payment.PriorityCapture] != 0 ||
 			first.RetryAfter == 0 {
-			t.Errorf("a new leader granted %+v", first)
+			t.Errorf("a new leader granted %+v; want len(first.Permits) = %v, first.Permits[payment.PriorityCapture] = 0, first.RetryAfter != %v",
+				first, payment.NumPriorityClasses, 0)
 		}
 		got := uint32(0)
 		for range 100 {
@@ -189,11 +191,13 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			got += ask(a, 100).Permits[payment.PriorityCapture] + ask(b, 100).Permits[payment.PriorityCapture]
 		}
 		if got < 400 || got > 500 {
-			t.Errorf("two workers got %d calls in ten seconds, at fifty per second", got)
+			t.Errorf("two workers got %d calls in ten seconds, at fifty per second; want the result >= 400, the result <= 500",
+				got)
 		}
 		s.stop(s.leader(holdfast.Directory))
 		if g := ask(a, 100); g.Permits[payment.PriorityCapture] > 50 {
-			t.Errorf("the next leader granted permits that were granted before: %+v", g)
+			t.Errorf("the next leader granted permits that were granted before: %+v, want g.Permits[payment.PriorityCapture] <= 50",
+				g)
 		}
 	})
 }

@@ -25,14 +25,15 @@ func TestPersonKeyIsStoredByQuorumAndErasedByAll(t *testing.T) {
 		k := holdfast.PersonKey{Hold: holdfast.HoldID{7}, Salt: [8]byte{1}, Wrapped: [64]byte{2}}
 		if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) ||
 			errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("an unknown key returned %v", err)
+			t.Errorf("an unknown key returned %v; want err = %v, err not %v",
+				err, holdfast.NotFound, holdfast.ErrErased)
 		}
 		s.Processes[2].CloseServer() // makes the node unreachable for clients, but does not stop it
 		if err := person.StoreOf(c).PutPersonKey(ctx, k); err != nil {
 			t.Fatalf("with two of three nodes: %v", err)
 		}
 		if got, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); err != nil || got != k {
-			t.Errorf("reading the key returned %v, %v", got, err)
+			t.Errorf("reading the key returned %v, %v, want %+v", got, err, k)
 		}
 		f, err := person.StoreOf(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		if err != nil || f.Complete() {
@@ -43,17 +44,17 @@ func TestPersonKeyIsStoredByQuorumAndErasedByAll(t *testing.T) {
 			if m.Err == nil {
 				confirmed++
 			} else if m.Name != "n3" {
-				t.Errorf("%s did not confirm: %v", m.Name, m.Err)
+				t.Errorf("%s did not confirm: %v, want m.Name = %q", m.Name, m.Err, "n3")
 			}
 		}
 		if confirmed != 2 {
 			t.Errorf("%d nodes confirmed, want 2", confirmed)
 		}
 		if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("after a quorum has erased the key, reading it returned %v", err)
+			t.Errorf("after a quorum has erased the key, reading it returned %v, want %v", err, holdfast.ErrErased)
 		}
 		if err := person.StoreOf(c).PutPersonKey(ctx, k); !errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("storing an erased key again returned %v", err)
+			t.Errorf("storing an erased key again returned %v, want %v", err, holdfast.ErrErased)
 		}
 		must(t, s.Processes[2].Serve())
 		within, cancel := context.WithTimeout(ctx, 20*time.Second)
@@ -63,7 +64,7 @@ func TestPersonKeyIsStoredByQuorumAndErasedByAll(t *testing.T) {
 		}
 		all, err := admin.Of(c).PersonsSummaries(ctx)
 		if err != nil || len(all) != 3 {
-			t.Fatalf("the summaries are %+v, %v", all, err)
+			t.Fatalf("the summaries are %+v, %v, want len(all) = 3", all, err)
 		}
 		for _, m := range all {
 			if m.Err != nil || m.Erased != 1 || m.Keys != 0 || m.Digest != all[0].Digest {
@@ -83,7 +84,7 @@ func TestPersonKeyNeedsQuorum(t *testing.T) {
 		defer cancel()
 		if err := person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(err,
 			holdfast.Unavailable) {
-			t.Errorf("one node of three returned %v", err)
+			t.Errorf("one node of three returned %v, want %v", err, holdfast.Unavailable)
 		}
 		if err := person.StoreOf(c).PutPersonKey(t.Context(), holdfast.PersonKey{}); err == nil {
 			t.Error("a key without a hold was stored")
@@ -115,8 +116,8 @@ func TestPersonKeyRequestsAreValidated(t *testing.T) {
 			&api.PersonKeysRequest{Keys: []*api.GetPersonKeyRequest{{Hold: hold, Salt: make([]byte, 9)}}})
 		_, many := persons.Erase(ctx, &api.ErasePersonsRequest{Holds: make([][]byte, 3)})
 		for i, err := range []error{short, long, salted, many} {
-			if status.Code(err) != codes.InvalidArgument {
-				t.Errorf("call %d returned %v", i, err)
+			if got := status.Code(err); got != codes.InvalidArgument {
+				t.Errorf("call %d returned %v; got %v, want %v", i, err, got, codes.InvalidArgument)
 			}
 		}
 	})
@@ -131,11 +132,11 @@ func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)})
 		must(t, err)
 		if blob, err := person.StoreOf(c).Person(ctx, event, h.ID); err != nil || len(blob) != 0 {
-			t.Errorf("before any data was stored, reading returned %q, %v", blob, err)
+			t.Errorf("before any data was stored, reading returned %q, %v, want len(blob) = 0", blob, err)
 		}
 		must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, []byte("ciphertext")))
 		if blob, err := person.StoreOf(c).Person(ctx, event, h.ID); err != nil || string(blob) != "ciphertext" {
-			t.Errorf("reading the data returned %q, %v", blob, err)
+			t.Errorf("reading the data returned %q, %v, want %q", blob, err, "ciphertext")
 		}
 		for i, id := range []holdfast.EventID{event.ID, event.ID, event.ID + 1} {
 			must(t,
@@ -143,7 +144,8 @@ func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 		}
 		holds, all, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
 		if err != nil || !all || len(holds) != 1 || holds[0] != (holdfast.HoldID{1}) {
-			t.Errorf("two keys of one hold, and one of another event, list as %v, %v, %v", holds, all, err)
+			t.Errorf("two keys of one hold, and one of another event, list as %v, %v, %v; want all = true, len(holds) = 1, holds[0] = %v",
+				holds, all, err, holdfast.HoldID{1})
 		}
 	})
 }

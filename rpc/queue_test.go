@@ -58,11 +58,13 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
 			l, err := c.Queue(ctx, event, opts...)
 			if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 2 || l.CalledUpTo != 2 || l.Ceiling != 10 {
-				t.Errorf("the queue is %+v, %v", l, err)
+				t.Errorf("the queue is %+v, %v; want l.State = %v, l.Joined = 2, l.CalledUpTo = 2, l.Ceiling = 10",
+					l, err, holdfast.QueueDrawn)
 			}
 			p, err := queue.ReadEntry(ctx, c, entry, opts...)
 			if err != nil || p.State != holdfast.QueueEntryCalled || p.Remaining <= 0 {
-				t.Errorf("the queue entry is %+v, %v", p, err)
+				t.Errorf("the queue entry is %+v, %v; want p.State = %v, p.Remaining > %v",
+					p, err, holdfast.QueueEntryCalled, 0)
 			}
 			record, err := c.DrawRecord(ctx, event, opts...)
 			if err != nil || draw.Verify(record) != nil || record.Participants != 2 {
@@ -70,7 +72,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			}
 			if _, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer(), opts...); !errors.Is(err,
 				holdfast.NotFound) {
-				t.Errorf("a buyer without a session returned %v", err)
+				t.Errorf("a buyer without a session returned %v, want %v", err, holdfast.NotFound)
 			}
 		}
 		if _, err := queue.StartSession(ctx, c, entry); err != nil {
@@ -78,7 +80,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		}
 		if v, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer()); err != nil ||
 			v.State != holdfast.QueueEntryAdmitted {
-			t.Errorf("the visitor reads %+v, %v", v, err)
+			t.Errorf("the visitor reads %+v, %v, want v.State = %v", v, err, holdfast.QueueEntryAdmitted)
 		}
 		key := holdfast.FrontendKey{
 			Frontend:    "front-1",
@@ -88,7 +90,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		}
 		must(t, admin.Of(c).PutKey(ctx, key))
 		if keys, err := admin.Of(c).Keys(ctx); err != nil || len(keys) != 1 || keys[0] != key {
-			t.Errorf("the keys read %+v, %v", keys, err)
+			t.Errorf("the keys read %+v, %v; want len(keys) = 1, keys[0] = %+v", keys, err, key)
 		}
 	})
 }
@@ -158,15 +160,16 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			return q
 		}
 		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target != 100 { // the initial rate
-			t.Errorf("with one order per second: %+v", q)
+			t.Errorf("with one order per second: %+v; want q.LimitedBy = %v, q.Target = 100",
+				q, holdfast.LimitedByProvider)
 		}
 		report.Hold = time.Second
 		if q := after(14); q.Target > 20 {
-			t.Errorf("with slow holds: %+v", q)
+			t.Errorf("with slow holds: %+v, want q.Target <= 20", q)
 		}
 		report.Frontend = ""
 		if _, err := conn.Ask(ctx, c, report.Event, query.ReportLatency, report); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("a report without a name: %v", err)
+			t.Errorf("a report without a name: %v, want %v", err, holdfast.Invalid)
 		}
 	})
 }

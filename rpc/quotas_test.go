@@ -151,14 +151,14 @@ func TestFinishedEventsCountAgainstNoQuota(t *testing.T) {
 			last = s.onSale(c, night(n))
 			must(t, accesscode.PutHashes(ctx, c, last, eventspec.CodeScope{}, holdfast.AccessCode{1}))
 			if _, err := eventplan.Put(ctx, c, night(n+1)); !errors.Is(err, holdfast.Denied) {
-				t.Fatalf("a second unfinished event: %v", err)
+				t.Fatalf("a second unfinished event: %v, want %v", err, holdfast.Denied)
 			}
 			must(t, conn.Of(c).Send(ctx, last, &command.SetSale{State: holdfast.SaleClosed}))
 		}
 
 		// They cannot fill the nodes' memory either.
 		if _, err := eventplan.Put(ctx, c, night(16)); err == nil || !strings.Contains(err.Error(), "not offloaded") {
-			t.Fatalf("17 times the quota in memory: %v", err)
+			t.Fatalf("17 times the quota in memory: %v, want an error with %q", err, "not offloaded")
 		}
 		must(t, conn.Of(c).Send(ctx, last, &command.OffloadEvent{}))
 		s.onSale(c, night(16))
@@ -167,7 +167,7 @@ func TestFinishedEventsCountAgainstNoQuota(t *testing.T) {
 		_, err := s.Processes[0].Node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 			for _, a := range m.Assignments() {
 				if counts := a.FirstSpec != nil; counts != (a.Name == "night-16") {
-					t.Errorf("%s counts in the directory: %t", a.Name, counts)
+					t.Errorf("%s counts in the directory: %t, want %v", a.Name, counts, a.Name == "night-16")
 				}
 			}
 		})
@@ -182,7 +182,7 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 		c := g.staff(owner)
 		if _, err := eventplan.Put(ctx, c, fieldOf("acme", "huge", holdfast.UnitsPerEventMax)); !errors.Is(err,
 			holdfast.Denied) {
-			t.Errorf("the largest event, with the default quota: %v", err)
+			t.Errorf("the largest event, with the default quota: %v, want %v", err, holdfast.Denied)
 		}
 		must(t,
 			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 100}}))
@@ -203,7 +203,7 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 		}
 		creating.Wait()
 		if usage, err := admin.Of(c).Organizations(ctx, ""); err != nil || len(usage) != 1 || usage[0].Used.Seats > 100 {
-			t.Errorf("%+v, %v", usage, err)
+			t.Errorf("got %+v, %v; want len(usage) = 1, usage[0].Used.Seats <= 100", usage, err)
 		}
 	})
 }
@@ -228,7 +228,7 @@ func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
 		must(t, apply(c, "set-up", "acct_house"))
 		for name, account := range map[string]string{"new": "acct_other", "own": "acct_other", "newer": "acct_house"} {
 			if err := apply(c, name, account); !errors.Is(err, holdfast.Denied) {
-				t.Errorf("%s with %s: %v", name, account, err)
+				t.Errorf("%s with %s: %v, want %v", name, account, err, holdfast.Denied)
 			}
 		}
 		for _, account := range []string{"acct_acme", "acct_other"} {
@@ -243,7 +243,8 @@ func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
 		}
 		if e, err := c.Event(ctx, client.Named("own")); err != nil || len(e.PaymentAccounts) != 1 ||
 			e.PaymentAccounts[0].Name != "acct_acme" {
-			t.Errorf("the owner sees the accounts %v, %v", e.PaymentAccounts, err)
+			t.Errorf("the owner sees the accounts %v, %v; want len(e.PaymentAccounts) = 1, e.PaymentAccounts[0].Name = %q",
+				e.PaymentAccounts, err, "acct_acme")
 		}
 	})
 }
@@ -264,7 +265,7 @@ func TestDeletedDraftsCountAgainstNoQuota(t *testing.T) {
 			must(t, eventplan.Delete(ctx, c, last.EventRef))
 		}
 		if _, err := eventplan.Put(ctx, c, draft); err == nil || !strings.Contains(err.Error(), "not offloaded") {
-			t.Fatalf("17 times the quota in memory: %v", err)
+			t.Fatalf("17 times the quota in memory: %v, want an error with %q", err, "not offloaded")
 		}
 		must(t, conn.Of(g.operator).Send(ctx, last.EventRef, &command.OffloadEvent{}))
 		s.onSale(c, fieldOf("acme", "idea", 10))

@@ -52,7 +52,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 		must(t, err)
 		for seat, state := range now.States {
 			if state != holdfast.Available {
-				t.Errorf("seat %d is %v after its last hold was released", seat, state)
+				t.Errorf("seat %d is %v after its last hold was released, want %v", seat, state, holdfast.Available)
 			}
 		}
 	})
@@ -92,11 +92,11 @@ func (p *submitter) holdAndRelease(rounds int) {
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{p.seat}}},
 		})
 		if held.Outcome != holdfast.OK {
-			p.t.Errorf("seat %d, round %d: the hold gave %v", p.seat, round, held.Outcome)
+			p.t.Errorf("seat %d, round %d: the hold gave %v, want %v", p.seat, round, held.Outcome, holdfast.OK)
 			return
 		}
 		if r := p.decide(round+1, &command.Release{Buyer: buyer, Hold: held.Hold}); r.Outcome != holdfast.OK {
-			p.t.Errorf("seat %d, round %d: the release gave %v", p.seat, round, r.Outcome)
+			p.t.Errorf("seat %d, round %d: the release gave %v, want %v", p.seat, round, r.Outcome, holdfast.OK)
 		}
 	}
 }
@@ -170,7 +170,7 @@ func (p *submitter) submit(b *api.Batch) *api.BatchResult {
 		p.t.Error(err)
 	}
 	if _, err := stream.Recv(); !errors.Is(err, io.EOF) {
-		p.t.Errorf("the stream ended with %v", err)
+		p.t.Errorf("the stream ended with %v, want %v", err, io.EOF)
 	}
 	return answer
 }

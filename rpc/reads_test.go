@@ -179,7 +179,8 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		}
 		if q, err := c.Quote(ctx, own, sold, holdfast.PromoCode{}); !errors.Is(err, holdfast.HoldUnknown) ||
 			q.Total.AmountMinor != 0 {
-			t.Errorf("the quote of another event reads %+v, %v", q, err)
+			t.Errorf("the quote of another event reads %+v, %v; want err = %v, q.Total.AmountMinor = 0",
+				q, err, holdfast.HoldUnknown)
 		}
 		for _, read := range query.All() {
 			a, _ := rawRead(user, conn, read, holdfast.ShardID(validRequest(read, own).GetShard()),
@@ -218,16 +219,16 @@ func TestConcurrentReadsGetTheirOwnAnswers(t *testing.T) {
 					t.Error(err)
 				}
 				if got, err := c.GetHold(t.Context(), event, held.ID); err != nil || got.Buyer != buyer {
-					t.Errorf("buyer %d read %+v, %v", i, got, err)
+					t.Errorf("buyer %d read %+v, %v, want got.Buyer = %v", i, got, err, buyer)
 				}
 				if _, err := c.GetOrder(t.Context(), event, held.ID.Order()); !errors.Is(err, holdfast.NotFound) {
-					t.Errorf("the order of an open hold: %v", err)
+					t.Errorf("the order of an open hold: %v, want %v", err, holdfast.NotFound)
 				}
 			})
 		}
 		buying.Wait()
 		if n := calls.Load(); n > buyers/4 {
-			t.Errorf("%d reads took %d calls", 2*buyers, n)
+			t.Errorf("%d reads took %d calls, want at most %v", 2*buyers, n, buyers/4)
 		}
 	})
 }
@@ -290,7 +291,7 @@ func TestReadsUseRequestedConsistency(t *testing.T) {
 				_, err := send(t.Context(), conn, read.Is(query.Paged), req)
 				want := c == api.Consistency_LINEARIZABLE || read.Is(query.NeverStale)
 				if redirected := reasonOf(err) == holdfast.NotLeader.String(); redirected != want {
-					t.Errorf("%s, %s, returned %v", read.Name, c, err)
+					t.Errorf("%s, %s, returned %v; got redirected = %v, want %v", read.Name, c, err, redirected, want)
 				}
 			}
 		}
@@ -359,7 +360,7 @@ func TestReadsAreCountedByName(t *testing.T) {
 		}
 		for _, name := range []string{"Reads/seats", "Reads/codes", "Reads/Get"} {
 			if !strings.Contains(counted, " "+name+" ") {
-				t.Errorf("%s is not among%s", name, counted)
+				t.Errorf("%s is not among%s, want it to contain %q", name, counted, " "+name+" ")
 			}
 		}
 	})

@@ -124,7 +124,8 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 		must(p, err)
 		at := logPosition(got)
 		if at.Shard != p.event.Shard || at.Index == 0 || at.Term == 0 || at.Clock == 0 {
-			p.Errorf("%T has the log position %+v", got, at)
+			p.Errorf("%T has the log position %+v; want at.Shard = %v, at.Index != 0, at.Term != 0, at.Clock != 0",
+				got, at, p.event.Shard)
 		}
 		compare(p.T, fmt.Sprintf("%T", got), reflect.ValueOf(got), reflect.ValueOf(want(at)))
 	}
@@ -164,13 +165,13 @@ func (p *shop) sale() {
 	}
 	must(p, person.StoreOf(c).PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
 	if blob, err := person.StoreOf(c).Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
-		p.Errorf("what is kept about a person reads %q, %v", blob, err)
+		p.Errorf("what is kept about a person reads %q, %v, want %q", blob, err, "sealed")
 	}
 	open := hold(3)
 	released := hold(1)
 	must(p, c.Release(ctx, client.HoldRef{Event: p.event, Buyer: anna, Hold: released.ID}))
 	if _, err := c.GetHold(ctx, p.event, released.ID); !errors.Is(err, holdfast.HoldReleased) {
-		p.Errorf("a released hold reads %v", err)
+		p.Errorf("a released hold reads %v, want %v", err, holdfast.HoldReleased)
 	}
 
 	same(p, func(o ...client.ReadOption) (view.Event, error) { return c.Event(ctx, p.event, o...) },
@@ -219,16 +220,17 @@ func (p *shop) sale() {
 		return readAt(p.event, machine(p, order), at)
 	})
 	if _, err := conn.Ask(ctx, c, p.event, query.OrderByCode, query.OrderCodeRequest{Code: 1}); !errors.Is(err, holdfast.NotFound) {
-		p.Errorf("an unused order code reads %v", err)
+		p.Errorf("an unused order code reads %v, want %v", err, holdfast.NotFound)
 	}
 	goodwill := command.Refund{NoTickets: true, Order: sold[0].ID.Order(), Reason: holdfast.RefundOrganizer,
 		Amount: holdfast.Money{AmountMinor: 7, Currency: sold[0].Amount.Currency}}
 	if v, err := conn.Ask(ctx, c, p.event, query.RefundPreview, goodwill); err != nil || v.Entry.Amounts().Total() != -7 || len(v.Tickets) > 0 {
-		p.Errorf("the preview of goodwill is %+v, %v", v, err)
+		p.Errorf("the preview of goodwill is %+v, %v; want v.Entry.Amounts().Total() = %v, len(v.Tickets) = 0",
+			v, err, -7)
 	}
 	goodwill.Amount.AmountMinor = 1 << 40
 	if v, err := conn.Ask(ctx, c, p.event, query.RefundPreview, goodwill); err != nil || v.Refused != holdfast.RefundTooLarge {
-		p.Errorf("the preview of too large a refund is %+v, %v", v, err)
+		p.Errorf("the preview of too large a refund is %+v, %v, want v.Refused = %v", v, err, holdfast.RefundTooLarge)
 	}
 	if found, err := collect(conn.Items(ctx, c, p.event, query.Orders, query.OrdersRequest{Code: new(holdfast.AccessCode{99})}), 9); err != nil || len(found) > 0 {
 		p.Errorf("orders with an unused code: %v, %v", found, err)
@@ -253,7 +255,8 @@ func (p *shop) sale() {
 	changes, err := collect(c.Watch(ctx, p.event, revision), 1)
 	must(p, err)
 	if changes[0].Full || changes[0].Revision != revision || len(changes[0].Seats) != 1 {
-		p.Errorf("from the last revision on the changes are %+v", changes)
+		p.Errorf("from the last revision on the changes are %+v; want changes[0].Full = false, changes[0].Revision = %v, len(changes[0].Seats) = 1",
+			changes, revision)
 	}
 	_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: open.ID, Attempt: 1,
 		Amount: holdfast.Money{AmountMinor: 3150, Currency: "eur"}})
@@ -404,7 +407,8 @@ func (p *shop) persons() {
 	p.w.checked(p.T, &filler{}, filledIn[0], k)
 	holds, all, err := person.StoreOf(c).PersonHolds(ctx, k.Event)
 	if err != nil || !all || !slices.Equal(holds, []holdfast.HoldID{k.Hold}) {
-		p.Errorf("the holds with keys are %v, %v, %v", holds, all, err)
+		p.Errorf("the holds with keys are %v, %v, %v; want all = true, holds = %+v",
+			holds, all, err, []holdfast.HoldID{k.Hold})
 	}
 	for _, erased := range []bool{false, true} {
 		summaries, err := admin.Of(c).PersonsSummaries(ctx)
@@ -428,7 +432,7 @@ func (p *shop) persons() {
 			Address: "n1"}}})
 	}
 	if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
-		p.Errorf("a destroyed key reads %v", err)
+		p.Errorf("a destroyed key reads %v, want %v", err, holdfast.ErrErased)
 	}
 }
 
@@ -448,14 +452,16 @@ func (p *shop) members() {
 	must(p, admin.Of(c).BackupShard(ctx, "n1", p.event.Shard, 1, at.Index, io.Discard))
 	entries, err := admin.Of(c).CopyLog(ctx, "n1", p.event.Shard, 0, at.Index-1, 1)
 	if err != nil || len(entries) != 1 || entries[0].Index != at.Index || entries[0].Term == 0 {
-		p.Errorf("the copy of entry %d is %v, %v", at.Index, entries, err)
+		p.Errorf("the copy of entry %d is %v, %v; want len(entries) = 1, entries[0].Index = %v, entries[0].Term != 0",
+			at.Index, entries, err, at.Index)
 	}
 	if _, err := admin.Of(c).CopyLog(ctx, "n1", p.event.Shard, 1, 1, 1); !errors.Is(err, holdfast.NotFound) {
-		p.Errorf("the log of another restore epoch: %v", err)
+		p.Errorf("the log of another restore epoch: %v, want %v", err, holdfast.NotFound)
 	}
 	admin.Of(c).NoteBackup(ctx, []*api.Member{{ClientAddress: "n1"}}, time.UnixMilli(1), time.UnixMilli(2))
 	if made, copied := p.s.Nodes[0].LastBackup(); made.UnixMilli() != 1 || copied.UnixMilli() != 2 {
-		p.Errorf("the node knows of a backup at %v, and a copy at %v", made, copied)
+		p.Errorf("the node knows of a backup at %v, and a copy at %v; want made.UnixMilli() = 1, copied.UnixMilli() = 2",
+			made, copied)
 	}
 	if want, err := p.s.Nodes[0].Digest(ctx, p.event.Shard, at.Index); err != nil || got != want {
 		p.Errorf("the state hash is %x, want %x, %v", got, want, err)

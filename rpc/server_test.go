@@ -48,7 +48,7 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 		}
 		_, err = c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{2}, Selections: wantSeats(4)})
 		if !errors.Is(err, holdfast.SeatHeld) {
-			t.Errorf("holding a taken seat returned %v", err)
+			t.Errorf("holding a taken seat returned %v, want %v", err, holdfast.SeatHeld)
 		}
 		h, err = c.BeginPayment(ctx, client.PaymentRequest{
 			Event:   event,
@@ -73,23 +73,26 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
 			read, err := c.GetHold(ctx, event, h.ID, opts...)
 			if err != nil || read.State != holdfast.HoldSold || read.Buyer != anna {
-				t.Errorf("the hold reads %+v, %v", read, err)
+				t.Errorf("the hold reads %+v, %v; want read.State = %v, read.Buyer = %v",
+					read, err, holdfast.HoldSold, anna)
 			}
 			o, err := c.GetOrder(ctx, event, h.ID.Order(), opts...)
 			if err != nil || o.Payment != "pi_1" {
-				t.Errorf("the order reads %+v, %v", o, err)
+				t.Errorf("the order reads %+v, %v, want o.Payment = %q", o, err, "pi_1")
 			}
 			e, err := c.Event(ctx, event, opts...)
 			if err != nil || e.Total.Sold != 2 || e.Orders != 1 || e.Spec.Name != "concert" {
-				t.Errorf("the event reads %+v, %v", e, err)
+				t.Errorf("the event reads %+v, %v; want e.Total.Sold = 2, e.Orders = 1, e.Spec.Name = %q",
+					e, err, "concert")
 			}
 			m, err := c.Seats(ctx, event, opts...)
 			if err != nil || len(m.States) != 10 || m.States[3] != holdfast.Sold || m.Revision != e.Revision {
-				t.Errorf("the seats read %+v, %v", m, err)
+				t.Errorf("the seats read %+v, %v; want len(m.States) = 10, m.States[3] = %v, m.Revision = %v",
+					m, err, holdfast.Sold, e.Revision)
 			}
 			all, err := c.Events(ctx, opts...)
 			if err != nil || len(all) != 1 || all[0].EventRef != event {
-				t.Errorf("the list reads %+v, %v", all, err)
+				t.Errorf("the list reads %+v, %v; want len(all) = 1, all[0].EventRef = %+v", all, err, event)
 			}
 			orders, err := collect(c.Orders(ctx, event, opts...), 9)
 			if err != nil || len(orders) != 1 || orders[0].ID != h.ID.Order() {
@@ -116,10 +119,10 @@ func TestLargestImageThroughServer(t *testing.T) {
 		})
 		must(t, err)
 		if _, err := c.Image(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("an image that is not stored: %v", err)
+			t.Errorf("an image that is not stored: %v, want %v", err, holdfast.NotFound)
 		}
 		if err := conn.Of(c).Send(ctx, event.EventRef, &command.PutImage{Data: image[1:]}); !errors.Is(err, holdfast.EventChanged) {
-			t.Errorf("another image: %v", err)
+			t.Errorf("another image: %v, want %v", err, holdfast.EventChanged)
 		}
 		must(t, conn.Of(c).Send(ctx, event.EventRef, &command.PutImage{Data: image}))
 		if stored, err := c.Image(ctx, event.EventRef); err != nil || !bytes.Equal(stored, image) {
@@ -135,14 +138,14 @@ func TestServerErrorsHaveKind(t *testing.T) {
 		event := s.onSale(c, concert(10))
 		ctx := t.Context()
 		if _, err := c.GetHold(ctx, event, holdfast.HoldID{1}); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("an unknown hold returned %v", err)
+			t.Errorf("an unknown hold returned %v, want %v", err, holdfast.NotFound)
 		}
 		if _, err := c.GetOrder(ctx, event, holdfast.OrderID{1}); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("an unknown order returned %v", err)
+			t.Errorf("an unknown order returned %v, want %v", err, holdfast.NotFound)
 		}
 		for _, err := range c.Orders(ctx, holdfast.EventRef{ID: 77, Shard: 1}) {
 			if !errors.Is(err, holdfast.NotFound) {
-				t.Errorf("the orders of an unknown event returned %v", err)
+				t.Errorf("the orders of an unknown event returned %v, want %v", err, holdfast.NotFound)
 			}
 		}
 		_, short := rawRead(ctx, conn, query.Hold.Row, 1, event.ID, fields{"Hold": []byte("short")})
@@ -190,7 +193,7 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		}
 		must(t, stream.CloseSend())
 		if _, err := stream.Recv(); !errors.Is(err, io.EOF) {
-			t.Errorf("the stream ended with %v", err)
+			t.Errorf("the stream ended with %v, want %v", err, io.EOF)
 		}
 		// As a control, a batch with only a valid command is accepted.
 		mark := command.Append(nil, &command.HashState{})
@@ -212,7 +215,8 @@ func TestWatchDeliversChanges(t *testing.T) {
 		defer stop()
 		first, err, _ := next()
 		if err != nil || !first.Full || len(first.States) != 10 || first.Sale != holdfast.SaleOpen {
-			t.Fatalf("the first changes are %+v, %v", first, err)
+			t.Fatalf("the first changes are %+v, %v; want first.Full = true, len(first.States) = 10, first.Sale = %v",
+				first, err, holdfast.SaleOpen)
 		}
 		if _, err := c.Hold(t.Context(), client.HoldRequest{
 			Event:      event,
@@ -228,7 +232,8 @@ func TestWatchDeliversChanges(t *testing.T) {
 				continue // skip heartbeats, which contain no seats
 			}
 			if changes.Seats[0] != 3 || changes.SeatStates[0] != holdfast.Held || changes.Revision != first.Revision+1 {
-				t.Errorf("the changes are %+v", changes)
+				t.Errorf("the changes are %+v; want changes.Seats[0] = 3, changes.SeatStates[0] = %v, changes.Revision = %v",
+					changes, holdfast.Held, first.Revision+1)
 			}
 			return
 		}
@@ -263,7 +268,7 @@ func TestStatusOfNode(t *testing.T) {
 			if answer, err := healthpb.NewHealthClient(conn).Check(ctx,
 				&healthpb.HealthCheckRequest{Service: service}); err != nil ||
 				answer.GetStatus() != want {
-				t.Errorf("the health of %q is %v, %v", service, answer, err)
+				t.Errorf("the health of %q is %v, %v, want answer.GetStatus() = %v", service, answer, err, want)
 			}
 		}
 		if _, err := healthpb.NewHealthClient(conn).Check(ctx,
@@ -273,7 +278,8 @@ func TestStatusOfNode(t *testing.T) {
 		watch, err := healthpb.NewHealthClient(conn).Watch(ctx, &healthpb.HealthCheckRequest{Service: "holdfast.ready"})
 		must(t, err)
 		if answer, err := watch.Recv(); err != nil || answer.GetStatus() != healthpb.HealthCheckResponse_SERVING {
-			t.Errorf("Watch returned %v, %v", answer, err)
+			t.Errorf("Watch returned %v, %v, want answer.GetStatus() = %v",
+				answer, err, healthpb.HealthCheckResponse_SERVING)
 		}
 	})
 }
@@ -360,12 +366,12 @@ func TestPlaintextIsRefusedOffLoopback(t *testing.T) {
 	must(t, err)
 	defer listener.Close()
 	if _, err := rpc.New(rpc.Config{Node: new(node.Node), Listener: listener}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("a listener on every address returned %v", err)
+		t.Errorf("a listener on every address returned %v, want %v", err, holdfast.Invalid)
 	}
 	if _, err := rpc.New(rpc.Config{Listener: listener}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("no node returned %v", err)
+		t.Errorf("no node returned %v, want %v", err, holdfast.Invalid)
 	}
 	if _, err := rpc.New(rpc.Config{Node: new(node.Node)}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("no listener returned %v", err)
+		t.Errorf("no listener returned %v, want %v", err, holdfast.Invalid)
 	}
 }

@@ -119,7 +119,7 @@ func TestTunnelsLeadOnlyToMembersAndAreLimited(t *testing.T) {
 		}
 		for _, target := range []string{"", "n2", "127.0.0.1:25"} {
 			if code := open(t.Context(), target); code != codes.Unavailable {
-				t.Errorf("a tunnel to %q: %v", target, code)
+				t.Errorf("a tunnel to %q: %v, want %v", target, code, codes.Unavailable)
 			}
 		}
 		for range 2 { // the second round needs the places of the first
@@ -129,7 +129,7 @@ func TestTunnelsLeadOnlyToMembersAndAreLimited(t *testing.T) {
 				opened++
 			}
 			if opened != 64 {
-				t.Errorf("one address has opened %d tunnels", opened)
+				t.Errorf("one address has opened %d tunnels, want 64", opened)
 			}
 			cancel()
 			time.Sleep(time.Second)

@@ -226,7 +226,8 @@ func (s *show) compare(sealed, decided holdfast.Ballot) {
 func (s *show) compareEntry(n int, result ballot.Result) {
 	e := s.entry(n)
 	if e.Position != result.Position || e.Won != (len(result.Seats) > 0) {
-		s.Fatalf("the shard has %+v, and the record %+v", e, result)
+		s.Fatalf("the shard has %+v, and the record %+v; want e.Position = %v, e.Won = %v",
+			e, result, result.Position, len(result.Seats) > 0)
 	}
 	if !e.Won {
 		s.reached["no seats"]++

@@ -36,7 +36,7 @@ func TestPositionDoesNotDependOnTheTimeOfEntry(t *testing.T) {
 		for n := range people {
 			s.passTo(opensMs + int64(n)*(closesMs-1-opensMs)/(people-1))
 			if outcome := s.enter(firstDate, n, holdfast.BallotWish{Count: 2}, holdfast.AccessCode{}); outcome != holdfast.OK {
-				t.Fatal(outcome)
+				t.Fatalf("got %v, want %v", outcome, holdfast.OK)
 			}
 		}
 		s.seal()

@@ -97,7 +97,7 @@ func (s *shard) do(event holdfast.EventID, c command.Command) command.Result {
 	s.Helper()
 	r := s.try(event, c)
 	if r.Outcome != holdfast.OK {
-		s.Fatalf("%T: %s %s %s", c, r.Outcome, r.Field, r.Reason)
+		s.Fatalf("%T: %s %s %s, want r.Outcome = %v", c, r.Outcome, r.Field, r.Reason, holdfast.OK)
 	}
 	return r
 }

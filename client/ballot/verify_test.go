@@ -155,7 +155,8 @@ func TestRecordsOfEveryBeaconVerify(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		if hasRound := r.Round == 1000 && r.RoundAt.UnixMilli() == round1000Ms; hasRound != (kind != ballot.BeaconNone) {
-			t.Errorf("%s: round %d at %v", kind, r.Round, r.RoundAt)
+			t.Errorf("%s: round %d at %v; got hasRound = %v, want %v",
+				kind, r.Round, r.RoundAt, hasRound, kind != ballot.BeaconNone)
 		}
 		slices.SortFunc(r.Receipts, func(a, b ballot.Result) int { return a.Position - b.Position })
 		var seats []string
@@ -166,7 +167,7 @@ func TestRecordsOfEveryBeaconVerify(t *testing.T) {
 		}
 		// The first pair in a row avoids an orphan, and the second cannot.
 		if got := strings.Join(seats, " "); got != "1:A1 1:A2 2:A3 2:A4 3:B1 3:B2 4:B3 4:B4" {
-			t.Errorf("%s: the seats are %s", kind, got)
+			t.Errorf("%s: the seats are %s, want %q", kind, got, "1:A1 1:A2 2:A3 2:A4 3:B1 3:B2 4:B3 4:B4")
 		}
 	}
 }
@@ -178,7 +179,7 @@ func TestSavedRecordVerifies(t *testing.T) {
 	r, err := verify(record, ballot.Options{})
 	must(t, err)
 	if !r.Drawn || r.Winners != 4 || r.DigestChecked {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v; want r.Drawn = true, r.Winners = 4, r.DigestChecked = false", r)
 	}
 }
 
@@ -191,7 +192,7 @@ func TestSealedRecordVerifiesAsFarAsItGoes(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if result := r.Receipts[0]; result.Line != entryLine || result.Position != 0 {
-		t.Errorf("%+v", result)
+		t.Errorf("got %+v; want result.Line = %v, result.Position = 0", result, entryLine)
 	}
 }
 
@@ -248,7 +249,7 @@ func TestThoroughForgerIsCaughtOnlyByDigestOrReceipt(t *testing.T) {
 			default:
 				must(t, err)
 				if r.Receipts[0].Excluded != (name == "an entry barred") {
-					t.Errorf("%+v", r.Receipts[0])
+					t.Errorf("got %+v, want r.Receipts[0].Excluded = %v", r.Receipts[0], name == "an entry barred")
 				}
 			}
 		})
@@ -261,7 +262,7 @@ func TestReceiptShowsDatesOnWhichItsEntryIsBarred(t *testing.T) {
 	r, err := verify(record, ballot.Options{Receipts: b.receipts[:1]})
 	must(t, err)
 	if got := r.Receipts[0].Barred; !slices.Equal(got, []string{"friday"}) {
-		t.Errorf("barred on %q", got)
+		t.Errorf("barred on %q, want %q", got, []string{"friday"})
 	}
 }
 
@@ -351,7 +352,7 @@ func TestReadersErrorIsReturned(t *testing.T) {
 		// It fails once, at its second read, and then pretends that the file has ended.
 		broken := iotest.TimeoutReader(bytes.NewReader(b.record[:size]))
 		if _, err := ballot.Verify(broken, ballot.Options{}); !errors.Is(err, iotest.ErrTimeout) {
-			t.Fatalf("after %d bytes: %v", size, err)
+			t.Fatalf("after %d bytes: %v, want %v", size, err, iotest.ErrTimeout)
 		}
 	}
 }

@@ -69,14 +69,14 @@ func TestOnlyAdvanceExpiresHolds(t *testing.T) {
 		}
 		time.Sleep(11 * time.Minute)
 		if e, err := c.Event(t.Context(), event); err != nil || e.Total.Held != 2 {
-			t.Errorf("before Advance: %+v, %v", e.Total, err)
+			t.Errorf("before Advance: %+v, %v, want e.Total.Held = 2", e.Total, err)
 		}
 		cluster.Advance(20 * time.Minute)
 		if e, err := c.Event(t.Context(), event); err != nil || e.Total.Held != 0 {
-			t.Errorf("after Advance: %+v, %v", e.Total, err)
+			t.Errorf("after Advance: %+v, %v, want e.Total.Held = 0", e.Total, err)
 		}
 		if passed := cluster.Now().Sub(start); passed != 20*time.Minute {
-			t.Errorf("%v have passed", passed)
+			t.Errorf("%v have passed, want %v", passed, 20*time.Minute)
 		}
 	})
 }

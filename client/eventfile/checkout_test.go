@@ -53,7 +53,7 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 		t.Errorf("the payment rules are %+v", c)
 	}
 	if p := c.Promo(eventspec.PromoOf(" early ")); p == nil || p.Bps != 1050 || p.UsesMax != 100 {
-		t.Errorf("the promotion is %+v", p)
+		t.Errorf("the promotion is %+v; want p != nil, p.Bps = 1050, p.UsesMax = 100", p)
 	}
 	golden.Compare(t, filepath.Join("testdata", "paid-formatted.yaml"), roundTrip(t, spec))
 }

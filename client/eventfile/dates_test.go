@@ -67,9 +67,10 @@ func TestADateHasItsOwnPrices(t *testing.T) {
 	must(t, err)
 	dates := f.Events()
 	if premiere, next := dates[0].Tiers[0].PriceMinor, dates[1].Tiers[0].PriceMinor; premiere != 25_00 || next != 10_00 {
-		t.Errorf("the premiere costs %d, and the next date %d", premiere, next)
+		t.Errorf("the premiere costs %d, and the next date %d; want premiere = 2500, next = 1000", premiere, next)
 	}
 	if back, err := f.Describe().Build(); err != nil || back.Spec.Tiers[0].PriceMinor != 10_00 || !eventspec.Equal(back.Events(), dates) {
-		t.Errorf("the export describes other events: %+v", back)
+		t.Errorf("the export describes other events: %+v; got err = %v; want no error, back.Spec.Tiers[0].PriceMinor = 1000, back.Events() = %+v",
+			back, err, dates)
 	}
 }

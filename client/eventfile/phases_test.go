@@ -65,7 +65,7 @@ func TestEmailAddressesAsAudience(t *testing.T) {
 	text := smallest + "queue: {identity: link}\nphases:\n  - {name: Friends, opens: 2027-01-12T10:00:00Z, audience: [ann@example.org, Ben@example.org]}\n"
 	spec := read(t, text)
 	if p := spec.Phases[0]; p.Audience != eventspec.ForAddresses || len(p.Addresses) != 2 {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v; want p.Audience = %v, len(p.Addresses) = 2", p, eventspec.ForAddresses)
 	}
 	if formatted := roundTrip(t, spec); strings.Contains(formatted, "example.org") {
 		t.Errorf("an address is in\n%s", formatted)

@@ -105,7 +105,8 @@ allocations:
 	}
 	if a := first.Allocations; len(a) != 2 || a[0].Name != "accessible" || len(a[0].Spans) != 6 ||
 		len(a[1].Spans) != 3 {
-		t.Errorf("allocations %+v", a)
+		t.Errorf("allocations %+v; want len(a) = 2, a[0].Name = %q, len(a[0].Spans) = 6, len(a[1].Spans) = 3",
+			a, "accessible")
 	}
 }
 
@@ -143,7 +144,7 @@ func TestTheatreOfTheDocs(t *testing.T) {
 		t.Errorf("%d seats; the last row of the stalls: %s", n, labels(last))
 	}
 	if spans := plan.Spec.AccessibleSpans(); len(spans) != 2 || spans[0].Last != 3 || spans[1].First != 32 {
-		t.Errorf("accessible seats %+v", spans)
+		t.Errorf("accessible seats %+v; want len(spans) = 2, spans[0].Last = 3, spans[1].First = 32", spans)
 	}
 }
 

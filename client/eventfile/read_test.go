@@ -51,10 +51,11 @@ func roundTrip(t *testing.T, spec eventspec.Spec) string {
 	text, err := Format(&spec)
 	must(t, err)
 	if again := read(t, string(text)); !reflect.DeepEqual(again, spec) {
-		t.Errorf("formatting and reading changed the event:\n%s", text)
+		t.Errorf("formatting and reading changed the event; got again = %+v, want %+v:\n%s", again, spec, text)
 	}
 	if built, err := Describe(&spec).Build(); err != nil || !reflect.DeepEqual(built.Spec, spec) {
-		t.Errorf("describing and building changed the event: %v\n%s", err, text)
+		t.Errorf("describing and building changed the event: %v\n%s; got built.Spec = %+v, want %+v",
+			err, text, built.Spec, spec)
 	}
 	return string(text)
 }
@@ -79,16 +80,17 @@ func TestExampleHasTheDescribedSeats(t *testing.T) {
 		}
 	}
 	if spec.Units() != sizes["all"] || spec.Units() < 19_000 || spec.Units() > 21_000 {
-		t.Errorf("%d units, counted %d", spec.Units(), sizes["all"])
+		t.Errorf("%d units, counted %d; want spec.Units() = %v, spec.Units() >= 19000, spec.Units() <= 21000",
+			spec.Units(), sizes["all"], sizes["all"])
 	}
 	if want := map[string]int{"accessible": 120, "sponsor": 2*6*20 + 100}; !reflect.DeepEqual(apart, want) {
 		t.Errorf("set apart: %v, want %v", apart, want)
 	}
 	if sizes["Last rows"] != 24*6*18 {
-		t.Errorf("%d seats in the last rows", sizes["Last rows"])
+		t.Errorf("%d seats in the last rows, want %v", sizes["Last rows"], 24*6*18)
 	}
 	if sizes["all"] != 19_750 {
-		t.Errorf("the file says 19,750 places and has %d", sizes["all"])
+		t.Errorf("the file says 19,750 places and has %d, want 19750", sizes["all"])
 	}
 }
 
@@ -401,7 +403,8 @@ func TestParsePrice(t *testing.T) {
 	} {
 		got, err := parsePrice(c.text, c.currency)
 		if err != nil || got != c.minor || formatMinor(got, c.currency) != c.again {
-			t.Errorf("%s %s: %d, %v, again %s", c.text, c.currency, got, err, formatMinor(got, c.currency))
+			t.Errorf("%s %s: %d, %v, again %s; want the result = %v, formatMinor(got, c.currency) = %q",
+				c.text, c.currency, got, err, formatMinor(got, c.currency), c.minor, c.again)
 		}
 	}
 	for _, text := range []string{"", ".", ".50", "4.5", "4.500", "-1", "+1", "1e3", "1,000", "99999999999999999999", "10000000000.00"} {
@@ -435,12 +438,13 @@ func TestFilesAreLoadedWithThoseBesideThem(t *testing.T) {
 		func(name string) (File, error) { return Load(filepath.Join(dir, name)) },
 	} {
 		if got, err := load("events/a.yaml"); err != nil || got.Spec.Details.Description != "Hello" {
-			t.Errorf("the description is %q: %v", got.Spec.Details.Description, err)
+			t.Errorf("the description is %q, want %q: %v", got.Spec.Details.Description, "Hello", err)
 		}
 		_, err := load("events/b.yaml")
 		if holdfast.KindOf(err) != holdfast.Invalid ||
 			!errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("a missing file: %v", err)
+			t.Errorf("a missing file: %v; want holdfast.KindOf(err) = %v, err = %v",
+				err, holdfast.Invalid, fs.ErrNotExist)
 		}
 	}
 }

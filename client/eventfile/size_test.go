@@ -12,7 +12,7 @@ func TestValuesAreCountedBeforeTheyAreParsed(t *testing.T) {
 	_, planErr := ParsePlan("plan.yaml", text)
 	for _, err := range []error{eventErr, planErr} {
 		if err == nil || !strings.Contains(err.Error(), "more than 1048576 values") {
-			t.Errorf("%.200v", err)
+			t.Errorf("got %.200v, want an error with %q", err, "more than 1048576 values")
 		}
 	}
 }
@@ -28,6 +28,7 @@ func TestTheEstimateKnowsAliasesFromProse(t *testing.T) {
 	prose := ParseBytes([]byte("description: '*Rock & roll*, at https://example.org/?a=1&b=2'\n"))
 	aliases := ParseBytes([]byte("a: &list [1, 2]\nb: [*list, *list]\n"))
 	if prose > 1<<20 || aliases < 100<<20 {
-		t.Errorf("%d bytes for prose, and %d with aliases", prose, aliases)
+		t.Errorf("%d bytes for prose, and %d with aliases; want prose <= %v, aliases >= %v",
+			prose, aliases, 1<<20, 100<<20)
 	}
 }

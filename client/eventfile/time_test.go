@@ -18,7 +18,8 @@ queue:
 	// British Columbia has UTC-7 all year from 2026 on.
 	const ten = 1_797_354_000_000 // 10:00 in Vancouver, which is 17:00 UTC
 	if q := spec.Queue; q.OpensMs != ten-3_600_000 || q.DrawMs != ten-300_000 || q.SaleMs != ten {
-		t.Errorf("got %d, %d, %d", q.OpensMs, q.DrawMs, q.SaleMs)
+		t.Errorf("got %d, %d, %d; want q.OpensMs = %v, q.DrawMs = %v, q.SaleMs = %v",
+			q.OpensMs, q.DrawMs, q.SaleMs, ten-3_600_000, ten-300_000, ten)
 	}
 	if z := spec.TimeZone; z.Name != "America/Vancouver" || z.Release != timezone.Release() ||
 		z.QueueOpens != "2026-12-15 09:00" ||

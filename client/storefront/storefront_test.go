@@ -120,7 +120,7 @@ func TestVisitorBuysAnotherDateAndStaffFindTheBuyer(t *testing.T) {
 	search.Query = "ada@example.org"
 	found, err := organizer.SearchOrders.Call(t.Context(), s.Organizer(), search)
 	if err != nil || len(found.Items) != 1 || found.Items[0].Name != "Ada" {
-		t.Errorf("staff find %+v, %v", found, err)
+		t.Errorf("staff find %+v, %v; want len(found.Items) = 1, found.Items[0].Name = %q", found, err, "Ada")
 	}
 	s.wantState(other, holdfast.QueueEntryAdmitted)
 	wantError(t, s.sellToAda("18"), holdfast.MailboxOverLimit)
@@ -158,7 +158,8 @@ func TestJoinsShareBatchesAndCanBeRepeated(t *testing.T) {
 		t.Errorf("got %+v, and before %+v", again, stored)
 	}
 	if q, err := s.room.Queue(t.Context()); err != nil || q.Joined != 500 || q.JoinBatches > 250 {
-		t.Errorf("%d entries in %d batches: %v", q.Joined, q.JoinBatches, err)
+		t.Errorf("%d entries in %d batches: %v; want q.Joined = 500, q.JoinBatches <= 250",
+			q.Joined, q.JoinBatches, err)
 	}
 }
 

@@ -71,7 +71,7 @@ func TestVerifyRefusesForgedCodes(t *testing.T) {
 	code := s.Code(ticketcode.Ticket(example))
 	d := newVerifier(t, s)
 	if _, err := newVerifier(t, signer(t, 2)).Verify(code); !errors.Is(err, ticket.ErrForged) {
-		t.Errorf("a verifier with another shop's key returned %v", err)
+		t.Errorf("a verifier with another shop's key returned %v, want %v", err, ticket.ErrForged)
 	}
 	for i := 0; i < len(code); i++ {
 		for _, c := range []byte("A7") {
@@ -87,7 +87,7 @@ func TestVerifyRefusesForgedCodes(t *testing.T) {
 	}
 	for _, text := range []string{"", "HF", code[:121], code + "A", code[2:], "ZZ" + code[2:], "https://example.org"} {
 		if _, err := d.Verify(text); !errors.Is(err, ticket.ErrNotATicket) {
-			t.Errorf("%.20q gave %v", text, err)
+			t.Errorf("%.20q gave %v, want %v", text, err, ticket.ErrNotATicket)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestReplaceSigningKey(t *testing.T) {
 	}
 	for _, s := range []*ticketcode.Signer{old, next} {
 		if got, err := d.Verify(s.Code(ticketcode.Ticket(example))); err != nil || got != example {
-			t.Errorf("%v, %v", got, err)
+			t.Errorf("got %v, %v, want %+v", got, err, example)
 		}
 	}
 	if _, err := ticket.NewVerifier(old.Public()[:31]); err == nil {

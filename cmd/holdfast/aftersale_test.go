@@ -172,7 +172,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 
 	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 || payment.CapturedMinor != 20_00 {
-			t.Fatalf("not refunded once: %+v", payment)
+			t.Fatalf("not refunded once: %+v; want payment.Refunds = 1, payment.RefundedMinor = 2000, payment.CapturedMinor = 2000",
+				payment)
 		}
 	}
 	// Killing the frontend may have caused an email to be sent twice, so count distinct recipients and message ids.
@@ -235,7 +236,8 @@ func TestReturnedTicketReachesTheWaitlistByEmail(t *testing.T) {
 	code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml"))
 	if code == exitOK ||
 		!strings.Contains(errs, "postponed") {
-		t.Errorf("the file with the old date: exit %d, %s", code, errs)
+		t.Errorf("the file with the old date: exit %d, %s; want code != %v, errs to contain %q",
+			code, errs, exitOK, "postponed")
 	}
 	buyer.awaitText(order, "Confirm your email address") // this is not the browser in which the ticket was bought
 	buyer.awaitText(strings.Replace(order, "?", "/verify?", 1), "Send me a code")
@@ -272,7 +274,8 @@ func TestChangesForBuyersAreConfirmedAndEmailed(t *testing.T) {
 		t.Helper()
 		code, _, errs := s.run(args...)
 		if code != exitConflict || !strings.Contains(errs, field) || !strings.Contains(errs, "--yes") {
-			t.Errorf("%v: exit %d, %s", args, code, errs)
+			t.Errorf("%v: exit %d, %s; want code = %v, errs to contain %q, errs to contain %q",
+				args, code, errs, exitConflict, field, "--yes")
 		}
 	}
 	refused("starts", "event", "postpone", "gig", "--starts", "2098-09-18 20:00")
@@ -378,7 +381,7 @@ func TestOrdersAreSoldAndRefundedAfterAMigrationToANewShard(t *testing.T) {
 	newSurferAt(t, s.Addresses[1]).awaitText(order, "Your order was refunded")
 	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 {
-			t.Errorf("not refunded once: %+v", payment)
+			t.Errorf("not refunded once: %+v; want payment.Refunds = 1, payment.RefundedMinor = 2000", payment)
 		}
 	}
 	s.checkBooksAndPrivacy()

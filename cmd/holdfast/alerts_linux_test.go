@@ -157,7 +157,7 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	}
 	t.Logf("%d queries", len(empty))
 	if len(empty) < 40 {
-		t.Fatal("too few")
+		t.Fatalf("too few: got len(empty) = %v, want at least 40", len(empty))
 	}
 	defer func() {
 		if t.Failed() {

@@ -91,7 +91,7 @@ func createPendingCaptures(b *testing.B, c *client.Client, event holdfast.EventR
 		must(b, err)
 		for _, r := range results {
 			if r.Outcome != holdfast.OK {
-				b.Fatal(r.Outcome)
+				b.Fatalf("got %v, want %v", r.Outcome, holdfast.OK)
 			}
 		}
 		return results

@@ -46,7 +46,8 @@ func TestBallotVerify(t *testing.T) {
 	}
 	must(t, json.Unmarshal([]byte(verify(exitOK, file, "--receipt", receipt, "-o", "json")), &verdict))
 	if !verdict.Valid || !verdict.Drawn || verdict.Digest != digest || len(verdict.Receipts[0].Seats) != 2 {
-		t.Errorf("%+v", verdict)
+		t.Errorf("got %+v; want verdict.Valid = true, verdict.Drawn = true, verdict.Digest = %q, len(verdict.Receipts[0].Seats) = 2",
+			verdict, digest)
 	}
 
 	forged := tempFile(t, strings.Replace(record, `"seats":[0,1]`, `"seats":[0,4]`, 1))

@@ -13,7 +13,7 @@ func TestLastStepOfARotationLocksNobodyOutUnasked(t *testing.T) {
 		t.Helper()
 		var out bytes.Buffer
 		if code := run(t.Context(), append([]string{"ca", "--dir", dir}, args...), &out, &out); code != want {
-			t.Fatalf("%v: exit %d: %s", args, code, &out)
+			t.Fatalf("%v: exit %d, want %v: %s", args, code, want, &out)
 		}
 		return out.String()
 	}

@@ -35,8 +35,8 @@ sections: [{name: Floor, tier: all, capacity: 2}]`)
 		"order sell hall --general 2 --section Floor --by card --email --pdf "+s.file("t.pdf"),
 		`(?s)Ann.*/o/ord_.*cashier +acme/sam@example.org`,
 	)
-	if !strings.HasPrefix(readFile(t, s.file("t.pdf")), "%PDF") {
-		t.Error("the tickets are no PDF")
+	if got := readFile(t, s.file("t.pdf")); !strings.HasPrefix(got, "%PDF") {
+		t.Errorf("the tickets are no PDF: got %.2000q, want it to begin with %q", got, "%PDF")
 	}
 	awaitEmail(t, s.emails, "ann@example.org", "Your tickets")
 	run("operator", "", "audit list hall", `acme/sam@example.org.*sell.*card`)

@@ -52,7 +52,7 @@ func (s *shell) must(args ...string) string {
 	s.t.Helper()
 	code, out, errs := s.run(args...)
 	if code != exitOK {
-		s.t.Fatalf("holdfast %s: exit code %d\n%s%s", strings.Join(args, " "), code, out, errs)
+		s.t.Fatalf("holdfast %s: exit code %d\n%s%s\nwant code = %v", strings.Join(args, " "), code, out, errs, exitOK)
 	}
 	return out
 }
@@ -149,7 +149,8 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 		ended <- run(ctx, []string{"--endpoints", s.endpoints, "event", "watch", "club", "-o", "json"}, printed, &errs)
 	}()
 	if first := <-printed; !strings.Contains(first, `"full":true,"counts":{"capacity":50,"unsold":50,`) {
-		t.Errorf("the output begins with %s", first)
+		t.Errorf("the output begins with %s, want it to contain %q",
+			first, `"full":true,"counts":{"capacity":50,"unsold":50,`)
 	}
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	for line := range printed {
@@ -164,7 +165,7 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 		case <-printed: // discard further output until the command exits
 		case code := <-ended:
 			if code != exitOK {
-				t.Errorf("interrupting a watch: exit code %d", code)
+				t.Errorf("interrupting a watch: exit code %d, want %v", code, exitOK)
 			}
 			return
 		}
@@ -241,7 +242,7 @@ func TestRefusedHoldNamesAlternatives(t *testing.T) {
 	for name, format := range map[string]string{"error-held": "json", "error-held-table": "table"} {
 		code, _, errs := s.run("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/A/2", "-o", format)
 		if code != exitConflict {
-			t.Errorf("a held seat: exit code %d", code)
+			t.Errorf("a held seat: exit code %d, want %v", code, exitConflict)
 		}
 		compareGolden(t, name, errs)
 	}

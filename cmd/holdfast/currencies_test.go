@@ -83,7 +83,7 @@ func (s *browserShell) ask(method, path string, body any) string {
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode >= 300 {
-		s.t.Fatalf("%s %s: %d, %v\n%s", method, path, answer.StatusCode, err, text)
+		s.t.Fatalf("%s %s: %d, %v\n%s\nwant answer.StatusCode < 300", method, path, answer.StatusCode, err, text)
 	}
 	return strings.ReplaceAll(string(text), "\u00a0", " ")
 }

@@ -91,7 +91,7 @@ func (s *sale) ask(frontend, event, token string) entryStatus {
 	defer a.Body.Close()
 	var p entryStatus
 	if err := json.NewDecoder(a.Body).Decode(&p); err != nil || a.StatusCode != http.StatusOK {
-		s.t.Fatalf("reading the queue entry returned %d, %v", a.StatusCode, err)
+		s.t.Fatalf("reading the queue entry returned %d, %v, want %v", a.StatusCode, err, http.StatusOK)
 	}
 	return p
 }
@@ -169,7 +169,7 @@ func TestTwoFrontendsShareOneQueue(t *testing.T) {
 		}
 	}
 	if l, err := s.client.Queue(t.Context(), client.Named("evening")); err != nil || l.Joined != crowd {
-		t.Errorf("%d queue entries exist, %v", l.Joined, err)
+		t.Errorf("%d queue entries exist, %v, want %v", l.Joined, err, crowd)
 	}
 	s.must("queue", "draw", "evening")
 	s.prints(exitOK, "the draw is valid", "queue", "verify-draw", "evening")

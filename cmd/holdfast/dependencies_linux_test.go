@@ -137,7 +137,8 @@ func (d *dependencyDrill) drill(f dependencyFault) {
 	must(d, err)
 	d.Logf("the metric shows it after %.0f s, and the rule waits %v", noticed.Seconds(), pending)
 	if noticed+pending+time.Minute > 5*time.Minute {
-		d.Error("the alert takes over five minutes")
+		d.Errorf("the alert takes over five minutes: got noticed+pending+time.Minute = %v, want at most %v",
+			noticed+pending+time.Minute, 5*time.Minute)
 	}
 	line := regexp.MustCompile("WARN.*" + cmp.Or(f.log, "dependency="+f.dependency+" "))
 	d.await("a log has "+line.String(), func() bool {
@@ -172,7 +173,7 @@ func (d *dependencyDrill) strangersFireNoAlert() {
 		statuses := fmt.Sprint(d.postWebhook("whsec_forged", 0), d.postWebhook("whsec_forged", -time.Hour),
 			d.answerCaptcha("wrong"), d.answerCaptcha("malformed"))
 		if found := d.query(failing); len(found) > 0 || statuses != "400 400 403 503" {
-			d.Fatalf("answers: %s; failing: %v", statuses, found)
+			d.Fatalf("answers: %s; failing: %v; want len(found) = 0, statuses = %q", statuses, found, "400 400 403 503")
 		}
 	}
 	if found := regexp.MustCompile(`(?i).*(quillfeather|00112233445566778899).*`).FindString(d.logOf("f1") + d.logOf("f2")); found != "" {

@@ -25,7 +25,7 @@ func TestDocumentedCommandsExist(t *testing.T) {
 		}
 	}
 	if checked < 100 {
-		t.Errorf("only %d command lines were found", checked)
+		t.Errorf("only %d command lines were found, want at least 100", checked)
 	}
 }
 

@@ -124,7 +124,7 @@ func documentedEnums(t *testing.T) (all []documentedEnum) {
 	}
 	walk("", &root)
 	if len(all) < 10 {
-		t.Errorf("openapi.yaml has only %d enums", len(all))
+		t.Errorf("openapi.yaml has only %d enums, want at least 10", len(all))
 	}
 	return all
 }
@@ -170,7 +170,7 @@ func TestDocumentedWordsExist(t *testing.T) {
 		}
 	}
 	if checked < 500 {
-		t.Errorf("only %d words were checked", checked)
+		t.Errorf("only %d words were checked, want at least 500", checked)
 	}
 	if known["no_such_word"] || known["rate_limited"] {
 		t.Error("unknown words are accepted")
@@ -280,7 +280,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 	} {
 		found := regexp.MustCompile(source.pattern).FindAllStringSubmatch(readFile(t, "../../"+source.path), -1)
 		if len(found) < source.least {
-			t.Errorf("%s has only %d alarms", source.path, len(found))
+			t.Errorf("%s has only %d alarms, want at least %v", source.path, len(found), source.least)
 		}
 		for _, alarm := range found {
 			if source.code && rows["`"+alarm[1]+"`"] {

@@ -31,7 +31,7 @@ func TestSettingsCheckTriesEachRelay(t *testing.T) {
 		code, out, errs := execute(t, "settings", "check", "--data-dir", dir)
 		mustContain(t, out+errs, c.says)
 		if code != c.code {
-			t.Errorf("%s: exit code %d", c.relays, code)
+			t.Errorf("%s: exit code %d, want %v", c.relays, code, c.code)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	})
 	must(t, err)
 	if o, err := v.Order(ctx, c.Order); err != nil || o.Amount.AmountMinor != 4000 {
-		t.Errorf("the order is %+v, %v", o, err)
+		t.Errorf("the order is %+v, %v, want o.Amount.AmountMinor = 4000", o, err)
 	}
 	// The edge frontend shows the code that the operator's command signs.
 	var printed struct {
@@ -94,10 +94,10 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		return err == nil && json.Unmarshal(out, &printed) == nil
 	})
 	if page, err := localcluster.Download(ctx, printed.URL); !strings.Contains(string(page), printed.Tickets[1].Code) {
-		t.Errorf("the order's page lacks the code: %v\n%s", err, page)
+		t.Errorf("the order's page lacks the code: %v\n%s\nwant it to contain %q", err, page, printed.Tickets[1].Code)
 	}
 
 	if e, err := s.client.Event(ctx, client.Named("hall")); err != nil || e.Total.Sold != 2 {
-		t.Errorf("the event has %+v, %v", e.Total, err)
+		t.Errorf("the event has %+v, %v, want e.Total.Sold = 2", e.Total, err)
 	}
 }

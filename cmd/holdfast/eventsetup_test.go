@@ -124,7 +124,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s.must("event", "apply", "-f", folder)
 	plan(exitOK, "hamlet-1  none", "hamlet-2  none")
 	if events, err := s.cluster.Client().Events(t.Context()); err != nil || len(events) != 2 || events[0].Published {
-		t.Errorf("the drafts: %+v, %v", events, err)
+		t.Errorf("the drafts: %+v, %v; want len(events) = 2, events[0].Published = false", events, err)
 	}
 	s.must("event", "publish", "hamlet-1")
 	s.must("event", "open", "hamlet-1")
@@ -142,7 +142,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 		"hamlet-1: currency cannot change")
 	s.prints(exitConflict, "hamlet-1", "event", "apply", "-f", folder)
 	if events, err := s.cluster.Client().Events(t.Context()); err != nil || len(events) != 1 {
-		t.Errorf("events after a refusal: %+v, %v", events, err)
+		t.Errorf("events after a refusal: %+v, %v, want len(events) = 1", events, err)
 	}
 }
 
@@ -209,7 +209,8 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 	s.applies(second, exitOK, "")
 	shown := s.must("event", "show", "gala", "-o", "yaml")
 	if strings.Contains(shown, "child") || strings.Contains(shown, "name: old") || !strings.Contains(shown, "4A") {
-		t.Errorf("the event is shown as\n%s", shown)
+		t.Errorf("the event is shown as\n%s\nwant shown not to contain %q, shown not to contain %q, shown to contain %q",
+			shown, "child", "name: old", "4A")
 	}
 	s.applies(shown, exitOK, "")
 	s.applies(second, exitOK, "")
@@ -232,7 +233,7 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 	}
 	if _, err := conn.Of(s.cluster.Client()).Submit(t.Context(), h.Event, removed); !errors.Is(err,
 		holdfast.PriceTypeLimit) {
-		t.Errorf("the index of a removed price type: %v", err)
+		t.Errorf("the index of a removed price type: %v, want %v", err, holdfast.PriceTypeLimit)
 	}
 
 	s.applies(first, exitConflict, "seat 4A")
@@ -385,7 +386,7 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 		code, _, said := s.run("code", "import", "gala", "-f", tempFile(t, text))
 		if code == exitOK ||
 			!strings.Contains(said, want) {
-			t.Errorf("%q: exit code %d, %s", text, code, said)
+			t.Errorf("%q: exit code %d, %s; want code != %v, said to contain %q", text, code, said, exitOK, want)
 		}
 	}
 	s.prints(exitOK, `"codes": 2`, "code", "list", "gala", "-o", "json") // all files have the same two codes
@@ -395,7 +396,8 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 	code, _, warning := s.run("code", "import", "gala", "-f", list)
 	if code != exitOK ||
 		!strings.Contains(warning, "stay revoked: 1") {
-		t.Errorf("importing a revoked code: exit code %d, %s", code, warning)
+		t.Errorf("importing a revoked code: exit code %d, %s; want code = %v, warning to contain %q",
+			code, warning, exitOK, "stay revoked: 1")
 	}
 	mustContain(t, s.must("code", "export", "gala", "--codes", list), "ABC123,revoked", "DEF456,valid", "GHI789,valid")
 }

@@ -110,10 +110,10 @@ func TestFrontendRunServesUntilStopped(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Loopback: true})
 	f := startFrontend(t, strings.Join(cluster.Endpoints(), ","), "--payments", "none")
 	if got := f.get("/readyz"); got != http.StatusOK {
-		t.Errorf("ready: %d", got)
+		t.Errorf("ready: %d, want %v", got, http.StatusOK)
 	}
 	if got := f.stop(); got != exitOK {
-		t.Errorf("the frontend ended with %d: %s", got, f.said.String())
+		t.Errorf("the frontend ended with %d, want %v: %s", got, exitOK, f.said.String())
 	}
 }
 
@@ -161,7 +161,7 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		})
 	}
 	if got := f.stop(); got != exitOK {
-		t.Errorf("the frontend ended with %d: %s", got, f.said.String())
+		t.Errorf("the frontend ended with %d, want %v: %s", got, exitOK, f.said.String())
 	}
 }
 
@@ -186,7 +186,7 @@ func TestFrontendRunRefusesWrongFlags(t *testing.T) {
 	} {
 		code, _, errs := execute(t, strings.Fields(start+c.flags)...)
 		if code != exitUsage || !strings.Contains(errs, c.says) {
-			t.Errorf("%s: code %d, %s", c.flags, code, errs)
+			t.Errorf("%s: code %d, %s; want code = %v, errs to contain %q", c.flags, code, errs, exitUsage, c.says)
 		}
 	}
 }

@@ -50,8 +50,8 @@ func linkedExamples(t *testing.T) (files []exampleFile) {
 			}
 		}
 		for _, name := range functions {
-			if strings.Count(f.program, name+"(") < 2 { // one is its declaration
-				t.Errorf("%s: no example calls %s on a real shop", f.name, name)
+			if got := strings.Count(f.program, name+"("); got < 2 { // one is its declaration
+				t.Errorf("%s: no example calls %s on a real shop; got %v, want at least 2", f.name, name, got)
 			}
 		}
 		if len(f.examples) == 0 {
@@ -95,7 +95,7 @@ func TestDocumentedGoCodeIsRun(t *testing.T) {
 		}
 	}
 	if checked < 5 {
-		t.Errorf("only %d blocks of Go were found", checked)
+		t.Errorf("only %d blocks of Go were found, want at least 5", checked)
 	}
 }
 

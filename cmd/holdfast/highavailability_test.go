@@ -228,13 +228,14 @@ func TestHighAvailabilityGuide(t *testing.T) {
 	for _, line := range []string{"event list", "user list", "cluster members demote n2", "cluster members remove n2"} {
 		refused := m3.command(t, "holdfast "+line, "")
 		out, _ := refused.CombinedOutput()
-		if refused.ProcessState.ExitCode() != exitDenied {
-			t.Errorf("%s on the machine that runs only a node: %s", line, out)
+		if got := refused.ProcessState.ExitCode(); got != exitDenied {
+			t.Errorf("%s on the machine that runs only a node: %s; got %v, want %v", line, out, got, exitDenied)
 		}
 	}
 	if out, err := m1.command(t, "holdfast cluster members remove n1", "").CombinedOutput(); err == nil ||
 		!strings.Contains(string(out), "run it on another machine") {
-		t.Errorf("a machine removes itself: %v, %s", err, out)
+		t.Errorf("a machine removes itself: %v, %s; want an error, out to contain %q",
+			err, out, "run it on another machine")
 	}
 	must(t, m1.script(t, next("cp ")).Run())
 
@@ -242,7 +243,7 @@ func TestHighAvailabilityGuide(t *testing.T) {
 	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
 	first, err := m2.command(t, "holdfast order find big --email", "b1@example.org\n").CombinedOutput()
 	if err != nil || !strings.Contains(string(first), "Ada") {
-		t.Errorf("the order from before the second machine came: %v\n%s", err, first)
+		t.Errorf("the order from before the second machine came: %v\n%s\nwant it to contain %q", err, first, "Ada")
 	}
 	m2.output(t, next("holdfast cluster members remove"))
 
@@ -258,7 +259,7 @@ func TestHighAvailabilityGuide(t *testing.T) {
 	joinAddress := find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " "))
 	watchServe(t, m3.script(t, strings.Replace(next("holdfast serve --ca-address"), "10.0.0.2:7500", joinAddress, 1)))
 	if membership, err := m3.dir.Membership(); err != nil || membership.CAAddress != joinAddress {
-		t.Errorf("the next start would ask %s: %v", membership.CAAddress, err)
+		t.Errorf("the next start would ask %s, want %q: %v", membership.CAAddress, joinAddress, err)
 	}
 	await(t, "a renewed certificate", time.Minute, func() bool {
 		cert, err := ca.Installed(m3.dir.Identity(identity.Member))
@@ -369,14 +370,15 @@ func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
 	token := strings.TrimSpace(onFolder(t, string(m1.dir), "cluster token"))
 	if code, _, errs := execute(t, "serve", "--data-dir", t.TempDir(), "--join-token-file", token); code != exitUsage ||
 		strings.Contains(errs, token) {
-		t.Errorf("a token as a flag: exit code %d, %s", code, errs)
+		t.Errorf("a token as a flag: exit code %d, %s; want code = %v, errs not to contain %q",
+			code, errs, exitUsage, token)
 	}
 	m2.env = append(m2.env, "HOLDFAST_JOIN_TOKEN="+token)
 	s2 := watchServe(t, m2.command(t, "holdfast serve", ""))
 	s2.buy(http.DefaultClient, "big", "ada@example.org")
 	code, _, errs := execute(t, "serve", "--data-dir", t.TempDir(), "--join-token-file", tempFile(t, token))
 	if code != exitDenied {
-		t.Errorf("a used token: exit code %d, %s", code, errs)
+		t.Errorf("a used token: exit code %d, %s, want code = %v", code, errs, exitDenied)
 	}
 	s2.kill()
 	began := time.Now()

@@ -24,7 +24,7 @@ func TestServeIdlesCheaply(t *testing.T) {
 	share := percentOfCore(time.Minute, func() time.Duration { return localcluster.CPUTime(s.process.Pid) })
 	t.Logf("%.2f %% of a core", share)
 	if share >= 1 {
-		t.Error("that is too much")
+		t.Errorf("that is too much: got %v, want less than 1", share)
 	}
 }
 

@@ -100,11 +100,12 @@ func TestMonitoredSale(t *testing.T) {
 	line := fmt.Sprintf("debug bundle --cpu-seconds 1 --frontends %s,%s ",
 		s.frontends[0].AdminAddress, s.frontends[1].AdminAddress)
 	if out := s.do(line + "all.zip"); out != "saved 29 files\n" {
-		t.Error(out)
+		t.Errorf("got %v, want %q", out, "saved 29 files\n")
 	}
 	s.do("ca issue monitor prometheus")
 	if out := s.do(line + "monitor.zip --identity ca/monitor-prometheus"); !strings.HasPrefix(out, "saved 6 files") {
-		t.Errorf("a monitor may read more than the metrics of the two frontends: %s", out)
+		t.Errorf("a monitor may read more than the metrics of the two frontends: %s, want it to begin with %q",
+			out, "saved 6 files")
 	}
 	bundle, err := zip.OpenReader(s.dir + "/all.zip")
 	must(t, err)

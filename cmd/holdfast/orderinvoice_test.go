@@ -135,10 +135,10 @@ func TestOrderFindReadsEmailFromStdin(t *testing.T) {
 		t.Errorf("exit %d: %s", code, out)
 	}
 	if code, out := find("carl@example.org"); code != exitOK || out != "" {
-		t.Errorf("an address without orders: exit %d: %s", code, out)
+		t.Errorf("an address without orders: exit %d: %s; want code = %v, out = %q", code, out, exitOK, "")
 	}
 	if code, _ := find("nobody"); code != exitUsage {
-		t.Errorf("an invalid address: exit %d", code)
+		t.Errorf("an invalid address: exit %d, want %v", code, exitUsage)
 	}
 }
 

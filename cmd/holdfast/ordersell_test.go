@@ -56,6 +56,7 @@ func TestOrderSell(t *testing.T) {
 		}
 	}
 	if file, err := os.ReadFile(pdf); err != nil || !strings.HasPrefix(string(file), "%PDF") {
-		t.Errorf("the receipt was not written: %v", err)
+		t.Errorf("the receipt was not written: %v; got file = %.2000q, want it to begin with %q",
+			err, string(file), "%PDF")
 	}
 }

@@ -172,7 +172,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	code, out, errs := s.run(reconcile...)
 	compareGolden(t, "reconcile-differs", stable(out))
 	if code != exitUnhealthy {
-		t.Errorf("exit code %d, %s", code, errs)
+		t.Errorf("exit code %d, %s, want code = %v", code, errs, exitUnhealthy)
 	}
 	s.prints(exitUnhealthy, `"kind": "refunded_outside"`, append(reconcile, "-o", "json")...)
 	s.exits(exitUnhealthy, append(reconcile, "--accept-refunds")...)
@@ -200,7 +200,7 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	code, out, _ := s.run("payments", "status", "paid")
 	compareGolden(t, "payments-status-dead-lettered", stable(out))
 	if code != exitUnhealthy {
-		t.Errorf("with a dead-lettered effect: exit code %d", code)
+		t.Errorf("with a dead-lettered effect: exit code %d, want %v", code, exitUnhealthy)
 	}
 	compareGolden(t, "payments-dead-lettered", stable(s.must("payments", "effects", "--dead-lettered")))
 	compareGolden(t, "payments-retry", stable(s.must("payments", "retry", "paid", "--all")))
@@ -257,7 +257,8 @@ func TestSuspensionIsShownAndResumed(t *testing.T) {
 	for line, want := range map[string]int{"cluster health": exitUnhealthy, "cluster status": exitOK,
 		"event show paid": exitOK, "event check paid": exitUnhealthy, "payments status": exitUnhealthy} {
 		if code, out, errs := s.run(strings.Fields(line)...); code != want || !strings.Contains(out+errs, advice) {
-			t.Errorf("%s: exit code %d\n%s%s", line, code, out, errs)
+			t.Errorf("%s: exit code %d\n%s%s; got out+errs = %.2000q; want code = %v, out+errs to contain %q",
+				line, code, out, errs, out+errs, want, advice)
 		}
 	}
 	lease, err := paymentworker.Lease(t.Context(), s.client, query.LeaseRequest{
@@ -322,7 +323,8 @@ func TestPaymentsUsageErrors(t *testing.T) {
 	code, _, errs := s.run("payments", "reconcile", "paid", "--payments", "sandbox")
 	if code != exitUsage ||
 		strings.Contains(errs, "abcdefghijkl") {
-		t.Errorf("a live key for the sandbox: exit code %d: %s", code, errs)
+		t.Errorf("a live key for the sandbox: exit code %d: %s; want code = %v, errs not to contain %q",
+			code, errs, exitUsage, "abcdefghijkl")
 	}
 }
 
@@ -345,11 +347,11 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	})
 	must(t, err)
 	if account, err := p.Account(t.Context()); err != nil || account != "acct_sandbox" {
-		t.Errorf("the account is %q, %v", account, err)
+		t.Errorf("the account is %q, %v, want %q", account, err, "acct_sandbox")
 	}
 	stop()
 	if code := <-ended; code != exitOK {
-		t.Errorf("after an interrupt: exit code %d", code)
+		t.Errorf("after an interrupt: exit code %d, want %v", code, exitOK)
 	}
 }
 

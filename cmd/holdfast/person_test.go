@@ -90,7 +90,8 @@ func TestPersonErase(t *testing.T) {
 	s.cluster.SetKeyStoreDown(1, false)
 	code, text, errs = s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 1 {
-		t.Errorf("with all nodes: exit %d, %s %s", code, text, errs)
+		t.Errorf("with all nodes: exit %d, %s %s; got out.Complete = %v, out.Holds = %v; want code = %v, out.Complete = true, out.Holds = 1",
+			code, text, errs, out.Complete, out.Holds, exitOK)
 	}
 	if known(ben) || !known(anna) {
 		t.Error("the data of another hold was erased")

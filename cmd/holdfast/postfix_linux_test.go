@@ -156,8 +156,8 @@ func TestThroughPostfix(t *testing.T) {
 	must(t, s.buy(unknownBuyer, card))
 	p.await("the bounce", "bounces", 1, time.Now(), time.Minute)
 	failed := s.must("order", "list", "gig", "--state", "email_failed", "-o", "json")
-	if strings.Count(failed, `"email_failed":true`) != 1 {
-		t.Errorf("the orders with a failed address are:\n%s", failed)
+	if got := strings.Count(failed, `"email_failed":true`); got != 1 {
+		t.Errorf("the orders with a failed address are; got %v, want 1:\n%s", got, failed)
 	}
 	s.checkBooksAndPrivacy()
 }

@@ -39,7 +39,7 @@ func TestDemo(t *testing.T) {
 	runProgram(t, "demo --exit --buyers 200 --seats 300 --arrival-window 3s", &got, exitOK, exitUnhealthy)
 	checks, _ := got["checks"].([]any)
 	if len(checks) < 10 {
-		t.Errorf("only %d checks", len(checks))
+		t.Errorf("only %d checks, want at least 10", len(checks))
 	}
 	for _, c := range checks {
 		// Ignore the check that sales resumed soon after the leader was killed. It depends on how long the election
@@ -57,7 +57,7 @@ func TestDemo(t *testing.T) {
 	}
 	faults, _ := got["faults"].([]any)
 	if len(faults) != 1 {
-		t.Fatalf("%d faults", len(faults))
+		t.Fatalf("%d faults, want 1", len(faults))
 	}
 	fault, _ := faults[0].(map[string]any)
 	for _, name := range []string{"kind", "at_ms", "write_gap_ms"} {
@@ -80,7 +80,7 @@ func TestBenchMinute(t *testing.T) {
 		mustContain(t, out, `"`+name+`":`)
 	}
 	if got.BuyersAnswered != 500 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
-		t.Error(out)
+		t.Errorf("want 500 buyers answered, 100 sold, requests to the CDN and a sale for each order, got:\n%s", out)
 	}
 }
 
@@ -101,10 +101,11 @@ func TestDemoWithABallot(t *testing.T) {
 		&got, exitOK)
 	b := got.Ballot
 	if b.Entries != 300 || b.Receipts != 300 || !b.Verified || b.HoldsCompared == 0 || b.LaterOffers == 0 {
-		t.Error(out)
+		t.Errorf("want 300 verified entries with receipts, compared holds and later offers, got:\n%s", out)
 	}
 	if got.Orders < b.Winners/2 || got.Held != 0 {
-		t.Error(out)
+		t.Errorf("got %v; got got.Orders = %v, got.Held = %v; want got.Orders >= %v, got.Held = 0",
+			out, got.Orders, got.Held, b.Winners/2)
 	}
 	record, err := os.ReadFile(b.Record)
 	if err != nil {
@@ -128,7 +129,7 @@ func TestBenchBallot(t *testing.T) {
 		}
 	}
 	if got["entries"] != 2000.0 || got["seats"] != 500.0 || got["verified"] != true || got["holds_compared"] != got["winners"] {
-		t.Error(out)
+		t.Errorf("want 2000 verified entries, 500 seats and a compared hold for each winner, got:\n%s", out)
 	}
 }
 

@@ -187,7 +187,7 @@ func (s *proxiedSite) checkUploads() {
 		must(t, form.Close())
 		status := owner.read(owner.Post(s.address+"/dashboard/new/file", form.FormDataContentType(), &body))
 		if status != http.StatusOK {
-			t.Errorf("the %s photo: status %d\n%s", name, status, owner.page)
+			t.Errorf("the %s photo: status %d\n%s\nwant status = %v", name, status, owner.page, http.StatusOK)
 			continue
 		}
 		mustContain(t, owner.open(http.StatusOK, s.address+"/dashboard/events/"+name+"/image"), "\xff\xd8")
@@ -255,7 +255,8 @@ func (s *proxiedSite) checkRush() {
 		language := []string{"en", "de"}[visits/3%2]
 		_, h, body := s.ask("GET", "/e/hall"+query, "Cookie", fmt.Sprint(cookie, visits), "Accept-Language", language)
 		if !strings.Contains(body, `<html lang="`+language) {
-			s.t.Fatalf("the page is not in the language %s: %.200s", language, body)
+			s.t.Fatalf("the page is not in the language %s: %.200s, want it to contain %q",
+				language, body, `<html lang="`+language)
 		}
 		return strings.Contains(h.Get("Cache-Control"), "public")
 	}
@@ -264,7 +265,7 @@ func (s *proxiedSite) checkRush() {
 			inARow = 0
 		}
 		if visits > 5000 {
-			s.t.Fatal("the page is not shared")
+			s.t.Fatalf("the page is not shared: got %v, want at most 5000", visits)
 		}
 	}
 	before := s.reached("GET /e/{event}")
@@ -272,7 +273,7 @@ func (s *proxiedSite) checkRush() {
 		visit("", "_ga=")
 	}
 	if reached := s.reached("GET /e/{event}") - before; reached > 20 {
-		s.t.Errorf("%d of 200 requests for the event's page reached a frontend", reached)
+		s.t.Errorf("%d of 200 requests for the event's page reached a frontend, want at most 20", reached)
 	}
 	if visit("", "_ga=1; hf_visitor=") {
 		s.t.Error("a visitor with a cookie of holdfast got the shared page")

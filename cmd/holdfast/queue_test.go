@@ -45,23 +45,24 @@ func TestQueueCommands(t *testing.T) {
 	o := s.queueNow("queue", "show", "club")
 	if o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 ||
 		o.Units.Available != 46 {
-		t.Errorf("before the queue opens: %+v", o)
+		t.Errorf("before the queue opens: %+v; want o.State = %q, o.Commitment = %q, o.Ceiling = 50, o.Units.Available = 46",
+			o, "closed", "")
 	}
 	if o := s.queueNow("queue", "open", "club"); o.State != "open" || len(o.Commitment) != 64 || o.Seed != "" {
-		t.Errorf("open: %+v", o)
+		t.Errorf("open: %+v; want o.State = %q, len(o.Commitment) = 64, o.Seed = %q", o, "open", "")
 	}
 	s.join("ann", "bob", "cid")
 	if o := s.queueNow("queue", "freeze", "club"); o.State != "frozen" || o.DrawnEntries != 3 {
-		t.Errorf("frozen: %+v", o)
+		t.Errorf("frozen: %+v; want o.State = %q, o.DrawnEntries = 3", o, "frozen")
 	}
 	if o := s.queueNow("queue", "draw", "club"); o.State != "drawn" || len(o.Seed) != 64 || o.Counts["waiting"] != 3 {
 		t.Errorf("drawn: %+v", o)
 	}
 	if o := s.queueNow("queue", "rate", "club", "7"); o.Rate != 7 {
-		t.Errorf("with a rate: %+v", o)
+		t.Errorf("with a rate: %+v, want o.Rate = 7", o)
 	}
 	if o := s.queueNow("queue", "ceiling", "club", "9"); o.Ceiling != 9 {
-		t.Errorf("with a ceiling: %+v", o)
+		t.Errorf("with a ceiling: %+v, want o.Ceiling = 9", o)
 	}
 	if o := s.queueNow("queue", "pause", "club"); !o.Paused {
 		t.Errorf("paused: %+v", o)
@@ -74,7 +75,7 @@ func TestQueueCommands(t *testing.T) {
 	table := s.must("queue", "show", "club")
 	mustContain(t, table, "queue drawn", "3 entries", "2 called", "SESSIONS", "waiting", "commitment")
 	if o := s.queueNow("queue", "close", "club"); o.State != "over" {
-		t.Errorf("closed: %+v", o)
+		t.Errorf("closed: %+v, want o.State = %q", o, "over")
 	}
 	s.exits(exitConflict, "queue", "resume", "club")
 	s.exits(exitNotFound, "queue", "show", "nothing")
@@ -100,7 +101,8 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	err := json.Unmarshal([]byte(s.must("queue", "verify-draw", "club", "-o", "json")), &verified)
 	if err != nil || !verified.Valid || verified.DrawnEntries != 4 ||
 		verified.Batches != 2 {
-		t.Errorf("%+v, %v", verified, err)
+		t.Errorf("got %+v, %v; want verified.Valid = true, verified.DrawnEntries = 4, verified.Batches = 2",
+			verified, err)
 	}
 	s.must("queue", "record", "club", "--file", file)
 	mustContain(t, s.must("queue", "record", "club"), `"headers"`)

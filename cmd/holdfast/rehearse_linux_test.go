@@ -174,7 +174,7 @@ func (s *rehearsedSite) sellMeanwhile() (check func()) {
 		s.await("the emails of the real buyers", func() bool { return len(s.emails.Emails()) >= orders })
 		for _, m := range s.emails.Emails() {
 			if to := m.Message(s.t).Header.Get("To"); !strings.Contains(to, "real@example.org") {
-				s.t.Fatalf("an email went to %s", to)
+				s.t.Fatalf("an email went to %s, want it to contain %q", to, "real@example.org")
 			}
 		}
 		for name, want := range map[string]int{"club": orders, "gala": 0} {
@@ -205,8 +205,8 @@ func (s *rehearsedSite) hasCopy() bool {
 func (s *rehearsedSite) await(what string, done func() bool) {
 	s.t.Helper()
 	for began := time.Now(); !done(); time.Sleep(200 * time.Millisecond) {
-		if time.Since(began) > 60*time.Second {
-			s.t.Fatalf("waited in vain for %s", what)
+		if got := time.Since(began); got > 60*time.Second {
+			s.t.Fatalf("waited in vain for %s; got %v, want at most %v", what, got, 60*time.Second)
 		}
 	}
 }
@@ -234,7 +234,8 @@ func TestTwoGeneratorsRehearseBesideARealSale(t *testing.T) {
 	_, second := s.start("--join --report second.html")
 	for _, r := range []*organizer.RehearsalReport{first(), second()} {
 		if r.Crowd.Answered != 1500 || r.SellOutMs == 0 || r.Estimated || r.ProviderLimit != localcluster.ProviderLimitDefault {
-			t.Errorf("%+v", r)
+			t.Errorf("got %+v; want r.Crowd.Answered = 1500, r.SellOutMs != 0, r.Estimated = false, r.ProviderLimit = %v",
+				r, localcluster.ProviderLimitDefault)
 		}
 	}
 	check()
@@ -275,7 +276,7 @@ func TestRehearsalBehindNginx(t *testing.T) {
 		t.Errorf("the forecast was %d ms, and other buyers needed %d ms", forecast.SellOutMs, real.SellOutMs)
 	}
 	if c := real.Crowd; c.PollsCached < c.Polls*9/10 {
-		t.Errorf("nginx has answered %d of %d polls", c.PollsCached, c.Polls)
+		t.Errorf("nginx has answered %d of %d polls, want c.PollsCached >= %v", c.PollsCached, c.Polls, c.Polls*9/10)
 	}
 
 	slow := &localcluster.Process{Name: "strace", Program: "strace", LogFile: filepath.Join(s.dir, "strace.log"),
@@ -285,7 +286,7 @@ func TestRehearsalBehindNginx(t *testing.T) {
 	report := s.rehearse("--visitors 1500 --arrival-seconds 5 --sale-seconds 10", "slow_disk")
 	slow.Stop(2 * time.Second)
 	if text := report.Findings[0].Text; !strings.Contains(text, "on n2.") {
-		t.Errorf("it does not name the node: %s", text)
+		t.Errorf("it does not name the node: %s, want it to contain %q", text, "on n2.")
 	}
 	check()
 }

@@ -93,7 +93,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		defer r.Body.Close()
 		page, _ := io.ReadAll(r.Body)
 		if r.StatusCode != http.StatusOK {
-			t.Fatalf("%s\n%s", r.Status, page)
+			t.Fatalf("%s\n%s; got r.StatusCode = %v, want %v", r.Status, page, r.StatusCode, http.StatusOK)
 		}
 		return string(regexp.MustCompile(`name="csrf" value="([^"]+)"`).FindSubmatch(page)[1])
 	}
@@ -101,7 +101,8 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	must(t, err)
 	forged.Body.Close()
 	if forged.StatusCode != http.StatusForbidden {
-		t.Error("the cluster secret alone, which edge frontends have too, signs a person in:", forged.Status)
+		t.Errorf("the cluster secret alone, which edge frontends have too, signs a person in: %v; got forged.StatusCode = %v, want %v",
+			forged.Status, forged.StatusCode, http.StatusForbidden)
 	}
 	form := url.Values{"csrf": {csrfOf(browser.Get(link("--identity", s.file("ca/operator"))))}}
 	csrfOf(browser.PostForm(s.address+"/dashboard/events/fest/pause", form))

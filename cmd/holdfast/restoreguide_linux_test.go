@@ -76,7 +76,7 @@ func TestRestoreGuide(t *testing.T) {
 	s.as("payments", "reconcile", "gig", "--payments", "sandbox")
 	for _, p := range s.bank.Payments() {
 		if p.CapturedMinor != 2000 || p.RefundedMinor != 0 {
-			t.Errorf("at the provider: %+v", p)
+			t.Errorf("at the provider: %+v; want p.CapturedMinor = 2000, p.RefundedMinor = 0", p)
 		}
 	}
 }
@@ -278,8 +278,8 @@ func (s *restoreSite) awaitPage(order visitor.Confirmation, text string) {
 	must(s.t, err)
 	var page []byte
 	for began := time.Now(); !strings.Contains(string(page), text); time.Sleep(50 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			s.t.Fatalf("%s lacks %q: %v\n%s", link, text, err, page)
+		if got := time.Since(began); got > time.Minute {
+			s.t.Fatalf("%s lacks %q: %v\n%s; got %v, want at most %v", link, text, err, page, got, time.Minute)
 		}
 		var r *http.Response
 		if r, err = s.browser.Get(restoreShop + link.RequestURI()); err == nil {

@@ -126,7 +126,7 @@ func onFolder(t *testing.T, dir, line string) string {
 	t.Helper()
 	code, out, errs := execute(t, append(strings.Fields(line), "--data-dir", dir)...)
 	if code != exitOK {
-		t.Fatalf("%s: exit code %d\n%s%s", line, code, out, errs)
+		t.Fatalf("%s: exit code %d\n%s%s\nwant code = %v", line, code, out, errs, exitOK)
 	}
 	return out
 }
@@ -223,7 +223,8 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	}
 	exit, _, errs := execute(t, "serve", "--data-dir", dir, "--backup-to", filepath.Join(lost, servedir.Backups))
 	if exit != exitUsage || !strings.Contains(errs, "backup restore") {
-		t.Fatalf("an empty shop that would replace the backups: exit code %d, %s", exit, errs)
+		t.Fatalf("an empty shop that would replace the backups: exit code %d, %s; want exit = %v, errs to contain %q",
+			exit, errs, exitUsage, "backup restore")
 	}
 	onFolder(t, filepath.Join(dir, servedir.Node), "backup restore --name n1 "+filepath.Join(lost, servedir.Backups)+
 		" --key "+filepath.Join(dir, servedir.BackupKey)+" --personal-key "+filepath.Join(dir, servedir.BackupPersonalKey))
@@ -238,7 +239,8 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	must(t, os.Remove(filepath.Join(dir, servedir.MasterKeys)))
 	if code, _, errs := execute(t, "serve", "--data-dir", dir); code != exitUsage ||
 		!strings.Contains(errs, "put back") {
-		t.Errorf("without its master keys: exit code %d, %s", code, errs)
+		t.Errorf("without its master keys: exit code %d, %s; want code = %v, errs to contain %q",
+			code, errs, exitUsage, "put back")
 	}
 }
 
@@ -268,6 +270,6 @@ func TestServeRemembersItsShardsAndSaysWhyItsNodeFails(t *testing.T) {
 	startServe(t, dir).kill()
 	if code, _, errs := execute(t, "serve", "--data-dir", dir, "--shards", "3"); code == exitInterrupted ||
 		!strings.Contains(errs, "shards") {
-		t.Errorf("exit code %d, %s", code, errs)
+		t.Errorf("exit code %d, %s; want code != %v, errs to contain %q", code, errs, exitInterrupted, "shards")
 	}
 }

@@ -154,8 +154,8 @@ func TestServeGetsAndRenewsCertificates(t *testing.T) {
 			ca.stop()
 			s.kill()
 			startServe(t, dir, flags...)
-			if serial(domain) != first {
-				t.Error("the certificate did not survive a restart")
+			if got := serial(domain); got != first {
+				t.Errorf("the certificate did not survive a restart: got %q, want %q", got, first)
 			}
 		})
 	}

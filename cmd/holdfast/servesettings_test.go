@@ -21,10 +21,10 @@ func TestServeRefusesSettingsThatWouldSurprise(t *testing.T) {
 		dir := t.TempDir()
 		code, _, errs := execute(t, strings.Fields("serve --listen 127.0.0.1:0 --data-dir "+dir+" "+c.flags)...)
 		if code != exitUsage || !strings.Contains(errs, c.says) {
-			t.Errorf("%s: exit code %d, %s", c.flags, code, errs)
+			t.Errorf("%s: exit code %d, %s; want code = %v, errs to contain %q", c.flags, code, errs, exitUsage, c.says)
 		}
 	}
 	if code, _, errs := execute(t, "event", "list", "--data-dir", t.TempDir()); code != exitUsage {
-		t.Errorf("a folder without a shop: exit code %d, %s", code, errs)
+		t.Errorf("a folder without a shop: exit code %d, %s, want code = %v", code, errs, exitUsage)
 	}
 }

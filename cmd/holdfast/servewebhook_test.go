@@ -64,7 +64,7 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	_, err = organizer.Redeliver.Call(ctx, site, organizer.DeliveryRef{Webhook: hook.ID, Delivery: list.Items[0].ID})
 	must(t, err)
 	if len(requests) < 2 {
-		t.Fatalf("%d requests", len(requests))
+		t.Fatalf("%d requests, want at least 2", len(requests))
 	}
 	for range 2 {
 		r := <-requests
@@ -90,7 +90,7 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	s.kill()
 	code, _, errs := execute(t, "backup", "restore", backups, "--key", keyFile, "--name", "n1", "--data-dir", restored)
 	if code != exitOK {
-		t.Fatal(errs)
+		t.Fatalf("got %v; got code = %v, want %v", errs, code, exitOK)
 	}
 	text := strings.TrimPrefix(hook.Secret, "whsec_")
 	secret, err := base64.StdEncoding.DecodeString(text)

@@ -19,7 +19,7 @@ func showSettings(t *testing.T, args ...string) (values map[string]any) {
 	t.Helper()
 	code, out, errs := execute(t, append(append([]string{"settings", "show"}, args...), "-o", "json")...)
 	if code != exitOK || json.Unmarshal([]byte(out), &values) != nil {
-		t.Fatalf("exit code %d\n%s%s", code, out, errs)
+		t.Fatalf("exit code %d, want 0 and JSON\n%s%s", code, out, errs)
 	}
 	return values
 }
@@ -133,7 +133,7 @@ func TestSettingsCheckListsMalformedAddresses(t *testing.T) {
 	mustContain(t, errs, ":1: listen: must be an address", ":2: backup_to: must be a folder", ":3: shards: must be",
 		":4: smtp.from: must be an address", ":5: listen_raft: must be an address")
 	if code != exitUsage {
-		t.Errorf("exit code %d", code)
+		t.Errorf("exit code %d, want %v", code, exitUsage)
 	}
 	_, _, errs = execute(t, "settings", "check", "--backup-to", "s3:/x")
 	mustContain(t, errs, "--backup-to: must be a folder")
@@ -186,6 +186,6 @@ smtp: {host: %s, port: %d, ca_file: %s, from: tickets@example.org, username: tic
 	mustContain(t, check(secret.Reveal(), smtp.Password, exitOK), "checkout: {mode: test, account: acct_theatre}")
 	check(secret.Reveal(), smtp.Password, exitOK, "--send-to", "olga@example.org")
 	if emails := smtp.Emails(); len(emails) != 1 || emails[0].To[0] != "olga@example.org" {
-		t.Errorf("emails: %v", emails)
+		t.Errorf("emails: %v; want len(emails) = 1, emails[0].To[0] = %q", emails, "olga@example.org")
 	}
 }

@@ -100,11 +100,11 @@ func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
 	}
 	must(t, hold("first", ann, 2, "MEMBER-1"))
 	if err := hold("second", ann, 2, "MEMBER-1"); !errors.Is(err, holdfast.BuyerOverLimit) {
-		t.Errorf("a fourth ticket: %v", err)
+		t.Errorf("a fourth ticket: %v, want %v", err, holdfast.BuyerOverLimit)
 	}
 	must(t, hold("third", ann, 1, "MEMBER-1"))
 	if err := hold("second", bob, 1, "MEMBER-1"); !errors.Is(err, holdfast.CodeUsedUp) {
-		t.Errorf("a third use of the code: %v", err)
+		t.Errorf("a third use of the code: %v, want %v", err, holdfast.CodeUsedUp)
 	}
 	if hold("third", bob, 1, "MEMBER-2") == nil {
 		t.Error("a new date accepts a revoked code")

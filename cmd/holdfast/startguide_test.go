@@ -110,7 +110,7 @@ func TestStartGuide(t *testing.T) {
 			smtp.Host, smtp.Port, smtp.CAFile, smtp.Username, "holdfast-data/secrets/smtp-password")))
 	mustContain(t, run(shell(next("holdfast settings check"))), "checkout: {mode: test, account: acct_sandbox}")
 	if len(smtp.Emails()) != 1 {
-		t.Errorf("%d test emails", len(smtp.Emails()))
+		t.Errorf("%d test emails, want 1", len(smtp.Emails()))
 	}
 	s = watchServe(t, shell("exec "+next("holdfast serve")))
 	mustContain(t, s.setup, "https://tickets.example.org")

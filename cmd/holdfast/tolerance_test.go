@@ -208,7 +208,7 @@ func TestFailureToleranceIsTrueAtEveryStep(t *testing.T) {
 		c.must("cluster", "shards", "add")
 		c.event = c.openSale("second")
 		if c.event.Shard != 2 {
-			c.t.Errorf("the new event is on shard %s", c.event.Shard)
+			c.t.Errorf("the new event is on shard %s, want %v", c.event.Shard, 2)
 		}
 		c.checkTolerance("a shard is added", 2)
 		c.must("node", "drain", "n1")

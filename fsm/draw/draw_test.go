@@ -50,29 +50,31 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	sum := func(parts ...[]byte) draw.Hash { return sha256.Sum256(bytes.Join(parts, nil)) }
 	leaf := sum([]byte{0, 0, 0, 0, 7}, k[:])
 	leaf2 := sum([]byte{0, 0, 0, 0, 7}, k2[:])
-	if draw.Leaf(event, k) != leaf {
-		t.Error("the leaf hash differs")
+	if got := draw.Leaf(event, k); got != leaf {
+		t.Errorf("the leaf hash differs: got %x, want %x", got, leaf)
 	}
 	root := sum([]byte{1}, leaf[:], leaf2[:])
 	if draw.Root([]draw.Hash{leaf, leaf2}) != root || draw.Root([]draw.Hash{leaf}) != leaf {
-		t.Error("the root hash differs")
+		t.Errorf("the roots of two leaves and of one are %x and %x, want %x and %x",
+			draw.Root([]draw.Hash{leaf, leaf2}), draw.Root([]draw.Hash{leaf}), root, leaf)
 	}
 	start := sum([]byte{2, 0, 0, 0, 7})
 	chain := sum([]byte{3}, start[:], []byte{0, 0, 1, 0}, []byte{0, 0, 0, 2}, root[:])
 	if draw.EmptyChain(event) != start ||
 		draw.ExtendChain(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}) != chain {
-		t.Error("the chain hash differs")
+		t.Errorf("the chain goes from %x to %x, want from %x to %x",
+			draw.EmptyChain(event), draw.ExtendChain(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}), start, chain)
 	}
 	secret := holdfast.QueueSecret{9, 31: 8}
 	if draw.Commitment(event, secret) != sum([]byte{4, 0, 0, 0, 7}, secret[:]) {
-		t.Error("the commitment differs")
+		t.Errorf("the commitment is %x, want %x", draw.Commitment(event, secret), sum([]byte{4, 0, 0, 0, 7}, secret[:]))
 	}
 	round := holdfast.BeaconRound{Round: 3, Signature: [64]byte{1}}
 	mac := hmac.New(sha256.New, secret[:])
 	mac.Write(slices.Concat(chain[:], []byte{0, 0, 2, 0}, round.Signature[:]))
 	seed := draw.Hash(mac.Sum(nil))
-	if draw.Seed(secret, chain, 512, &round) != seed {
-		t.Error("the seed differs")
+	if got := draw.Seed(secret, chain, 512, &round); got != seed {
+		t.Errorf("the seed differs: got %x, want %x", got, seed)
 	}
 	mac = hmac.New(sha256.New, seed[:])
 	mac.Write(k[:])
@@ -100,7 +102,7 @@ func TestEveryPathLeadsToTheRoot(t *testing.T) {
 		for i := 0; i < n; i += step {
 			path := draw.Path(all, i)
 			if len(path) > holdfast.MerklePathMax {
-				t.Fatalf("a path of %d hashes", len(path))
+				t.Fatalf("a path of %d hashes, want at most %v", len(path), holdfast.MerklePathMax)
 			}
 			if !draw.VerifyPath(root, uint32(n), uint32(i), all[i], path) {
 				t.Fatalf("leaf %d of %d was not found", i, n)
@@ -367,7 +369,7 @@ func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	must(t, draw.Verify(r))
 	text, _ := json.Marshal(r)
 	if !bytes.Contains(text, []byte(`"fallback":true`)) {
-		t.Errorf("%s does not mention that the round is missing", text)
+		t.Errorf("%s does not mention that the round is missing, want it to contain %q", text, `"fallback":true`)
 	}
 	r.DrawnMs--
 	if draw.Verify(r) == nil {
@@ -382,7 +384,8 @@ func TestTheRoundComesAfterTheFreeze(t *testing.T) {
 	for ms := int64(0); ms < 5000; ms++ {
 		round := draw.RoundFor(&b, ms)
 		if at := b.RoundTimeMs(round); at <= ms || at > max(ms+int64(b.PeriodMs), b.GenesisMs) {
-			t.Fatalf("frozen at %d, but drawn from round %d, which comes at %d", ms, round, at)
+			t.Fatalf("frozen at %d, but drawn from round %d, which comes at %d; want at > %v, at <= %v",
+				ms, round, at, ms, max(ms+int64(b.PeriodMs), b.GenesisMs))
 		}
 	}
 	b.Round = 100
@@ -390,7 +393,7 @@ func TestTheRoundComesAfterTheFreeze(t *testing.T) {
 		t.Error("the promised round must be used unless it came before the freeze")
 	}
 	if draw.RoundFor(&holdfast.Beacon{}, 600) != 0 {
-		t.Error("a queue without a beacon has a round")
+		t.Errorf("a queue without a beacon has round %v, want 0", draw.RoundFor(&holdfast.Beacon{}, 600))
 	}
 }
 
@@ -441,7 +444,7 @@ func TestTheJSONFormIsPinned(t *testing.T) {
 		must(t, errors.Join(os.MkdirAll("testdata", 0o777), os.WriteFile(name, got, 0o666)))
 	}
 	if want, err := os.ReadFile(name); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("the JSON format changed (%v):\n%s", err, got)
+		t.Errorf("the JSON format changed (%v), want %.300q:\n%s", err, want, got)
 	}
 }
 

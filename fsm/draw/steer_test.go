@@ -28,7 +28,7 @@ func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 	}
 	names := regexp.MustCompile(`Test[A-Z]\w+`).FindAll(page, -1)
 	if len(names) < 12 {
-		t.Errorf("the page names only %d tests", len(names))
+		t.Errorf("the page names only %d tests, want at least 12", len(names))
 	}
 	for _, name := range names {
 		if !bytes.Contains(source, append([]byte("func "), append(name, '(')...)) {
@@ -60,7 +60,7 @@ func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 		}
 	}
 	if best > 2 {
-		t.Errorf("the best of 5,000 keys has position %d of 1,000", best)
+		t.Errorf("the best of 5,000 keys has position %d of 1,000, want at most 2", best)
 	}
 }
 
@@ -89,7 +89,7 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	// If the attack fails, positions are uniform in 1..1000. The mean of 60 of them is then 500, with a standard
 	// deviation of 37. Allow five standard deviations.
 	if mean := sum / rounds; mean < 310 || mean > 690 {
-		t.Errorf("keys chosen in advance have position %d of 1,000 on average", mean)
+		t.Errorf("keys chosen in advance have position %d of 1,000 on average; want mean >= 310, mean <= 690", mean)
 	}
 }
 
@@ -108,7 +108,8 @@ func TestWithoutTheSecretNoKeyIsBetter(t *testing.T) {
 		}
 		// If positions are random, their mean is 5,000 with a standard deviation of 46. Allow five standard deviations.
 		if mean := sum / 4000; mean < 4770 || mean > 5230 {
-			t.Errorf("keys that are %s have position %d of 10,000 on average", name, mean)
+			t.Errorf("keys that are %s have position %d of 10,000 on average; want mean >= 4770, mean <= 5230",
+				name, mean)
 		}
 	}
 }

@@ -44,11 +44,11 @@ func TestInvalidDetailsNameTheirField(t *testing.T) {
 func TestMissingFieldsBeforePublishing(t *testing.T) {
 	s := eventspec.Spec{Title: "Hamlet", Details: eventspec.Details{Venue: eventspec.Venue{Name: "Stadttheater"}}}
 	if got := s.MissingFields(); !slices.Equal(got, []string{"venue.time_zone", "starts"}) {
-		t.Errorf("missing: %q", got)
+		t.Errorf("missing: %q, want %q", got, []string{"venue.time_zone", "starts"})
 	}
 	s.TimeZone.Name = "Europe/Berlin"
 	s.Details.Starts = eventspec.LocalTime{UnixMs: 1}
 	if got := s.MissingFields(); got != nil {
-		t.Errorf("missing: %q", got)
+		t.Errorf("missing: %q, want nil", got)
 	}
 }

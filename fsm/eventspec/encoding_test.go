@@ -35,7 +35,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			t.Fatalf("decoded\n%+v\nfrom\n%+v", got, want)
 		}
 		if again := got.Append(nil); !bytes.Equal(again, packed) {
-			t.Fatal("encoding it again gives other bytes")
+			t.Fatalf("encoding it again gives %x, want %x", again, packed)
 		}
 		cut := rapid.IntRange(0, len(packed)-1).Draw(t, "cut")
 		if _, err := eventspec.Decode(packed[:cut]); fieldOf(err) != "body" {
@@ -130,11 +130,11 @@ func TestAClonesSlicesAreItsOwn(t *testing.T) {
 		want := s.Append(nil)
 		clone := s.Clone()
 		if !reflect.DeepEqual(clone, s) {
-			t.Fatal("the clone differs")
+			t.Fatalf("the clone differs: got %+v, want %+v", clone, s)
 		}
 		eachSlice(reflect.ValueOf(&clone).Elem(), reflect.Value.Clear)
 		if !bytes.Equal(s.Append(nil), want) || eventspec.Equal(s, clone) {
-			t.Fatal("clearing the clone changed the original")
+			t.Fatalf("after clearing the clone the original is %x, want %x, unlike the clone", s.Append(nil), want)
 		}
 	})
 }
@@ -185,7 +185,7 @@ func FuzzDecodeSpec(f *testing.F) {
 		s, err := eventspec.Decode(b)
 		if err != nil {
 			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
-				t.Fatal(err)
+				t.Fatalf("got %v; got f = %q; want f != %q, err = %v", err, f, "", holdfast.Invalid)
 			}
 			return
 		}

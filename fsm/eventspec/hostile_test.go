@@ -47,7 +47,8 @@ func TestHostileDescriptionTakesLimitedMemory(t *testing.T) {
 		allocated := after.TotalAlloc - before.TotalAlloc
 		t.Logf("%s: %d bytes allocate %d", name, len(b), allocated)
 		if len(b) > holdfast.SpecBytesMax || !errors.Is(err, holdfast.Invalid) || allocated > allocatedMax {
-			t.Errorf("%s: %d bytes allocate %d: %v", name, len(b), allocated, err)
+			t.Errorf("%s: %d bytes allocate %d: %v; want len(b) <= %v, err = %v, allocated <= %v",
+				name, len(b), allocated, err, holdfast.SpecBytesMax, holdfast.Invalid, allocatedMax)
 		}
 	}
 }
@@ -68,7 +69,7 @@ func TestDensestDescriptionsAreDecoded(t *testing.T) {
 			Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Rows: rows}}}
 		b := s.Append(nil)
 		if got, err := eventspec.Decode(b); err != nil || !eventspec.Equal(got, s) {
-			t.Errorf("%d rows in %d bytes: %v", len(rows), len(b), err)
+			t.Errorf("%d rows in %d bytes: %v; got %+v, want %+v", len(rows), len(b), err, got, s)
 		}
 	}
 }

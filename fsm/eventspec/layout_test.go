@@ -40,7 +40,7 @@ func TestLayoutNamesEveryUnitAndFindsItAgain(t *testing.T) {
 		}
 	}
 	if got := l.Label(10); got != "unit 10" {
-		t.Errorf("an unknown unit has the name %q", got)
+		t.Errorf("an unknown unit has the name %q, want %q", got, "unit 10")
 	}
 	if _, ok := l.Unit(SeatLocation{Section: 0, Row: 2}); ok {
 		t.Error("an unknown row has a seat")
@@ -58,7 +58,7 @@ func TestLayoutRefusesWhatDoesNotAddUp(t *testing.T) {
 		"a sum that overflows to the correct total": append(append([]Growth{}, grown...), Growth{1, 1 << 31}, Growth{1, 1 << 31}),
 	} {
 		if _, err := NewLayout(spec, g); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: accepted; got err = %v, want an error", name, err)
 		}
 	}
 }

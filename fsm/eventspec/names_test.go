@@ -65,6 +65,6 @@ func TestFindByName(t *testing.T) {
 		})
 	}
 	if _, err := s.FindGeneral(""); err == nil || !strings.Contains(err.Error(), `"18", and 11 more)`) {
-		t.Errorf("no name, with 31 sections to choose from: %v", err)
+		t.Errorf("no name, with 31 sections to choose from: %v, want an error with %q", err, `"18", and 11 more)`)
 	}
 }

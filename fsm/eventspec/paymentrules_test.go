@@ -93,7 +93,7 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 	d := fmt.Sprint(holdfast.CurrencyDecimals("jpy"), holdfast.CurrencyDecimals("eur"),
 		holdfast.CurrencyDecimals("kwd"))
 	if d != "0 2 3" {
-		t.Errorf("decimals of yen, euro and dinar: %s", d)
+		t.Errorf("decimals of yen, euro and dinar: %s, want %q", d, "0 2 3")
 	}
 }
 

@@ -88,7 +88,8 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		t.Errorf("the general sale has %+v and %+v", rules, queue)
 	}
 	if _, queue = s.RulesIn(2); queue.Enabled || queue.Identity != eventspec.ByLink {
-		t.Errorf("after the last phase the queue rules are %+v", queue)
+		t.Errorf("after the last phase the queue rules are %+v; want queue.Enabled = false, queue.Identity = %v",
+			queue, eventspec.ByLink)
 	}
 }
 

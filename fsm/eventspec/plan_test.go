@@ -42,7 +42,7 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 			t.Errorf("%s: %d runs, want %d", labels, len(row.Runs), runs)
 		}
 		if got := row.SeatList(); !reflect.DeepEqual(got, seats) {
-			t.Errorf("%s: the row has %v", labels, got)
+			t.Errorf("%s: the row has %v, want %+v", labels, got, seats)
 		}
 		for i, s := range seats {
 			if at, ok := row.FindSeat(s.Label); !ok || int(at) != i || row.SeatLabel(at) != s.Label {
@@ -56,7 +56,7 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 			Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{row}}},
 		}
 		if got, err := Decode(spec.Append(nil)); err != nil || !reflect.DeepEqual(got, spec) {
-			t.Errorf("%s: packed and decoded: %+v, %v", labels, got, err)
+			t.Errorf("%s: packed and decoded: %+v, %v, want %+v", labels, got, err, spec)
 		}
 	}
 }
@@ -84,7 +84,7 @@ func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
 		change(&spec)
 		var e *holdfast.Error
 		if err := spec.Validate(); err == nil {
-			t.Errorf("%s: accepted", field)
+			t.Errorf("%s: accepted; got err = %v, want an error", field, err)
 		} else if e, _ = err.(*holdfast.Error); e.Field != field {
 			t.Errorf("%v, want an error for %s", err, field)
 		}

@@ -95,7 +95,7 @@ func TestQueueRulesHaveDefaults(t *testing.T) {
 		FallbackMs: 600_000,
 	}
 	if got := (eventspec.QueueRules{Enabled: true}).WithDefaults(); got != want {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 

@@ -39,7 +39,7 @@ func venueSpec() eventspec.Spec {
 func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	old := venueSpec()
 	if same := venueSpec().MergedInto(&old); !reflect.DeepEqual(same, old) {
-		t.Errorf("an unchanged event: %+v", same)
+		t.Errorf("an unchanged event: %+v, want %+v", same, old)
 	}
 
 	// Remove row B of the left section and the whole right section, add row D and a box, and shrink the floor by 30

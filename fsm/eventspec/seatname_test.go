@@ -69,7 +69,7 @@ func TestSeatsAreFoundByName(t *testing.T) {
 		}
 	}
 	if seat, err := l.FindSeat("Balcony L/R/A"); seat != 5 || err != nil {
-		t.Errorf("where only a seat can be meant, rows do not count: %d, %v", seat, err)
+		t.Errorf("where only a seat can be meant, rows do not count: %d, %v, want 5", seat, err)
 	}
 
 	fits := func(place holdfast.SeatIndex, priceType string) bool {

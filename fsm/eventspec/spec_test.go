@@ -20,7 +20,7 @@ func TestUnitsAreCounted(t *testing.T) {
 		{Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Seats: 1}}},
 	}}
 	if s.Units() != 18 {
-		t.Errorf("%d units", s.Units())
+		t.Errorf("%d units, want 18", s.Units())
 	}
 	if s.Sections[0].General() || !s.Sections[1].General() {
 		t.Error("a section with rows is reserved, one with a capacity is general admission")

@@ -40,7 +40,7 @@ func TestKindsKeepTheirNumbersAndNames(t *testing.T) {
 		t.Errorf("constants %v, listed %v", names, holdfast.Kinds())
 	}
 	if got := holdfast.Kind(99).String(); got != "kind_99" {
-		t.Errorf("an unknown kind prints %q", got)
+		t.Errorf("an unknown kind prints %q, want %q", got, "kind_99")
 	}
 }
 
@@ -49,12 +49,12 @@ func TestErrorsIsMatchesKind(t *testing.T) {
 		err := error(&holdfast.Error{Kind: k, Op: "hold create"})
 		for _, err := range []error{err, fmt.Errorf("outer: %w", err), errors.Join(errors.New("other"), err)} {
 			for _, other := range holdfast.Kinds() {
-				if errors.Is(err, other) != (k == other) {
-					t.Errorf("errors.Is(%v, %s)", err, other)
+				if got := errors.Is(err, other); got != (k == other) {
+					t.Errorf("errors.Is(%v, %s); got %v, want %v", err, other, got, k == other)
 				}
 			}
 			if holdfast.KindOf(err) != k {
-				t.Errorf("KindOf(%v) = %s", err, holdfast.KindOf(err))
+				t.Errorf("KindOf(%v) = %s, want %v", err, holdfast.KindOf(err), k)
 			}
 		}
 	}
@@ -62,10 +62,10 @@ func TestErrorsIsMatchesKind(t *testing.T) {
 
 func TestKindOfOtherErrors(t *testing.T) {
 	if k := holdfast.KindOf(nil); k != 0 {
-		t.Errorf("nil has kind %s", k)
+		t.Errorf("nil has kind %s, want %v", k, 0)
 	}
 	if k := holdfast.KindOf(context.Canceled); k != holdfast.Internal {
-		t.Errorf("an error of another package has kind %s", k)
+		t.Errorf("an error of another package has kind %s, want %v", k, holdfast.Internal)
 	}
 }
 
@@ -75,13 +75,14 @@ func TestErrorsIsMatchesOutermostKindOnly(t *testing.T) {
 	cause := &holdfast.Error{Kind: holdfast.NotLeader, Op: "propose", Err: context.DeadlineExceeded}
 	err := fmt.Errorf("client: %w", &holdfast.Error{Kind: holdfast.Unknown, Op: "hold create", Err: cause})
 	if holdfast.KindOf(err) != holdfast.Unknown || !errors.Is(err, holdfast.Unknown) {
-		t.Errorf("kind %s", holdfast.KindOf(err))
+		t.Errorf("kind %s; want holdfast.KindOf(err) = %v, err = %v",
+			holdfast.KindOf(err), holdfast.Unknown, holdfast.Unknown)
 	}
 	if errors.Is(err, holdfast.NotLeader) {
 		t.Error("errors.Is sees the kind of the cause")
 	}
 	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Error("errors.Is does not see the cause")
+		t.Errorf("errors.Is does not see the cause: got %v, want %v", err, context.DeadlineExceeded)
 	}
 }
 

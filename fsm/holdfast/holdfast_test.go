@@ -29,7 +29,8 @@ func TestIDsRoundTripAsText(t *testing.T) {
 			for prefix, parse := range parsers {
 				got, err := parse(printed)
 				if own := strings.HasPrefix(printed, prefix); own != (err == nil) {
-					t.Fatalf("%s: the parser returned %s…: %v", printed, prefix, err)
+					t.Fatalf("%s: the parser returned %s…: %v; got own = %v, want %v",
+						printed, prefix, err, own, err == nil)
 				} else if own && got != id {
 					t.Fatalf("%s: the parser returned %s", printed, got)
 				}
@@ -97,7 +98,7 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 	for _, c := range cases {
 		for _, s := range c.texts {
 			if err := c.parse(s); !errors.Is(err, holdfast.Invalid) {
-				t.Errorf("%q: another type's parser accepted it: %v", s, err)
+				t.Errorf("%q: another type's parser accepted it: %v, want %v", s, err, holdfast.Invalid)
 			}
 		}
 	}
@@ -128,7 +129,7 @@ func TestCommandIDContainsValidity(t *testing.T) {
 		random := [10]byte(rapid.SliceOfN(rapid.Byte(), 10, 10).Draw(t, "random"))
 		id := holdfast.NewCommandID(until, random)
 		if got := id.ValidUntil(); got != until/1000*1000 {
-			t.Fatalf("created for %d, valid until %d", until, got)
+			t.Fatalf("created for %d, valid until %d, want %v", until, got, until/1000*1000)
 		}
 		if [10]byte(id[6:]) != random {
 			t.Fatalf("%s does not contain its random part %x", id, random)

@@ -29,25 +29,26 @@ func TestIDsAreTextInJSON(t *testing.T) {
 		`","Command":"cmd_04` + zeros + `","Effect":"eff_9"}`
 	text, err := json.Marshal(someIDs)
 	if err != nil || string(text) != want {
-		t.Fatalf("got %s, %v", text, err)
+		t.Fatalf("got %s, %v, want %q", text, err, want)
 	}
 	var back ids
 	if err := json.Unmarshal(text, &back); err != nil || back != someIDs {
-		t.Errorf("read back as %v, %v", back, err)
+		t.Errorf("read back as %v, %v, want %+v", back, err, someIDs)
 	}
 	err = json.Unmarshal([]byte(`{"Hold":"ord_02`+zeros+`"}`), &back)
 	if !errors.Is(err, holdfast.Invalid) || back != someIDs {
-		t.Errorf("an order's id as a hold: %v, %v", back.Hold, err)
+		t.Errorf("an order's id as a hold: %v, %v; got back = %+v; want err = %v, back = %+v",
+			back.Hold, err, back, holdfast.Invalid, someIDs)
 	}
 }
 
 // State hashes depend on the encoding, so the text form must not reach it.
 func TestIDsAreBinaryInCBOR(t *testing.T) {
 	if b := codec.Append(nil, someIDs.Hold); len(b) != 1+len(someIDs.Hold) {
-		t.Errorf("a hold id is encoded as %x", b)
+		t.Errorf("a hold id is encoded as %x, want len(b) = %v", b, 1+len(someIDs.Hold))
 	}
 	if b := codec.Append(nil, someIDs.Event); !bytes.Equal(b, []byte{7}) {
-		t.Errorf("an event id is encoded as %x", b)
+		t.Errorf("an event id is encoded as %x, want %x", b, []byte{7})
 	}
 }
 

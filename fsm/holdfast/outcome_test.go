@@ -182,7 +182,8 @@ func TestEveryOutcomeIsListedAndNamed(t *testing.T) {
 func TestUnknownOutcomesHaveText(t *testing.T) {
 	newer := holdfast.Outcome(200)
 	if newer.String() != "outcome_200" || !strings.Contains(newer.Error(), "newer than this program") {
-		t.Errorf("%s: %s", newer.String(), newer.Error())
+		t.Errorf("%s: %s; want newer = %q, newer to contain %q",
+			newer.String(), newer.Error(), "outcome_200", "newer than this program")
 	}
 	if !newer.Remembered() {
 		t.Error("Remembered is false only for refusals of the id itself")
@@ -198,14 +199,15 @@ func TestRemembered(t *testing.T) {
 	}
 	const want = "command_expired command_id_in_future command_reused dedup_table_full event_offloaded search_deferred"
 	if got := strings.Join(not, " "); got != want {
-		t.Errorf("not remembered: %s", got)
+		t.Errorf("not remembered: %s, want %q", got, want)
 	}
 }
 
 func TestOutcomeIsAnError(t *testing.T) {
 	err := fmt.Errorf("row A: %w", holdfast.SeatSold)
 	if !errors.Is(err, holdfast.SeatSold) || errors.Is(err, holdfast.SeatHeld) {
-		t.Error("errors.Is does not find a wrapped refusal")
+		t.Errorf("errors.Is does not find a wrapped refusal: got err = %v, err = %v; want err = %v, err not %v",
+			err, err, holdfast.SeatSold, holdfast.SeatHeld)
 	}
 	var o holdfast.Outcome
 	if !errors.As(err, &o) || o != holdfast.SeatSold {

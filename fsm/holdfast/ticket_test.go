@@ -11,7 +11,8 @@ func TestOrderCodesCanBeTypedBack(t *testing.T) {
 	for code, text := range map[holdfast.OrderCode]string{1: "3333333", 23: "3333343", holdfast.OrderCodeMax: "YYYYYYY"} {
 		for _, typed := range []string{text, strings.ToLower(text), " " + text[:3] + "-" + text[3:]} {
 			if got, err := holdfast.ParseOrderCode(typed); got != code || err != nil || code.String() != text {
-				t.Errorf("%d is %q, and %q is %d: %v", code, code.String(), typed, got, err)
+				t.Errorf("%d is %q, and %q is %d: %v; want the result = %v, code = %q",
+					code, code.String(), typed, got, err, code, text)
 			}
 		}
 	}

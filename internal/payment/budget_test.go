@@ -62,7 +62,7 @@ func TestRefusalSlowsOnlyTheLimitThatItNames(t *testing.T) {
 			got = drain(b, 1, want)
 		}
 		if rate := b.PaymentsPerSecond(); rate > 6 {
-			t.Errorf("%b: %.1f payments a second are admitted", exceeded, rate)
+			t.Errorf("%b: %.1f payments a second are admitted, want at most 6", exceeded, rate)
 		}
 		drain(b, 60, want)
 		wantBetween(t, "creates a minute later", drain(b, 10, want)[create], 240, 250)
@@ -82,7 +82,7 @@ func TestMoreReadsAllowFewerPayments(t *testing.T) {
 		b.Grant(payment.Permits{fetch: 10, create: 5})
 	}
 	if rate := b.PaymentsPerSecond(); rate < 11.5 || rate > 13.5 {
-		t.Errorf("%.1f payments a second, with two reads each", rate)
+		t.Errorf("%.1f payments a second, with two reads each; want rate >= %v, rate <= %v", rate, 11.5, 13.5)
 	}
 }
 

@@ -36,7 +36,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := m.CaptureMethod(c.amount); got != c.capture {
-			t.Errorf("%q for %s is captured %s", c.list, c.amount, got)
+			t.Errorf("%q for %s is captured %s, want %v", c.list, c.amount, got, c.capture)
 		}
 		if got := m.Usable(c.amount, c.capture); !slices.Equal(got, strings.Fields(c.types)) {
 			t.Errorf("%q for %s offers %v", c.list, c.amount, got)
@@ -44,7 +44,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 	}
 	// A payment that is authorised first and captured later must not offer iDEAL, which takes the money at once.
 	if got := (Methods{"card", "ideal"}).Usable(money(100, "eur"), holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
-		t.Errorf("an authorised payment offers %v", got)
+		t.Errorf("an authorised payment offers %v, want %q", got, []string{"card"})
 	}
 }
 

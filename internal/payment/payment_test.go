@@ -30,7 +30,7 @@ func TestKeysRoundTripAsText(t *testing.T) {
 			t.Fatalf("%s was decoded as %s: %v", k, got, err)
 		}
 		if n := len(k.String()); n > 200 {
-			t.Fatalf("%d bytes leave too little of an idempotency key's 255", n)
+			t.Fatalf("%d bytes leave too little of an idempotency key's 255, want at most 200", n)
 		}
 	})
 }
@@ -69,8 +69,8 @@ func TestSecretIsNeverPrinted(t *testing.T) {
 			t.Errorf("shown as %s", shown)
 		}
 	}
-	if s.Reveal() != text {
-		t.Error("the secret's value was lost")
+	if got := s.Reveal(); got != text {
+		t.Errorf("the secret's value was lost: got %q, want %q", got, text)
 	}
 }
 
@@ -100,7 +100,8 @@ func TestReadSecretFromFileOrEnvironment(t *testing.T) {
 	} {
 		got, err := payment.ReadSecret(c.file, c.variable)
 		if got.Reveal() != c.want || (err == nil) != (c.want != "") {
-			t.Errorf("file %q, variable %q: %q, %v", c.file, c.variable, got.Reveal(), err)
+			t.Errorf("file %q, variable %q: %q, %v; want got.Reveal() = %q, success: %v",
+				c.file, c.variable, got.Reveal(), err, c.want, c.want != "")
 		}
 		if err != nil && strings.Contains(err.Error(), "sk_test") {
 			t.Errorf("the error shows a secret: %v", err)
@@ -123,7 +124,7 @@ func TestCheckAmount(t *testing.T) {
 	} {
 		m := holdfast.Money{AmountMinor: c.amount, Currency: c.currency}
 		if err := payment.CheckAmount(m); (err == nil) != c.ok {
-			t.Errorf("%v: %v", m, err)
+			t.Errorf("%v: %v, want success: %v", m, err, c.ok)
 		}
 		if got := holdfast.CurrencyDecimals(c.currency); got != c.decimals {
 			t.Errorf("%s has %d decimals, want %d", c.currency, got, c.decimals)
@@ -157,7 +158,7 @@ func TestOldAttemptsMustReadFirst(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	for first, want := range map[time.Time]bool{{}: true, now: false, now.Add(-19 * time.Hour): false, now.Add(-20 * time.Hour): true, now.Add(-30 * time.Hour): true} {
 		if got := payment.IdempotencyKeyMayHaveExpired(first, now); got != want {
-			t.Errorf("first tried %v: %v", first, got)
+			t.Errorf("first tried %v: %v, want %v", first, got, want)
 		}
 	}
 }

@@ -182,7 +182,7 @@ func TestRotateCA(t *testing.T) {
 		must(t, err)
 		step, err := a.Rotate()
 		if err != nil || step != want {
-			t.Fatalf("step %d, %v", step, err)
+			t.Fatalf("step %d, %v, want %v", step, err, want)
 		}
 		for i, name := range []string{"n1", "n2"} {
 			if step == ca.NewKeySigns {
@@ -198,7 +198,7 @@ func TestRotateCA(t *testing.T) {
 	last := read(t, filepath.Join(site.dir, identity.CAFile))
 	if strings.Contains(last, first) ||
 		strings.Count(last, "BEGIN") != 1 {
-		t.Error("the old CA is still trusted")
+		t.Errorf("these CAs are trusted, want only the new one:\n%s", last)
 	}
 }
 
@@ -225,11 +225,12 @@ func TestWrongFiles(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(dir, c.file), []byte(c.text), 0o600))
 		_, err := identity.Load(dir, nil)
 		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "PRIVATE KEY") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v; want an error, err to contain %q, err not to contain %q",
+				name, err, c.says, "PRIVATE KEY")
 		}
 	}
 	if _, err := identity.Load(t.TempDir(), nil); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("an empty folder: %v", err)
+		t.Errorf("an empty folder: %v, want %v", err, os.ErrNotExist)
 	}
 }
 

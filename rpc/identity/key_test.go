@@ -50,6 +50,6 @@ func TestKeysOfOtherToolsAreRead(t *testing.T) {
 	}
 	_, err = identity.ParseKeys([]byte(block("ENCRYPTED PRIVATE KEY", sec1)))
 	if err == nil || !strings.Contains(err.Error(), "password") {
-		t.Errorf("an encrypted key: %v", err)
+		t.Errorf("an encrypted key: %v, want an error with %q", err, "password")
 	}
 }

@@ -60,7 +60,7 @@ func TestARemovalEndsWhatTheMachinesFrontendHasSigned(t *testing.T) {
 		must(t, err)
 		_, err = server.VerifyUser(token)
 		if _, ok := server.VerifyStaffToken(session); ok != works || (err == nil) != works {
-			t.Errorf("%s: the session works: %t; the token: %v", dir, ok, err)
+			t.Errorf("%s: the session works: %t; the token: %v; want ok = %v, success: %v", dir, ok, err, works, works)
 		}
 	}
 }

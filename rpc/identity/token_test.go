@@ -49,7 +49,8 @@ func TestAVerifiedTokenStillEnds(t *testing.T) {
 				must(t, err)
 				for range 2 {
 					if user, err := w.server.VerifyUser(token); err != nil || user.Email != "anna@example.org" {
-						t.Fatalf("the new token is that of %+v: %v", user, err)
+						t.Fatalf("the new token is that of %+v: %v, want user.Email = %q",
+							user, err, "anna@example.org")
 					}
 				}
 				c.end(w)

@@ -91,6 +91,6 @@ func TestOtherMachinesNeedTLS(t *testing.T) {
 		Log:     slog.New(slog.DiscardHandler),
 	})
 	if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "listen-admin") {
-		t.Error(err)
+		t.Errorf("got %v; want err = %v, err to contain %q", err, holdfast.Invalid, "listen-admin")
 	}
 }

@@ -36,10 +36,10 @@ func TestAnOrderCountsOnlyWhenItIsCaptured(t *testing.T) {
 	load.settleTimeout = 50 * time.Millisecond
 	r, err := load.measure(t.Context(), 50*time.Millisecond)
 	if err != nil || r.Errors != 0 || r.Confirmed < 4 || r.Orders != (r.Confirmed+1)/2 {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("got %+v, %v; want r.Errors = 0, r.Confirmed >= 4, r.Orders = %v", r, err, (r.Confirmed+1)/2)
 	}
 	if !strings.Contains(r.problem(0), "captured") {
-		t.Errorf("orders without a capture did not fail the run: %q", r.problem(0))
+		t.Errorf("orders without a capture did not fail the run: %q, want it to contain %q", r.problem(0), "captured")
 	}
 	slow := checkoutReport{OrdersPerS: 10, CeilingRatio: 0.2}
 	if slow.problem(0.19) != "" || slow.problem(0.21) == "" {

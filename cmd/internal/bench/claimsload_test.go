@@ -26,7 +26,8 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 		for range 2 * 2 {
 			_, seats, buyer, err := b.nextBatch(t.Context(), nil)
 			if err != nil || len(seats) != 10 || buyer != lastBuyer+1 {
-				t.Fatalf("%d seats from buyer %d, %v", len(seats), buyer, err)
+				t.Fatalf("%d seats from buyer %d, %v; want len(seats) = 10, buyer = %v",
+					len(seats), buyer, err, lastBuyer+1)
 			}
 			lastBuyer += 10
 			batch := map[uint32]bool{}
@@ -35,7 +36,7 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 				batch[s] = true
 			}
 			if len(batch) != len(seats) {
-				t.Error("a batch contains a seat twice")
+				t.Errorf("a batch contains a seat twice: got len(batch) = %v, want %v", len(batch), len(seats))
 			}
 		}
 		if len(wanted) != 20 {
@@ -43,7 +44,7 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 		}
 		for s, n := range wanted {
 			if n != 2 {
-				t.Errorf("seat %d is requested by %d buyers", s, n)
+				t.Errorf("seat %d is requested by %d buyers, want 2", s, n)
 			}
 		}
 	}

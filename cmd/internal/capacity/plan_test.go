@@ -47,7 +47,7 @@ func TestPlanOfATour(t *testing.T) {
 	}
 	s.CDN = false
 	if New(s, c).Frontends != 18 { // serving the CDN's 550,000 requests/s takes 27.5 more cores
-		t.Errorf("without a CDN: %+v", New(s, c))
+		t.Errorf("without a CDN: %+v, want New(s, c).Frontends = 18", New(s, c))
 	}
 }
 

@@ -26,6 +26,6 @@ func TestHealthNamesWhatFrontendsDoNotReach(t *testing.T) {
 		"frontend f1 cannot sell the events of shard 1",
 		"frontend f2 does not reach n1 directly: check the network between them"}
 	if h := NewHealth(s); !slices.Equal(h.Problems, want) || h.ToError() == nil {
-		t.Errorf("%q, %v", h.Problems, h.ToError())
+		t.Errorf("got %q, %v; want h.Problems = %q, h.ToError() != nil", h.Problems, h.ToError(), want)
 	}
 }

@@ -19,14 +19,15 @@ func TestNameOfTwoMembers(t *testing.T) {
 	_, err := list.Find("n1", all)
 	if holdfast.KindOf(err) != holdfast.Invalid ||
 		!strings.Contains(err.Error(), both) {
-		t.Errorf("a name that fits both: %v", err)
+		t.Errorf("a name that fits both: %v; want holdfast.KindOf(err) = %v, err to contain %q",
+			err, holdfast.Invalid, both)
 	}
 	if _, err := list.Find("n1", func(Member) bool { return false }); holdfast.KindOf(err) != holdfast.NotFound {
-		t.Errorf("a name that fits neither: %v", err)
+		t.Errorf("a name that fits neither: %v, want holdfast.KindOf(err) = %v", err, holdfast.NotFound)
 	}
 	for name, want := range map[string]string{"n1": "n1-a", "n1-stray": "n1-stray", "n2": "n2-b"} {
 		if m, err := list.Find(name, func(m Member) bool { return m.Reachable }); err != nil || m.ID != want {
-			t.Errorf("%s is %s, %v", name, m, err)
+			t.Errorf("%s is %s, %v, want m.ID = %q", name, m, err, want)
 		}
 	}
 	if h := NewHealth(status); h.Healthy || !strings.Contains(strings.Join(h.Problems, ""), both) {

@@ -106,7 +106,8 @@ func TestLossOfAZoneThatHasTheQuorumIsAProblem(t *testing.T) {
 		}
 		health := NewHealth(New(mergeMembers(members)))
 		if len(health.Problems) != want || health.Healthy != (want == 0) || health.FailureTolerance != 1 {
-			t.Errorf("%v: %+v", zones, health)
+			t.Errorf("%v: %+v; want len(health.Problems) = %v, health.Healthy = %v, health.FailureTolerance = 1",
+				zones, health, want, want == 0)
 		}
 	}
 }
@@ -173,7 +174,7 @@ func TestAddressesWithoutAnAnswerAreNoMembers(t *testing.T) {
 	members := threeMembers()
 	members[0].Status.Members = append(members[0].Status.Members[:3:3], &api.Member{RaftAddress: "127.0.0.1:7309"})
 	if health := NewHealth(New(mergeMembers(members))); health.Nodes != 3 || len(health.Problems) > 0 {
-		t.Errorf("%+v", health)
+		t.Errorf("got %+v; want health.Nodes = 3, len(health.Problems) = 0", health)
 	}
 }
 

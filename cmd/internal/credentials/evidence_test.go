@@ -89,7 +89,8 @@ func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 	}
 	audit := s.addUser("acme", holdfast.RoleAuditor).signIn().get("/dashboard/api/events/gala/audit").body
 	if author, _, _ := strings.Cut(want[1], " "); !strings.Contains(audit, "give_out_tickets") || !strings.Contains(audit, author) {
-		t.Errorf("the audit log lacks it: %s", audit)
+		t.Errorf("the audit log lacks it: %s; want audit to contain %q, audit to contain %q",
+			audit, "give_out_tickets", author)
 	}
 }
 
@@ -101,8 +102,9 @@ func TestAStaffLinkShowsOnlyTheCodesThatWereGivenOut(t *testing.T) {
 	order := organizer.OrderRef{Event: "gala", Order: p.id.String()}
 	given := do(s, support, organizer.GetTickets, order)
 	page := p.link(s.tokenOf(given.URL)).page("")
-	if !strings.Contains(s.newBrowser().get(page).body, given.Tickets[0].Code) {
-		t.Error("the link lacks a code that was given out")
+	if got := s.newBrowser().get(page).body; !strings.Contains(got, given.Tickets[0].Code) {
+		t.Errorf("the link lacks a code that was given out: got %.2000q, want it to contain %q",
+			got, given.Tickets[0].Code)
 	}
 
 	do(s, support, organizer.RecallTicket, organizer.RecallRequest{OrderAction: p.action(), Ticket: 2})
@@ -128,7 +130,8 @@ func TestAFirstAddressFromStaffGivesTheTicketsOut(t *testing.T) {
 		}
 	}
 	if !slices.Contains(authors, "acme/"+support.Email) {
-		t.Errorf("the history says that tickets were given to %q", authors)
+		t.Errorf("the history says that tickets were given to %q, want it to contain %q",
+			authors, "acme/"+support.Email)
 	}
 }
 
@@ -161,7 +164,7 @@ func TestAScanNamesWhoHasScanned(t *testing.T) {
 	history := do(s, s.operator(""), organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: p.id.String()}).Items
 	for _, author := range []string{answer.Author, listed[0].Author, history[len(history)-1].Author} {
 		if author != "acme/"+door.Email {
-			t.Errorf("the scan is by %q", author)
+			t.Errorf("the scan is by %q, want %q", author, "acme/"+door.Email)
 		}
 	}
 }
@@ -199,15 +202,15 @@ func TestAnOwnerCannotAddAPersonOrChooseTheirDefault(t *testing.T) {
 	}
 	s.newBrowser().submit(s.emailedLink(stranger.Email), "accept", "yes")
 	do(s, owner, organizer.PutUser, organizer.UserRequest{Email: stranger.Email, Role: holdfast.RoleOwner})
-	if roles() != "[{zenith owner} {acme owner}]" {
-		t.Errorf("after accepting, the person has %s", roles())
+	if want := "[{zenith owner} {acme owner}]"; roles() != want {
+		t.Errorf("after accepting, the person has %s, want %q", roles(), want)
 	}
 	b := stranger.signIn()
 	if first := s.find(b.get("/dashboard/new").body, `<option[^>]*>(acme|zenith)<`); first != "zenith" {
-		t.Errorf("a new event is for %s", first)
+		t.Errorf("a new event is for %s, want %q", first, "zenith")
 	}
 	if action := s.find(b.get("/dashboard/api-keys").body, `action="/dashboard/api-keys\?organization=(\w+)`); action != "zenith" {
-		t.Errorf("a new key is for %s", action)
+		t.Errorf("a new key is for %s, want %q", action, "zenith")
 	}
 }
 
@@ -242,7 +245,7 @@ func TestKeysAndWebhooksShowTheirMakerAndEndWithThem(t *testing.T) {
 	}
 	page := stays.signIn().get("/dashboard/organization/people").body
 	if warning := s.find(page, `(?s)`+leaves.Email+`</b>(.*?)</p>`); !strings.Contains(warning, "by-key") {
-		t.Errorf("the page does not say what ends with the person: %s", warning)
+		t.Errorf("the page does not say what ends with the person: %s, want it to contain %q", warning, "by-key")
 	}
 
 	// A program that replaces its key keeps its webhook, and does not escape its maker.
@@ -250,7 +253,7 @@ func TestKeysAndWebhooksShowTheirMakerAndEndWithThem(t *testing.T) {
 	second = s.newKey(s.as(second), holdfast.RoleOwner)
 	do(s, s.as(second), organizer.RevokeAPIKey, old)
 	if hooks := do(s, s.as(second), organizer.ListWebhooks, organizer.None{}).Items; len(hooks) != 3 {
-		t.Errorf("after a key was replaced, the webhooks are %+v", hooks)
+		t.Errorf("after a key was replaced, the webhooks are %+v, want len(hooks) = 3", hooks)
 	}
 
 	do(s, stays.caller(), organizer.RemoveUser, organizer.UserRef{Email: leaves.Email})

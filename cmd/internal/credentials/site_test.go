@@ -276,7 +276,8 @@ func (b *browser) send(method, path, contentType string, body []byte) response {
 	r := response{b.site, answer.StatusCode, answer.Header.Get("Location"), string(text)}
 	// Neither says anything about a credential, and must not pass for a refusal.
 	if r.status >= http.StatusInternalServerError || r.status == http.StatusTooManyRequests {
-		b.Fatalf("%s %s: %d %s", method, path, r.status, r.body)
+		b.Fatalf("%s %s: %d %s; want r.status < %v, r.status != %v",
+			method, path, r.status, r.body, http.StatusInternalServerError, http.StatusTooManyRequests)
 	}
 	return r
 }

@@ -205,7 +205,7 @@ func TestThePageNamesEveryCookie(t *testing.T) {
 		return err
 	}))
 	if found < 10 {
-		t.Errorf("only %d cookies were found", found)
+		t.Errorf("only %d cookies were found, want at least 10", found)
 	}
 }
 

@@ -27,18 +27,21 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	how := b.checkRefusal("sell", held(-time.Second), expired)
 	if how != paidTooLate ||
 		len(w.record.HoldViolations) != 0 {
-		t.Errorf("a hold that expired in time was reported: %s, %v", how, w.record.HoldViolations)
+		t.Errorf("a hold that expired in time was reported: %s, %v; want how = %v, len(w.record.HoldViolations) = 0",
+			how, w.record.HoldViolations, paidTooLate)
 	}
 	b.checkRefusal("sell", held(time.Hour), expired)
 	if len(w.record.HoldViolations) != 1 {
-		t.Error("a hold that expired early was not reported")
+		t.Errorf("a hold that expired early was not reported: got len(w.record.HoldViolations) = %v, want 1",
+			len(w.record.HoldViolations))
 	}
 	b.checkRefusal("sell", held(-time.Second), &visitor.APIError{Code: "not_found"})
 	if len(w.record.HoldViolations) != 2 {
-		t.Error("a missing hold was not reported")
+		t.Errorf("a missing hold was not reported: got len(w.record.HoldViolations) = %v, want 2",
+			len(w.record.HoldViolations))
 	}
 	if how := b.checkRefusal("sell", held(time.Hour), context.DeadlineExceeded); how != unanswered {
-		t.Errorf("a payment without an answer: %s", how)
+		t.Errorf("a payment without an answer: %s, want %v", how, unanswered)
 	}
 	id := holdfast.HoldID{1}
 	hold := buyerHold{Hold: visitor.Hold{ID: id.String(), Seats: []visitor.Seat{{Index: 3}}}}
@@ -52,7 +55,8 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	}
 	if how := b.recordSale(hold, visitor.Checkout{}, holdfast.OrderID{2}.String()); how != unanswered ||
 		len(w.record.HoldViolations) != 3 {
-		t.Error("the order of another hold was used")
+		t.Errorf("the order of another hold gives %v and %d violations, want %v and 3",
+			how, len(w.record.HoldViolations), unanswered)
 	}
 }
 
@@ -124,7 +128,8 @@ func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
 		t.Errorf("%d joins with a median of %v ms; it must include the wait for the shop", len(r.Joins), p50)
 	}
 	if answered, dropped := r.Answered(); answered != 0 || dropped != buyers {
-		t.Errorf("%d answered and %d dropped, but no visit had ended", answered, dropped)
+		t.Errorf("%d answered and %d dropped, but no visit had ended; want answered = 0, dropped = %v",
+			answered, dropped, buyers)
 	}
 }
 

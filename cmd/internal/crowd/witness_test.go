@@ -39,7 +39,7 @@ func TestAWitnessFindsEachDifferenceFromTheRecord(t *testing.T) {
 		plant(&e)
 		found := compareTotals(&e.report, &e.ballot) != nil || compareEntry(&e.result, &e.entry, e.hold) != nil
 		if found != (fault != "") {
-			t.Errorf("with %q planted, found is %v", fault, found)
+			t.Errorf("with %q planted, found is %v, want %v", fault, found, fault != "")
 		}
 	}
 }

@@ -138,8 +138,8 @@ func (s *faultySale) await(what string, within time.Duration, look func() (strin
 			s.t.Logf("%s after %v", what, time.Since(began).Round(time.Millisecond))
 			return
 		}
-		if time.Since(began) > within {
-			s.t.Fatalf("%s: not after %v: %s, %v", what, within, how, err)
+		if got := time.Since(began); got > within {
+			s.t.Fatalf("%s: not after %v: %s, %v; got %v, want at most %v", what, within, how, err, got, within)
 		}
 		timing.Sleep(s.t.Context(), 100*time.Millisecond)
 	}
@@ -255,7 +255,8 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 		return errors.Join(s.shop.Frontends[0].Kill(), process.Kill())
 	})
 	if err == nil || !strings.Contains(err.Error(), "f2 exited unexpectedly") || !s.keepDir {
-		t.Errorf("after a crash: %v; the logs are kept: %v", err, s.keepDir)
+		t.Errorf("after a crash: %v; the logs are kept: %v; want an error, err to contain %q, s.keepDir = true",
+			err, s.keepDir, "f2 exited unexpectedly")
 	}
 
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
@@ -266,6 +267,6 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 	s.shop.Frontends[0].AdminAddress = silent.Addr().String()
 	err = s.shop.WatchFrontends(t.Context(), time.Millisecond)
 	if !strings.Contains(fmt.Sprint(err), "f1 has not answered") {
-		t.Errorf("with a silent frontend: %v", err)
+		t.Errorf("with a silent frontend: %v, want it to contain %q", err, "f1 has not answered")
 	}
 }

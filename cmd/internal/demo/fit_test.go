@@ -27,7 +27,8 @@ func TestFitCapacity(t *testing.T) {
 			want = spec.Units()
 		}
 		if fitted.Units() != want || fitted.Validate() != nil {
-			t.Errorf("fitted to %d: %d units, %v", units, fitted.Units(), fitted.Validate())
+			t.Errorf("fitted to %d: %d units, %v, want fitted.Units() = %v",
+				units, fitted.Units(), fitted.Validate(), want)
 		}
 	}
 	if !eventspec.Equal(spec, arena()) {

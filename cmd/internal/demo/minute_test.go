@@ -30,7 +30,7 @@ func TestAStepBackFailsTheComparison(t *testing.T) {
 		r := MinuteReport{CPUPerBuyerMs: c.buyer, CPUPerOrderMs: c.order}
 		r.compare(&MinuteReport{CPUPerBuyerMs: 0.1, CPUPerOrderMs: 3}, 1.3)
 		if r.OK != c.ok {
-			t.Errorf("%+v: %v", c, r.Checks)
+			t.Errorf("%+v: %v; got r.OK = %v, want %v", c, r.Checks, r.OK, c.ok)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestUnsoldSeatsAndExpiredHoldsFailTheMinute(t *testing.T) {
 		r.Sold = c.sold
 		r.checkSale(c.short)
 		if r.OK != c.ok {
-			t.Errorf("%+v: failed checks: %q", c, r.Failures())
+			t.Errorf("%+v: failed checks: %q; got r.OK = %v, want %v", c, r.Failures(), r.OK, c.ok)
 		}
 	}
 }

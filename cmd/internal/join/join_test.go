@@ -96,12 +96,12 @@ func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
 		if Done(dir) {
 			joined++
 			if name := load(t, dir.Identity(identity.Member)).Name().Instance; name != "n2" {
-				t.Errorf("the name is %s", name)
+				t.Errorf("the name is %s, want %q", name, "n2")
 			}
 		}
 	}
 	if joined != 1 {
-		t.Errorf("%d machines have joined with one token", joined)
+		t.Errorf("%d machines have joined with one token, want 1", joined)
 	}
 
 	web := httptest.NewTLSServer(nil) // only for a client without a certificate
@@ -112,7 +112,8 @@ func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
 		must(t, err)
 		res.Body.Close()
 		if res.StatusCode != http.StatusForbidden {
-			t.Errorf("%s without a certificate: %s", path, res.Status)
+			t.Errorf("%s without a certificate: %s; got res.StatusCode = %v, want %v",
+				path, res.Status, res.StatusCode, http.StatusForbidden)
 		}
 	}
 }
@@ -124,7 +125,7 @@ func TestJoinedMachinesFollowTheCA(t *testing.T) {
 	token := newToken(t, first, time.Hour, true)
 	must(t, Join(ctx, dir, token, ""))
 	if roles, err := os.ReadDir(dir.Path("identity")); err != nil || len(roles) != 1 {
-		t.Errorf("a node has the certificates %v: %v", roles, err)
+		t.Errorf("a node has the certificates %v: %v, want len(roles) = 1", roles, err)
 	}
 	earliest := t.TempDir() // the machine goes on showing this certificate
 	must(t, os.CopyFS(earliest, os.DirFS(dir.Identity(identity.Member))))
@@ -145,7 +146,7 @@ func TestJoinedMachinesFollowTheCA(t *testing.T) {
 		before := serial(identity.Member)
 		must(t, c.Renew(ctx))
 		if renewed := serial(identity.Member) != before; renewed != due {
-			t.Errorf("step %d: renewed: %t", step, renewed)
+			t.Errorf("step %d: renewed: %t, want %v", step, renewed, due)
 		}
 		load(t, dir.Identity(identity.Member))
 	}

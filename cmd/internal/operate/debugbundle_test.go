@@ -43,6 +43,6 @@ func TestBundleHasTheEndOfALogWithoutSecrets(t *testing.T) {
 	got, err := fs.ReadFile(files, "frontend-"+strings.ReplaceAll(address, ":", "-")+"/log.txt")
 	const end = "line 2099\n[redacted] [redacted] [redacted] <[redacted]> smtp://[redacted]host payment=pi_1 raft@v1.7.3\n"
 	if !bytes.HasPrefix(got, []byte("line 101\n")) || !bytes.HasSuffix(got, []byte(end)) {
-		t.Errorf("%v: %s", err, got)
+		t.Errorf("%v: %s; want the result to begin with %q, the result to end with %q", err, got, "line 101\n", end)
 	}
 }

@@ -25,6 +25,6 @@ func TestErrorsNameTheTypedCommandAndFlag(t *testing.T) {
 		t.Errorf("got %q, want %q", overHTTP, want)
 	}
 	if failure, _ := errors.AsType[*holdfast.Error](err); failure.Field != "amount_minor" {
-		t.Errorf("the field for programs is %q", failure.Field)
+		t.Errorf("the field for programs is %q, want %q", failure.Field, "amount_minor")
 	}
 }

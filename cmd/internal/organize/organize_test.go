@@ -183,18 +183,18 @@ func TestARowBecomesACommand(t *testing.T) {
 		organizer.Path + "/events/gala/loans?cursor=2&limit=200&long_term=true" + body,
 	}
 	if err != nil || !slices.Equal(requests, want) {
-		t.Errorf("%v; the requests are\n%s", err, strings.Join(requests, "\n"))
+		t.Errorf("%v; the requests are\n%s\nwant requests = %q", err, strings.Join(requests, "\n"), want)
 	}
-	if printed != "THING  DEPOSIT   RETURNED\ntorch  5.00 EUR  no\nstool  5.00 EUR  no\n" {
-		t.Errorf("the table of all fields:\n%s", printed)
+	if want := "THING  DEPOSIT   RETURNED\ntorch  5.00 EUR  no\nstool  5.00 EUR  no\n"; printed != want {
+		t.Errorf("the table of all fields, want %q:\n%s", want, printed)
 	}
 
 	printed, requests, err = lend(t, "deposit.currency thing:what", "gala torch --to viewer")
-	if err != nil || printed != "CURRENCY  WHAT\neur       torch\neur       stool\n" {
-		t.Errorf("%v; the table of named columns:\n%s", err, printed)
+	if want := "CURRENCY  WHAT\neur       torch\neur       stool\n"; err != nil || printed != want {
+		t.Errorf("%v; the table of named columns, want %q:\n%s", err, want, printed)
 	}
-	if !strings.HasSuffix(requests[0], `?limit=200  {"things":["torch"],"to":"viewer","desk":"North"}`) {
-		t.Errorf("the request without optional flags: %s", requests[0])
+	if want := `?limit=200  {"things":["torch"],"to":"viewer","desk":"North"}`; !strings.HasSuffix(requests[0], want) {
+		t.Errorf("the request without optional flags: %s, want it to end with %q", requests[0], want)
 	}
 
 	printed, _, err = lend(t, "", "gala torch --to viewer -o json")
@@ -215,7 +215,8 @@ func TestAMistakeOnTheCommandLineSendsNothing(t *testing.T) {
 		"gala torch --to viewer --cursor 2":  "--cursor",
 	} {
 		if _, requests, err := lend(t, "", line); err == nil || !strings.Contains(err.Error(), names) || len(requests) > 0 {
-			t.Errorf("%s: %v, after %d requests", line, err, len(requests))
+			t.Errorf("%s: %v, after %d requests; want an error, err to contain %q, len(requests) = 0",
+				line, err, len(requests), names)
 		}
 	}
 }
@@ -227,6 +228,6 @@ func TestADownloadThatBreaksOffLeavesNoFile(t *testing.T) {
 		return io.ErrUnexpectedEOF
 	}})
 	if left, _ := os.ReadDir(dir); !errors.Is(err, io.ErrUnexpectedEOF) || len(left) > 0 {
-		t.Errorf("%v, and the folder has %v", err, left)
+		t.Errorf("%v, and the folder has %v; want err = %v, len(left) = 0", err, left, io.ErrUnexpectedEOF)
 	}
 }

@@ -59,6 +59,6 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 	time.Sleep(1100 * time.Millisecond) // wait for the file to be reloaded
 	_, _ = p.Fetch(t.Context(), "pi_1")
 	if sent.Load() != "Bearer sk_test_newer" {
-		t.Errorf("a key for real money was sent: %v", sent.Load())
+		t.Errorf("a key for real money was sent: %v, want %q", sent.Load(), "Bearer sk_test_newer")
 	}
 }

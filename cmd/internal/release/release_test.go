@@ -27,10 +27,10 @@ func TestNoticesCoverModulesAndTheCodeTheyBringAlong(t *testing.T) {
 	want := "holdfast contains the following software of others.\n\n======== a v1: LICENSE\n\nterms of a\n" +
 		"\n======== a v1: NOTICE.txt\n\nnotice of a\n\n======== a v1: used/COPYING\n\nterms of used\n"
 	if err != nil || string(got) != want {
-		t.Errorf("%v:\n%s", err, got)
+		t.Errorf("%v, want %q:\n%s", err, want, got)
 	}
 	if _, err := notices("b v2|" + b + "|" + b); err == nil || !strings.Contains(err.Error(), "b v2") {
-		t.Errorf("a module without a licence: %v", err)
+		t.Errorf("a module without a licence: %v, want an error with %q", err, "b v2")
 	}
 }
 
@@ -39,6 +39,7 @@ func TestEveryDependencyHasALicence(t *testing.T) {
 	t.Chdir("../../..")
 	text, err := thirdPartyNotices("linux/amd64")
 	if err != nil || !strings.Contains(string(text), "github.com/hashicorp/raft v") {
-		t.Errorf("%d bytes of notices: %v", len(text), err)
+		t.Errorf("%d bytes of notices: %v; got text = %.2000q, want it to contain %q",
+			len(text), err, string(text), "github.com/hashicorp/raft v")
 	}
 }

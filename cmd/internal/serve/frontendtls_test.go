@@ -35,7 +35,7 @@ func TestRenewedCertificateIsUsed(t *testing.T) {
 		return pair.Leaf.SerialNumber.Int64()
 	}
 	if serial() != 1 {
-		t.Errorf("certificate %d", serial())
+		t.Errorf("certificate %d, want 1", serial())
 	}
 	renew(2)
 	for deadline := time.Now().Add(20 * time.Second); serial() != 2; time.Sleep(20 * time.Millisecond) {

@@ -40,7 +40,8 @@ func TestServeLetsPhonesRehearse(t *testing.T) {
 	got := s.state(s.cmd)
 	if !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") ||
 		got.RaftAddress != "192.0.2.7:7300" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v; want got.PublicURL to begin with %q, got.RaftAddress = %q",
+			got, "http://192.0.2.7:", "192.0.2.7:7300")
 	}
 }
 
@@ -71,7 +72,8 @@ func TestEverySectionIsDocumented(t *testing.T) {
 	example, _, _ = strings.Cut(example, "```")
 	for key := range yamlfile.Fields(reflect.TypeFor[sections]()) {
 		if !strings.Contains(example, "\n"+key+":") {
-			t.Errorf("the example in settings.md lacks %s", key)
+			t.Errorf("the example in settings.md lacks %s; got example = %.2000q, want it to contain %q",
+				key, example, "\n"+key+":")
 		}
 	}
 }

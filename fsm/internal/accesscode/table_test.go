@@ -78,6 +78,6 @@ func TestUsesAreCounted(t *testing.T) {
 		t.Errorf("got %+v, want %+v", slices.Collect(again.OfEvent(7, 0)), slices.Collect(table.OfEvent(7, 0)))
 	}
 	if wrong := again.Check(func(holdfast.HoldID) bool { return false }); len(wrong) != 1 {
-		t.Errorf("without the hold: %v", wrong)
+		t.Errorf("without the hold: %v, want len(wrong) = 1", wrong)
 	}
 }

@@ -16,10 +16,11 @@ func TestChangesOfOneCodeDoNotFillTheTable(t *testing.T) {
 			table.Put(1, holdfast.CodeTerms{Phase: 2}, []holdfast.AccessCode{other})
 		}
 		if got := table.At(table.Find(0, changed)); got.UsesMax != n || len(table.terms) > unusedTermsMin+4 {
-			t.Fatalf("after %d changes the code is %+v, and the table has %d terms", n, got, len(table.terms))
+			t.Fatalf("after %d changes the code is %+v, and the table has %d terms; want got.UsesMax = %v, len(table.terms) <= %v",
+				n, got, len(table.terms), n, unusedTermsMin+4)
 		}
 	}
 	if got := table.At(table.Find(1, other)); got.Phase != 2 || got.UsesMax != 0 {
-		t.Errorf("the code of another event is %+v", got)
+		t.Errorf("the code of another event is %+v; want got.Phase = 2, got.UsesMax = 0", got)
 	}
 }

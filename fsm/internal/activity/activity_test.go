@@ -27,15 +27,15 @@ func TestHistoryIsBoundedAndEven(t *testing.T) {
 	}
 	all := a.Samples()
 	if len(all) != samplesMax || all[0].AtMs != 750 || all[len(all)-1].Tail != hourMs {
-		t.Fatal(all)
+		t.Fatalf("got %v; want len(all) = %v, all[0].AtMs = 750, all[len(all)-1].Tail = %v", all, samplesMax, hourMs)
 	}
 	for i, s := range all[1:] {
 		if gap := s.AtMs - all[i].AtMs; gap > minuteMs || s.AtMs > hourMs-minuteMs && gap > 1000 {
 			t.Errorf("a gap of %d ms before %+v", gap, s)
 		}
 	}
-	if !slices.Equal(copied.Samples(), before) {
-		t.Error("a copy has changed with the original")
+	if got := copied.Samples(); !slices.Equal(got, before) {
+		t.Errorf("a copy has changed with the original: got %+v, want %+v", got, before)
 	}
 }
 
@@ -56,6 +56,6 @@ func TestActivitySurvivesASnapshot(t *testing.T) {
 	r.Begin(1)
 	read.Read(r)
 	if err := errors.Join(err, r.Finish()); err != nil || !reflect.DeepEqual(a, read) {
-		t.Errorf("%+v, %v", read, err)
+		t.Errorf("%+v, %v; got a = %+v, want %+v", read, err, a, read)
 	}
 }

@@ -67,7 +67,7 @@ func TestRequestsAgainstAMap(t *testing.T) {
 						continue
 					}
 					if age := one.at.Until(clock); age < holdfast.IdempotencyKeyLife {
-						t.Fatalf("a request is forgotten after %v", age)
+						t.Fatalf("a request is forgotten after %v, want at least %v", age, holdfast.IdempotencyKeyLife)
 					}
 					delete(want, key)
 				}
@@ -98,7 +98,8 @@ func TestRequestsAgainstAMap(t *testing.T) {
 						t.Fatal("the key of another event is found")
 					}
 					if age := one.at.Until(clock); age > holdfast.IdempotencyKeyLife+time.Second {
-						t.Fatalf("a request is remembered for %v", age)
+						t.Fatalf("a request is remembered for %v, want at most %v",
+							age, holdfast.IdempotencyKeyLife+time.Second)
 					}
 				}
 			},

@@ -50,7 +50,7 @@ func TestTableAgainstAMap(t *testing.T) {
 				})
 				for id := range want {
 					if id.ValidUntil() < clock-min(clock, spanMs*1000) {
-						t.Fatalf("%s has expired", id)
+						t.Fatalf("%s has expired, want id.ValidUntil() >= %v", id, clock-min(clock, spanMs*1000))
 					}
 				}
 			},
@@ -140,7 +140,8 @@ func TestTableKeepsEveryValidOutcome(t *testing.T) {
 	}
 	spare := m.entryPool.Len()*container.PageBytes + m.indexPool.Len()*container.IndexPageBytes
 	if m.Len() != 0 || spare == 0 || spare > 2*spareBytes {
-		t.Errorf("%d outcomes and %d bytes of spare pages are left after the rush", m.Len(), spare)
+		t.Errorf("%d outcomes and %d bytes of spare pages are left after the rush; want m.Len() = 0, spare != 0, spare <= %v",
+			m.Len(), spare, 2*spareBytes)
 	}
 }
 

@@ -81,7 +81,8 @@ func TestOneSlowSecondIsIgnored(t *testing.T) {
 	during := s.run(1)
 	s.in.HoldLatency = HoldGoal
 	if after := s.run(3); min(during, after) < before-2 {
-		t.Errorf("%d calls before, %d in the slow second, %d after", before, during, after)
+		t.Errorf("%d calls before, %d in the slow second, %d after; got min(during, after) = %v, want at least %v",
+			before, during, after, min(during, after), before-2)
 	}
 }
 
@@ -90,7 +91,7 @@ func TestAdmissionRecoversAfterOverload(t *testing.T) {
 	s.run(60)
 	s.in.HoldLatency = 5 * time.Millisecond
 	if called := s.run(25); called < initialRate {
-		t.Errorf("%d calls a second", called)
+		t.Errorf("%d calls a second, want at least %v", called, initialRate)
 	}
 }
 
@@ -102,7 +103,8 @@ func TestNewLeaderNeitherBurstsNorStalls(t *testing.T) {
 		s.in.Report = Report{} // the frontends have not reported to the new leader yet
 		next := Resume(s.in, Handover{Rate: s.Rate, HoldLatency: s.HoldLatency})
 		if first, _ := next.Step(s.in, 0); first < before*9/10 || first > before*11/10 {
-			t.Errorf("%v: the old leader called %d, the new one %d", latency, before, first)
+			t.Errorf("%v: the old leader called %d, the new one %d; want first >= %v, first <= %v",
+				latency, before, first, before*9/10, before*11/10)
 		}
 	}
 }
@@ -132,14 +134,15 @@ func TestSilenceBetweenSlowHoldsIsNotIdleness(t *testing.T) {
 		for range 6 {
 			s.in.Report = Report{}
 			if called := s.run(4); called > 3 {
-				t.Fatalf("%d calls a second between reports of %+v", called, slow)
+				t.Fatalf("%d calls a second between reports of %+v, want called <= 3", called, slow)
 			}
 			s.in.Report = slow
 			s.run(1)
 		}
 		s.in.Report = Report{}
 		if called := s.run(60); called < initialRate {
-			t.Errorf("%d calls a second, a minute after the last report of %+v", called, slow)
+			t.Errorf("%d calls a second, a minute after the last report of %+v, want called >= %v",
+				called, slow, initialRate)
 		}
 	}
 }
@@ -152,7 +155,7 @@ func TestThroughputIsPerSecondWhateverTheStep(t *testing.T) {
 		c.Step(in, 2*time.Second)
 	}
 	if c.Rate < 499 || c.Rate > 501 {
-		t.Errorf("1,000 visitors in 2 seconds give the rate %.0f", c.Rate)
+		t.Errorf("1,000 visitors in 2 seconds give the rate %.0f; want c.Rate >= 499, c.Rate <= 501", c.Rate)
 	}
 }
 
@@ -165,7 +168,7 @@ func TestBusyMachinesLowerTheFloor(t *testing.T) {
 		c.Step(in, time.Second)
 	}
 	if c.Rate < 34 || c.Rate > 36 {
-		t.Errorf("saturated machines that serve 50 a second get %.0f", c.Rate)
+		t.Errorf("saturated machines that serve 50 a second get %.0f; want c.Rate >= 34, c.Rate <= 36", c.Rate)
 	}
 }
 
@@ -185,7 +188,8 @@ func TestIdleMachinesWithFastHoldsSpeedUpQuickly(t *testing.T) {
 			controller.Step(in, time.Second)
 		}
 		if controller.Rate < c.least || controller.Rate > c.most {
-			t.Errorf("%+v: %.0f a second after 50", c.report, controller.Rate)
+			t.Errorf("%+v: %.0f a second after 50; want controller.Rate >= %v, controller.Rate <= %v",
+				c.report, controller.Rate, c.least, c.most)
 		}
 	}
 }

@@ -16,13 +16,13 @@ func TestReportsAreMergedAndExpire(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if got := r.Merged(reportTTL+1, 1); got.HoldLatency != 50 || got.OrdersPerSecondMax != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v; want got.HoldLatency = %v, got.OrdersPerSecondMax = 0", got, 50)
 	}
 	for i := range 2 * reportsMax {
 		r.Add(0, 1, strconv.Itoa(i), Report{})
 	}
 	if len(r.latest) != reportsMax {
-		t.Errorf("%d reports", len(r.latest))
+		t.Errorf("%d reports, want %v", len(r.latest), reportsMax)
 	}
 }
 
@@ -32,6 +32,6 @@ func TestMeansLeaveOutWhatIsNotKnown(t *testing.T) {
 	r.Add(0, 1, "b", Report{CPUBusy: 0.75, CheckoutCount: 1, CheckoutLatency: 50})
 	r.Add(0, 1, "c", Report{})
 	if got := r.Merged(reportTTL, 1); got != (Report{CPUBusy: 0.5, CheckoutCount: 4, CheckoutLatency: 20}) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %+v", got, Report{CPUBusy: 0.5, CheckoutCount: 4, CheckoutLatency: 20})
 	}
 }

@@ -44,10 +44,12 @@ func TestOpeningWaitsForVisitorsWhoPollRarely(t *testing.T) {
 		t.Logf("%s: %d calls, at most %d a second; without the delay %d and %d",
 			name, got.Called, got.CalledMax, want.Called, want.CalledMax)
 		if got.Called > want.Called*11/10 || got.CalledMax > want.CalledMax*5/4 {
-			t.Errorf("%s: too many visitors were called", name)
+			t.Errorf("%s: too many visitors were called; got got.Called = %v, got.CalledMax = %v; want got.Called <= %v, got.CalledMax <= %v",
+				name, got.Called, got.CalledMax, want.Called*11/10, want.CalledMax*5/4)
 		}
 		if got.Called < want.Called*2/3 {
-			t.Errorf("%s: too few visitors were called", name)
+			t.Errorf("%s: too few visitors were called; got got.Called = %v, want at least %v",
+				name, got.Called, want.Called*2/3)
 		}
 	}
 }
@@ -81,7 +83,8 @@ func TestOpeningLeavesNoBacklogAtTheProvider(t *testing.T) {
 		}
 		t.Logf("%d visitors: slow checkouts for up to %d s; at least %.1f orders per second", crowd, slowSeconds, ordersPerSecond)
 		if slowSeconds > 10 || ordersPerSecond < 0.9*sc.ProviderCapacity {
-			t.Errorf("%d visitors: the sale is not steady", crowd)
+			t.Errorf("%d visitors: the sale is not steady; got slowSeconds = %v, ordersPerSecond = %v; want slowSeconds <= 10, ordersPerSecond >= %v",
+				crowd, slowSeconds, ordersPerSecond, 0.9*sc.ProviderCapacity)
 		}
 	}
 }

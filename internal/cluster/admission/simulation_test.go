@@ -94,7 +94,8 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 			t.Errorf("seed %d: the flow did not recover after the fault", sc.Seed)
 		}
 		if f.FoundNothing > f.Arrived/50 {
-			t.Errorf("seed %d: %d of %d admitted visitors found no available seats", sc.Seed, f.FoundNothing, f.Arrived)
+			t.Errorf("seed %d: %d of %d admitted visitors found no available seats, want f.FoundNothing <= %v",
+				sc.Seed, f.FoundNothing, f.Arrived, f.Arrived/50)
 		}
 	})
 }
@@ -152,7 +153,7 @@ func TestWorseControllersViolateTheLimits(t *testing.T) {
 	dark := scenarioNamed("failover")
 	dark.Faults = []Fault{{From: 100, To: 8000}}
 	if f := Run(dark).Figures; f.RecoveryS != -1 {
-		t.Errorf("a shard without a leader recovered after %d s", f.RecoveryS)
+		t.Errorf("a shard without a leader recovered after %d s, want %v", f.RecoveryS, -1)
 	}
 }
 
@@ -161,7 +162,7 @@ func TestSimulationIsDeterministic(t *testing.T) {
 	one := reportOf[sc.Name]()
 	two := Run(sc)
 	if !reflect.DeepEqual(one.Samples, two.Samples) {
-		t.Error("two runs with the same seed differ")
+		t.Errorf("two runs with the same seed differ: got %+v, want %+v", one.Samples, two.Samples)
 	}
 	sc.Seed++
 	if other := Run(sc); reflect.DeepEqual(one.Samples, other.Samples) {

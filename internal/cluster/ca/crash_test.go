@@ -94,6 +94,6 @@ func TestProgramStartsAfterACrashWhileItGetsANewKey(t *testing.T) {
 	}
 	mustLoad(t, program)
 	if keys, err := readKeys(program + "/" + identity.KeyFile); err != nil || len(keys) != 1 {
-		t.Errorf("%d keys are left: %v", len(keys), err)
+		t.Errorf("%d keys are left: %v, want 1", len(keys), err)
 	}
 }

@@ -141,7 +141,7 @@ func TestBadFiltersAreRefused(t *testing.T) {
 		{Names: make([]string, holdfast.FilterNamesMax+1)},
 	} {
 		if _, err := New().Find(f); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("%+v: %v", f, err)
+			t.Errorf("%+v: %v, want %v", f, err, holdfast.Invalid)
 		}
 	}
 }

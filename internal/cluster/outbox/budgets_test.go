@@ -23,10 +23,11 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 	var b Budgets
 	first := b.Grant(0, PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.PriorityCapture: 1}})
 	if first.Permits != (payment.Permits{}) || first.RetryAfter <= 0 || first.ValidFor != 0 {
-		t.Errorf("a new leader granted %+v", first)
+		t.Errorf("a new leader granted %+v; want first.Permits = %v, first.RetryAfter > %v, first.ValidFor = %v",
+			first, payment.Permits{}, 0, 0)
 	}
 	if got := draw(&b, 0, 10*time.Second, all); got > 1000 || got < 800 {
-		t.Errorf("%d captures were granted in ten seconds", got)
+		t.Errorf("%d captures were granted in ten seconds; want the result <= 1000, the result >= 800", got)
 	}
 	if got := draw(&b, time.Minute, time.Second, all); got > 130 || got < 115 {
 		t.Errorf("%d captures were granted in the second after an idle time, want the rate and the burst", got)
@@ -37,7 +38,7 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 		Limits:  all,
 		Want:    payment.Permits{payment.PriorityCapture: 1},
 	}).Permits; got != (payment.Permits{}) {
-		t.Errorf("the next leader granted %v at once", got)
+		t.Errorf("the next leader granted %v at once, want %v", got, payment.Permits{})
 	}
 }
 
@@ -49,10 +50,10 @@ func TestLowestReportedLimitsApply(t *testing.T) {
 		got += draw(&b, at, 50*time.Millisecond, all) + draw(&b, at+50*time.Millisecond, 50*time.Millisecond, low)
 	}
 	if got > 110 {
-		t.Errorf("with different limits of two callers, %d captures were granted in ten seconds", got)
+		t.Errorf("with different limits of two callers, %d captures were granted in ten seconds, want at most 110", got)
 	}
 	if got := draw(&b, 20*time.Second+limitsValidFor, 10*time.Second, all); got < 800 {
-		t.Errorf("the lower limits still held after they had expired: %d captures", got)
+		t.Errorf("the lower limits still held after they had expired: %d captures, want at least 800", got)
 	}
 }
 
@@ -66,13 +67,13 @@ func TestUnusedPermitsAndRateLimitsAdjustTheBudget(t *testing.T) {
 	}
 	ask(0, PermitRequest{})
 	if got := ask(time.Second, PermitRequest{}); got < 20 {
-		t.Fatalf("%d captures were granted in a second", got)
+		t.Fatalf("%d captures were granted in a second, want at least 20", got)
 	}
 	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.PriorityCapture: 20}}); got != 20 {
 		t.Errorf("of 20 returned permits %d were granted again", got)
 	}
 	if got := ask(2*time.Second, PermitRequest{Exceeded: payment.ExceededTotal}); got > 1 {
-		t.Errorf("%d captures were granted after the provider had refused", got)
+		t.Errorf("%d captures were granted after the provider had refused, want at most 1", got)
 	}
 }
 
@@ -85,10 +86,10 @@ func TestBudgetsAreBounded(t *testing.T) {
 		}
 	}
 	if len(b.accounts) != AccountsMax {
-		t.Errorf("%d accounts", len(b.accounts))
+		t.Errorf("%d accounts, want %v", len(b.accounts), AccountsMax)
 	}
 	b.Grant(time.Hour, PermitRequest{Account: "new", Limits: all})
 	if len(b.accounts) != 1 {
-		t.Errorf("%d accounts are kept after an hour", len(b.accounts))
+		t.Errorf("%d accounts are kept after an hour, want 1", len(b.accounts))
 	}
 }

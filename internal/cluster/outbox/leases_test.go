@@ -42,7 +42,7 @@ func TestLeasesAreBounded(t *testing.T) {
 	next := holdfast.EffectID(0)
 	for l.Available(now, 1000) > 0 {
 		if n := l.Available(now, 1000); n > LeasesPerCallMax {
-			t.Fatalf("one call returns %d leases", n)
+			t.Fatalf("one call returns %d leases, want at most %v", n, LeasesPerCallMax)
 		}
 		for range l.Available(now, 1000) {
 			next++
@@ -54,10 +54,11 @@ func TestLeasesAreBounded(t *testing.T) {
 	}
 	now += LeaseTTL
 	if l.Available(now, 3) != 3 || l.Count() != 0 {
-		t.Errorf("after all leases expired there is room for %d, and %d are leased", l.Available(now, 3), l.Count())
+		t.Errorf("after all leases expired there is room for %d, and %d are leased; want l.Available(now, 3) = 3, l.Count() = 0",
+			l.Available(now, 3), l.Count())
 	}
-	if l.Available(now, -1) != 0 {
-		t.Error("a negative number of leases was granted")
+	if got := l.Available(now, -1); got != 0 {
+		t.Errorf("a negative number of leases was granted: got %v, want 0", got)
 	}
 }
 
@@ -76,6 +77,6 @@ func TestOutdatedQueryChangesNothing(t *testing.T) {
 		l.recordRequest(3*LeaseTTL, query.LeaseRequest{Worker: fmt.Sprint(i)})
 	}
 	if len(l.workers) != workersMax {
-		t.Errorf("%d workers are remembered", len(l.workers))
+		t.Errorf("%d workers are remembered, want %v", len(l.workers), workersMax)
 	}
 }

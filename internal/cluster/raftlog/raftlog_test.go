@@ -55,6 +55,6 @@ func TestRaftLogsThroughSlog(t *testing.T) {
 		t.Errorf("the level is %v", log.GetLevel())
 	}
 	if name := log.Named("a").ResetNamed("b").Name(); name != "b" {
-		t.Errorf("the name is %q", name)
+		t.Errorf("the name is %q, want %q", name, "b")
 	}
 }

@@ -36,18 +36,19 @@ func TestCountsByKindAndOutcomeWithoutAllocating(t *testing.T) {
 		{Kind: command.KindRelease, Outcome: holdfast.OK, Count: 4},
 	}
 	if got := s.Outcomes(); !slices.Equal(got, want) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	if c := s.Counts(); c.Refused != 4 || c.CommitMicros.Buckets[10] != 6 || c.CommitMicros.Buckets[11] != 6 ||
 		c.CommandsPerEntry.Sum != 12 {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v; want c.Refused = 4, c.CommitMicros.Buckets[10] = 6, c.CommitMicros.Buckets[11] = 6, c.CommandsPerEntry.Sum = 12",
+			c)
 	}
 	log := slog.New(slog.DiscardHandler)
 	if n := testing.AllocsPerRun(10, func() {
 		s.RecordAnswers(b, out, time.Millisecond)
 		tally.LogCommands(log, holdfast.LogPosition{}, b, out)
 	}); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("%v allocations, want 0", n)
 	}
 }
 

@@ -85,7 +85,7 @@ func TestPeersKnowEachOther(t *testing.T) {
 			t.Errorf("n2 knows %q, want %q", names, want)
 		}
 		if at := all[0].peers.AddressOf("n3-1"); at != "n3:7000" {
-			t.Errorf("n3-1 is at %q", at)
+			t.Errorf("n3-1 is at %q, want %q", at, "n3:7000")
 		}
 		if at := all[0].peers.AddressOf("n3-2"); at != "" {
 			t.Errorf("an unknown ID is at %q", at)
@@ -133,7 +133,7 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 		network.Cut("n3", "n1")
 		time.Sleep(10 * time.Second)
 		if skew := all[0].peers.ClockSkew(); skew != 0 {
-			t.Errorf("with one peer the skew is %v", skew)
+			t.Errorf("with one peer the skew is %v, want %v", skew, 0)
 		}
 		network.HealAll()
 	})

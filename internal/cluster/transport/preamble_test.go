@@ -25,7 +25,8 @@ func TestPreambleRoundTrip(t *testing.T) {
 		r := bytes.NewReader(append(want.append(nil), "what follows"...))
 		got, err := readPreamble(r)
 		if rest, _ := io.ReadAll(r); err != nil || got != want || string(rest) != "what follows" {
-			t.Fatalf("%+v was decoded as %+v, %v, and %q is left", want, got, err, rest)
+			t.Fatalf("%+v was decoded as %+v, %v, and %q is left; want the result = %+v, rest = %q",
+				want, got, err, rest, want, "what follows")
 		}
 	})
 }
@@ -77,7 +78,7 @@ func TestPeerInfoRoundTrip(t *testing.T) {
 	got, err := answerPeerInfo(&duplex{Reader: &question, Writer: &answer}, func() PeerInfo { return want })
 	if err != nil ||
 		!reflect.DeepEqual(got, caller) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("got %+v, %v, want %+v", got, err, caller)
 	}
 	if got, err := requestPeerInfo(&duplex{Reader: &answer, Writer: io.Discard}, caller); err != nil ||
 		!reflect.DeepEqual(got, want) {

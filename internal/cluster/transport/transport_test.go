@@ -265,7 +265,8 @@ func TestSlowDiskCausesNoElection(t *testing.T) {
 			must(t, l.groups[1].Apply(entry(1, 1).Data, 10*time.Second).Error())
 		}
 		if now := l.groups[1]; now.State() != raft.Leader || now.CurrentTerm() != term {
-			t.Errorf("the leader is %v in term %d, the term was %d", now.State(), now.CurrentTerm(), term)
+			t.Errorf("the leader is %v in term %d, the term was %d; want now.State() = %v, now.CurrentTerm() = %v",
+				now.State(), now.CurrentTerm(), term, raft.Leader, term)
 		}
 	})
 }
@@ -444,19 +445,19 @@ func TestUnknownConnectionsAreRefused(t *testing.T) {
 		t.Errorf("the right node: %v", err)
 	}
 	if err := ask(1, "n1-2"); !errors.Is(err, transport.ErrOtherNode) {
-		t.Errorf("another id: %v", err)
+		t.Errorf("another id: %v, want %v", err, transport.ErrOtherNode)
 	}
 	if err := ask(2, "n1-1"); !errors.Is(err, transport.ErrNoShard) {
-		t.Errorf("another shard: %v", err)
+		t.Errorf("another shard: %v, want %v", err, transport.ErrNoShard)
 	}
 	if err := here.RequestVote("n1-2", raft.ServerAddress(address), &raft.RequestVoteRequest{}, &vote); !errors.Is(err,
 		transport.ErrOtherNode) {
-		t.Errorf("a vote for another id: %v", err)
+		t.Errorf("a vote for another id: %v, want %v", err, transport.ErrOtherNode)
 	}
 	client := m.PeerInfoClient(address)
 	defer client.Close()
 	if h, _, rtt, err := client.Fetch(testClock{}); err != nil || h.ID != "n1-1" || rtt <= 0 {
-		t.Errorf("hello: %+v %v %v", h, rtt, err)
+		t.Errorf("hello: %+v %v %v; want h.ID = %q, rtt > %v", h, rtt, err, "n1-1", 0)
 	}
 	conn, err := net.Dial("tcp", address)
 	must(t, err)

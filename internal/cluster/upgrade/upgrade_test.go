@@ -141,9 +141,9 @@ command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 	}
 	got, withheld, err := Withhold(batch)
 	if err != nil || !bytes.Equal(got, want) {
-		t.Fatalf("withheld %v: %x, %v", withheld, got, err)
+		t.Fatalf("withheld %v: %x, %v, want %x", withheld, got, err, want)
 	}
 	if got, err = MarkUpgradePending(results, withheld); err != nil || !bytes.Equal(got, wantResults) {
-		t.Errorf("results %x, %v", got, err)
+		t.Errorf("results %x, %v, want %x", got, err, wantResults)
 	}
 }

@@ -32,7 +32,7 @@ func TestEveryColourIsReadable(t *testing.T) {
 	}
 	if yellow := (Colour{0xff, 0xdd, 0}); yellow.Palette(false).Brand != yellow ||
 		yellow.Palette(true).Brand != yellow {
-		t.Error("buttons do not keep a bright brand colour")
+		t.Errorf("buttons are %v and %v, want the brand's %v", yellow.Palette(false).Brand, yellow.Palette(true).Brand, yellow)
 	}
 }
 
@@ -45,7 +45,8 @@ func TestColoursAreReadInTheUsualForms(t *testing.T) {
 	}
 	css := string(StyleSheet(path.Base(stylePath("gold", organization.DarkInk))))
 	if !strings.Contains(css, "--brand:#ffd700;--on-brand:#000000") || !strings.HasSuffix(css, "plate:#ffffff}}\n") {
-		t.Error(css)
+		t.Errorf("got %v; want css to contain %q, css to end with %q",
+			css, "--brand:#ffd700;--on-brand:#000000", "plate:#ffffff}}\n")
 	}
 }
 
@@ -65,7 +66,8 @@ func TestTranslatingLeavesTheEventAlone(t *testing.T) {
 	}
 	if look := b.Look(de); look.Name != "Site" || look.Footer != "Operator" || len(look.Links) != 1 ||
 		look.Links[0] != (Link{"AGB", "https://a.example/agb"}) {
-		t.Errorf("%+v", look)
+		t.Errorf("got %+v; want look.Name = %q, look.Footer = %q, len(look.Links) = 1, look.Links[0] = %+v",
+			look, "Site", "Operator", Link{"AGB", "https://a.example/agb"})
 	}
 }
 

@@ -38,10 +38,10 @@ func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
 	}
 	spec.Details.Starts.Local = "" // as if the organizer had given an absolute time
 	if got := When(spec, locale.English); got != "Friday, 12 March 2027, 19:30" {
-		t.Errorf("an instant is shown as %q", got)
+		t.Errorf("an instant is shown as %q, want %q", got, "Friday, 12 March 2027, 19:30")
 	}
 	if got := TimeOfDay(spec.Details.Doors, spec, locale.English); got != "18:45" {
-		t.Errorf("doors: %q", got)
+		t.Errorf("doors: %q, want %q", got, "18:45")
 	}
 }
 
@@ -72,8 +72,8 @@ func TestOtherDaysAreNamed(t *testing.T) {
 	spec := hamlet()
 	spec.Details.Doors.Local = "2027-03-11 18:00"
 	entry := string(Calendar(CalendarEntries(spec), "", time.Now(), locale.Find("de")))
-	if !strings.Contains(entry, `Einlass ab Donnerstag\, 11. März\, 18:00 Uhr`) {
-		t.Errorf("the doors of the day before:\n%s", entry)
+	if want := `Einlass ab Donnerstag\, 11. März\, 18:00 Uhr`; !strings.Contains(entry, want) {
+		t.Errorf("the doors of the day before, want it to contain %q:\n%s", want, entry)
 	}
 }
 
@@ -92,11 +92,12 @@ func TestCalendarEntry(t *testing.T) {
 	folded := string(Calendar(CalendarEntries(long), "https://tickets.example", time.Now(), german))
 	for line := range strings.SplitSeq(folded, "\r\n") {
 		if len(line) > 75 {
-			t.Errorf("a line has %d bytes: %s", len(line), line)
+			t.Errorf("a line has %d bytes: %s, want len(line) <= 75", len(line), line)
 		}
 	}
-	if !strings.Contains(strings.ReplaceAll(folded, "\r\n ", ""), "SUMMARY:"+long.Title+"\r\n") {
-		t.Errorf("folding changed the title:\n%s", folded)
+	if got := strings.ReplaceAll(folded, "\r\n ", ""); !strings.Contains(got, "SUMMARY:"+long.Title+"\r\n") {
+		t.Errorf("folding changed the title; got %.2000q, want it to contain %q:\n%s",
+			got, "SUMMARY:"+long.Title+"\r\n", folded)
 	}
 	long.Details.Starts = eventspec.LocalTime{}
 	if Calendar(CalendarEntries(long), "", time.Now(), german) != nil {

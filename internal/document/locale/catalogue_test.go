@@ -134,7 +134,7 @@ func placeholders(text string) []string {
 func TestCatalogues(t *testing.T) {
 	found := sources(t)
 	if len(found) < 200 {
-		t.Fatalf("only %d texts in the sources", len(found))
+		t.Fatalf("only %d texts in the sources, want at least 200", len(found))
 	}
 	for _, l := range All {
 		if l == English {

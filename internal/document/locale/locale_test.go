@@ -61,6 +61,6 @@ func TestTranslateSources(t *testing.T) {
 		want   = `say(t('[It\'s {n}]', { n })); plural(n, 'hour1', 'hours2', 'hours3');`
 	)
 	if got := upper.script(script); got != want {
-		t.Errorf("the script becomes %s", got)
+		t.Errorf("the script becomes %s, want %q", got, want)
 	}
 }

@@ -21,7 +21,8 @@ func TestTranslatedSeatNamesAreReadBack(t *testing.T) {
 			"104" + l.Text(", row {value}", "value", "A") + l.Text(", seat {value}", "value", "10"),
 		} {
 			if seat, err := layout.FindSeat(name); seat != 1 || err != nil {
-				t.Errorf("%s: %q is read as %d, %v: add its words to eventspec's allSeatWords", l.Tag, name, seat, err)
+				t.Errorf("%s: %q is read as %d, %v: add its words to eventspec's allSeatWords, want 1",
+					l.Tag, name, seat, err)
 			}
 		}
 	}

@@ -126,7 +126,7 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 	got := server.Emails()[0]
 	h := got.Message(t).Header
 	if subject, err := new(mime.WordDecoder).DecodeHeader(h.Get("Subject")); err != nil || subject != l.Subject {
-		t.Errorf("the subject is %q, %v", subject, err)
+		t.Errorf("the subject is %q, %v, want %q", subject, err, l.Subject)
 	}
 	to, err := h.AddressList("To")
 	if err != nil || to[0].Name != l.To.Name || to[0].Address != "anna@xn--mller-kva.example" ||
@@ -160,12 +160,12 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 		change(&l)
 		for _, box := range []mail.Sender{o, mail.LogSender{Logger: slog.New(slog.DiscardHandler)}} {
 			if err := box.Deliver(t.Context(), l); !errors.Is(err, payment.Invalid) {
-				t.Errorf("%s: %T gave %v", name, box, err)
+				t.Errorf("%s: %T gave %v, want %v", name, box, err, payment.Invalid)
 			}
 		}
 	}
 	if n := len(server.Emails()); n != 0 {
-		t.Errorf("%d emails were sent", n)
+		t.Errorf("%d emails were sent, want 0", n)
 	}
 }
 
@@ -294,7 +294,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 	}
 	write("host: mail.example.org\nfrom: Tickets <tickets@example.org>\nport: 2525\ntimeout: 3s\n")
 	if c, err := mail.ReadConfig(file); err != nil || c.Port != 2525 || c.Timeout != 3*time.Second {
-		t.Errorf("the file reads %+v, %v", c, err)
+		t.Errorf("the file reads %+v, %v; want c.Port = 2525, c.Timeout = %v", c, err, 3*time.Second)
 	}
 	write("host: mail.example.org\npassword: sesame\n")
 	if _, err := mail.ReadConfig(file); err == nil || strings.Contains(err.Error(), "sesame") {
@@ -320,7 +320,8 @@ func TestLogSenderHidesRecipient(t *testing.T) {
 	if s := out.String(); !strings.Contains(s, "receipt.0123") || strings.Contains(s, "anna") ||
 		strings.Contains(s, "Ångström") ||
 		strings.Contains(s, "Hello") {
-		t.Errorf("the log contains %s", s)
+		t.Errorf("the log contains %s; want s to contain %q, s not to contain %q, s not to contain %q, s not to contain %q",
+			s, "receipt.0123", "anna", "Ångström", "Hello")
 	}
 }
 

@@ -118,11 +118,11 @@ func TestEmailsLeaveAtTheServersRateAndUrgentOnesFirst(t *testing.T) {
 			took := time.Since(began)
 			t.Logf("%+v: %v instead of %v, %d refusals; a code and a ticket waited up to %v", c, took, ideal, s.refused.Load(), longest)
 			if took > ideal*5/4 || max(longest[0], longest[1]) > 20*time.Second {
-				t.Error("that is too slow")
+				t.Errorf("took %v with waits of %v, want at most %v with waits of 20s", took, longest, ideal*5/4)
 			}
 			s.limit.Store(0)
 			if took := s.drain(t, pacers[0], holdfast.EmailBulk, 40*c.limit); took > 20*c.period {
-				t.Errorf("without the limit, the emails of 40 periods took %v", took)
+				t.Errorf("without the limit, the emails of 40 periods took %v, want at most %v", took, 20*c.period)
 			}
 		})
 	}
@@ -136,17 +136,18 @@ func TestTheBacklogLeavesAtOnceAfterAnOutage(t *testing.T) {
 		p := NewPacer(s, dependency.NewMonitor(slog.New(slog.NewTextHandler(&log, nil))))
 		began := time.Now()
 		if err := p.Deliver(t.Context(), messageTo("ann")); err == nil || time.Since(began) > time.Second {
-			t.Errorf("a sign-in code got %v after %v", err, time.Since(began))
+			t.Errorf("a sign-in code got %v after %v; want an error, time.Since(began) <= %v",
+				err, time.Since(began), time.Second)
 		}
 		time.AfterFunc(10*time.Minute, func() { s.down.Store(false) })
 		if took := s.drain(t, p, holdfast.EmailTransactional, 566); took > 10*time.Minute+3*time.Second {
-			t.Errorf("the last email left after %v", took)
+			t.Errorf("the last email left after %v, want at most %v", took, 10*time.Minute+3*time.Second)
 		}
 		if n := s.composed.Load(); n != 566 {
-			t.Errorf("%d emails were rendered", n)
+			t.Errorf("%d emails were rendered, want 566", n)
 		}
 		if !strings.Contains(log.String(), "unreachable") || !strings.Contains(log.String(), "works again") {
-			t.Errorf("the log has:\n%s", &log)
+			t.Errorf("the log has; want log to contain %q, log to contain %q:\n%s", "unreachable", "works again", &log)
 		}
 	})
 }
@@ -189,7 +190,7 @@ func TestTheScopeOfARefusal(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := smtp.Deliver(t.Context(), messageTo("ann")); err == nil || scopeOf(err) != want {
-			t.Errorf("%s: %v has the scope %d", reply, err, scopeOf(err))
+			t.Errorf("%s: %v has the scope %d; want an error, scopeOf(err) = %v", reply, err, scopeOf(err), want)
 		}
 	}
 }
@@ -208,7 +209,7 @@ func TestAnOutageIsFollowedWithoutQueuedEmails(t *testing.T) {
 		defer cancel()
 		p.Watch(ctx)
 		if strings.Count(log.String(), "a dependency fails") < 5 || !strings.Contains(log.String(), "works again") {
-			t.Error(log.String())
+			t.Errorf("want at least 5 failures and a recovery in the log, got:\n%s", log.String())
 		}
 	})
 }
@@ -221,7 +222,7 @@ func TestRefusedRecipientsDoNotDelayTickets(t *testing.T) {
 			_ = p.Deliver(t.Context(), messageTo(fmt.Sprint("grey", n)))
 		}
 		if took := s.drain(t, p, holdfast.EmailTransactional, 1); took >= pauseMin {
-			t.Errorf("a ticket took %v", took)
+			t.Errorf("a ticket took %v, want less than %v", took, pauseMin)
 		}
 	})
 }

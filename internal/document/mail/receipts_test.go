@@ -112,7 +112,8 @@ func TestReceiptIsIdempotent(t *testing.T) {
 	first := emails[0].Message(t).Header.Get("Message-ID")
 	again := emails[1].Message(t).Header.Get("Message-ID")
 	if first != again || !strings.HasPrefix(first, "<receipt.") {
-		t.Errorf("the repeated receipt has the ID %s, the first had %s", again, first)
+		t.Errorf("the repeated receipt has the ID %s, the first had %s; want first = %q, first to begin with %q",
+			again, first, again, "<receipt.")
 	}
 	plain, rich := parts(t, emails[0])
 	for _, want := range []string{"Hello Anna Ångström,", "Spring <Concert>", s.cause.Order.String(), "Stalls, row A, seat 3", "Stalls, row A, seat 4", "Total: €99.00",
@@ -167,7 +168,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 		}
 	}
 	if want := `<img src=3D"https://tickets.example/e/concert/image?v=3Dab00`; !strings.Contains(string(body), want) {
-		t.Errorf("the HTML part lacks the image:\n%s", body)
+		t.Errorf("the HTML part lacks the image, want it to contain %q:\n%s", want, body)
 	}
 	attached, err := mixed.NextPart()
 	must(t, err)
@@ -204,11 +205,12 @@ func TestEmailsHaveTheCurrentTickets(t *testing.T) {
 	}
 	first := attached(holdfast.NotificationPaid)
 	if !strings.HasPrefix(first, "%PDF-") || !strings.Contains(first, "/Count 2") || len(first) > 50_000 {
-		t.Fatalf("the receipt has %d bytes: %.20q", len(first), first)
+		t.Fatalf("the receipt has %d bytes: %.20q; want first to begin with %q, first to contain %q, len(first) <= 50000",
+			len(first), first, "%PDF-", "/Count 2")
 	}
 	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationReseated, holdfast.NotificationPostponed} {
-		if attached(reason) != first {
-			t.Errorf("%v: other tickets", reason)
+		if got := attached(reason); got != first {
+			t.Errorf("%v: other tickets; got %q, want %q", reason, got, first)
 		}
 	}
 	must(t,
@@ -234,7 +236,8 @@ func TestReceiptSpeaksLanguageOfOrder(t *testing.T) {
 	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Message(t).Header.Get("Subject"))
 	plain, rich := parts(t, m)
 	if !strings.Contains(plain, ", Reihe ") || strings.Contains(plain, ", row ") {
-		t.Errorf("the seats are not in German: %s", plain)
+		t.Errorf("the seats are not in German: %s; want plain to contain %q, plain not to contain %q",
+			plain, ", Reihe ", ", row ")
 	}
 	for text, want := range map[string]string{subject: "Ihre Tickets für Spring <Concert>", plain: "Gesamt: 99,00\u00a0€", rich: `<html lang="de">`} {
 		if !strings.Contains(text, want) {
@@ -253,7 +256,7 @@ func TestEveryReasonHasMessage(t *testing.T) {
 		subjects[emails[len(emails)-1].Message(t).Header.Get("Subject")] = true
 	}
 	if len(subjects) != 5 {
-		t.Errorf("the subjects are %v", subjects)
+		t.Errorf("the subjects are %v, want len(subjects) = 5", subjects)
 	}
 	s.cause.Reason = 99
 	if err := s.receipts.Send(t.Context(), s.cause); err != nil || len(s.server.Emails()) != 5 {
@@ -275,7 +278,7 @@ func TestNoReceiptWithoutAddress(t *testing.T) {
 		t.Errorf("an order with erased personal data returned %v", err)
 	}
 	if n := len(s.server.Emails()); n != 0 {
-		t.Errorf("%d emails", n)
+		t.Errorf("%d emails, want 0", n)
 	}
 }
 
@@ -291,7 +294,7 @@ func TestReceiptErrorsAreClassified(t *testing.T) {
 	}
 	s.cause.Order[15]++
 	if err := s.receipts.Send(t.Context(), s.cause); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("an unknown order returned %v", err)
+		t.Errorf("an unknown order returned %v, want %v", err, holdfast.NotFound)
 	}
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -299,7 +302,7 @@ func TestReceiptErrorsAreClassified(t *testing.T) {
 		t.Error("a cancelled call was reported as done")
 	}
 	if _, err := mail.NewReceipts(mail.ReceiptsConfig{}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("an empty configuration gave %v", err)
+		t.Errorf("an empty configuration gave %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -309,7 +312,7 @@ func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
 	s.cause.Reason = holdfast.NotificationRefunded
 	must(t, s.receipts.Send(t.Context(), s.cause))
 	if plain, _ := parts(t, s.server.Emails()[0]); strings.Count(plain, "(cancelled)") != 2 {
-		t.Error(plain)
+		t.Errorf("want 2 cancelled tickets in the email, got:\n%s", plain)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestBulkEmailTakesNoSlotOfTicketsAndAnOutageNoTry(t *testing.T) {
 		select {
 		case e := <-handled:
 			if e.Reason != reason || e.Code != code || e.Tries != 0 {
-				t.Fatalf("the worker has got %+v", e)
+				t.Fatalf("the worker has got %+v; want e.Reason = %v, e.Code = %q, e.Tries = 0", e, reason, code)
 			}
 		case <-ctx.Done():
 			t.Fatalf("the worker has not got the email %s", reason)

@@ -157,9 +157,10 @@ func TestSummary(t *testing.T) {
 	}
 	s, err = book.Summary(ctx, event, buy(4))
 	if err != nil || s.Tickets[0].Label != "Stalls, row B, seat 2" {
-		t.Errorf("a new seat has the label %+v, %v", s.Tickets, err)
+		t.Errorf("a new seat has the label %+v, %v, want s.Tickets[0].Label = %q",
+			s.Tickets, err, "Stalls, row B, seat 2")
 	}
 	if _, err := book.Summary(ctx, event, holdfast.OrderID{9}); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("an unknown order returned %v", err)
+		t.Errorf("an unknown order returned %v, want %v", err, holdfast.NotFound)
 	}
 }

@@ -47,7 +47,7 @@ func TestWordsAndNumbersKeepTheirOrder(t *testing.T) {
 	got := fromTheLeft(shaped(hebrew("ABC DEF GHI JKL MNO"), 3*em, 2))
 	want := hebrew(" CBA|…")
 	if !strings.HasPrefix(got, want) {
-		t.Errorf("two lines of a longer text: %+q", got)
+		t.Errorf("two lines of a longer text: %+q, want it to begin with %q", got, want)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestTextShrinksBeforeItIsCut(t *testing.T) {
 	d := New(PageWidth, PageHeight)
 	d.Text(0, 0, 60, Style{Size: 28}, "Balcony-12")
 	if i := slices.IndexFunc(d.glyphs, func(g glyph) bool { return g.text == "…" }); i >= 0 || len(d.glyphs) != 10 {
-		t.Errorf("%d glyphs, the ellipsis is at %d", len(d.glyphs), i)
+		t.Errorf("%d glyphs, the ellipsis is at %d; want i < 0, len(d.glyphs) = 10", len(d.glyphs), i)
 	}
 }
 

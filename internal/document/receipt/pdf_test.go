@@ -113,7 +113,7 @@ func TestTheWordsOfDocuments(t *testing.T) {
 	}
 	r.SellerName = "みどり劇場"
 	if file, err := PDF([]holdfast.Receipt{r}, "", buyer, en); err != nil || len(file.Missing) != 5 {
-		t.Errorf("missing: %q, %v", file.Missing, err)
+		t.Errorf("missing: %q, %v, want len(file.Missing) = 5", file.Missing, err)
 	}
 }
 

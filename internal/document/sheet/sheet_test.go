@@ -104,12 +104,12 @@ func TestFailuresLeaveNothing(t *testing.T) {
 	t.Setenv("TMPDIR", folder)
 	for format := range ContentTypes {
 		if err := Write(out, format, tableOf("name", []any{"Ann"}, nil)); !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("%s: %v", format, err)
+			t.Errorf("%s: %v, want %v", format, err, holdfast.Unavailable)
 		}
 	}
 	t.Setenv("TMPDIR", filepath.Join(folder, "missing"))
 	if err := Write(out, XLSX, example); !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "TMPDIR") {
-		t.Errorf("without a temporary folder: %v", err)
+		t.Errorf("without a temporary folder: %v; want err = %v, err to contain %q", err, holdfast.Invalid, "TMPDIR")
 	}
 	if left, _ := os.ReadDir(folder); len(left) > 0 || out.Len() > 0 {
 		t.Errorf("files %v, output %q", left, out)

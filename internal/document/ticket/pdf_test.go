@@ -100,7 +100,7 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 	var printer ticket.Printer
 	first, err := printer.PDF(setOf(t, o, ticket.Holder{}), ticket.A4, locale.English)
 	if err != nil || !bytes.Contains(first, []byte("/Count 2")) {
-		t.Fatalf("%v: %d bytes", err, len(first))
+		t.Fatalf("%v: %d bytes; got first = %.300q, want it to contain %q", err, len(first), first, "/Count 2")
 	}
 	for _, name := range names { // these fill the caches
 		_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: name}}), ticket.A4, locale.English)
@@ -112,15 +112,16 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 		t.Error("the same tickets gave other bytes")
 	}
 	if printer.Incomplete() != 0 {
-		t.Errorf("%d of the names lack glyphs", printer.Incomplete())
+		t.Errorf("%d of the names lack glyphs, want 0", printer.Incomplete())
 	}
 	if _, err := printer.PDF(setOf(t, o, ticket.Holder{Only: 2}), ticket.A4, locale.English); !errors.Is(err,
 		ticket.ErrNoneValid) {
-		t.Errorf("a refunded ticket: %v", err)
+		t.Errorf("a refunded ticket: %v, want %v", err, ticket.ErrNoneValid)
 	}
 	largest, _ := printer.PDF(setOf(t, order(holdfast.UnitsPerHoldMax), ticket.Holder{}), ticket.A4, locale.English)
 	if len(first) > 50_000 || len(largest) > 400_000 {
-		t.Errorf("too large for an email: %d bytes for two tickets, %d for the largest order", len(first), len(largest))
+		t.Errorf("too large for an email: %d bytes for two tickets, %d for the largest order; want len(first) <= 50000, len(largest) <= 400000",
+			len(first), len(largest))
 	}
 }
 
@@ -197,7 +198,7 @@ func TestLogoAndImageArePreparedOnceAndAreNotNeeded(t *testing.T) {
 	var printer ticket.Printer
 	got := fmt.Sprint(images(&printer, ticket.A4), images(&printer, ticket.A4), images(&printer, ticket.Stock), *reads)
 	if got != "2 2 0 1" {
-		t.Errorf("images on A4, again, on stock, and reads of the image: %s", got)
+		t.Errorf("images on A4, again, on stock, and reads of the image: %s, want %q", got, "2 2 0 1")
 	}
 	answered := set
 	answered.Tickets = slices.Clone(set.Tickets)
@@ -207,7 +208,7 @@ func TestLogoAndImageArePreparedOnceAndAreNotNeeded(t *testing.T) {
 	}
 	set.Image = func() ([]byte, error) { return nil, holdfast.Unavailable }
 	if got := images(new(ticket.Printer), ticket.A4); got != 1 {
-		t.Errorf("%d images without the image", got)
+		t.Errorf("%d images without the image, want 1", got)
 	}
 }
 
@@ -280,7 +281,7 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 		for i, page := range pages {
 			got := run("zbarimg", "-q", "--nodbus", "--raw", "-Sdisable", "-Sqrcode.enable", page)
 			if got != set.Tickets[i].Code+"\n" {
-				t.Errorf("%s has the codes %q", page, got)
+				t.Errorf("%s has the codes %q, want %q", page, got, set.Tickets[i].Code+"\n")
 			}
 		}
 	}

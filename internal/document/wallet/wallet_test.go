@@ -103,7 +103,7 @@ func TestApplePassIsSigned(t *testing.T) {
 	signature, err := pkcs7.Parse(files["signature"])
 	must(t, err)
 	if len(signature.Content) != 0 || len(signature.Certificates) != 2 {
-		t.Errorf("the signature has %d bytes of content and %d certificates",
+		t.Errorf("the signature has %d bytes of content and %d certificates; want len(signature.Content) = 0, len(signature.Certificates) = 2",
 			len(signature.Content), len(signature.Certificates))
 	}
 	signature.Content = files["manifest.json"]
@@ -120,7 +120,7 @@ func TestApplePassIsSigned(t *testing.T) {
 			"-in", "signature", "-content", "manifest", "-CAfile", root)
 		openssl.Dir = folder
 		if out, err := openssl.CombinedOutput(); (err == nil) != (change == "") {
-			t.Errorf("openssl, with %q added to the manifest: %v\n%s", change, err, out)
+			t.Errorf("openssl, with %q added to the manifest: %v\n%s\nwant success: %v", change, err, out, change == "")
 		}
 	}
 }
@@ -271,7 +271,7 @@ func TestKeysSignOnlyForTheirOrganization(t *testing.T) {
 	keys, err := wallet.Read([]wallet.Settings{acme})
 	must(t, err)
 	if _, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now()); !errors.Is(err, wallet.ErrNotConfigured) {
-		t.Errorf("a pass with the key of another organization: %v", err)
+		t.Errorf("a pass with the key of another organization: %v, want %v", err, wallet.ErrNotConfigured)
 	}
 	keys, err = wallet.Read([]wallet.Settings{acme, operator})
 	must(t, err)
@@ -301,7 +301,8 @@ func TestBadKeysAreNamedAndNotQuoted(t *testing.T) {
 		change(&s)
 		_, err := wallet.Read([]wallet.Settings{{Organization: "first"}, s})
 		if text := fmt.Sprint(err); !strings.HasPrefix(text, "wallets[1]."+want) || strings.Contains(text, "hunter") {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("%s: %v; got text = %.2000q, text = %.2000q; want text to begin with %q, text not to contain %q",
+				want, err, text, text, "wallets[1]."+want, "hunter")
 		}
 	}
 }

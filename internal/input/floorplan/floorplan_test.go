@@ -65,7 +65,8 @@ func TestEverySeatHasItsPlace(t *testing.T) {
 				}
 			}
 			if stage != c.stage || p.Schematic != c.schematic {
-				t.Errorf("the stage is %q, schematic: %t", stage, p.Schematic)
+				t.Errorf("the stage is %q, schematic: %t; want stage = %q, p.Schematic = %v",
+					stage, p.Schematic, c.stage, c.schematic)
 			}
 			taken := map[image.Point]bool{} // cells so small that only overlapping seats share one
 			for i, s := range p.Sections {
@@ -112,7 +113,7 @@ func TestSchematicSeatingPlanFollowsNamesAndNumbers(t *testing.T) {
 func TestZonesFollowThePrices(t *testing.T) {
 	stalls := draw(t, string(eventexample.Theatre)).Sections[0]
 	if len(stalls.Zones) != 2 {
-		t.Fatalf("%d zones", len(stalls.Zones))
+		t.Fatalf("%d zones, want 2", len(stalls.Zones))
 	}
 	for _, row := range stalls.Rows {
 		for _, z := range stalls.Zones {
@@ -127,14 +128,16 @@ func TestCornersDescribeTheRow(t *testing.T) {
 	for _, row := range draw(t, string(eventexample.Theatre)).Sections[1].Rows {
 		corners := row.Corners()
 		if len(corners) > len(row.At)/2 || corners[0] != 0 || corners[len(corners)-1] != len(row.At)-1 {
-			t.Fatalf("row %s has the corners %v", row.Label, corners)
+			t.Fatalf("row %s has the corners %v; want len(corners) <= %v, corners[0] = 0, corners[len(corners)-1] = %v",
+				row.Label, corners, len(row.At)/2, len(row.At)-1)
 		}
 		for k, to := range corners[1:] {
 			from := corners[k]
 			for i := from; i < to; i++ {
 				off := row.At[to].Sub(row.At[from]).Mul(i - from).Sub(row.At[i].Sub(row.At[from]).Mul(to - from))
-				if math.Hypot(float64(off.X), float64(off.Y))/float64(to-from) > floorplan.SeatPitch/16.0 {
-					t.Errorf("seat %d of row %s is not on the line from %d to %d", i, row.Label, from, to)
+				if got := math.Hypot(float64(off.X), float64(off.Y)) / float64(to-from); got > floorplan.SeatPitch/16.0 {
+					t.Errorf("seat %d of row %s is not on the line from %d to %d; got %v, want at most %v",
+						i, row.Label, from, to, got, floorplan.SeatPitch/16.0)
 				}
 			}
 		}

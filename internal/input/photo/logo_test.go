@@ -59,15 +59,16 @@ func TestAnyUsualLogoFits(t *testing.T) {
 		}
 		if data, logo, err := FitLogo(file.Bytes()); err != nil || len(data) > organization.LogoBytesMax ||
 			logo.Width == 0 || logo.Height == 0 || logo.Height > logoHeightMax {
-			t.Errorf("%s: %d bytes, %+v, %v", name, len(data), logo, err)
+			t.Errorf("%s: %d bytes, %+v, %v; want len(data) <= %v, logo.Width != 0, logo.Height != 0, logo.Height <= %v",
+				name, len(data), logo, err, organization.LogoBytesMax, logoHeightMax)
 		}
 	}
 
 	svg := "\ufeff<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>\n<!-- a logo -->\n<svg viewBox=\"0 0 4 1\"/>"
 	if data, logo, err := FitLogo([]byte(svg)); err != nil || string(data) != svg || logo.Hash == "" {
-		t.Errorf("SVG: %+v, %v", logo, err)
+		t.Errorf("SVG: %+v, %v; got data = %q; want data = %q, logo.Hash != %q", logo, err, string(data), svg, "")
 	}
 	if _, _, err := FitLogo([]byte("<html><svg/></html>")); err != errLogoFormat {
-		t.Errorf("a page: %v", err)
+		t.Errorf("a page: %v, want %v", err, errLogoFormat)
 	}
 }

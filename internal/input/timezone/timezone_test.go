@@ -27,7 +27,7 @@ func TestTenInTheMorningOnTheFifteenthOfDecember(t *testing.T) {
 			t.Errorf("10:00 in %s is %s UTC, want %s; local %q", zone, at, want, got.Local)
 		}
 		if back := In(got.UnixMs, zone).Format("2006-01-02 15:04"); back != got.Local {
-			t.Errorf("%s: printed as %s", zone, back)
+			t.Errorf("%s: printed as %s, want %q", zone, back, got.Local)
 		}
 	}
 }
@@ -74,7 +74,8 @@ func TestParse(t *testing.T) {
 func TestAllZonesConvertBackAndForth(t *testing.T) {
 	names := Names()
 	if len(names) < 400 || !slices.Contains(names, "Europe/Berlin") {
-		t.Fatalf("%d zones", len(names))
+		t.Fatalf("%d zones; got names = %.2000q; want len(names) >= 400, names to contain %q",
+			len(names), names, "Europe/Berlin")
 	}
 	for _, name := range names {
 		if _, err := Load(name); err != nil {
@@ -108,12 +109,12 @@ func TestSystemDataReleases(t *testing.T) {
 	for i, a := range order {
 		for j, b := range order {
 			if isNewer(a, b) != (i > j) {
-				t.Errorf("%q is newer than %q: %v", a, b, isNewer(a, b))
+				t.Errorf("%q is newer than %q: %v, want %v", a, b, isNewer(a, b), i > j)
 			}
 		}
 	}
 	if embedded().release < "2026f" {
-		t.Errorf("the binary has release %q", embedded().release)
+		t.Errorf("the binary has release %q, want at least %q", embedded().release, "2026f")
 	}
 }
 

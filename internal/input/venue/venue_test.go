@@ -52,7 +52,7 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 		t.Fatal(general, err)
 	}
 	if got, want := parsed(t, exported.Bytes()), parsed(t, original); !reflect.DeepEqual(got, want) {
-		t.Errorf("exported:\n%s\nfrom:\n%s", exported.Bytes(), file)
+		t.Errorf("exported:\n%s\nfrom:\n%s; got %+v, want %+v", exported.Bytes(), file, got, want)
 	}
 
 	rows := plan.Spec.Sections[0].Rows
@@ -63,7 +63,7 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	// The imported pretix seating plan has a zone at (100, 100), and the seat at (120, 0) relative to that zone. One
 	// pretix unit is ten eventspec.Point units.
 	if got := rows[0].Points[3]; got != (eventspec.Point{X: 2200, Y: 1000}) {
-		t.Errorf("seat 2 is at %v", got)
+		t.Errorf("seat 2 is at %v, want %+v", got, eventspec.Point{X: 2200, Y: 1000})
 	}
 }
 
@@ -91,7 +91,7 @@ func TestPretixPlansWithoutClearSeatNames(t *testing.T) {
 		`{"name": "x", "categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [`+row+`, `+row+`]}]}`, 0, 500)
 	err := ImportPretix(strings.NewReader(text), nil, eventfile.NewPlanWriter(io.Discard))
 	if err == nil || !strings.Contains(err.Error(), `zone "Hall", row "1": there is another seat "1"`) {
-		t.Error(err)
+		t.Errorf("got %v, want an error with %q", err, `zone "Hall", row "1": there is another seat "1"`)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestCSVGoesInAndOut(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out.Bytes())
 		}
 		if err := ExportCSV(plan, &again); err != nil || again.String() != arena {
-			t.Errorf("%v: exported:\n%s\nfrom:\n%s", err, again.Bytes(), out.Bytes())
+			t.Errorf("%v: exported:\n%s\nfrom:\n%s\nwant again = %q", err, again.Bytes(), out.Bytes(), arena)
 		}
 	}
 }
@@ -234,7 +234,8 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	}
 	_, again := importPretix(t, exported.String(), nil)
 	if !reflect.DeepEqual(again.Spec.Sections, plan.Spec.Sections) {
-		t.Errorf("after a row was removed:\n%s", exported.Bytes())
+		t.Errorf("after a row was removed; got again.Spec.Sections = %+v, want %+v:\n%s",
+			again.Spec.Sections, plan.Spec.Sections, exported.Bytes())
 	}
 }
 
@@ -256,7 +257,7 @@ func TestRowsNearTheStageComeFirst(t *testing.T) {
 		}
 	}
 	if order != "EFGK" {
-		t.Errorf("the rows are in the order %s", order)
+		t.Errorf("the rows are in the order %s, want %q", order, "EFGK")
 	}
 	var exported bytes.Buffer
 	_, err := ExportPretix(plan, &exported)
@@ -279,7 +280,7 @@ func TestATableIsNoRow(t *testing.T) {
 		}
 	}
 	if !strings.Contains(fmt.Sprint(warnings), `"Chair %s" was dropped`) {
-		t.Errorf("the warnings are %q", warnings)
+		t.Errorf("the warnings are %q, want it to contain %q", warnings, `"Chair %s" was dropped`)
 	}
 }
 

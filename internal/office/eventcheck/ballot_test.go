@@ -36,7 +36,7 @@ func TestWarningsOnABallot(t *testing.T) {
 		c.change(&spec)
 		got := checkBallots(&spec, time.UnixMilli(0))
 		if len(got) != len(c.want) {
-			t.Fatalf("%s: %v", name, got)
+			t.Fatalf("%s: %v, want len(got) = %v", name, got, len(c.want))
 		}
 		for i, text := range c.want {
 			if !strings.Contains(got[i].Warning, text) {
@@ -52,6 +52,6 @@ func TestWarningsOnABallot(t *testing.T) {
 	spec.Details.Starts = day(2)
 	spec.Details.Ends = day(3)
 	if got := checkEnd(&spec, time.UnixMilli(0)); !strings.Contains(got, `before the ballot of phase "Fans" is drawn`) {
-		t.Errorf("a draw after the event: %q", got)
+		t.Errorf("a draw after the event: %q, want it to contain %q", got, `before the ballot of phase "Fans" is drawn`)
 	}
 }

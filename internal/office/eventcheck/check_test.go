@@ -84,7 +84,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	}
 	// No frontend has told the cluster its payment account yet, so only the "payment account" check fails.
 	if got := problems(); got != "payment account" {
-		t.Errorf("problems without a frontend: %s", got)
+		t.Errorf("problems without a frontend: %s, want %q", got, "payment account")
 	}
 	if _, err := paymentworker.Lease(t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
 		t.Fatal(err)
@@ -99,12 +99,12 @@ func TestEachProblemIsFound(t *testing.T) {
 	sender = nil
 	spec.Queue.SaleMs += 3_600_000 // simulate an instant computed with outdated time zone rules
 	if got := problems(); got != "times" {
-		t.Errorf("problems with an old instant: %s", got)
+		t.Errorf("problems with an old instant: %s, want %q", got, "times")
 	}
 	spec.Details.Venue.Name = ""
 	spec.PaymentRules.Account = "other"
 	if got := problems(); got != "description, payment account, times" {
-		t.Errorf("problems without a venue: %s", got)
+		t.Errorf("problems without a venue: %s, want %q", got, "description, payment account, times")
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 func TestEverySettingHasALabel(t *testing.T) {
 	all := pathsOf("", reflect.TypeFor[eventfile.Event]())
 	if !slices.Contains(all, "phases[A].ballot.pay_within") {
-		t.Fatalf("the paths are %v", all)
+		t.Fatalf("the paths are %v, want it to contain %q", all, "phases[A].ballot.pay_within")
 	}
 	for _, path := range all {
 		for part := range strings.SplitSeq(Label(path), " › ") {

@@ -37,10 +37,10 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	// The other client has used the name for the deleted event.
 	must(t, conn.Of(other).Send(t.Context(), client.Named("gala"), &command.SetSale{State: holdfast.SaleOpen}))
 	if e, err := other.Event(t.Context(), client.Named("gala")); err != nil || e.ID != again.ID {
-		t.Errorf("the new event: %+v, %v", e.EventRef, err)
+		t.Errorf("the new event: %+v, %v; got e.ID = %v, want %v", e.EventRef, err, e.ID, again.ID)
 	}
 	if err := eventplan.Delete(t.Context(), c, again.EventRef); !errors.Is(err, holdfast.EventConflict) {
-		t.Errorf("deleting an event on sale returned %v", err)
+		t.Errorf("deleting an event on sale returned %v, want %v", err, holdfast.EventConflict)
 	}
 }
 
@@ -61,14 +61,14 @@ func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 	must(t, conn.Of(c).Send(t.Context(), live.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	delayed.Resume()
 	if err := <-ended; !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("the delayed call returned %v", err)
+		t.Errorf("the delayed call returned %v, want %v", err, holdfast.NotFound)
 	}
 	if found, err := cluster.Client().Locate(t.Context(), client.Named("gala")); err != nil || found != live.EventRef {
 		t.Errorf("the name leads to %+v, %v; want %+v", found, err, live.EventRef)
 	}
 
 	if err := eventplan.Delete(t.Context(), c, draft.EventRef); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("the retry returned %v", err)
+		t.Errorf("the retry returned %v, want %v", err, holdfast.NotFound)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestScheduledEventIsDeletedOnlyWithoutItsSchedule(t *testing.T) {
 	}
 	apply(time.Now().Add(time.Hour).UnixMilli())
 	if err := eventplan.Delete(t.Context(), other, gala); !errors.Is(err, holdfast.EventConflict) {
-		t.Errorf("deleting returned %v", err)
+		t.Errorf("deleting returned %v, want %v", err, holdfast.EventConflict)
 	}
 	_, err := other.Locate(t.Context(), gala) // caches the name
 	must(t, err)

@@ -36,7 +36,7 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	narrow := stage("5")
 	wide := stage("7")
 	if changes, err := Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
-		t.Errorf("other points: %v, %v", changes, err)
+		t.Errorf("other points: %v, %v; want len(changes) = 1, changes[0].Field = %q", changes, err, "shapes[0].points")
 	}
 
 	// Simulate an event that was saved with outdated time zone rules, which put the start of the sale an hour later.

@@ -22,7 +22,7 @@ func TestPutCreatesAndChanges(t *testing.T) {
 
 	created, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || created.Version != 1 {
-		t.Fatalf("ApplyEvent returned %+v, %v", created, err)
+		t.Fatalf("ApplyEvent returned %+v, %v, want created.Version = 1", created, err)
 	}
 	same, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || same != created && same.Version != 1 {
@@ -31,11 +31,12 @@ func TestPutCreatesAndChanges(t *testing.T) {
 	spec.Title = "Another evening"
 	changed, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || changed.EventRef != created.EventRef || changed.Version != 2 {
-		t.Errorf("applying a change returned %+v, %v", changed, err)
+		t.Errorf("applying a change returned %+v, %v; want changed.EventRef = %+v, changed.Version = 2",
+			changed, err, created.EventRef)
 	}
 	back, err := eventplan.Put(t.Context(), c, hall("evening", 10, 10))
 	if err != nil || back.Version != 3 {
-		t.Errorf("applying the earlier description returned %+v, %v", back, err)
+		t.Errorf("applying the earlier description returned %+v, %v, want back.Version = 3", back, err)
 	}
 	for _, seats := range []int{9, 10} {
 		if _, err := eventplan.Put(t.Context(), c, hall("evening", seats, 10)); err != nil {
@@ -51,11 +52,12 @@ func TestPutCreatesAndChanges(t *testing.T) {
 		t.Errorf("removing a held seat returned %v", err)
 	}
 	if _, err := eventplan.Put(t.Context(), c, eventspec.Spec{Name: "Not a name"}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("an invalid description returned %v", err)
+		t.Errorf("an invalid description returned %v, want %v", err, holdfast.Invalid)
 	}
 	e, err := c.Event(t.Context(), client.Named("evening"))
 	if err != nil || e.Spec.Title != "An evening" || e.Sale != holdfast.SaleOpen || e.Total.Available != 19 {
-		t.Errorf("reading the event returned %+v, %v", e, err)
+		t.Errorf("reading the event returned %+v, %v; want e.Spec.Title = %q, e.Sale = %v, e.Total.Available = 19",
+			e, err, "An evening", holdfast.SaleOpen)
 	}
 }
 
@@ -93,7 +95,8 @@ func TestPreviewChangesNothing(t *testing.T) {
 		t.Errorf("another currency during the sale: %+v", p.Refusal)
 	}
 	if e, err := c.Event(t.Context(), created.EventRef); err != nil || e.Version != 2 || e.Spec.Currency != "eur" {
-		t.Errorf("after all plans: version %d, %v", e.Version, err)
+		t.Errorf("after all plans: version %d, %v; got e.Spec.Currency = %q; want e.Version = 2, e.Spec.Currency = %q",
+			e.Version, err, e.Spec.Currency, "eur")
 	}
 }
 
@@ -143,7 +146,7 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	}
 	available(23)
 	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{29}}); !errors.Is(err, holdfast.SelectionInvalid) {
-		t.Errorf("unblocking a place that was removed: %v", err)
+		t.Errorf("unblocking a place that was removed: %v, want %v", err, holdfast.SelectionInvalid)
 	}
 	spec.Sections[0].Rows[0], spec.Sections[0].Rows[1] = spec.Sections[0].Rows[1], spec.Sections[0].Rows[0]
 	// Keep only one row. The rows were just swapped, so this removes row B, which is allowed because it has no holds.

@@ -47,7 +47,7 @@ dates: [{starts: 2091-03-12 19:30}, {starts: 2091-03-13 19:30}, {starts: 2091-03
 	_, err = eventplan.Put(t.Context(), c, last) // a colleague is faster
 	must(t, err)
 	if _, err := stale.Apply(t.Context(), c); !errors.Is(err, holdfast.EventChanged) {
-		t.Errorf("the stale edit: %v", err)
+		t.Errorf("the stale edit: %v, want %v", err, holdfast.EventChanged)
 	}
 	wantTitles("Before")
 

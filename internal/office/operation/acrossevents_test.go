@@ -132,7 +132,7 @@ func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
 				}
 			}
 			if got != "2090-01 4000;2090-02 4000;" {
-				t.Errorf("the ledger has %s", got)
+				t.Errorf("the ledger has %s, want %q", got, "2090-01 4000;2090-02 4000;")
 			}
 		})
 		s.reads("the sales of a week", func() {
@@ -255,7 +255,7 @@ func TestTheOrganizationsFeedMissesNothing(t *testing.T) {
 	for _, bad := range []string{cursor, "evt_1.17", "AA"} {
 		_, err := organizer.ListAllOrderChanges.Call(t.Context(), s.owner, organizer.FeedRequest{Cursor: bad})
 		if !errors.Is(err, errCursor) {
-			t.Errorf("the cursor %s: %v", bad, err)
+			t.Errorf("the cursor %s: %v, want %v", bad, err, errCursor)
 		}
 	}
 	cursor = ""

@@ -22,14 +22,14 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 	}
 	sale.TotalMinor = new(int64(1000_00))
 	if err := s.send(s.owner, stepOf(organizer.Sell, sale)); !strings.Contains(fmt.Sprint(err), "cost 2000.00") {
-		t.Errorf("the total of one order: %v", err)
+		t.Errorf("the total of one order: %v, want it to contain %q", err, "cost 2000.00")
 	}
 	sale.IdempotencyKey = "again"
 	sale.TotalMinor = new(int64(2000_00))
 	for range 2 {
 		first := do(s, organizer.Sell, sale)
 		if first.SaleTotalMinor != 2000_00 {
-			t.Errorf("the sale costs %d", first.SaleTotalMinor)
+			t.Errorf("the sale costs %d, want 200000", first.SaleTotalMinor)
 		}
 		rows := map[string]int{}
 		for _, code := range append(first.SoldWith, first.Code) {
@@ -38,7 +38,7 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 			}
 		}
 		if got := fmt.Sprint(rows); got != "map[A:25 B:25 C:25 D:25]" {
-			t.Errorf("the seats by row: %s", got)
+			t.Errorf("the seats by row: %s, want %q", got, "map[A:25 B:25 C:25 D:25]")
 		}
 	}
 
@@ -51,7 +51,7 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 	}
 	e, err := s.client.Event(t.Context(), client.Named("gala"))
 	if err != nil || e.Total != (holdfast.Counts{Available: 100, Sold: 100}) {
-		t.Errorf("%+v, %v", e.Total, err)
+		t.Errorf("got %+v, %v, want %+v", e.Total, err, holdfast.Counts{Available: 100, Sold: 100})
 	}
 }
 
@@ -61,6 +61,7 @@ func TestChecksNameWhatCannotBePrinted(t *testing.T) {
 	do(s, organizer.UpdateProfile, organizer.ProfileUpdate{Name: new(strings.Repeat("緑", 100))})
 	warning := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "gala"}).Checks)
 	if !strings.Contains(warning, `"劇場緑"`) || !strings.Contains(warning, "bank details of the seller") {
-		t.Error(warning)
+		t.Errorf("got %v; want warning to contain %q, warning to contain %q",
+			warning, `"劇場緑"`, "bank details of the seller")
 	}
 }

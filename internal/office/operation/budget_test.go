@@ -38,7 +38,7 @@ func TestTheBudgetRefusesAnImageByItsHeader(t *testing.T) {
 	}
 	do(s, organizer.PlanEvent, organizer.EventFile{File: galaFile})
 	if stats := b.Stats(budget.File); stats.Running != 0 || stats.Refused != 3 || stats.Seconds == 0 {
-		t.Errorf("%+v", stats)
+		t.Errorf("got %+v; want stats.Running = 0, stats.Refused = 3, stats.Seconds != 0", stats)
 	}
 }
 

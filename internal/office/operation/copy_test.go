@@ -256,7 +256,7 @@ func TestAnEarlyPriceAboveTheNormalOneGetsAdvice(t *testing.T) {
 tiers: [{name: all, price: 50, prices: {Child: 20}, steps: [{name: Early, price: 40, seats: 5}]}],
 sections: [{name: Floor, tier: all, capacity: 9}]}`})
 	checks := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "fair"}).Checks)
-	if !strings.Contains(checks, `"Early" costs more than the normal price of all, Child`) {
-		t.Errorf("the checks say %s", checks)
+	if want := `"Early" costs more than the normal price of all, Child`; !strings.Contains(checks, want) {
+		t.Errorf("the checks say %s, want it to contain %q", checks, want)
 	}
 }

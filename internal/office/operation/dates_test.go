@@ -145,6 +145,6 @@ func TestACancelledDateCountsTheRefundOfATicketThatWasExchangedForIt(t *testing.
 	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "june", Order: exchanged.Code}, All: true})
 	do(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "june"}, Confirm: true})
 	if got := do(s, organizer.GetProgress, organizer.EventRef{Event: "june"}).RefundedMinor; got != 20_00 {
-		t.Errorf("June has paid back %d", got)
+		t.Errorf("June has paid back %d, want 2000", got)
 	}
 }

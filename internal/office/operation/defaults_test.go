@@ -72,7 +72,7 @@ func (s *shop) mustHave(name string, want inherited) {
 func (s *shop) mustNotChange(file organizer.EventFile) {
 	s.Helper()
 	if plan := do(s, organizer.PlanEvent, file); plan.Action != "none" {
-		s.Errorf("the plan is %s: %+v %s\n%s", plan.Action, plan.Changes, plan.Refusal, file.File)
+		s.Errorf("the plan is %s, want %q: %+v %s\n%s", plan.Action, "none", plan.Changes, plan.Refusal, file.File)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestANewEventGetsTheDefaultsUnlessItSaysOtherwise(t *testing.T) {
 	do(s, organizer.CreateEvent, files["before"])
 	do(s, organizer.UpdateDefaults, theatreDefaults)
 	if plan := do(s, organizer.PlanEvent, files["swiss"]); len(plan.Warnings) != 1 {
-		t.Errorf("the warnings for another currency: %q", plan.Warnings)
+		t.Errorf("the warnings for another currency: %q, want len(plan.Warnings) = 1", plan.Warnings)
 	}
 	want := map[string]inherited{
 		"before": {},
@@ -141,7 +141,7 @@ func TestANewDateIsLikeItsShowAfterTheDefaultsHaveChanged(t *testing.T) {
 	s.mustHave("may", inherited{"Acme Ltd", 700, 150, 1})
 	s.mustHave("june", inherited{"Acme Ltd", 700, 150, 1})
 	if now := do(s, organizer.GetOrder, organizer.OrderRef{Event: "may", Order: sold.Code}); now.Tickets[0].TaxBps != 700 {
-		t.Errorf("the ticket that was sold: %+v", now.Tickets[0])
+		t.Errorf("the ticket that was sold: %+v, want now.Tickets[0].TaxBps = 700", now.Tickets[0])
 	}
 }
 
@@ -163,7 +163,7 @@ func TestWrongDefaultsAreRefusedByTheirField(t *testing.T) {
 	}
 	s.refuses(s.colleague(holdfast.RoleBoxOffice), stepOf(organizer.UpdateDefaults, theatreDefaults), holdfast.Denied, "role")
 	if got := do(s, organizer.GetDefaults, organizer.None{}); got != (organizer.Defaults{}) {
-		t.Errorf("refused requests have left %+v", got)
+		t.Errorf("refused requests have left %+v, want %+v", got, organizer.Defaults{})
 	}
 }
 
@@ -183,7 +183,7 @@ func TestTheChecksWarnOfPricesWithoutATaxRate(t *testing.T) {
 		warns := slices.ContainsFunc(do(s, organizer.CheckEvent, organizer.EventRef{Event: name}).Checks,
 			func(c organizer.Check) bool { return c.Check == organizer.TaxCheck && c.Warning != "" })
 		if warns != c.warns {
-			t.Errorf("%s: a warning: %t", name, warns)
+			t.Errorf("%s: a warning: %t, want %v", name, warns, c.warns)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
 	data, err := encodeDoorList(organizer.DoorList{}, e, tickets)
 	t.Logf("%d bytes", len(data))
 	if err != nil || len(data) >= 1_000_000 {
-		t.Errorf("the list is too large, or failed: %v", err)
+		t.Errorf("the list is too large, or failed: %v; got len(data) = %v, want less than 1000000", err, len(data))
 	}
 }
 

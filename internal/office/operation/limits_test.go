@@ -27,7 +27,7 @@ func TestEveryWayInHasTheRateLimit(t *testing.T) {
 		t.Errorf("a user makes %d calls at once, want about 200", calls)
 	}
 	if err := call("ben@example.org"); !errors.Is(err, ErrRole) {
-		t.Errorf("a colleague's first call: %v", err)
+		t.Errorf("a colleague's first call: %v, want %v", err, ErrRole)
 	}
 }
 

@@ -31,8 +31,8 @@ func TestAnEmailGoesToTheHoldersOfOneDate(t *testing.T) {
 	mail := holderEmail("may", "Come by tram.\r\n\r\nThe car park is closed.")
 	preview := do(s, organizer.PreviewHolderEmail, mail)
 	s.equal("the preview", []any{preview.Subject, preview.Orders, preview.Emails}, "[News 3 2]")
-	if !strings.Contains(preview.Text, "Hello,\n\nCome by tram.\n\nThe car park is closed.\n\nView my tickets") {
-		t.Errorf("the preview:\n%s", preview.Text)
+	if want := "Hello,\n\nCome by tram.\n\nThe car park is closed.\n\nView my tickets"; !strings.Contains(preview.Text, want) {
+		t.Errorf("the preview, want it to contain %q:\n%s", want, preview.Text)
 	}
 	s.refuses(s.frontend("rival"), stepOf(organizer.EmailHolders, mail), holdfast.NotFound, "no such event")
 	s.refuses(s.colleague(holdfast.RoleBoxOffice), stepOf(organizer.EmailHolders, mail), holdfast.Denied, "role")
@@ -49,12 +49,12 @@ func TestAnEmailGoesToTheHoldersOfOneDate(t *testing.T) {
 	s.equal("the other date", len(do(s, organizer.ListHolderEmails, organizer.EventRef{Event: "june"}).Items), "0")
 	audit := do(s, organizer.ListEventAudit, organizer.EventListRequest{EventRef: may, Limit: 200})
 	if text := fmt.Sprint(audit.Items); !strings.Contains(text, "email_holders") || !strings.Contains(text, "by tram") {
-		t.Errorf("the audit log: %s", text)
+		t.Errorf("the audit log: %s; want text to contain %q, text to contain %q", text, "email_holders", "by tram")
 	}
 
 	cancellation := organizer.Cancellation{EventAction: mail.EventAction, Text: "Our singer is ill.", Confirm: true}
 	if text := do(s, organizer.PreviewCancellation, cancellation).Text; !strings.Contains(text, "Our singer is ill.") {
-		t.Errorf("the preview of the cancellation:\n%s", text)
+		t.Errorf("the preview of the cancellation, want it to contain %q:\n%s", "Our singer is ill.", text)
 	}
 	do(s, organizer.CancelEvent, cancellation)
 	s.refuses(s.owner, stepOf(organizer.EmailHolders, holderEmail("may", "Sorry.")), holdfast.EventConflict, "cancelled")

@@ -297,7 +297,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	refund.IdempotencyKey = organizer.Refund.Name
 	refund.Tickets = []string{"1"}
 	if err := s.send(s.owner, stepOf(organizer.Refund, refund)); !errors.Is(err, holdfast.CommandReused) {
-		t.Errorf("a key with other contents: %v", err)
+		t.Errorf("a key with other contents: %v, want %v", err, holdfast.CommandReused)
 	}
 	scan := organizer.ScanRequest{
 		EventAction: organizer.EventAction{Event: "gala", IdempotencyKey: "scan"},

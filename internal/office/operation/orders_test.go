@@ -186,7 +186,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 		d.reseatFirst(ctx, orders[0], "Roof"), d.reseatFirst(ctx, orders[0]),
 	} {
 		if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "rgen") {
-			t.Errorf("bad input: %v", err)
+			t.Errorf("bad input: %v; want err = %v, err not to contain %q", err, holdfast.Invalid, "rgen")
 		}
 	}
 	// First change the address the way a buyer does on the order page.
@@ -200,11 +200,11 @@ func TestChangesKeepTheRest(t *testing.T) {
 	must(0, d.reseatFirst(ctx, orders[0], "Stalls/A/5"))
 	o := must(d.Order(ctx, orders[0]))
 	got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats))
-	if got != "Jürgen Großmann[4] [{meal 4 fish}]" {
-		t.Error(got)
+	if want := "Jürgen Großmann[4] [{meal 4 fish}]"; got != want {
+		t.Errorf("got %v, want %q", got, want)
 	}
 	if o.TicketVersion != 1 {
-		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
+		t.Errorf("the ticketVersion is %d after one change of the address, want 1", o.TicketVersion)
 	}
 	finds(t, d, orders[:1], d.Vault.EmailHash(d.Event.Spec.Organization, email.MustParse("jg@example.org")))
 }

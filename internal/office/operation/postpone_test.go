@@ -84,7 +84,7 @@ func TestAPostponedFestivalEndsWithItsLastDay(t *testing.T) {
 		Details: eventspec.Details{Starts: day.Starts, Ends: day.Ends}}
 	to := must(parseNewDate(organizer.Postponement{Starts: "2027-07-02 16:00"}, &spec, time.Time{}))
 	if ends := to.Ends.Format("2006-01-02 15:04"); ends != "2027-07-03 04:00" {
-		t.Errorf("it ends at %s", ends)
+		t.Errorf("it ends at %s, want %q", ends, "2027-07-03 04:00")
 	}
 }
 

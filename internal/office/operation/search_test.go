@@ -50,7 +50,7 @@ func TestFindOrders(t *testing.T) {
 	s.finds(organizer.FindRequest{Query: old[0].Code}, "")
 	if _, err := organizer.FindOrders.Call(t.Context(), s.owner,
 		organizer.FindRequest{Query: "meier", Event: "spring"}); !errors.Is(err, errEvent) {
-		t.Errorf("a search in another organization's event: %v", err)
+		t.Errorf("a search in another organization's event: %v, want %v", err, errEvent)
 	}
 
 	s.owner = acme
@@ -90,7 +90,7 @@ func TestASearchStopsAtItsBudget(t *testing.T) {
 	s.finds(organizer.FindRequest{Query: "meier", Cursor: cursor}, "first:Meier")
 	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, organizer.FindRequest{}); !errors.Is(err,
 		holdfast.Invalid) {
-		t.Errorf("a search for nothing: %v", err)
+		t.Errorf("a search for nothing: %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -107,6 +107,6 @@ func TestASearchHasPagesWithinAnEvent(t *testing.T) {
 	s.finds(all, "summer:Rossi")
 	all.Event = "spring"
 	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, all); !errors.Is(err, errCursor) {
-		t.Errorf("the cursor of another event: %v", err)
+		t.Errorf("the cursor of another event: %v, want %v", err, errCursor)
 	}
 }

@@ -146,7 +146,7 @@ func TestAShowMigratesWithItsRecordAndLinkedOrders(t *testing.T) {
 	}
 	for _, date := range []string{"d2", "d3"} {
 		if err := migrate("d1", 3-from); !errors.Is(err, holdfast.EventNotMigratable) {
-			t.Fatalf("while %s is on sale: %v", date, err)
+			t.Fatalf("while %s is on sale: %v, want %v", date, err, holdfast.EventNotMigratable)
 		}
 		do(s, organizer.PauseSale, organizer.EventAction{Event: date})
 	}

@@ -31,8 +31,8 @@ func TestEveryOperationIsComplete(t *testing.T) {
 		names[row.Name] = true
 		var inPath []string
 		for _, p := range row.Parameters() {
-			if p.Field.Tag.Get("json") != "-" {
-				t.Errorf(`%s: %s needs the tag json:"-"`, row.Name, p.Name)
+			if got := p.Field.Tag.Get("json"); got != "-" {
+				t.Errorf("%s: %s needs the tag json:\"-\"; got %q, want %q", row.Name, p.Name, got, "-")
 			}
 			if p.In == "path" {
 				inPath = append(inPath, "{"+p.Name+"}")

@@ -22,13 +22,13 @@ func TestTheNodesCheckStaff(t *testing.T) {
 	s.sellTo("gala", "Meier")
 	log := do(s, organizer.ListEventAudit, organizer.EventListRequest{EventRef: organizer.EventRef{Event: "gala"}})
 	if author := log.Items[0].Author; author != "acme/ann@example.org" {
-		t.Errorf("the audit log names %q", author)
+		t.Errorf("the audit log names %q, want %q", author, "acme/ann@example.org")
 	}
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{
 		User: holdfast.User{Organization: "acme", Email: "ann@example.org", Role: holdfast.RoleViewer}}))
 	_, err := organizer.PauseSale.Call(t.Context(), s.owner, organizer.EventAction{Event: "gala"})
 	if !errors.Is(err, holdfast.Denied) {
-		t.Errorf("a frontend that takes a viewer for an owner pauses the sale: %v", err)
+		t.Errorf("a frontend that takes a viewer for an owner pauses the sale: %v, want %v", err, holdfast.Denied)
 	}
 }
 
@@ -64,7 +64,8 @@ func TestListsHaveOneOrganization(t *testing.T) {
 		_, err := organizer.ListTranslations.Call(t.Context(), caller,
 			organizer.TranslationsRequest{Language: "de", Event: "rave"})
 		if !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("%s of acme lists the texts of another organization's event: %v", name, err)
+			t.Errorf("%s of acme lists the texts of another organization's event: %v, want %v",
+				name, err, holdfast.NotFound)
 		}
 	}
 }
@@ -80,7 +81,7 @@ func TestTheNameOfAnotherOrganizationsShowIsTaken(t *testing.T) {
 	for _, file := range []organizer.EventFile{fileOf("hamlet"), fileOf("premiere"), dateFile("Hamlet", "ours")} {
 		_, err := organizer.CreateEvent.Call(t.Context(), s.owner, file)
 		if !errors.Is(err, holdfast.NameTaken) || !strings.Contains(err.Error(), "choose another name") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v; want err = %v, err to contain %q", err, holdfast.NameTaken, "choose another name")
 		}
 	}
 	s.equal("the editor's check", do(s, pagedata.NameTaken, pagedata.NameRequest{Name: "hamlet"}), "true")

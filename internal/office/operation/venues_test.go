@@ -75,6 +75,6 @@ func TestReviewAndChecksWarnOfWhatComesApart(t *testing.T) {
 	do(s, organizer.CreateEvent, organizer.EventFile{File: runFile + `dates: [{name: d1, starts: 2091-05-01 20:00}, {starts: 2091-05-02 20:00}]
 phases: [{name: Ballot, opens: 2090-01-01 10:00, ballot: {closes: 30d before start}}]`})
 	if checks := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "d1"})); !strings.Contains(checks, "a ballot of its own") {
-		t.Errorf("the checks: %s", checks)
+		t.Errorf("the checks: %s, want it to contain %q", checks, "a ballot of its own")
 	}
 }

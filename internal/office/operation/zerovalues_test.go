@@ -20,6 +20,6 @@ func TestAMissingRoleOrAllocationIsRefused(t *testing.T) {
 	allocate := organizer.AllocateRequest{EventAction: organizer.EventAction{Event: "gala"}, Seats: []string{"Stalls/A/5"}}
 	_, err = organizer.AllocateSeats.Call(t.Context(), operator, allocate)
 	if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), `"public"`) {
-		t.Errorf("seats for no allocation give %v", err)
+		t.Errorf("seats for no allocation give %v; want err = %v, err to contain %q", err, holdfast.Invalid, `"public"`)
 	}
 }

@@ -78,7 +78,7 @@ func TestACopyIsHiddenSendsNoEmailAndLeavesNothingBehind(t *testing.T) {
 			must(t, RemoveCopies(ctx, c))
 			for _, e := range listed {
 				if _, err := c.Event(ctx, e.EventRef); !errors.Is(err, holdfast.NotFound) {
-					t.Errorf("%s is still there: %v", e.Name, err)
+					t.Errorf("%s is still there: %v, want %v", e.Name, err, holdfast.NotFound)
 				}
 				cluster.Machine(e.Shard, func(m *fsm.Machine) {
 					if broken := m.Check(); len(broken) > 0 {
@@ -87,7 +87,7 @@ func TestACopyIsHiddenSendsNoEmailAndLeavesNothingBehind(t *testing.T) {
 				})
 			}
 			if after, err := c.Event(ctx, original.EventRef); err != nil || after.Version != original.Version {
-				t.Errorf("the original has version %d: %v", after.Version, err)
+				t.Errorf("the original has version %d, want %v: %v", after.Version, original.Version, err)
 			}
 		})
 	}

@@ -25,6 +25,7 @@ func TestJoinAsksOnceIfItCannotSucceed(t *testing.T) {
 	}
 	hangsUp.Store(true)
 	if _, err := remote.Join(t.Context(), JoinRequest{}); err == nil || asked.Load() != 1 {
-		t.Errorf("an address that does not answer was asked %d times: %v", asked.Load(), err)
+		t.Errorf("an address that does not answer was asked %d times: %v; want an error, asked.Load() = 1",
+			asked.Load(), err)
 	}
 }

@@ -106,7 +106,7 @@ func TestASaleThatIsCutOffIsContinuedAtItsLastRate(t *testing.T) {
 	r.Timeline[59].Waiting = 1000
 	forecast(r, r.Timeline, true)
 	if r.SellOutMs != 0 {
-		t.Errorf("1,000 visitors buy 13,000 seats after %d ms", r.SellOutMs)
+		t.Errorf("1,000 visitors buy 13,000 seats after %d ms, want 0", r.SellOutMs)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestTheLongestReportFitsTheDirectoryAndEscapesItsTexts(t *testing.T) {
 	}
 	var page bytes.Buffer
 	if err := WriteHTML(&page, r); err != nil || !strings.Contains(page.String(), "<h1>Gala &lt;b&gt;</h1>") {
-		t.Errorf("%v\n%s", err, &page)
+		t.Errorf("got %v\n%s\nwant it to contain %q", err, &page, "<h1>Gala &lt;b&gt;</h1>")
 	}
 	if err := WriteHTML(&page, &organizer.RehearsalReport{Cause: causeNone, Clean: true}); err != nil {
 		t.Errorf("an empty report: %v", err)
@@ -148,7 +148,8 @@ func TestResultsArriveInPartsAndOnlyOnce(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(d.told, told) {
-		t.Errorf("%d visits and %d numbers have arrived", len(d.told.Visits), d.told.QueueNumbers)
+		t.Errorf("%d visits and %d numbers have arrived; got d.told = %+v, want %+v",
+			len(d.told.Visits), d.told.QueueNumbers, d.told, told)
 	}
 	_, _ = d.Deliver(t.Context(), Delivery{Part: 3}) // the limit is rounded up
 	if _, err := d.Deliver(t.Context(), Delivery{Part: 4}); err == nil {

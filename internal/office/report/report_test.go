@@ -127,7 +127,7 @@ func (s *theatre) shows(kind, want string) {
 	got := heading
 	for row, err := range table.Rows {
 		if err != nil || len(row) != len(table.Columns) {
-			s.Fatal(row, err)
+			s.Fatalf("got %v, %v, want len(row) = %v", row, err, len(table.Columns))
 		}
 		var cells []string
 		for column := range strings.SplitSeq(heading, "|") {
@@ -243,7 +243,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 		}
 	}
 	if count != orders {
-		t.Error(count)
+		t.Errorf("got %v, want %v", count, orders)
 	}
 	for _, err := range Orders(t.Context(), s.client, person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)), s.event) {
 		if err == nil {
@@ -257,7 +257,7 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	ctx := t.Context()
 	order := s.buy(s.hold(pit), "Ann")
 	if o := NewOverview(new(must(Sales(ctx, s.client, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
-		t.Errorf("%+v", o)
+		t.Errorf("got %+v; want len(o.Alerts) = 0, o.SoldLastMinute = 1", o)
 	}
 	refund := must(
 		conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer}))
@@ -318,7 +318,7 @@ func TestWaitingTimes(t *testing.T) {
 	want := organizer.QueueFigures{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
 		WaitLongestMs: 100_000, WaitExpectedMs: 200_000}
 	if got := newQueue(&s); *got != want {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want *got = %+v", got, want)
 	}
 }
 
@@ -332,6 +332,7 @@ func TestRevenueHasNoFeesThatWentBack(t *testing.T) {
 		&command.Refund{Order: order, NoTickets: true, Amount: total, Reason: holdfast.RefundOrganizer}))
 	s.shows("orders", "revenue|revenue_fees\n0.00|0.00")
 	if sales := must(Sales(t.Context(), s.client, s.event)); sales.Total.FeesMinor != 0 {
-		t.Errorf("the sales count %d of fees in a revenue of %d", sales.Total.FeesMinor, sales.Total.RevenueMinor)
+		t.Errorf("the sales count %d of fees in a revenue of %d, want sales.Total.FeesMinor = 0",
+			sales.Total.FeesMinor, sales.Total.RevenueMinor)
 	}
 }

@@ -157,7 +157,8 @@ func TestDeviceFlow(t *testing.T) {
 			session, err := s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
 			if err != nil || session.Email != "anna@example.org" || len(session.Roles) != 1 ||
 				session.Roles[0].Role != holdfast.RoleOwner {
-				t.Errorf("%+v, %v", session, err)
+				t.Errorf("got %+v, %v; want session.Email = %q, len(session.Roles) = 1, session.Roles[0].Role = %v",
+					session, err, "anna@example.org", holdfast.RoleOwner)
 			}
 		})
 	}
@@ -220,11 +221,11 @@ func TestZeroAddressHasNoRole(t *testing.T) {
 func TestOtherWayToSignInIsNamed(t *testing.T) {
 	s := newProvider(t, inHeader).service(t)
 	if _, err := s.BeginEmail(t.Context(), &EmailRequest{}); !errors.Is(err, errOnlyProvider) {
-		t.Errorf("without an email server: %v", err)
+		t.Errorf("without an email server: %v, want %v", err, errOnlyProvider)
 	}
 	s.Provider = nil
 	s.Email = func(context.Context, email.Address, string) error { return nil }
 	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyEmail) {
-		t.Errorf("without a provider: %v", err)
+		t.Errorf("without a provider: %v, want %v", err, errOnlyEmail)
 	}
 }

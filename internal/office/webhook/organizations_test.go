@@ -76,7 +76,7 @@ func (a *acme) effect(topic holdfast.NotificationReason) holdfast.Effect {
 		}
 	}
 	if len(found) != 1 {
-		a.Fatalf("%d effects for %s", len(found), topic)
+		a.Fatalf("%d effects for %s, want len(found) = 1", len(found), topic)
 	}
 	return found[0]
 }
@@ -143,7 +143,7 @@ func TestTransfersAndReturnsReachTheWebhook(t *testing.T) {
 	}
 	must(t, w.Handle(t.Context(), a.effect(holdfast.NotificationPaid)))
 	if len(o.got) != 4 {
-		t.Error("the webhook got a topic that it did not choose")
+		t.Errorf("the webhook got a topic that it did not choose: got len(o.got) = %v, want 4", len(o.got))
 	}
 }
 
@@ -176,14 +176,16 @@ func TestEachWebhookGetsAMessageUntilItHasIt(t *testing.T) {
 		t.Errorf("%s; %d requests to the good one, %d to the rival", got, len(good.got), len(rival.got))
 	}
 	if len(gone.got) != 1 || len(operator.got) != 1 {
-		t.Errorf("%d requests to the one that is gone, %d to the operator's", len(gone.got), len(operator.got))
+		t.Errorf("%d requests to the one that is gone, %d to the operator's; want len(gone.got) = 1, len(operator.got) = 1",
+			len(gone.got), len(operator.got))
 	}
 
 	first := good.last(t)
 	id, err := Verify(a.secrets["acme/good"], first.header, first.body, time.Now())
 	must(t, err)
 	if _, err := w.Resend(t.Context(), "rival", "good", id); holdfast.KindOf(err) != holdfast.NotFound {
-		t.Errorf("another organization sends the message again: %v", err)
+		t.Errorf("another organization sends the message again: %v, want holdfast.KindOf(err) = %v",
+			err, holdfast.NotFound)
 	}
 	if d, err := w.Resend(t.Context(), "acme", "good", id); err != nil || !d.Delivered || len(good.got) != 2 ||
 		good.last(t).header.Get(headerID) != id {

@@ -253,10 +253,11 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 		Endpoint{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}})
 	must(t, w.Send(t.Context(), s.cause))
 	if n := o.last(t); !bytes.Contains(n.body, []byte(`"name":"Anna","email":"anna@example.org"`)) {
-		t.Errorf("the notification is %s", n.body)
+		t.Errorf("the notification is %s, want it to contain %q", n.body, `"name":"Anna","email":"anna@example.org"`)
 	}
 	if strings.Contains(log.String(), "anna") || !strings.Contains(log.String(), "notification sent") {
-		t.Errorf("the log contains %s", log.String())
+		t.Errorf("the log contains %s; want log not to contain %q, log to contain %q",
+			log.String(), "anna", "notification sent")
 	}
 	delete(s.people, s.cause.Order.Hold())
 	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte(`"email"`)) {
@@ -297,7 +298,7 @@ func TestStatusDecidesRetry(t *testing.T) {
 		}
 	}
 	if len(other.got) != 0 {
-		t.Error("a redirect was followed")
+		t.Errorf("a redirect was followed: got len(other.got) = %v, want 0", len(other.got))
 	}
 }
 
@@ -370,11 +371,13 @@ func TestEndpointOfEventIsPreferred(t *testing.T) {
 		})
 	must(t, w.Send(t.Context(), s.cause))
 	if len(all.got)+len(own.got) != 0 {
-		t.Error("a notification was sent for a reason that the endpoint did not select")
+		t.Errorf("a notification was sent for a reason that the endpoint did not select: got len(all.got)+len(own.got) = %v, want 0",
+			len(all.got)+len(own.got))
 	}
 	s.cause.Reason = holdfast.NotificationRefunded
 	if err := w.Send(t.Context(), s.cause); err != nil || len(own.got) != 1 || len(all.got) != 0 {
-		t.Errorf("%d and %d notifications were sent, %v", len(own.got), len(all.got), err)
+		t.Errorf("%d and %d notifications were sent, %v; want len(own.got) = 1, len(all.got) = 0",
+			len(own.got), len(all.got), err)
 	}
 	nobody := s.webhooks(t, nil)
 	if err := nobody.Send(t.Context(), s.cause); err != nil {
@@ -433,7 +436,7 @@ func TestEndpointsGetOnlyTheEventsOfTheirOrganization(t *testing.T) {
 	for organization, want := range map[string]string{"acme": "acme", "rival": "rival", "": "operator", "third": ""} {
 		e, _ := findEndpoint(all, &eventspec.Spec{Name: "gala", Organization: organization}, holdfast.NotificationPaid)
 		if e.URL != want {
-			t.Errorf("an event of %q goes to %q", organization, e.URL)
+			t.Errorf("an event of %q goes to %q, want %q", organization, e.URL, want)
 		}
 	}
 }

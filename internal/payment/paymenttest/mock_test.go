@@ -86,11 +86,12 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	must(t, err)
 	answer.Body.Close()
 	if answer.StatusCode != http.StatusBadRequest {
-		t.Errorf("stripe-mock accepted an invalid capture method: %d", answer.StatusCode)
+		t.Errorf("stripe-mock accepted an invalid capture method: %d, want %v",
+			answer.StatusCode, http.StatusBadRequest)
 	}
 	for _, call := range heard.calls {
 		if call.status >= 400 {
-			t.Errorf("%s was refused: %s", call.what, call.body)
+			t.Errorf("%s was refused: %s; got call.status = %v, want less than 400", call.what, call.body, call.status)
 		}
 	}
 	for _, want := range []string{

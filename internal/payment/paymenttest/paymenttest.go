@@ -69,7 +69,8 @@ func (f Fixture) create(t *testing.T, amount holdfast.Money, capture holdfast.Ca
 	if p.Status != payment.StatusOpen || p.Amount != amount || p.CaptureMethod != capture ||
 		p.Mode != f.Provider.Mode() ||
 		p.ClientSecret.IsZero() {
-		t.Fatalf("created %+v", p)
+		t.Fatalf("created %+v, want an open payment of %v with capture %v, mode %v and a client secret",
+			p, amount, capture, f.Provider.Mode())
 	}
 	return p
 }
@@ -118,18 +119,18 @@ func testCapture(t *testing.T, f Fixture) {
 	f.pay(t, p, "pm_card_visa")
 	p = f.wantPayment(t, p.Ref, payment.StatusAuthorised, 0, 0)
 	if left := p.CaptureBefore.Sub(f.Now()); left < 24*time.Hour {
-		t.Errorf("the authorisation ends in %v", left)
+		t.Errorf("the authorisation ends in %v, want at least %v", left, 24*time.Hour)
 	}
 	for range 2 {
 		got, err := f.Provider.Capture(t.Context(), f.operation(p))
 		must(t, err)
 		if got.Status != payment.StatusCaptured || got.CapturedMinor != 12_50 {
-			t.Fatalf("captured %+v", got)
+			t.Fatalf("captured %+v; want got.Status = %v, got.CapturedMinor = 1250", got, payment.StatusCaptured)
 		}
 	}
 	_, err := f.Provider.Void(t.Context(), f.operation(p))
 	if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.CapturedMinor != 12_50 {
-		t.Errorf("the error does not contain the captured amount: %v", err)
+		t.Errorf("the error %q has the payment %+v, want 1250 captured", err, e.Payment)
 	}
 	f.wantPayment(t, p.Ref, payment.StatusCaptured, 12_50, 0)
 }
@@ -140,13 +141,15 @@ func testOneKey(t *testing.T, f Fixture) {
 	again, err := f.Provider.Create(t.Context(), in)
 	must(t, err)
 	if again.Ref != p.Ref || again.ClientSecret != p.ClientSecret {
-		t.Errorf("the key made %s and %s", p.Ref, again.Ref)
+		t.Errorf("the key made %s and %s; got again.ClientSecret = %+v; want again.Ref = %q, again.ClientSecret = %+v",
+			p.Ref, again.Ref, again.ClientSecret, p.Ref, p.ClientSecret)
 	}
 	f.pay(t, p, "pm_card_visa")
 	again, err = f.Provider.Create(t.Context(), in)
 	must(t, err)
 	if again.Status != payment.StatusAuthorised {
-		t.Errorf("a repeated create returned the state %s, but the payment is authorised", again.Status)
+		t.Errorf("a repeated create returned the state %s, but the payment is authorised, want %v",
+			again.Status, payment.StatusAuthorised)
 	}
 	in.Amount = eur(21_00)
 	_, err = f.Provider.Create(t.Context(), in)
@@ -165,7 +168,7 @@ func testVoid(t *testing.T, f Fixture) {
 			got, err := f.Provider.Void(t.Context(), f.operation(p))
 			must(t, err)
 			if got.Status != payment.StatusCancelled {
-				t.Fatalf("voided %+v", got)
+				t.Fatalf("voided %+v, want got.Status = %v", got, payment.StatusCancelled)
 			}
 		}
 		if err := f.Pay(t.Context(), p, "pm_card_visa"); err == nil {
@@ -173,7 +176,7 @@ func testVoid(t *testing.T, f Fixture) {
 		}
 		_, err := f.Provider.Capture(t.Context(), f.operation(p))
 		if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.Status != payment.StatusCancelled {
-			t.Errorf("the error does not show the payment: %v", err)
+			t.Errorf("the error %q has the payment %+v, want it cancelled", err, e.Payment)
 		}
 		_, err = f.Provider.Refund(t.Context(), payment.Operation{
 			Payment:     p.Ref,
@@ -196,7 +199,8 @@ func testDecline(t *testing.T, f Fixture) {
 	}
 	p = f.wantPayment(t, p.Ref, payment.StatusOpen, 0, 0)
 	if p.LastFailure.Code != "card_declined" || p.LastFailure.DeclineCode != "generic_decline" {
-		t.Errorf("the failure is %+v", p.LastFailure)
+		t.Errorf("the failure is %+v; want p.LastFailure.Code = %q, p.LastFailure.DeclineCode = %q",
+			p.LastFailure, "card_declined", "generic_decline")
 	}
 	_, err := f.Provider.Capture(t.Context(), f.operation(p))
 	wantError(t, err, payment.WrongState)
@@ -215,7 +219,7 @@ func testImmediateCapture(t *testing.T, f Fixture) {
 	got, err := f.Provider.Capture(t.Context(), f.operation(p))
 	must(t, err)
 	if got.Status != payment.StatusCaptured {
-		t.Errorf("captured %+v", got)
+		t.Errorf("captured %+v, want got.Status = %v", got, payment.StatusCaptured)
 	}
 }
 
@@ -226,12 +230,12 @@ func testFind(t *testing.T, f Fixture) {
 	found, err := f.Provider.Find(t.Context(), p.Key)
 	must(t, err)
 	if len(found) != 1 || found[0].Ref != p.Ref || found[0].Key != p.Key {
-		t.Errorf("found %+v", found)
+		t.Errorf("found %+v; want len(found) = 1, found[0].Ref = %q, found[0].Key = %+v", found, p.Ref, p.Key)
 	}
 	found, err = f.Provider.Find(t.Context(), NewKey())
 	must(t, err)
 	if len(found) != 0 {
-		t.Errorf("an unused key has payments: %+v", found)
+		t.Errorf("an unused key has payments: %+v, want len(found) = 0", found)
 	}
 	seen := map[payment.Ref]bool{}
 	for after := payment.Cursor(""); ; {
@@ -276,8 +280,8 @@ func testRefused(t *testing.T, f Fixture) {
 		"a colon in the cluster's name": {Key: payment.Key{Cluster: "a:b"}, Amount: eur(100), CaptureMethod: holdfast.CaptureManual, FirstSentAt: f.Now()},
 	} {
 		_, err := f.Provider.Create(t.Context(), in)
-		if payment.KindOf(err) != payment.Invalid {
-			t.Errorf("%s: %v", name, err)
+		if got := payment.KindOf(err); got != payment.Invalid {
+			t.Errorf("%s: %v; got %v, want %v", name, err, got, payment.Invalid)
 		}
 	}
 	p := f.create(t, eur(10_00), holdfast.CaptureManual)
@@ -374,7 +378,8 @@ func testRefundOnce(t *testing.T, f Fixture) {
 	again, err := refund(1, 20_00)
 	must(t, err)
 	if again.Ref != first.Ref || first.Effect != 1 || first.Key != p.Key || first.Payment != p.Ref {
-		t.Errorf("one effect made %+v and %+v", first, again)
+		t.Errorf("one effect made %+v and %+v; want again.Ref = %q, first.Effect = %v, first.Key = %+v, first.Payment = %q",
+			first, again, first.Ref, 1, p.Key, p.Ref)
 	}
 	f.wantPayment(t, p.Ref, payment.StatusCaptured, 50_00, 20_00)
 	_, err = refund(1, 21_00)
@@ -386,7 +391,7 @@ func testRefundOnce(t *testing.T, f Fixture) {
 	must(t, err)
 	_, err = refund(4, 1_00)
 	if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.RefundedMinor != 50_00 {
-		t.Errorf("the error does not contain the refunded amount: %v", err)
+		t.Errorf("the error %q has the payment %+v, want 5000 refunded", err, e.Payment)
 	}
 	f.wantPayment(t, p.Ref, payment.StatusCaptured, 50_00, 50_00)
 	all, err := f.Provider.Refunds(t.Context(), p.Ref)

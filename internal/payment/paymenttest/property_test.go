@@ -227,7 +227,7 @@ func (w *world) answered(a *attempt, op string, err error, done string) {
 	switch {
 	case err == nil:
 		if e.Status != done {
-			w.Fatalf("%s succeeded, the sandbox has %+v", op, e)
+			w.Fatalf("%s succeeded, the sandbox has %+v, want e.Status = %q", op, e, done)
 		}
 	case payment.KindOf(err) == payment.WrongState:
 		if !errors.As(err, &failed) || failed.Payment == nil || words[failed.Payment.Status] != e.Status ||

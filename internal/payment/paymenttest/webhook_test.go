@@ -58,7 +58,8 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	must(t, payer(secret, bank.URL)(t.Context(), p, "pm_card_visa"))
 	for h := range hints {
 		if h.Kind != payment.WebhookPayment || h.Payment != p.Ref || h.Key != in.Key {
-			t.Fatalf("the event is %+v", h)
+			t.Fatalf("the event is %+v; want h.Kind = %v, h.Payment = %q, h.Key = %+v",
+				h, payment.WebhookPayment, p.Ref, in.Key)
 		}
 		now, err := client.Fetch(t.Context(), h.Payment)
 		must(t, err)
@@ -73,7 +74,7 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 		FirstSentAt: s.Now(),
 	})
 	if err != nil || done.Status != payment.StatusCaptured {
-		t.Fatalf("captured %+v, %v", done, err)
+		t.Fatalf("captured %+v, %v, want done.Status = %v", done, err, payment.StatusCaptured)
 	}
 	// Wait for the capture's webhook. Skip the others, which can arrive in any order.
 	for h := range hints {

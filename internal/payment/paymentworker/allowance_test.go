@@ -162,7 +162,8 @@ func TestAYearStaysWithinTheAllowanceOfReads(t *testing.T) {
 			}
 			allowed := max(500*payments, 10_000)
 			if reads > allowed/2 {
-				t.Fatalf("the 30 days until day %d have %d reads for %d payments", last-firstDay, reads, payments)
+				t.Fatalf("the 30 days until day %d have %d reads for %d payments, want reads <= %v",
+					last-firstDay, reads, payments, allowed/2)
 			} else if last-firstDay == 360 || last == today() {
 				t.Logf("the 30 days until day %d have %d reads of %d", last-firstDay, reads, allowed)
 			}

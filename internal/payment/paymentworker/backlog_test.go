@@ -96,27 +96,28 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 
 		t.Logf("%d effects in %v: %d log entries, %d requests for effects", effects, took, entries, leases)
 		if left > 0 || len(bank.captured) != effects {
-			t.Fatalf("%d effects are pending after %v, and %d payments were captured", left, took, len(bank.captured))
+			t.Fatalf("%d effects are pending after %v, and %d payments were captured; want left <= 0, len(bank.captured) = %v",
+				left, took, len(bank.captured), effects)
 		}
 		if ideal := time.Duration(effects) * time.Second / rate; took > ideal*23/20 || took < ideal*9/10 {
 			t.Errorf("the backlog took %v, want about %v at the rate limit", took, ideal)
 		}
 		for ref, n := range bank.captured {
 			if n != 1 {
-				t.Errorf("%s was captured %d times", ref, n)
+				t.Errorf("%s was captured %d times, want 1", ref, n)
 			}
 		}
 		for second, n := range bank.seconds {
 			// The rate limiter saves up unused capacity for half a second.
 			if n > rate+rate*3/4 {
-				t.Errorf("in second %d there were %d calls", second, n)
+				t.Errorf("in second %d there were %d calls, want at most %v", second, n, rate+rate*3/4)
 			}
 		}
 		if entries > uint64(effects) {
 			t.Errorf("%d log entries for %d acknowledgements", entries, effects)
 		}
 		if most := uint64(workers) * 21 * uint64(took/time.Second); leases > most {
-			t.Errorf("%d requests for %d effects in %v", leases, effects, took)
+			t.Errorf("%d requests for %d effects in %v, want leases <= %v", leases, effects, took, most)
 		}
 	})
 }
@@ -171,7 +172,8 @@ func TestRateLimitAndLeasesSurviveLeaderChanges(t *testing.T) {
 		}
 		t.Logf("%d calls in %v, with %d changes of leader", calls, time.Since(began), changes)
 		if left > 0 || len(bank.captured) != effects || calls > effects+changes*workers*concurrent {
-			t.Errorf("%d calls captured %d payments, and %d are left", calls, len(bank.captured), left)
+			t.Errorf("%d calls captured %d payments, and %d are left; want left <= 0, len(bank.captured) = %v, calls <= %v",
+				calls, len(bank.captured), left, effects, effects+changes*workers*concurrent)
 		}
 	})
 }
@@ -192,7 +194,7 @@ func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, cou
 		}
 		for _, r := range results {
 			if r.Outcome != holdfast.OK {
-				t.Fatal(r.Outcome)
+				t.Fatalf("got %v, want %v", r.Outcome, holdfast.OK)
 			}
 		}
 		return results

@@ -42,7 +42,7 @@ func TestRefundsEndDifferences(t *testing.T) {
 		known.Ledger.Owed = 100
 		known.DeadLettered = true
 		if got := compareStates(&known, c.p); got != EffectDeadLettered {
-			t.Errorf("%s: after the failed refund the difference is %q", c.kind, got)
+			t.Errorf("%s: after the failed refund the difference is %q, want %q", c.kind, got, EffectDeadLettered)
 		}
 		known.Ledger.Owed = 0
 		known.DeadLettered = false

@@ -120,7 +120,8 @@ func TestRefusedDisputeIsNotCalledRepaired(t *testing.T) {
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActDispute, sandbox.ActArguments{AmountMinor: 1_000_000}))
 		r, err := w.worker.Reconcile(w.ctx, w.event, paymentworker.ReconcileOptions{Repair: true})
 		if err != nil || len(r.Differences) != 1 || r.Differences[0].Repaired {
-			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
+			t.Errorf("the reconciliation returned %+v, %v; want len(r.Differences) = 1, r.Differences[0].Repaired = false",
+				r.Differences, err)
 		}
 	})
 }
@@ -143,7 +144,8 @@ func TestVoidIsNoRefund(t *testing.T) {
 		_, err := w.client.CancelPayment(w.ctx, client.HoldRef{Event: w.event, Buyer: b.hold.Buyer, Hold: b.hold.ID})
 		w.must(err)
 		if r := w.settled(time.Hour); r.RefundedMinor != r.Ledger.Refunded || w.bank.Payments()[0].Status != "canceled" {
-			t.Errorf("the provider has refunded %d, and the shard %d: %+v", r.RefundedMinor, r.Ledger.Refunded, w.bank.Payments())
+			t.Errorf("the provider has refunded %d, and the shard %d: %+v; want r.RefundedMinor = %v, w.bank.Payments()[0].Status = %q",
+				r.RefundedMinor, r.Ledger.Refunded, w.bank.Payments(), r.Ledger.Refunded, "canceled")
 		}
 	})
 }

@@ -70,10 +70,11 @@ func (w *world) startIn(fault sandbox.Fault) {
 	began := time.Now()
 	w.start()
 	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("a frontend would have started only after %v", took)
+		t.Errorf("a frontend would have started only after %v, want at most %v", took, 2*time.Second)
 	}
 	if account, mode := w.worker.Account(); account != "" || mode != holdfast.ModeTest {
-		t.Errorf("without an answer of the provider the account is %q, %s", account, mode)
+		t.Errorf("without an answer of the provider the account is %q, %s; want account = %q, mode = %v",
+			account, mode, "", holdfast.ModeTest)
 	}
 	w.await("the payment becomes an order after the provider has recovered", 5*time.Minute, func() bool {
 		_, err := w.client.GetOrder(w.ctx, w.event, b.hold.ID.Order())
@@ -116,7 +117,8 @@ func TestCrashAfterEveryStep(t *testing.T) {
 		w.onStep(nil)
 		w.settled(time.Minute)
 		if first := w.bank.Payments()[0]; first.RefundedMinor != 2*5000 || first.CapturedMinor != 2*(5000+feeMinor) {
-			t.Errorf("the fees of a buyer's refund were not kept: %+v", first)
+			t.Errorf("the fees of a buyer's refund were not kept: %+v; want first.RefundedMinor = %v, first.CapturedMinor = %v",
+				first, 2*5000, 2*(5000+feeMinor))
 		}
 	})
 	for _, step := range []string{"begin check_status", "begin capture", "begin void", "begin refund", "after capture", "after void", "after refund", "after fetch",

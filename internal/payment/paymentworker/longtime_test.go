@@ -136,7 +136,8 @@ func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 				time.Sleep(5 * time.Second)
 			}
 			if e, err := w.client.Event(w.ctx, w.event); err != nil || e.Total.Sold != sold || e.Total.Paying != 0 {
-				t.Errorf("%s at the end: %+v, %v", method, e.Total, err)
+				t.Errorf("%s at the end: %+v, %v; want e.Total.Sold = %v, e.Total.Paying = 0",
+					method, e.Total, err, sold)
 			}
 		})
 	}

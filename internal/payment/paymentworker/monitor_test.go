@@ -28,7 +28,7 @@ func TestFailedAttemptsAreNotCountedAsAcknowledged(t *testing.T) {
 	}
 	e := &x.Stats.Effects[holdfast.EffectNotify]
 	if got := [3]uint64{e.Retried.Load(), e.Failed.Load(), e.Acknowledged.Load()}; got != [3]uint64{3, 1, 1} {
-		t.Errorf("retried, failed, acknowledged: %v", got)
+		t.Errorf("retried, failed, acknowledged: %v, want %v", got, [3]uint64{3, 1, 1})
 	}
 }
 
@@ -53,7 +53,7 @@ func TestMissingWebhooksAreNoticed(t *testing.T) {
 			time.Sleep(c.waited)
 			err := a.check(c.webhookAge)
 			if fails := err != nil && !errors.Is(err, dependency.ErrNotProbed); fails != c.fails {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: %v; got fails = %v, want %v", name, err, fails, c.fails)
 			}
 			if c.fails && a.check(0) != nil {
 				t.Errorf("%s: a webhook does not end the failure", name)

@@ -73,7 +73,7 @@ func TestWebhookResponses(t *testing.T) {
 		w.pay(b, "pm_card_visa")
 		w.await("a webhook is deferred", 10*time.Second, func() bool { return stats.WebhooksDeferred.Load() > 0 })
 		if took := time.Since(began); took > 5*time.Second {
-			t.Errorf("the webhook was deferred only after %v", took)
+			t.Errorf("the webhook was deferred only after %v, want at most %v", took, 5*time.Second)
 		}
 		w.cluster.FailNext(nil, 0)
 		w.awaitPaid(b, time.Minute)
@@ -97,7 +97,8 @@ func TestWebhookResponses(t *testing.T) {
 			})
 			if current, err := w.provider.Fetch(t.Context(), p.Ref); err != nil ||
 				current.Status != payment.StatusAuthorised {
-				t.Errorf("a payment of another cluster was changed: %+v, %v", current, err)
+				t.Errorf("a payment of another cluster was changed: %+v, %v, want current.Status = %v",
+					current, err, payment.StatusAuthorised)
 			}
 		}
 
@@ -160,7 +161,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 	inWorld(t, sandbox.Config{Account: "acct_other"}, func(t *testing.T, w *world) {
 		if q := w.beginWithoutPayment().quote; q.Account != "acct_sandbox" {
-			t.Fatalf("%+v", q)
+			t.Fatalf("got %+v, want q.Account = %q", q, "acct_sandbox")
 		}
 		time.Sleep(10 * time.Minute)
 		owed := 0
@@ -233,7 +234,8 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 				r, err := w.worker.Reconcile(ctx, w.event, reconcileOptions)
 				if err != nil || len(r.Differences) != 1 || string(r.Differences[0].Kind) != kind ||
 					r.Differences[0].RepairAdvice == "" {
-					t.Fatalf("got %+v, %v", r.Differences, err)
+					t.Fatalf("got %+v, %v; want len(r.Differences) = 1, r.Differences[0].Kind = %q, r.Differences[0].RepairAdvice != %q",
+						r.Differences, err, kind, "")
 				}
 				span := reconcileOptions
 				span.Repair = kind != "refunded_outside"
@@ -241,7 +243,8 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 				r, err = w.worker.Reconcile(ctx, w.event, span)
 				if err != nil || len(r.Differences) != 1 ||
 					!r.Differences[0].Repaired {
-					t.Fatalf("the repair returned %+v, %v", r.Differences, err)
+					t.Fatalf("the repair returned %+v, %v; want len(r.Differences) = 1, r.Differences[0].Repaired = true",
+						r.Differences, err)
 				}
 				w.await("the difference is gone", 5*time.Minute, func() bool {
 					r, err := w.worker.Reconcile(w.ctx, w.event, reconcileOptions)
@@ -282,13 +285,15 @@ func TestReconcileReportsAnUnknownPaymentIDBesideOtherDifferences(t *testing.T) 
 
 			r, err := w.worker.Reconcile(w.ctx, w.event, paymentworker.ReconcileOptions{Repair: true})
 			if err != nil || len(r.Differences) != 2 {
-				t.Fatalf("%s: got %+v, %v", id, r.Differences, err)
+				t.Fatalf("%s: got %+v, %v, want len(r.Differences) = 2", id, r.Differences, err)
 			}
 			if d := r.Differences[0]; d.Kind != paymentworker.DisputeDiffers || !d.Repaired {
-				t.Errorf("%s: the other order has %+v", id, d)
+				t.Errorf("%s: the other order has %+v; want d.Kind = %q, d.Repaired = true",
+					id, d, paymentworker.DisputeDiffers)
 			}
 			if d := r.Differences[1]; d.Kind != paymentworker.MissingAtProvider || d.Payment != id || d.Hold != b.hold.ID {
-				t.Errorf("%s: its order has %+v", id, d)
+				t.Errorf("%s: its order has %+v; want d.Kind = %q, d.Payment = %q, d.Hold = %v",
+					id, d, paymentworker.MissingAtProvider, id, b.hold.ID)
 			}
 		})
 	}
@@ -344,7 +349,7 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 			return stats.LastReconciledUnixMs.Load() > 0 && stats.Differences.Load() == 0
 		})
 		if stats.UnmatchedPayments.Load() != 1 || stats.ReconcileFailures.Load() != 0 {
-			t.Errorf("%d unmatched payments, %d failures",
+			t.Errorf("%d unmatched payments, %d failures; want stats.UnmatchedPayments.Load() = 1, stats.ReconcileFailures.Load() = 0",
 				stats.UnmatchedPayments.Load(), stats.ReconcileFailures.Load())
 		}
 		w.settled(10 * time.Minute)
@@ -352,7 +357,7 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 		registry.MustRegister(w.worker.Stats().Collectors()...)
 		families, err := registry.Gather()
 		if err != nil || len(families) < 10 {
-			t.Errorf("%d metric families, %v", len(families), err)
+			t.Errorf("%d metric families, %v, want at least 10", len(families), err)
 		}
 	})
 }
@@ -373,7 +378,8 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		h, err := w.client.GetHold(w.ctx, w.event, b.hold.ID)
 		if err != nil || h.State != holdfast.HoldCancelling ||
 			stats.Differences.Load() != 0 {
-			t.Errorf("the hold is %s, %v, and there are %d differences", h.State, err, stats.Differences.Load())
+			t.Errorf("the hold is %s, %v, and there are %d differences; want h.State = %v, stats.Differences.Load() = 0",
+				h.State, err, stats.Differences.Load(), holdfast.HoldCancelling)
 		}
 		w.must(w.bank.SetFaults())
 		w.await("no payment waits any more", 4*time.Hour, func() bool { return stats.OldestWaitSeconds.Load() == 0 })

@@ -81,7 +81,7 @@ func TestCaptureWaitsForValidKeys(t *testing.T) {
 		w.await("the provider has refused the keys", time.Minute, func() bool { return p.calls.Load() > 3 })
 		w.wantOrder(b, holdfast.OrderCapturing)
 		if n := w.worker.Stats().ProviderCalls[payment.PriorityCapture].Denied.Load(); n < 3 {
-			t.Errorf("%d calls count as denied", n)
+			t.Errorf("%d calls count as denied, want at least 3", n)
 		}
 		p.kind.Store(0)
 		w.settled(10 * time.Minute)
@@ -140,7 +140,7 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 			return dead[holdfast.EffectRefund] && dead[holdfast.EffectVoid]
 		})
 		if n := p.calls.Load(); n != 2 {
-			t.Errorf("%d tries of two effects, the second for %s", n, unpaid.hold.ID)
+			t.Errorf("%d tries of two effects, the second for %s, want n = 2", n, unpaid.hold.ID)
 		}
 	})
 }

@@ -73,7 +73,8 @@ func TestRushUsesTheProvidersLimits(t *testing.T) {
 					t.Errorf("want %.0f %% of %.1f orders per second", 100*c.share, allowed)
 				}
 				if tooHigh := c.configured != c.real; tooHigh != (limited > 0) {
-					t.Errorf("the provider refused %d requests", limited)
+					t.Errorf("the provider refused %d requests; got tooHigh = %v, want %v",
+						limited, tooHigh, limited > 0)
 				}
 				w.await("everything is settled", 5*time.Minute, w.quiet)
 				w.moneyEqualsSeats()

@@ -24,7 +24,8 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 		w.awaitPaid(b, 5*time.Second)
 		o := w.order(b)
 		if o.Amount != b.quote.Total || o.Ledger.Captured != 2*5150 || o.Payment != string(b.paying.Ref) {
-			t.Errorf("the order is %+v", o)
+			t.Errorf("the order is %+v; want o.Amount = %+v, o.Ledger.Captured = %v, o.Payment = %q",
+				o, b.quote.Total, 2*5150, string(b.paying.Ref))
 		}
 		r := w.settled(time.Minute)
 		if r.PaymentsInShard != 1 || r.PaymentsAtProvider != 1 || r.CapturedMinor != 2*5150 ||
@@ -73,7 +74,8 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 		// The seats must be released as soon as the 180 s payment window ends, with 2 s allowed for processing. The
 		// usual grace period for late payment results does not apply, since the buyer did not try to pay.
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
-			t.Errorf("the seats were released after %v", took)
+			t.Errorf("the seats were released after %v; want took >= %v, took <= %v",
+				took, 180*time.Second, 180*time.Second+2*time.Second)
 		}
 		w.await("the payment is cancelled", time.Minute, func() bool {
 			return w.bank.Payments()[0].Status == "canceled"
@@ -114,7 +116,8 @@ func TestGracePeriodDuring3DSecure(t *testing.T) {
 		began := time.Now()
 		w.await("the seats are available", 4*time.Minute, w.allAvailable)
 		if took := time.Since(began); took < 180*time.Second+holdfast.PaymentGracePeriod {
-			t.Errorf("the seats were released after %v", took)
+			t.Errorf("the seats were released after %v, want at least %v",
+				took, 180*time.Second+holdfast.PaymentGracePeriod)
 		}
 		w.settled(time.Minute)
 	})
@@ -184,7 +187,8 @@ func TestRefunds(t *testing.T) {
 				o := w.order(b)
 				if o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 ||
 					o.Ledger.Captured != 2*5150 {
-					t.Errorf("after the first refund the order is %+v", o)
+					t.Errorf("after the first refund the order is %+v; want o.State = %v, o.Ledger.Refunded = 5150, o.Ledger.Captured = %v",
+						o, holdfast.OrderPaid, 2*5150)
 				}
 			})
 		})
@@ -205,12 +209,13 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 			return deadLettered.DeadLettered()
 		})
 		if o := w.order(b); o.Ledger.Owed != 5150 {
-			t.Errorf("the order is %+v", o)
+			t.Errorf("the order is %+v, want o.Ledger.Owed = 5150", o)
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 1 || r.Differences[0].Kind != "effect_dead_lettered" ||
 			r.Differences[0].Effect != deadLettered.ID {
-			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
+			t.Errorf("the reconciliation returned %+v, %v; want len(r.Differences) = 1, r.Differences[0].Kind = %q, r.Differences[0].Effect = %v",
+				r.Differences, err, "effect_dead_lettered", deadLettered.ID)
 		}
 
 		// An operator makes the refund directly at the provider, and then retries the dead-lettered effect. The shard
@@ -221,7 +226,7 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 			return w.order(b).Ledger.Refunded == 5150
 		})
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
-			t.Errorf("the sandbox has %+v", payments)
+			t.Errorf("the sandbox has %+v; want payments.CapturedMinor = 5150, payments.Refunds <= 2", payments)
 		}
 	})
 }
@@ -237,7 +242,7 @@ func TestDisputeReachesOrder(t *testing.T) {
 		})
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
-			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
+			t.Errorf("the reconciliation returned %+v, %v, want len(r.Differences) = 0", r.Differences, err)
 		}
 	})
 }
@@ -306,7 +311,7 @@ func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 		w.pay(second, "pm_card_visa")
 		w.settled(30 * time.Minute)
 		if o := w.order(second); o.State != holdfast.OrderPaid || o.Attempt != 2 {
-			t.Errorf("the order is %+v", o)
+			t.Errorf("the order is %+v; want o.State = %v, o.Attempt = 2", o, holdfast.OrderPaid)
 		}
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor == 0 ||
 			payments.RefundedMinor != payments.CapturedMinor {

@@ -121,7 +121,7 @@ func TestSelftestMovesNoRealMoney(t *testing.T) {
 	}
 	for _, r := range selftest.Play(t.Context(), selftest.Config{Account: &accounts.Account{Provider: provider}}) {
 		if r.Outcome != selftest.Skipped || !strings.Contains(r.Text, "real money") {
-			t.Errorf("got %+v", r)
+			t.Errorf("got %+v; want r.Outcome = %q, r.Text to contain %q", r, selftest.Skipped, "real money")
 		}
 	}
 	if provider.PayAsBrowser(t.Context(), "pk_live_1", payment.Payment{Ref: "pi_1"}, "pm_card_visa") == nil {

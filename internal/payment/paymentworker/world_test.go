@@ -448,7 +448,7 @@ func (w *world) settled(within time.Duration) paymentworker.Report {
 		w.t.Errorf("the reconciliation found differences: %+v", d)
 	}
 	if r.PaymentsInProgress != 0 {
-		w.t.Errorf("%d payments are in progress after all work is finished", r.PaymentsInProgress)
+		w.t.Errorf("%d payments are in progress after all work is finished, want 0", r.PaymentsInProgress)
 	}
 	w.moneyEqualsSeats()
 	return r
@@ -468,7 +468,8 @@ func (w *world) moneyEqualsSeats() {
 		if kept := o.Ledger.RetainedFees; o.State == holdfast.OrderRefunded && kept != 0 {
 			paid[o.ID.Hold()] = kept
 			if kept != feeMinor*int64(len(o.Tickets)) {
-				w.t.Errorf("fees of %d were kept of the %d tickets of %s", kept, len(o.Tickets), o.ID)
+				w.t.Errorf("fees of %d were kept of the %d tickets of %s, want kept = %v",
+					kept, len(o.Tickets), o.ID, feeMinor*int64(len(o.Tickets)))
 			}
 		}
 		if o.State != holdfast.OrderCancelled && o.State != holdfast.OrderRefunded {
@@ -510,7 +511,8 @@ func (w *world) moneyEqualsSeats() {
 		w.t.Errorf("the provider pays out %d, but the sales report has %+v and %+v", payout, sales.Total, sales.Balance)
 	}
 	if e := sales.Event; e.Total.Sold != sold || e.Total.Available != w.capacity-sold {
-		w.t.Errorf("%d sold and %d available of %d, with %d in orders", e.Total.Sold, e.Total.Available, w.capacity, sold)
+		w.t.Errorf("%d sold and %d available, want %d as in the orders and %d",
+			e.Total.Sold, e.Total.Available, sold, w.capacity-sold)
 	}
 }
 

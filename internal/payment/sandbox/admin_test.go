@@ -76,7 +76,7 @@ func TestAdminAPI(t *testing.T) {
 		200,
 	)
 	if left := ask("GET", "/sandbox/faults", "", 200)["faults"].([]any); len(left) != 3 {
-		t.Errorf("the faults are %v", left)
+		t.Errorf("the faults are %v, want len(left) = 3", left)
 	}
 	// The first capture hits a broken connection. The second is executed, but its answer comes too late.
 	for range 2 {
@@ -89,7 +89,7 @@ func TestAdminAPI(t *testing.T) {
 	got, err := b.client.Capture(t.Context(), b.act(p))
 	b.must(err)
 	if got.CapturedMinor != 20_00 {
-		t.Errorf("captured %+v", got)
+		t.Errorf("captured %+v, want got.CapturedMinor = 2000", got)
 	}
 	ask("POST", "/sandbox/payments/"+string(p.Ref)+"/refund", `{"amount":500}`, 200)
 	books := ask("GET", "/sandbox/books", "", 200)
@@ -138,18 +138,19 @@ func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 	)
 	for _, method := range []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late"} {
 		if status, to := confirm(method, browser, shop); status != http.StatusSeeOther || to != shop {
-			t.Errorf("%s: %d to %q", method, status, to)
+			t.Errorf("%s: %d to %q; want status = %v, to = %q", method, status, to, http.StatusSeeOther, shop)
 		}
 	}
 	status, to := confirm("pm_card_authenticationRequired", browser, shop)
 	if status != http.StatusSeeOther ||
 		!strings.HasPrefix(to, "http://sandbox/sandbox/authenticate/") {
-		t.Errorf("authentication: %d to %q", status, to)
+		t.Errorf("authentication: %d to %q; want status = %v, to to begin with %q",
+			status, to, http.StatusSeeOther, "http://sandbox/sandbox/authenticate/")
 	}
 	if status, _ := confirm("pm_card_visa", "application/json", shop); status != http.StatusOK {
-		t.Errorf("a script's answer is %d", status)
+		t.Errorf("a script's answer is %d, want %v", status, http.StatusOK)
 	}
 	if status, _ := confirm("pm_card_visa", browser, "javascript:alert(1)"); status != http.StatusOK {
-		t.Errorf("an invalid return address was used: %d", status)
+		t.Errorf("an invalid return address was used: %d, want %v", status, http.StatusOK)
 	}
 }

@@ -32,25 +32,28 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	status, replayed, first := b.raw("k1", "1000")
 	if status != http.StatusOK || replayed {
-		t.Fatalf("%d, replayed %v: %s", status, replayed, first)
+		t.Fatalf("%d, replayed %v: %s; want status = %v, replayed = false", status, replayed, first, http.StatusOK)
 	}
 	if status, replayed, again := b.raw("k1", "1000"); status != http.StatusOK || !replayed || again != first {
-		t.Errorf("repeated: %d, replayed %v", status, replayed)
+		t.Errorf("repeated: %d, replayed %v; got again = %q; want status = %v, replayed = true, again = %q",
+			status, replayed, again, http.StatusOK, first)
 	}
 	if status, _, body := b.raw("k1", "1001"); status != http.StatusBadRequest ||
 		!strings.Contains(body, "idempotency_error") {
-		t.Errorf("with other parameters: %d %s", status, body)
+		t.Errorf("with other parameters: %d %s; want status = %v, body to contain %q",
+			status, body, http.StatusBadRequest, "idempotency_error")
 	}
 	if status, _, _ := b.raw("k2", "1"); status != http.StatusBadRequest {
-		t.Errorf("too small: %d", status)
+		t.Errorf("too small: %d, want %v", status, http.StatusBadRequest)
 	}
 	if status, replayed, _ := b.raw("k2", "1000"); status != http.StatusOK || replayed {
-		t.Errorf("a refused request was stored under its key: %d, replayed %v", status, replayed)
+		t.Errorf("a refused request was stored under its key: %d, replayed %v; want status = %v, replayed = false",
+			status, replayed, http.StatusOK)
 	}
 	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Count: 1}))
 	for range 2 {
 		if status, _, _ := b.raw("k3", "1000"); status != http.StatusInternalServerError {
-			t.Errorf("the stored error: %d", status)
+			t.Errorf("the stored error: %d, want %v", status, http.StatusInternalServerError)
 		}
 	}
 	if _, replayed, _ := b.raw("k3", "1000"); !replayed {
@@ -59,11 +62,12 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	for _, do := range []sandbox.FaultKind{sandbox.Unavailable, sandbox.RateLimit, sandbox.Busy} {
 		b.must(b.SetFaults(sandbox.Fault{Kind: do, Count: 1}))
 		if status, _, _ := b.raw("k4", "1000"); status < 400 {
-			t.Errorf("%s: %d", do, status)
+			t.Errorf("%s: %d, want at least 400", do, status)
 		}
 	}
 	if status, replayed, _ := b.raw("k4", "1000"); status != http.StatusOK || replayed {
-		t.Errorf("a request that was not executed was stored under its key: %d, replayed %v", status, replayed)
+		t.Errorf("a request that was not executed was stored under its key: %d, replayed %v; want status = %v, replayed = false",
+			status, replayed, http.StatusOK)
 	}
 	b.Advance(23 * time.Hour)
 	if _, replayed, _ := b.raw("k1", "1000"); !replayed {
@@ -71,7 +75,8 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	}
 	b.Advance(2 * time.Hour)
 	if status, replayed, again := b.raw("k1", "1000"); status != http.StatusOK || replayed || again == first {
-		t.Errorf("after a day the key is still remembered: %d, replayed %v", status, replayed)
+		t.Errorf("after a day the key is still remembered: %d, replayed %v; got again = %q; want status = %v, replayed = false, again != %q",
+			status, replayed, again, http.StatusOK, first)
 	}
 	if n := len(b.Payments()); n != 4 {
 		t.Errorf("%d payments were created, want k1 twice, k2 and k4", n)
@@ -124,11 +129,12 @@ func TestRateLimitsMatchStripe(t *testing.T) {
 			reads := passing(fetch)
 			creates := passing(func() (payment.Payment, error) { return b.client.Create(t.Context(), b.intent(10_00)) })
 			if limited := b.Counts().Limited; reads != 25 || creates != c.creates || int(limited) != 80-reads-creates {
-				t.Errorf("%s: %d reads and %d creates passed at once, %d were refused", name, reads, creates, limited)
+				t.Errorf("%s: %d reads and %d creates passed at once, %d were refused; want reads = 25, creates = %v, limited = %v",
+					name, reads, creates, limited, c.creates, 80-reads-creates)
 			}
 			time.Sleep(time.Second)
 			if reads = passing(fetch); reads != 25 {
-				t.Errorf("%s: %d reads passed a second later", name, reads)
+				t.Errorf("%s: %d reads passed a second later, want 25", name, reads)
 			}
 		})
 	}
@@ -154,7 +160,7 @@ func TestRequestedFaults(t *testing.T) {
 				}
 			}
 			if left := b.Faults(); len(left) != 0 {
-				t.Errorf("the fault of %s is still active: %+v", do, left)
+				t.Errorf("the fault of %s is still active: %+v, want len(left) = 0", do, left)
 			}
 		}
 
@@ -174,7 +180,7 @@ func TestRequestedFaults(t *testing.T) {
 		}
 		b.is(p, payment.StatusCaptured)
 		if got, err := b.client.Capture(t.Context(), b.act(p)); err != nil || got.CapturedMinor != 100_00 {
-			t.Errorf("the capture repeated: %+v, %v", got, err)
+			t.Errorf("the capture repeated: %+v, %v, want got.CapturedMinor = 10000", got, err)
 		}
 		time.Sleep(time.Minute) // let the delayed request finish before closing the sandbox
 	})
@@ -268,7 +274,7 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	}
 	workers.Wait()
 	if got := b.Payments()[0]; got.RefundedMinor != 10_00 || got.Refunds != 1 {
-		t.Errorf("refunds: %+v", got)
+		t.Errorf("refunds: %+v; want got.RefundedMinor = 1000, got.Refunds = 1", got)
 	}
 }
 
@@ -283,10 +289,11 @@ func TestCreateGoesOnAfterAStoredError(t *testing.T) {
 		}
 		p := b.create(in)
 		if reads := b.Counts().Reads; reads != 0 {
-			t.Errorf("%s: the retry has made %d reads", fault, reads)
+			t.Errorf("%s: the retry has made %d reads, want 0", fault, reads)
 		}
 		if again := b.create(in); again.Ref != p.Ref || p.Key != in.Key {
-			t.Errorf("%s: the retry has created %+v, and the next one %+v", fault, p, again)
+			t.Errorf("%s: the retry has created %+v, and the next one %+v; want again.Ref = %q, p.Key = %+v",
+				fault, p, again, p.Ref, in.Key)
 		}
 	}
 }
@@ -304,7 +311,8 @@ func TestFindDoesNotGrowWithTheAccount(t *testing.T) {
 		before := b.Counts().Reads
 		found, err := b.client.Find(t.Context(), p.Key)
 		if reads := b.Counts().Reads - before; err != nil || len(found) != 1 || found[0].Ref != p.Ref || reads != 2 {
-			t.Errorf("found %+v with %d reads: %v", found, reads, err)
+			t.Errorf("found %+v with %d reads: %v; want len(found) = 1, found[0].Ref = %q, reads = 2",
+				found, reads, err, p.Ref)
 		}
 	}
 }
@@ -317,7 +325,8 @@ func TestRefusedMethodLeavesCards(t *testing.T) {
 	in.Methods = payment.Methods{"card", "klarna"}
 	p := b.create(in)
 	if again := b.create(in); again.Ref != p.Ref || !slices.Equal(p.Methods, []string{"card"}) {
-		t.Errorf("the payment is %+v, and after a retry %+v", p, again)
+		t.Errorf("the payment is %+v, and after a retry %+v; want again.Ref = %q, p.Methods = %q",
+			p, again, p.Ref, []string{"card"})
 	}
 }
 
@@ -326,7 +335,7 @@ func TestErrorNamesTheMissingPermission(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	b.SetAccount(sandbox.AccountSettings{Lacks: []string{"accounts_kyc_basic_read"}})
 	if _, err := b.client.Account(t.Context()); err == nil || !strings.Contains(err.Error(), "accounts_kyc_basic_read") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error with %q", err, "accounts_kyc_basic_read")
 	}
 }
 
@@ -372,14 +381,15 @@ func TestLatencyDistribution(t *testing.T) {
 			b.look(p)
 			d := time.Since(began)
 			if d < 50*time.Millisecond || d > time.Second {
-				t.Fatalf("answered after %v", d)
+				t.Fatalf("answered after %v; want d >= %v, d <= %v", d, 50*time.Millisecond, time.Second)
 			}
 			sum = sum + d
 			most = max(most, d)
 		}
 		if mean := sum / 200; mean < 120*time.Millisecond || mean > 180*time.Millisecond ||
 			most < 300*time.Millisecond {
-			t.Errorf("the mean is %v, the longest %v", mean, most)
+			t.Errorf("the mean is %v, the longest %v; want mean >= %v, mean <= %v, most >= %v",
+				mean, most, 120*time.Millisecond, 180*time.Millisecond, 300*time.Millisecond)
 		}
 	})
 }
@@ -393,7 +403,7 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 		wait.Go(func() {
 			time.Sleep(time.Second)
 			if now, err := b.client.Fetch(t.Context(), p.Ref); err != nil || now.Status != payment.StatusAuthorised {
-				t.Errorf("before the answer: %v, %v", now.Status, err)
+				t.Errorf("before the answer: %v, %v, want %v", now.Status, err, payment.StatusAuthorised)
 			}
 		})
 		began := time.Now()
@@ -401,7 +411,8 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 		answer, body := b.send(http.MethodPost, actionURL(p, "confirm"),
 			url.Values{"payment_method": {"pm_sandbox_hang"}}, header)
 		if answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
-			t.Errorf("answered after %v: %s", time.Since(began), body)
+			t.Errorf("answered after %v: %s; got answer.StatusCode = %v; want answer.StatusCode = %v, time.Since(began) = %v",
+				time.Since(began), body, answer.StatusCode, http.StatusOK, 90*time.Second)
 		}
 		wait.Wait()
 	})

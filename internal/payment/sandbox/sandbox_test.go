@@ -159,7 +159,7 @@ func TestPaymentMethods(t *testing.T) {
 	b.Advance(20 * time.Second)
 	b.is(late, payment.StatusAuthorised)
 	if p := b.is(never, payment.StatusOpen); p.LastFailure.Code != "card_declined" {
-		t.Errorf("failed with %+v", p.LastFailure)
+		t.Errorf("failed with %+v, want p.LastFailure.Code = %q", p.LastFailure, "card_declined")
 	}
 	if _, err := b.client.Void(t.Context(), b.act(late)); err != nil {
 		t.Errorf("the payment cannot be cancelled after the bank has answered: %v", err)
@@ -174,7 +174,7 @@ func TestPaymentMethods(t *testing.T) {
 	second := b.paid("pm_card_authenticationRequiredChargeDeclinedInsufficientFunds")
 	b.must(b.Act(second.Ref, sandbox.ActAuthenticate, sandbox.ActArguments{}))
 	if p := b.is(second, payment.StatusOpen); p.LastFailure.DeclineCode != "insufficient_funds" {
-		t.Errorf("failed with %+v", p.LastFailure)
+		t.Errorf("failed with %+v, want p.LastFailure.DeclineCode = %q", p.LastFailure, "insufficient_funds")
 	}
 
 	broke := b.paid("pm_sandbox_captureFail")
@@ -207,7 +207,7 @@ func TestImmediateCaptureMethods(t *testing.T) {
 		if method == "pm_sandbox_debitFail" {
 			b.is(p, payment.StatusOpen)
 		} else if got := b.is(p, payment.StatusCaptured); got.CapturedMinor != 100_00 {
-			t.Errorf("%s captured %d", method, got.CapturedMinor)
+			t.Errorf("%s captured %d, want 10000", method, got.CapturedMinor)
 		}
 	}
 }
@@ -237,7 +237,8 @@ func TestRefundStates(t *testing.T) {
 		r, err := b.client.Refund(t.Context(), b.refund(p, 5, 40_00))
 		b.must(err)
 		if r.Status != course[0] || b.look(p).RefundedMinor != 40_00 {
-			t.Errorf("%s: the refund begins as %v, refunded %d", method, r.Status, b.look(p).RefundedMinor)
+			t.Errorf("%s: the refund begins as %v, refunded %d; want r.Status = %v, b.look(p).RefundedMinor = 4000",
+				method, r.Status, b.look(p).RefundedMinor, course[0])
 		}
 		b.Advance(30 * time.Second)
 		all, err := b.client.Refunds(t.Context(), p.Ref)
@@ -271,15 +272,16 @@ func TestDisputes(t *testing.T) {
 	}
 	b.Advance(30 * time.Second)
 	if got := b.look(p).Disputes[0]; got != (holdfast.Dispute{ID: got.ID, State: holdfast.DisputeOpened, AmountMinor: 100_00}) {
-		t.Errorf("the dispute is %+v", got)
+		t.Errorf("the dispute is %+v, want %+v",
+			got, holdfast.Dispute{ID: got.ID, State: holdfast.DisputeOpened, AmountMinor: 100_00})
 	}
 	_, err := b.client.Refund(t.Context(), b.refund(p, 1, 1_00))
-	if payment.KindOf(err) != payment.WrongState {
-		t.Errorf("a disputed payment was refunded: %v", err)
+	if got := payment.KindOf(err); got != payment.WrongState {
+		t.Errorf("a disputed payment was refunded: %v; got %v, want %v", err, got, payment.WrongState)
 	}
 	b.must(b.Act(p.Ref, sandbox.ActWinDispute, sandbox.ActArguments{}))
 	if got := b.look(p).Disputes[0].State; got != holdfast.DisputeWon {
-		t.Errorf("after the dispute was won the payment is %v", got)
+		t.Errorf("after the dispute was won the payment is %v, want %v", got, holdfast.DisputeWon)
 	}
 	if _, err := b.client.Refund(t.Context(), b.refund(p, 1, 1_00)); err != nil {
 		t.Errorf("the refund after the dispute was won: %v", err)
@@ -288,7 +290,7 @@ func TestDisputes(t *testing.T) {
 	b.must(b.Act(lost.Ref, sandbox.ActDispute, sandbox.ActArguments{}))
 	b.must(b.Act(lost.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
 	if got := b.look(lost).Disputes[0].State; got != holdfast.DisputeLost {
-		t.Errorf("after the dispute was lost the payment is %v", got)
+		t.Errorf("after the dispute was lost the payment is %v, want %v", got, holdfast.DisputeLost)
 	}
 }
 
@@ -335,7 +337,8 @@ func TestListsArePaginated(t *testing.T) {
 		payment.TimeRange{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)}, "")
 	b.must(err)
 	if len(page.Payments) < 9 || len(page.Payments) > 11 {
-		t.Errorf("%d payments in ten seconds", len(page.Payments))
+		t.Errorf("%d payments in ten seconds; want len(page.Payments) >= 9, len(page.Payments) <= 11",
+			len(page.Payments))
 	}
 }
 
@@ -372,7 +375,7 @@ func TestStateSurvivesRestart(t *testing.T) {
 	again, err := next.client.Refund(t.Context(), b.refund(refunded, 1, 10_00))
 	b.must(err)
 	if again.Ref != made.Ref {
-		t.Error("the key of a refund was forgotten, and the refund made twice")
+		t.Errorf("the key of a refund was forgotten, and the refund made twice: got %q, want %q", again.Ref, made.Ref)
 	}
 	next.Advance(time.Minute)
 	next.is(late, payment.StatusAuthorised)
@@ -454,7 +457,7 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 	}
 	bankPage := object["next_action"].(map[string]any)["redirect_to_url"].(map[string]any)["url"].(string)
 	if _, page := b.send(http.MethodGet, bankPage, nil, nil); !strings.Contains(page, "50.00 EUR") {
-		t.Errorf("the page of the bank is %s", page)
+		t.Errorf("the page of the bank is %s, want it to contain %q", page, "50.00 EUR")
 	}
 	answer, _ := b.send(http.MethodPost, bankPage, url.Values{"answer": {"yes"}}, nil)
 	back, err := url.Parse(answer.Header.Get("Location"))
@@ -475,7 +478,7 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 	capture := url.Values{"key": {publishable.Reveal()}, "client_secret": {p.ClientSecret.Reveal()}}
 	answer, _ = b.send(http.MethodPost, actionURL(p, "capture"), capture, nil)
 	if answer.StatusCode != http.StatusUnauthorized {
-		t.Errorf("a browser captured: %d", answer.StatusCode)
+		t.Errorf("a browser captured: %d, want %v", answer.StatusCode, http.StatusUnauthorized)
 	}
 }
 

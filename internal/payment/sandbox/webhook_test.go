@@ -120,7 +120,7 @@ func TestWebhooksReportChanges(t *testing.T) {
 			"charge.refund.updated": payment.WebhookRefund, "charge.dispute.created": payment.WebhookDispute, "charge.dispute.closed": payment.WebhookDispute,
 		} {
 			if seen[kind] != want {
-				t.Errorf("%s was reported as %v", kind, seen[kind])
+				t.Errorf("%s was reported as %v, want %v", kind, seen[kind], want)
 			}
 		}
 	})
@@ -135,10 +135,10 @@ func TestWebhooksAreRetriedUntilAccepted(t *testing.T) {
 		time.Sleep(time.Hour)
 		after := in.after(began)
 		if len(after) != 5 || after[4] != 15*time.Second { // the retry delays add up: 1 + 2 + 4 + 8 s
-			t.Errorf("sent after %v", after)
+			t.Errorf("sent after %v; want len(after) = 5, after[4] = %v", after, 15*time.Second)
 		}
 		if c := b.Counts(); c.WebhooksSent != 1 || c.WebhooksRepeated != 4 || c.WebhooksWaiting != 0 {
-			t.Errorf("counted %+v", c)
+			t.Errorf("counted %+v; want c.WebhooksSent = 1, c.WebhooksRepeated = 4, c.WebhooksWaiting = 0", c)
 		}
 
 		in.answer(1 << 30)

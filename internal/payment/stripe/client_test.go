@@ -25,7 +25,7 @@ func TestKeyDeterminesMode(t *testing.T) {
 		publishable := map[holdfast.PaymentMode]string{holdfast.ModeTest: "pk_test_1", holdfast.ModeLive: "pk_live_1"}
 		for mode, pk := range publishable {
 			if err := c.CheckPublishable(pk); (err == nil) != (mode == want) {
-				t.Errorf("%s with %s: %v", key, pk, err)
+				t.Errorf("%s with %s: %v, want success: %v", key, pk, err, mode == want)
 			}
 		}
 	}
@@ -39,14 +39,14 @@ func TestKeyDeterminesMode(t *testing.T) {
 func TestLiveKeyIsSentToStripeOnly(t *testing.T) {
 	for _, backend := range []string{"http://127.0.0.1:1", "https://api.stripe.com.example", "http://api.stripe.com"} {
 		_, err := New(Config{APIKey: payment.NewSecret("sk_live_1"), BaseURL: backend})
-		if payment.KindOf(err) != payment.Invalid {
-			t.Errorf("%s: %v", backend, err)
+		if got := payment.KindOf(err); got != payment.Invalid {
+			t.Errorf("%s: %v; got %v, want %v", backend, err, got, payment.Invalid)
 		}
 	}
 	for _, backend := range []string{"127.0.0.1:1", "ftp://h", "https://user:word@h"} {
 		_, err := New(Config{APIKey: payment.NewSecret("sk_test_1"), BaseURL: backend})
-		if payment.KindOf(err) != payment.Invalid {
-			t.Errorf("%s: %v", backend, err)
+		if got := payment.KindOf(err); got != payment.Invalid {
+			t.Errorf("%s: %v; got %v, want %v", backend, err, got, payment.Invalid)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 			t.Errorf("repeat after %v", e.RetryAfter)
 		}
 		if len(a.asked) != 1 {
-			t.Errorf("%s: %d requests: the library's own retries are active", name, len(a.asked))
+			t.Errorf("%s: %d requests: the library's own retries are active, want 1", name, len(a.asked))
 		}
 	}
 }
@@ -161,6 +161,6 @@ func TestRequestsDoNotRevealHost(t *testing.T) {
 		t.Errorf("the headers are %v", h)
 	}
 	if h.Get("Stripe-Version") != "2023-10-16" {
-		t.Errorf("the version is %q", h.Get("Stripe-Version"))
+		t.Errorf("the version is %q, want %q", h.Get("Stripe-Version"), "2023-10-16")
 	}
 }

@@ -43,7 +43,7 @@ func TestMetadataKeysStoredAtStripe(t *testing.T) {
 		{name + ":refund:eff_3", refund, "eff_3", func(c *Client) (payment.Key, error) {
 			r, err := c.Refund(t.Context(), act)
 			if r.Effect != act.Effect {
-				t.Errorf("a refund was read as that of effect %v", r.Effect)
+				t.Errorf("a refund was read as that of effect %v, want %v", r.Effect, act.Effect)
 			}
 			return r.Key, err
 		}},
@@ -54,7 +54,8 @@ func TestMetadataKeysStoredAtStripe(t *testing.T) {
 			cfg.Now = func() time.Time { return now }
 		}))
 		if err != nil || got != key || len(a.asked) != 1 {
-			t.Errorf("%s: %v %v after %d requests", c.idempotencyKey, got, err, len(a.asked))
+			t.Errorf("%s: %v %v after %d requests; want the result = %+v, len(a.asked) = 1",
+				c.idempotencyKey, got, err, len(a.asked), key)
 			continue
 		}
 		if sent := a.asked[0].Header.Get("Idempotency-Key"); sent != c.idempotencyKey {

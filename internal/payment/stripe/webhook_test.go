@@ -112,7 +112,8 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) ||
 			p.Key.Event != 7 ||
 			p.CaptureMethod != holdfast.CaptureManual {
-			t.Errorf("%s: %+v, %v", name, p, err)
+			t.Errorf("%s: %+v, %v; want p.Status = %v, p.Amount = %+v, p.Key.Event = %v, p.CaptureMethod = %v",
+				name, p, err, want, holdfast.Money{AmountMinor: 12500, Currency: "eur"}, 7, holdfast.CaptureManual)
 		}
 		if (p.LastFailure == payment.Failure{Code: "card_declined", DeclineCode: "insufficient_funds"}) != (want == payment.StatusOpen) {
 			t.Errorf("%s failed with %+v", name, p.LastFailure)
@@ -123,7 +124,8 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", AmountReceived: 12500,
 			LatestCharge: *charge}).intent())
 	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 || !strings.HasPrefix(p.Fingerprint, "card ") {
-		t.Errorf("with its charge: %+v, %v", p, err)
+		t.Errorf("with its charge: %+v, %v; want p.RefundedMinor = 2500, p.CaptureBefore.Unix() = 1712145000, p.Fingerprint to begin with %q",
+			p, err, "card ")
 	}
 	failed := objectOf[api.Refund](t, "charge.refund.updated")
 	r := refundOf(failed)
@@ -193,7 +195,7 @@ func TestForeignWebhookEventsAreIgnored(t *testing.T) {
 	} {
 		h, err := c.ParseWebhook([]byte(text), signed([]byte(text), webhookSecret, time.Now()))
 		if err != nil || h.Kind != payment.WebhookOther || h.Payment != "" {
-			t.Errorf("%s became %+v, %v", text, h, err)
+			t.Errorf("%s became %+v, %v; want h.Kind = %v, h.Payment = %q", text, h, err, payment.WebhookOther, "")
 		}
 	}
 	body := []byte(
@@ -201,6 +203,7 @@ func TestForeignWebhookEventsAreIgnored(t *testing.T) {
 	h, err := c.ParseWebhook(body, signed(body, webhookSecret, time.Now()))
 	if err != nil || h.Kind != payment.WebhookPayment ||
 		h.Payment != "pi_9" {
-		t.Errorf("an expanded intent became %+v, %v", h, err)
+		t.Errorf("an expanded intent became %+v, %v; want h.Kind = %v, h.Payment = %q",
+			h, err, payment.WebhookPayment, "pi_9")
 	}
 }

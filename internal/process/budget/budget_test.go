@@ -51,7 +51,7 @@ func TestAFloodGetsOneTurnAndOthersDoNotWait(t *testing.T) {
 		b := New(Config{Turns: 2})
 		flood(t, b, rival, 200, 277<<20)
 		if s := b.Stats(Image); s.Running != 1 || s.Waiting != waitingMax || s.Refused != 200-1-waitingMax {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v; want s.Running = 1, s.Waiting = %v, s.Refused = %v", s, waitingMax, 200-1-waitingMax)
 		}
 		began := time.Now()
 		begin(t, b, visitors, PDF, 0)()
@@ -66,7 +66,7 @@ func TestAFloodGetsOneTurnAndOthersDoNotWait(t *testing.T) {
 		done()
 		time.Sleep(time.Minute)
 		if s := b.Stats(Image); s.Running != 0 || s.Waiting != 0 || s.Bytes != 0 || s.Seconds > 12 {
-			t.Errorf("afterwards: %+v", s)
+			t.Errorf("afterwards: %+v; want s.Running = 0, s.Waiting = 0, s.Bytes = 0, s.Seconds <= 12", s)
 		}
 	})
 }

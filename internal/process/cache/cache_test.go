@@ -57,13 +57,13 @@ func TestCallersShareALoadButNotItsError(t *testing.T) {
 					return 7, time.Hour, nil
 				})
 				if got != 7 || err != nil {
-					t.Errorf("%d, %v", got, err)
+					t.Errorf("got %d, %v, want 7", got, err)
 				}
 			})
 		}
 		callers.Wait()
 		if loads != 1 {
-			t.Errorf("%d loads", loads)
+			t.Errorf("%d loads, want 1", loads)
 		}
 	})
 }
@@ -81,7 +81,7 @@ func TestAFullCacheEvicts(t *testing.T) {
 		}
 	}
 	if kept != 100 || !hasLast {
-		t.Errorf("%d values; the last is there: %t", kept, hasLast)
+		t.Errorf("%d values; the last is there: %t; want kept = 100, hasLast = true", kept, hasLast)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestASingleFailureEndsBeforeAnAlertFires(t *testing.T) {
 	rules := regexp.MustCompile(`holdfast_dependency_.*\s+for: (\w+)`).
 		FindAllStringSubmatch(read(t, "../../../deploy/prometheus/alerts.yaml"), -1)
 	if len(rules) != 2 {
-		t.Fatal(rules)
+		t.Fatalf("got %v, want len(rules) = 2", rules)
 	}
 	withMonitor(t, func(t *testing.T, m *Monitor, _ *strings.Builder) {
 		for _, rule := range rules {
@@ -74,7 +74,7 @@ func TestProbesKeepAFailureUntilItIsCured(t *testing.T) {
 		time.Sleep(2 * retryInterval)
 		wantGauge(t, m, Stripe, "", 0)
 		if strings.Count(log.String(), "fails") != 10 || strings.Count(log.String(), "works again") != 1 {
-			t.Error(log)
+			t.Errorf("want 10 failures and 1 recovery in the log, got:\n%s", log.String())
 		}
 	})
 }
@@ -108,7 +108,7 @@ func TestPartsFailSeparately(t *testing.T) {
 		wantGauge(t, m, Webhooks, "acme", 1)
 		wantGauge(t, m, Webhooks, "", 0)
 		if len(m.states) != partsMax {
-			t.Errorf("%d parts are stored", len(m.states))
+			t.Errorf("%d parts are stored, want %v", len(m.states), partsMax)
 		}
 		m.Observe(SMTP, errDown)
 		wantGauge(t, m, SMTP, "", 1)
@@ -118,7 +118,7 @@ func TestPartsFailSeparately(t *testing.T) {
 func TestEveryDependencyIsDocumented(t *testing.T) {
 	names := regexp.MustCompile(`Name = "(\w+)"`).FindAllStringSubmatch(read(t, "dependency.go"), -1)
 	if len(names) < 9 {
-		t.Fatal(names)
+		t.Fatalf("got %v, want len(names) >= 9", names)
 	}
 	for _, name := range names {
 		for page, form := range map[string]string{"runbook.md": "\n### %s\n", "observability.md": "\n| `%s` |"} {

@@ -44,12 +44,12 @@ func TestChangedFilesAreRead(t *testing.T) {
 	}
 	expect("unchanged", "one")
 	if reads != 1 {
-		t.Errorf("an unchanged file was read %d times", reads)
+		t.Errorf("an unchanged file was read %d times, want 1", reads)
 	}
 	write("bad")
 	expect("a file that cannot be used", "one")
 	if !strings.Contains(output.String(), "this cannot be used") {
-		t.Errorf("the log does not say so: %s", output.String())
+		t.Errorf("the log does not say so: %s, want it to contain %q", output.String(), "this cannot be used")
 	}
 	os.Remove(file)
 	expect("a missing file", "one")

@@ -34,7 +34,7 @@ func TestParse(t *testing.T) {
 		_, err := Parse([]byte(bad))
 		if err == nil || !strings.Contains(err.Error(), says) ||
 			strings.Contains(err.Error(), "0101") {
-			t.Errorf("%.70q: %v", bad, err)
+			t.Errorf("%.70q: %v; want an error, err to contain %q, err not to contain %q", bad, err, says, "0101")
 		}
 	}
 }
@@ -93,8 +93,8 @@ func TestOpenFollowsTheFile(t *testing.T) {
 		get()
 		return strings.Contains(output.String(), "lacks the secret")
 	})
-	if len(get().Secrets) != 2 {
-		t.Error("the secrets in use were dropped")
+	if got := len(get().Secrets); got != 2 {
+		t.Errorf("the secrets in use were dropped: got %v, want 2", got)
 	}
 	t.Setenv("TEST_SECRETS", line(4)+"\n"+line(5))
 	if get, err = Open("", "TEST_SECRETS", "secret-file", slog.Default()); err != nil || len(get().Secrets) != 2 {

@@ -11,7 +11,8 @@ import (
 func TestAddressOfAKeyStaysTheSame(t *testing.T) {
 	organization, address, ok := apikey.Parse("hf_acme_shop_" + strings.Repeat("A", 26))
 	if !ok || organization != "acme" || address != "shop.uriettydyam6oux5nfzingyep4@api-key.invalid" {
-		t.Errorf("%q, %q, %v", organization, address, ok)
+		t.Errorf("got %q, %q, %v; want ok = true, organization = %q, address = %q",
+			organization, address, ok, "acme", "shop.uriettydyam6oux5nfzingyep4@api-key.invalid")
 	}
 }
 
@@ -30,7 +31,8 @@ func TestNewKeyStandsForAUserOfItsOwn(t *testing.T) {
 
 	name, fingerprint, ok := apikey.Describe(address)
 	if !ok || name != "web-shop" || len(fingerprint) != 6 || !strings.HasPrefix(address, "web-shop."+fingerprint) {
-		t.Errorf("%s is described as %q, %q, %v", address, name, fingerprint, ok)
+		t.Errorf("%s is described as %q, %q, %v; want ok = true, name = %q, len(fingerprint) = 6, address to begin with %q",
+			address, name, fingerprint, ok, "web-shop", "web-shop."+fingerprint)
 	}
 	if got, want := apikey.AuthorLabel("acme/"+address), "acme/API key web-shop ("+fingerprint+")"; got != want {
 		t.Errorf("the author is %q, want %q", got, want)
@@ -54,8 +56,8 @@ func TestOtherTextsAreNoKeys(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"a": true, strings.Repeat("a", 40): true, strings.Repeat("a", 41): false,
 		"": false, "web_shop": false} {
-		if apikey.IsName(name) != want {
-			t.Errorf("IsName(%q) is not %v", name, want)
+		if got := apikey.IsName(name); got != want {
+			t.Errorf("IsName(%q) is not %v; got %v, want %v", name, want, got, want)
 		}
 	}
 }

@@ -89,7 +89,8 @@ func TestEveryCommandWithAHoldOrAnOrderNamesIt(t *testing.T) {
 			got = about.hold()
 		}
 		if got != want {
-			t.Errorf("%s needs a method hold that returns its first hold or order: see holdof.go", kind)
+			t.Errorf("%s needs a method hold that returns its first hold or order: see holdof.go; got %v, want %v",
+				kind, got, want)
 		}
 	}
 }

@@ -28,8 +28,8 @@ func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 		holdfast.AnyTier,
 		command.EntryFormat,
 	)
-	if got != "1 2 3 [1 2 3 4 5 6] 65535 255 2" {
-		t.Errorf("stored numbers changed: %s", got)
+	if want := "1 2 3 [1 2 3 4 5 6] 65535 255 2"; got != want {
+		t.Errorf("stored numbers changed: %s, want %q", got, want)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestCommandsSurviveTheRoundTrip(t *testing.T) {
 			rest = after
 		}
 		if len(rest) != 0 {
-			t.Fatalf("%d bytes left", len(rest))
+			t.Fatalf("%d bytes left, want 0", len(rest))
 		}
 	})
 }
@@ -149,7 +149,8 @@ func TestAppendSetsTheKind(t *testing.T) {
 		c.Head().Kind = kind + 1
 		cmd, rest, err := command.Split(command.Append(nil, c))
 		if err != nil || len(rest) != 0 || command.KindOf(cmd) != kind {
-			t.Errorf("%s was encoded as %s: %v", kind, command.KindOf(cmd), err)
+			t.Errorf("%s was encoded as %s: %v; got len(rest) = %v; want len(rest) = 0, command.KindOf(cmd) = %v",
+				kind, command.KindOf(cmd), err, len(rest), kind)
 		}
 	}
 }
@@ -249,7 +250,7 @@ func TestDecodingClaimsAllocatesNothingOnceGrown(t *testing.T) {
 			t.Fatal(err)
 		}
 	}); n != 0 {
-		t.Errorf("%v allocations per batch", n)
+		t.Errorf("%v allocations per batch, want 0", n)
 	}
 }
 

@@ -38,7 +38,7 @@ func FuzzSplit(f *testing.F) {
 		}
 		head := len(b) - len(cmd) - len(rest)
 		if want := map[bool]int{false: 2, true: 6}[command.KindOf(cmd).MayBeLong()]; head != want {
-			t.Fatalf("a length of %d bytes for a %s", head, command.KindOf(cmd))
+			t.Fatalf("a length of %d bytes for a %s, want head = %v", head, command.KindOf(cmd), want)
 		}
 		if !bytes.Equal(append(append(b[:head:head], cmd...), rest...), b) {
 			t.Fatal("the parts differ from the whole")
@@ -55,7 +55,7 @@ func FuzzDecoder(f *testing.F) {
 		count, err := d.CheckBatch(b)
 		if err != nil {
 			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
-				t.Fatal(err)
+				t.Fatalf("got %v; got f = %q; want f != %q, err = %v", err, f, "", holdfast.Invalid)
 			}
 			return
 		}
@@ -72,7 +72,8 @@ func FuzzDecoder(f *testing.F) {
 			again = command.Append(again, c)
 		}
 		if count != 0 || !bytes.Equal(again, b) {
-			t.Fatalf("%d more commands than counted; encoded again:\n%x\n%x", -count, again, b)
+			t.Fatalf("%d more commands than counted; encoded again:\n%x\n%x; got count = %v; want count = 0, again = %x",
+				-count, again, b, count, b)
 		}
 	})
 }
@@ -91,7 +92,7 @@ func FuzzDecodeResult(f *testing.F) {
 		rest, err := command.DecodeResult(b, &used)
 		if err != nil {
 			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
-				t.Fatal(err)
+				t.Fatalf("got %v; got f = %q; want f != %q, err = %v", err, f, "", holdfast.Invalid)
 			}
 			return
 		}
@@ -115,8 +116,8 @@ func FuzzOpenEntry(f *testing.F) {
 		for _, b := range [][]byte{b, seal(b)} {
 			e, err := command.OpenLogEntry(b)
 			if err != nil {
-				if fieldOf(err) != "entry" {
-					t.Fatal(err)
+				if got := fieldOf(err); got != "entry" {
+					t.Fatalf("got %v; got %q, want %q", err, got, "entry")
 				}
 				continue
 			}

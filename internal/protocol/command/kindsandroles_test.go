@@ -141,7 +141,7 @@ func TestAuditLogShowsFieldsButNoSecrets(t *testing.T) {
 	}
 	refund := &command.Refund{Header: command.Header{Event: 1}, ReturnSeats: true, ManualReference: "cash"}
 	if got := fmt.Sprint(command.AuditValues(refund)); got != "map[manual:cash return_seats:true]" {
-		t.Errorf("a refund is shown as %s", got)
+		t.Errorf("a refund is shown as %s, want %q", got, "map[manual:cash return_seats:true]")
 	}
 	for step, want := range map[command.MigrationStep]bool{command.MigrationExport: false, command.MigrationImport: true} {
 		if command.Audited(command.Encode(&command.MigrateEvent{Step: step, MigrationNumber: 1, To: 1})) != want {

@@ -58,8 +58,9 @@ func TestSplitRefuses(t *testing.T) {
 		if c.ok && (err != nil || len(rest) != 0 || command.KindOf(cmd) == 0) || !c.ok && fieldOf(err) != "length" {
 			t.Errorf("%s: %d bytes, %d left, %v", c.name, len(cmd), len(rest), err)
 		}
-		if cap(cmd) != len(cmd) {
-			t.Errorf("%s: appending to the command would overwrite the following one", c.name)
+		if got := cap(cmd); got != len(cmd) {
+			t.Errorf("%s: appending to the command would overwrite the following one; got %v, want %v",
+				c.name, got, len(cmd))
 		}
 	}
 }
@@ -228,7 +229,7 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	tooLong := s
 	tooLong.Title += "x"
 	if n := len(s.Append(nil)); n != holdfast.SpecBytesMax {
-		t.Fatalf("the largest description has %d bytes", n)
+		t.Fatalf("the largest description has %d bytes, want %v", n, holdfast.SpecBytesMax)
 	}
 	var d command.Decoder
 	for _, c := range []command.Command{&command.PutEvent{Spec: s, ExpectedVersion: 1 << 31, Confirm: true}, &command.AssignEvent{Spec: s}} {

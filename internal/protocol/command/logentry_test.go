@@ -99,7 +99,7 @@ func TestEntriesOfTheFutureAreRefused(t *testing.T) {
 func TestTheEntryIsPinned(t *testing.T) {
 	b := command.FinishLogEntry(command.BeginLogEntry(nil), 0x01020304, 5, 6)
 	if got := hex.EncodeToString(b[:len(b)-4]); got != "02000100"+"04030201"+"0500000000000000"+"06000000" {
-		t.Errorf("the header changed: %s", got)
+		t.Errorf("the header changed: %s, want %q", got, "02000100"+"04030201"+"0500000000000000"+"06000000")
 	}
 	if got := hex.EncodeToString(b[len(b)-4:]); got != hex.EncodeToString(seal(b[:len(b)-4])[len(b)-4:]) {
 		t.Errorf("the checksum is not the CRC-32C of the preceding bytes: %s", got)
@@ -109,6 +109,6 @@ func TestTheEntryIsPinned(t *testing.T) {
 	}
 	// The expected value is the published CRC-32C checksum of "123456789".
 	if got := command.Fingerprint([]byte("123456789")); got != 0xE3069283 {
-		t.Errorf("fingerprints changed: %#x", got)
+		t.Errorf("fingerprints changed: %#x, want 0xE3069283", got)
 	}
 }

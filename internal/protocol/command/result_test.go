@@ -46,7 +46,8 @@ func TestResultsSurviveTheRoundTrip(t *testing.T) {
 			begin = out.Ends[i]
 		}
 		if len(rest) != 0 || len(out.Ends) != len(want) {
-			t.Fatalf("%d results, %d ends, %d bytes left", len(want), len(out.Ends), len(rest))
+			t.Fatalf("%d results, %d ends, %d bytes left; want len(rest) = 0, len(out.Ends) = %v",
+				len(want), len(out.Ends), len(rest), len(want))
 		}
 	})
 }
@@ -102,7 +103,7 @@ func TestThePackedResultIsPinned(t *testing.T) {
 	}
 	r = command.Result{Outcome: holdfast.OK}
 	if got := hex.EncodeToString(r.Append(nil)); got != "05000100000000" {
-		t.Errorf("an empty result is encoded as %s", got)
+		t.Errorf("an empty result is encoded as %s, want %q", got, "05000100000000")
 	}
 }
 
@@ -148,7 +149,8 @@ func TestResultsHaveOneForm(t *testing.T) {
 		if _, err := command.DecodeResult(b, &r); err == nil {
 			t.Errorf("%s: %s was decoded as %+v", name, packed, r)
 		} else if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("%s: the error names no field: %v", name, err)
+			t.Errorf("%s: the error names no field: %v; got f = %q; want f != %q, err = %v",
+				name, err, f, "", holdfast.Invalid)
 		}
 	}
 }

@@ -19,6 +19,6 @@ func TestIdempotencyKeysAreStable(t *testing.T) {
 	}
 	none := command.NewIdempotencyKey("", command.KindSwap, holdfast.BuyerID{1}, holdfast.HoldID{5})
 	if none != (holdfast.IdempotencyKey{}) {
-		t.Errorf("no text gives the key %x", none)
+		t.Errorf("no text gives the key %x, want %x", none, holdfast.IdempotencyKey{})
 	}
 }

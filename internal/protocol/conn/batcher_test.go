@@ -62,7 +62,8 @@ func TestRequestsThatArriveDuringACallShareTheNext(t *testing.T) {
 				switch {
 				case n == 3:
 					if !errors.Is(err, holdfast.Unavailable) || !errors.Is(err, context.Canceled) {
-						t.Errorf("a cancelled request returned %v", err)
+						t.Errorf("a cancelled request returned %v; want err = %v, err = %v",
+							err, holdfast.Unavailable, context.Canceled)
 					}
 				case n == 6 || n == -7:
 					if err == nil {

@@ -37,10 +37,10 @@ func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 		}
 	}
 	if e := ToError(status.Error(codes.DataLoss, "not ours")); e.Kind != holdfast.Internal {
-		t.Errorf("a code without a rule is %s", e.Kind)
+		t.Errorf("a code without a rule is %s, want %v", e.Kind, holdfast.Internal)
 	}
 	if e := ToError(rpc.Status(context.DeadlineExceeded)); e.Kind != holdfast.Unavailable {
-		t.Errorf("a deadline on the server is %s", e.Kind)
+		t.Errorf("a deadline on the server is %s, want %v", e.Kind, holdfast.Unavailable)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestCallQueueIsFIFO(t *testing.T) {
 func TestARefusedCertificateHasItsSubcode(t *testing.T) {
 	refused := ToError(status.Error(codes.Unavailable, "connection error: remote error: tls: bad certificate"))
 	if e := retry.NotSent(nil, refused); e.Subcode != holdfast.SubcodeTLS {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want e.Subcode = %q", e, holdfast.SubcodeTLS)
 	}
 	if e := ToError(status.Error(codes.Unavailable, "connection refused")); e.Subcode != "" {
 		t.Errorf("a dead node: %+v", e)

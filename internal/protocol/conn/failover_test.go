@@ -64,12 +64,12 @@ func TestATicketEntersOnceDuringFailovers(t *testing.T) {
 		cluster.StepDown()
 		doors.Wait()
 		if admitted.Load() != 1 {
-			t.Errorf("%d doors admitted %s", admitted.Load(), ticket.Ref)
+			t.Errorf("%d doors admitted %s, want admitted.Load() = 1", admitted.Load(), ticket.Ref)
 		}
 	}
 	a, err := conn.Ask(ctx, c, event, query.Attendance, query.None{})
 	must(err)
 	if a.Inside != 4 || a.Conflicts != 0 || len(a.Doors) != 4 {
-		t.Errorf("the attendance is %+v", a)
+		t.Errorf("the attendance is %+v; want a.Inside = 4, a.Conflicts = 0, len(a.Doors) = 4", a)
 	}
 }

@@ -44,7 +44,8 @@ func TestBatchSizeIsLimited(t *testing.T) {
 		t.Errorf("batches of %v, want %v", counts, want)
 	}
 	if sc.bytes != 0 || len(k.inFlight) != 5 {
-		t.Errorf("%d bytes are left, %d batches in flight", sc.bytes, len(k.inFlight))
+		t.Errorf("%d bytes are left, %d batches in flight; want sc.bytes = 0, len(k.inFlight) = 5",
+			sc.bytes, len(k.inFlight))
 	}
 }
 
@@ -65,7 +66,7 @@ func TestPriorityCommandsAreSentFirst(t *testing.T) {
 		}
 		for _, k := range b.calls {
 			if k.priority != priority {
-				t.Errorf("a priority call (%v) is in the wrong batch", k.priority)
+				t.Errorf("a priority call (%v) is in the wrong batch, want %v", k.priority, priority)
 			}
 		}
 	}
@@ -79,7 +80,7 @@ func TestFullQueueIsOverloaded(t *testing.T) {
 		}
 	}
 	if _, err := sc.add(t, 1, 60, true); !errors.Is(err, holdfast.Overloaded) {
-		t.Errorf("one more returned %v", err)
+		t.Errorf("one more returned %v, want %v", err, holdfast.Overloaded)
 	}
 }
 
@@ -93,7 +94,8 @@ func TestAbandonedCallsAreDropped(t *testing.T) {
 		inUse, err := sc.abandon(gone, context.Canceled)
 		if !errors.Is(err, holdfast.Unavailable) || !inUse ||
 			!errors.Is(err, context.Canceled) {
-			t.Errorf("a call that was not sent ended as %v", err)
+			t.Errorf("a call that was not sent ended as %v; got inUse = %v; want err = %v, inUse = true, err = %v",
+				err, inUse, holdfast.Unavailable, context.Canceled)
 		}
 	}
 	stays, _ := sc.add(t, 1, 60, false)
@@ -107,6 +109,7 @@ func TestAbandonedCallsAreDropped(t *testing.T) {
 		t.Errorf("the batch has %d commands", b.count)
 	}
 	if inUse, err := sc.abandon(stays, context.Canceled); !errors.Is(err, holdfast.Unknown) || !inUse {
-		t.Errorf("a call that was sent ended as %v", err)
+		t.Errorf("a call that was sent ended as %v; got inUse = %v; want err = %v, inUse = true",
+			err, inUse, holdfast.Unknown)
 	}
 }

@@ -162,7 +162,7 @@ func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 	} {
 		for _, key := range []holdfast.IdempotencyKey{{}, {2, 2, 2}} {
 			if err := CheckBatch(c.caller, &d, sale(c.kind, key), ownedBy("acme")); (err == nil) != c.ok {
-				t.Errorf("%s, sale kind %d, key %v: %v", c.caller.roleName(), c.kind, key, err)
+				t.Errorf("%s, sale kind %d, key %v: %v, want success: %v", c.caller.roleName(), c.kind, key, err, c.ok)
 			}
 		}
 	}

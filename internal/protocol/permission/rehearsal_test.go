@@ -16,7 +16,8 @@ func TestOnlyPaymentFrontendsManageOnlyTheCopiesOfRehearsals(t *testing.T) {
 			organizationOf := func(holdfast.EventID) (string, error) { return owner, nil }
 			err := CheckBatch(Caller{Program: identity.Name{Role: program}}, &command.Decoder{}, batch, organizationOf)
 			if allowed := program == identity.Payment && owner == eventspec.RehearsalOrganization; allowed != (err == nil) {
-				t.Errorf("%s deletes an event of %q: %v", program, owner, err)
+				t.Errorf("%s deletes an event of %q: %v; got allowed = %v, want %v",
+					program, owner, err, allowed, err == nil)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func TestBackoffGrowsUpToLimit(t *testing.T) {
 		for last := time.Duration(0); last < delayMax/2; {
 			d := b.Next(random)
 			if d < delayFirst/2 || d >= delayMax || d < last {
-				t.Fatalf("a delay of %v after %v", d, last)
+				t.Fatalf("a delay of %v after %v; want d >= %v, d < %v, d >= %v", d, last, delayFirst/2, delayMax, last)
 			}
 			last = d
 		}
@@ -44,7 +44,8 @@ func TestSplitResults(t *testing.T) {
 	first, rest := SplitResults(packed, 2)
 	second, rest := SplitResults(rest, 3)
 	if len(first)+len(second) != len(packed) || len(rest) != 0 {
-		t.Errorf("%d and %d bytes of %d, %d left", len(first), len(second), len(packed), len(rest))
+		t.Errorf("%d and %d bytes of %d, %d left; got len(first)+len(second) = %v; want len(first)+len(second) = %v, len(rest) = 0",
+			len(first), len(second), len(packed), len(rest), len(first)+len(second), len(packed))
 	}
 	if too, _ := SplitResults(packed, 6); too != nil {
 		t.Error("SplitResults returned six of five results")
@@ -95,7 +96,7 @@ func TestNextAction(t *testing.T) {
 		for i, end := range c.ends {
 			next := call.NextAction(end, func() time.Duration { return c.left }, least)
 			if next.Kind != c.do[i] {
-				t.Errorf("%s: try %d led to action %d", name, i+1, next.Kind)
+				t.Errorf("%s: try %d led to action %d, want %v", name, i+1, next.Kind, c.do[i])
 			}
 			if next.Leader != "" && next.Leader != "n2" ||
 				(next.Leader == "") != (end.Err == nil || end.Err.Leader == "") {
@@ -118,7 +119,8 @@ func TestNextAction(t *testing.T) {
 	next := call.NextAction(over, func() time.Duration { return long }, least)
 	if next.Kind != ActionRetryLater ||
 		next.Delay != time.Second {
-		t.Errorf("with RetryAfter the action is %+v", next)
+		t.Errorf("with RetryAfter the action is %+v; want next.Kind = %v, next.Delay = %v",
+			next, ActionRetryLater, time.Second)
 	}
 }
 
@@ -142,7 +144,7 @@ func TestShardClockExpires(t *testing.T) {
 func TestLeaderWithHighestTermWins(t *testing.T) {
 	l := Leader{}.UpdateFromMember("a", 3).UpdateFromMember("b", 2).UpdateFromMember("", 9)
 	if l != (Leader{"a", 3}) {
-		t.Errorf("the leader is %v", l)
+		t.Errorf("the leader is %v, want %+v", l, Leader{"a", 3})
 	}
 	if l = l.UpdateFromHint("c"); l != (Leader{"c", 3}) || l.UpdateFromMember("d", 3) != (Leader{"d", 3}) {
 		t.Errorf("after a hint the leader is %v", l)

@@ -21,7 +21,7 @@ func TestRecordsDisplaceOnlyTheirOwnShare(t *testing.T) {
 		l.Add(&Record{Organization: "acme", Outcome: holdfast.EventChanged, Command: large(i)})
 	}
 	if l.bytes > BytesMax+len(kept)*recordBytesMin {
-		t.Errorf("one share has grown to %d bytes", l.bytes)
+		t.Errorf("one share has grown to %d bytes, want at most %v", l.bytes, BytesMax+len(kept)*recordBytesMin)
 	}
 	for i := range 200 { // more organizations than the log has room for
 		l.Add(&Record{Organization: fmt.Sprint("rival-", i%20), Outcome: holdfast.OK, Command: large(i)})

@@ -52,7 +52,7 @@ func TestIndexAgainstAMap(t *testing.T) {
 				slot := rapid.SampledFrom(sortedKeys(hashes)).Draw(t, "slot")
 				x.Remove(hashes[slot], slot)
 				if got := x.Find(hashes[slot], func(s uint32) bool { return s == slot }); got != 0 {
-					t.Fatalf("slot %d was removed, but was found", slot)
+					t.Fatalf("slot %d was removed, but was found; got %v, want 0", slot, got)
 				}
 				delete(hashes, slot)
 			},
@@ -66,7 +66,7 @@ func TestIndexAgainstAMap(t *testing.T) {
 					}
 				}
 				if got := x.Find(draw.Draw(t, "stranger"), func(uint32) bool { return false }); got != 0 {
-					t.Fatalf("slot %d was found although same returned false", got)
+					t.Fatalf("slot %d was found although same returned false, want 0", got)
 				}
 			},
 		})
@@ -95,15 +95,15 @@ func TestIndexGrowsInSteps(t *testing.T) {
 		}
 		if i%10_000 == 0 {
 			if run := max(longestRun(&x.current), longestRun(&x.old)); run > 600 {
-				t.Errorf("with %d slots, %d adjacent cells are in use", x.Len(), run)
+				t.Errorf("with %d slots, %d adjacent cells are in use, want at most 600", x.Len(), run)
 			}
 		}
 	}
 	if grown < 8 {
-		t.Errorf("the table grew only %d times", grown)
+		t.Errorf("the table grew only %d times, want at least 8", grown)
 	}
 	if most > 600 {
-		t.Errorf("one add moved %d cells", most)
+		t.Errorf("one add moved %d cells, want at most 600", most)
 	}
 }
 
@@ -152,7 +152,8 @@ func TestHashesAvalanche(t *testing.T) {
 			moved += bits.OnesCount32(uint32((before ^ HashID(seed, id)) >> 32))
 		}
 		if moved < keys*13 || moved > keys*19 {
-			t.Errorf("bit %d changes %d of 3200 half-bits", bit, moved/(keys/200))
+			t.Errorf("bit %d changes %d of 3200 half-bits; got moved = %v, moved = %v; want moved >= %v, moved <= %v",
+				bit, moved/(keys/200), moved, moved, keys*13, keys*19)
 		}
 	}
 	if Hash(1, []byte{0}) == Hash(1, []byte{0, 0}) || Hash(1, nil) == Hash(2, nil) {

@@ -31,6 +31,6 @@ func TestTheModeIsFixedByTheFirstEventAndRemovalsStay(t *testing.T) {
 	}
 	want := cluster{PaymentMode: holdfast.ModeTest, Removals: []holdfast.Removal{{Name: "n1", AtMs: 5}, {Name: "n2", AtMs: 9}}}
 	if !reflect.DeepEqual(restored.cluster, want) {
-		t.Errorf("%+v", restored.cluster)
+		t.Errorf("got %+v, want %+v", restored.cluster, want)
 	}
 }

@@ -31,11 +31,12 @@ func TestAKeyIsKnownUntilItExpires(t *testing.T) {
 	next := frontendKey(2, 2, 1_000_000)
 	for _, k := range []holdfast.FrontendKey{next, first, first} { // putting the same key twice must not duplicate it
 		if o := d.putKey(k); o != holdfast.OK {
-			t.Fatal(o)
+			t.Fatalf("got %v, want %v", o, holdfast.OK)
 		}
 	}
 	if keys := d.m.Keys(); len(keys) != 2 || keys[0] != first || keys[1] != next {
-		t.Errorf("both keys are valid, but the directory has %+v", keys)
+		t.Errorf("both keys are valid, but the directory has %+v; want len(keys) = 2, keys[0] = %+v, keys[1] = %+v",
+			keys, first, next)
 	}
 	// Let the first key expire. It is valid for 5 ms, and each entry advances the wall clock by 1 ms.
 	for range 5 {
@@ -54,7 +55,7 @@ func TestKeysAreLimited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	for i := range holdfast.FrontendKeysMax {
 		if o := d.putKey(frontendKey(byte(i), 0, 1_000_000+int64(i))); o != holdfast.OK {
-			t.Fatalf("key %d: %s", i, o)
+			t.Fatalf("key %d: %s, want %v", i, o, holdfast.OK)
 		}
 	}
 	o := d.putKey(frontendKey(200, 0, 1_000_000))
@@ -64,12 +65,12 @@ func TestKeysAreLimited(t *testing.T) {
 	}
 	longer := frontendKey(7, 0, 2_000_000)
 	if o := d.putKey(longer); o != holdfast.OK {
-		t.Errorf("extending an existing key: %s", o)
+		t.Errorf("extending an existing key: %s, want %v", o, holdfast.OK)
 	}
 	longer.NotAfterMs = epoch + 1
 	d.putKey(longer)
 	if o := d.putKey(frontendKey(200, 0, 1_000_000)); o != holdfast.OK {
-		t.Errorf("after one key was revoked: %s", o)
+		t.Errorf("after one key was revoked: %s, want %v", o, holdfast.OK)
 	}
 }
 

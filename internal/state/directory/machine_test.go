@@ -79,7 +79,7 @@ func (d *driver) restored() *Machine {
 	d.t.Helper()
 	m, err := Restore(Config{Shards: 1}, bytes.NewReader(d.snapshot()))
 	if err != nil || m.StateView().Digest() != d.m.StateView().Digest() {
-		d.t.Fatalf("restored %+v, %v", m, err)
+		d.t.Fatalf("restored %+v, %v, want %+v", m, err, d.m)
 	}
 	return m
 }
@@ -98,10 +98,10 @@ func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 		}
 	}
 	if a, ok := d.m.Assignment("c"); !ok || a.Event != 3 || a.FirstSpec.Title != "The c" {
-		t.Errorf("by name: %+v, %v", a, ok)
+		t.Errorf("by name: %+v, %v; want ok = true, a.Event = %v, a.FirstSpec.Title = %q", a, ok, 3, "The c")
 	}
 	if a, ok := d.m.ByID(5); !ok || a.Name != "e" {
-		t.Errorf("by ID: %+v, %v", a, ok)
+		t.Errorf("by ID: %+v, %v; want ok = true, a.Name = %q", a, ok, "e")
 	}
 	for _, id := range []holdfast.EventID{0, 6} {
 		if _, ok := d.m.ByID(id); ok {
@@ -128,12 +128,13 @@ func TestNewEventsGoToAnAddedShard(t *testing.T) {
 	// Adding shard 3 before shard 2 has no effect. Adding shard 2 works, and adding it again changes nothing.
 	for _, c := range []struct{ shard, want int }{{3, 1}, {2, 2}, {2, 2}} {
 		if got := d.apply(addShard(c.shard))[0]; got.Outcome != holdfast.OK || int(got.Shard) != c.want {
-			t.Errorf("adding shard %d: %s, %s shards", c.shard, got.Outcome, got.Shard)
+			t.Errorf("adding shard %d: %s, %s shards; want got.Outcome = %v, got.Shard = %v",
+				c.shard, got.Outcome, got.Shard, holdfast.OK, c.want)
 		}
 	}
 	for name, want := range map[string]holdfast.ShardID{"a": 1, "c": 2} {
 		if got := d.assign(spec(name, 1)); got.Shard != want {
-			t.Errorf("%s is on shard %s", name, got.Shard)
+			t.Errorf("%s is on shard %s, want %v", name, got.Shard, want)
 		}
 	}
 	if d.m.InitialMembers(1) != nil || len(d.m.InitialMembers(2)) != 1 || d.m.InitialMembers(3) != nil {
@@ -147,10 +148,11 @@ func TestANameBelongsToOneDescription(t *testing.T) {
 	d.assign(spec("b", 10))
 	got := d.assign(spec("b", 11))
 	if got.Outcome != holdfast.EventConflict || got.Event != 2 || got.Shard != 2 {
-		t.Errorf("with another description: %s %s on shard %s", got.Outcome, got.Event, got.Shard)
+		t.Errorf("with another description: %s %s on shard %s; want got.Outcome = %v, got.Event = %v, got.Shard = %v",
+			got.Outcome, got.Event, got.Shard, holdfast.EventConflict, 2, 2)
 	}
 	if a, _ := d.m.Assignment("b"); a.FirstSpec.Units() != 10 {
-		t.Error("the description was replaced")
+		t.Errorf("the description was replaced: it has %v units, want 10", a.FirstSpec.Units())
 	}
 }
 
@@ -165,17 +167,20 @@ func TestAFullDirectoryRefuses(t *testing.T) {
 		t.Errorf("above the maximum number of events: %s %s", got.Outcome, got.Event)
 	}
 	if got := d.assign(spec("event-7", 1)); got.Outcome != holdfast.OK || got.Event != 8 {
-		t.Errorf("a repetition in a full directory: %s %s", got.Outcome, got.Event)
+		t.Errorf("a repetition in a full directory: %s %s; want got.Outcome = %v, got.Event = %v",
+			got.Outcome, got.Event, holdfast.OK, 8)
 	}
 	d.apply(&command.FinishEvents{Events: []holdfast.EventID{8, 8, 99_999}})
 	if got := d.assign(spec("one-more", 1)); got.Outcome != holdfast.OK || got.Event != holdfast.EventsPerShardMax+1 {
-		t.Errorf("after an event has finished: %s %s", got.Outcome, got.Event)
+		t.Errorf("after an event has finished: %s %s; want got.Outcome = %v, got.Event = %v",
+			got.Outcome, got.Event, holdfast.OK, holdfast.EventsPerShardMax+1)
 	}
 	if got := d.assign(spec("two-more", 1)); got.Outcome != holdfast.EventsFull {
-		t.Errorf("an event that was reported twice made room for two: %s", got.Outcome)
+		t.Errorf("an event that was reported twice made room for two: %s, want %v", got.Outcome, holdfast.EventsFull)
 	}
 	if got := d.assign(spec("event-7", 1)); got.Outcome != holdfast.EventConflict || got.Event != 8 {
-		t.Errorf("a finished event has lost its name: %s %s", got.Outcome, got.Event)
+		t.Errorf("a finished event has lost its name: %s %s; want got.Outcome = %v, got.Event = %v",
+			got.Outcome, got.Event, holdfast.EventConflict, 8)
 	}
 	var snapshot bytes.Buffer
 	_, _ = d.m.StateView().WriteTo(&snapshot)
@@ -187,7 +192,7 @@ func TestAFullDirectoryRefuses(t *testing.T) {
 	heavy := New(Config{Shards: 1})
 	heavy.specBytes = AllSpecsBytesMax
 	if got := heavy.assign(spec("one-more", 1)); got.Outcome != holdfast.EventsFull {
-		t.Errorf("above the maximum size of all descriptions: %s", got.Outcome)
+		t.Errorf("above the maximum size of all descriptions: %s, want %v", got.Outcome, holdfast.EventsFull)
 	}
 }
 
@@ -345,24 +350,26 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 	gone := spec("a", 1)
 	gone = gone.Deleted()
 	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.EventUnknown {
-		t.Errorf("deleting an unknown event: %s", got.Outcome)
+		t.Errorf("deleting an unknown event: %s, want %v", got.Outcome, holdfast.EventUnknown)
 	}
 	d.assign(first)
 	stranger := gone
 	stranger.Organization = "other"
 	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: stranger})[0]; got.Outcome != holdfast.EventUnknown {
-		t.Errorf("deleting an event of another organization: %s", got.Outcome)
+		t.Errorf("deleting an event of another organization: %s, want %v", got.Outcome, holdfast.EventUnknown)
 	}
 	before := d.m.Assignments()
 	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.OK ||
 		got.Event != 1 {
-		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
+		t.Errorf("deleting: %s, event %s; want got.Outcome = %v, got.Event = %v",
+			got.Outcome, got.Event, holdfast.OK, 1)
 	}
 	if before[0].Deleted {
 		t.Error("a view changed")
 	}
 	if got := d.assign(first); got.Outcome != holdfast.OK || got.Event != 2 {
-		t.Errorf("the name again: %s, event %s", got.Outcome, got.Event)
+		t.Errorf("the name again: %s, event %s; want got.Outcome = %v, got.Event = %v",
+			got.Outcome, got.Event, holdfast.OK, 2)
 	}
 	restored := d.restored()
 	if a, ok := restored.Assignment("a"); !ok || a.Event != 2 || len(restored.Check()) > 0 {
@@ -375,11 +382,12 @@ func TestALateDeletionSparesTheNewEventOfThatName(t *testing.T) {
 	draft := spec("a", 1)
 	deletion := &command.AssignEvent{Header: command.Header{Event: d.assign(draft).Event}, Spec: draft.Deleted()}
 	if got := d.apply(deletion)[0]; got.Outcome != holdfast.OK {
-		t.Fatalf("deleting: %s", got.Outcome)
+		t.Fatalf("deleting: %s, want %v", got.Outcome, holdfast.OK)
 	}
 	d.assign(draft)
 	got := d.apply(deletion)[0]
 	if a, _ := d.m.Assignment("a"); got.Outcome != holdfast.EventUnknown || a.Event != 2 {
-		t.Errorf("deleting again: %s, and the name leads to event %d", got.Outcome, a.Event)
+		t.Errorf("deleting again: %s, and the name leads to event %d; want got.Outcome = %v, a.Event = %v",
+			got.Outcome, a.Event, holdfast.EventUnknown, 2)
 	}
 }

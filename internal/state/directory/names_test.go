@@ -41,7 +41,8 @@ func TestANameBelongsToOneShow(t *testing.T) {
 		} {
 			got := d.assign(dateOf(c.organization, c.show, c.name))
 			if got.Outcome != holdfast.NameTaken || got.Field != c.field || got.Event != 0 {
-				t.Errorf("%s, %+v: %s in %q, event %d", when, c, got.Outcome, got.Field, got.Event)
+				t.Errorf("%s, %+v: %s in %q, event %d; want got.Outcome = %v, got.Field = %q, got.Event = %v",
+					when, c, got.Outcome, got.Field, got.Event, holdfast.NameTaken, c.field, 0)
 			}
 		}
 	}
@@ -56,7 +57,7 @@ func TestANameBelongsToOneShow(t *testing.T) {
 	d.apply(&command.AssignEvent{Header: command.Header{Event: 2}, Spec: second.Deleted()})
 	for _, s := range []eventspec.Spec{dateOf("rival", "hamlet", "second"), dateOf("rival", "", "hamlet")} {
 		if got := d.assign(s); got.Outcome != holdfast.OK {
-			t.Errorf("%s when all dates are deleted: %s", s.Name, got.Outcome)
+			t.Errorf("%s when all dates are deleted: %s, want %v", s.Name, got.Outcome, holdfast.OK)
 		}
 	}
 }
@@ -73,11 +74,11 @@ func TestUsageNamesAShowThatRunsOutOfDates(t *testing.T) {
 	full := holdfast.Usage{Limit: "show_dates", Of: "daily", Used: eventspec.DatesMax, Max: eventspec.DatesMax}
 	shard := holdfast.Usage{Limit: "unfinished_events", Of: "1", Used: eventspec.DatesMax, Max: holdfast.EventsPerShardMax}
 	if all := d.m.Usage(); !slices.Contains(all, full) || !slices.Contains(all, shard) {
-		t.Errorf("while it runs: %v", all)
+		t.Errorf("while it runs: %v; want all to contain %+v, all to contain %+v", all, full, shard)
 	}
 	d.apply(&command.FinishEvents{Events: ids})
 	shard.Used = 0
 	if all := d.m.Usage(); slices.Contains(all, full) || !slices.Contains(all, shard) {
-		t.Errorf("when it is over: %v", all)
+		t.Errorf("when it is over: %v; want all not to contain %+v, all to contain %+v", all, full, shard)
 	}
 }

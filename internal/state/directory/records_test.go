@@ -73,8 +73,8 @@ func TestProfilesAndTranslations(t *testing.T) {
 		translate(holdfast.OK, fmt.Sprint(i), long)
 	}
 	translate(holdfast.OrganizationFull, "one more", long)
-	if before.Digest() != digest {
-		t.Error("a view has changed")
+	if got := before.Digest(); got != digest {
+		t.Errorf("a view has changed: got %x, want %x", got, digest)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestFailedDeliveriesOutlastSuccesses(t *testing.T) {
 		record(holdfast.OK, "acme", fmt.Sprint("f", i), 4, false)
 	}
 	if newest := d.m.recordsOf("acme").Endpoints[0].Deliveries[0]; newest.Message != "f399" {
-		t.Errorf("the newest delivery is %+v", newest)
+		t.Errorf("the newest delivery is %+v, want newest.Message = %q", newest, "f399")
 	}
 }
 

@@ -52,7 +52,7 @@ func TestARehearsalHasOneHostAtATime(t *testing.T) {
 	d.expect(holdfast.OK, operator, &command.EndRehearsal{Rehearsal: "a", Process: "f2", Failure: "lost"})
 	d.expect(holdfast.OK, operator, startOf("bolt", "b"))
 	if restored := d.restored(); !reflect.DeepEqual(restored.cluster, d.m.cluster) {
-		t.Errorf("restored: %+v", restored.cluster)
+		t.Errorf("restored: %+v, want %+v", restored.cluster, d.m.cluster)
 	}
 }
 
@@ -69,13 +69,13 @@ func TestRehearsalsAreLimited(t *testing.T) {
 	d.m.wallMs += 2 * hourMs
 	startAndStop(holdfast.OK, "acme", 11)
 	if kept := len(d.m.cluster.Rehearsals); kept != organization.RehearsalsKept {
-		t.Errorf("one organization keeps %d", kept)
+		t.Errorf("one organization keeps %d, want %v", kept, organization.RehearsalsKept)
 	}
 	for n := range organization.AllRehearsalsKept {
 		startAndStop(holdfast.OK, fmt.Sprint("o", n), n)
 	}
 	if kept := len(d.m.cluster.Rehearsals); kept != organization.AllRehearsalsKept {
-		t.Errorf("the site keeps %d", kept)
+		t.Errorf("the site keeps %d, want %v", kept, organization.AllRehearsalsKept)
 	}
 }
 

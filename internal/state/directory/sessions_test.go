@@ -17,7 +17,7 @@ func TestEndedSessionsAreBoundedAndStayEnded(t *testing.T) {
 	const count = 5 * endedPerPersonMax
 	for n := range count {
 		if outcome := m.endSession(session("anna@example.org", n*7%count)); outcome != holdfast.OK {
-			t.Fatal(outcome)
+			t.Fatalf("got %v, want %v", outcome, holdfast.OK)
 		}
 	}
 	var snapshot bytes.Buffer
@@ -40,7 +40,7 @@ func TestEndedSessionsAreBoundedAndStayEnded(t *testing.T) {
 	m.wallMs = 2000 + clockSkewMaxMs
 	m.endSession(organization.Session{Email: "ben@example.org", ID: [16]byte{1}, UntilMs: m.wallMs})
 	if len(m.endedSessions) != 1 {
-		t.Errorf("expired sessions are kept: %+v", m.endedSessions)
+		t.Errorf("expired sessions are kept: %+v, want len(m.endedSessions) = 1", m.endedSessions)
 	}
 }
 

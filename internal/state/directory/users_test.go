@@ -47,7 +47,8 @@ func TestUsersAreLimited(t *testing.T) {
 	}
 	u := holdfast.User{Organization: "zoo", Email: "new@example.org", Role: holdfast.RoleViewer}
 	if r := m.putUser(u, ""); r.Outcome != holdfast.UsersFull || len(m.Users()) != holdfast.UsersMax {
-		t.Errorf("%s, %d users", r.Outcome, len(m.Users()))
+		t.Errorf("%s, %d users; want r.Outcome = %v, len(m.Users()) = %v",
+			r.Outcome, len(m.Users()), holdfast.UsersFull, holdfast.UsersMax)
 	}
 }
 
@@ -63,14 +64,15 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 	put(holdfast.NoRole)
 	records := d.m.Audit()
 	if len(records) != 2 || records[0].Before != nil || records[1].Author != "operator/anna" {
-		t.Fatalf("%+v", records)
+		t.Fatalf("got %+v; want len(records) = 2, records[0].Before = nil, records[1].Author = %q",
+			records, "operator/anna")
 	}
 	before, err := command.Decode(records[1].Before)
 	if err != nil || before.(*command.PutUser).User.Role != holdfast.RoleOwner {
 		t.Errorf("%+v, %v", before, err)
 	}
 	if got := d.restored().Audit(); !reflect.DeepEqual(got, records) {
-		t.Errorf("restored %+v", got)
+		t.Errorf("restored %+v, want %+v", got, records)
 	}
 }
 

@@ -65,7 +65,8 @@ func TestBoundsCoverEveryRun(t *testing.T) {
 	inv := newInventory(t, stadium(1, 3*segmentsPerGroup))
 	inv.hold(func(uint32) bool { return true })
 	if n, _ := inv.longestRunInZone(0, 0, runLengthMax); n != 0 || inv.available.zoneBounds[0] != 0 {
-		t.Fatalf("sold out, but a run of %d was found; the bound is %d", n, inv.available.zoneBounds[0])
+		t.Fatalf("sold out, but a run of %d was found; the bound is %d; want n = 0, inv.available.zoneBounds[0] = 0",
+			n, inv.available.zoneBounds[0])
 	}
 	row := uint32(segmentsPerGroup + 5)
 	for _, u := range []uint32{20*row + 8, 20*row + 10, 20*row + 9} {

@@ -131,7 +131,7 @@ func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
 		{[]eventspec.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 1<<32 - 1}, {Section: 1, Count: 8}}, false},
 	} {
 		if _, ok := restoreGeometry(spec, c.growthSteps); ok != c.ok {
-			t.Errorf("%v: %v", c.growthSteps, ok)
+			t.Errorf("%v: %v, want %v", c.growthSteps, ok, c.ok)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func TestFrozenInventoryDoesNotChange(t *testing.T) {
 	inv.hold(scattered(2))
 	inv.setGeometry(newGeometry(stadium(2, 100), inv.geometry, nil))
 	if got := frozen.AppendStates(nil); !slices.Equal(got, before) {
-		t.Error("the state view changed")
+		t.Errorf("the state view changed to %v, want %v", got, before)
 	}
 	if frozen.Owner(0) == inv.Owner(0) && frozen.Len() == inv.Len() {
 		t.Error("the inventory did not change")
@@ -195,7 +195,7 @@ func TestAMillionUnitsFitIn20MB(t *testing.T) {
 	inv := newInventory(t, spec)
 	inv.hold(scattered(2))
 	if got := heap() - before; inv.Len() != 1_000_000 || got > 20_000_000 {
-		t.Errorf("%d units cost %d bytes", inv.Len(), got)
+		t.Errorf("%d units cost %d bytes; want inv.Len() = 1000000, the result <= 20000000", inv.Len(), got)
 	} else {
 		t.Logf("%d units cost %d bytes", inv.Len(), got)
 	}

@@ -64,12 +64,12 @@ func TestOrphanRule(t *testing.T) {
 					Selections:   []command.SeatSelection{{Kind: command.SelectSeats, Seats: got.Alternatives}},
 				}
 				if o := new(Picker).Pick(d.inv, again); o != holdfast.OK {
-					t.Errorf("the suggested seats are refused: %s", o)
+					t.Errorf("the suggested seats are refused: %s, want %v", o, holdfast.OK)
 				}
 			}
 			req.NoOrphans = false
 			if o := got.Pick(d.inv, req); o != holdfast.OK {
-				t.Errorf("without the rule: %s", o)
+				t.Errorf("without the rule: %s, want %v", o, holdfast.OK)
 			}
 			d.inv.check(t)
 		})
@@ -92,7 +92,7 @@ func TestBestSeatsAvoidOrphans(t *testing.T) {
 			req := bestOf(c.n, true)
 			var got Picker
 			if o := got.Pick(d.inv, req); o != holdfast.OK {
-				t.Fatal(o)
+				t.Fatalf("got %v, want %v", o, holdfast.OK)
 			}
 			if want := starred(c.best...); !slices.Equal(got.Units, want) {
 				t.Errorf("chose %v, want %v", got.Units, want)

@@ -251,7 +251,8 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 	}
 	o = got.Pick(d.inv, &Request{Selections: []command.SeatSelection{best, best, best, best}})
 	if o != holdfast.SoldOut || len(got.Units) != 0 {
-		t.Errorf("%s, %v; four pairs do not fit in six seats", o, got.Units)
+		t.Errorf("%s, %v; four pairs do not fit in six seats; want o = %v, len(got.Units) = 0",
+			o, got.Units, holdfast.SoldOut)
 	}
 	d.inv.check(t)
 }
@@ -303,6 +304,6 @@ func TestPickAllocatesNothing(t *testing.T) {
 	}
 	all()
 	if n := testing.AllocsPerRun(3, all); n > 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("%v allocations, want at most 0", n)
 	}
 }

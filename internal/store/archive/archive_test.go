@@ -205,13 +205,13 @@ func TestVerifyAcceptsFolderOrSegment(t *testing.T) {
 		s.check(t, r, 300)
 	}
 	if _, err := archive.Verify(filepath.Join(root, "none"), nil); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("a path that does not exist: %v", err)
+		t.Errorf("a path that does not exist: %v, want %v", err, holdfast.NotFound)
 	}
 	if _, err := archive.Verify(root, nil); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("a folder without an archive: %v", err)
+		t.Errorf("a folder without an archive: %v, want %v", err, holdfast.NotFound)
 	}
 	if _, err := archive.Verify(filepath.Join(root, "lock"), nil); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("a file that is no archive: %v", err)
+		t.Errorf("a file that is no archive: %v, want %v", err, holdfast.Invalid)
 	}
 	disktest.Must(t, disk.Close())
 }
@@ -295,7 +295,8 @@ func TestArchiveKeepsSizeLimit(t *testing.T) {
 	disktest.Must(t, err)
 	s.check(t, r, 3000)
 	if r.From == 0 || bases < 3 {
-		t.Errorf("no segment was deleted: it starts at %d with %d base states", r.From, bases)
+		t.Errorf("no segment was deleted: it starts at %d with %d base states; want r.From != 0, bases >= 3",
+			r.From, bases)
 	}
 }
 

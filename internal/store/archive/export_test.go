@@ -46,7 +46,7 @@ func TestExportDetectsDamage(t *testing.T) {
 		err := export()
 		d.Damage("archive/"+name, at) // flips the bit back
 		if !errors.Is(err, disk.ErrDamaged) {
-			t.Fatalf("the change of %s at %d was not found: %v", name, at, err)
+			t.Fatalf("the change of %s at %d was not found: %v, want %v", name, at, err, disk.ErrDamaged)
 		}
 	})
 
@@ -55,7 +55,7 @@ func TestExportDetectsDamage(t *testing.T) {
 		d.Remove("archive/" + name)
 		a, _ = openArchive(t, d.Mount(), limits)
 		if err := export(); !errors.Is(err, disk.ErrDamaged) {
-			t.Errorf("%s is missing: %v", name, err)
+			t.Errorf("%s is missing: %v, want %v", name, err, disk.ErrDamaged)
 		}
 	}
 	disktest.Must(t, a.Close())

@@ -48,7 +48,7 @@ func TestReadFromAnyEntry(t *testing.T) {
 		})
 		disktest.Must(t, err)
 		if at != 600 || !slices.Equal(gaps, c.gaps) {
-			t.Errorf("from %d: read up to %d, gaps %v", c.from, at, gaps)
+			t.Errorf("from %d: read up to %d, gaps %v; want at = 600, gaps = %+v", c.from, at, gaps, c.gaps)
 		}
 	}
 }

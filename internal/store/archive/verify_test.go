@@ -110,7 +110,7 @@ func TestVerifyKeepsNoMoreThanWhatIsBetweenTwoChecks(t *testing.T) {
 		}
 	}
 	if v.report.Checks != 2 || len(v.recordsSinceCheck) != 0 {
-		t.Errorf("after %d empty entries: %d checks, %d entries kept",
+		t.Errorf("after %d empty entries: %d checks, %d entries kept; want v.report.Checks = 2, len(v.recordsSinceCheck) = 0",
 			commandsPerCheck, v.report.Checks, len(v.recordsSinceCheck))
 	}
 }

@@ -191,12 +191,12 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 
 	server.broken = breakDownloads()
 	if reports, err := backup.Verify(t.Context(), to, m, key); err != nil || len(reports) != 2 || reports[1].Sold != 2 {
-		t.Errorf("%+v, %v", reports, err)
+		t.Errorf("got %+v, %v; want len(reports) = 2, reports[1].Sold = 2", reports, err)
 	}
 	for at, want := range map[time.Time][]holdfast.SeatIndex{{}: {3, 7}, between: {3}} {
 		cfg := nodeConfig(t, filepath.Join(dir, "new"+at.Format("150405")))
 		if found, err := list(t, to).Find("", between); err != nil || found.Name != m.Name {
-			t.Errorf("%s is in %s: %v", between, found.Name, err)
+			t.Errorf("%s is in %s, want %q: %v", between, found.Name, m.Name, err)
 		}
 		must(t, restore(t, to, m, backup.RestoreOptions{At: at, Key: key, PersonalKey: personal}, cfg))
 		checkRestored(t, start(t, cfg), want, kept, erased)
@@ -223,7 +223,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 	// that, so that a restore to the time `before` does not include the new shard.
 	time.Sleep(2100 * time.Millisecond)
 	if shard, err := admin.Of(s.Client).AddShard(t.Context()); err != nil || shard != 2 {
-		t.Fatalf("shard %s, %v", shard, err)
+		t.Fatalf("shard %s, %v, want %v", shard, err, 2)
 	}
 	s.openSeatingPlan(t, 2)
 	s.sell(t, 1, 3)
@@ -236,10 +236,10 @@ func TestAddedShardIsRestored(t *testing.T) {
 		restored := start(t, cfg)
 		if at.IsZero() {
 			if got := restored.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3}) {
-				t.Errorf("sold: %v", got)
+				t.Errorf("sold: %v, want %+v", got, []holdfast.SeatIndex{3})
 			}
 		} else if shard, err := admin.Of(restored.Client).AddShard(t.Context()); err != nil || shard != 2 {
-			t.Errorf("adding the shard again: %s, %v", shard, err)
+			t.Errorf("adding the shard again: %s, %v, want %v", shard, err, 2)
 		} else {
 			restored.openSeatingPlan(t, 2)
 			restored.sell(t, 1, 3)
@@ -295,7 +295,7 @@ func TestMigratedEventIsRestored(t *testing.T) {
 	_, err = admin.Of(s.Client).MigrateEvent(ctx, event, 3)
 	must(t, err)
 	if got := s.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3, 7}) {
-		t.Errorf("sold: %v", got)
+		t.Errorf("sold: %v, want %+v", got, []holdfast.SeatIndex{3, 7})
 	}
 }
 
@@ -304,7 +304,7 @@ func (s server) openSeatingPlan(t testing.TB, shard holdfast.ShardID) {
 	t.Helper()
 	event, err := eventplan.Put(t.Context(), s.Client, hall)
 	if err != nil || event.Shard != shard {
-		t.Fatalf("on shard %s: %v", event.Shard, err)
+		t.Fatalf("on shard %s, want %v: %v", event.Shard, shard, err)
 	}
 	must(t, conn.Of(s).Send(t.Context(), event.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 }
@@ -323,17 +323,17 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 		Selections: []client.Selection{client.SeatIndexes{9}},
 	}
 	if _, err := s.Hold(t.Context(), hold); !errors.Is(err, holdfast.EventPaused) {
-		t.Errorf("before the payments are reconciled: %v", err)
+		t.Errorf("before the payments are reconciled: %v, want %v", err, holdfast.EventPaused)
 	}
 	payments, err := s.Payments(t.Context(), client.Named("hall"))
 	must(t, err)
 	must(t, admin.Of(s.Client).SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true))
 	s.sell(t, 9, 9) // seat 9 is free again, because it was sold after the last backup
 	if got, err := person.StoreOf(s.Client).PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
-		t.Errorf("the key to personal data: %v, %v", got, err)
+		t.Errorf("the key to personal data: %v, %v, want %v", got, err, keyOf(kept))
 	}
 	if _, err := person.StoreOf(s.Client).PersonKey(t.Context(), erased, [8]byte{1}); !errors.Is(err, holdfast.ErrErased) {
-		t.Errorf("the key that was erased after the backup: %v", err)
+		t.Errorf("the key that was erased after the backup: %v, want %v", err, holdfast.ErrErased)
 	}
 }
 
@@ -395,11 +395,12 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 	if len(deleted) != 3 || !slices.Contains(deleted, "the incomplete backup 20200101T000000Z") {
-		t.Errorf("named before their deletion: %q", deleted)
+		t.Errorf("named before their deletion: %q; want len(deleted) = 3, deleted to contain %q",
+			deleted, "the incomplete backup 20200101T000000Z")
 	}
 	files, err := to.List(t.Context(), "")
 	if err != nil || len(files) != 2*3+3 {
-		t.Errorf("%q, %v", files, err)
+		t.Errorf("got %q, %v, want len(files) = %v", files, err, 2*3+3)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "backups", "backups", "20200101T000000Z")); err == nil {
 		t.Error("the folder of a deleted backup is left")

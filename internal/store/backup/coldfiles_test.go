@@ -112,7 +112,7 @@ func TestOffloadedEventsAreRestored(t *testing.T) {
 	// Verification reads the files, in a backup and in a node's folder.
 	reports, err := backup.Verify(ctx, to, last, key)
 	if err != nil || reports[1].Sold != 1 || reports[1].ColdEvents != 1 {
-		t.Errorf("%+v, %v", reports, err)
+		t.Errorf("got %+v, %v; want reports[1].Sold = 1, reports[1].ColdEvents = 1", reports, err)
 	}
 	for _, name := range slices.Concat(coldFilesIn(t, dir, "backups", "cold", "*", "*"),
 		coldFilesIn(t, nodeDir, "shard-1", "cold", "*")) {
@@ -122,7 +122,7 @@ func TestOffloadedEventsAreRestored(t *testing.T) {
 		must(t, os.WriteFile(name, content, 0o600))
 	}
 	if _, err := backup.Verify(ctx, to, last, nil); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("a backup with a damaged cold file: %v", err)
+		t.Errorf("a backup with a damaged cold file: %v, want %v", err, holdfast.Invalid)
 	}
 	if _, err := archive.Verify(filepath.Join(nodeDir, "shard-1"), nil); !errors.As(err, new(*archive.VerifyError)) {
 		t.Errorf("a node with a damaged cold file: %v", err)

@@ -47,8 +47,8 @@ func (s server) awaitCopy(t *testing.T) {
 		if made, copied := s.node.LastBackup(); copied.After(began) && copied.After(made) {
 			return
 		}
-		if time.Since(began) > time.Minute {
-			t.Fatal("the log is not copied")
+		if got := time.Since(began); got > time.Minute {
+			t.Fatalf("the log is not copied: got %v, want at most %v", got, time.Minute)
 		}
 	}
 }
@@ -108,10 +108,10 @@ func TestCopiedLogIsRestored(t *testing.T) {
 	all := list(t, to)
 	m, err := all.Find("", time.Time{})
 	if err != nil || len(all.Backups) != 1 {
-		t.Fatalf("%+v, %v", all, err)
+		t.Fatalf("got %+v, %v, want len(all.Backups) = 1", all, err)
 	}
 	if reports, err := backup.Verify(t.Context(), to, m, key); err != nil || reports[1].Sold != 8 {
-		t.Errorf("%+v, %v", reports, err)
+		t.Errorf("got %+v, %v, want reports[1].Sold = 8", reports, err)
 	}
 	for at, want := range map[time.Time][]holdfast.SeatIndex{{}: {3, 7, 10, 11, 12, 13, 14, 15}, between: {3}} {
 		cfg := nodeConfig(t, filepath.Join(dir, "new"+at.Format("150405")))
@@ -130,7 +130,7 @@ func TestCopiedLogIsRestored(t *testing.T) {
 	m, err = list(t, to).Find("", time.Time{})
 	must(t, err)
 	if _, err := backup.Verify(t.Context(), to, m, key); err == nil || !strings.Contains(err.Error(), "is missing") {
-		t.Errorf("verified without a file: %v", err)
+		t.Errorf("verified without a file: %v, want an error with %q", err, "is missing")
 	}
 	var damage error
 	reached, err := backup.Restore(
@@ -149,7 +149,8 @@ func TestCopiedLogIsRestored(t *testing.T) {
 	cfg := nodeConfig(t, filepath.Join(dir, "after the gap"))
 	_, err = backup.Restore(t.Context(), to, m, backup.RestoreOptions{Key: key, At: m.Until}, cfg)
 	if left, _ := os.ReadDir(cfg.Dir); !errors.Is(err, holdfast.NotFound) || len(left) > 0 {
-		t.Errorf("a moment after the missing file: %v, and the folder has %v", err, left)
+		t.Errorf("a moment after the missing file: %v, and the folder has %v; want err = %v, len(left) = 0",
+			err, left, holdfast.NotFound)
 	}
 }
 
@@ -184,7 +185,7 @@ func TestLogIsNotContinuedAfterANewShardOrARestore(t *testing.T) {
 	s.stop()
 	m, err := list(t, to).Find("", time.Time{})
 	if err != nil || len(m.Files) != 3 {
-		t.Fatalf("%+v, %v", m, err)
+		t.Fatalf("got %+v, %v, want len(m.Files) = 3", m, err)
 	}
 
 	cfg = nodeConfig(t, filepath.Join(dir, "new"))
@@ -192,17 +193,17 @@ func TestLogIsNotContinuedAfterANewShardOrARestore(t *testing.T) {
 	s = start(t, cfg)
 	defer s.stop()
 	if got := s.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3}) {
-		t.Errorf("sold: %v", got)
+		t.Errorf("sold: %v, want %+v", got, []holdfast.SeatIndex{3})
 	}
 	if suspended, err := admin.Of(s.Client).SuspendedShards(t.Context()); len(suspended) != 2 {
-		t.Errorf("suspended, the empty shard included: %v, %v", suspended, err)
+		t.Errorf("suspended, the empty shard included: %v, %v, want len(suspended) = 2", suspended, err)
 	}
 	routes, err := admin.Of(s.Client).Routes(t.Context())
 	must(t, err)
 	_, err = admin.Of(s.Client).CopyLog(t.Context(), routes.GetMembers()[0].GetClientAddress(), 1, m.RestoreEpoch,
 		m.Files[1].Index, 1<<20)
 	if !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("the log of the old backup, from the restored cluster: %v", err)
+		t.Errorf("the log of the old backup, from the restored cluster: %v, want %v", err, holdfast.NotFound)
 	}
 }
 
@@ -214,7 +215,8 @@ func TestAMomentThatNoBackupHasIsRefusedWithTheLastOneBefore(t *testing.T) {
 	}}
 	for hour, before := range map[int]string{3: "T02:00:00Z", 6: "T05:00:00Z"} {
 		if m, err := all.Find("", at(hour)); !errors.Is(err, holdfast.NotFound) || !strings.Contains(err.Error(), before) {
-			t.Errorf("%d o'clock: %q, %v", hour, m.Name, err)
+			t.Errorf("%d o'clock: %q, %v; want err = %v, err to contain %q",
+				hour, m.Name, err, holdfast.NotFound, before)
 		}
 	}
 }
@@ -227,17 +229,17 @@ func TestARestoreDoesNotChooseBetweenTwoHistories(t *testing.T) {
 		{Name: "restored", RestoreEpoch: 7, Since: at(3), Time: at(3), Until: at(5)},
 	}}
 	if m, err := all.Find("", time.Time{}); m.Name != "restored" {
-		t.Errorf("with one history: %q, %v", m.Name, err)
+		t.Errorf("with one history: %q, %v, want %q", m.Name, err, "restored")
 	}
 	all.Backups = append(all.Backups, backup.Manifest{Name: "revenant", Since: at(4), Time: at(4), Until: at(6)})
 	if m, err := all.Find("", time.Time{}); err == nil || !strings.Contains(err.Error(), "restored") {
-		t.Errorf("with two: %q, %v", m.Name, err)
+		t.Errorf("with two: %q, %v, want an error with %q", m.Name, err, "restored")
 	}
 	if _, err := all.Find("restored", time.Time{}); err != nil {
 		t.Errorf("by its name: %v", err)
 	}
 	all.Backups = append(all.Backups, backup.Manifest{Name: "later", RestoreEpoch: 7, Since: at(8), Time: at(8), Until: at(9)})
 	if m, err := all.Find("", time.Time{}); m.Name != "later" {
-		t.Errorf("after the old machine is gone: %q, %v", m.Name, err)
+		t.Errorf("after the old machine is gone: %q, %v, want %q", m.Name, err, "later")
 	}
 }

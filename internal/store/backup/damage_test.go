@@ -38,7 +38,7 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 	if _, err := backup.Create(t.Context(), s.Client, damagedLocation{to},
 		backup.Options{Recipient: newKey(t).Recipient()}); err == nil ||
 		!strings.Contains(err.Error(), "its content is different") {
-		t.Errorf("a damaged upload: %v", err)
+		t.Errorf("a damaged upload: %v, want an error with %q", err, "its content is different")
 	}
 	if all := list(t, to).Backups; len(all) > 0 {
 		t.Errorf("%v", all)
@@ -102,7 +102,8 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	flip("n1", "n2", "n3")
 	to, _, err := create("none")
 	if all := list(t, to).Backups; err == nil || len(all) > 0 || len(skipped) != 3 {
-		t.Fatalf("without a good node: %v; backups %v; skipped %v", err, all, skipped)
+		t.Fatalf("without a good node: %v; backups %v; skipped %v; want an error, len(all) = 0, len(skipped) = 3",
+			err, all, skipped)
 	}
 
 	// Repair one node's archive; the next backup must succeed by copying it. The test does not check which damaged
@@ -140,10 +141,10 @@ func TestDamagedManifestHarmsNoOtherBackup(t *testing.T) {
 		t.Errorf("warning: %v", warning)
 	}
 	if found, err := list(t, to).Find("", time.Time{}); err != nil || found.Name != m.Name {
-		t.Errorf("the latest backup: %s, %v", found.Name, err)
+		t.Errorf("the latest backup: %s, %v, want %q", found.Name, err, m.Name)
 	}
 	if left, err := to.List(t.Context(), "backups/2020"); !slices.Equal(left, old) {
-		t.Errorf("left of the damaged backup: %q, %v", left, err)
+		t.Errorf("left of the damaged backup: %q, %v, want %q", left, err, old)
 	}
 }
 
@@ -173,7 +174,8 @@ func TestFolderObjectsAreNotListed(t *testing.T) {
 		names, err := from.List(t.Context(), prefix)
 		if !slices.Equal(names, []string{"backups/a/file"}) ||
 			requests > 5 {
-			t.Errorf("%q: %q after %d requests, %v", prefix, names, requests, err)
+			t.Errorf("%q: %q after %d requests, %v; want names = %q, requests <= 5",
+				prefix, names, requests, err, []string{"backups/a/file"})
 		}
 	}
 }
@@ -191,21 +193,21 @@ func TestRestoreChecksItsInputFirst(t *testing.T) {
 	must(t, err)
 	s.stop()
 	if _, err := list(t, to).Find(m.Name, m.Time.Add(time.Hour)); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("a moment after the backup: %v", err)
+		t.Errorf("a moment after the backup: %v, want %v", err, holdfast.Invalid)
 	}
 	cfg := node.Config{Name: "n1", Dir: filepath.Join(dir, "node"), RaftAddress: "192.0.2.1:7300"}
 	if err := restore(t, to, m, backup.RestoreOptions{Key: key}, cfg); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("into a node's folder: %v", err)
+		t.Errorf("into a node's folder: %v, want %v", err, holdfast.Invalid)
 	}
 	_, err = os.Stat(filepath.Join(cfg.Dir, "node.json"))
 	must(t, err)
 	cfg.Dir = filepath.Join(dir, "new")
 	if err := restore(t, to, m, backup.RestoreOptions{Key: newKey(t)}, cfg); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("with the wrong key: %v", err)
+		t.Errorf("with the wrong key: %v, want %v", err, holdfast.Invalid)
 	}
 	lastYear := backup.RestoreOptions{Key: key, At: m.Time.AddDate(-1, 0, 0)}
 	if err := restore(t, to, m, lastYear, cfg); !errors.Is(err, holdfast.NotFound) {
-		t.Fatalf("to a moment before the cluster began: %v", err)
+		t.Fatalf("to a moment before the cluster began: %v, want %v", err, holdfast.NotFound)
 	}
 	must(t, restore(t, to, m, backup.RestoreOptions{Key: key}, cfg))
 }

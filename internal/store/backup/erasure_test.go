@@ -72,7 +72,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 	erase := func(organization, mail string, orders int) {
 		holds, err := vault.FindByEmail(ctx, s.Client, events[organization], email.MustParse(mail))
 		if err != nil || len(holds) != orders {
-			t.Fatalf("%s has the holds %v at %s: %v", mail, holds, organization, err)
+			t.Fatalf("%s has the holds %v at %s: %v, want len(holds) = %v", mail, holds, organization, err, orders)
 		}
 		_, err = person.StoreOf(s.Client).ErasePersons(ctx, holds)
 		must(t, err)

@@ -39,7 +39,8 @@ func wantEntries(t *testing.T, log raft.LogStore, first, last uint64) {
 		var e raft.Log
 		err := log.GetLog(i, &e)
 		if want := i >= first && i <= last; want != (err == nil) || want && !bytes.Equal(e.Data, []byte{byte(i)}) {
-			t.Errorf("entry %d of %d to %d: %v, %v", i, first, last, e.Data, err)
+			t.Errorf("entry %d of %d to %d: %v, %v, want [%d] inside the range and an error outside",
+				i, first, last, e.Data, err, byte(i))
 		}
 	}
 }
@@ -52,7 +53,7 @@ func TestLogAndVotesSurviveChangesOfTheStore(t *testing.T) {
 		at := uint64(20 * i)
 		disktest.Must(t, withLog(t, dir, store, func(log disk.RaftStore) {
 			if term, _ := log.GetUint64([]byte("CurrentTerm")); term != at {
-				t.Errorf("round %d has term %d", i, term)
+				t.Errorf("round %d has term %d, want %v", i, term, at)
 			} else if i > 0 {
 				wantEntries(t, log, at+2, at+7)
 			}

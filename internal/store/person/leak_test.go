@@ -122,7 +122,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	w.ack(t, captured[0], captured[0].Amount)
 	pending := w.lease(t, event, holdfast.EffectReceipt, holdfast.EffectNotify)
 	if len(pending) != 3 || pending[0].Reason != holdfast.NotificationPaid {
-		t.Fatalf("after the capture these effects are pending: %+v", pending)
+		t.Fatalf("after the capture these effects are pending: %+v; want len(pending) = 3, pending[0].Reason = %v",
+			pending, holdfast.NotificationPaid)
 	}
 	tellAll(t, w, vault, log, pending[0], pending[1])
 	for _, e := range pending {
@@ -131,7 +132,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 
 	written := w.disks(t)
 	if !strings.Contains(written, string(blob[len(blob)-40:])) {
-		t.Fatal("the ciphertext is in no file: the test reads the wrong files")
+		t.Fatalf("the ciphertext is in no file: the test reads the wrong files; got %.2000q, want it to contain %q",
+			written, string(blob[len(blob)-40:]))
 	}
 	for _, secret := range []string{"Quirina", "quirina", "Zwetschge", "zwetschge", "obstgarten"} {
 		if i := strings.Index(w.said.text(), secret); i >= 0 {
@@ -156,13 +158,14 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	}
 	written = w.disks(t)
 	if !strings.Contains(written, string(blob[len(blob)-40:])) {
-		t.Error("the ciphertext is no longer in the files, so the test proves nothing")
+		t.Errorf("the ciphertext is no longer in the files, so the test proves nothing: got %.2000q, want it to contain %q",
+			written, string(blob[len(blob)-40:]))
 	}
 	if strings.Contains(written, string(key.Wrapped[:])) || strings.Contains(written, string(key.Wrapped[16:])) {
 		t.Error("the key is still in a file")
 	}
 	if _, err := vault.Decrypt(ctx, event.ID, order.Hold(), blob); !errors.Is(err, holdfast.ErrErased) {
-		t.Errorf("decrypting erased data returned %v", err)
+		t.Errorf("decrypting erased data returned %v, want %v", err, holdfast.ErrErased)
 	}
 }
 

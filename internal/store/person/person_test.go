@@ -69,10 +69,11 @@ func TestEncryptBindsToEventAndHold(t *testing.T) {
 	blob, err := v.Encrypt(ctx, event, hold, anna)
 	must(t, err)
 	if len(blob) > holdfast.PersonBytesMax || bytes.Contains(blob, []byte("example")) {
-		t.Errorf("the ciphertext is %q", blob)
+		t.Errorf("the ciphertext is %q; want len(blob) <= %v, blob not to contain %q",
+			blob, holdfast.PersonBytesMax, "example")
 	}
 	if got, err := v.Decrypt(ctx, event, hold, blob); err != nil || got != anna {
-		t.Errorf("decrypted as %q %q, %v", got.Email, got.Name, err)
+		t.Errorf("decrypted as %q %q, %v; got %+v, want %+v", got.Email, got.Name, err, got, anna)
 	}
 	if _, err := v.Decrypt(ctx, event+1, hold, blob); err == nil {
 		t.Error("the data can be decrypted for another event")
@@ -114,11 +115,11 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	}
 	for _, blob := range copies {
 		if _, err := v.Decrypt(ctx, event, hold, blob); !errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("decrypting a copy of erased data returned %v", err)
+			t.Errorf("decrypting a copy of erased data returned %v, want %v", err, holdfast.ErrErased)
 		}
 	}
 	if _, err := v.Encrypt(ctx, event, hold, anna); !errors.Is(err, holdfast.ErrErased) {
-		t.Errorf("encrypting for an erased hold returned %v", err)
+		t.Errorf("encrypting for an erased hold returned %v, want %v", err, holdfast.ErrErased)
 	}
 	if _, err := v.Decrypt(ctx, event, holdfast.HoldID{8}, other); err != nil {
 		t.Errorf("the data of another hold was erased too: %v", err)
@@ -172,7 +173,7 @@ func TestReplaceMasterKey(t *testing.T) {
 	blob, err := old.Encrypt(t.Context(), event, hold, anna)
 	must(t, err)
 	if got, err := both.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
-		t.Errorf("with the old and the new key decrypting returned %v", err)
+		t.Errorf("with the old and the new key decrypting returned %v; got %+v, want %+v", err, got, anna)
 	}
 	newer, err := both.Encrypt(t.Context(), event, hold, anna)
 	must(t, err)
@@ -186,7 +187,7 @@ func TestReplaceMasterKey(t *testing.T) {
 	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} {
 		v := person.NewVault(masterKeys(t, same), person.StoreOf(cluster.Client()))
 		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
-			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
+			t.Errorf("with the same key written as %q decrypting returned %v; got %+v, want %+v", same, err, got, anna)
 		}
 	}
 	if old.EmailHash("acme", email.MustParse("a@b.c")) != both.EmailHash("acme", email.MustParse("a@b.c")) {
@@ -233,7 +234,7 @@ func TestPersonIsNotPrinted(t *testing.T) {
 	}
 	_, err := person.Clean(person.Person{Email: anna.Email, Name: "anna\nanna"})
 	if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "anna") {
-		t.Errorf("the error repeats the input: %v", err)
+		t.Errorf("the error repeats the input: %v; want err = %v, err not to contain %q", err, holdfast.Invalid, "anna")
 	}
 }
 
@@ -265,10 +266,10 @@ func TestEncryptDecryptRoundTrip(t *testing.T) {
 		hold[1] += hold[0] / 255
 		blob, err := v.Encrypt(t.Context(), event, hold, p)
 		if err != nil || len(blob) > holdfast.PersonBytesMax {
-			t.Fatalf("%d bytes, %v", len(blob), err)
+			t.Fatalf("%d bytes, %v, want at most %v", len(blob), err, holdfast.PersonBytesMax)
 		}
 		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != p {
-			t.Fatalf("%q was decrypted as %q, %v", p.Name, got.Name, err)
+			t.Fatalf("%q was decrypted as %q, %v; got %+v, want %+v", p.Name, got.Name, err, got, p)
 		}
 	})
 }
@@ -292,7 +293,7 @@ func TestCleanAcceptsCopiedText(t *testing.T) {
 		Email: anna.Email,
 		Name:  "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4",
 	})
-	if err != nil || p.Name != "Anna M B \U0001F469\u200d\U0001F3A4" {
-		t.Errorf("%q, %q, %v", p.Email, p.Name, err)
+	if want := "Anna M B \U0001F469\u200d\U0001F3A4"; err != nil || p.Name != want {
+		t.Errorf("got %q, %q, %v, want %q", p.Email, p.Name, err, want)
 	}
 }

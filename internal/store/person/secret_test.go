@@ -22,7 +22,7 @@ func TestASecretDecryptsOnlyUnderItsNameAndWithItsKey(t *testing.T) {
 	}
 	got, err := vaultOf(secretfile.Secret{1}, secretfile.Secret{2}).DecryptSecret(name, encrypted)
 	if err != nil || !bytes.Equal(got, secret) {
-		t.Errorf("after a key was added: %q, %v", got, err)
+		t.Errorf("after a key was added: %q, %v, want %.300q", got, err, secret)
 	}
 	if _, err := vaultOf(secretfile.Secret{2}).DecryptSecret(name, encrypted); err == nil {
 		t.Error("another key decrypts it")

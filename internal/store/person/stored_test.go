@@ -55,10 +55,11 @@ func TestStoredPersonalDataIsReadable(t *testing.T) {
 	copy(key.Wrapped[:], s.Wrapped)
 	v := person.NewVault(masterKeys(t, s.Master), &oneKey{key})
 	if got, err := v.Decrypt(t.Context(), event, hold, s.Blob); err != nil || got != anna {
-		t.Errorf("decrypted as %q %q, %v", got.Email, got.Name, err)
+		t.Errorf("decrypted as %q %q, %v; got %+v, want %+v", got.Email, got.Name, err, got, anna)
 	}
 	if contact := v.EmailHash("acme", anna.Email); contact != holdfast.EmailHash(s.Contact) {
-		t.Errorf("the address has the contact ID %x, and had %x: its orders are not found", contact[:], s.Contact)
+		t.Errorf("the address has the contact ID %x, and had %x: its orders are not found; got contact = %v, want %v",
+			contact[:], s.Contact, contact, holdfast.EmailHash(s.Contact))
 	}
 }
 

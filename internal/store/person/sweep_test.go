@@ -96,7 +96,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	left := known()
 	for name, h := range map[string]holdfast.Hold{"sold": sold, "open": open, "cancelling": voiding} {
 		if !slices.Contains(left, h.ID) {
-			t.Errorf("the data of the %s hold was erased", name)
+			t.Errorf("the data of the %s hold was erased; got left = %+v, want it to contain %v", name, left, h.ID)
 		}
 	}
 	for name, h := range map[string]holdfast.Hold{"expired": expired, "released": released, "failed": failed} {
@@ -128,7 +128,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := person.AbandonedHolds(ctx, c, event, 9); err != nil || len(got) != 1 || got[0] != refused {
-		t.Errorf("abandoned: %v, %v", got, err)
+		t.Errorf("abandoned: %v, %v; want len(got) = 1, got[0] = %v", got, err, refused)
 	}
 }
 
@@ -177,6 +177,6 @@ func TestEntrantsAreFoundAndSwept(t *testing.T) {
 	}
 	cluster.Advance(time.Second)
 	if erased, err := (&person.Sweeper{Client: c}).Sweep(ctx); err != nil || erased != 3 {
-		t.Errorf("after the sale has closed, a sweep erases %d entrants: %v", erased, err)
+		t.Errorf("after the sale has closed, a sweep erases %d entrants: %v, want 3", erased, err)
 	}
 }

@@ -95,7 +95,8 @@ func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 		batch, err := teacher.diff(&theirs, from)
 		disktest.Must(t, err)
 		if len(batch.erased)+len(batch.keys) > 9000 {
-			t.Fatalf("a batch of %d holds and %d keys", len(batch.erased), len(batch.keys))
+			t.Fatalf("a batch of %d holds and %d keys; got len(batch.erased)+len(batch.keys) = %v, want at most 9000",
+				len(batch.erased), len(batch.keys), len(batch.erased)+len(batch.keys))
 		}
 		for _, h := range batch.erased {
 			pupil.erase(h)
@@ -112,7 +113,8 @@ func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 		t.Errorf("after %d batches the receiver has %+v, the sender %+v", lessons+1, pupil.summary(), teacher.summary())
 	}
 	if lessons < 2 {
-		t.Errorf("only %d batches: too few to test that a sync continues", lessons+1)
+		t.Errorf("only %d batches: too few to test that a sync continues; got lessons = %v, want at least 2",
+			lessons+1, lessons)
 	}
 }
 
@@ -154,7 +156,8 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 		})
 		withStore(func(s *Store) {
 			if got := s.Status(); got != before || got.Keys != len(keys) {
-				t.Errorf("after a restart: %+v, before: %+v", got, before)
+				t.Errorf("after a restart: %+v, before: %+v; want the result = %+v, got.Keys = %v",
+					got, before, before, len(keys))
 			}
 			holds := 0
 			exported := 0
@@ -169,11 +172,12 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 				return nil
 			}))
 			if holds != len(keys)/2-1 || exported != len(keys) || len(s.index.cached) > cachedSegmentsMax {
-				t.Errorf("%d holds of event 1, %d keys, %d segments in memory", holds, exported, len(s.index.cached))
+				t.Errorf("%d holds of event 1, %d keys, %d segments in memory; want holds = %v, exported = %v, len(s.index.cached) <= %v",
+					holds, exported, len(s.index.cached), len(keys)/2-1, len(keys), cachedSegmentsMax)
 			}
 			for _, k := range []holdfast.PersonKey{keys[0], corrected, keys[segmentKeysMax+1]} {
 				if got, err := s.Get(k.Hold, k.Salt); err != nil || got != k {
-					t.Errorf("the key of %s: %v", k.Hold, err)
+					t.Errorf("the key of %s: %v; got %+v, want %+v", k.Hold, err, got, k)
 				}
 			}
 			disktest.Must(t, s.Erase(ctx, []holdfast.HoldID{corrected.Hold}))
@@ -207,7 +211,7 @@ func TestANearlyFullDiskTakesTheKeysOfBuyersWhoHaveSeats(t *testing.T) {
 		disktest.Must(t, s.Put(t.Context(), holdfast.PersonKey{Event: 1, Hold: holdfast.HoldID{1}}))
 		entry := holdfast.PersonKey{Event: 1, Hold: holdfast.NewBallotEntryID(1, time.Now(), [6]byte{})}
 		if err := s.Put(t.Context(), entry); !errors.Is(err, holdfast.Overloaded) {
-			t.Errorf("the key of a ballot's entry: %v", err)
+			t.Errorf("the key of a ballot's entry: %v, want %v", err, holdfast.Overloaded)
 		}
 	})
 }

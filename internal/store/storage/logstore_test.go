@@ -47,7 +47,7 @@ func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 
 	disk.SetFaults(memcluster.Faults{SyncError: syscall.EIO})
 	if err := one.Log.StoreLogs(entries(4, 5)); !errors.Is(err, syscall.EIO) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want %v", err, syscall.EIO)
 	}
 	disk.SetFaults(memcluster.Faults{})
 	var e raft.Log
@@ -79,7 +79,7 @@ func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 		t.Errorf("existing entries cannot be read: %v", err)
 	}
 	if err := <-stopped; !errors.Is(err, syscall.EIO) {
-		t.Errorf("stopped by %v", err)
+		t.Errorf("stopped by %v, want %v", err, syscall.EIO)
 	}
 	select {
 	case err := <-stopped:
@@ -106,7 +106,7 @@ func TestVoteIsSavedAtomically(t *testing.T) {
 	s, _ := openFailing(t, disk.Mount())
 	stable := closeAtEnd(t, openShard(t, s, 1)).Stable
 	if term, candidate := vote(stable); term != 0 || candidate != "" {
-		t.Errorf("before any vote: %d %q", term, candidate)
+		t.Errorf("before any vote: %d %q; want term = 0, candidate = %q", term, candidate, "")
 	}
 	must(t, stable.SetUint64([]byte("LastVoteTerm"), 5))
 	must(t, stable.Set([]byte("LastVoteCand"), []byte("a:1")))
@@ -208,7 +208,7 @@ func TestDamagedEntryStopsTheNode(t *testing.T) {
 	var e raft.Log
 	must(t, log.GetLog(1, &e))
 	if err := log.GetLog(2, &e); err == nil || !strings.Contains(err.Error(), "entry 2") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error with %q", err, "entry 2")
 	}
 	if err := <-stopped; err == nil {
 		t.Error("the node still runs")
@@ -243,7 +243,7 @@ func TestCacheMatchesTheLog(t *testing.T) {
 				}
 			}
 			if n := cached.CachedBytes(); n > 16<<20 {
-				t.Fatalf("%d bytes are cached", n)
+				t.Fatalf("%d bytes are cached, want at most %v", n, 16<<20)
 			}
 			for i := uint64(1); i <= last+1; i++ {
 				var a, b raft.Log
@@ -251,7 +251,8 @@ func TestCacheMatchesTheLog(t *testing.T) {
 				errB := plain.GetLog(i, &b)
 				if !errors.Is(errA, errB) || a.Index != b.Index ||
 					len(a.Data) != len(b.Data) {
-					t.Fatalf("entry %d: %v %v, in the store %v %v", i, a.Index, errA, b.Index, errB)
+					t.Fatalf("entry %d: %v %v, in the store %v %v; got len(a.Data) = %v; want errA = %v, a.Index = %v, len(a.Data) = %v",
+						i, a.Index, errA, b.Index, errB, len(a.Data), errB, b.Index, len(b.Data))
 				}
 			}
 		}
@@ -296,7 +297,8 @@ func TestSnapshotsComeBack(t *testing.T) {
 		must(t, err)
 		must(t, body.Close())
 		if string(content) != "40 "+state || meta.Size != int64(len(content)) {
-			t.Errorf("%d bytes were read, and the reported size is %d", len(content), meta.Size)
+			t.Errorf("%d bytes were read, and the reported size is %d; got content = %q; want content = %q, meta.Size = %v",
+				len(content), meta.Size, string(content), "40 "+state, int64(len(content)))
 		}
 		if fmt.Sprint(meta.Configuration) != fmt.Sprint(configuration) || meta.Term != 2 ||
 			meta.ConfigurationIndex != 7 ||

@@ -57,10 +57,10 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 
 		disk.Fill(0)
 		if err := one.Log.StoreLogs(entries(4, 5)); !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("a full disk: %v", err)
+			t.Errorf("a full disk: %v, want %v", err, syscall.ENOSPC)
 		}
 		if err := s.Failed(); !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("the node still runs: %v", err)
+			t.Errorf("the node still runs: %v, want %v", err, syscall.ENOSPC)
 		}
 		one.Close() // the error is ignored: pending data cannot be written to the full disk
 		s.Close()
@@ -107,7 +107,8 @@ func TestBallastFileUsesSpace(t *testing.T) {
 	var ballast syscall.Stat_t
 	must(t, syscall.Stat(filepath.Join(dir, "ballast"), &ballast))
 	if free, err := disk.Free(); ballast.Blocks*512 < 64<<20 || free == 0 || err != nil {
-		t.Errorf("the ballast file takes %d blocks, and %d bytes are free: %v", ballast.Blocks, free, err)
+		t.Errorf("the ballast file takes %d blocks, and %d bytes are free: %v; got ballast.Blocks*512 = %v; want ballast.Blocks*512 >= %v, free != 0",
+			ballast.Blocks, free, err, ballast.Blocks*512, 64<<20)
 	}
 	must(t, disk.Reserve(0))
 	must(t, disk.Reserve(0))

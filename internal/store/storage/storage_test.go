@@ -59,7 +59,7 @@ func TestIdentitySurvivesRestart(t *testing.T) {
 		s := open(t, c, "n1")
 		first := s.Identity()
 		if !strings.HasPrefix(first.ID, "n1-") || len(first.ID) != len("n1-00000000") {
-			t.Fatalf("id %q", first.ID)
+			t.Fatalf("id %q; want first.ID to begin with %q, len(first.ID) = %v", first.ID, "n1-", len("n1-00000000"))
 		}
 		must(t, s.UpdateIdentity(func(id *storage.Identity) {
 			id.Cluster = "hf-1"
@@ -74,7 +74,7 @@ func TestIdentitySurvivesRestart(t *testing.T) {
 		}
 		closeAll(t, s)
 		if _, err := tryOpen(t, c, "n2"); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("another name on the same data: %v", err)
+			t.Errorf("another name on the same data: %v, want %v", err, holdfast.Invalid)
 		}
 	})
 }
@@ -164,7 +164,7 @@ func TestTheLogComesBack(t *testing.T) {
 				}
 			}
 			if err := s.Log.GetLog(last+1, &e); !errors.Is(err, raft.ErrLogNotFound) {
-				t.Errorf("an entry that was removed: %v", err)
+				t.Errorf("an entry that was removed: %v, want %v", err, raft.ErrLogNotFound)
 			}
 		}
 		check(one)

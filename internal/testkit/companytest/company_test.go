@@ -46,7 +46,8 @@ func TestCompanyHasAYearBehindIt(t *testing.T) {
 		return len(ledger.Months[0].Totals)
 	}
 	if sale := s.Offloaded.Starts.AddDate(0, 0, -14); totalsOf(sale) == 0 || totalsOf(s.QuietMonth) != 0 {
-		t.Errorf("the ledger has %d totals in %v, and %d in the quiet month", totalsOf(sale), sale, totalsOf(s.QuietMonth))
+		t.Errorf("the ledger has %d totals in %v, and %d in the quiet month; want totalsOf(sale) != 0, totalsOf(s.QuietMonth) = 0",
+			totalsOf(sale), sale, totalsOf(s.QuietMonth))
 	}
 	attendance, err := organizer.GetAttendance.Call(t.Context(), owner, organizer.EventRef{Event: s.Finished.Name})
 	if err != nil || attendance.Arrived == 0 || attendance.Arrived == attendance.Tickets {

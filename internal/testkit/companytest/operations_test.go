@@ -64,7 +64,8 @@ func TestEveryRoleCallsEveryOperation(t *testing.T) {
 	}
 	t.Logf("always refused: %v", neverDone)
 	if len(neverDone) > len(rows)/5 {
-		t.Errorf("%d of %d operations were always refused: add to samples", len(neverDone), len(rows))
+		t.Errorf("%d of %d operations were always refused: add to samples, want len(neverDone) <= %v",
+			len(neverDone), len(rows), len(rows)/5)
 	}
 }
 

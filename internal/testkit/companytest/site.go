@@ -207,7 +207,7 @@ func (f *Frontend) SignIn(user holdfast.User) *http.Client {
 	f.site.must(err)
 	response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		f.site.tb.Fatalf("%s cannot sign in: %s", user.Email, response.Status)
+		f.site.tb.Fatalf("%s cannot sign in: status %s, want 200", user.Email, response.Status)
 	}
 	return browser
 }

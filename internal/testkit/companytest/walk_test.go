@@ -91,7 +91,8 @@ func checkReach(t *testing.T, f *Frontend, walkers []*walker) {
 	})
 	t.Logf("no link or button leads to:\n%s", strings.Join(missed, "\n"))
 	if len(missed) > len(pages)/3 {
-		t.Errorf("links and buttons lead to only %d of %d routes", len(pages)-len(missed), len(pages))
+		t.Errorf("links and buttons lead to only %d of %d routes; got len(missed) = %v, want at most %v",
+			len(pages)-len(missed), len(pages), len(missed), len(pages)/3)
 	}
 }
 
@@ -408,7 +409,8 @@ func (w *walker) openEveryPage() {
 			}
 			w.rest()
 			if p := w.send(&a); p.status >= http.StatusInternalServerError {
-				w.Errorf("%s: GET %s: %d %.300s", w.name, path, p.status, p.text)
+				w.Errorf("%s: GET %s: %d %.300s, want p.status < %v",
+					w.name, path, p.status, p.text, http.StatusInternalServerError)
 			}
 		}
 	}

@@ -85,7 +85,7 @@ func TestAMountIsAFileSystemLikeAnyOther(t *testing.T) {
 	}
 	st, err := os.Stat(file)
 	if err != nil || st.Size() != int64(len(data)) || st.Mode() != 0o640 {
-		t.Errorf("%v, %v", st, err)
+		t.Errorf("got %v, %v; want st.Size() = %v, st.Mode() = %v", st, err, int64(len(data)), 0o640)
 	}
 	f, err := os.OpenFile(file, os.O_APPEND|os.O_WRONLY, 0)
 	must(t, err)
@@ -96,7 +96,7 @@ func TestAMountIsAFileSystemLikeAnyOther(t *testing.T) {
 	}
 	must(t, os.Rename(file, filepath.Join(d.Path(), "g")))
 	if entries, err := os.ReadDir(path); err != nil || len(entries) != 0 {
-		t.Errorf("%v, %v", entries, err)
+		t.Errorf("got %v, %v, want len(entries) = 0", entries, err)
 	}
 	lock, err := os.OpenFile(filepath.Join(d.Path(), "g"), os.O_RDWR, 0)
 	must(t, err)
@@ -104,12 +104,12 @@ func TestAMountIsAFileSystemLikeAnyOther(t *testing.T) {
 	must(t, err)
 	must(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB))
 	if err := syscall.Flock(int(other.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
-		t.Errorf("a lock that is taken: %v", err)
+		t.Errorf("a lock that is taken: %v, want %v", err, syscall.EWOULDBLOCK)
 	}
 	must(t, errors.Join(other.Close(), lock.Close(), os.RemoveAll(filepath.Join(d.Path(), "a")),
 		os.Remove(filepath.Join(d.Path(), "g"))))
 	if entries, err := os.ReadDir(d.Path()); err != nil || len(entries) != 0 {
-		t.Errorf("left are %v, %v", entries, err)
+		t.Errorf("left are %v, %v, want len(entries) = 0", entries, err)
 	}
 }
 
@@ -127,19 +127,21 @@ func TestAMapSeesWhatIsWritten(t *testing.T) {
 	defer func() { must(t, syscall.Munmap(mapped)) }()
 	for i := range 8 {
 		if mapped[i*page] != 0 {
-			t.Fatalf("page %d is not empty", i)
+			t.Fatalf("page %d is not empty; got mapped[i*page] = %v, want 0", i, mapped[i*page])
 		}
 		_, err := f.WriteAt([]byte{byte(i) + 1}, int64(i)*page)
 		must(t, err)
 		if mapped[i*page] != byte(i)+1 {
-			t.Fatalf("page %d in the map is not what was written", i)
+			t.Fatalf("page %d in the map is not what was written; got mapped[i*page] = %v, want %v",
+				i, mapped[i*page], byte(i)+1)
 		}
 	}
 	must(t, f.Truncate(12*page))
 	_, err = f.WriteAt([]byte("grown"), 11*page)
 	must(t, err)
 	if string(mapped[11*page:11*page+5]) != "grown" {
-		t.Error("the map does not see what the file has grown by")
+		t.Errorf("the map does not see what the file has grown by: got %q, want %q",
+			string(mapped[11*page:11*page+5]), "grown")
 	}
 }
 
@@ -156,7 +158,7 @@ func TestAMapThatIsWrittenToIsDurableAfterMsync(t *testing.T) {
 	syncPath(t, d.Path())
 	fail(t, d, 1)
 	if got, err := os.ReadFile(path); err != nil || !strings.HasPrefix(string(got), "mapped") {
-		t.Errorf("%q, %v", got[:min(len(got), 10)], err)
+		t.Errorf("%q, %v; got %.2000q, want it to begin with %q", got[:min(len(got), 10)], err, string(got), "mapped")
 	}
 }
 
@@ -176,7 +178,7 @@ func TestAfterACutTheKernelSeesWhatIsLeft(t *testing.T) {
 	defer f.Close()
 	counts := fail(t, d, 1)
 	if got, err := os.ReadFile(path); err != nil || string(got) != "synced" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v, want %q", got, err, "synced")
 	}
 	if _, err := f.Stat(); err == nil {
 		_, err = f.ReadAt(make([]byte, 1), 4096)
@@ -210,7 +212,7 @@ func TestEveryWayToSyncIsSeen(t *testing.T) {
 				syncPath(t, d.Path())
 				fail(t, d, seed)
 				if got, err := os.ReadFile(f.Name()); err != nil || string(got) != "written" {
-					t.Errorf("seed %d: %q, %v", seed, got, err)
+					t.Errorf("seed %d: %q, %v, want %q", seed, got, err, "written")
 				}
 			}
 		})
@@ -256,6 +258,6 @@ func TestACloseLeavesTheFiles(t *testing.T) {
 	must(t, d.Close())
 	got, err := os.ReadFile(filepath.Join(filepath.Dir(d.Path()), "tree", "a", "f"))
 	if err != nil || string(got) != "one" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v, want %q", got, err, "one")
 	}
 }

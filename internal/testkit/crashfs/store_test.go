@@ -248,7 +248,7 @@ func TestALargeWriteIsTornAtSectorsAndNowhereElse(t *testing.T) {
 		}
 	}
 	if torn < 20 || whole < 20 || len(sizes) != 8 {
-		t.Errorf("%d torn, %d whole, torn at %v", torn, whole, sizes)
+		t.Errorf("%d torn, %d whole, torn at %v; want torn >= 20, whole >= 20, len(sizes) = 8", torn, whole, sizes)
 	}
 }
 
@@ -293,7 +293,7 @@ func TestEveryByteIsOneThatWasWritten(t *testing.T) {
 			}
 			note()
 			if got := image(t, s)["f"]; got != string(model) {
-				t.Fatalf("seed %d: what is read is not what was written", seed)
+				t.Fatalf("seed %d: what is read is not what was written; got %q, want %q", seed, got, string(model))
 			}
 		}
 		cut(t, s, seed)
@@ -347,8 +347,8 @@ func TestOldChangesAreWrittenBackWithoutSync(t *testing.T) {
 		must(t, s.WriteBack())
 		for seed := range uint64(20) {
 			cut(t, s, seed)
-			if image(t, s)["f"] != "old" {
-				t.Fatal("what was five seconds old is lost")
+			if got := image(t, s)["f"]; got != "old" {
+				t.Fatalf("what was five seconds old is lost: got %q, want %q", got, "old")
 			}
 		}
 	})
@@ -369,7 +369,7 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 	for i := 0; err == nil; i++ {
 		_, err = s.Create(s.Root(), fmt.Sprint("g", i), 0o600)
 		if len(s.inodes) > inodesMax {
-			t.Fatal("there is no end of files")
+			t.Fatalf("there is no end of files: got len(s.inodes) = %v, want at most %v", len(s.inodes), inodesMax)
 		}
 		// Reach the store's limit on inodes by adding fake ones, because each real file would use up a file descriptor.
 		if i > 200 && err == nil {
@@ -384,7 +384,7 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 		}
 	}
 	if err != syscall.ENOSPC {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, syscall.ENOSPC)
 	}
 }
 
@@ -412,17 +412,17 @@ func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 		must(t, s.Cut(1))
 		<-ended
 		if told != syscall.EIO {
-			t.Errorf("it was told %v", told)
+			t.Errorf("it was told %v, want %v", told, syscall.EIO)
 		}
 		if _, err := s.Lookup(s.Root(), "f"); err != syscall.EIO {
-			t.Errorf("without power: %v", err)
+			t.Errorf("without power: %v, want %v", err, syscall.EIO)
 		}
 		s.Resume()
 		if got := image(t, s); len(got) != 1 || got["f"] != "" {
 			t.Errorf("left is %q", got)
 		}
 		if _, err := s.Write(inode, []byte("x"), 0); err != syscall.ESTALE {
-			t.Errorf("a file that was open before the cut: %v", err)
+			t.Errorf("a file that was open before the cut: %v, want %v", err, syscall.ESTALE)
 		}
 	})
 }
@@ -435,11 +435,11 @@ func TestUnreachableInodesAreFreed(t *testing.T) {
 	must(t, s.Sync(s.Root()))
 	data := make([]byte, 3)
 	if n, err := s.Read(inode, data, 0); n != 3 || err != nil {
-		t.Errorf("a file that is open, after it was removed: %d, %v", n, err)
+		t.Errorf("a file that is open, after it was removed: %d, %v, want 3", n, err)
 	}
 	s.Release(inode)
 	if len(s.inodes) != 1 {
-		t.Errorf("%d inodes are left, of which one is the top folder", len(s.inodes))
+		t.Errorf("%d inodes are left, of which one is the top folder, want 1", len(s.inodes))
 	}
 }
 

@@ -68,7 +68,8 @@ func TestTenantsAreApart(t *testing.T) {
 		now := tr.stateSeenBy(owner)
 		for read := range now {
 			if now[read] != tr.state[read] {
-				t.Errorf("%s has changed what acme reads with %s", by, read)
+				t.Errorf("%s has changed what acme reads with %s; got now[read] = %q, want %q",
+					by, read, now[read], tr.state[read])
 			}
 		}
 		tr.state = now
@@ -169,7 +170,8 @@ const commandsPerKind = 6
 func (tr *trial) tryCommand(kind command.Kind) {
 	denied := func(c caller, event holdfast.EventID, cmd command.Command) {
 		if result, err := c.submit(event, cmd); !errors.Is(err, holdfast.Denied) {
-			tr.Errorf("%s sends %s for event %d: %s, %v", c.name, kind, event, result.Outcome.String(), err)
+			tr.Errorf("%s sends %s for event %d: %s, %v, want %v",
+				c.name, kind, event, result.Outcome.String(), err, holdfast.Denied)
 		}
 	}
 	if kind.Roles()&role.AnyUser == 0 {
@@ -322,7 +324,7 @@ func (tr *trial) lacks(what string, answer []byte, secrets ...string) {
 func (tr *trial) tryRead(row *query.Row, own *tenant) {
 	denied := func(c caller, t *tenant) {
 		if _, err := c.read(row, t.event, tr.request(row, t)); !errors.Is(err, holdfast.Denied) {
-			tr.Errorf("%s reads %s of %s: %v", c.name, row.Name, t.spec.Name, err)
+			tr.Errorf("%s reads %s of %s: %v, want %v", c.name, row.Name, t.spec.Name, err, holdfast.Denied)
 		}
 	}
 	if row.Roles&role.CheckIn == 0 {
@@ -337,7 +339,8 @@ func (tr *trial) tryRead(row *query.Row, own *tenant) {
 	}
 	if row.Roles&role.Owner == 0 {
 		if row.Roles&role.AnyUser != 0 {
-			tr.Errorf("%s is for users but not for owners, so this test does not try it", row.Name)
+			tr.Errorf("%s is for users but not for owners, so this test does not try it; got row.Roles&role.AnyUser = %v, want 0",
+				row.Name, row.Roles&role.AnyUser)
 		}
 		return
 	}
@@ -384,12 +387,12 @@ func (tr *trial) tryHashes(staff map[holdfast.UserRole]caller) {
 			needed bool
 		}{{"an invited address", v.invited, edits}, {"a promotion code", v.promo, searches}, {"a buyer's address", v.emailHash, searches}} {
 			if seen := bytes.Contains(all, hash.bytes[:]); seen != hash.needed {
-				tr.Errorf("%s sees the hash of %s: %t", c.name, hash.name, seen)
+				tr.Errorf("%s sees the hash of %s: %t, want %v", c.name, hash.name, seen, hash.needed)
 			}
 		}
 	}
 	if _, err := edge.read(query.OrdersOf.Row, v.event, query.OrdersOfRequest{}); !errors.Is(err, holdfast.Invalid) {
-		tr.Errorf("an edge frontend lists the orders without an address: %v", err)
+		tr.Errorf("an edge frontend lists the orders without an address: %v, want %v", err, holdfast.Invalid)
 	}
 }
 
@@ -505,13 +508,15 @@ func (tr *trial) tryRoutes(own *tenant) {
 	checkIn := signIn("staff-check-in")
 	_, body := try(max, "GET /dashboard/events/{event}/orders/{order}", own, own)
 	if !bytes.Contains(body, []byte(own.person.Name)) {
-		tr.Fatalf("an owner cannot open an order, so this test shows nothing: %s", body)
+		tr.Fatalf("an owner cannot open an order, so this test shows nothing: %s, want it to contain %q",
+			body, own.person.Name)
 	}
 	if _, body := try(eve, "GET /e/{event}", own, own); bytes.Contains(body, []byte(v.spec.Name)) {
 		tr.Error("a show has the dates of another organization's show of the same name")
 	}
 	if _, body := try(max, organizer.GetOrder.Pattern(), own, own); !bytes.Contains(body, []byte(own.person.Name)) {
-		tr.Fatalf("an owner cannot read an order, so this test shows nothing: %s", body)
+		tr.Fatalf("an owner cannot read an order, so this test shows nothing: %s, want it to contain %q",
+			body, own.person.Name)
 	}
 	for r := holdfast.NoRole; r <= holdfast.RoleAuditor; r++ {
 		session := "none"
@@ -525,7 +530,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 				continue
 			}
 			if status, _ := try(session, row.Pattern(), v, v); status != want {
-				tr.Errorf("%s answers the role %q with %d", row.Name, r, status)
+				tr.Errorf("%s answers the role %q with %d, want %v", row.Name, r, status, want)
 			}
 		}
 	}

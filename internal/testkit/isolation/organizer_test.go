@@ -306,7 +306,8 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 	seen := do(s, viewer, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: ben})
 	if seen.Name+seen.URL != "" || strings.Contains(export.String(), "Böhm") ||
 		!strings.Contains(export.String(), ben) {
-		s.Errorf("a viewer sees %+v and %s", seen, &export)
+		s.Errorf("a viewer sees %+v and %s; got seen.Name+seen.URL = %q; want seen.Name+seen.URL = %q, export not to contain %q, export to contain %q",
+			seen, &export, seen.Name+seen.URL, "", "Böhm", ben)
 	}
 
 	var authors []string
@@ -367,7 +368,8 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 		if response.StatusCode == http.StatusTooManyRequests && response.Header.Get("Retry-After") != "" {
 			break
 		} else if response.StatusCode != http.StatusUnauthorized || guesses == 1000 {
-			s.Fatalf("guess %d: %s", guesses, response.Status)
+			s.Fatalf("guess %d: %s; got response.StatusCode = %v; want response.StatusCode = %v, guesses != 1000",
+				guesses, response.Status, response.StatusCode, http.StatusUnauthorized)
 		}
 	}
 	do(s, rival, organizer.ListUsers, organizer.ListRequest{}) // a key that has worked goes on

@@ -211,7 +211,7 @@ func (w *world) tenant(name string) *tenant {
 		w.Helper()
 		result, err := w.operator.submit(t.event, cmd)
 		if err != nil || result.Outcome != holdfast.OK {
-			w.Fatalf("%s: %s, %v", cmd.Head().Kind, result.Outcome.String(), err)
+			w.Fatalf("%s: %s, %v, want %v", cmd.Head().Kind, result.Outcome.String(), err, holdfast.OK)
 		}
 		return result
 	}

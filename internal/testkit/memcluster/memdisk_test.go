@@ -56,12 +56,12 @@ func TestACrashLosesWhatWasNotSynced(t *testing.T) {
 	must(t, dir.Sync())
 	write(t, dir, "both", "lost", false)
 	if got := content(t, dir, "both"); got != "kept lost" {
-		t.Errorf("before the crash: %q", got)
+		t.Errorf("before the crash: %q, want %q", got, "kept lost")
 	}
 	old := dir
 	dir = openDir(t, d)
 	if got := content(t, dir, "both"); got != "kept " {
-		t.Errorf("after the crash: %q", got)
+		t.Errorf("after the crash: %q, want %q", got, "kept ")
 	}
 	if _, err := old.Names(); err == nil {
 		t.Error("the crashed process continues")
@@ -105,7 +105,8 @@ func TestATornTailKeepsWhatWasSynced(t *testing.T) {
 		write(t, dir, "f", "not synced", false)
 		got := content(t, openDir(t, d), "f")
 		if !strings.HasPrefix(got, "synced|") || len(got) > len("synced|not synced") {
-			t.Fatalf("got %q", got)
+			t.Fatalf("got %q; want the result to begin with %q, len(got) <= %v",
+				got, "synced|", len("synced|not synced"))
 		}
 		torn = torn || len(got) > len("synced|") && !strings.HasPrefix("synced|not synced", got)
 	}
@@ -120,17 +121,17 @@ func TestDiskInjectsConfiguredFaults(t *testing.T) {
 	f, err := dir.Append("f")
 	must(t, err)
 	if _, err := f.Write(make([]byte, 101)); !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("a write that exceeds the free space: %v", err)
+		t.Errorf("a write that exceeds the free space: %v, want %v", err, syscall.ENOSPC)
 	}
 	d.SetFaults(memcluster.Faults{WriteError: syscall.EIO})
 	if _, err := f.Write([]byte("x")); !errors.Is(err, syscall.EIO) {
-		t.Errorf("a write: %v", err)
+		t.Errorf("a write: %v, want %v", err, syscall.EIO)
 	}
 	d.SetFaults(memcluster.Faults{SyncError: syscall.EIO})
 	_, err = f.Write([]byte("x"))
 	must(t, err)
 	if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-		t.Errorf("a sync: %v", err)
+		t.Errorf("a sync: %v, want %v", err, syscall.EIO)
 	}
 	reading, err := dir.Open("f")
 	must(t, err)
@@ -150,7 +151,7 @@ func TestARaftLogIsDurableWhenItAnswers(t *testing.T) {
 		must(t, log.StoreLogs([]*raft.Log{{Index: 1}, {Index: 2}}))
 		must(t, log.SetUint64([]byte("term"), 7))
 		if passed := time.Since(began); passed != 20*time.Millisecond {
-			t.Errorf("two syncs took %v", passed)
+			t.Errorf("two syncs took %v, want %v", passed, 20*time.Millisecond)
 		}
 		answered := make(chan error, 1)
 		go func() { answered <- log.StoreLogs([]*raft.Log{{Index: 3}}) }()
@@ -169,7 +170,7 @@ func TestARaftLogIsDurableWhenItAnswers(t *testing.T) {
 			t.Errorf("the log has entries to %d and term %d, want 2 and 7", last, term)
 		}
 		if _, err := d.Mount().Raft("b", false); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("a log that does not exist: %v", err)
+			t.Errorf("a log that does not exist: %v, want %v", err, fs.ErrNotExist)
 		}
 	})
 }
@@ -184,7 +185,7 @@ func TestLostSyncIsDetected(t *testing.T) {
 	log, err = d.Mount().Raft("a", true)
 	must(t, err)
 	if last, err := log.LastIndex(); err != nil || last != 0 {
-		t.Errorf("entries to %d, %v", last, err)
+		t.Errorf("entries to %d, %v, want 0", last, err)
 	}
 }
 
@@ -200,12 +201,12 @@ func TestFilesAreListed(t *testing.T) {
 	}
 	d.Damage("a/b", 0)
 	if got := content(t, dir, "b"); got != "uwo" {
-		t.Errorf("a flipped bit makes %q", got)
+		t.Errorf("a flipped bit makes %q, want %q", got, "uwo")
 	}
 	d.Remove("a/b")
 	d.Wipe()
 	if names, err := openDir(t, d).Names(); err != nil || len(names) != 0 {
-		t.Errorf("after a wipe: %v, %v", names, err)
+		t.Errorf("after a wipe: %v, %v, want len(names) = 0", names, err)
 	}
 }
 
@@ -259,7 +260,7 @@ func TestInterruptedWriteIsAtomic(t *testing.T) {
 		there[len(found.Entries("r"))]++
 	}
 	if there[0] == 0 || there[2] == 0 || len(there) != 2 {
-		t.Errorf("number of entries after the crashes: %v", there)
+		t.Errorf("number of entries after the crashes: %v; want there[0] != 0, there[2] != 0, len(there) = 2", there)
 	}
 }
 
@@ -270,7 +271,7 @@ func TestADamagedEntryIsReadDamaged(t *testing.T) {
 	must(t, log.StoreLogs(
 		[]*raft.Log{{Index: 5, Type: raft.LogCommand, Data: []byte("abc")}, {Index: 6, Type: raft.LogNoop}}))
 	if got := d.Entries("r"); !slices.Equal(got, []uint64{5}) {
-		t.Errorf("entries with commands: %v", got)
+		t.Errorf("entries with commands: %v, want %+v", got, []uint64{5})
 	}
 	d.DamageLog("r", 5)
 	log, err = d.Mount().Raft("r", false) // mounting again simulates a crash; the damage must persist
@@ -278,6 +279,6 @@ func TestADamagedEntryIsReadDamaged(t *testing.T) {
 	var e raft.Log
 	must(t, log.GetLog(5, &e))
 	if string(e.Data) == "abc" || len(e.Data) != 3 {
-		t.Errorf("the entry is %q", e.Data)
+		t.Errorf("the entry is %q; want e.Data != %q, len(e.Data) = 3", e.Data, "abc")
 	}
 }

@@ -58,10 +58,11 @@ func TestBytesArriveInOrderAfterTheirDelay(t *testing.T) {
 			must(t, err)
 		}
 		if got := read(t, b, 23); got != "one two three four five" {
-			t.Errorf("got %q", got)
+			t.Errorf("got %q, want %q", got, "one two three four five")
 		}
 		if passed := time.Since(began); passed < 50*time.Millisecond || passed > 3*time.Second {
-			t.Errorf("the transfer took %v", passed)
+			t.Errorf("the transfer took %v; want passed >= %v, passed <= %v",
+				passed, 50*time.Millisecond, 3*time.Second)
 		}
 		// Only the link from a to b was slowed down, so a reply must arrive at once.
 		began = time.Now()
@@ -69,7 +70,7 @@ func TestBytesArriveInOrderAfterTheirDelay(t *testing.T) {
 		must(t, err)
 		read(t, a, 4)
 		if time.Since(began) != 0 {
-			t.Errorf("the way back took %v", time.Since(began))
+			t.Errorf("the way back took %v, want %v", time.Since(began), 0)
 		}
 	})
 }
@@ -84,11 +85,11 @@ func TestOverACutLinkNothingArrivesUntilItHeals(t *testing.T) {
 		_, err = b.Write([]byte("on time"))
 		must(t, err)
 		if got := read(t, a, 7); got != "on time" {
-			t.Errorf("got %q", got)
+			t.Errorf("got %q, want %q", got, "on time")
 		}
 		b.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("over the cut link: %v", err)
+			t.Errorf("over the cut link: %v, want %v", err, os.ErrDeadlineExceeded)
 		}
 		b.SetReadDeadline(time.Time{})
 		go func() {
@@ -96,14 +97,15 @@ func TestOverACutLinkNothingArrivesUntilItHeals(t *testing.T) {
 			n.Heal("a", "b")
 		}()
 		if got := read(t, b, 4); got != "late" {
-			t.Errorf("got %q", got)
+			t.Errorf("got %q, want %q", got, "late")
 		}
 
 		n.Cut("a", "b")
 		began := time.Now()
 		if _, err := n.Host("a").Dial("b:1", 3*time.Second); !errors.Is(err, os.ErrDeadlineExceeded) ||
 			time.Since(began) != 3*time.Second {
-			t.Errorf("a dial over the cut link: %v after %v", err, time.Since(began))
+			t.Errorf("a dial over the cut link: %v after %v; want err = %v, time.Since(began) = %v",
+				err, time.Since(began), os.ErrDeadlineExceeded, 3*time.Second)
 		}
 	})
 }
@@ -116,10 +118,10 @@ func TestAConnectionEnds(t *testing.T) {
 		must(t, err)
 		must(t, a.Close())
 		if got, err := io.ReadAll(b); err != nil || string(got) != "last words" {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v, want %q", got, err, "last words")
 		}
 		if _, err := b.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
-			t.Errorf("to a closed connection: %v", err)
+			t.Errorf("to a closed connection: %v, want %v", err, syscall.EPIPE)
 		}
 
 		a, err = n.Host("a").Dial("b:1", time.Second)
@@ -127,7 +129,7 @@ func TestAConnectionEnds(t *testing.T) {
 		var waiting sync.WaitGroup
 		waiting.Go(func() {
 			if _, err := a.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-				t.Errorf("after a reset: %v", err)
+				t.Errorf("after a reset: %v, want %v", err, syscall.ECONNRESET)
 			}
 		})
 		synctest.Wait()
@@ -137,12 +139,12 @@ func TestAConnectionEnds(t *testing.T) {
 
 		n.Crash("b")
 		if _, err := n.Host("a").Dial("b:1", time.Second); !errors.Is(err, syscall.ECONNREFUSED) {
-			t.Errorf("a host that crashed: %v", err)
+			t.Errorf("a host that crashed: %v, want %v", err, syscall.ECONNREFUSED)
 		}
 		l, err := n.Host("b").Listen("b:1")
 		must(t, err)
 		if _, err := n.Host("b").Listen("b:1"); !errors.Is(err, syscall.EADDRINUSE) {
-			t.Errorf("an address that is in use: %v", err)
+			t.Errorf("an address that is in use: %v, want %v", err, syscall.EADDRINUSE)
 		}
 		if _, err := n.Host("a").Listen("b:2"); err == nil {
 			t.Error("a host listens on another host's address")
@@ -157,7 +159,8 @@ func TestAWriterWaitsForASlowReader(t *testing.T) {
 		a.SetWriteDeadline(time.Now().Add(time.Second))
 		n, err := a.Write(make([]byte, 10<<20))
 		if !errors.Is(err, os.ErrDeadlineExceeded) || n == 0 || n > 1<<20 {
-			t.Errorf("%d bytes were accepted: %v", n, err)
+			t.Errorf("%d bytes were accepted: %v; want err = %v, n != 0, n <= %v",
+				n, err, os.ErrDeadlineExceeded, 1<<20)
 		}
 		a.SetWriteDeadline(time.Time{})
 		go a.Write(make([]byte, 5<<20))
@@ -178,11 +181,11 @@ func TestBandwidthLimitDelaysData(t *testing.T) {
 		}
 		read(t, b, 4<<10)
 		if passed := time.Since(began); passed != 400*time.Millisecond {
-			t.Errorf("the first 4 KiB took %v", passed)
+			t.Errorf("the first 4 KiB took %v, want %v", passed, 400*time.Millisecond)
 		}
 		read(t, b, 4<<10)
 		if passed := time.Since(began); passed != 800*time.Millisecond {
-			t.Errorf("8 KiB took %v", passed)
+			t.Errorf("8 KiB took %v, want %v", passed, 800*time.Millisecond)
 		}
 	})
 }
@@ -207,10 +210,10 @@ func TestAWriterLearnsOfTheEndWhenTheReaderDoes(t *testing.T) {
 		}
 		n.HealAll()
 		if err := write(); !errors.Is(err, syscall.EPIPE) {
-			t.Errorf("when the end is there: %v", err)
+			t.Errorf("when the end is there: %v, want %v", err, syscall.EPIPE)
 		}
 		if _, err := a.Read(make([]byte, 1)); err != io.EOF {
-			t.Errorf("the reader: %v", err)
+			t.Errorf("the reader: %v, want %v", err, io.EOF)
 		}
 	})
 }
@@ -230,7 +233,8 @@ func TestQueuedDataArrivesWhenBandwidthLimitEnds(t *testing.T) {
 		began := time.Now()
 		n.Set("a", "b", memcluster.Link{})
 		if got := read(t, b, 32<<10+3); got[32<<10:] != "end" || time.Since(began) > 0 {
-			t.Errorf("%q after %v", got[32<<10:], time.Since(began))
+			t.Errorf("%q after %v; want got[32<<10:] = %q, time.Since(began) <= %v",
+				got[32<<10:], time.Since(began), "end", 0)
 		}
 	})
 }

@@ -503,7 +503,7 @@ func (s *transcript) mustApply(lines string) {
 		} else if strings.HasPrefix(rest[0], "at ") {
 			s.block(rest[:1])
 		} else if r := s.apply(0, rest[:n])[0].result; r.Outcome != holdfast.OK {
-			s.t.Fatalf("%s: %s", rest[0], r.Outcome.String())
+			s.t.Fatalf("%s: %s, want %v", rest[0], r.Outcome.String(), holdfast.OK)
 		}
 		rest = rest[n:]
 	}
@@ -592,7 +592,8 @@ func fillQueue(t *testing.T) outcomeCounts {
 	do(&command.JoinWaitlist{Proof: last, Count: 1})
 	do(&command.LeaveWaitlist{Buyer: key(5).Buyer()}, &command.JoinWaitlist{Proof: last, Count: 1})
 	if queue, _ = m.Queue(1); queue.Waitlisted != holdfast.WaitlistMax || refused[holdfast.WaitlistFull] != 1 {
-		t.Errorf("%d on the waitlist, %v", queue.Waitlisted, refused)
+		t.Errorf("%d on the waitlist, %v; want queue.Waitlisted = %v, refused[holdfast.WaitlistFull] = 1",
+			queue.Waitlisted, refused, holdfast.WaitlistMax)
 	}
 	for _, v := range m.Check() {
 		t.Error(v)

@@ -42,7 +42,7 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 	args := words[1:]
 	need := func(n int) {
 		if len(args) < n {
-			s.t.Fatalf("%q: %s needs %d words", line, verb, n)
+			s.t.Fatalf("%q: %s needs %d words; got len(args) = %v, want at least %v", line, verb, n, len(args), n)
 		}
 	}
 	switch verb {

@@ -14,7 +14,7 @@ func TestNoStepWaitsForATimeout(t *testing.T) {
 				began := time.Now()
 				do()
 				if took := time.Since(began); took > 100*time.Millisecond {
-					t.Errorf("%d nodes: %s took %v", members, step, took)
+					t.Errorf("%d nodes: %s took %v, want at most %v", members, step, took, 100*time.Millisecond)
 				}
 			}
 			var c *Cluster
@@ -24,7 +24,8 @@ func TestNoStepWaitsForATimeout(t *testing.T) {
 				timed("Advance", func() { c.Advance(time.Minute) })
 				timed("StepDown", c.StepDown)
 				if moved := c.Leader() != before; moved != (members > 1) {
-					t.Errorf("%d nodes: the leader was %s and is %s", members, before, c.Leader())
+					t.Errorf("%d nodes: the leader was %s and is %s; got moved = %v, want %v",
+						members, before, c.Leader(), moved, members > 1)
 				}
 			}
 			timed("Close", func() {

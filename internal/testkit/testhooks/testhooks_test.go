@@ -65,7 +65,7 @@ func TestPeersAreDialledByTheirProxies(t *testing.T) {
 	}
 	conn.Close()
 	if c.ClientAddress != "127.0.0.1:1" {
-		t.Errorf("clients are sent to %q", c.ClientAddress)
+		t.Errorf("clients are sent to %q, want %q", c.ClientAddress, "127.0.0.1:1")
 	}
 }
 

@@ -19,7 +19,7 @@ func TestNoImageIsBlank(t *testing.T) {
 	}
 	for _, name := range names {
 		if n := countColours(t, name); n < coloursMin {
-			t.Errorf("%s has only %d colours: run make images, and look at it", name, n)
+			t.Errorf("%s has only %d colours: run make images, and look at it, want at least %v", name, n, coloursMin)
 		}
 	}
 }

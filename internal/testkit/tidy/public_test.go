@@ -32,7 +32,7 @@ func TestOutsidersNeedNoInternalPackage(t *testing.T) {
 	}
 	const planted = `package p; import "x/internal/q"; type T struct{ A q.A; b q.B }; func F() q.C { return q.D() }`
 	if got := strings.Join(internalNames(t, "p.go", planted, false), " "); got != "q.A q.C" {
-		t.Errorf("found %q in the planted file", got)
+		t.Errorf("found %q in the planted file, want %q", got, "q.A q.C")
 	}
 }
 

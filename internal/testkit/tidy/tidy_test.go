@@ -310,7 +310,7 @@ func TestRulesCatchViolations(t *testing.T) {
 		"old time zone rules":        len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),
 	} {
 		if got < 1 {
-			t.Errorf("%s: the rule found no violation", violation)
+			t.Errorf("%s: the rule found no violation; got %v, want at least 1", violation, got)
 		}
 	}
 	if n := len(checkMachineFile("fsm/x.go", impure)); n != 3 {

@@ -66,7 +66,7 @@ func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
 	})
 	h, err := v.Hold(t.Context(), "key", visitor.SeatSelection{Best: &visitor.Best{Count: 2}})
 	if err != nil || h.ID != "hold_1" || failed != 1 {
-		t.Fatalf("%+v, %v, %d attempts failed", h, err, failed)
+		t.Fatalf("%+v, %v, %d attempts failed; want h.ID = %q, failed = 1", h, err, failed, "hold_1")
 	}
 	for _, d := range []*scriptedFrontend{dying, sound} {
 		if len(d.asked) != 1 || d.asked[0].Header.Get("Idempotency-Key") != "key" {
@@ -91,7 +91,7 @@ func TestRefusalIsNotRetried(t *testing.T) {
 		t.Errorf("%+v", err)
 	}
 	if len(d.asked) != 1 {
-		t.Errorf("the frontend got %d requests", len(d.asked))
+		t.Errorf("the frontend got %d requests, want 1", len(d.asked))
 	}
 }
 
@@ -102,7 +102,7 @@ func TestOverloadIsRetriedUntilDeadline(t *testing.T) {
 	}
 	v := visitor.New(visitor.Config{Frontends: []string{serve(t, d)}, Event: "e"})
 	if p, err := v.Join(t.Context()); err != nil || p.Number != 3 {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, %v, want p.Number = 3", p, err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -118,7 +118,7 @@ func TestOverloadIsRetriedUntilDeadline(t *testing.T) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if last := d.asked[len(d.asked)-1]; len(d.asked) != 6 || last.Header.Get("Authorization") != "Queue t" {
-		t.Error("the request was not sent three times with the token")
+		t.Errorf("%d requests, the last with %q, want 6 and the token", len(d.asked), last.Header.Get("Authorization"))
 	}
 }
 
@@ -129,7 +129,7 @@ func TestAwaitTurn(t *testing.T) {
 	d := &scriptedFrontend{answers: []func(http.ResponseWriter){place("waiting"), place("called"), place("admitted")}}
 	v := visitor.New(visitor.Config{Frontends: []string{serve(t, d)}, Event: "e"})
 	if p, err := v.AwaitTurn(t.Context()); err != nil || p.State != "admitted" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v, want p.State = %q", p, err, "admitted")
 	}
 }
 

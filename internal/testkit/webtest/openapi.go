@@ -112,7 +112,7 @@ func CheckResponse(t testing.TB, method, path string, a Response) {
 		pointer = "/paths/" + url.PathEscape(escaped) + "/" + strings.ToLower(
 			method) + "/responses/" + status + "/content/application~1json/schema"
 	} else if a.Status < 400 {
-		t.Errorf("%s %s answered %d, which openapi.yaml does not know", method, path, a.Status)
+		t.Errorf("%s %s answered %d, want a status that openapi.yaml lists", method, path, a.Status)
 		return
 	}
 	schema, err := d.Schema(pointer)

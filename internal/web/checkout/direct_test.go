@@ -38,7 +38,7 @@ func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 		}
 	}
 	if err := errors.New("x"); buyerError(err) != err {
-		t.Error("an error that is not the provider's was changed")
+		t.Errorf("an error that is not the provider's became %v, want %v", buyerError(err), err)
 	}
 }
 
@@ -52,8 +52,8 @@ func TestPaymentFrontendAddressesAreChecked(t *testing.T) {
 
 func TestTestModeFollowsFromThePublishableKey(t *testing.T) {
 	for key, test := range map[string]bool{"pk_test_1": true, "pk_live_1": false, "": false} {
-		if IsTestKey(key) != test {
-			t.Errorf("%q", key)
+		if got := IsTestKey(key); got != test {
+			t.Errorf("%q; got %v, want %v", key, got, test)
 		}
 	}
 }

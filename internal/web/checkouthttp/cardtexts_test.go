@@ -11,7 +11,7 @@ import (
 func TestDeclinedText(t *testing.T) {
 	for code, want := range map[string]string{"insufficient_funds": "insufficient funds", "payment_intent_authentication_failure": "your identity", "generic_decline": "Try another card"} {
 		if said := checkouthttp.DeclinedText(locale.English, code); !strings.Contains(said, want) || strings.Contains(said, "_") {
-			t.Errorf("%s: %q", code, said)
+			t.Errorf("%s: got %q, want %q in it and no code", code, said, want)
 		}
 	}
 }

@@ -58,14 +58,14 @@ func TestEveryWayToPayLittle(t *testing.T) {
 				var tickets orders.TicketsResponse
 				b.API(s, "GET", "/api/v1/orders/"+got.Order+"/tickets", nil).Want(200).Into(&tickets)
 				if len(tickets.Tickets) != 1 || !tickets.Tickets[0].Valid {
-					t.Errorf("%+v", tickets)
+					t.Errorf("got %+v; want len(tickets.Tickets) = 1, tickets.Tickets[0].Valid = true", tickets)
 				}
 				return
 			}
 			if c.status == 409 {
 				a.WantError(409, "amount_too_small").WantText("leave out the promotion code")
 				if again := b.API(s, "GET", "/api/v1/holds/"+h.ID, nil).Want(200).Hold(); again.State != "held" {
-					t.Errorf("after the refusal the hold is %s", again.State)
+					t.Errorf("after the refusal the hold is %s, want %q", again.State, "held")
 				}
 				b.Get(s, "/e/evening/checkout?promo="+c.promo).Want(200).WantText(`id="promo-error"`)
 			}
@@ -119,7 +119,8 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		again := b.API(s, "PATCH", "/api/v1/holds/"+h.ID, webtest.TheSeats(7, 8), key...).Want(200).Hold()
 		if changed.State != "held" || len(changed.Seats) != 2 || changed.RemainingMs < h.RemainingMs-5000 ||
 			len(again.Seats) != 2 {
-			t.Errorf("%+v, repeated %+v", changed, again)
+			t.Errorf("%+v, repeated %+v; want changed.State = %q, len(changed.Seats) = 2, changed.RemainingMs >= %v, len(again.Seats) = 2",
+				changed, again, "held", h.RemainingMs-5000)
 		}
 		pay(t, b, h)
 	})
@@ -145,7 +146,7 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		b, h, _ := declined(t)
 		c := b.Checkout(s, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "PRESS"})
 		if c.Order == "" || c.Quote.Total.AmountMinor != 0 {
-			t.Errorf("%+v", c)
+			t.Errorf("got %+v; want c.Order != %q, c.Quote.Total.AmountMinor = 0", c, "")
 		}
 	})
 	t.Run("without JavaScript", func(t *testing.T) {

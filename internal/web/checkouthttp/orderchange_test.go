@@ -47,15 +47,16 @@ func TestAnInvoiceIsPaidInParts(t *testing.T) {
 	s.Settle()
 	pay := organizer.InvoicePayment{OrderAction: s.Action(id), AmountMinor: new(int64(60_00))}
 	if o := webtest.StaffCall(s, organizer.RecordPayment, pay); o.DueMinor != 40_00 || o.Status != "invoice_open" {
-		t.Errorf("after a part, the order is %+v", o.OrderBasics)
+		t.Errorf("after a part, the order is %+v; got o.DueMinor = %v, o.Status = %q; want o.DueMinor = 4000, o.Status = %q",
+			o.OrderBasics, o.DueMinor, o.Status, "invoice_open")
 	}
 	emails, hooks := s.Settle()
 	webtest.WantEmail(t, emails, holdfast.NotificationInvoicePartPaid, "We have received €60.00", "Please pay €40.00")
 	if hooks[0].Data.PaidMinor != 60_00 {
-		t.Errorf("the webhook has %+v", hooks[0].Data)
+		t.Errorf("the webhook has %+v, want hooks[0].Data.PaidMinor = 6000", hooks[0].Data)
 	}
 	if _, err := organizer.RecordPayment.Call(t.Context(), s.Staff, pay); !errors.Is(err, holdfast.AmountMismatch) {
-		t.Errorf("more than is due: %v", err)
+		t.Errorf("more than is due: %v, want %v", err, holdfast.AmountMismatch)
 	}
 	webtest.StaffCall(s, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: s.Action(id)})
 	emails, _ = s.Settle()
@@ -98,7 +99,8 @@ func TestGoodwillAndItsFailureShowOnAnExchangedOrder(t *testing.T) {
 	s.Owner.Form(s.Frontend, page, page+"/retry-refund", url.Values{"refund": {"1"}})
 	s.Settle()
 	if o := s.Show(second); o.Status != "paid" || o.RefundedMinor != 10_00 {
-		t.Errorf("after the retry, the order is %+v", o.OrderBasics)
+		t.Errorf("after the retry, the order is %+v; got o.Status = %q, o.RefundedMinor = %v; want o.Status = %q, o.RefundedMinor = 1000",
+			o.OrderBasics, o.Status, o.RefundedMinor, "paid")
 	}
 	s.Owner.Get(s.Frontend, "/dashboard/").Want(200).WantNoText("Needs attention")
 }
@@ -110,7 +112,8 @@ func TestLinkedOrdersHaveOneBuyer(t *testing.T) {
 	first, second := exchangedOrder(s, b)
 	webtest.StaffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(second), Name: "Anne"})
 	if o := s.Show(first); o.Name != "Anne" || o.Email != "ann@example.org" {
-		t.Errorf("the first order is of %s, %s", o.Name, o.Email)
+		t.Errorf("the first order is of %s, %s; want o.Name = %q, o.Email = %q",
+			o.Name, o.Email, "Anne", "ann@example.org")
 	}
 	s.Settle()
 
@@ -123,14 +126,15 @@ func TestLinkedOrdersHaveOneBuyer(t *testing.T) {
 		}
 	}
 	if a := webtest.NewBrowser(t).Get(s.Frontend, old); a.Status == 200 || s.Show(second).Email != "anne@example.org" {
-		t.Errorf("the old link answers %d, and the order is of %s", a.Status, s.Show(second).Email)
+		t.Errorf("the old link answers %d, and the order is of %s; want a.Status != 200, s.Show(second).Email = %q",
+			a.Status, s.Show(second).Email, "anne@example.org")
 	}
 
 	again := s.Buy(webtest.NewBrowser(t), 1, "anne@example.org")
 	stranger := s.Buy(webtest.NewBrowser(t), 1, "bob@example.org")
 	erased := webtest.StaffCall(s, organizer.EraseBuyer, organizer.OrderRef{Event: "second", Order: second})
 	if erased != (organizer.Erasure{Records: 3, Events: 2, Complete: true}) {
-		t.Errorf("the erasure is %+v", erased)
+		t.Errorf("the erasure is %+v, want %+v", erased, organizer.Erasure{Records: 3, Events: 2, Complete: true})
 	}
 	for _, id := range []string{first, second, again, stranger} {
 		if o := s.Show(id); (o.Name+o.Email+o.Contact != "") != (id == stranger) {
@@ -188,7 +192,7 @@ func TestALinkAloneChangesNothingAndOpensNoLinkedOrder(t *testing.T) {
 	linked := stranger.Get(s.Frontend, s.Link(first)).WantText("Your tickets were exchanged").Find(`href="(/o/[^"]*/linked/[^"]*)"`)
 	for _, path := range []string{linked, "/o/" + second + "/change?" + token} {
 		if to := stranger.Get(s.Frontend, path).Header.Get("Location"); !strings.Contains(to, "/verify?") {
-			t.Errorf("%s leads a stranger to %q", path, to)
+			t.Errorf("%s leads a stranger to %q, want it to contain %q", path, to, "/verify?")
 		}
 	}
 	b.Get(s.Frontend, linked).WantRedirect(s.Link(second))
@@ -220,7 +224,7 @@ func TestABuyerChangesAnOrderWithoutJavaScript(t *testing.T) {
 	done := b.Get(edge, review).Header.Get("Location")
 	b.Get(edge, done).Want(200).WantText("Parking", "This order replaces tickets of order")
 	if o := s.Show(s.Show(first).Links[0].Order); o.Name != "Ann" || len(o.Tickets[0].Days) != 2 {
-		t.Errorf("the new order is %+v", o)
+		t.Errorf("the new order is %+v; want o.Name = %q, len(o.Tickets[0].Days) = 2", o, "Ann")
 	}
 }
 
@@ -310,7 +314,8 @@ func TestACorrectionLeavesAnotherBuyerOfALinkedOrderAlone(t *testing.T) {
 	must(t, err)
 	webtest.StaffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(second), Name: "Anne"})
 	if o := s.Show(first); o.Name != "Ann" || o.Email != "bob@example.org" {
-		t.Errorf("the first order is of %s, %s", o.Name, o.Email)
+		t.Errorf("the first order is of %s, %s; want o.Name = %q, o.Email = %q",
+			o.Name, o.Email, "Ann", "bob@example.org")
 	}
 }
 
@@ -320,7 +325,8 @@ func TestAnExchangedOrderIsNotRefundedInSilence(t *testing.T) {
 	first, _ := exchangedOrder(s, webtest.NewBrowser(t))
 	_, err := organizer.Refund.Call(t.Context(), s.Staff, organizer.RefundRequest{OrderAction: s.Action(first), All: true})
 	if !errors.Is(err, holdfast.TicketNotValid) || !strings.Contains(err.Error(), "refund its linked order") {
-		t.Errorf("the refund returns %v", err)
+		t.Errorf("the refund returns %v; want err = %v, err to contain %q",
+			err, holdfast.TicketNotValid, "refund its linked order")
 	}
 }
 
@@ -332,7 +338,7 @@ func TestAddOnsCountTogetherForAPurchase(t *testing.T) {
 	for i, count := range []int{3, 2, 1, 1} { // of at most 4
 		_, path := s.Change(b, order, checkouthttp.ChangeRequest{AddOns: map[string]int{"Parking": count}}, "pm_card_visa")
 		if isSold := path != ""; isSold != (i%2 == 0) {
-			t.Errorf("request %d, for %d: sold: %t", i, count, isSold)
+			t.Errorf("request %d, for %d: sold: %t, want %v", i, count, isSold, i%2 == 0)
 		}
 		s.Settle()
 	}

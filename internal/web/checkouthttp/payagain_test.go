@@ -21,7 +21,8 @@ func TestUnpaidOrderIsPaidByItsLink(t *testing.T) {
 	page := b.Get(s, link).Want(200).WantText("Pay again")
 	pay := page.Find(`<form method="post" action="(/o/[^"]*)"`)
 	if !strings.HasPrefix(pay, "/o/"+name+"/pay?t=") {
-		t.Fatalf("the page has no form to pay again: %s", page.Body)
+		t.Fatalf("the page has no form to pay again: %s; got pay = %.2000q, want it to begin with %q",
+			page.Body, pay, "/o/"+name+"/pay?t=")
 	}
 	b.Get(s, pay).WantRedirect(link) // no new payment has begun yet
 	b.Form(s, link, pay, url.Values{}).WantRedirect(pay)
@@ -52,7 +53,8 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	b.Get(s, "/e/evening/checkout").Want(200).WantText(`name="email"`)
 	second := b.Checkout(s, h, who)
 	if second.Attempt != 2 || second.ClientSecret == first.ClientSecret || second.Quote.Total != first.Quote.Total {
-		t.Fatalf("after attempt %+v came %+v", first, second)
+		t.Fatalf("after attempt %+v came %+v; want second.Attempt = 2, second.ClientSecret != %q, second.Quote.Total = %+v",
+			first, second, first.ClientSecret, first.Quote.Total)
 	}
 	money.Pay(second.ClientSecret, "pm_card_visa")
 	b.Confirm(s, h).WantPayment("sold")

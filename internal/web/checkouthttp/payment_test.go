@@ -40,17 +40,18 @@ func TestSeatsArePaidFor(t *testing.T) {
 		t.Errorf("before the payment: %+v", k)
 	}
 	if status := money.Pay(c.ClientSecret, "pm_card_visa_chargeDeclined"); status != 402 {
-		t.Fatalf("a declined card: %d", status)
+		t.Fatalf("a declined card: %d, want 402", status)
 	}
 	if k := b.Confirm(one, h).WantPayment("declined"); k.Message == "" {
 		t.Errorf("declined: %+v", k)
 	}
 	b.Move(one, two)
 	if again := b.Checkout(two, h, webtest.AnnsDetails); again.ClientSecret != c.ClientSecret || again.Attempt != 1 {
-		t.Errorf("the other frontend continues with %+v, the first began %+v", again, c)
+		t.Errorf("the other frontend continues with %+v, the first began %+v; want again.ClientSecret = %q, again.Attempt = 1",
+			again, c, c.ClientSecret)
 	}
 	if status := money.Pay(c.ClientSecret, "pm_card_visa"); status != 200 {
-		t.Fatalf("a valid card: %d", status)
+		t.Fatalf("a valid card: %d, want 200", status)
 	}
 	k := b.Confirm(two, h).WantPayment("sold")
 	if k.Order == "" || k.URL == "" {
@@ -61,7 +62,7 @@ func TestSeatsArePaidFor(t *testing.T) {
 	var tickets orders.TicketsResponse
 	b.API(two, "GET", "/api/v1/orders/"+k.Order+"/tickets", nil).Want(200).Into(&tickets)
 	if len(tickets.Tickets) != 2 || !tickets.Tickets[0].Valid {
-		t.Errorf("%+v", tickets)
+		t.Errorf("got %+v; want len(tickets.Tickets) = 2, tickets.Tickets[0].Valid = true", tickets)
 	}
 }
 
@@ -76,7 +77,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	h := b.Hold(s, webtest.BestSeats(2))
 	c := b.Checkout(s, h, webtest.AnnsDetails)
 	if !slices.Equal(c.PaymentMethods, money.Methods) || c.RemainingMs < 10*60_000 {
-		t.Fatalf("%+v", c)
+		t.Fatalf("got %+v; want c.PaymentMethods = %q, c.RemainingMs >= %v", c, money.Methods, 10*60_000)
 	}
 	id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
 	terms, _ := money.IntentSettings(payment.Ref(id))
@@ -85,7 +86,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 		t.Fatalf("the payment is %+v", terms)
 	}
 	if status := money.Pay(c.ClientSecret, "pm_sandbox_ideal"); status != 200 {
-		t.Fatalf("status %d", status)
+		t.Fatalf("status %d, want 200", status)
 	}
 	b.Confirm(s, h).WantPayment("pending") // the buyer has not confirmed at the bank yet
 	must(t, money.Act(payment.Ref(id), sandbox.ActAuthenticate, sandbox.ActArguments{}))
@@ -93,7 +94,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	var o orders.OrderResponse
 	b.API(s, "GET", "/api/v1/orders/"+k.Order, nil).Want(200).Into(&o)
 	if o.State != "paid" {
-		t.Errorf("%+v", o)
+		t.Errorf("got %+v, want o.State = %q", o, "paid")
 	}
 }
 
@@ -105,7 +106,7 @@ func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	h := b.Hold(s, webtest.BestSeats(1))
 	b.RequestCheckout(s, h, webtest.AnnsDetails).WantError(503, checkout.ErrUnavailable.Code)
 	if n := len(money.Payments()); n != 0 {
-		t.Errorf("%d payments were created", n)
+		t.Errorf("%d payments were created, want 0", n)
 	}
 }
 
@@ -125,7 +126,7 @@ func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 			t.Errorf("%s: %s", what, a.Body)
 		}
 		if n := len(money.Payments()); n != 0 {
-			t.Errorf("%s: %d payments were created", what, n)
+			t.Errorf("%s: %d payments were created, want 0", what, n)
 		}
 		// An open attempt would keep the organizer from correcting the event.
 		b.Confirm(s, h).WantError(409, "payment_not_begun")
@@ -144,7 +145,8 @@ func TestPaymentPollsCreateNoPayments(t *testing.T) {
 		b.Confirm(s, h).WantPayment("pending")
 	}
 	if after := money.Counts(); after.Replayed != before.Replayed || after.Requests != before.Requests+5 {
-		t.Errorf("before five polls %+v, after them %+v", before, after)
+		t.Errorf("before five polls %+v, after them %+v; want after.Replayed = %v, after.Requests = %v",
+			before, after, before.Replayed, before.Requests+5)
 	}
 }
 
@@ -166,7 +168,8 @@ func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	must(t, money.SetFaults())
 	c := b.Checkout(s, h, webtest.AnnsDetails)
 	if n := keys.Put.Load(); c.Attempt != 1 || n != 1 {
-		t.Errorf("attempt %d, and %d keys for personal data: a hold may have eight", c.Attempt, n)
+		t.Errorf("attempt %d, and %d keys for personal data: a hold may have eight; want c.Attempt = 1, n = 1",
+			c.Attempt, n)
 	}
 	money.Pay(c.ClientSecret, "pm_card_visa")
 	b.Confirm(s, h).WantPayment("sold")
@@ -189,7 +192,7 @@ func TestPayingWithoutJavaScript(t *testing.T) {
 	secret := b.Get(s, at).Want(200).WantText(`action="http://bank/`).Find(webtest.ClientSecretField)
 	money.Pay(secret, "pm_card_visa")
 	if a := b.Get(s, "/e/evening/checkout").Want(303); !strings.HasPrefix(a.Header.Get("Location"), "/o/ord_") {
-		t.Errorf("after paying: %s", a.Header.Get("Location"))
+		t.Errorf("after paying: %s, want it to begin with %q", a.Header.Get("Location"), "/o/ord_")
 	}
 }
 
@@ -234,12 +237,13 @@ func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	h := b.Hold(s, webtest.TheSeats(2))
 	c := b.Checkout(s, h, webtest.AnnsDetails)
 	if c.RemainingMs > 6000 || c.RemainingMs < 4000 {
-		t.Errorf("4 s after the payment began, %d ms of 10 s are left", c.RemainingMs)
+		t.Errorf("4 s after the payment began, %d ms of 10 s are left; want c.RemainingMs <= 6000, c.RemainingMs >= 4000",
+			c.RemainingMs)
 	}
 	// The shard's clock is stopped in this test, so the shard still reports 10 s left to pay. The frontend must
 	// subtract the 4 s that the call to the provider took.
 	if k := b.Confirm(s, h).WantPayment("pending"); k.RemainingMs > 6000 {
-		t.Errorf("after 4 s without the shard's clock: %+v", k)
+		t.Errorf("after 4 s without the shard's clock: %+v, want k.RemainingMs <= 6000", k)
 	}
 }
 
@@ -259,7 +263,7 @@ func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 		Want(200).
 		Hold(); got.State != "closing" ||
 		got.RemainingMs != 0 {
-		t.Errorf("in the grace period: %+v", got)
+		t.Errorf("in the grace period: %+v; want got.State = %q, got.RemainingMs = 0", got, "closing")
 	}
 }
 
@@ -284,6 +288,6 @@ func TestDetailsCanBeChangedAfterAPaymentHasBegun(t *testing.T) {
 	b.Get(s, path).WantText("Change my details")
 	b.Form(s, path, path, url.Values{"action": {"edit"}, "name": {"Ann"}}).Want(200).WantText("Contact details", `value="Ann"`)
 	if again := b.Checkout(s, h, webtest.AnnsDetails); again.Attempt != 2 {
-		t.Errorf("the new details begin the attempt %d", again.Attempt)
+		t.Errorf("the new details begin the attempt %d, want 2", again.Attempt)
 	}
 }

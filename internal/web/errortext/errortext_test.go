@@ -67,7 +67,7 @@ func TestEveryErrorHasAText(t *testing.T) {
 		found.literals[kind.String()] = true
 	}
 	if len(found.errors) < len(texts)/2 {
-		t.Fatalf("only %d errors were found", len(found.errors))
+		t.Fatalf("only %d errors were found, want at least %v", len(found.errors), len(texts)/2)
 	}
 	first := map[string]errorInSource{}
 	for _, e := range found.errors {

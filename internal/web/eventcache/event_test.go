@@ -60,7 +60,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 		)
 	}
 	if len(b.recent.list) > recentChangesMax {
-		t.Errorf("%d changes are kept", len(b.recent.list))
+		t.Errorf("%d changes are kept, want at most %v", len(b.recent.list), recentChangesMax)
 	}
 	if _, _, _, ok := b.ChangesSince(100); ok {
 		t.Error("changes were returned although earlier ones are no longer kept")
@@ -70,7 +70,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 		t.Errorf("%v: %d changes up to %d", ok, len(changes), now)
 	}
 	if changes, _, _, ok := b.ChangesSince(now + 5); !ok || len(changes) != 0 {
-		t.Error("a browser with a newer revision from another frontend has to start over")
+		t.Errorf("a newer revision from another frontend gives %v, %t, want no changes and true", changes, ok)
 	}
 	many := make([]holdfast.SeatIndex, recentSeatsMax/2+1)
 	for range 3 {
@@ -79,7 +79,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 			noon)
 	}
 	if b.recent.seats > recentSeatsMax {
-		t.Errorf("%d seats are kept", b.recent.seats)
+		t.Errorf("%d seats are kept, want at most %v", b.recent.seats, recentSeatsMax)
 	}
 }
 
@@ -114,7 +114,8 @@ func TestNoChangesAfterAGap(t *testing.T) {
 	for from, want := range map[holdfast.Revision]int{5: 0, 10: 2, 11: 1, 12: 0} {
 		changes, current, _, ok := e.ChangesSince(from)
 		if len(changes) != want || ok != (from >= 10) || current != 12 {
-			t.Errorf("from revision %d: %d changes, ok %t", from, len(changes), ok)
+			t.Errorf("from revision %d: %d changes, ok %t; got current = %v; want len(changes) = %v, ok = %v, current = 12",
+				from, len(changes), ok, current, want, from >= 10)
 		}
 	}
 }

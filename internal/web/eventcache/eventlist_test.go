@@ -140,10 +140,10 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 						name = fmt.Sprint("wrong-", i, "-", n)
 					}
 					if _, err := k.Find(t.Context(), name); !errors.Is(err, holdfast.NotFound) {
-						t.Errorf("%s: %v", name, err)
+						t.Errorf("%s: %v, want %v", name, err, holdfast.NotFound)
 					}
 					if took := time.Since(at); took > 2*(lookupPause+c.delay) {
-						t.Errorf("%s took %v", name, took)
+						t.Errorf("%s took %v, want at most %v", name, took, 2*(lookupPause+c.delay))
 					}
 					time.Sleep(10 * time.Millisecond)
 				}
@@ -170,14 +170,14 @@ func TestDirectoryWithoutLeaderDoesNotSayNotFound(t *testing.T) {
 		began := time.Now()
 		for range 20 {
 			if _, err := k.Find(t.Context(), "new"); !errors.Is(err, holdfast.Unavailable) {
-				t.Errorf("without a leader an unknown name returned %v", err)
+				t.Errorf("without a leader an unknown name returned %v, want %v", err, holdfast.Unavailable)
 			}
 			if _, err := k.Find(t.Context(), "old"); err != nil {
 				t.Errorf("without a leader a known event returned %v", err)
 			}
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("lookups waited repeatedly for a missing leader: %v", took)
+			t.Errorf("lookups waited repeatedly for a missing leader: %v, want at most %v", took, time.Second)
 		}
 		c.add("new")
 		c.leaderless = false
@@ -223,12 +223,13 @@ func TestOnlyChangesAreReadAgain(t *testing.T) {
 			names(t, k)
 		}
 		if c.sent != 0 {
-			t.Errorf("%d events were read although none has changed", c.sent)
+			t.Errorf("%d events were read although none has changed, want 0", c.sent)
 		}
 		c.add("new")
 		c.offload(1)
 		if got := names(t, k); !slices.Equal(got, []string{"new"}) || c.sent != 2 {
-			t.Errorf("after two changes, %d events were read, and the list has %v", c.sent, got)
+			t.Errorf("after two changes, %d events were read, and the list has %v; want the result = %q, c.sent = 2",
+				c.sent, got, []string{"new"})
 		}
 	})
 }
@@ -242,17 +243,17 @@ func TestOffloadedEventsAreReadOnlyByName(t *testing.T) {
 		started := newEventList(t.Context(), c, time.Now)
 		names(t, started)
 		if c.sent != 1 {
-			t.Errorf("a frontend has read %d events at its start", c.sent)
+			t.Errorf("a frontend has read %d events at its start, want 1", c.sent)
 		}
 		began := time.Now()
 		for i := range 100 {
 			c.leaderless = i >= 50
 			if e, err := started.Find(t.Context(), fmt.Sprint("past-", i)); err != nil || int(e.ID) != i+2 {
-				t.Fatalf("past-%d: %+v, %v", i, e, err)
+				t.Fatalf("past-%d: %+v, %v, want e.ID = %v", i, e, err, i+2)
 			}
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("names that exist have waited like wrong ones: %v", took)
+			t.Errorf("names that exist have waited like wrong ones: %v, want at most %v", took, time.Second)
 		}
 	})
 }
@@ -266,11 +267,11 @@ func TestOutdatedListHidesNoEvent(t *testing.T) {
 		c.events = c.events[:1]
 		c.leaderless = true
 		if got := names(t, k); !slices.Equal(got, []string{"old", "two"}) {
-			t.Errorf("from a node that lags: %v", got)
+			t.Errorf("from a node that lags: %v, want %q", got, []string{"old", "two"})
 		}
 		c.leaderless = false
 		if got := names(t, k); !slices.Equal(got, []string{"old"}) {
-			t.Errorf("from the leader, at which the event is deleted: %v", got)
+			t.Errorf("from the leader, at which the event is deleted: %v, want %q", got, []string{"old"})
 		}
 	})
 }

@@ -14,10 +14,10 @@ func TestTheProviderDoesNotLimitAnEventWithoutPayments(t *testing.T) {
 	queues := map[string]int{"": 2}
 	free := newAccountReport(testEvent(t))
 	if got := free.shareOfLimit(limit, queues); got != 0 {
-		t.Errorf("an event without payments may have %d orders a minute", got)
+		t.Errorf("an event without payments may have %d orders a minute, want 0", got)
 	}
 	if got := new(accountReport).shareOfLimit(limit, queues); got != 600 {
-		t.Errorf("one of two events with payments may have %d orders a minute", got)
+		t.Errorf("one of two events with payments may have %d orders a minute, want 600", got)
 	}
 }
 

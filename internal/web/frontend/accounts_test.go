@@ -123,7 +123,7 @@ func (w *twoSellers) begin(s *seller) payment.Ref {
 			var c checkouthttp.CheckoutResponse
 			answer.Into(&c)
 			if c.PublishableKey != s.keys.PublishableKey {
-				w.Errorf("a buyer of %s got the key %s", s.name, c.PublishableKey)
+				w.Errorf("a buyer of %s got the key %s, want %q", s.name, c.PublishableKey, s.keys.PublishableKey)
 			}
 			id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
 			return payment.Ref(id)
@@ -153,7 +153,8 @@ func (w *twoSellers) awaitBooks(s *seller, capturedMinor int64) {
 		atProvider := int64(0)
 		for _, p := range s.Payments() {
 			if key, _ := payment.ParseKey(p.Key); key.Event != s.event.ID {
-				w.Fatalf("the account of %s has the payment %+v", s.name, p)
+				w.Fatalf("the account of %s has the payment %+v; got key.Event = %v, want %v",
+					s.name, p, key.Event, s.event.ID)
 			}
 			atProvider += p.CapturedMinor
 		}
@@ -260,7 +261,8 @@ func TestWebhookOfOneAccountChangesNothingOfAnother(t *testing.T) {
 	statuses := fmt.Sprint(post(w.acme, w.bolt, victim), post(w.bolt, w.bolt, victim), post(w.bolt, w.bolt, twin.Ref))
 	h, err := w.g.Client.GetHold(t.Context(), w.acme.event, key.Hold)
 	if err != nil || h.State != holdfast.HoldPaying || statuses != "400 204 204" {
-		t.Errorf("the webhooks got %s, and the hold is %s: %v", statuses, h.State, err)
+		t.Errorf("the webhooks got %s, and the hold is %s: %v; want h.State = %v, statuses = %q",
+			statuses, h.State, err, holdfast.HoldPaying, "400 204 204")
 	}
 	post(w.acme, w.acme, victim)
 	w.awaitBooks(w.acme, 5000)
@@ -305,7 +307,7 @@ func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
 	_, err = withSite.Put(t.Context(), "acme", "", accounts.Settings{SecretKey: payment.NewSecret(w.acme.keys.SecretKey),
 		PublishableKey: w.acme.keys.PublishableKey, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_hidden_acme")}})
 	if err == nil || !strings.Contains(err.Error(), "the site's own account") {
-		t.Errorf("connecting the site's account: %v", err)
+		t.Errorf("connecting the site's account: %v, want an error with %q", err, "the site's own account")
 	}
 
 	_, err = organizer.DisconnectPaymentAccount.Call(t.Context(), w.acme.owner, organizer.PaymentAccountRef{Account: "acct_bolt"})
@@ -355,7 +357,7 @@ func TestStripeFixturesAsWebhooks(t *testing.T) {
 					"created": "2026-12-01T10:00:00.000Z", "related_object": map[string]any{"id": object["id"], "type": kind}}
 			}
 			if status := postWebhook(t, w.edge.URL+accounts.WebhookPathOf("acme"), w.acme.keys.WebhookSecrets[0], event); status != 204 {
-				t.Errorf("%s, thin %v: status %d", eventType, thin, status)
+				t.Errorf("%s, thin %v: status %d, want 204", eventType, thin, status)
 			}
 		}
 		for _, eventType := range stripe.NeededEvents() {
@@ -389,7 +391,8 @@ func TestStripeFixturesAsWebhooks(t *testing.T) {
 		must(t, w.acme.Act(ref, sandbox.ActInquire, sandbox.ActArguments{}))
 		post("charge.dispute.created", "dispute", newest("dispute"))
 		if p := books(); p.Ledger.Refunded != 0 || len(p.Disputes) != 1 || p.Disputes[0].State != holdfast.DisputeInquiry {
-			t.Errorf("thin %v: the payment is %+v", thin, p)
+			t.Errorf("thin %v: the payment is %+v; want p.Ledger.Refunded = 0, len(p.Disputes) = 1, p.Disputes[0].State = %v",
+				thin, p, holdfast.DisputeInquiry)
 		}
 	}
 }

@@ -390,7 +390,8 @@ func (h *history) compareAll() {
 		}
 	}
 	if valid != 3 || sum.CreditMinor != 0 {
-		t.Errorf("exchanges have made %d of 3 tickets, and %d of money", valid, sum.CreditMinor)
+		t.Errorf("exchanges have made %d of 3 tickets, and %d of money; want valid = 3, sum.CreditMinor = 0",
+			valid, sum.CreditMinor)
 	}
 	for _, p := range h.Bank.Payments() {
 		byMethod["online"] -= p.CapturedMinor - p.RefundedMinor

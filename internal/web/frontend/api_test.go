@@ -106,7 +106,8 @@ func TestRefusedHolds(t *testing.T) {
 	a = ann.RequestHold(s, webtest.TheSeats(7)).Want(409)
 	a.Into(&e)
 	if e.Error.Code != "buyer_has_hold" || e.Error.Hold != h.ID {
-		t.Errorf("a second hold: %s", a.Body)
+		t.Errorf("a second hold: %s; got e.Error.Code = %q, e.Error.Hold = %q; want e.Error.Code = %q, e.Error.Hold = %q",
+			a.Body, e.Error.Code, e.Error.Hold, "buyer_has_hold", h.ID)
 	}
 	for what, c := range map[string]struct {
 		in     any
@@ -151,7 +152,7 @@ func TestCodeUnlocksAnAllocation(t *testing.T) {
 	s := g.Serve()
 	h := webtest.NewBrowser(t).Hold(s, shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: "SESAME"})
 	if len(h.Seats) != 2 {
-		t.Errorf("%+v", h)
+		t.Errorf("got %+v, want len(h.Seats) = 2", h)
 	}
 }
 

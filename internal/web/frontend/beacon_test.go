@@ -74,7 +74,8 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	webtest.Until(t, "the forged round is noticed", func() bool { return s.BeaconFetcher().Failures() > failed })
 	if q, err := g.Client.Queue(t.Context(), g.Event); err != nil || q.State != holdfast.QueueFrozen ||
 		q.BeaconRound != lateRound {
-		t.Fatalf("with a forged round: %+v, %v", q, err)
+		t.Fatalf("with a forged round: %+v, %v; want q.State = %v, q.BeaconRound = %v",
+			q, err, holdfast.QueueFrozen, lateRound)
 	}
 	right := lateSignature
 	r.signature.Store(&right)
@@ -82,7 +83,8 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	record, err := g.Client.DrawRecord(t.Context(), g.Event)
 	if err != nil || record.Round == nil || record.Round.Round != lateRound || record.Fallback ||
 		record.Participants != 2 {
-		t.Fatalf("%+v, %v", record, err)
+		t.Fatalf("got %+v, %v; want record.Round != nil, record.Round.Round = %v, record.Fallback = false, record.Participants = 2",
+			record, err, lateRound)
 	}
 	if err := draw.Verify(record); err != nil {
 		t.Error(err)

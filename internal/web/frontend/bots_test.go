@@ -64,7 +64,7 @@ func tryToBuy(t *testing.T, s *webtest.Frontend, money *webtest.Bank, count int,
 		return status.State
 	}
 	if !strings.Contains(status.Message, "refund") {
-		t.Errorf("the buyer reads %q", status.Message)
+		t.Errorf("the buyer reads %q, want it to contain %q", status.Message, "refund")
 	}
 	return status.Reason
 }
@@ -119,7 +119,7 @@ func TestTheReviewSeesManySmallOrders(t *testing.T) {
 		tryToBuy(t, s, money, 1, fmt.Sprintf("guest%d@tout.example", i), fmt.Sprint("pm_card_visa_", i))
 	}
 	if groups := webtest.Call(s, organizer.GetReview, organizer.EventRef{Event: "evening"}).Items; len(groups) != 1 || !groups[0].Suspicious {
-		t.Errorf("the review has %+v", groups)
+		t.Errorf("the review has %+v; want len(groups) = 1, groups[0].Suspicious = true", groups)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 	first := review.Items[0]
 	if got := fmt.Sprint(review.Tickets, first.Label, first.Orders, first.Tickets, first.People, first.Suspicious); got !=
 		"42Email domain tout.example5 34 3 true" {
-		t.Fatalf("the review begins with %s", got)
+		t.Fatalf("the review begins with %s, want %q", got, "42Email domain tout.example5 34 3 true")
 	}
 	group := organizer.GroupRef{EventRef: event, Group: first.Group}
 	for _, member := range webtest.Call(s, organizer.GetGroup, group).Members {
@@ -174,7 +174,8 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 	}
 	preview := webtest.Call(s, organizer.PreviewGroupCancellation, organizer.GroupCancellation{GroupRef: group, Appeal: "Call us."})
 	if !strings.Contains(preview.Change, "4 orders with 32 tickets, and refunds €1,648.00") || !strings.Contains(preview.Text, "Call us.") {
-		t.Errorf("the preview: %+v", preview)
+		t.Errorf("the preview: %+v; want preview.Change to contain %q, preview.Text to contain %q",
+			preview, "4 orders with 32 tickets, and refunds €1,648.00", "Call us.")
 	}
 	unconfirmed := organizer.GroupDecision{Group: first.Group, Decision: "cancelled", Appeal: "Call us."}
 	unconfirmed.Event = event.Event
@@ -243,7 +244,7 @@ func TestACrowdedNetworkSharesItsWeightAndNobodyIsRefused(t *testing.T) {
 		s.Sees("all are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == 80 })
 		for _, b := range campus {
 			if entry := b.Poll(s); entry.State != "admitted" {
-				t.Fatalf("with seats for all, a student is %s", entry.State)
+				t.Fatalf("with seats for all, a student is %s, want %q", entry.State, "admitted")
 			}
 		}
 	}
@@ -272,7 +273,8 @@ func TestOnlyTurnsFromTheDrawHoldBeyondTheirNetworksShare(t *testing.T) {
 		}
 	}
 	if refused < len(deferred)-16 {
-		t.Errorf("only %d of %d deferred visitors had to wait", refused, len(deferred))
+		t.Errorf("only %d of %d deferred visitors had to wait, want refused >= %v",
+			refused, len(deferred), len(deferred)-16)
 	}
 	for _, b := range front {
 		b.RequestHold(s, places(8)).Want(429)
@@ -374,7 +376,8 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 	event := organizer.EventRef{Event: "evening"}
 	group := webtest.Call(s.Frontend, organizer.GetReview, event).Items[0]
 	if group.Label != "Email domain tout.example" || group.Entries != 3 {
-		t.Fatalf("the review begins with %+v", group)
+		t.Fatalf("the review begins with %+v; want group.Label = %q, group.Entries = 3",
+			group, "Email domain tout.example")
 	}
 	s.Frontend.Decide(group.Group, "banned")
 	s.Put(s.Visitor("d@tout.example"), webtest.TwoTickets, "").WantError(403, "buyer_banned")
@@ -382,7 +385,7 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 	s.Decide()
 	s.AwaitPage(webtest.NewBrowser(t), "/ballot", "<dt>Excluded by the organizer</dt><dd>3</dd>")
 	if r := s.VerifiedRecord(); r.Entries != 5 || r.Banned != 3 || r.Winners != 2 {
-		t.Errorf("the record: %+v", r)
+		t.Errorf("the record: %+v; want r.Entries = 5, r.Banned = 3, r.Winners = 2", r)
 	}
 
 	ofBallot := organizer.BallotRequest{EventRef: event}
@@ -390,7 +393,8 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 		return webtest.Call(s.Frontend, organizer.FindEntrant, organizer.EntrantSearch{BallotRequest: ofBallot, Email: address}).Items
 	}
 	if found := find("annlee+x@gmail.com"); len(found) != 1 || found[0].Email != "ann.lee@gmail.com" || found[0].State != "offered" {
-		t.Errorf("Ann's entry: %+v", found)
+		t.Errorf("Ann's entry: %+v; want len(found) = 1, found[0].Email = %q, found[0].State = %q",
+			found, "ann.lee@gmail.com", "offered")
 	}
 	if found := find("b@tout.example"); len(found) != 1 || found[0].Obstacle != "buyer_banned" || len(find("eve@gmail.com")) > 0 {
 		t.Errorf("an excluded entry: %+v", found)
@@ -405,7 +409,7 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 		states[winner.Email] = winner.State
 	}
 	if got := fmt.Sprint(states); got != "map[ann.lee@gmail.com:offered ben@gmail.com:bought]" {
-		t.Errorf("the winners: %s", got)
+		t.Errorf("the winners: %s, want %q", got, "map[ann.lee@gmail.com:offered ben@gmail.com:bought]")
 	}
 
 	countReminders := func() (count int) {
@@ -422,7 +426,7 @@ func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {
 		return count
 	}
 	if first, second := countReminders(), countReminders(); first != 1 || second != 1 {
-		t.Errorf("%d reminders, and %d after a repeat", first, second)
+		t.Errorf("%d reminders, and %d after a repeat; want first = 1, second = 1", first, second)
 	}
 }
 
@@ -478,7 +482,7 @@ func TestSlowReadersDoNotBlockTheRecord(t *testing.T) {
 	s.VerifiedRecord()
 	third := s.Call(browserAt(t, "198.51.100.1"), "GET", "/record", nil).Want(429)
 	if control := third.Header.Get("Cache-Control"); control != httpcache.Never {
-		t.Errorf("a refusal has Cache-Control %q", control)
+		t.Errorf("a refusal has Cache-Control %q, want %q", control, httpcache.Never)
 	}
 }
 
@@ -561,13 +565,13 @@ sections: [{name: Floor, tier: A, capacity: 10}]`}
 	_, err := organizer.RemoveUser.Call(t.Context(), owner, organizer.UserRef{Email: "owner@example.org"})
 	must(t, err)
 	if got := fmt.Sprint(told); got != "[heir@example.org acct_acme owner@example.org]" {
-		t.Errorf("the emails: %s", got)
+		t.Errorf("the emails: %s, want %q", got, "[heir@example.org acct_acme owner@example.org]")
 	}
 	_, copying := organizer.CopyShow.Call(t.Context(), owner, organizer.ShowCopy{EventRef: organizer.EventRef{Event: "before"},
 		Name: "copy", Starts: []string{"2091-07-02T21:00:00Z"}})
 	for way, err := range map[string]error{"a new event": create("meanwhile", paid), "a change": change("free", paid), "a copy": copying} {
 		if err == nil || !strings.Contains(err.Error(), "no longer an owner") {
-			t.Errorf("%s: %v", way, err)
+			t.Errorf("%s: %v, want an error with %q", way, err, "no longer an owner")
 		}
 	}
 	must(t, change("before", paid+"title: It keeps its account\n"))

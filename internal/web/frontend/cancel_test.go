@@ -143,7 +143,7 @@ func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 func (q *cancellingBrowser) callIn() {
 	q.T.Helper()
 	if joined := q.site.Cluster.Queue().Joined; joined != 1 {
-		q.T.Errorf("one visitor has %d queue entries", joined)
+		q.T.Errorf("one visitor has %d queue entries, want 1", joined)
 	}
 	q.site.Admit(1)
 }

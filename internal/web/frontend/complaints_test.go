@@ -86,13 +86,15 @@ func TestOverloadAtTheOpening(t *testing.T) {
 	}
 	queue, err := g.Client.Queue(t.Context(), g.Event)
 	if err != nil || queue.Joined != herd {
-		t.Errorf("the shard has %d queue entries, %v", queue.Joined, err)
+		t.Errorf("the shard has %d queue entries, %v, want %v", queue.Joined, err, herd)
 	}
 	if e, err := g.Client.Event(t.Context(), g.Event); err != nil || e.Total.Held != 0 || e.Holds != 0 {
-		t.Errorf("%+v are held without a buyer, %v", e.Total, err)
+		t.Errorf("%+v are held without a buyer, %v; got e.Holds = %v; want e.Total.Held = 0, e.Holds = 0",
+			e.Total, err, e.Holds)
 	}
 	if queue.JoinBatches >= herd/2 {
-		t.Errorf("%d commands for %d visitors: joins do not share batches", queue.JoinBatches, herd)
+		t.Errorf("%d commands for %d visitors: joins do not share batches, want queue.JoinBatches < %v",
+			queue.JoinBatches, herd, herd/2)
 	}
 	t.Logf("%d visitors, %d commands, %d requests to retry", herd, queue.JoinBatches, sentAway)
 }
@@ -116,7 +118,8 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 		}
 	}
 	if inOrder > people/2 {
-		t.Errorf("%d of %d have the position in which they joined: the draw changed nothing", inOrder, people)
+		t.Errorf("%d of %d have the position in which they joined: the draw changed nothing, want inOrder <= %v",
+			inOrder, people, people/2)
 	}
 	free := webtest.NewCluster(t, webtest.VenueSpec("matinee"))
 	f := free.Serve()
@@ -127,13 +130,13 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 		General: &shop.GeneralRequest{Section: 2, Count: 3},
 	})
 	if len(h.Seats) != 6 {
-		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
+		t.Errorf("a hold of three kinds of seats has %+v, want len(h.Seats) = 6", h.Seats)
 	}
 	bob := webtest.NewBrowser(t)
 	bob.RequestHold(f, shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &shop.GeneralRequest{Section: 2, Count: 3}}).
 		Want(409)
 	if e, err := free.Client.Event(t.Context(), free.Event); err != nil || e.Total.Held != 6 {
-		t.Errorf("a refused hold changed the seats: %+v %v", e.Total, err)
+		t.Errorf("a refused hold changed the seats: %+v %v, want e.Total.Held = 6", e.Total, err)
 	}
 }
 
@@ -148,13 +151,13 @@ func TestBotsGainNothing(t *testing.T) {
 	for range 20 {
 		tabs.Go(func() {
 			if p := bot.Join(s); p.Number != first.Number {
-				t.Errorf("a tab has queue number %d", p.Number)
+				t.Errorf("a tab has queue number %d, want %v", p.Number, first.Number)
 			}
 		})
 	}
 	tabs.Wait()
 	if l, _ := g.Client.Queue(t.Context(), g.Event); l.Joined != 1 {
-		t.Errorf("20 tabs have %d queue entries", l.Joined)
+		t.Errorf("20 tabs have %d queue entries, want 1", l.Joined)
 	}
 	for range 10 {
 		bot.RequestHold(s, webtest.BestSeats(1)).WantError(403, "session_required")
@@ -164,7 +167,7 @@ func TestBotsGainNothing(t *testing.T) {
 		bot.Poll(s)
 	}
 	if after := g.LogIndex(); after != before {
-		t.Errorf("50 polls caused %d log entries", after-before)
+		t.Errorf("50 polls caused %d log entries; got after = %v, want %v", after-before, after, before)
 	}
 
 	free := webtest.NewCluster(t, webtest.VenueSpec("matinee"))

@@ -44,11 +44,11 @@ func TestOnlyTheSitesOfAnEventMayFrameIt(t *testing.T) {
 		}
 		for _, path := range []string{"/", "/find", "/dashboard/", "/dashboard/events/evening", "/api/v1/events/evening"} {
 			if got := ancestorsOf(b.Get(s, path)); got != "'none'" {
-				t.Errorf("%s may be framed by %s", path, got)
+				t.Errorf("%s may be framed by %s, want %q", path, got, "'none'")
 			}
 		}
 		if got := ancestorsOf(b.Get(s, "/e/none").Want(404)); got != "*" {
-			t.Errorf("an error without an event may be framed by %s", got)
+			t.Errorf("an error without an event may be framed by %s, want %q", got, "*")
 		}
 	}
 }

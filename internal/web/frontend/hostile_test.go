@@ -79,7 +79,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	began := time.Now()
 	h := hold(b, "198.51.100.1").Want(201).Hold()
 	if took := time.Since(began); took > time.Second {
-		t.Errorf("another visitor waits %v for seats", took)
+		t.Errorf("another visitor waits %v for seats, want at most %v", took, time.Second)
 	}
 	// Seats that were exchanged or released no longer count towards the limit on held seats per IP network.
 	for range 40 {
@@ -113,7 +113,7 @@ func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
 		}
 	}
 	if held < 16 || held > 240/4 {
-		t.Errorf("one address holds %d of 240 places", held)
+		t.Errorf("one address holds %d of 240 places; want held >= 16, held <= %v", held, 240/4)
 	}
 	visitors[0].Poll(s)
 	visitors[0].Hold(s, eight, "X-Forwarded-For", "198.51.100.1")
@@ -134,14 +134,14 @@ func TestStrangersCannotLockAMailboxOut(t *testing.T) {
 		ask(neighbour, "198.51.100.1", "/signin/link")
 	}
 	if sent := len(box.All()); sent != mailer.LinksPerNetworkBurst+3 {
-		t.Errorf("one network and one browser have sent %d emails", sent)
+		t.Errorf("one network and one browser have sent %d emails, want %v", sent, mailer.LinksPerNetworkBurst+3)
 	}
 	for range mailer.LinksPerNetworkBurst {
 		ask(webtest.NewBrowser(t), "198.51.100.1", "/find")
 		ask(webtest.NewBrowser(t), "198.51.100.1", "/e/evening/waitlist")
 	}
 	if status := ask(webtest.NewBrowser(t), "198.51.100.1", "/signin/link"); status != 303 {
-		t.Errorf("the owner of the mailbox gets %d", status)
+		t.Errorf("the owner of the mailbox gets %d, want 303", status)
 	}
 }
 
@@ -170,11 +170,11 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 	)
 	for i, card := range []string{declined, declined, declined, valid, declined, declined, declined, declined} {
 		if status := pay(card); status != 200 {
-			t.Fatalf("payment %d: %d", i, status)
+			t.Fatalf("payment %d: %d, want 200", i, status)
 		}
 	}
 	if status := pay(valid); status != 429 {
-		t.Errorf("after 7 declined cards and one payment: %d", status)
+		t.Errorf("after 7 declined cards and one payment: %d, want 429", status)
 	}
 }
 
@@ -200,8 +200,8 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 		if a.Status == 429 && i == codecheck.WrongCodesPerHour {
 			break
 		}
-		if a.Code() != "code_invalid" {
-			t.Fatalf("wrong code %d: %s", i, a.Body)
+		if got := a.Code(); got != "code_invalid" {
+			t.Fatalf("wrong code %d: %s; got %q, want %q", i, a.Body, got, "code_invalid")
 		}
 	}
 	webtest.NewBrowser(t).RequestHold(s, with("SESAME")).Want(429)
@@ -229,7 +229,8 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 	h := b.Hold(s, webtest.TheSeats(0))
 	b.Checkout(s, h, checkouthttp.CheckoutRequest{Email: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
 	if left.Load() != codecheck.WrongCodesPerHour {
-		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
+		t.Errorf("%d tries are left while a valid promotion code waits for the provider, want %v",
+			left.Load(), codecheck.WrongCodesPerHour)
 	}
 
 	// Guessing codes is rate-limited. This address has no tries left, but earns three by using the valid code GOLD.
@@ -238,7 +239,7 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 	s.Codes().ValidCodes.Grant(r.Address, eventspec.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
 		if _, err := s.Codes().TryCode(r, code); (err == nil) != (i < 7) {
-			t.Errorf("parallel lookup %d, of %s: %v", i, code, err)
+			t.Errorf("parallel lookup %d, of %s: %v, want success: %v", i, code, err, i < 7)
 		}
 	}
 }
@@ -363,17 +364,17 @@ func TestEmailsToStrangersAreLimited(t *testing.T) {
 	}
 	for i := range 3 {
 		if status := ask("ann@example.org"); status != 303 {
-			t.Fatalf("email %d to one mailbox: %d", i, status)
+			t.Fatalf("email %d to one mailbox: %d, want 303", i, status)
 		}
 	}
 	if status := ask("ann@example.org"); status != 429 {
-		t.Errorf("a fourth email to one mailbox: %d", status)
+		t.Errorf("a fourth email to one mailbox: %d, want 429", status)
 	}
 	for i := range mailer.UnusedLinksPerHour {
 		ask(fmt.Sprintf("stranger%d@example.org", i))
 	}
 	if sent := len(box.All()); sent > mailer.UnusedLinksPerHour {
-		t.Errorf("%d emails were sent", sent)
+		t.Errorf("%d emails were sent, want at most %v", sent, mailer.UnusedLinksPerHour)
 	}
 }
 
@@ -429,12 +430,12 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	}
 	webtest.Until(t, "the requests have arrived", func() bool { return s.Parts().Server.Uploads() > 20 })
 	if open := s.Listener().Open(); open > 110 {
-		t.Errorf("one address has %d of 300 connections", open)
+		t.Errorf("one address has %d of 300 connections, want at most 110", open)
 	}
 	began := time.Now()
 	webtest.NewBrowser(t).Hold(s, oneGeneralTicket)
 	if took := time.Since(began); took > time.Second {
-		t.Errorf("another visitor waits %v for seats", took)
+		t.Errorf("another visitor waits %v for seats, want at most %v", took, time.Second)
 	}
 }
 
@@ -484,7 +485,7 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 		t.Error(err)
 	}
 	if n := s.Gate().InFlight(); n != 0 {
-		t.Errorf("%d requests are still being answered", n)
+		t.Errorf("%d requests are still being answered, want 0", n)
 	}
 }
 
@@ -528,9 +529,10 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 		}
 	}
 	if now := get(webtest.NewBrowser(t), "192.0.2.7"); refused == 0 || now.Bits < 6 {
-		t.Errorf("%d of 24 prepared answers were refused, and the next one needs %d bits", refused, now.Bits)
+		t.Errorf("%d of 24 prepared answers were refused, and the next one needs %d bits; want refused != 0, now.Bits >= 6",
+			refused, now.Bits)
 	}
 	if other := get(webtest.NewBrowser(t), "192.0.2.8"); other.Bits != 4 {
-		t.Errorf("a visitor from another network needs %d bits", other.Bits)
+		t.Errorf("a visitor from another network needs %d bits, want 4", other.Bits)
 	}
 }

@@ -111,7 +111,7 @@ func TestLimitsOfOneAddress(t *testing.T) {
 		}
 	}
 	if joined != 5 || refused != 5 {
-		t.Errorf("%d joined and %d refused", joined, refused)
+		t.Errorf("%d joined and %d refused; want joined = 5, refused = 5", joined, refused)
 	}
 	webtest.NewBrowser(t).API(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").
 		Want(200)
@@ -120,7 +120,7 @@ func TestLimitsOfOneAddress(t *testing.T) {
 		last = webtest.NewBrowser(t).API(s, "GET", "/api/v1/events", nil, "X-Forwarded-For", "192.0.2.7").Status
 	}
 	if last != 429 {
-		t.Error("the address's rate is not limited")
+		t.Errorf("the address's rate is not limited: got %v, want 429", last)
 	}
 }
 

@@ -52,7 +52,8 @@ func (f *form) key() string {
 func (c *crawler) check(what, from string, a webtest.Response) {
 	c.t.Helper()
 	if a.Status == http.StatusNotFound || a.Status == http.StatusMethodNotAllowed || a.Status >= 500 {
-		c.t.Errorf("%s on %s answers %d", what, from, a.Status)
+		c.t.Errorf("%s on %s answers %d; want a.Status != %v, a.Status != %v, a.Status < 500",
+			what, from, a.Status, http.StatusNotFound, http.StatusMethodNotAllowed)
 	}
 }
 
@@ -279,7 +280,8 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 				}
 				crawl.submit()
 				if len(crawl.visited) < 3 || len(crawl.forms) == 0 {
-					t.Errorf("only %d pages and %d forms were found", len(crawl.visited), len(crawl.forms))
+					t.Errorf("only %d pages and %d forms were found; want len(crawl.visited) >= 3, len(crawl.forms) != 0",
+						len(crawl.visited), len(crawl.forms))
 				}
 			})
 		}

@@ -80,7 +80,7 @@ func (s *orderShop) call(row *organizer.Row, order string, body any) map[string]
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		s.t.Fatalf("%s: %s %s %v", row.Name, response.Status, answer, err)
+		s.t.Fatalf("%s: status %s, want 200: %s %v", row.Name, response.Status, answer, err)
 	}
 	return s.valid("/paths/"+url.PathEscape(strings.ReplaceAll(template, "/", "~1"))+"/"+strings.ToLower(method)+
 		"/responses/200/content/application~1json/schema", answer)

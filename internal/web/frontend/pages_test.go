@@ -94,7 +94,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	})
 	order := a.Header.Get("Location")
 	if a.Status != 303 || !strings.HasPrefix(order, "/o/ord_") {
-		t.Fatalf("buying: %d %s %s", a.Status, order, a.Body)
+		t.Fatalf("buying: %d %s %s; want a.Status = 303, order to begin with %q", a.Status, order, a.Body, "/o/ord_")
 	}
 	if a := webtest.NewBrowser(t).Get(s, order).Want(200); strings.Count(string(a.Body), "Balcony") < 3 ||
 		!strings.Contains(string(a.Body), "data:image/svg") {
@@ -173,7 +173,8 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 		httptest.NewRequest("GET", "/metrics", nil))
 	if a := metrics.Body.String(); !strings.Contains(a,
 		`holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`) {
-		t.Error(a)
+		t.Errorf("got %v, want it to contain %q",
+			a, `holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`)
 	}
 	s.Draining().Store(true)
 	b.Get(s, "/readyz").Want(503)
@@ -201,11 +202,12 @@ func TestLanguageOfPages(t *testing.T) {
 	b.API(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).Into(&refused)
 	if !strings.HasPrefix(refused.Error.Text, "Sie sind noch nicht") ||
 		!strings.HasPrefix(refused.Error.Message, "you are not in") {
-		t.Errorf("the API's error is %+v", refused)
+		t.Errorf("the API's error is %+v; want refused.Error.Text to begin with %q, refused.Error.Message to begin with %q",
+			refused, "Sie sind noch nicht", "you are not in")
 	}
 	webtest.NewBrowser(t).API(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).Into(&refused)
 	if !strings.HasPrefix(refused.Error.Message, "you are not") {
-		t.Errorf("a program reads %+v", refused)
+		t.Errorf("a program reads %+v, want refused.Error.Message to begin with %q", refused, "you are not")
 	}
 }
 

@@ -76,14 +76,15 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 		"a clock that is fast": clientOf(key, settles.URL, 2*checkout.SignatureAgeMax),
 	} {
 		if err := begin(c); !errors.Is(err, checkout.ErrUnavailable) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v, want %v", what, err, checkout.ErrUnavailable)
 		}
 	}
 	webtest.NewBrowser(t).Do("POST", settles.URL+checkout.ForwardingPath+"begin", struct{}{}).Want(401) // no signature
 	middle := g.Serve(func(c *frontend.Config) { c.Payments = clientOf(key, settles.URL, 0) })
 	if err := clientOf(key, middle.URL, 0).HandleWebhook(t.Context(), []byte("{}"), ""); !errors.Is(err,
 		checkout.ErrUnavailable) {
-		t.Errorf("a frontend without the provider's key handled a payment for another: %v", err)
+		t.Errorf("a frontend without the provider's key handled a payment for another: %v, want %v",
+			err, checkout.ErrUnavailable)
 	}
 }
 
@@ -116,8 +117,8 @@ func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	if edge.TicketSigner() != nil || guess.Code(ticket) == code {
 		t.Error("an edge frontend has the key")
 	}
-	if g.Serve().TicketSigner().Code(ticket) != code {
-		t.Error("two payment frontends have different keys")
+	if got := g.Serve().TicketSigner().Code(ticket); got != code {
+		t.Errorf("two payment frontends have different keys: got %q, want %q", got, code)
 	}
 	b.Do("POST", settles.URL+checkout.ForwardingPath+checkout.ActionTickets, struct{}{}).Want(401)
 	b.Do("GET", g.ServeEdge(checkout.ProviderInfo{}, edge.URL).URL+link, nil).Want(503)

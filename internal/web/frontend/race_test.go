@@ -240,7 +240,7 @@ func (v *shopper) wait(queue string) bool {
 		a = v.ask("POST", queue, map[string]any{})
 	}
 	if a.Status != http.StatusOK {
-		v.T.Errorf("joining gave %d: %s", a.Status, a.Body)
+		v.T.Errorf("joining gave %d, want %v: %s", a.Status, http.StatusOK, a.Body)
 		return false
 	}
 	for range 500 {
@@ -276,7 +276,7 @@ func (v *shopper) stream(path string) {
 	for range 6 {
 		if _, err := lines.ReadString('\n'); err != nil {
 			if !errors.Is(err, io.EOF) {
-				v.T.Error(err)
+				v.T.Errorf("got %v, want %v", err, io.EOF)
 			}
 			return
 		}

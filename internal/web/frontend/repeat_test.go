@@ -135,7 +135,8 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 		before := w.state()
 		a := b.API(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", in, "Idempotency-Key", key)
 		if after := w.state(); a.Status < 400 || !reflect.DeepEqual(before, after) {
-			t.Errorf("%+v was answered with %s, and changed\n%v to\n%v", in, a.Body, before, after)
+			t.Errorf("%+v was answered with %s, and changed\n%v to\n%v; got a.Status = %v; want a.Status >= 400, after = %+v",
+				in, a.Body, before, after, a.Status, before)
 		}
 	}
 	ann := webtest.AnnsDetails
@@ -338,7 +339,7 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	s.Sees("both are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == 2 })
 	b.Header.Set("Authorization", "Queue "+token)
 	if p := b.Poll(s); p.Page != "admitted" {
-		t.Errorf("the entry opens no session: %+v", p)
+		t.Errorf("the entry opens no session: %+v, want p.Page = %q", p, "admitted")
 	}
 }
 
@@ -397,12 +398,12 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	ref := client.HoldRef{IdempotencyKey: "first", Event: w.Event, Buyer: h.Buyer, Hold: id}
 	_, err = w.Client.CancelPaymentBefore(t.Context(), client.StepBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) {
-		t.Errorf("a late cancellation returned %v", err)
+		t.Errorf("a late cancellation returned %v, want %v", err, holdfast.CommandReused)
 	}
 	_, err = w.Client.BeginPayment(t.Context(), client.PaymentRequest{IdempotencyKey: "first", Event: w.Event,
 		Buyer: h.Buyer, Hold: id, Attempt: h.Attempt + 1, Amount: h.Amount, Person: []byte("Ann")})
 	if !errors.Is(err, holdfast.CommandReused) {
-		t.Errorf("a late payment with personal data returned %v", err)
+		t.Errorf("a late payment with personal data returned %v, want %v", err, holdfast.CommandReused)
 	}
 	if after := w.state(); !reflect.DeepEqual(before, after) {
 		t.Errorf("the late steps changed\n%v to\n%v", before, after)

@@ -202,7 +202,7 @@ func TestPublicURLIsAnOrigin(t *testing.T) {
 		cfg.PublicURL = address
 		cfg = cfg.WithDefaults()
 		if err := cfg.Validate(); (err == nil) != valid {
-			t.Errorf("%s: %v", address, err)
+			t.Errorf("%s: %v, want success: %v", address, err, valid)
 		}
 	}
 }

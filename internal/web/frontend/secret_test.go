@@ -50,7 +50,8 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			b.Move(at, s)
 			at = s
 			if q := b.Join(s); q.Number != p.Number || q.Key != p.Key {
-				t.Errorf("%s: the visitor has entry %d, had %d", step.name, q.Number, p.Number)
+				t.Errorf("%s: the visitor has entry %d, had %d; got q.Key = %q; want q.Number = %v, q.Key = %q",
+					step.name, q.Number, p.Number, q.Key, p.Number, p.Key)
 			}
 			b.Form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).Want(303)
 			b.API(s, "GET", "/api/v1/holds/"+h.ID, nil).Want(200)
@@ -59,7 +60,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 		}
 		if signs := one.Config.Secret.OrderPath(g.Event.ID,
 			webtest.MustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
-			t.Errorf("%s: the new secret signs: %t", step.name, signs)
+			t.Errorf("%s: the new secret signs: %t, want %v", step.name, signs, step.newSigner)
 		}
 	}
 }

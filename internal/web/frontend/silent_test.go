@@ -135,7 +135,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			began := time.Now()
 			webtest.NewBrowser(t).Hold(s, webtest.BestSeats(1), "X-Forwarded-For", "198.51.100.1")
 			if took := time.Since(began); took > time.Second {
-				t.Errorf("another visitor waited %v for a seat", took)
+				t.Errorf("another visitor waited %v for a seat, want at most %v", took, time.Second)
 			}
 		})
 	}

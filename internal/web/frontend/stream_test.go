@@ -33,7 +33,7 @@ func listen(t *testing.T, s *webtest.Frontend, query, last string) (<-chan sse, 
 	resp, err := http.DefaultClient.Do(r)
 	must(t, err)
 	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "text/event-stream" {
-		t.Fatalf("%d %s", resp.StatusCode, resp.Header)
+		t.Fatalf("got %d %s, want 200 and text/event-stream", resp.StatusCode, resp.Header)
 	}
 	events := make(chan sse, 1000)
 	done := make(chan struct{})
@@ -101,13 +101,13 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	b.Hold(one, webtest.TheSeats(3))
 	e := next(t, events, "seats")
 	if !strings.Contains(e.data, "[[3,1]]") {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want e.data to contain %q", e, "[[3,1]]")
 	}
 	stop()
 	webtest.NewBrowser(t).Hold(one, webtest.TheSeats(5))
 	events, _ = listen(t, two, "", e.id)
 	if e := next(t, events, "seats"); !strings.Contains(e.data, "[[5,1]]") {
-		t.Errorf("resumed: %+v", e)
+		t.Errorf("resumed: %+v, want e.data to contain %q", e, "[[5,1]]")
 	}
 	must(t, conn.Of(g.Client).Send(t.Context(), g.Event, &command.SetSale{State: holdfast.SalePaused}))
 	var sale shop.SaleMessage

@@ -49,7 +49,7 @@ func TestStaffSeeTheAddressThatBounced(t *testing.T) {
 		t.Helper()
 		status := s.Send("POST /webhooks/bounces", strings.NewReader(fmt.Sprintf(bounceText, action, token)))
 		if failed := s.Show(order).EmailFailed; status != 204 || failed != wantFailed {
-			t.Fatalf("%s: status %d, email_failed %v", what, status, failed)
+			t.Fatalf("%s: status %d, email_failed %v; want status = 204, failed = %v", what, status, failed, wantFailed)
 		}
 	}
 	origin := mail.Origin{Order: webtest.MustOrder(t, order), SentUnix: uint32(time.Now().Unix())}
@@ -82,8 +82,8 @@ func TestStaffSeeTheAddressThatBounced(t *testing.T) {
 			bounced = append(bounced, entry.Address)
 		}
 	}
-	if fmt.Sprint(bounced) != "[typo@example.org ann@example.org]" {
-		t.Errorf("the history has bounces of %v", bounced)
+	if want := "[typo@example.org ann@example.org]"; fmt.Sprint(bounced) != want {
+		t.Errorf("the history has bounces of %v, want %q", bounced, want)
 	}
 	webtest.StaffCall(s, organizer.EraseBuyer, organizer.OrderRef{Event: "first", Order: order})
 	post("erased", "failed", tokens["ann@example.org"], false)

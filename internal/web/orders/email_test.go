@@ -61,7 +61,8 @@ func findOrdersByEmailAddress(t *testing.T, spec eventspec.Spec) {
 	emails := box.All()
 	if len(emails) != 1 || !strings.HasPrefix(emails[0], "ann@example.org\n") ||
 		!strings.Contains(emails[0], "http://shop.test/o/ord_") {
-		t.Fatalf("%q", emails)
+		t.Fatalf("got %q; want len(emails) = 1, emails[0] to begin with %q, emails[0] to contain %q",
+			emails, "ann@example.org\n", "http://shop.test/o/ord_")
 	}
 	link := box.Link(0)
 	// The emailed link is valid for only an hour, so its page must not contain the order's permanent link.
@@ -86,7 +87,7 @@ func findOrdersByEmailAddress(t *testing.T, spec eventspec.Spec) {
 	ask("anna@example.org")
 	webtest.Until(t, "the email is sent to the new address", func() bool { return len(box.All()) > 1 })
 	if emails := box.All(); !strings.HasPrefix(emails[1], "anna@example.org\n") {
-		t.Errorf("%q", emails)
+		t.Errorf("got %q, want emails[1] to begin with %q", emails, "anna@example.org\n")
 	}
 
 	link = box.Link(1)
@@ -157,7 +158,8 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 		}
 	}
 	if notices != 2 || entries != 2 {
-		t.Errorf("two changes gave %d notices and %d entries of the audit log", notices, entries)
+		t.Errorf("two changes gave %d notices and %d entries of the audit log; want notices = 2, entries = 2",
+			notices, entries)
 	}
 
 	office := operation.New(operation.Config{DataClient: g.Client, Vault: s.Config.Persons})

@@ -41,7 +41,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	google := href("ticket=2&amp;wallet=google")
 	file := b.Get(s, pdf).Want(200).WantText("%PDF-", "/Count 2")
 	if got := file.Header.Get("Content-Disposition"); !strings.HasPrefix(got, `attachment; filename="tickets-`) {
-		t.Error(got)
+		t.Errorf("got %v, want it to begin with %q", got, `attachment; filename="tickets-`)
 	}
 	if !bytes.Equal(b.API(s, "GET", "/api/v1/orders/"+strings.TrimPrefix(pdf, "/o/"), nil).Want(200).Body, file.Body) {
 		t.Error("the API has another PDF")
@@ -49,7 +49,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	receipt := href("receipts.pdf")
 	if got := b.Get(s, receipt).Want(200).WantText("%PDF-", "/Count 1").Header.Get("Content-Disposition"); got !=
 		`attachment; filename="E1-000001.pdf"` {
-		t.Error(got)
+		t.Errorf("got %v, want %q", got, `attachment; filename="E1-000001.pdf"`)
 	}
 	b.Get(s, strings.Replace(receipt, "E1-000001", "E1-000002", 1)).Want(404)
 	var listed orders.TicketsResponse
@@ -75,7 +75,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 			Want(303).
 			Header.Get("Location")
 		if !strings.HasPrefix(to, "https://pay.google.com/") {
-			t.Error(to)
+			t.Errorf("got %v, want it to begin with %q", to, "https://pay.google.com/")
 		}
 		b.Get(site, pdf).Want(200)
 		b.Get(site, receipt).Want(200)

@@ -80,8 +80,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 		must(t, err)
 		guests = append(guests, row[:2]...)
 	}
-	if !slices.Equal(guests, []any{"Ann Vogel", 1, "Bob Baum", 1}) {
-		t.Errorf("guests: %v", guests)
+	if want := []any{"Ann Vogel", 1, "Bob Baum", 1}; !slices.Equal(guests, want) {
+		t.Errorf("guests: %v, want %+v", guests, want)
 	}
 	b.API(s, "POST", webtest.APIOf(bobs, "/tickets/2/transfer"), orders.TransferRequest{Email: "eve@example.org"}).
 		WantError(403, "verification_required")
@@ -136,7 +136,8 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	var order orders.OrderResponse
 	b.API(w.Frontend, "GET", webtest.APIOf(w.Link, ""), nil).Into(&order)
 	if order.RefundedMinor+order.OwedMinor() != first.Seat.PriceMinor-150 {
-		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor+order.OwedMinor(), first.Seat.PriceMinor)
+		t.Errorf("refunded %d of a ticket for %d with a fee of 150, want order.RefundedMinor+order.OwedMinor() = %v",
+			order.RefundedMinor+order.OwedMinor(), first.Seat.PriceMinor, first.Seat.PriceMinor-150)
 	}
 	b.API(w.Frontend, "DELETE", webtest.APIOf(w.Link, "/tickets/1/return"), nil).WantError(409, "ticket_not_valid")
 }
@@ -205,14 +206,15 @@ func TestTheOrganizersWordsReachBuyersAndFriends(t *testing.T) {
 			t.Errorf("the email to %s has a PDF, or reads:\n%s", address, m.Text)
 		}
 		if !strings.Contains(m.HTML, "&lt;b&gt;tram") || strings.Contains(m.HTML, "<car>") {
-			t.Errorf("the words are not escaped:\n%s", m.HTML)
+			t.Errorf("the words are not escaped; want m.HTML to contain %q, m.HTML not to contain %q:\n%s",
+				"&lt;b&gt;tram", "<car>", m.HTML)
 		}
 	}
 
 	send(&command.CancelEvent{Text: "Our singer is ill.", Confirm: true})
 	for _, address := range []string{"ann@example.org", "bob@example.org"} {
 		if m, _ := w.EmailTo(address, "is cancelled"); !strings.Contains(m.Text, "Our singer is ill.") {
-			t.Errorf("the cancellation to %s:\n%s", address, m.Text)
+			t.Errorf("the cancellation to %s, want it to contain %q:\n%s", address, "Our singer is ill.", m.Text)
 		}
 	}
 }
@@ -248,7 +250,7 @@ func TestAFriendAnswersTheQuestionsForTheirTicket(t *testing.T) {
 		guests = append(guests, row[slices.Index(table.Columns, "answer_guest")])
 	}
 	if !slices.Equal(guests[:2], []any{"", guest}) {
-		t.Errorf("the report has the guests %q", guests)
+		t.Errorf("the report has the guests %q, want guests[:2] = %+v", guests, []any{"", guest})
 	}
 }
 

@@ -20,7 +20,7 @@ func TestHoldWithoutAnAddressEndsAfterASweep(t *testing.T) {
 		h.sweepAt(now)
 		end(hold)
 		if len(h.open) != 0 {
-			t.Errorf("%d holds are still tracked", len(h.open))
+			t.Errorf("%d holds are still tracked, want 0", len(h.open))
 		}
 	}
 }

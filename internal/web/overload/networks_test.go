@@ -44,7 +44,7 @@ func TestSharesLeaveSomethingForOthers(t *testing.T) {
 		}
 	}
 	if used > capacity*9/10 {
-		t.Errorf("ten networks took %d of %d", used, capacity)
+		t.Errorf("ten networks took %d of %d, want used <= %v", used, capacity, capacity*9/10)
 	}
 	addr := netip.MustParseAddr("2001:db8::1")
 	s.Take(addr, 5, 1000, 0)
@@ -82,10 +82,10 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	take := func(want bool) {
 		t.Helper()
 		if _, ok := n.Check(addr); ok != want {
-			t.Errorf("before taking a token Check says %t", ok)
+			t.Errorf("before taking a token Check says %t, want %v", ok, want)
 		}
 		if wait, ok := n.Take(addr); ok != want || ok != (wait == 0) {
-			t.Errorf("taking a token: %t, wait %v", ok, wait)
+			t.Errorf("taking a token: %t, wait %v; want ok = %v, ok = %v", ok, wait, want, wait == 0)
 		}
 	}
 	take(true)
@@ -109,11 +109,12 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 	for i, sold := range []bool{true, false} {
 		id := holdfast.HoldID{byte(i)}
 		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 4 {
-			t.Fatal("earlier seats still count")
+			t.Fatalf("earlier seats still count: got ok = %v, taken = %v; want ok = true, taken = 4", ok, taken)
 		}
 		h.Confirm(1, addr, id, 4, 4, now.Add(time.Minute))
 		if taken, ok := h.Take(1, addr, id, 2, 16, 0, now); !ok || taken != 0 {
-			t.Error("seats that are exchanged count twice")
+			t.Errorf("seats that are exchanged count twice: got ok = %v, taken = %v; want ok = true, taken = 0",
+				ok, taken)
 		}
 		h.Confirm(1, addr, id, 2, 0, now.Add(time.Minute))
 		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 2 {
@@ -127,7 +128,7 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 		now = now.Add(2 * time.Minute)
 		h.PaymentBegun(addr, Attempt{Event: 1, Hold: holdfast.HoldID{9}, Number: 1, Deadline: now.Add(time.Hour)}, now)
 		if overdue := h.Overdue(now); len(overdue) != 1 || overdue[id] != 1 {
-			t.Errorf("overdue: %v", overdue)
+			t.Errorf("overdue: %v; want len(overdue) = 1, overdue[id] = %v", overdue, 1)
 		}
 		if sold {
 			h.Paid(id)
@@ -139,6 +140,6 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 		}
 	}
 	if len(h.open) != 1 {
-		t.Errorf("%d holds are remembered, one is open", len(h.open))
+		t.Errorf("%d holds are remembered, one is open, want 1", len(h.open))
 	}
 }

@@ -25,7 +25,7 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 	}
 	wait, ok := b.Take(1)
 	if ok || wait <= 0 || wait > 500*time.Millisecond {
-		t.Errorf("empty: %v %v", wait, ok)
+		t.Errorf("empty: %v %v; want ok = false, wait > %v, wait <= %v", wait, ok, 0, 500*time.Millisecond)
 	}
 	now = now.Add(wait)
 	if _, ok := b.Take(1); !ok {
@@ -40,7 +40,8 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 	now = now.Add(3 * time.Second)
 	b.Check(1)
 	if len(b.current)+len(b.old) != 0 {
-		t.Errorf("%d and %d full buckets are kept", len(b.current), len(b.old))
+		t.Errorf("%d and %d full buckets are kept; got len(b.current)+len(b.old) = %v, want 0",
+			len(b.current), len(b.old), len(b.current)+len(b.old))
 	}
 }
 
@@ -56,7 +57,7 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 		}
 	}
 	if !maps.Equal(admitted, map[Class]int{Arrival: 15, Waiter: 20, Viewer: 25, Buyer: 40}) {
-		t.Errorf("admitted: %v", admitted)
+		t.Errorf("admitted: %v, want %+v", admitted, map[Class]int{Arrival: 15, Waiter: 20, Viewer: 25, Buyer: 40})
 	}
 	for range 1000 {
 		if err := errors.Join(g.Enter(t.Context(), Internal, netip.Addr{}), g.Enter(t.Context(), Staff, netip.Addr{})); err != nil {

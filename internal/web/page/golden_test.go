@@ -104,7 +104,7 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 			}
 		}
 		if n := strings.Count(html, "<h1"); n != 1 {
-			t.Errorf("%s has %d headings of the first level", state.Name, n)
+			t.Errorf("%s has %d headings of the first level, want 1", state.Name, n)
 		}
 		for _, form := range regexp.MustCompile(`(?s)<form.*?</form>`).FindAllString(html, -1) {
 			// A form with the method GET changes nothing, and would put its token into the address.
@@ -149,7 +149,8 @@ func unlabelled(t *testing.T, name, html string) {
 	for _, ref := range regexp.MustCompile(`aria-(?:labelledby|describedby)="([^"]+)"`).FindAllStringSubmatch(html, -1) {
 		for id := range strings.FieldsSeq(ref[1]) {
 			if !strings.Contains(html, ` id="`+id+`"`) {
-				t.Errorf("%s: %s refers to #%s, which does not exist", name, ref[0], id)
+				t.Errorf("%s: %s refers to #%s, which does not exist; got html = %.2000q, want it to contain %q",
+					name, ref[0], id, html, ` id="`+id+`"`)
 			}
 		}
 	}

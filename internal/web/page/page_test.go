@@ -133,7 +133,8 @@ func TestContrast(t *testing.T) {
 					a, known := colours[name]
 					b, knownToo := colours[ground]
 					if c := brand.Contrast(a, b); c < least || !known || !knownToo {
-						t.Errorf("%s, %s: %s on %s has a contrast of %.2f", colour, scheme, name, ground, c)
+						t.Errorf("%s, %s: %s on %s has a contrast of %.2f; got known = %v, knownToo = %v; want c >= %v, known = true, knownToo = true",
+							colour, scheme, name, ground, c, known, knownToo, least)
 					}
 				}
 			}
@@ -224,10 +225,10 @@ func TestStaticFilesAreCachedForever(t *testing.T) {
 		}
 	}
 	if code := fetch(t, p, "/static/style.css", "").Code; code != http.StatusNotFound {
-		t.Errorf("a name without a hash: %d", code)
+		t.Errorf("a name without a hash: %d, want %v", code, http.StatusNotFound)
 	}
 	if code := fetch(t, p, "/static/../page.go", "").Code; code != http.StatusNotFound {
-		t.Errorf("a path with ..: %d", code)
+		t.Errorf("a path with ..: %d, want %v", code, http.StatusNotFound)
 	}
 }
 
@@ -252,7 +253,7 @@ func TestFileOfAnotherBuild(t *testing.T) {
 		t.Errorf("after %d redirects: %d %v", redirects, got.Code, got.Header())
 	}
 	if got := fetch(t, ours, "/static/gone-0123456789abcdef.js?try=10", ""); got.Code != http.StatusNotFound {
-		t.Errorf("a file that this build lacks: %d", got.Code)
+		t.Errorf("a file that this build lacks: %d, want %v", got.Code, http.StatusNotFound)
 	}
 }
 
@@ -268,12 +269,12 @@ func TestScriptImportsResolve(t *testing.T) {
 		for _, m := range imported.FindAllStringSubmatch(fetch(t, p, url, "").Body.String(), -1) {
 			found++
 			if code := fetch(t, p, staticPath+m[1], "").Code; code != 200 {
-				t.Errorf("%s imports %s: %d", name, m[1], code)
+				t.Errorf("%s imports %s: %d, want 200", name, m[1], code)
 			}
 		}
 	}
 	if found < 6 {
-		t.Errorf("only %d imports were found", found)
+		t.Errorf("only %d imports were found, want at least 6", found)
 	}
 }
 

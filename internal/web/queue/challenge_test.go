@@ -51,10 +51,10 @@ func TestDelayTicketIsValidAfterItsDelay(t *testing.T) {
 	c := &Challenger{Event: 7, MACKeys: challengeKeys(7)}
 	ticket := c.waitToken(key(1), noon.Add(time.Minute))
 	if left, ok := c.CheckWaitToken(key(1), ticket, noon); !ok || left != time.Minute {
-		t.Errorf("before the delay has passed: %v %v", left, ok)
+		t.Errorf("before the delay has passed: %v %v; want ok = true, left = %v", left, ok, time.Minute)
 	}
 	if left, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Minute)); !ok || left != 0 {
-		t.Errorf("after the delay: %v %v", left, ok)
+		t.Errorf("after the delay: %v %v; want ok = true, left = %v", left, ok, 0)
 	}
 	for what, check := range map[string]func() bool{
 		"another key": func() bool {
@@ -81,7 +81,8 @@ func TestDelayTicketIsValidAfterItsDelay(t *testing.T) {
 		}
 	}
 	if delayFor(24) <= delayFor(20) || delayFor(1) < delayMin {
-		t.Error("more work does not give a longer delay")
+		t.Errorf("1, 20 and 24 bits give %v, %v and %v, want rising delays of at least %v",
+			delayFor(1), delayFor(20), delayFor(24), delayMin)
 	}
 }
 
@@ -106,13 +107,13 @@ func TestCaptchaIsVerified(t *testing.T) {
 	c := &Captcha{VerifyURL: provider.URL, Secret: "s3"}
 	for response, want := range map[string]bool{"human": true, "robot": false, "used": false, "": false} {
 		if ok, err := c.verify(t.Context(), response, "192.0.2.7"); ok != want || err != nil {
-			t.Errorf("%q: %v %v", response, ok, err)
+			t.Errorf("%q: %v %v, want %v", response, ok, err, want)
 		}
 	}
 	// If the shop's captcha secret is wrong, visitors are told to retry. Their answers do not count as wrong.
 	for _, response := range []string{"broken", "misconfigured"} {
 		if ok, err := c.verify(t.Context(), response, "192.0.2.7"); ok || !errors.Is(err, ErrChallengeUnavailable) {
-			t.Errorf("%s: %v %v", response, ok, err)
+			t.Errorf("%s: %v %v; want ok = false, err = %v", response, ok, err, ErrChallengeUnavailable)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 		close(b.gate)
 		wg.Wait()
 		if len(b.sizes) != 2 || b.sizes[0] != 1 || b.sizes[1] != n-1 {
-			t.Fatalf("batches of %v", b.sizes)
+			t.Fatalf("batches of %v; want len(b.sizes) = 2, b.sizes[0] = 1, b.sizes[1] = %v", b.sizes, n-1)
 		}
 		seen := map[holdfast.QueueNumber]bool{}
 		for i, p := range entries {
@@ -127,7 +127,7 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 		d := newTestJoins(t, b)
 		p, err := d.Join(t.Context(), Joiner{Key: key(1)}, false)
 		if err != nil || p.QueueNumber != 0 || b.next != 1 {
-			t.Fatalf("number %d of %d, %v", p.QueueNumber, b.next, err)
+			t.Fatalf("number %d of %d, %v; want p.QueueNumber = 0, b.next = 1", p.QueueNumber, b.next, err)
 		}
 	})
 }
@@ -144,7 +144,7 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			if _, err := d.Join(impatient, Joiner{Key: key(1)}, false); holdfast.KindOf(err) != holdfast.Unavailable {
-				t.Errorf("a cancelled join returned %v", err)
+				t.Errorf("a cancelled join returned %v, want holdfast.KindOf(err) = %v", err, holdfast.Unavailable)
 			}
 		})
 		wg.Go(func() { first, _ = d.Join(t.Context(), Joiner{Key: key(1)}, false) })
@@ -159,7 +159,7 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		}
 		d.EvictEntry(key(1))
 		if third, _ := d.Join(t.Context(), Joiner{Key: key(1)}, false); third.QueueNumber != 1 {
-			t.Errorf("joining after leaving gave number %d", third.QueueNumber)
+			t.Errorf("joining after leaving gave number %d, want 1", third.QueueNumber)
 		}
 	})
 }
@@ -281,12 +281,13 @@ func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 		}
 		all.Wait()
 		if len(b.sizes) > 3 {
-			t.Errorf("30 joins in 1.5 s made batches of %v", b.sizes)
+			t.Errorf("30 joins in 1.5 s made batches of %v, want len(b.sizes) <= 3", b.sizes)
 		}
 	})
 	for used, last := uint32(0), time.Duration(0); used <= holdfast.JoinBatchesMax; used += 64 {
 		if gap := batchInterval(used); gap < last || gap > 10*time.Second {
-			t.Fatalf("after %d batches the interval is %v, and was %v", used, gap, last)
+			t.Fatalf("after %d batches the interval is %v, and was %v; want gap >= %v, gap <= %v",
+				used, gap, last, last, 10*time.Second)
 		} else {
 			last = gap
 		}
@@ -323,13 +324,14 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 		p.add(holdfast.QueueNumber(base), draw.NewTree(leaves), block)
 	}
 	if len(p.byKey) > recentEntriesMax || len(p.byKey) < recentEntriesMax-size {
-		t.Errorf("%d entries are remembered, at most %d", len(p.byKey), recentEntriesMax)
+		t.Errorf("%d entries are remembered, at most %d; want len(p.byKey) <= %v, len(p.byKey) >= %v",
+			len(p.byKey), recentEntriesMax, recentEntriesMax, recentEntriesMax-size)
 	}
 	if _, ok := p.find(key(0)); ok {
 		t.Error("the oldest entry is still remembered")
 	}
 	if got, ok := p.find(key(recentEntriesMax + 2*size)); !ok || got.QueueNumber != recentEntriesMax+2*size {
-		t.Errorf("the newest entry is %v %v", got, ok)
+		t.Errorf("the newest entry is %v %v; want ok = true, got.QueueNumber = %v", got, ok, recentEntriesMax+2*size)
 	}
 }
 

@@ -37,14 +37,15 @@ func TestSilentRelaysDoNotDelayADraw(t *testing.T) {
 	began := time.Now()
 	log, err := fetchAtAge(t, time.Minute, silent, silent, silent, startRelay(t, drandtest.Relay))
 	if err != nil || log != "" || time.Since(began) >= relayTimeout {
-		t.Errorf("after %v: %v, %s", time.Since(began), err, log)
+		t.Errorf("after %v: %v, %s; want log = %q, time.Since(began) < %v",
+			time.Since(began), err, log, "", relayTimeout)
 	}
 }
 
 func TestARoundIsNotAskedForBeforeItsTime(t *testing.T) {
 	relay := startRelay(t, func(http.ResponseWriter, *http.Request) { t.Error("the relay was asked") })
 	if _, err := fetchAtAge(t, -time.Millisecond, relay); !errors.Is(err, errNotPublished) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, errNotPublished)
 	}
 }
 
@@ -64,15 +65,16 @@ func TestAnOverdueRoundIsAFailureWhateverTheStatus(t *testing.T) {
 		host := strings.TrimPrefix(startRelay(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }), "http://")
 		relay := "http://shop:hunter2@" + host
 		if log, err := fetchAtAge(t, time.Second, relay); !errors.Is(err, errNotPublished) || log != "" {
-			t.Errorf("status %d after a second: %v, %s", status, err, log)
+			t.Errorf("status %d after a second: %v, %s; want err = %v, log = %q", status, err, log, errNotPublished, "")
 		}
 		log, err := fetchAtAge(t, roundOverdueAfter, relay)
 		if errors.Is(err, errNotPublished) || !strings.Contains(log, host) || strings.Contains(log, "hunter2") {
-			t.Errorf("status %d when overdue: %v, %s", status, err, log)
+			t.Errorf("status %d when overdue: %v, %s; want err not %v, log to contain %q, log not to contain %q",
+				status, err, log, errNotPublished, host, "hunter2")
 		}
 	}
 	if log, _ := fetchAtAge(t, roundOverdueAfter); !strings.Contains(log, "drand_relays is empty") {
-		t.Errorf("without relays: %q", log)
+		t.Errorf("without relays: %q, want it to contain %q", log, "drand_relays is empty")
 	}
 }
 
@@ -87,7 +89,7 @@ func TestRelaysAreProbedIfAnyEventNeedsThem(t *testing.T) {
 		}
 		b.refresh(t.Context())
 		if b.needsRelays.Load() != (needing != 0) {
-			t.Errorf("with a draw of event %d: %v", needing, b.needsRelays.Load())
+			t.Errorf("with a draw of event %d: %v, want %v", needing, b.needsRelays.Load(), needing != 0)
 		}
 	}
 }

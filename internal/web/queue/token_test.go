@@ -73,7 +73,8 @@ func TestForgedTokensAreRefused(t *testing.T) {
 			// A changed token can still be valid, because the last base64 character of each part has unused bits. In
 			// that case it must decode to the original values.
 			if got, _ := ParseToken(string(b), key, 7); got.Number != 41 || got.Key != tk.Key {
-				t.Errorf("a token with a changed byte %d is accepted", i)
+				t.Errorf("a token with a changed byte %d is accepted; got got.Number = %v, got.Key = %v; want got.Number = 41, got.Key = %v",
+					i, got.Number, got.Key, tk.Key)
 			}
 		}
 	}
@@ -136,7 +137,7 @@ func TestBatchSharesOneSignatureThatCoversEachEntry(t *testing.T) {
 			signatures[signature(tk.Issue(key, by, noon))] = true
 		}
 		if len(signatures) != 1 {
-			t.Errorf("a batch of %d has %d signatures", size, len(signatures))
+			t.Errorf("a batch of %d has %d signatures, want 1", size, len(signatures))
 		}
 	}
 	genuine := tk.Issue(key, by, noon)

@@ -21,15 +21,17 @@ func TestWaitIsUnknownAtFirst(t *testing.T) {
 	var o WaitEstimator
 	o.Observe(noon, 0, WaitNormal)
 	if low, high, cause := o.estimate(noon, 100); low != 0 || high != 0 || cause != WaitNormal {
-		t.Errorf("without observations the estimate is %v to %v, cause %q", low, high, cause)
+		t.Errorf("without observations the estimate is %v to %v, cause %q; want low = %v, high = %v, cause = %q",
+			low, high, cause, 0, 0, WaitNormal)
 	}
 	at, _ := advanceQueue(&o, noon, 0, 10, 9)
 	if _, high, _ := o.estimate(at, 100); high != 0 {
-		t.Errorf("after 9 seconds the estimate is %v", high)
+		t.Errorf("after 9 seconds the estimate is %v, want %v", high, 0)
 	}
 	at, _ = advanceQueue(&o, at, 90, 10, 10)
 	if low, high, _ := o.estimate(at, 100); low < 9*time.Second || high > 12*time.Second || low > high {
-		t.Errorf("100 visitors ahead at 10 per second: %v to %v", low, high)
+		t.Errorf("100 visitors ahead at 10 per second: %v to %v; want low >= %v, high <= %v, low <= %v",
+			low, high, 9*time.Second, 12*time.Second, high)
 	}
 }
 
@@ -60,7 +62,7 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 		}
 	}
 	if _, _, cause := o.estimate(at, uint64(mine-served)); cause != WaitSlower {
-		t.Errorf("after the rate has dropped, the cause is %q", cause)
+		t.Errorf("after the rate has dropped, the cause is %q, want %q", cause, WaitSlower)
 	}
 }
 
@@ -73,7 +75,8 @@ func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 		o.Observe(at, uint64(served), WaitPaused)
 	}
 	if low, high, cause := o.estimate(at, 1000); low != 0 || high != 0 || cause != WaitPaused {
-		t.Errorf("while paused: %v to %v, cause %q", low, high, cause)
+		t.Errorf("while paused: %v to %v, cause %q; want low = %v, high = %v, cause = %q",
+			low, high, cause, 0, 0, WaitPaused)
 	}
 	at, _ = advanceQueue(&o, at, served, 20, 60)
 	if after, _, _ := o.estimate(at, 1000); after > before+before/10 {
@@ -89,7 +92,7 @@ func TestAStopIsNotReportedAfterItsEnd(t *testing.T) {
 		at := noon.Add(100 * time.Millisecond)
 		o.Observe(at, 5, WaitNormal)
 		if _, _, reason := o.Rates(at); reason != WaitNormal {
-			t.Errorf("the queue moves again, and the reason is %q", reason)
+			t.Errorf("the queue moves again, and the reason is %q, want %q", reason, WaitNormal)
 		}
 	}
 }
@@ -134,7 +137,8 @@ func TestPollsStayWithinTheBudget(t *testing.T) {
 				perSecond += 20 / d.Outlook(holdfast.QueuePosition(500+ahead)).NextPoll.Seconds()
 			}
 			if perSecond > float64(c.budget) || perSecond < 0.45*float64(min(c.budget, c.waiting)) {
-				t.Errorf("%+v, seed %q: %.0f polls per second", c, seed, perSecond)
+				t.Errorf("%+v, seed %q: %.0f polls per second; want perSecond <= %v, perSecond >= %v",
+					c, seed, perSecond, float64(c.budget), 0.45*float64(min(c.budget, c.waiting)))
 			}
 		}
 	}
@@ -155,7 +159,7 @@ func TestPollsComeBeforeTheTurn(t *testing.T) {
 	d.SetPollIntervals(10, turn, 0)
 	for position := holdfast.QueuePosition(1); position < 5_000_000; position *= 2 {
 		if o := d.Outlook(position); o.NextPoll > max(o.WaitMin/2, time.Second) {
-			t.Errorf("position %d: %+v", position, o)
+			t.Errorf("position %d: %+v, want o.NextPoll <= %v", position, o, max(o.WaitMin/2, time.Second))
 		}
 	}
 	if Jitter(time.Second, 0) >= Jitter(time.Second, 0xFFFF) {
@@ -170,7 +174,8 @@ func TestEveryVisitorLearnsOfTheDrawSoon(t *testing.T) {
 		d := StatusDocument{Joined: 5_000_000}
 		d.SetPollIntervals(PollBudgetDefault, turn, untilDraw)
 		if late := Jitter(d.Outlook(0).NextPoll, 0xFFFF) - untilDraw; late > turn/3 {
-			t.Fatalf("a visitor who polls %v before the draw learns of it after %v", untilDraw, late)
+			t.Fatalf("a visitor who polls %v before the draw learns of it after %v, want at most %v",
+				untilDraw, late, turn/3)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		p := b.Poll(s)
 		if i < called {
 			if p.Page != "admitted" || p.Ahead != 0 {
-				t.Errorf("position %d of %d called: %+v", i, called, p)
+				t.Errorf("position %d of %d called: %+v; want p.Page = %q, p.Ahead = 0", i, called, p, "admitted")
 			}
 			continue
 		}
@@ -74,7 +74,7 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 	b := webtest.NewBrowser(t)
 	h := b.Hold(s, webtest.TheSeats(2, 3, 4))
 	if h.Amount.AmountMinor != 150_00 {
-		t.Errorf("three seats at 50.00 cost %v", h.Amount)
+		t.Errorf("three seats at 50.00 cost %v, want h.Amount.AmountMinor = 15000", h.Amount)
 	}
 	g.Shards.Advance(61 * time.Second)
 	// 239 s of the 5-minute hold remain. Allow 5 s less, for the time that the test itself takes.

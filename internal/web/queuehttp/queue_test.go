@@ -38,11 +38,11 @@ func TestQueueToTickets(t *testing.T) {
 		t.Fatalf("joined: %+v", p)
 	}
 	if q := b.Poll(s); q.Number != p.Number || q.Page != "before_draw" {
-		t.Fatalf("polled: %+v", q)
+		t.Fatalf("polled: %+v; want q.Number = %v, q.Page = %q", q, p.Number, "before_draw")
 	}
 	s.Draw()
 	if q := b.Poll(s); q.Page != "waiting" || q.Position == nil || *q.Position != 0 {
-		t.Fatalf("drawn: %+v", q)
+		t.Fatalf("drawn: %+v; want q.Page = %q, q.Position != nil, *q.Position = 0", q, "waiting")
 	}
 	record := &draw.Record{}
 	b.API(s, "GET", event+"/draw", nil).Want(200).Into(record)
@@ -54,10 +54,11 @@ func TestQueueToTickets(t *testing.T) {
 	s.Sees("it is the visitor's turn", func(l *holdfast.QueueSummary) bool { return l.CalledUpTo > 0 })
 	q := b.Poll(s)
 	if q.Page != "admitted" || q.State != "admitted" || q.SessionRemainingMs <= 0 || q.Token == "" {
-		t.Fatalf("called: %+v", q)
+		t.Fatalf("called: %+v; want q.Page = %q, q.State = %q, q.SessionRemainingMs > 0, q.Token != %q",
+			q, "admitted", "admitted", "")
 	}
 	if again := b.Poll(s); again.Page != "admitted" {
-		t.Fatalf("inside: %+v", again)
+		t.Fatalf("inside: %+v, want again.Page = %q", again, "admitted")
 	}
 	h := b.Hold(s, webtest.TheSeats(20, 21), "Idempotency-Key", "k1")
 	if len(h.Seats) != 2 || h.Seats[0].Row != "A" || h.Seats[0].Number != "5" || h.RemainingMs <= 0 ||
@@ -66,7 +67,7 @@ func TestQueueToTickets(t *testing.T) {
 	}
 	h = b.API(s, "PATCH", "/api/v1/holds/"+h.ID, webtest.TheSeats(21, 22)).Want(200).Hold()
 	if h.Seats[1].Index != 22 {
-		t.Fatalf("swapped: %+v", h)
+		t.Fatalf("swapped: %+v, want h.Seats[1].Index = 22", h)
 	}
 	b.API(s, "GET", "/api/v1/holds/"+h.ID, nil).Want(200)
 	b.RequestCheckout(s, h, checkouthttp.CheckoutRequest{Email: "no address", Name: "Ann"}).Want(400)
@@ -75,7 +76,7 @@ func TestQueueToTickets(t *testing.T) {
 		t.Fatalf("an order that costs nothing is not paid at once: %+v", paid)
 	}
 	if confirmed := b.Confirm(s, h).WantPayment("sold"); confirmed.Order != paid.Order {
-		t.Fatalf("confirmed: %+v", confirmed)
+		t.Fatalf("confirmed: %+v, want confirmed.Order = %q", confirmed, paid.Order)
 	}
 	b.API(s, "GET", "/api/v1/orders/"+paid.Order, nil).Want(200)
 	var tickets orders.TicketsResponse
@@ -123,7 +124,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 		s.Sees("the first is called", func(l *holdfast.QueueSummary) bool { return uint32(l.CalledUpTo) > *a.Position })
 	}
 	if p := first.Poll(one); p.Page != "admitted" {
-		t.Fatalf("called: %+v", p)
+		t.Fatalf("called: %+v, want p.Page = %q", p, "admitted")
 	}
 	h := first.Hold(one, webtest.TheSeats(20))
 	must(t, one.Close())
@@ -136,17 +137,17 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 		t.Errorf("joining at the other frontend gave number %d, had %d", p.Number, w.Number)
 	}
 	if p := first.Poll(two); p.Number != a.Number || p.Page != "admitted" {
-		t.Errorf("the admitted visitor has the entry %+v", p)
+		t.Errorf("the admitted visitor has the entry %+v; want p.Number = %v, p.Page = %q", p, a.Number, "admitted")
 	}
 	if got := first.API(two, "GET", "/api/v1/holds/"+h.ID, nil).Want(200).Hold(); got.ID != h.ID {
-		t.Errorf("the hold is %+v", got)
+		t.Errorf("the hold is %+v, want got.ID = %q", got, h.ID)
 	}
 	g.Shards.AdvanceQueue(g.Event, int(*w.Position-*a.Position))
 	two.Sees("the second is called", func(l *holdfast.QueueSummary) bool { return uint32(l.CalledUpTo) > *w.Position })
 	// The second visitor's token was signed by the stopped frontend. The other frontend can still verify it with the
 	// published key.
 	if p := second.Poll(two); p.Page != "admitted" {
-		t.Errorf("called after the frontend was stopped: %+v", p)
+		t.Errorf("called after the frontend was stopped: %+v, want p.Page = %q", p, "admitted")
 	}
 	first.Checkout(two, h, webtest.AnnsDetails)
 }
@@ -182,7 +183,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	again := bare.API(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).
 		Entry()
 	if again.Number != p.Number || again.Token == p.Token {
-		t.Errorf("renewed: %+v", again)
+		t.Errorf("renewed: %+v; want again.Number = %v, again.Token != %q", again, p.Number, p.Token)
 	}
 	bare.API(s, "GET", path, nil, "Authorization", "Queue "+again.Token).Want(200)
 	bare.API(s, "DELETE", path, nil, "Authorization", "Queue "+again.Token).Want(204)
@@ -199,7 +200,8 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 	p := webtest.NewBrowser(t).API(s, "POST", "/api/v1/events/evening/queue", join).Entry()
 	if q := webtest.NewBrowser(t).API(s, "POST", "/api/v1/events/evening/queue", join).Entry(); q.Number != p.Number ||
 		q.Key != p.Key {
-		t.Errorf("joining again gave %d, the first time %d", p.Number, q.Number)
+		t.Errorf("joining again gave %d, the first time %d; got q.Key = %q; want q.Number = %v, q.Key = %q",
+			p.Number, q.Number, q.Key, p.Number, p.Key)
 	}
 	if q := webtest.NewBrowser(t).Join(s); q.Number == p.Number {
 		t.Error("another browser has the same queue entry")
@@ -248,10 +250,11 @@ func TestEmailedLinkRestoresTheQueueEntry(t *testing.T) {
 	phone := webtest.NewBrowser(t)
 	phone.Get(two, box.Link(0)).WantRedirect("/e/evening/queue")
 	if q := phone.Poll(two); q.Number != p.Number || q.Position == nil || *q.Position != 0 {
-		t.Errorf("on the phone: %+v, was %d", q, p.Number)
+		t.Errorf("on the phone: %+v, was %d; want q.Number = %v, q.Position != nil, *q.Position = 0",
+			q, p.Number, p.Number)
 	}
 	if len(box.All()) != 1 {
-		t.Errorf("%d emails", len(box.All()))
+		t.Errorf("%d emails, want 1", len(box.All()))
 	}
 	webtest.NewBrowser(t).Get(two, "/e/evening/queue?token=hf1.AAAA.AAAA.AAAA").Want(303)
 	if _, ok := one.Parts().SignIn.DecryptAddress(server.Account{}, one.Parts().SignIn.EncryptAddress(server.Account{}, email.MustParse("ann@example.org"))[1:]); ok {
@@ -328,7 +331,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	call(func() bool { return truth(0) == holdfast.QueueEntryCalled })
 	buyer := people[0]
 	if p := buyer.Poll(one); p.State != "admitted" {
-		t.Fatalf("%+v", p)
+		t.Fatalf("got %+v, want p.State = %q", p, "admitted")
 	}
 	h := buyer.Hold(one, shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: 2, Count: 1}})
 	buyer.Checkout(one, h, webtest.AnnsDetails)
@@ -343,12 +346,14 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 		})
 	}
 	if truth(0) != holdfast.QueueEntryFinished || truth(1) != holdfast.QueueEntryNoShow {
-		t.Fatalf("the buyer is %s, the absent visitor %s", truth(0), truth(1))
+		t.Fatalf("the buyer is %s, the absent visitor %s; want truth(0) = %v, truth(1) = %v",
+			truth(0), truth(1), holdfast.QueueEntryFinished, holdfast.QueueEntryNoShow)
 	}
 	if p := gone.API(one, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).
 		Entry(); p.State != "left" ||
 		p.Page != "left" {
-		t.Errorf("a visitor who left gets the state %s", p.State)
+		t.Errorf("a visitor who left gets the state %s; got p.Page = %q; want p.State = %q, p.Page = %q",
+			p.State, p.Page, "left", "left")
 	}
 	for n, s := range []*webtest.Frontend{one, two} {
 		for i, b := range people {
@@ -387,7 +392,8 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	s.Sees("the turn is over", func(l *holdfast.QueueSummary) bool { return uint32(l.CalledUpTo) > position })
 	p := b.Poll(s)
 	if p.Page != "requeued" || p.State != "requeued" || *p.Position <= position || p.Token == "" {
-		t.Fatalf("after a missed call: %+v, was at %d", p, position)
+		t.Fatalf("after a missed call: %+v, was at %d; want p.Page = %q, p.State = %q, *p.Position > %v, p.Token != %q",
+			p, position, "requeued", "requeued", position, "")
 	}
 	if q := b.Poll(s); q.Page != "requeued" && q.Page != "admitted" {
 		t.Errorf("the next poll: %+v", q)
@@ -418,7 +424,7 @@ func pollWhileClosing(t *testing.T, closing command.Command) {
 		turn.Resume()
 	}()
 	if p := b.Poll(s); p.State != "called" {
-		t.Errorf("while the queue closes: %+v", p)
+		t.Errorf("while the queue closes: %+v, want p.State = %q", p, "called")
 	}
 	must(t, <-closed)
 	webtest.Until(t, "the end of the sale is shown", func() bool { return b.Poll(s).Page == "sale_over" })

@@ -32,7 +32,7 @@ func wantShared(t *testing.T, a webtest.Response) {
 	t.Helper()
 	if h := a.Want(200).Header; h.Get("Cache-Control") != httpcache.ForOneSecond || h.Get("Set-Cookie") != "" ||
 		strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
-		t.Errorf("a CDN may not store this: %v", h)
+		t.Errorf("a CDN may not store this: %v, want Cache-Control %q, no cookie and no nonce", h, httpcache.ForOneSecond)
 	}
 }
 
@@ -65,7 +65,8 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 		o := d.Outlook(position)
 		told := b.Poll(s)
 		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.TurnHasCome != (told.State == "admitted") {
-			t.Errorf("computed position %d and %+v, but the frontend says %+v", position, o, told)
+			t.Errorf("computed position %d and %+v, but the frontend says %+v; want position = %v, o.Ahead = %v, o.TurnHasCome = %v",
+				position, o, told, *told.Position, told.Ahead, told.State == "admitted")
 		}
 	}
 }
@@ -89,7 +90,7 @@ func TestLeavingWritesToTheLogOnlyAfterTheCall(t *testing.T) {
 	}
 	first.API(s, "DELETE", path+"/entry", nil).Want(204)
 	if q := g.Queue(client.AllowStale()); q.Sessions != 0 || q.LogPosition.Index == before {
-		t.Errorf("the session has not ended: %+v", q)
+		t.Errorf("the session has not ended: %+v; want q.Sessions = 0, q.LogPosition.Index != %v", q, before)
 	}
 }
 
@@ -224,7 +225,8 @@ func TestPagesOfARushStayPersonal(t *testing.T) {
 			}
 		}
 		if len(tokens) != 3*httpcache.SpikeRequestsPerSecond {
-			t.Errorf("%s: visitors share CSRF tokens", path)
+			t.Errorf("%s: visitors share CSRF tokens; got len(tokens) = %v, want %v",
+				path, len(tokens), 3*httpcache.SpikeRequestsPerSecond)
 		}
 		webtest.NewBrowser(t).Get(s, path, "Accept-Language", "de").WantText(`<html lang="de"`)
 	}

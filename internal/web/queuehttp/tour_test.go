@@ -75,7 +75,7 @@ func TestATourHasOneQueue(t *testing.T) {
 		t.Errorf("Ann has the numbers %v and %v, and Ben %v", first.Number, again.Number, second.Number)
 	}
 	if joined := s.Cluster.Queue().Joined; joined != 2 {
-		t.Errorf("the queue has %d entries", joined)
+		t.Errorf("the queue has %d entries, want 2", joined)
 	}
 
 	s.Admit(1)
@@ -92,7 +92,7 @@ func TestAVisitorChoosesAmongTheDates(t *testing.T) {
 	f := s.Frontend
 	stranger := webtest.NewBrowser(t)
 	if to := stranger.Get(f, "/e/tour").Header.Get("Location"); to != "/e/kiel/dates" {
-		t.Errorf("the show's address leads to %q", to)
+		t.Errorf("the show's address leads to %q, want %q", to, "/e/kiel/dates")
 	}
 	stranger.Get(f, "/e/kiel/dates").
 		WantText("One waiting room for all dates", "Hall of rostock", "44 available").
@@ -138,7 +138,7 @@ func TestAWishTriesDatesInOrder(t *testing.T) {
 		wish := seatwish.Wish{Count: 1, Dates: []string{name}}
 		s.requestHold(visitors[2], "kiel", shop.CreateHoldRequest{Wish: &wish}).Want(http.StatusBadRequest).Into(&refusal)
 		if refusal.Error.Field != "wish.dates" {
-			t.Errorf("%s: %+v", name, refusal.Error)
+			t.Errorf("%s: %+v, want refusal.Error.Field = %q", name, refusal.Error, "wish.dates")
 		}
 	}
 }
@@ -155,7 +155,7 @@ func TestTheQueueOutlivesTheDateThatKeepsIt(t *testing.T) {
 	s.Admit(1)
 	wish := seatwish.Wish{Count: 2, Dates: []string{"kiel", "hamburg"}}
 	if h := s.requestHold(ann, "rostock", shop.CreateHoldRequest{Wish: &wish}).Want(http.StatusCreated).Hold(); h.Event != "hamburg" {
-		t.Errorf("got seats in %s", h.Event)
+		t.Errorf("got seats in %s, want %q", h.Event, "hamburg")
 	}
 }
 

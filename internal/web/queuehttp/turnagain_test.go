@@ -39,7 +39,7 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	}
 	byForm.Get(s, "/e/evening/queue").Want(200).WantText("It's your turn", "Start within")
 	if p := byPoll.Poll(s); p.Page != "admitted" {
-		t.Errorf("a poll does not open the session: %+v", p)
+		t.Errorf("a poll does not open the session: %+v, want p.Page = %q", p, "admitted")
 	}
 	byForm.Form(s, "/e/evening/queue", "/e/evening/queue", nil).WantRedirect("/e/evening/seats")
 }

@@ -34,7 +34,7 @@ func TestAWishNeedsOneRequestAndNoEarlierTurn(t *testing.T) {
 	second.RequestHold(s, wish).WantError(http.StatusForbidden, "session_required")
 	h := first.Hold(s, wish, "Idempotency-Key", "both tabs")
 	if len(h.Seats) != 4 || h.Seats[0].Section != "Balcony" {
-		t.Errorf("got %+v", h.Seats)
+		t.Errorf("got %+v; want len(h.Seats) = 4, h.Seats[0].Section = %q", h.Seats, "Balcony")
 	}
 	if again := first.Hold(s, wish, "Idempotency-Key", "both tabs"); again.ID != h.ID {
 		t.Errorf("the second tab got %s, the first %s", again.ID, h.ID)
@@ -55,7 +55,7 @@ func TestARefusedWishOffersChoicesThatCanBeSentBack(t *testing.T) {
 		price   int64
 	}{{7, "Parkett", 5000}, {6, "Balcony", 0}}
 	if len(refusal.Error.Choices) != len(want) {
-		t.Fatalf("got %+v", refusal.Error.Choices)
+		t.Fatalf("got %+v, want len(refusal.Error.Choices) = %v", refusal.Error.Choices, len(want))
 	}
 	for i, c := range refusal.Error.Choices {
 		h := webtest.NewBrowser(t).Hold(s, shop.CreateHoldRequest{Wish: &c.Wish})
@@ -113,7 +113,7 @@ func TestWishesWithoutJavaScript(t *testing.T) {
 
 	next := late.Form(s, room, room, nil).Want(http.StatusSeeOther).Header.Get("Location")
 	if !strings.HasPrefix(next, "/e/evening/seats?") {
-		t.Fatalf("a wish that nothing fits leads to %s", next)
+		t.Fatalf("a wish that nothing fits leads to %s, want it to begin with %q", next, "/e/evening/seats?")
 	}
 	choices := late.Get(s, next).WantText("No available seats match your wish.", "4 seats together", "€50.00 each", "1 seat<")
 	late.Form(s, next, "/e/evening/hold", url.Values{"wish": {choices.Find(`name="wish" value="([^"]+)"`)}}).

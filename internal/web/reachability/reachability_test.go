@@ -34,8 +34,8 @@ func TestOnlyAReadyFrontendShowsThatTheSiteSells(t *testing.T) {
 				io.WriteString(w, c.body)
 			}
 		}))
-		if AskSite(site.URL+"/")(t.Context()) != c.want {
-			t.Errorf("%+v", c)
+		if got := AskSite(site.URL + "/")(t.Context()); got != c.want {
+			t.Errorf("%+v; got %v, want %v", c, got, c.want)
 		}
 		site.Close()
 		if AskSite(site.URL)(t.Context()) {
@@ -50,7 +50,7 @@ func TestTheNetworkIsBlamedOnlyForWhatNodesCannotSee(t *testing.T) {
 		{Answering: one, Silent: one}: false, {Answering: one, Tunnelled: one}: true, {Silent: one}: true,
 	} {
 		if err := networkFault(*view); (err != nil) != want {
-			t.Errorf("%+v: %v", view, err)
+			t.Errorf("%+v: %v, want an error: %v", view, err, want)
 		}
 	}
 }

@@ -51,7 +51,7 @@ func TestAnywhereComesAfterTheNamedSections(t *testing.T) {
 		want.AddWish(client.IndexWish{Count: 3, Sections: c.want})
 		got, err := c.wish.Selections()
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%+v gives %+v, %v", c.wish, got, err)
+			t.Errorf("%+v gives %+v, %v, want %+v", c.wish, got, err, want)
 		}
 	}
 }
@@ -84,6 +84,6 @@ func TestChoiceIsAWishForThoseTickets(t *testing.T) {
 		{PriceMinor: 2000, Wish: seatwish.Wish{Count: 3, Wheelchairs: 1, AllowSplit: true, PriceMaxMinor: 2000}},
 	}
 	if !reflect.DeepEqual(choices, want) {
-		t.Errorf("%+v", choices)
+		t.Errorf("got %+v, want %+v", choices, want)
 	}
 }

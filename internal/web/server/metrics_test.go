@@ -16,7 +16,8 @@ func TestPanicOfAHandlerIsLogged(t *testing.T) {
 	defer func() {
 		if cause := recover(); cause != http.ErrAbortHandler ||
 			!strings.Contains(log.String(), "route=/bug panic=broken") {
-			t.Errorf("the handler ended with %v, and the log has %q", cause, log.String())
+			t.Errorf("the handler ended with %v, and the log has %q; want cause = %v, log to contain %q",
+				cause, log.String(), http.ErrAbortHandler, "route=/bug panic=broken")
 		}
 	}()
 	handler := s.withMetrics("/bug", func(http.ResponseWriter, *http.Request) { panic("broken") })

@@ -7,7 +7,7 @@ func TestReturnAddresses(t *testing.T) {
 	for to, ok := range map[string]bool{"": true, "/e/evening": true, "https://shop.test/thanks?x=1": true, "//evil.test": false, "https://evil.test": false,
 		"https://shop.test.evil.test/": false, "https://u@shop.test/": false, "javascript:alert(1)": false, "/\\evil.test": false, "evil": false} {
 		if _, err := (&Request{server: s}).RedirectTarget(to); (err == nil) != ok {
-			t.Errorf("%q: %v", to, err)
+			t.Errorf("%q: %v, want success: %v", to, err, ok)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestAddOnsAndQuestionsFromHoldToTicket(t *testing.T) {
 	}
 	begun := b.Checkout(s, h, in)
 	if begun.Attempt != 1 || begun.Quote.Total != h.Amount {
-		t.Errorf("after the refusals: %+v", begun)
+		t.Errorf("after the refusals: %+v; want begun.Attempt = 1, begun.Quote.Total = %+v", begun, h.Amount)
 	}
 	money.Pay(begun.ClientSecret, "pm_card_visa")
 	paid := b.Confirm(s, h).WantPayment("sold")

@@ -137,7 +137,8 @@ func TestOnePersonHasOneBallotEntry(t *testing.T) {
 		s.Put(laptop, webtest.TwoTickets, "").Want(200)
 		s.Put(phone, seatwish.Wish{Count: 3}, "").Want(200)
 		if entry := s.Entry(laptop); entry.Wish.Count != 3 || entry.Ballot.Entries != 1 {
-			t.Errorf("after a change in another browser: %+v", entry)
+			t.Errorf("after a change in another browser: %+v; want entry.Wish.Count = 3, entry.Ballot.Entries = 1",
+				entry)
 		}
 		s.AwaitEmail("ann@example.org", "3 tickets")
 
@@ -176,7 +177,7 @@ func TestBallotEntriesArePrivate(t *testing.T) {
 	}
 	s.Call(stranger, "GET", "/record", nil).Want(200).WantText(receipt).WantNoText("example.org")
 	if entry := s.Entry(ann); entry.State != "offered" {
-		t.Errorf("others have changed the entry: %+v", entry)
+		t.Errorf("others have changed the entry: %+v, want entry.State = %q", entry, "offered")
 	}
 }
 
@@ -236,7 +237,8 @@ func TestBallotOfATour(t *testing.T) {
 	ann.API(s.Frontend, "GET", path, nil).Want(200).Into(&entry)
 	want := seatwish.Wish{Count: 2, Sections: []int{1}, Dates: []string{"rostock", "kiel"}}
 	if !reflect.DeepEqual(entry.Wish, want) || !slices.Equal(entry.Ballot.Dates, []string{"kiel", "rostock"}) {
-		t.Errorf("on the other date: %+v", entry)
+		t.Errorf("on the other date: %+v; want entry.Wish = %+v, entry.Ballot.Dates = %q",
+			entry, want, []string{"kiel", "rostock"})
 	}
 	want.OrAnyDate = true
 	ann.API(s.Frontend, "PUT", path, shop.EnterBallotRequest{Wish: want}).Want(200)
@@ -319,7 +321,7 @@ func TestBallotForKindsOfTickets(t *testing.T) {
 	s.Page(b, "/ballot").WantText("1 × Pass, 2 × Second day", "<option selected>2</option>")
 	s.Decide()
 	if hold := s.Call(b, "POST", "/offer", nil).Want(200).Hold(); len(hold.Seats) != 3 {
-		t.Errorf("the offer: %+v", hold)
+		t.Errorf("the offer: %+v, want len(hold.Seats) = 3", hold)
 	}
 }
 
@@ -448,11 +450,11 @@ func TestBallotRecordIsCacheable(t *testing.T) {
 
 	s.Decide()
 	if ballot := awaitState("decided"); ballot.Entries != 1500 || ballot.Winners != 1 || ballot.Waiting != 1499 {
-		t.Errorf("the ballot: %+v", ballot)
+		t.Errorf("the ballot: %+v; want ballot.Entries = 1500, ballot.Winners = 1, ballot.Waiting = 1499", ballot)
 	}
 	decided := b.API(s.Frontend, "GET", path, nil, "If-None-Match", sealed.Header.Get("ETag")).Want(200).WantText(`{"award"`)
 	if control := decided.Header.Get("Cache-Control"); control != httpcache.Forever {
-		t.Errorf("the decided record has Cache-Control %q", control)
+		t.Errorf("the decided record has Cache-Control %q, want %q", control, httpcache.Forever)
 	}
 
 	// The cluster's answer breaks off after its first page.
@@ -495,6 +497,6 @@ func TestAnEntrantIsTheSamePersonAfterTheSecretIsReplaced(t *testing.T) {
 	after := s.Another(func(c *frontend.Config) { c.Secret = clustersecret.New(secretfile.Secret{0xEE}) })
 	after.Put(after.Visitor("ann@example.org"), webtest.TwoTickets, "").Want(200)
 	if entries := s.Cluster.Ballot().Entries; entries != 1 {
-		t.Errorf("Ann has %d entries", entries)
+		t.Errorf("Ann has %d entries, want 1", entries)
 	}
 }

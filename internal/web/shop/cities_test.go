@@ -97,7 +97,8 @@ func TestAReservationStartsOnTheTicketsDay(t *testing.T) {
 	s := webtest.NewFullShop(t, webtest.FestivalFile+webtest.WithoutFees)
 	s.Buy(webtest.NewBrowser(t), 1, "ann@example.org")
 	if emails, _ := s.Settle(); !strings.Contains(emails[0].HTML, `"startDate":"2091-09-08T12:00`) {
-		t.Errorf("the reservation is not for Saturday:\n%s", emails[0].HTML)
+		t.Errorf("the reservation is not for Saturday, want it to contain %q:\n%s",
+			`"startDate":"2091-09-08T12:00`, emails[0].HTML)
 	}
 }
 

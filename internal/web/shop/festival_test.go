@@ -68,7 +68,7 @@ func TestPassesAndDayTicketsShareTheCapacity(t *testing.T) {
 	var refusal server.ErrorResponse
 	b.RequestHold(s, wishFor(seatwish.TicketQuantity{Section: passes})).Want(http.StatusBadRequest).Into(&refusal)
 	if refusal.Error.Field != "wish.tickets" {
-		t.Errorf("%+v", refusal.Error)
+		t.Errorf("got %+v, want refusal.Error.Field = %q", refusal.Error, "wish.tickets")
 	}
 }
 
@@ -138,10 +138,10 @@ func TestCodesAndStaffCannotOversellADay(t *testing.T) {
 	}
 	const firstSaturday = 20
 	if err := atTheCounter(firstSaturday); !errors.Is(err, holdfast.SoldOut) {
-		t.Errorf("a public ticket for the place that the crew has left: %v", err)
+		t.Errorf("a public ticket for the place that the crew has left: %v, want %v", err, holdfast.SoldOut)
 	}
 	if err := atTheCounter(3, 4); !errors.Is(err, holdfast.NotEnough) {
-		t.Errorf("two of the crew's passes for the last place: %v", err)
+		t.Errorf("two of the crew's passes for the last place: %v, want %v", err, holdfast.NotEnough)
 	}
 	must(t, atTheCounter(4))
 }
@@ -154,7 +154,8 @@ func TestEmailsAndPagesOfOneTicketNameItsDays(t *testing.T) {
 	}
 	w := webtest.NewTransferShopOf(t, spec, wishFor(seatwish.TicketQuantity{Section: passes, Count: 1}, seatwish.TicketQuantity{Section: saturdays, Count: 1}))
 	if m, _ := w.EmailTo("ann@example.org", "Your tickets"); !strings.Contains(m.Text, "Valid on: Friday, Saturday") {
-		t.Errorf("the buyer's email does not name the days of the pass:\n%s", m.Text)
+		t.Errorf("the buyer's email does not name the days of the pass, want it to contain %q:\n%s",
+			"Valid on: Friday, Saturday", m.Text)
 	}
 	w.Ann.Get(w.Frontend, webtest.Below(w.Link, "/tickets/2")).WantText("2 September").WantNoText("14:00 –")
 	w.Press(w.Link, "2", url.Values{"action": {"transfer"}, "email": {"bob@example.org"}})

@@ -76,11 +76,12 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		order := b.Get(s, s.Config.Secret.OrderPath(event.ID, hold.Order(), 0)).Want(200)
 		order.WantText(`Total</th><td class="num">€` + total + "<")
 		if len(shown) < 12 {
-			t.Errorf("%s: only %d prices were found: %v", spec.Name, len(shown), shown)
+			t.Errorf("%s: only %d prices were found: %v, want len(shown) >= 12", spec.Name, len(shown), shown)
 		}
 		for _, price := range shown {
 			if !strings.HasSuffix(price, " "+total) {
-				t.Errorf("%s with %+v: %s, but one ticket costs %s", spec.Name, spec.PaymentRules, price, total)
+				t.Errorf("%s with %+v: %s, but one ticket costs %s, want price to end with %q",
+					spec.Name, spec.PaymentRules, price, total, " "+total)
 			}
 		}
 	}

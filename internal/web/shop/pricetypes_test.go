@@ -40,7 +40,7 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	fields := checkout(b.Get(s, "/e/family/checkout"), "Adult × 3 €63.00", "Booking fee included: €3.00",
 		"Total €63.00")
 	if len(fields) != 3 {
-		t.Fatalf("the checkout has the fields %v", fields)
+		t.Fatalf("the checkout has the fields %v, want len(fields) = 3", fields)
 	}
 	children := url.Values{
 		"action":  {"prices"},
@@ -75,7 +75,8 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 	b := webtest.NewBrowser(t)
 	h := b.Hold(s, webtest.BestSeats(2))
 	if h.Amount.AmountMinor != 4200 || h.Seats[1].PriceType != "Adult" || h.Seats[1].PriceMinor != 2100 {
-		t.Errorf("a new hold: %+v", h)
+		t.Errorf("a new hold: %+v; want h.Amount.AmountMinor = 4200, h.Seats[1].PriceType = %q, h.Seats[1].PriceMinor = 2100",
+			h, "Adult")
 	}
 	path := "/api/v1/holds/" + h.ID
 	child := func(name string) shop.PriceTypesRequest {
@@ -90,7 +91,8 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 	// A replacement seat inherits the child price type of the seat it replaces.
 	h = b.API(s, "PATCH", path, webtest.TheSeats(h.Seats[0].Index, 9)).Want(200).Hold()
 	if h.Amount.AmountMinor != 3400 || h.Seats[1].PriceType != "Child" {
-		t.Errorf("after a change of seats: %+v", h)
+		t.Errorf("after a change of seats: %+v; want h.Amount.AmountMinor = 3400, h.Seats[1].PriceType = %q",
+			h, "Child")
 	}
 }
 

@@ -148,7 +148,7 @@ func TestOneVisitToAnOffloadedEventStartsNoWatch(t *testing.T) {
 	for watched := range 2 {
 		webtest.NewBrowser(t).Get(s, "/e/"+g.Event.Name).Want(200)
 		if got := len(s.Parts().Events.Cached()); got != watched {
-			t.Errorf("after %d visits, %d events are watched", watched+1, got)
+			t.Errorf("after %d visits, %d events are watched, want %v", watched+1, got, watched)
 		}
 	}
 }

@@ -59,6 +59,6 @@ func TestTheCheckoutShowsWhereTheSeatsAre(t *testing.T) {
 	b.Form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"3"}}).WantRedirect("/e/evening/checkout")
 	dots := b.Get(s, "/e/evening/checkout").Find(`class="location".*d="([^"]+)"[^>]*></svg>`)
 	if n := strings.Count(dots, "M"); n != 3 {
-		t.Errorf("the drawing marks %d seats: %s", n, dots)
+		t.Errorf("the drawing marks %d seats: %s, want n = 3", n, dots)
 	}
 }

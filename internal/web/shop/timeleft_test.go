@@ -31,7 +31,7 @@ func TestActivityKeepsTheTurn(t *testing.T) {
 		seats    = "/e/evening/seats"
 	)
 	if e := busy.API(s, "POST", activity, struct{}{}).Entry(); e.State != "waiting" {
-		t.Errorf("activity before the turn: %+v", e)
+		t.Errorf("activity before the turn: %+v, want e.State = %q", e, "waiting")
 	}
 	s.Admit(len(all))
 	for _, b := range all {
@@ -42,7 +42,7 @@ func TestActivityKeepsTheTurn(t *testing.T) {
 		g.Shards.Advance(8 * time.Minute)
 		e := busy.API(s, "POST", activity, struct{}{}).Entry()
 		if e.State != "admitted" || e.SessionExtendable != (round < 2) {
-			t.Fatalf("round %d: %+v", round, e)
+			t.Fatalf("round %d: %+v; want e.State = %q, e.SessionExtendable = %v", round, e, "admitted", round < 2)
 		}
 		plain.Get(s, seats+"?section=0").Want(200).WantNoText("data-readonly")
 		asking.Form(s, seats, "/e/evening/time?from=seats", nil).WantRedirect("/e/evening/time?from=seats")
@@ -77,7 +77,7 @@ func TestAskingForMoreTime(t *testing.T) {
 		Want(200).
 		Hold(); h.Extendable ||
 		h.RemainingMs <= 600_000 {
-		t.Errorf("after the extension: %+v", h)
+		t.Errorf("after the extension: %+v; want h.Extendable = false, h.RemainingMs > 600000", h)
 	}
 	script.API(s, "POST", path+"/extend", struct{}{}).WantError(http.StatusConflict, "hold_not_extendable").
 		WantText("We can't extend this reservation any further.")

@@ -44,7 +44,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	var r shop.WaitlistResponse
 	second.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).Want(200).Into(&r)
 	if !r.Joined || r.Rank != 0 {
-		t.Errorf("on the waitlist: %+v", r)
+		t.Errorf("on the waitlist: %+v; want r.Joined = true, r.Rank = 0", r)
 	}
 	if a := second.Get(s, "/e/evening/waitlist").Want(200); len(a.Body) == 0 {
 		t.Error("no page")
@@ -60,11 +60,11 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 		return offer != ""
 	})
 	if got := second.API(s, "GET", "/api/v1/holds/"+offer, nil).Want(200).Hold(); len(got.Seats) != 2 {
-		t.Errorf("the offer: %+v", got)
+		t.Errorf("the offer: %+v, want len(got.Seats) = 2", got)
 	}
 	p := second.Poll(s)
 	if p.Hold != offer || p.Page != "admitted" {
-		t.Errorf("the queue entry does not show the offer: %+v", p)
+		t.Errorf("the queue entry does not show the offer: %+v; want p.Hold = %q, p.Page = %q", p, offer, "admitted")
 	}
 	var c checkouthttp.CheckoutResponse
 	second.API(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkouthttp.CheckoutRequest{Email: "b@example.org", Name: "Bob"}).
@@ -102,7 +102,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 			in := shop.JoinWaitlistRequest{Count: 1, Email: []string{"made-up@example.org", "ann@example.org"}[i]}
 			b.API(s, "POST", "/api/v1/events/evening/waitlist", in).Want(200).Into(&r)
 			if !r.ConfirmationSent || r.Joined != queued {
-				t.Errorf("before the confirmation: %+v", r)
+				t.Errorf("before the confirmation: %+v; want r.ConfirmationSent = true, r.Joined = %v", r, queued)
 			}
 		}
 		confirm := func(event, link, want string) {
@@ -128,7 +128,8 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 			emailed = append(emailed, to.Email.String())
 		}
 		if !slices.Equal(emailed, []string{"ann@example.org"}) {
-			t.Errorf("with a queue: %t; offers are emailed to %v", queued, emailed)
+			t.Errorf("with a queue: %t; offers are emailed to %v, want %q",
+				queued, emailed, []string{"ann@example.org"})
 		}
 		g.Clock.Advance(shop.WaitlistLinkLife + time.Second)
 		confirm("evening", box.Link(0), "older than one hour")
@@ -191,7 +192,8 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	}
 	webtest.Until(t, "the frontend knows that a visitor is called", func() bool { return c.Queue().CalledUpTo > 0 })
 	if got := poll(tk).Entry(); got.State != "admitted" || got.Number != p.Number || got.Token == "" {
-		t.Errorf("confirmed by the shard: %+v", got)
+		t.Errorf("confirmed by the shard: %+v; want got.State = %q, got.Number = %v, got.Token != %q",
+			got, "admitted", p.Number, "")
 	}
 	forged := tk
 	forged.Key[0] ^= 1

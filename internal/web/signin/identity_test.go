@@ -41,7 +41,8 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			victim.SetCookie(s, &http.Cookie{Name: "hf_queue_1", Value: hers.Token})
 			hold := webtest.BestSeats(1)
 			if a := victim.RequestHold(s, hold); a.Status < 400 {
-				t.Fatalf("the visitor holds seats in the sender's session: %s", a.Body)
+				t.Fatalf("the visitor holds seats in the sender's session: %s; got a.Status = %v, want at least 400",
+					a.Body, a.Status)
 			}
 			if who == eventspec.ByLink {
 				victim.Get(s, "/e/evening/queue").Want(200).WantText("Sign in to buy tickets")
@@ -53,8 +54,8 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			g.Shards.AdvanceQueue(g.Event, 1)
 			webtest.Until(t, "the visitor is admitted", func() bool { return victim.Poll(s).State == "admitted" })
 			h := victim.Hold(s, hold)
-			if mallory.API(s, "GET", "/api/v1/holds/"+h.ID, nil).Status != 403 {
-				t.Error("the sender can read the visitor's hold")
+			if got := mallory.API(s, "GET", "/api/v1/holds/"+h.ID, nil).Status; got != 403 {
+				t.Errorf("the sender can read the visitor's hold: got %v, want 403", got)
 			}
 		})
 	}
@@ -103,7 +104,7 @@ func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	b.API(s, "GET", "/api/v1/events/evening/queue/entry", nil).Want(401)
 	b.SignInByEmail(s, "ann@example.org")
 	if q := b.Poll(s); q.Number != p.Number {
-		t.Errorf("signed in again: %+v", q)
+		t.Errorf("signed in again: %+v, want q.Number = %v", q, p.Number)
 	}
 }
 
@@ -135,7 +136,7 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	program.API(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).Want(401)
 	owner.API(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).Want(200)
 	if !strings.Contains(paid.URL, "?t=") {
-		t.Errorf("the buyer gets no link to the order: %s", paid.URL)
+		t.Errorf("the buyer gets no link to the order: %s, want it to contain %q", paid.URL, "?t=")
 	}
 	g.Clock.Advance(queue.TokenLifetime + time.Second)
 	program.API(s, "GET", hold, nil).Want(401)

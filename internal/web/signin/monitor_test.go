@@ -20,7 +20,7 @@ func TestAVisitorsWrongCodeIsNoFailureOfTheProvider(t *testing.T) {
 		err := signin.ExchangeFailure(&oauth2.RetrieveError{Response: &http.Response{StatusCode: c.status}, ErrorCode: c.code,
 			Body: []byte("hunter2"), ErrorDescription: "hunter2"})
 		if (err != nil) != c.fails || strings.Contains(fmt.Sprint(err), "hunter2") {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: %v; want an error: %v, err not to contain %q", c, err, c.fails, "hunter2")
 		}
 	}
 }

@@ -101,10 +101,10 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	}
 	tablet.Hold(two, webtest.BestSeats(1))
 	if q := signedIn("ann", "ann@example.org", one).Join(one); q.Number != p.Number {
-		t.Errorf("with a hold: %+v", q)
+		t.Errorf("with a hold: %+v, want q.Number = %v", q, p.Number)
 	}
 	if n := len(box.All()); n != 1 {
-		t.Errorf("%d emails", n)
+		t.Errorf("%d emails, want 1", n)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestJoiningAfterLeaving(t *testing.T) {
 	b.API(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).Want(204)
 	g.Draw()
 	if p := b.Join(s); p.Number != 1 { // an account that left before its turn rejoins at the back
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want p.Number = 1", p)
 	}
 	g.Shards.AdvanceQueue(g.Event, 2)
 	webtest.Until(t, "the account is admitted", func() bool { return b.Poll(s).State == "admitted" })
@@ -367,7 +367,7 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 		b := webtest.NewBrowser(t)
 		asked := provider.Begin(b, s, "/signin/oidc?to=/dashboard/")
 		if scope := asked.Get("scope"); scope != "openid email" {
-			t.Errorf("the scope is %q", scope)
+			t.Errorf("the scope is %q, want %q", scope, "openid email")
 		}
 		provider.Mail = c.mail
 		provider.Checked = c.verified

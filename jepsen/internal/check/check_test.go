@@ -210,7 +210,7 @@ func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	ops, _ := cleanHistory()
 	ops = ops[:5]
 	if found := Linearizable(&history.History{Operations: ops}); len(found) != 0 {
-		t.Errorf("violations in a correct history: %v", found)
+		t.Errorf("violations in a correct history: %v, want len(found) = 0", found)
 	}
 	ops[1].Outcome = holdfast.OK
 	ops[1].Unavailable = nil

@@ -32,7 +32,7 @@ func TestResponsive(t *testing.T) {
 		slow := history.WebHold{Call: s, Return: s + s/4}
 		found := Check(&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}})
 		if len(found) != c.found {
-			t.Errorf("%s: %v", what, found)
+			t.Errorf("%s: %v, want len(found) = %v", what, found, c.found)
 		}
 	}
 }

@@ -44,6 +44,7 @@ func TestSaleSearchEndsWithManyPendingOperations(t *testing.T) {
 	}
 	found := Sale(h)
 	if len(found) != 1 || found[0].Check != "linearizable" {
-		t.Errorf("a change of the sale after the last one: %v", found)
+		t.Errorf("a change of the sale after the last one: %v; want len(found) = 1, found[0].Check = %q",
+			found, "linearizable")
 	}
 }

@@ -70,7 +70,7 @@ func TestATicketThatHasLeftIsStillUsed(t *testing.T) {
 	left := ticketState{status: "valid", scans: " s1+ s2-"}
 	for _, kind := range []string{history.StartTransfer, history.ReturnTicket} {
 		if answer, _ := left.apply(history.TicketOp{Kind: kind}); answer != "ticket_used" {
-			t.Errorf("%s: %s", kind, answer)
+			t.Errorf("%s: %s, want %q", kind, answer, "ticket_used")
 		}
 	}
 }

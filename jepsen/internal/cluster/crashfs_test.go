@@ -13,10 +13,10 @@ import (
 // fault for one that the cluster survived.
 func TestCheckPowerCuts(t *testing.T) {
 	if err := (&Cluster{disks: &disks{}}).CheckPowerCuts(); err == nil || err.Error() != "needs --disk crashfs" {
-		t.Errorf("on other disks: %v", err)
+		t.Errorf("on other disks: %v; want an error, err = %q", err, "needs --disk crashfs")
 	}
 	if err := (&Cluster{disks: &disks{crashfsError: crashfs.ErrUnsupported}}).CheckPowerCuts(); !errors.Is(err,
 		crashfs.ErrUnsupported) {
-		t.Errorf("without FUSE: %v", err)
+		t.Errorf("without FUSE: %v, want %v", err, crashfs.ErrUnsupported)
 	}
 }

@@ -21,8 +21,8 @@ func TestMembersAvoidEphemeralPorts(t *testing.T) {
 	defer n.Close()
 	for _, m := range members {
 		for _, address := range []string{m.RaftAddress, m.ClientAddress} {
-			if netip.MustParseAddrPort(address).Port() >= firstEphemeral {
-				t.Errorf("a node has the address %s", address)
+			if got := netip.MustParseAddrPort(address).Port(); got >= firstEphemeral {
+				t.Errorf("a node has the address %s; got %v, want less than %v", address, got, firstEphemeral)
 			}
 		}
 	}

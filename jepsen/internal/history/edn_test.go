@@ -26,7 +26,8 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 		value, rest, err := readEDN(line)
 		event, isMap := value.(map[any]any)
 		if err != nil || rest != "" || !isMap || len(event) != 6 {
-			t.Fatalf("line %d: %v: %s", i, err, line)
+			t.Fatalf("line %d: %v: %s; got rest = %q, isMap = %v, len(event) = %v; want rest = %q, isMap = true, len(event) = 6",
+				i, err, line, rest, isMap, len(event), "")
 		}
 		at, timed := event[keyword("time")].(int64)
 		if event[keyword("index")] != int64(i) || !timed || at < before {
@@ -40,7 +41,7 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 		}
 		if process == keyword("nemesis") {
 			if kind != keyword("info") {
-				t.Errorf("line %d: a nemesis's %v", i, kind)
+				t.Errorf("line %d: a nemesis's %v, want %q", i, kind, keyword("info"))
 			}
 			continue
 		}
@@ -63,7 +64,7 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 		}
 	}
 	if len(invoked) != 0 {
-		t.Errorf("%d operations never end", len(invoked))
+		t.Errorf("%d operations never end, want 0", len(invoked))
 	}
 }
 

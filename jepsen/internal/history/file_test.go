@@ -266,6 +266,6 @@ func TestTheEDNHasEveryCallAndItsEnd(t *testing.T) {
 	}
 	// In Jepsen's format, :info marks the operation with an unknown outcome, and the start and end of the fault.
 	if got := strings.Count(out.String(), ":type :info"); got != 3 {
-		t.Errorf(":info %d times", got)
+		t.Errorf(":info %d times, want 3", got)
 	}
 }

@@ -47,7 +47,7 @@ func TestLimitsOfWriteGaps(t *testing.T) {
 		}
 		f := Fault{Single: c.single, From: 10 * time.Second, Healed: 20 * time.Second, Until: 40 * time.Second}
 		if err := f.CheckGaps(f.WriteGaps([]AnswerTimes{steady, pausing, steady}, 30*time.Second)); (err != nil) != c.fails {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: %v, want an error: %v", c, err, c.fails)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestEveryFaultHasANameOfItsOwnAndSaysWhatItDoes(t *testing.T) {
 		seen[f.Name] = true
 	}
 	if len(seen) < 20 {
-		t.Errorf("%d kinds", len(seen))
+		t.Errorf("%d kinds, want at least 20", len(seen))
 	}
 }
 
@@ -58,7 +58,7 @@ func TestScheduleIsDeterminedBySeed(t *testing.T) {
 				}
 			}
 			if destroys > 1 {
-				t.Fatalf("%v destroy together", names(faults))
+				t.Fatalf("%v destroy together; got destroys = %v, want at most 1", names(faults), destroys)
 			}
 			plan = append(plan, strings.Join(names(faults), "+"))
 		}
@@ -85,7 +85,8 @@ func TestStuckFaultIsReported(t *testing.T) {
 			random: rand.New(rand.NewPCG(1, 1)),
 			OnStuck: func(names []string) {
 				if !slices.Equal(names, []string{"stuck"}) || time.Since(began) != stuckMax {
-					t.Errorf("%v reported after %v", names, time.Since(began))
+					t.Errorf("%v reported after %v; want names = %q, time.Since(began) = %v",
+						names, time.Since(began), []string{"stuck"}, stuckMax)
 				}
 				close(freed)
 			},
@@ -98,7 +99,7 @@ func TestStuckFaultIsReported(t *testing.T) {
 				}, nil
 			}}})
 		if err == nil || time.Since(began) != stuckMax {
-			t.Errorf("%v after %v", err, time.Since(began))
+			t.Errorf("%v after %v; want an error, time.Since(began) = %v", err, time.Since(began), stuckMax)
 		}
 	})
 }

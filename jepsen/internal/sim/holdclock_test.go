@@ -90,7 +90,7 @@ func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	h := s.client.hold([]holdfast.SeatIndex{seat})
 	s.client.do(h)
 	if h.Outcome != holdfast.OK || h.Repeated {
-		s.t.Fatalf("hold: outcome %v", h.Outcome)
+		s.t.Fatalf("hold: outcome %v, repeated %t, want OK and not repeated", h.Outcome, h.Repeated)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -214,7 +214,8 @@ func TestHoldClockStopsWhileAllNodesAreStopped(t *testing.T) {
 			t.Fatalf("%d leader changes; the nodes should not notice the stop", s.leaders)
 		}
 		if got := released - h.Call; got < s.plan.Rules.HoldTTL+stopped-lostMost-100*time.Millisecond {
-			t.Errorf("a hold of %v expired after %v, with all nodes stopped for %v", s.plan.Rules.HoldTTL, got, stopped)
+			t.Errorf("a hold of %v expired after %v, with all nodes stopped for %v, want at least %v",
+				s.plan.Rules.HoldTTL, got, stopped, s.plan.Rules.HoldTTL+stopped-lostMost-100*time.Millisecond)
 		} else {
 			t.Logf("a hold of %v expired after %v, with all nodes stopped for %v", s.plan.Rules.HoldTTL, got, stopped)
 		}
@@ -262,7 +263,8 @@ func TestHoldClockStopsWithoutQuorum(t *testing.T) {
 		heal()
 		_, released := s.awaitAvailable(h)
 		if got := released - h.Call; got < s.plan.Rules.HoldTTL+time.Minute-time.Second {
-			t.Errorf("a hold of %v expired after %v, a minute of them without a quorum", s.plan.Rules.HoldTTL, got)
+			t.Errorf("a hold of %v expired after %v, a minute of them without a quorum, want at least %v",
+				s.plan.Rules.HoldTTL, got, s.plan.Rules.HoldTTL+time.Minute-time.Second)
 		}
 	})
 }

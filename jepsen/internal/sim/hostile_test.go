@@ -23,12 +23,13 @@ func TestHostileClientsDelayNobody(t *testing.T) {
 				holds++
 				// The test runs in virtual time, so the one-second limit applies even on slow machines.
 				if took := one.Return - one.Call; took > time.Second || one.Error != "" {
-					t.Errorf("a hold during an attack took %v: %s", took, one.Error)
+					t.Errorf("a hold during an attack took %v: %s; want took <= %v, one.Error = %q",
+						took, one.Error, time.Second, "")
 				}
 			}
 		}
 	}
 	if holds < 10 {
-		t.Errorf("only %d visitors asked for seats during attacks", holds)
+		t.Errorf("only %d visitors asked for seats during attacks, want at least 10", holds)
 	}
 }

@@ -19,7 +19,7 @@ func TestPlanIsDeterminedBySeed(t *testing.T) {
 		must(t, err)
 		again, _ := NewPlan("", seed, time.Minute)
 		if !reflect.DeepEqual(p, again) {
-			t.Errorf("seed %d has two different plans", seed)
+			t.Errorf("seed %d has two different plans; got p = %+v, want %+v", seed, p, again)
 		}
 		kinds[p.Name]++
 		for i, f := range p.Faults {
@@ -84,7 +84,8 @@ func TestCrashPointsAreIndependent(t *testing.T) {
 		s.cluster.mu.Lock()
 		defer s.cluster.mu.Unlock()
 		if s.cluster.members[preferred].stopCount != 0 || len(s.cluster.errors) > 0 {
-			t.Errorf("%d faults still keep it stopped: %q", s.cluster.members[preferred].stopCount, s.cluster.errors)
+			t.Errorf("%d faults still keep it stopped: %q; want s.cluster.members[preferred].stopCount = 0, len(s.cluster.errors) = 0",
+				s.cluster.members[preferred].stopCount, s.cluster.errors)
 		}
 	})
 }

@@ -56,7 +56,7 @@ func TestWorkerPlaysSeveralSeeds(t *testing.T) {
 		}
 	}
 	if p.workersStarted != 1 {
-		t.Errorf("%d workers were started for two plans", p.workersStarted)
+		t.Errorf("%d workers were started for two plans, want 1", p.workersStarted)
 	}
 }
 
@@ -93,14 +93,16 @@ func TestWorkerCrashIsAViolation(t *testing.T) {
 			if len(s.Violations) != 1 || s.Violations[0].Check != "process" ||
 				!strings.Contains(s.Violations[0].Message, want) ||
 				s.Seed != seed {
-				t.Errorf("%s: %+v", worker, s)
+				t.Errorf("%s: %+v; want len(s.Violations) = 1, s.Violations[0].Check = %q, s.Violations[0].Message to contain %q, s.Seed = %v",
+					worker, s, "process", want, seed)
 			}
 			if output, err := os.ReadFile(s.History); err != nil || !strings.Contains(string(output), "goroutine ") {
-				t.Errorf("%s: output: %v, %d bytes", worker, err, len(output))
+				t.Errorf("%s: output: %v, %d bytes; got output = %.2000q, want it to contain %q",
+					worker, err, len(output), string(output), "goroutine ")
 			}
 		}
 		if p.workersStarted != 2 {
-			t.Errorf("%s: %d workers", worker, p.workersStarted)
+			t.Errorf("%s: %d workers, want 2", worker, p.workersStarted)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestScriptsWithoutFaults(t *testing.T) {
 		}
 		job.Wait()
 		if h, err := job.Finish(t.Context()); err != nil || h.Steps < 10 {
-			t.Errorf("%s, %d steps: %v", w.Name, h.Steps, err)
+			t.Errorf("%s, %d steps: %v, want at least 10", w.Name, h.Steps, err)
 		}
 	}
 
