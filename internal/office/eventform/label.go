@@ -110,7 +110,7 @@ var otherSettings = map[string]field{
 	"checkout.least":     {label: "Smallest payment"},
 	"checkout.pay_again": {label: "Time to pay an unpaid order", kind: minutes},
 	"checkout.at_once":   {label: "Time for a payment that is charged at once", kind: minutes},
-	"checkout.promos":    {label: "Discount codes", summarized: true},
+	"checkout.promos":    {label: "Promo codes", summarized: true},
 
 	"rules.pay_window":      {label: "Time to pay", kind: minutes},
 	"rules.extension":       {label: "More time on request", kind: minutes},

@@ -308,7 +308,7 @@ var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBea
 
 // Codes is the step for codes. Access codes are not part of the event file: the caller reads their inputs.
 var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
-	{title: "Discount codes", list: "checkout.promos", key: "hash", add: "Add a discount code",
+	{title: "Promo codes", list: "checkout.promos", key: "hash", add: "Add a promo code",
 		intro: "Buyers enter these promo codes at checkout. Keep a note of each code: it cannot be shown again.",
 		fields: []field{
 			{key: "code", label: "Code", width: 3, shown: isNew},

@@ -85,7 +85,7 @@ func getDailySales(c *Call, in *organizer.DailySalesRequest) (out organizer.Dail
 		return out, apierror.Invalid("days", "it must be 1 to %d", query.DaysMax)
 	}
 	if in.ByShow && days > query.DaysByShowMax {
-		return out, apierror.Invalid("days", "it is 1 to %d when split by show", query.DaysByShowMax)
+		return out, apierror.Invalid("days", "it must be 1 to %d when split by show", query.DaysByShowMax)
 	}
 	first := c.now().UTC().AddDate(0, 0, 1-days)
 	if in.From != "" {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -99,6 +100,7 @@ func (b *Browser) Send(r *http.Request) Response {
 	}
 	raw, err := io.ReadAll(resp.Body)
 	must(b.T, err)
+	missingvalue.CheckResponse(b.T, resp, raw)
 	return Response{b.T, resp.StatusCode, resp.Header, raw}
 }
 

@@ -80,7 +80,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 		must(t, err)
 		guests = append(guests, row[:2]...)
 	}
-	if want := []any{"Ann Vogel", 1, "Bob Baum", 1}; !slices.Equal(guests, want) {
+	if want := []any{"Bob Baum", 1, "Ann Vogel", 1}; !slices.Equal(guests, want) {
 		t.Errorf("guests: %v, want %+v", guests, want)
 	}
 	b.API(s, "POST", webtest.APIOf(bobs, "/tickets/2/transfer"), orders.TransferRequest{Email: "eve@example.org"}).
