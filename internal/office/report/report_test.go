@@ -197,7 +197,7 @@ phase|general|3|19.00|21.80|130.80
 day|2026-01-01|2|8.50|18.70|112.20
 day|2026-01-02|3|19.00|21.80|130.80
 total||5|27.50|40.50|243.00
-adjustment|sold by invoice or outside the shop||||-26.40
+adjustment|paid by invoice or outside the shop||||-26.40
 adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }
