@@ -21,7 +21,7 @@ func (req *request) MethodText(method holdfast.PaymentMethod) string { return me
 
 var refundStateTexts = map[holdfast.RefundState]string{
 	holdfast.RefundIsDue:     "Manual refund due",
-	holdfast.RefundIsPending: "On its way",
+	holdfast.RefundIsPending: "Pending",
 	holdfast.RefundIsAtBank:  "At the buyer's bank",
 	holdfast.RefundIsOnHold:  "On hold: disputed",
 	holdfast.RefundHasFailed: "Failed",

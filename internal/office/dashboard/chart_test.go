@@ -24,7 +24,7 @@ func TestChartsChooseAUnitThatFitsTheSale(t *testing.T) {
 		s.Event.Spec.TimeZone.Name = "UTC"
 		s.LastHour = view.Series{StepMs: minuteMs, Sold: []int{0}}
 		s.Timeline = view.Series{StepMs: c.stepMs, Sold: c.sold}
-		s.Days = []view.Group{{Name: "2027-03-01", Sold: 1}, {Name: "2027-03-07", Sold: 2}, {Name: c.lastDay, Sold: 4}}
+		s.Days = []view.Group{{Name: "2027-03-01", Sold: 6, Refunded: 5}, {Name: "2027-03-07", Sold: 2}, {Name: c.lastDay, Sold: 4}}
 		chart := salesCharts(&s)[0]
 		if got := fmt.Sprintf("%s; %d; %s", chart.Title, len(chart.Bars), chart.Bars[0].Text); got != c.want {
 			t.Errorf("%v in steps of %d ms: got %q, want %q", c.sold, c.stepMs, got, c.want)

@@ -269,7 +269,7 @@ var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBea
 			{key: "join_before", label: "Open the waiting room early by", kind: minutes, example: "30"},
 		}, ballotFields...)},
 	{title: "Waiting room without phases", shown: hasOwnQueue, fields: []field{
-		{key: "queue.opens", label: "Buyers can join", kind: dateTime},
+		{key: "queue.opens", label: "Waiting room opens", kind: dateTime},
 		{key: "queue.draw", label: "Queue positions are drawn", kind: dateTime},
 		{key: "queue.sale", label: "The sale opens", kind: dateTime},
 		{key: "queue", label: "Keep this waiting room", kind: block, width: 12},

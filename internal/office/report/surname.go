@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-var nameSuffixes = []string{"jr", "sr", "ii", "iii", "iv", "phd", "md", "obe", "mbe", "ltd", "inc", "gmbh"}
+// nameSuffixes are compared with their case, because Ii and Obe are surnames.
+var nameSuffixes = []string{"Jr", "jr", "JR", "Sr", "sr", "SR", "II", "III", "IV", "PhD", "MD", "OBE", "MBE", "Ltd", "Inc", "GmbH"}
 
 // surname returns the word under which a guest list files a name. Buyers type their name in one field, so this is the last
 // word before any comma or bracket that is not a suffix such as Jr.
@@ -14,7 +15,7 @@ func surname(name string) string {
 		name = name[:end]
 	}
 	for _, word := range slices.Backward(strings.Fields(name)) {
-		if !slices.Contains(nameSuffixes, strings.ToLower(strings.TrimSuffix(word, "."))) {
+		if !slices.Contains(nameSuffixes, strings.ReplaceAll(word, ".", "")) {
 			return word
 		}
 	}

@@ -8,6 +8,10 @@ func TestSurname(t *testing.T) {
 		"Lovelace, Ada":     "Lovelace",
 		"Sammy Davis Jr.":   "Davis",
 		"Ann Vogel (press)": "Vogel",
+		"(Dr) Ann Lee":      "Lee",
+		"Jane Doe Ph.D.":    "Doe",
+		"Ade Obe":           "Obe",
+		"Ade Obe OBE":       "Obe",
 		"Cher":              "Cher",
 		"":                  "",
 	} {

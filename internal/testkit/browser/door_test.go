@@ -266,7 +266,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s := v.openScanner("North", "127.0.0.1")
 	s.check("scanner-ready")
 
-	s.hears("*Ready. Show a ticket to the scanner.*")
+	s.hears("*Ready. Scan a ticket.*")
 	s.film(codes[0])
 	s.says("Welcome", "good", "Stalls centre, row B, seat 4")
 	screens := []image.Image{s.image("body")}
@@ -284,7 +284,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.do("stop the camera", click("#camera-stop"))
 	s.eval("undo", `void document.querySelector('#recent button').click()`)
 	s.untilText("the undo is sent", "#inside", "0 of 5 inside")
-	s.hears("*Refunded*Already in*Entered at North*Undone. Stalls centre, row B, seat 4. *")
+	s.hears("*Refunded*Already in*Checked in at North*Undone. Stalls centre, row B, seat 4. *")
 	s.press(codes[0], french)
 	s.says("Welcome", "good")
 	s.hears("Welcome. Stalls centre, row B, seat 4. " + order.Code.String() + "-1")
