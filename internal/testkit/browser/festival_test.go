@@ -135,6 +135,8 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	gate.eval("the network is back", `void dispatchEvent(new Event('online'))`)
 	gate.until("the scans are sent", `network.textContent === 'Online'`)
 
+	gate.until("the long date is not cut off", `(p => p.scrollWidth <= p.clientWidth)(document.querySelector("header p"))`)
+
 	comeBack(48)
 	scan("Main gate", dayTicket, "Not for today", "bad")
 	scan("Main gate", pass, "Welcome", "good")

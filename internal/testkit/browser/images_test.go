@@ -181,7 +181,7 @@ func (s *demoCluster) buyAsCrowd(ctx context.Context, v *visitor.Visitor, n int)
 	if err != nil || n%13 == 0 {
 		return err
 	}
-	buyer := visitor.Buyer{Email: fmt.Sprintf("buyer%d@example.org", n), Name: "A Buyer"}
+	buyer := visitor.Buyer{Email: fmt.Sprintf("buyer@home%d.example", n), Name: fmt.Sprint("Buyer ", n)} // no group of touts
 	_, err = v.PayHold(ctx, hold.ID, visitor.Purchase{Buyer: buyer, Provider: s.Sandbox})
 	return err
 }

@@ -116,7 +116,7 @@ func (c *crawler) addForm(n *html.Node, at string) {
 					break
 				}
 			}
-		case name == "email" || name == "email":
+		case name == "email":
 			fields.Set(name, "ann@example.org")
 		case name == "name":
 			fields.Set(name, "Ann")
