@@ -82,7 +82,7 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 	cashier.click("[name=ticket]")
 	cashier.eval("mark a seat in the stalls", `void [...document.querySelectorAll('.seatmap input:enabled')].at(-1).click()`)
 	cashier.check("change-7-counter")
-	cashier.press("#change button", "I have taken €15.00 in cash")
+	cashier.press("#change button", "Collected €15.00 in cash")
 	cashier.click("[value=cash]")
 	cashier.check("change-8-counter-review")
 	cashier.cardForDocs("exchange-review.png", "#confirm-change")
