@@ -40,7 +40,7 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	submit("#buyer", "name", "Anna Müller", "on its way")
 	owner.do("choose new seats", click(`#reseat-exchange a[href$="/reseat"]`))
 	owner.markASeatForEachTicket()
-	inspect(owner, "reseat", "marked")
+	inspect(owner, "reseat", "1 seat selected")
 	owner.do("review the seats", click("#reseat button"))
 	inspect(owner, "reseat-review", "no charge or refund")
 	owner.do("reseat the tickets", click("#confirm-reseat button"))
