@@ -123,12 +123,12 @@ func (r worstReport) Table(w io.Writer) {
 			console.Row(w, c.By, c.What, c.Venue, c.Answer, fmt.Sprintf("%.1f ms", c.CPUMs), fmt.Sprintf("%.1f MB", c.MemoryMB))
 		}
 	}
-	table(fmt.Sprintf("DEAREST OF %d COMMANDS", r.Tried), r.Commands)
+	table(fmt.Sprintf("MOST EXPENSIVE OF %d COMMANDS", r.Tried), r.Commands)
 	if len(r.Requests) == 0 {
 		return
 	}
 	console.Row(w)
-	table("DEAREST REQUESTS", r.Requests)
+	table("MOST EXPENSIVE REQUESTS", r.Requests)
 	console.Row(w)
 	console.Row(w, "BY", "FLOOD OF", "VENUE", "ANSWERED", "FRONTEND", "OTHER HOLDS", "FAILED", "HOLD P99")
 	for _, f := range r.Floods {
