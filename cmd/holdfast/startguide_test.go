@@ -27,7 +27,7 @@ func TestStartGuide(t *testing.T) {
 	startsProcesses(t)
 	bash, err := exec.LookPath("bash")
 	if err != nil {
-		t.Skip(err)
+		t.Skip("needs bash, which runs the commands of the guide")
 	}
 	var blocks []string
 	for _, match := range regexp.MustCompile("(?s)```\\w*\n(.*?)```").FindAllStringSubmatch(readFile(t, "../../docs/start.md"), -1) {
