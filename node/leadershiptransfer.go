@@ -293,5 +293,5 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	peer, known := g.peers.ByID(s.ID)
 	// A node with a wrong clock would refuse, and each attempt pauses the shard.
 	hasRightClock := (peer.ClockOffset + g.peers.ClockSkew()).Abs() <= g.timing.SkewMax
-	return s, known && hasRightClock && g.canLead(peer)
+	return s, known && hasRightClock && g.canLead(peer) && g.hasShownItsDisk(s.ID)
 }

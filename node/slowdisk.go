@@ -91,6 +91,13 @@ func (g *group) canLead(peer transport.Peer) bool {
 		took < g.slowAppendThreshold()
 }
 
+// hasShownItsDisk reports whether a node has written entries of this term, or has none to write. Until then its
+// acknowledgements say nothing about its disk, which may be why it is no longer the leader.
+func (g *group) hasShownItsDisk(id raft.ServerID) bool {
+	ack := g.transport.Acks.Of(id)
+	return ack.Term == g.raft.CurrentTerm() || ack.MatchIndex >= g.raft.LastIndex()
+}
+
 // isFollowing reports whether a node has recently acknowledged an append from this leader. Even an idle leader sends
 // appends: see Timing.idleAppend. A node that is merely reachable may not be ready to lead: after it
 // restarts, it answers heartbeats before it has the log.

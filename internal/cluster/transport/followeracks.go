@@ -16,7 +16,8 @@ type FollowerAcks struct {
 
 // FollowerAck describes the latest acknowledgements of one follower.
 type FollowerAck struct {
-	SentAt     time.Time     // when the last append with entries was sent
+	SentAt     time.Time     // when the last append was sent that made the follower's log longer
+	Term       uint64        // the leader's term in that append
 	Took       time.Duration // time until that append was acknowledged
 	LastAckAt  time.Time     // when the last append was acknowledged, with or without entries
 	MatchIndex uint64        // the follower's last log index as of LastAckAt
@@ -38,8 +39,10 @@ func (a *FollowerAcks) record(
 	ack := a.last[id]
 	ack.MatchIndex = max(ack.MatchIndex, resp.LastLog)
 	ack.LastAckAt = time.Now()
-	if len(args.Entries) > 0 {
+	// LastLog is from before the append. A follower acknowledges entries that it has already without using its disk.
+	if args.PrevLogEntry+uint64(len(args.Entries)) > resp.LastLog {
 		ack.SentAt = sent
+		ack.Term = args.Term
 		ack.Took = ack.LastAckAt.Sub(sent)
 	}
 	a.last[id] = ack
