@@ -34,7 +34,7 @@ func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change 
 	select {
 	case g.changeRequests <- request:
 	case <-ctx.Done():
-		return g.unavailableError("the shard's leader is busy; nothing was changed", ctx.Err())
+		return g.unavailableError("the shard's leader is busy; the shard was not changed", ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
@@ -78,7 +78,7 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	if string(c.id) == g.nodeID {
 		if err := g.transferLeadership(ctx, g.healthyVoters()...); err != nil {
 			return g.unavailableError(
-				"the leader cannot be changed while no other member can lead; nothing was changed", err)
+				"the leader cannot be changed while no other member can lead; the shard was not changed", err)
 		}
 		return g.proposer.notLeaderError()
 	}
@@ -106,7 +106,7 @@ func (g *group) configuration() (servers []raft.Server, index uint64, err error)
 	index = g.applier.configurationIndex.Load()
 	snapshots, err := g.stores.Snapshots.List()
 	if err != nil {
-		return nil, 0, g.unavailableError("the members cannot be read; nothing was changed", err)
+		return nil, 0, g.unavailableError("the members cannot be read; the shard was not changed", err)
 	}
 	if len(snapshots) > 0 {
 		index = max(index, snapshots[0].ConfigurationIndex)
@@ -128,7 +128,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 		return &holdfast.Error{
 			Kind:    kind,
 			Shard:   g.shard,
-			Message: fmt.Sprintf(format, args...) + "; nothing was changed",
+			Message: fmt.Sprintf(format, args...) + "; the shard was not changed",
 		}
 	}
 	if change == Promote && !g.hasCaughtUp(member.ID) {

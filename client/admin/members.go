@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 
 	"google.golang.org/grpc"
 
@@ -35,14 +36,14 @@ const (
 
 // ChangeMember promotes, demotes or removes the member with this id, in one shard after another. A shard refuses a
 // change that would leave it without a working quorum. While members are catching up, the call waits, up to its timeout.
-// Shards that were already changed are not rolled back. It is safe to repeat the call.
+// Shards that were already changed are not rolled back, and the error names them. It is safe to repeat the call.
 func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id string) error {
 	const op = "change member"
 	// The list is read again for each shard, so that a shard which is added meanwhile is changed too.
 	for shard := holdfast.Directory; ; shard++ {
 		routes, err := c.Routes(ctx)
 		if err != nil {
-			return conn.WithOp(op, err)
+			return stoppedAt(shard, conn.WithOp(op, err))
 		}
 		if int(shard) >= len(routes.GetShards()) {
 			return nil
@@ -56,9 +57,20 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 				})
 			})
 		if err != nil {
-			return err
+			return stoppedAt(shard, err)
 		}
 	}
+}
+
+// stoppedAt adds to the error of a membership change which shards have the change already.
+func stoppedAt(shard holdfast.ShardID, err error) error {
+	if shard == holdfast.Directory {
+		return err
+	}
+	e := *conn.ToError(err)
+	e.Message = fmt.Sprintf("the shards before shard %d have the change, so repeat it to finish; at that shard: %s",
+		shard, e.Message)
+	return &e
 }
 
 // EndCertificates makes all programs refuse the certificates that a member had at the time of its removal, and their

@@ -62,7 +62,7 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 		err = nil
 		if len(status.Shards) == 0 {
 			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members",
-				Message: "no node answers; nothing was changed: try again"}
+				Message: "no node answers: try again"}
 			if unreachable := status.CheckReachable(); unreachable != nil {
 				err = unreachable
 			}
@@ -73,7 +73,7 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 					Kind:    holdfast.Unavailable,
 					Op:      "cluster members",
 					Shard:   shard.Shard,
-					Message: "the shard has no leader now; nothing was changed: try again",
+					Message: "the shard has no leader now: try again",
 				}
 			}
 		}
@@ -256,7 +256,12 @@ empty data folder. The command waits until the new node has caught up, makes it 
 			if err := a.awaitPromotion(cmd, c, args[len(args)-1], dead.ID, timeout); err != nil {
 				return err
 			}
-			return a.removeMember(cmd, c, dead)
+			if err := a.removeMember(cmd, c, dead); err != nil {
+				a.Progress("the new node votes, but the dead one is still a member; to finish, run: "+
+					"holdfast cluster members remove %s", dead.ID)
+				return err
+			}
+			return nil
 		}),
 	}
 	c.Flags().DurationVar(&timeout, "wait", 10*time.Minute, "how long to wait for the new node")
