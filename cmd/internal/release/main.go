@@ -103,13 +103,8 @@ func commitTime() (time.Time, error) {
 
 // commonFiles returns what the archives of all targets contain: documents, and completions for the shells.
 func commonFiles(version string) (files []file, err error) {
-	licences, _ := filepath.Glob("LICENSE*") // the pattern is valid
-	for _, name := range append([]string{"README.md", "CHANGELOG.md", "SECURITY.md"}, licences...) {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, file{name, 0o644, text})
+	if files, err = documents(); err != nil {
+		return nil, err
 	}
 	for _, c := range []struct{ shell, name string }{
 		{"bash", "holdfast.bash"}, {"zsh", "_holdfast"}, {"fish", "holdfast.fish"}, {"powershell", "holdfast.ps1"},
@@ -120,6 +115,28 @@ func commonFiles(version string) (files []file, err error) {
 			return nil, err
 		}
 		files = append(files, file{"completions/" + c.name, 0o644, script})
+	}
+	return files, nil
+}
+
+// documents returns the guides, and the deployment files that they name, so that an archive is enough to run a site.
+func documents() (files []file, err error) {
+	// Git knows which files are executable, whatever the file system says. Building an image needs the source.
+	listing, err := output(exec.Command("git", "ls-files", "--stage", "--", ":(glob)*.md", "LICENSE*", "docs", "deploy",
+		":!deploy/image", ":!deploy/go.*", ":!*.go"))
+	if err != nil {
+		return nil, err
+	}
+	for line := range strings.Lines(string(listing)) {
+		stage, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		f := file{name: name, mode: 0o644}
+		if strings.HasPrefix(stage, "100755") {
+			f.mode = 0o755
+		}
+		if f.content, err = os.ReadFile(name); err != nil {
+			return nil, err
+		}
+		files = append(files, f)
 	}
 	return files, nil
 }

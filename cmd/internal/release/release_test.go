@@ -1,8 +1,11 @@
 package main
 
 import (
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -41,5 +44,42 @@ func TestEveryDependencyHasALicence(t *testing.T) {
 	if err != nil || !strings.Contains(string(text), "github.com/hashicorp/raft v") {
 		t.Errorf("%d bytes of notices: %v; got text = %.2000q, want it to contain %q",
 			len(text), err, string(text), "github.com/hashicorp/raft v")
+	}
+}
+
+func TestArchiveHasWhatTheGuidesLinkTo(t *testing.T) {
+	t.Chdir("../../..")
+	if _, err := os.Stat(".git"); err != nil {
+		t.Skip("needs a git checkout, as a release does")
+	}
+	files, err := documents()
+	if err != nil {
+		t.Fatal(err)
+	}
+	modes := map[string]fs.FileMode{} // of the files, and 0 for their folders
+	for _, f := range files {
+		modes[f.name] = f.mode
+		for dir := path.Dir(f.name); dir != "."; dir = path.Dir(dir) {
+			modes[dir] = 0
+		}
+	}
+	want := map[string]fs.FileMode{"docs/start.md": 0o644, "deploy/compose/setup": 0o755, "deploy/doc.go": 0}
+	for name, mode := range want {
+		if modes[name] != mode {
+			t.Errorf("%s has the mode %v, want %v", name, modes[name], mode)
+		}
+	}
+	link := regexp.MustCompile(`\]\(([^)#:]+)[)#]`)
+	source := regexp.MustCompile(`^(client|cmd|findings|jepsen)(/|$)`)
+	for _, f := range files {
+		if path.Ext(f.name) != ".md" {
+			continue
+		}
+		for _, match := range link.FindAllSubmatch(f.content, -1) {
+			target := path.Join(path.Dir(f.name), string(match[1]))
+			if _, ok := modes[target]; !ok && !source.MatchString(target) {
+				t.Errorf("%s links to %s, want that in the archive", f.name, target)
+			}
+		}
 	}
 }
