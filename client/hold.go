@@ -31,6 +31,8 @@ type HoldRequest struct {
 	// Allocation names the pool of seats to take from, such as "press". Empty means the seats that are on sale now.
 	Allocation string
 	Code       holdfast.AccessCode // optional; create it with eventspec.AccessCodeOf or email.Address.AccessCode
+	// Network is optional. If staff have banned it in the fraud review, the refusal is holdfast.BuyerBanned.
+	Network holdfast.Trait
 	// ByIndex can take the place of Selections and Allocation.
 	ByIndex IndexSelections
 }
@@ -45,6 +47,7 @@ type SwapRequest struct {
 	Selections     []Selection         // add-ons that are not selected stay; if only add-ons are selected, the seats stay
 	Allocation     string              // see HoldRequest.Allocation
 	Code           holdfast.AccessCode // new access code for the hold; zero keeps the current one
+	Network        holdfast.Trait      // see HoldRequest.Network
 	ByIndex        IndexSelections     // see HoldRequest.ByIndex
 }
 
@@ -72,7 +75,7 @@ func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, erro
 	result, err := c.submitSelections(ctx, op, req.Event, req.Allocation, req.Selections, req.ByIndex,
 		func(s selected) command.Command {
 			sent = &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
-				Code: req.Code, SpecVersion: s.specVersion}
+				Code: req.Code, Network: req.Network, SpecVersion: s.specVersion}
 			return sent
 		})
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && sent != nil && refusal.Outcome.HasChoices() {
@@ -90,7 +93,7 @@ func (c *Client) Swap(ctx context.Context, req SwapRequest) (holdfast.Hold, erro
 	result, err := c.submitSelections(ctx, "swap", req.Event, req.Allocation, req.Selections, req.ByIndex,
 		func(s selected) command.Command {
 			return &command.Swap{Header: head, Buyer: req.Buyer, Hold: req.Hold, Allocation: s.allocation,
-				Selections: s.selections, Code: req.Code, SpecVersion: s.specVersion}
+				Selections: s.selections, Code: req.Code, Network: req.Network, SpecVersion: s.specVersion}
 		})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }

@@ -105,6 +105,11 @@ func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 	return false
 }
 
+// isNetworkBanned is isBanned for a visitor of whom only the network is known.
+func (s *state) isNetworkBanned(e *event, network holdfast.Trait) bool {
+	return !network.IsZero() && s.decisionOn(e, holdfast.Group{Kind: holdfast.Network, Trait: network}).Bans()
+}
+
 // decideGroup records a decision. A ban ends the group's waitlist entries and unpaid ballot offers at once, and an order sweep
 // then cancels its orders.
 func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {

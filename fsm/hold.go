@@ -37,6 +37,9 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if e.inBallotPhase {
 		return holdfast.BallotOnly
 	}
+	if m.state.isNetworkBanned(e, c.Network) {
+		return holdfast.BuyerBanned
+	}
 	buyerSlot := m.findBuyer(e, c.Buyer)
 	room := m.state.roomOf(e)
 	entrySlot := buyerSlot
@@ -118,6 +121,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	tickets := seating.SelectedTickets(c.Selections)
 	if e.inBallotPhase && tickets > 0 { // a winner may still add add-ons
 		return holdfast.BallotOnly
+	}
+	if tickets > 0 && m.state.isNetworkBanned(e, c.Network) {
+		return holdfast.BuyerBanned
 	}
 	slot, lookup := m.findEventHold(e, c.Hold)
 	if lookup == holdfast.OK {

@@ -93,7 +93,7 @@ func (m *Machine) weighNetworks(e *event) (w draw.Weights) {
 	bansNetworks := m.state.hasDecisions(e)
 	for index := range t.count() {
 		n := t.records.At(index)
-		isBanned := bansNetworks && m.state.decisionOn(e, holdfast.Group{Kind: holdfast.Network, Trait: n.ID}).Bans()
+		isBanned := bansNetworks && m.state.isNetworkBanned(e, n.ID)
 		if isBanned || !e.queueSpec.Unweighted && draw.NetworkWeight(n.Entries, t.count()) < n.Entries {
 			w.Crowded = append(w.Crowded, draw.CrowdedNetwork{ID: n.ID, Entries: n.Entries, Banned: isBanned})
 			w.Networks = t.count()

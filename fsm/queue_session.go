@@ -129,7 +129,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 		// The buyer still has a hold from an earlier phase of the sale. Refuse to start a shopping session, because the
 		// end of that old hold would also end the new session.
 		return holdfast.BuyerHasHold
-	case m.isBanned(e, &holdfast.Traits{holdfast.Network: c.Network}):
+	case m.state.isNetworkBanned(e, c.Network):
 		return holdfast.BuyerBanned
 	}
 	q.networks.addTurn(c.Network)

@@ -51,6 +51,7 @@ type Hold struct {
 	Allocation  holdfast.AllocationIndex // where to take seats from; Public means the seats on general sale
 	Selections  []SeatSelection
 	Code        holdfast.AccessCode // for a presale: access code or invited address; zero means none
+	Network     holdfast.Trait      // optional: the buyer's; a banned network gets no seats
 	SpecVersion uint32              // optional: see SpecVersionOf
 }
 
@@ -64,6 +65,7 @@ type Swap struct {
 	Allocation  holdfast.AllocationIndex
 	Selections  []SeatSelection
 	Code        holdfast.AccessCode // new access code for the hold; zero keeps the current one
+	Network     holdfast.Trait      // optional: see Hold.Network
 	SpecVersion uint32              // optional: see SpecVersionOf
 }
 

@@ -11,7 +11,9 @@ import (
 
 func (c *Hold) appendBody(b []byte) []byte {
 	b = append(append(b, c.Buyer[:]...), byte(c.Allocation))
-	return appendSpecVersion(appendOptionalID(appendSelections(b, c.Selections), c.Code), len(b), c.SpecVersion)
+	count := len(b)
+	b = appendOptionalID(appendSelections(b, c.Selections), c.Code)
+	return appendTrailer(b, count, c.Network, c.SpecVersion)
 }
 
 // Hold decodes a Hold command from its binary form.
@@ -21,16 +23,18 @@ func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
-	versioned := r.flagsSpecVersion()
+	flags := r.trailerFlags()
 	c.Selections, d.holdSeats = r.selections(c.Selections[:0], d.holdSeats[:0], &d.holdWish)
 	c.Code = r.optionalID()
-	c.SpecVersion = r.specVersion(versioned)
+	c.Network, c.SpecVersion = r.trailer(flags)
 	return c, r.done()
 }
 
 func (c *Swap) appendBody(b []byte) []byte {
 	b = append(append(append(b, c.Buyer[:]...), c.Hold[:]...), byte(c.Allocation))
-	return appendSpecVersion(appendOptionalID(appendSelections(b, c.Selections), c.Code), len(b), c.SpecVersion)
+	count := len(b)
+	b = appendOptionalID(appendSelections(b, c.Selections), c.Code)
+	return appendTrailer(b, count, c.Network, c.SpecVersion)
 }
 
 // Swap decodes a Swap command from its binary form.
@@ -41,10 +45,10 @@ func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
 	c.Buyer = r.id16()
 	c.Hold = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
-	versioned := r.flagsSpecVersion()
+	flags := r.trailerFlags()
 	c.Selections, d.swapSeats = r.selections(c.Selections[:0], d.swapSeats[:0], &d.swapWish)
 	c.Code = r.optionalID()
-	c.SpecVersion = r.specVersion(versioned)
+	c.Network, c.SpecVersion = r.trailer(flags)
 	return c, r.done()
 }
 

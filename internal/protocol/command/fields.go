@@ -225,7 +225,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 func (r *reader) selections(
 	selections []SeatSelection, seats []holdfast.SeatIndex, wish *Wish,
 ) ([]SeatSelection, []holdfast.SeatIndex) {
-	n := int(r.u8() &^ specVersionFlag)
+	n := int(r.u8() &^ (networkFlag | specVersionFlag))
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
 		r.fail("selections", "%d selections, 1 to %d", n, SelectionsMax)
 	}

@@ -1,9 +1,17 @@
 package command
 
-import "encoding/binary"
+import (
+	"encoding/binary"
 
-// In a Hold or a Swap, this bit in the count of selections says that the command ends with its SpecVersion, as uint32.
-const specVersionFlag = 0x80
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// A Hold or a Swap ends with a trailer of the fields that may differ when its request is repeated. These bits in the
+// count of selections say which it has, in this order.
+const (
+	networkFlag     = 0x40
+	specVersionFlag = 0x80 // as uint32
+)
 
 // SpecVersionOf returns the SpecVersion of an encoded command, or 0 if it has none. It is the version of the event's
 // spec from which the client took the command's indexes. If the event has another version, the shard refuses the command
@@ -14,7 +22,7 @@ func SpecVersionOf(cmd []byte) uint32 {
 }
 
 // cutSpecVersion also returns the rest of the command, for fingerprints: a request stays the same if only the version
-// differs. rest need not be a valid command.
+// or the buyer's network differs. rest need not be a valid command.
 func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 	count := bodyOffset(cmd) + 16 + 1 // the selections follow the buyer and the allocation
 	switch KindOf(cmd) {
@@ -22,9 +30,7 @@ func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 		count += 16 // the hold
 		fallthrough
 	case KindHold:
-		if end := len(cmd) - 4; count < end && cmd[count]&specVersionFlag != 0 {
-			return binary.LittleEndian.Uint32(cmd[end:]), cmd[:end]
-		}
+		return cutTrailer(cmd, count)
 	case kindSetPriceTypes:
 		if decoded, err := Decode(cmd); err == nil {
 			c := decoded.(*SetPriceTypes)
@@ -54,23 +60,50 @@ var (
 	kindHoldChange    = KindFor[HoldChange]()
 )
 
-// appendSpecVersion ends a Hold or a Swap whose count of selections is b[count].
-func appendSpecVersion(b []byte, count int, version uint32) []byte {
-	if version == 0 {
-		return b
+// appendTrailer ends a Hold or a Swap whose count of selections is b[count].
+func appendTrailer(b []byte, count int, network holdfast.Trait, version uint32) []byte {
+	if !network.IsZero() {
+		b[count] |= networkFlag
+		b = append(b, network[:]...)
 	}
-	b[count] |= specVersionFlag
-	return binary.LittleEndian.AppendUint32(b, version)
+	if version != 0 {
+		b[count] |= specVersionFlag
+		b = binary.LittleEndian.AppendUint32(b, version)
+	}
+	return b
 }
 
-// flagsSpecVersion looks at the count of selections, which must come next, and leaves it unread.
-func (r *reader) flagsSpecVersion() bool { return len(r.b) > 0 && r.b[0]&specVersionFlag != 0 }
+// cutTrailer is cutSpecVersion for a Hold or a Swap whose count of selections is cmd[count].
+func cutTrailer(cmd []byte, count int) (version uint32, rest []byte) {
+	if end := len(cmd) - 4; count < end && cmd[count]&specVersionFlag != 0 {
+		version = binary.LittleEndian.Uint32(cmd[end:])
+		cmd = cmd[:end]
+	}
+	if end := len(cmd) - len(holdfast.Trait{}); count < end && cmd[count]&networkFlag != 0 {
+		cmd = cmd[:end]
+	}
+	return version, cmd
+}
 
-func (r *reader) specVersion(flagged bool) (version uint32) {
-	if flagged {
+// trailerFlags looks at the count of selections, which must come next, and leaves it unread.
+func (r *reader) trailerFlags() byte {
+	if len(r.b) == 0 {
+		return 0
+	}
+	return r.b[0]
+}
+
+func (r *reader) trailer(flags byte) (network holdfast.Trait, version uint32) {
+	if flags&networkFlag != 0 {
+		copy(network[:], r.take(len(network)))
+		if r.err == nil && network.IsZero() {
+			r.fail("network", "it is flagged, but has only zeros")
+		}
+	}
+	if flags&specVersionFlag != 0 {
 		if version = r.u32(); r.err == nil && version == 0 {
 			r.fail("spec_version", "it is flagged, but 0")
 		}
 	}
-	return version
+	return network, version
 }

@@ -48,3 +48,31 @@ func TestSpecVersionIsNoPartOfARequest(t *testing.T) {
 		}
 	}
 }
+
+// A phone can change its network between a request and its retry.
+func TestTheNetworkIsNoPartOfARequest(t *testing.T) {
+	selections := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}
+	for _, version := range []uint32{0, 7} {
+		for _, from := range []func(holdfast.Trait) command.Command{
+			func(n holdfast.Trait) command.Command {
+				return &command.Hold{Selections: selections, Network: n, SpecVersion: version}
+			},
+			func(n holdfast.Trait) command.Command {
+				return &command.Swap{Selections: selections, Network: n, SpecVersion: version}
+			},
+		} {
+			first := command.Encode(from(holdfast.Trait{1}))
+			retry := command.Encode(from(holdfast.Trait{7: 2}))
+			back, err := command.Decode(retry)
+			if err != nil || bytes.Equal(first, retry) || !bytes.Equal(command.Encode(back), retry) {
+				t.Fatalf("%x decodes as %+v, %v; want the command with its network", retry, back, err)
+			}
+			if got := command.SpecVersionOf(retry); got != version {
+				t.Errorf("a %s has the version %d, want %d", command.KindOf(retry), got, version)
+			}
+			if command.RequestFingerprint(first) != command.RequestFingerprint(retry) {
+				t.Errorf("the network changes the fingerprint of a %s, want the same", command.KindOf(retry))
+			}
+		}
+	}
+}

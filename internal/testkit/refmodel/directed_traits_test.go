@@ -159,6 +159,10 @@ func directedNetworks(t *dice, reached reachedPairs) {
 	}
 	must(t, "the flood's visitors who give way", deferred, 19)
 	d.expect(t, holdfast.BuyerBanned, 1, &command.StartSession{Proof: banned[0]})
+	claim := &command.Hold{Buyer: fans[0].Key.Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+		Network: traitOf(holdfast.Network, 3)}
+	d.expect(t, holdfast.BuyerBanned, 1, claim)
+	d.expect(t, holdfast.BuyerBanned, 1, &command.Swap{Buyer: claim.Buyer, Selections: claim.Selections, Network: claim.Network})
 	d.expect(t, ok, 1, &command.StartSession{Proof: late[0]})
 	advance()
 	d.expect(t, ok, 1, &command.StartSession{Proof: flood[2]}) // nobody is deferred twice

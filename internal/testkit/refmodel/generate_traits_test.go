@@ -24,6 +24,9 @@ func drawTrait(t *dice, kind holdfast.TraitKind) holdfast.Trait {
 	return traitOf(kind, between[byte](t, "trait", 0, 4))
 }
 
+// networkOf returns the network from which a buyer chooses seats. That of some buyers is not known.
+func networkOf(buyer holdfast.BuyerID) holdfast.Trait { return traitOf(holdfast.Network, buyer[0]%5) }
+
 func drawTraits(t *dice) (traits holdfast.Traits) {
 	for kind := range traits {
 		traits[kind] = drawTrait(t, holdfast.TraitKind(kind))

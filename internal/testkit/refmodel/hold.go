@@ -79,6 +79,9 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 	if e.inBallotPhase() {
 		return holdfast.BallotOnly
 	}
+	if m.isBanned(e, holdfast.Traits{holdfast.Network: c.Network}) {
+		return holdfast.BuyerBanned
+	}
 	if !m.requireSession(e, c.Buyer) {
 		return holdfast.SessionRequired
 	}
@@ -146,6 +149,9 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	count := ticketsRequested(c.Selections)
 	if e.inBallotPhase() && count > 0 {
 		return holdfast.BallotOnly
+	}
+	if count > 0 && m.isBanned(e, holdfast.Traits{holdfast.Network: c.Network}) {
+		return holdfast.BuyerBanned
 	}
 	given := c.Code != holdfast.AccessCode{}
 	choosesSeats := h != nil && count > 0

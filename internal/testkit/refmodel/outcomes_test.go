@@ -18,7 +18,8 @@ const (
 	notOnSale = " event_not_open event_paused event_closed "
 	ofHold    = ofEvent + " hold_unknown hold_expired hold_released "
 	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold "
-	ofSeats   = notOnSale + ` ballot_only seating_plan_sealed event_changed session_required code_required code_invalid code_used_up selection_invalid
+	ofSeats   = notOnSale + ` ballot_only buyer_banned seating_plan_sealed event_changed
+		session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
 		wish_unmet seat_orphaned add_on_unavailable wheelchair_limit companion_alone `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "

@@ -22,10 +22,10 @@ func (s *Service) Release(ctx context.Context, request client.HoldRef) error {
 // Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change. A zero
 // code keeps the hold's access code.
 func (s *Service) Swap(ctx context.Context, ref client.HoldRef, seats client.IndexSelections,
-	code holdfast.AccessCode) (h holdfast.Hold, err error) {
+	code holdfast.AccessCode, network holdfast.Trait) (h holdfast.Hold, err error) {
 	err = s.changeHold(ctx, client.StepSwap, ref, func(ref client.HoldRef) (err error) {
 		h, err = s.Client.Swap(ctx, client.SwapRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event,
-			Buyer: ref.Buyer, Hold: ref.Hold, ByIndex: seats, Code: code})
+			Buyer: ref.Buyer, Hold: ref.Hold, ByIndex: seats, Code: code, Network: network})
 		return err
 	})
 	return h, err

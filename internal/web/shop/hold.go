@@ -150,12 +150,13 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 // from which the waiting room decides how fast to admit visitors.
 func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim client.IndexSelections,
 	code holdfast.AccessCode) (hold holdfast.Hold, err error) {
+	network := s.cfg.Traits.Network(r.Event.FirstDate(), r.Address)
 	began := time.Now()
 	if ref.Hold.IsZero() {
 		hold, err = s.cfg.Client.Hold(r.Context(), client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event,
-			Buyer: ref.Buyer, ByIndex: claim, Code: code})
+			Buyer: ref.Buyer, ByIndex: claim, Code: code, Network: network})
 	} else {
-		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, claim, code)
+		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, claim, code, network)
 	}
 	if !errors.Is(err, holdfast.Invalid) {
 		r.Event.Room().HoldLatencies.Record(began)
@@ -441,7 +442,7 @@ func (s *Service) SetAddOns(p *server.PageRequest, h holdfast.Hold, addOns map[s
 	ref := client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}
 	claim, err := body.claim(p.Event, ref)
 	if err == nil {
-		_, err = s.cfg.Checkout.Swap(p.Context(), ref, claim, holdfast.AccessCode{})
+		_, err = s.cfg.Checkout.Swap(p.Context(), ref, claim, holdfast.AccessCode{}, holdfast.Trait{})
 	}
 	if err != nil {
 		return h, err
