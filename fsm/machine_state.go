@@ -320,6 +320,8 @@ type event struct {
 	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
 	waitlist  []uint32
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
+	// waitlistByMailbox has the slot of each entry with a mailbox. It is derived; a StateView must not use it.
+	waitlistByMailbox map[holdfast.Trait]uint32
 
 	ballots        []*ballot // those that it stores, which other dates may share: see ballot.go
 	hasBallotPhase bool      // some phase of spec is a ballot

@@ -17,6 +17,7 @@ func (m *Machine) rebuildQueueIndexes() {
 	m.sessionTimers = container.NewWheel(m.state.clock)
 	for _, e := range m.state.events {
 		e.waitlist = nil
+		e.waitlistByMailbox = nil
 		if e.queue != nil {
 			e.queue.entriesByState = [holdfast.QueueEntryStateCount]uint32{}
 			e.queue.idleSessions = 0
@@ -36,6 +37,7 @@ func (m *Machine) rebuildQueueIndexes() {
 	for slot, r := range m.state.waitlist.All() {
 		e := m.state.events[r.Event]
 		e.waitlist = append(e.waitlist, slot)
+		e.indexWaitlistMailbox(r, slot)
 	}
 	for _, e := range m.state.events {
 		slices.SortFunc(e.waitlist, m.compareWaitlist)

@@ -103,6 +103,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	case m.isBanned(e, entry.Traits.all()):
 		return holdfast.BuyerBanned
 	}
+	if other := e.waitlistByMailbox[entry.Traits[holdfast.Mailbox]]; other != 0 && other != b.WaitlistSlot {
+		return holdfast.MailboxHasEntry
+	}
 	switch {
 	case !c.WithoutQueueEntry:
 		slot = m.ensureQueueEntry(e, &c.Proof)
@@ -169,7 +172,9 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		if !entry.Offer.IsZero() {
 			m.deletePerson(existing.Offer)
 			existing.Offer = entry.Offer
+			delete(e.waitlistByMailbox, existing.Traits[holdfast.Mailbox])
 			existing.Traits = entry.Traits
+			e.indexWaitlistMailbox(existing, b.WaitlistSlot)
 		}
 		return
 	case e.queue != nil:

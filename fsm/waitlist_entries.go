@@ -46,7 +46,9 @@ func (m *Machine) dropFromWaitlist(e *event, drops func(*waitlistEntry) bool) {
 
 func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
 	b := m.state.buyers.Edit(buyerSlot)
-	m.deleteUnneededPerson(m.state.waitlist.At(b.WaitlistSlot).Offer)
+	entry := m.state.waitlist.At(b.WaitlistSlot)
+	delete(m.state.events[entry.Event].waitlistByMailbox, entry.Traits[holdfast.Mailbox])
+	m.deleteUnneededPerson(entry.Offer)
 	m.state.waitlist.Remove(b.WaitlistSlot)
 	b.WaitlistSlot = 0
 }
@@ -72,6 +74,18 @@ func (m *Machine) compareWaitlist(x, y uint32) int {
 func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
 	at, _ := e.findWaitlistEntry(m, slot)
 	e.waitlist = slices.Insert(e.waitlist, at, slot)
+	e.indexWaitlistMailbox(m.state.waitlist.At(slot), slot)
+}
+
+func (e *event) indexWaitlistMailbox(entry *waitlistEntry, slot uint32) {
+	mailbox := entry.Traits[holdfast.Mailbox]
+	if mailbox.IsZero() {
+		return
+	}
+	if e.waitlistByMailbox == nil {
+		e.waitlistByMailbox = map[holdfast.Trait]uint32{}
+	}
+	e.waitlistByMailbox[mailbox] = slot
 }
 
 // waitlistRank returns how many waitlist entries are ahead of the entry in the given table slot, or 0 if slot is 0.

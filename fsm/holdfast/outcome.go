@@ -177,7 +177,7 @@ const (
 	CardOverLimit Outcome = 34
 	// BuyerBanned: staff have banned a group to which the buyer belongs: see Banned. The shard voids a payment.
 	BuyerBanned Outcome = 35
-	// MailboxHasEntry: another address of the same mailbox has entered the ballot.
+	// MailboxHasEntry: another buyer with the same mailbox has entered the ballot, or is on the waitlist.
 	MailboxHasEntry Outcome = 36
 	// DecisionsFull: staff have decided about DecisionsMax groups on this date.
 	DecisionsFull Outcome = 38
@@ -504,7 +504,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	BuyerBanned: {"buyer_banned",
 		"the organizer has excluded you from this sale; nothing is charged: if that is a mistake, contact the organizer"},
 	MailboxHasEntry: {"mailbox_has_entry",
-		"a variant of this email address has entered the ballot; you were not entered: sign in with that address"},
+		"this email address, or a variant of it, already has an entry; no other was made: use that entry"},
 	DecisionsFull: {"decisions_full",
 		"the event has the maximum number of decisions about groups; nothing was changed: clear one that you no longer need"},
 	TurnDeferred: {"turn_deferred",

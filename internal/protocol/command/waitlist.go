@@ -28,7 +28,7 @@ type JoinWaitlist struct {
 
 	// Wheelchair makes the first of the seats a wheelchair space, and the others seats for companions.
 	Wheelchair bool `cbor:"8,keyasint,omitzero"`
-	// Traits are the visitor's, as far as they are known. A banned group cannot join.
+	// Traits are the visitor's, as far as they are known. A banned group cannot join, and a mailbox has one entry.
 	Traits holdfast.Traits `cbor:"9,keyasint,omitzero"`
 }
 

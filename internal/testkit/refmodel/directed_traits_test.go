@@ -82,6 +82,12 @@ func directedLimits(t *dice, reached reachedPairs) {
 	wait := &command.JoinWaitlist{WithoutQueueEntry: true, Proof: command.Proof{Key: keyOf("p3")}, Count: 2, Tier: holdfast.AnyTier,
 		Offer: holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1}), Person: []byte("address"), Traits: personWith(4, 1, 0)}
 	d.expect(t, ok, 1, wait)
+	twin := *wait
+	twin.Header = command.Header{}
+	twin.Key = keyOf("p5")
+	twin.Offer = holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{2})
+	d.restore(t)
+	d.expect(t, holdfast.MailboxHasEntry, 1, &twin)
 	d.expect(t, ok, 1, decide(holdfast.Domain, 1, holdfast.BannedAndCancelled))
 	must(t, "the seats of the cancelled order", len(d.model.holds[first].units), 0)
 	must(t, "the seats of the other order", len(d.model.holds[second].units), 2)

@@ -71,6 +71,12 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	if m.isBanned(e, w.traits) {
 		return holdfast.BuyerBanned
 	}
+	isTwin := func(other *modelWaiter) bool {
+		return other.buyer != w.buyer && shares(other.traits, w.traits, holdfast.Mailbox)
+	}
+	if slices.ContainsFunc(e.waitlist, isTwin) {
+		return holdfast.MailboxHasEntry
+	}
 	if !c.WithoutQueueEntry {
 		m.ensureVisitor(e, &c.Proof)
 	}

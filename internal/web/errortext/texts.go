@@ -86,6 +86,9 @@ var texts = map[string]string{
 	"not_the_winner":         locale.Message("Only the winner can buy these tickets. Please confirm the email address you entered with."),
 	"mailbox_has_entry": locale.Message(
 		"You have already entered with a variant of this email address. Please confirm that address instead."),
+	"mailbox_on_waitlist": locale.Message(
+		"This email address, or a variant of it, is already on the waitlist. " +
+			"To change your request, please use the browser in which you joined."),
 	"no_ballot_offer":    locale.Message("No tickets are reserved for your entry at the moment."),
 	"too_many_downloads": locale.Message("The record is already being downloaded on your network. Please try again later."),
 

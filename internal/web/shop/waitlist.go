@@ -211,8 +211,16 @@ func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish wai
 			return err
 		}
 	}
-	return queue.JoinWaitlist(r.Context(), s.cfg.Client, entry.BuyerRef(r), &join)
+	err = queue.JoinWaitlist(r.Context(), s.cfg.Client, entry.BuyerRef(r), &join)
+	if errors.Is(err, holdfast.MailboxHasEntry) {
+		return errMailboxOnWaitlist
+	}
+	return err
 }
+
+var errMailboxOnWaitlist = apierror.New(http.StatusConflict, holdfast.MailboxHasEntry.String(),
+	"this email address, or a variant of it, is already on the waitlist; that entry stays as it is").
+	WithSubcode("mailbox_on_waitlist")
 
 func (s *Service) leaveWaitlist(r *server.Request) error {
 	entry, err := s.waitlistVisitor(r)

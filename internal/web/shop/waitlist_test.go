@@ -136,6 +136,29 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 	}
 }
 
+func TestAMailboxHasOneWaitlistEntry(t *testing.T) {
+	g := webtest.NewCluster(t, webtest.FloorSpec(8))
+	box := &webtest.Mailbox{}
+	s := g.Serve(webtest.WithEmail(box), webtest.WithPersons)
+	webtest.NewBrowser(t).Hold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}})
+	const path = "/e/evening/waitlist"
+	join := func(b *webtest.Browser, address string) webtest.Response {
+		b.Get(s, "/find")
+		b.API(s, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: address}).Want(200)
+		link := box.Link(len(box.All()) - 1)
+		_, text, _ := strings.Cut(link, "=")
+		b.Form(s, link, path, url.Values{shop.WaitlistLinkField: {text}}).Want(303)
+		return b.Get(s, path)
+	}
+	laptop := webtest.NewBrowser(t)
+	phone := webtest.NewBrowser(t)
+	join(laptop, "ann@example.org").WantText("Leave the waitlist")
+	join(phone, "ann+2@example.org").WantText("already on the waitlist").WantNoText("Leave the waitlist")
+	join(laptop, "ann@example.org").WantText("Leave the waitlist").WantNoText("already on the waitlist")
+	join(laptop, "ann@work.example").WantText("Leave the waitlist")
+	join(phone, "ann@example.org").WantText("Leave the waitlist")
+}
+
 // After a frontend rotates its signing key, all frontends still accept queue tokens signed with the old key.
 func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
