@@ -90,6 +90,51 @@ func TestVisitorsWhoWaitOrBuyAreNoArrivals(t *testing.T) {
 	}
 }
 
+// An account leads to a queue entry, and is good for all events. So no token gets one sooner.
+func TestAQueueTokenGivesPriorityOnlyAtItsEvent(t *testing.T) {
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	g.Load(webtest.QueuedSpec("other"))
+	s := g.Serve(webtest.WithEmail(&webtest.Mailbox{}), func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
+	b := webtest.NewBrowser(t)
+	b.Join(s)
+	b.Get(s, "/e/other").Want(200)
+	for s.Gate().InFlight() < 70 {
+		must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
+		defer s.Gate().Leave(overload.Buyer, netip.Addr{})
+	}
+	for _, c := range []struct {
+		method, path string
+		isShed       bool
+	}{
+		{"GET", "/e/evening", false},
+		{"GET", "/api/v1/events/" + g.Event.ID.String() + "/draw", false},
+		{"GET", "/signin/link", false}, // it only completes a sign-in
+		{"GET", "/e/other", true},
+		{"POST", "/e/other/code", true},
+		{"POST", "/signin/link", true},
+		{"GET", "/signin/oidc?to=/e/evening", true},
+		{"POST", "/signin/assertion", true},
+		{"POST", "/api/v1/events/evening/email-confirmation", true},
+	} {
+		if status := b.Do(c.method, s.URL+c.path, nil).Status; (status == 429) != c.isShed {
+			t.Errorf("%s %s: status %d; want it shed: %t", c.method, c.path, status, c.isShed)
+		}
+	}
+}
+
+func TestASignInAtABallotIsAnArrival(t *testing.T) {
+	s := webtest.NewBallotShop(t, nil, webtest.PairSpec("evening")).
+		Another(func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
+	for s.Gate().InFlight() < 70 {
+		must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
+		defer s.Gate().Leave(overload.Buyer, netip.Addr{})
+	}
+	s.Submit(webtest.NewBrowser(t), "action=link&email=ann@example.org")
+	if sent := s.Mailbox.All(); len(sent) > 0 {
+		t.Errorf("%d emails were sent while arrivals are shed, want none", len(sent))
+	}
+}
+
 func TestLimitsOfOneAddress(t *testing.T) {
 	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
 	s := g.Serve(behindProxy, func(c *frontend.Config) {

@@ -80,14 +80,16 @@ func (s *Service) ParseToken(text string, event *eventcache.Event) (queue.Token,
 }
 
 // ClassOfVisitor returns Buyer if the browser has a valid token of an admitted entry, Waiter if it has another valid
-// token, and otherwise Arrival. It looks only at events that this frontend has cached.
+// token, and otherwise Arrival. It looks only at events that this frontend has cached. If the path names an event, only a
+// token of its waiting room counts, because tokens of a quiet event are easy to get.
 func (s *Service) ClassOfVisitor(r *server.Request) overload.Class {
 	class := overload.Arrival
+	name := r.PathValue("event")
 	cookies := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, cookieToken) })
 	for _, c := range cookies[:min(len(cookies), tokenCookiesMax)] {
 		id, _ := strconv.ParseUint(strings.TrimPrefix(c.Name, cookieToken), 10, 64) // no event has the id 0
 		event := s.cfg.Events.IfCached(holdfast.EventID(id))
-		if event == nil {
+		if event == nil || name != "" && !isRoomOf(event, name) {
 			continue
 		}
 		token, err := s.ParseToken(c.Value, event)
@@ -100,6 +102,12 @@ func (s *Service) ClassOfVisitor(r *server.Request) overload.Class {
 		class = overload.Waiter
 	}
 	return class
+}
+
+// isRoomOf reports whether room keeps the queue of the event with this name or id.
+func isRoomOf(room *eventcache.Event, name string) bool {
+	isNamed := func(e *eventcache.Event) bool { return e.Ref.Name == name || e.Ref.ID.String() == name }
+	return isNamed(room) || slices.ContainsFunc(room.RoomDates(), isNamed)
 }
 
 // IssueToken gives the visitor a new token with the entry's current state.

@@ -46,7 +46,8 @@ const ShortBodyBytesMax = 16 << 10
 
 // The limits of most routes, named after their class.
 var (
-	// Join has the class Arrival for every visitor, so that one queue entry does not help to get another sooner.
+	// Join has the class Arrival for every visitor, so that one queue entry does not help to get another sooner. That
+	// includes the start of a sign-in, because an account is good for all events.
 	Join = NewLimits(overload.Arrival, VisitorRate, ShortBodyBytesMax)
 	// Arrival is for what mostly new visitors request. Those who wait or buy keep their own class.
 	Arrival = Join.raisedUpTo(overload.Buyer)

@@ -260,7 +260,10 @@ func (s *Service) ballotForm(p *server.PageRequest) error {
 // answerBallotForm writes a response, or returns an error. back is the URL of the page.
 func (s *Service) answerBallotForm(p *server.PageRequest, back string) error {
 	action := p.PostFormValue("action")
-	if action == "link" {
+	if action == "link" { // the route has the priority of entrants
+		if err := s.cfg.Gate.Demote(p.Context(), p.Address); err != nil {
+			return err
+		}
 		return s.cfg.SignIn.SendConfirmation(p.Request, back)
 	}
 	e, err := s.readEntrant(p.Request)
