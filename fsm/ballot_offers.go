@@ -160,12 +160,12 @@ func (m *Machine) planStillHolds(e *event) bool {
 		e.units.CheckDays(p.units, nil) == holdfast.OK
 }
 
-// mayOffer reports whether the buyer of an entry may have a new hold with this many tickets on a date.
+// mayOffer reports whether the buyer of an entry may have a hold with this many tickets of Machine.plan on a date.
 func (m *Machine) mayOffer(e *event, entry *ballotEntry, tickets uint32) bool {
 	id := entry.ID.BallotOffer(e.id)
 	state, queued := m.queueStateOf(m.findBuyer(e, entry.Buyer))
 	return !m.isIDInUse(id) && !m.hasOpenHold(e, entry.Buyer) && !(queued && isFinal(state)) &&
-		tickets <= e.remainingLimit(m.ticketsInShow(e, entry.Buyer)) &&
+		m.mayTakeOver(e, entry.Buyer, tickets) &&
 		m.checkTraits(e, entry.Traits.all(), tickets, 0) == holdfast.OK
 }
 

@@ -584,21 +584,19 @@ func TestLateSealKeepsTheRulesOfTheBallot(t *testing.T) {
 		lines, _, _ := strings.Cut(string(s.ballotRecord()), `{"seal":`)
 		return lines
 	}
-	for name, c := range map[string]struct {
-		next func(*eventspec.Phase)
-		want string
-	}{
-		"for codes":   {func(p *eventspec.Phase) { p.Audience = eventspec.ForCodes }, "offered"},
-		"other seats": {func(p *eventspec.Phase) { p.Allocations = []holdfast.AllocationIndex{sponsor} }, "offered"},
-		// The seats are awarded, but a new hold must keep the limit of the present.
-		"a lower limit": {func(p *eventspec.Phase) { p.SeatsPerPerson = 1 }, "waiting"},
+	for name, next := range map[string]func(*eventspec.Phase){
+		"for codes":     func(p *eventspec.Phase) { p.Audience = eventspec.ForCodes },
+		"other seats":   func(p *eventspec.Phase) { p.Allocations = []holdfast.AllocationIndex{sponsor} },
+		"a lower limit": func(p *eventspec.Phase) { p.SeatsPerPerson = 1 },
 	} {
 		t.Run(name, func(t *testing.T) {
-			onTime := decidedAt(t, ballotClosesMs, c.next)
-			late := decidedAt(t, generalSaleMs, c.next)
+			onTime := decidedAt(t, ballotClosesMs, next)
+			late := decidedAt(t, generalSaleMs, next)
 			equal(t, "the record", beforeTheSeal(late), beforeTheSeal(onTime))
 			equal(t, "the winners", late.ballotStatus(1).Ballot.Winners, 1)
-			equal(t, "the state", late.entryStates(1), c.want)
+			equal(t, "the state", late.entryStates(1), "offered")
+			late.must(holdfast.OK, &command.ClaimOffer{Hold: late.ballotStatus(1).Entry.Offer, Buyer: holdfast.BuyerOf("phone"),
+				Entrant: enter(1, holdfast.BallotWish{}).Buyer})
 		})
 	}
 }

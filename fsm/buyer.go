@@ -48,6 +48,13 @@ func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, buyerSlot uint3
 	return holdfast.OK
 }
 
+// mayTakeOver reports whether the limit per person lets a buyer have tickets that were set aside earlier, by a draw or
+// an offer. As a hold keeps what it has when the limit is lowered, a person's only tickets always pass.
+func (m *Machine) mayTakeOver(e *event, buyer holdfast.BuyerID, tickets uint32) bool {
+	others := m.ticketsInShow(e, buyer)
+	return others == 0 || tickets <= e.remainingLimit(others)
+}
+
 // checkMayChange returns OK if the hold belongs to the buyer, and is neither in payment nor sold.
 func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	switch {

@@ -382,8 +382,11 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	}
 	count := e.ticketCount(&h)
-	if o := m.checkMayHold(e, c.Buyer, buyerSlot, count); o != holdfast.OK {
+	if o := m.checkMayHold(e, c.Buyer, buyerSlot, 0); o != holdfast.OK {
 		return o
+	}
+	if !m.mayTakeOver(e, c.Buyer, count) {
+		return holdfast.BuyerOverLimit
 	}
 
 	if buyerSlot == 0 {

@@ -243,7 +243,9 @@ func (x *modelEntrant) selections(e *modelEvent) (selections []command.SeatSelec
 }
 
 func (m *model) mayOfferTo(e *modelEvent, x *modelEntrant) bool {
-	return x.isWaiting() && m.mayHoldMore(e, x) && m.checkPerson(e, x.traits, x.wish.TicketCount(), nil) == holdfast.OK &&
+	hasNothing := m.ticketsInShow(e, x.buyer) == 0 && !m.hasOtherHold(e, x.buyer) // an award then passes a lower limit
+	isWithinLimit := hasNothing || m.mayHoldMore(e, x)
+	return x.isWaiting() && isWithinLimit && m.checkPerson(e, x.traits, x.wish.TicketCount(), nil) == holdfast.OK &&
 		!e.hasUsedQueueEntry(x.buyer) && !m.isOfferIDInUse(x.id.BallotOffer(e.id))
 }
 
@@ -339,7 +341,7 @@ func (m *model) serveEntries(b *modelBallot) {
 	for _, x := range b.drawn {
 		for _, date := range wishedDates(&x.wish, filter(b.dates(), b.getsSeatsOf)) {
 			code, mayBuy := m.accessOf(date, x)
-			if !mayBuy || !m.mayOfferTo(date, x) {
+			if !mayBuy || !m.mayHoldMore(date, x) || !m.mayOfferTo(date, x) {
 				continue
 			}
 			cameAfter := func(u holdfast.SeatIndex) bool { return b.cameAfter(date, u) }

@@ -338,7 +338,11 @@ func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcom
 	case h.attempt > 0:
 		return holdfast.HoldInPayment
 	}
-	if outcome := m.checkBuyer(e, c.Buyer, len(e.withoutAddOns(h.units))); outcome != holdfast.OK {
+	tickets := len(e.withoutAddOns(h.units))
+	if m.ticketsInShow(e, c.Buyer) == 0 { // a person's only tickets pass a limit that has fallen since the offer
+		tickets = 0
+	}
+	if outcome := m.checkBuyer(e, c.Buyer, tickets); outcome != holdfast.OK {
 		return outcome
 	}
 	e.holdsOf[h.buyer] = without(e.holdsOf[h.buyer], h)
