@@ -37,10 +37,12 @@ func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 	people := map[holdfast.Trait]bool{}
 	for _, date := range s.showOf(e) {
 		for _, o := range s.ordersOf(date) {
-			h := s.holds.At(o.Hold)
-			item = reviewItem{traits: *s.traitsOf(o), id: h.ID, date: date, order: o, tickets: int(date.ticketCount(h))}
+			item = reviewItem{traits: *s.traitsOf(o), id: s.holds.At(o.Hold).ID, date: date, order: o}
 			if item.traits == noTraits {
 				continue
+			}
+			if o.State != holdfast.OrderCancelled {
+				item.tickets = s.countAdmissions(o, s.openTickets(o))
 			}
 			if item.tickets > 0 {
 				person := cmp.Or(item.traits[holdfast.Card], item.traits[holdfast.Mailbox])
@@ -70,6 +72,16 @@ func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 			}
 		}
 	}
+}
+
+// countAdmissions counts those of an order's tickets in a set that are no add-ons.
+func (s *state) countAdmissions(o *orderRecord, tickets ticketSet) (count int) {
+	for index, t := range s.ticketsOf(o) {
+		if tickets.has(index) && !t.AddOn {
+			count++
+		}
+	}
+	return count
 }
 
 func answerReview(sv *StateView, c *query.Call, q query.ReviewRequest) (holdfast.Review, error) {
@@ -176,11 +188,7 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 			// A decision about a mailbox replaces its exemption.
 			if tickets := s.ticketsToCancel(o); tickets != 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
 				g.CancelOrders++
-				for index, t := range s.ticketsOf(o) {
-					if tickets.has(index) && !t.AddOn {
-						g.CancelTickets++
-					}
-				}
+				g.CancelTickets += s.countAdmissions(o, tickets)
 				g.RefundMinor += s.planRefund(s.holds.At(o.Hold).Order, tickets, 0, false).owed
 			}
 		}

@@ -211,8 +211,12 @@ func appealOf(typed string) (string, error) {
 func describeCancellation(review *holdfast.Review) string {
 	g := &review.Groups[0]
 	en := locale.English
-	return fmt.Sprintf("This cancels %s with %s, and refunds %s.", en.Plural(int64(g.CancelOrders), "order", "orders"),
+	text := fmt.Sprintf("This cancels %s with %s, and refunds %s.", en.Plural(int64(g.CancelOrders), "order", "orders"),
 		en.Plural(int64(g.CancelTickets), "ticket", "tickets"), en.Money(holdfast.Money{AmountMinor: g.RefundMinor, Currency: review.Currency}))
+	if kept := g.Tickets - g.CancelTickets; kept > 0 {
+		text += fmt.Sprintf(" The group keeps %s: checked in, or of allowed buyers.", en.Plural(int64(kept), "ticket", "tickets"))
+	}
+	return text
 }
 
 func previewGroupCancellation(c *Call, in *organizer.GroupCancellation) (out organizer.Announcement, _ error) {

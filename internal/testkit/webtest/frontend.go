@@ -1,6 +1,7 @@
 package webtest
 
 import (
+	"context"
 	"io"
 	"net/http/httptest"
 	"strings"
@@ -100,7 +101,11 @@ func FailedPaymentsPerHour(limit float64) func(*frontend.Config) {
 
 // Staff returns a caller of operations with an operator's rights.
 func (s *Frontend) Staff() organizer.Caller {
-	return operation.New(operation.Config{DataClient: s.Cluster.Client, Vault: s.Config.Persons, Now: s.Cluster.Clock.Now}).AsOperator("")
+	signer := func(ctx context.Context) (*ticketcode.Signer, error) {
+		return s.Config.Secret.TicketSigner(ctx, s.Cluster.Client)
+	}
+	cfg := operation.Config{DataClient: s.Cluster.Client, Vault: s.Config.Persons, Signer: signer, Now: s.Cluster.Clock.Now}
+	return operation.New(cfg).AsOperator("")
 }
 
 func (s *Frontend) Decide(group, decision string) {

@@ -200,6 +200,88 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 	buy(2, "new@tout.example", "pm_card_visa_0", "sold")
 }
 
+func TestABannedNetworkHoldsNoSeats(t *testing.T) {
+	s, money := webtest.NewPaidShop(t, webtest.FloorSpec(100), webtest.WithPersons, behindProxy)
+	const banned, other = "203.0.113.1", "203.0.113.2"
+	for i := range 2 {
+		b := browserAt(t, banned)
+		h := b.Hold(s, places(1))
+		details := checkouthttp.CheckoutRequest{Email: fmt.Sprintf("guest%d@gmail.com", i), Name: fmt.Sprint("Guest ", i)}
+		money.Pay(b.Checkout(s, h, details).ClientSecret, fmt.Sprint("pm_card_visa_", i))
+		b.Confirm(s, h).WantPayment("sold")
+	}
+	early := browserAt(t, banned)
+	held := early.Hold(s, places(1))
+	network := webtest.Call(s, organizer.GetReview, organizer.EventRef{Event: "evening"}).Items[0]
+	s.Decide(network.Group, "banned")
+
+	browserAt(t, banned).RequestHold(s, places(1)).WantError(403, "buyer_banned")
+	early.API(s, "PATCH", "/api/v1/holds/"+held.ID, places(4)).WantError(403, "buyer_banned")
+	early.API(s, "DELETE", "/api/v1/holds/"+held.ID, nil).Want(204)
+	browserAt(t, other).Hold(s, places(1))
+	s.Decide(network.Group, "undecided")
+	browserAt(t, banned).Hold(s, places(1))
+}
+
+// The group and the preview of its cancellation count the same tickets.
+func TestAGroupsCancellationMeetsReturnsScansAndTheBoxOffice(t *testing.T) {
+	w := webtest.NewTransferShopOf(t, webtest.PricedSpec(), webtest.BestSeats(2))
+	s := w.Frontend
+	second := w.Buy(webtest.NewBrowser(t), webtest.BestSeats(2), "ann+2@example.org")
+	action := organizer.EventAction{Event: "evening"}
+	atCounter := webtest.Call(s, organizer.Sell, organizer.SellRequest{EventAction: action,
+		Selection: organizer.Selection{Best: 1}, By: "cash", Name: "Ann Vogel", Email: "ann@example.org"})
+	event := organizer.EventRef{Event: "evening"}
+	group := organizer.GroupRef{EventRef: event, Group: webtest.Call(s, organizer.GetReview, event).Items[0].Group}
+	expect := func(when string, tickets, cancelled int) {
+		t.Helper()
+		if g := webtest.Call(s, organizer.GetGroup, group); g.Tickets != tickets || g.CancelTickets != cancelled {
+			t.Errorf("%s, the group has %d tickets and would lose %d; want %d and %d",
+				when, g.Tickets, g.CancelTickets, tickets, cancelled)
+		}
+	}
+	expect("after the sales", 4, 4)
+	w.Ann.API(s, "POST", webtest.APIOf(w.Link, "/tickets/1/return"), map[string]any{}).Want(204)
+	expect("while a ticket waits for its resale", 4, 4)
+
+	codesOf := func(order holdfast.OrderID) (codes []string) {
+		var listed orders.TicketsResponse
+		link := webtest.Secrets.OrderPath(s.Cluster.Event.ID, order, 0)
+		w.Ann.API(s, "GET", webtest.APIOf(link, "/tickets"), nil).Want(200).Into(&listed)
+		for _, ticket := range listed.Tickets {
+			codes = append(codes, ticket.Code)
+		}
+		return codes
+	}
+	scan := func(code string, want bool) {
+		t.Helper()
+		request := organizer.ScanRequest{EventAction: action, Code: code, Door: "North"}
+		if answer := webtest.Call(s, organizer.ScanTicket, request); answer.Passes != want {
+			t.Errorf("the door says %q; want the guest to pass: %t", answer.Verdict, want)
+		}
+	}
+	codes := codesOf(second)
+	scan(codes[0], true)
+	expect("after a scan", 4, 3)
+	preview := webtest.Call(s, organizer.PreviewGroupCancellation, organizer.GroupCancellation{GroupRef: group, Appeal: "Call us."})
+	if want := "The group keeps 1 ticket"; !strings.Contains(preview.Change, want) {
+		t.Errorf("the preview says %q, want it to contain %q", preview.Change, want)
+	}
+
+	s.Decide(group.Group, "cancelled")
+	webtest.Until(t, "the refunds are those of the preview", func() bool {
+		s.Cluster.Shards.Advance(50 * time.Millisecond)
+		refunded := int64(0)
+		for _, p := range w.Bank.Payments() {
+			refunded += p.RefundedMinor
+		}
+		return refunded == preview.Refund.AmountMinor
+	})
+	expect("after the cancellation", 1, 0)
+	scan(codes[1], false)
+	scan(codesOf(webtest.MustOrder(t, atCounter.Order))[0], true)
+}
+
 // crowdedRoom lets 30 fans and a campus of 50 join a waiting room. The campus has a weight of 16.
 func crowdedRoom(t *testing.T, spec eventspec.Spec) (s *webtest.Frontend, fans, campus []*webtest.Browser) {
 	spec.Queue.Enabled = true
