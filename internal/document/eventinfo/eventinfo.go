@@ -108,6 +108,12 @@ func Date(unixMs int64, spec *eventspec.Spec, l *locale.Locale) string {
 	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
 }
 
+// Deadline formats a time in the venue's time zone, and names the zone, because the reader may be in another: 12 March
+// 2027, 19:30 CET.
+func Deadline(at time.Time, spec *eventspec.Spec, l *locale.Locale) string {
+	return l.Time(timezone.In(at.UnixMilli(), spec.TimeZone.Name))
+}
+
 // ImagePath returns the URL path of an event's image. It includes the image's hash, so browsers can cache it
 // forever.
 func ImagePath(spec *eventspec.Spec) string {

@@ -49,9 +49,10 @@ func (v *messageView) addBallotOffer(data *messageData) {
 	if data.ballot.entry.Won {
 		news = tr.Text("You have won tickets in the ballot.")
 	}
-	until := eventinfo.Date(data.offerEnds.UnixMilli(), data.Spec, tr)
+	until := eventinfo.Deadline(data.offerEnds, data.Spec, tr)
 	v.Paragraphs = append(v.Paragraphs, news,
-		tr.Text("These tickets are reserved for you until {time}. If you have not paid by then, they will go to the next entrant.", "time", until))
+		tr.Text("These tickets are reserved for you until {time}. "+
+			"If you have not completed your order by then, they will go to the next entrant.", "time", until))
 	v.Order = ""
 	v.Footnote = tr.Text(ballotFootnote) + " " + tr.Text("Only you can buy these tickets, so the link may ask you to confirm this address.")
 }

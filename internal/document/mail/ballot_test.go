@@ -72,7 +72,7 @@ func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 		}
 	}
 	expectEmails("You have won tickets in the ballot.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer", "position 2 of 2",
-		"https://tickets.example/e/tour/ballot")
+		"https://tickets.example/e/tour/ballot", " UTC. If you have not completed your order by then")
 	if count := len(box.Messages()); count != 2 {
 		t.Fatalf("there are %d emails, want 2", count)
 	}

@@ -445,7 +445,7 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		}
 	case holdfast.NotificationOffered:
 		add(tr.Text("Tickets have become available. They are reserved for you until {time}.", "time",
-			date(data.offerEnds.UnixMilli())))
+			eventinfo.Deadline(data.offerEnds, data.Spec, tr)))
 		v.Order = ""
 		v.Footnote = tr.Text(
 			"You are receiving this email because this address was on the waitlist. If you do not buy, we will delete your address.")
