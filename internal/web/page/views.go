@@ -607,6 +607,12 @@ type ShowView struct {
 	Held              *EventHead // the date on which the visitor has a hold
 }
 
+// SoldOut reports whether no date has tickets left or to come.
+func (v ShowView) SoldOut() bool {
+	mayHaveTickets := func(date ListedEvent) bool { return !date.Sale.SoldOut() }
+	return len(v.Dates) > 0 && !slices.ContainsFunc(v.Dates, mayHaveTickets)
+}
+
 // BallotDate returns the first date that is sold by ballot, or nil.
 func (v ShowView) BallotDate() *ListedEvent {
 	if at := slices.IndexFunc(v.Dates, func(date ListedEvent) bool { return date.Sale.Ballot != nil }); at >= 0 {

@@ -187,6 +187,25 @@ func TestVisitorsWalkThroughAnEmptyQueue(t *testing.T) {
 	late.Form(f, "/e/kiel/dates", "/e/kiel/queue", url.Values{"walk_in": {"kiel"}}).WantRedirect("/e/kiel/queue")
 }
 
+func TestASoldOutTourInvitesNobodyToQueue(t *testing.T) {
+	s := newTour(t)
+	s.Draw()
+	b := webtest.NewBrowser(t)
+	page := func() webtest.Response { return b.Get(s.Frontend, "/e/kiel/dates").Want(200) }
+	for _, name := range []string{"kiel", "rostock", "hamburg"} {
+		page().WantText(`id="join"`)
+		date, err := s.Cluster.Client.Event(t.Context(), s.dates[name])
+		must(t, err)
+		var seats []holdfast.SeatIndex
+		for seat := range holdfast.SeatIndex(date.Spec.Units()) {
+			seats = append(seats, seat)
+		}
+		must(t, conn.Of(s.Cluster.Client).Send(t.Context(), date.EventRef, &command.Block{Seats: seats}))
+	}
+	webtest.Until(t, "the page has no form to join", func() bool { return !page().Has(`id="join"`) })
+	page().WantText("Sold out", `href="/e/hamburg"`)
+}
+
 func TestTheWaitingRoomShowsThePriceOfDatesThatHaveSeats(t *testing.T) {
 	s := newTour(t)
 	for name, price := range map[string]int64{"rostock": 7000, "hamburg": 6000} {
