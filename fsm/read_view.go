@@ -273,6 +273,8 @@ type QueuedEvent struct {
 	Sale      holdfast.SaleState
 	Rules     eventspec.QueueRules // with defaults applied
 	Queue     holdfast.Queue
+	// NeedsPayments is false if all dates of the waiting room are free, so that the payment provider's limit is irrelevant.
+	NeedsPayments bool
 
 	Totals QueueTotals
 	// CalledRecently is the part of Queue.Called whose turn began so recently that they are still expected to arrive.
@@ -294,6 +296,9 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 				Rules: e.queueRules(), Queue: m.state.queueView(e)})
 			q := e.queue
 			last := &all[len(all)-1]
+			for date := range m.state.datesIn(e) {
+				last.NeedsPayments = last.NeedsPayments || !date.spec.NeedsNoPayment()
+			}
 			if q != nil {
 				last.Totals = q.admission.totals
 				last.CalledRecently = q.recentlyCalled(m.state.clock, last.Rules.CallMs)

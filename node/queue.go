@@ -53,17 +53,17 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 		return
 	}
 	elapsed := now - rooms.steppedAt
-	admittingEvents := 0
+	payingEvents := 0
 	rooms.steppedAt = now
 	for i := range events {
-		if isAdmitting(&events[i]) {
-			admittingEvents++
+		if isAdmitting(&events[i]) && events[i].NeedsPayments {
+			payingEvents++
 		}
 	}
 	var encoded []byte
 	count := 0
 	for i := range events {
-		if c := g.nextQueueCommand(&events[i], elapsed, admittingEvents); c != nil {
+		if c := g.nextQueueCommand(&events[i], elapsed, payingEvents); c != nil {
 			c.Head().ID = newCommandID(clock).ForShard(g.shard)
 			c.Head().Event = events[i].ID
 			encoded = command.Append(encoded, c)
@@ -79,8 +79,8 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 }
 
 // nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do.
-// admittingEvents is the number of the shard's events that are admitting visitors.
-func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, admittingEvents int) command.Command {
+// payingEvents is the number of the shard's events that are admitting visitors and need payments.
+func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, payingEvents int) command.Command {
 	wallMs := g.clock.Now().UnixMilli()
 	queue := &e.Queue
 	switch {
@@ -111,7 +111,7 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, admi
 		delete(g.tasks.waitingRooms.controllers, e.ID) // its measurements would be stale when the sale goes on
 		return nil
 	}
-	return g.advanceQueue(e, elapsed, admittingEvents)
+	return g.advanceQueue(e, elapsed, payingEvents)
 }
 
 // isAdmitting reports whether the event's queue is admitting visitors: its order is drawn and the sale is open.
@@ -121,7 +121,7 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
 // so. It returns nil if nobody is waiting or the waiting room is paused.
-func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, admittingEvents int) command.Command {
+func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, payingEvents int) command.Command {
 	rooms := &g.tasks.waitingRooms
 	queue := &e.Queue
 	inputs := admission.Inputs{
@@ -141,9 +141,10 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, admittin
 		inputs.Report = state.latencyReports.Merged(g.leaseTime(), e.ID)
 		state.mu.Unlock()
 	}
-	// Divide the payment provider's capacity evenly among the events that are on sale.
-	share := g.ordersPerSecond / float64(admittingEvents)
-	inputs.OrdersPerSecondMax = admission.LowerLimit(inputs.OrdersPerSecondMax, share)
+	if e.NeedsPayments { // divide the payment provider's capacity evenly among the events that use it
+		share := g.ordersPerSecond / float64(payingEvents)
+		inputs.OrdersPerSecondMax = admission.LowerLimit(inputs.OrdersPerSecondMax, share)
+	}
 
 	controller := rooms.controllers[e.ID]
 	if controller == nil {

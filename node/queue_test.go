@@ -278,6 +278,32 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 	})
 }
 
+func TestOnlyEventsWithPricesShareTheProvidersLimit(t *testing.T) {
+	inCluster(t, 1, node.Config{OrdersPerSecond: 10}, func(t *testing.T, c *cluster) {
+		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
+		crowds := map[string]*crowd{}
+		for name, priceMinor := range map[string]int64{"free": 0, "priced": 5000} {
+			crowds[name] = c.crowdAt(eventspec.Spec{
+				Name: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: priceMinor}},
+				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1000}},
+				Queue: eventspec.QueueRules{Enabled: true, RatePerSecond: 3,
+					OpensMs: at(time.Second), DrawMs: at(3 * time.Second), SaleMs: at(4 * time.Second)},
+			})
+		}
+		time.Sleep(2 * time.Second)
+		for _, cr := range crowds {
+			cr.join(200)
+		}
+		time.Sleep(5 * time.Second)
+		for name, want := range map[string]uint32{"free": 0, "priced": 600} {
+			if v, _ := crowds[name].queueView(); v.CalledUpTo == 0 || v.ProviderPerMinute != want {
+				t.Errorf("the %s event has called %d visitors, for at most %d orders a minute; want some, and %d",
+					name, v.CalledUpTo, v.ProviderPerMinute, want)
+			}
+		}
+	})
+}
+
 // Frequent leader changes must not stall the waiting room: each new leader must admit a visitor within two seconds.
 func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {

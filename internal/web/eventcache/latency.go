@@ -117,7 +117,9 @@ type accountReport struct {
 
 func newAccountReport(e *Event) accountReport {
 	rules := &e.Spec().PaymentRules
-	return accountReport{LatencyReport: query.LatencyReport{Event: e.Ref}, account: rules.Account, isFree: !rules.Enabled()}
+	hasPrices := func(date *Event) bool { return !date.Spec().NeedsNoPayment() }
+	needsPayments := rules.Enabled() && (hasPrices(e) || slices.ContainsFunc(e.RoomDates(), hasPrices))
+	return accountReport{LatencyReport: query.LatencyReport{Event: e.Ref}, account: rules.Account, isFree: !needsPayments}
 }
 
 // shareOfLimit returns the orders a minute that the provider allows the event, or 0 for no limit.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func TestTheProviderDoesNotLimitAnEventWithoutPayments(t *testing.T) {
@@ -18,6 +20,20 @@ func TestTheProviderDoesNotLimitAnEventWithoutPayments(t *testing.T) {
 	}
 	if got := new(accountReport).shareOfLimit(limit, queues); got != 600 {
 		t.Errorf("one of two events with payments may have %d orders a minute, want 600", got)
+	}
+}
+
+func TestTheProviderLimitsAnEventWithACheckoutOnlyIfSomethingHasAPrice(t *testing.T) {
+	for _, c := range []struct {
+		ticketMinor, addOnMinor int64
+		isFree                  bool
+	}{{0, 0, true}, {100, 0, false}, {0, 100, false}} {
+		event := *testEvent(t).Settings()
+		event.Spec.PaymentRules.Mode = holdfast.ModeTest
+		event.Spec.Tiers = []eventspec.Tier{{Name: "A", PriceMinor: c.ticketMinor}, {Name: "B", PriceMinor: c.addOnMinor, AddOn: true}}
+		if got := newAccountReport(Snapshot(event, time.Now())).isFree; got != c.isFree {
+			t.Errorf("tickets for %d and add-ons for %d: free is %t, want %t", c.ticketMinor, c.addOnMinor, got, c.isFree)
+		}
 	}
 }
 
