@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/tunnel"
 	"github.com/holdfast-db/holdfast/internal/web/reachability"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -133,6 +135,33 @@ func TestTunnelsLeadOnlyToMembersAndAreLimited(t *testing.T) {
 			}
 			cancel()
 			time.Sleep(time.Second)
+		}
+	})
+}
+
+func TestATunnelCannotCarryAnother(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		time.Sleep(3 * time.Second)
+		open := func(through *grpc.ClientConn, node int) grpc.BidiStreamingClient[api.TunnelChunk, api.TunnelChunk] {
+			stream, err := api.NewClusterClient(through).Tunnel(t.Context())
+			must(t, err)
+			_ = stream.Send(&api.TunnelChunk{Member: s.Nodes[node].Status().ID}) // Recv has the error
+			return stream
+		}
+		outer := open(s.conn("n1"), 1)
+		near, far := net.Pipe()
+		go tunnel.Send(outer, far)
+		go tunnel.Receive(far, outer)
+		dial := func(context.Context, string) (net.Conn, error) { return near, nil }
+		inside, err := grpc.NewClient("passthrough:///n2", grpc.WithContextDialer(dial), insecureOption())
+		must(t, err)
+		defer inside.Close()
+
+		if _, err := open(inside, 2).Recv(); status.Code(err) != codes.InvalidArgument {
+			t.Errorf("a tunnel inside a tunnel: %v, want %v", err, codes.InvalidArgument)
+		}
+		if _, err := open(s.conn("n2"), 2).Recv(); err != nil {
+			t.Errorf("the same tunnel on a direct connection: %v, want no error", err)
 		}
 	})
 }
