@@ -244,6 +244,9 @@ func (s *state) addPaymentsToReceipt(o *orderRecord, r *holdfast.Receipt) {
 	r.PayTo = s.eventOf(o).letterheadFor(o.Receipt).Seller.PayTo
 	r.PaidMinor = s.paidFor(o, &details)
 	r.DueMinor = s.invoiceDue(o, &details)
+	if r.DueMinor > 0 { // the account of the letterhead may be closed by now
+		r.PayTo = s.eventOf(o).spec.Seller.PayTo
+	}
 	for _, p := range s.paymentsFor(o, &details) {
 		if p.Corrects == 0 && r.PaidMinor > 0 {
 			r.PaidAt = holdfast.WallTime(p.AtMs)

@@ -93,6 +93,26 @@ func TestAPromotionAndPartialRefundsAcrossTwoRates(t *testing.T) {
 	equalAll(t, "what is left at each rate", left, holdfast.Taxed{TaxBps: 700}, holdfast.Taxed{TaxBps: 1900})
 }
 
+func TestAnInvoiceWithAPromoCodeAsksForTheReducedTotal(t *testing.T) {
+	s := newCheckout(t, twoRates, func(spec *eventspec.Spec) { spec.PaymentRules.Promos[0].UsesMax = 1 })
+	s.compareWithRestored()
+	invoice := func(hold holdfast.HoldID, minor int64) *command.Sell {
+		return &command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, InvoiceOpen: true, Amount: eur(minor),
+			Promo: holdfast.PromoCode{1}}
+	}
+	hold := s.must(holdfast.OK, staffSeats(0, 1)).Hold
+	s.must(holdfast.AmountMismatch, invoice(hold, 2*5200))
+	s.must(holdfast.OK, invoice(hold, 2*4700))
+	s.must(holdfast.PromoUsedUp, invoice(s.must(holdfast.OK, staffSeats(2)).Hold, 4700))
+	equal(t, "due", s.receipts()[0].DueMinor, 2*4700)
+
+	s.must(holdfast.OK, ofSeats(hold.Order(), 1))
+	equal(t, "due after a refund that keeps the fee", s.receipts()[0].DueMinor, 4700+200)
+	s.must(holdfast.OK, &command.RecordPayment{Order: hold.Order()})
+	equal(t, "paid", s.receipts()[0].PaidMinor, 4700+200)
+	equal(t, "revenue", s.figures().Total.RevenueMinor, 4700+200)
+}
+
 func TestOnlyMoneyGetsANumberAndAResaleHasBothDocuments(t *testing.T) {
 	s := newHandovers(t, twoRates)
 	first := s.capturingOrder("pi_1", 10)
@@ -140,6 +160,28 @@ func TestAReceiptNeverChanges(t *testing.T) {
 	}
 	equal(t, "the address on the credit note", all[1].SellerAddress, "2 New Street")
 	equal(t, "letterheads", len(s.m.event(theEvent).Receipts.Letterheads), 3)
+}
+
+func TestAnOpenInvoiceNamesTheCurrentBankAccount(t *testing.T) {
+	s := newBoxOffice(t)
+	payTo := func(account string) {
+		s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Seller.PayTo = account })
+	}
+	accounts := func() (all []string) {
+		for _, r := range s.receipts() {
+			all = append(all, r.PayTo)
+		}
+		return all
+	}
+	s.sellAs("ann", holdfast.SoldByInvoice, 5100, 0)
+	payTo("old")
+	s.sellAs("ann", holdfast.SoldByInvoice, 5100, 1)
+	paid := s.sellAs("ann", holdfast.SoldByInvoice, 5100, 2)
+	s.must(holdfast.OK, &command.RecordPayment{Order: paid})
+	payTo("new")
+	equal(t, "after a change", strings.Join(accounts(), ","), "new,new,old")
+	payTo("")
+	equal(t, "after a removal", strings.Join(accounts(), ","), ",,old")
 }
 
 // Buyers may have documents of the lost time, whose numbers must not be given again.

@@ -21,6 +21,7 @@ type Receipt struct {
 	SellerAddress string `cbor:",omitzero"`
 	SellerTaxID   string `cbor:",omitzero"`
 	// Due is set if the document asks for money, and stays when that is paid. PayTo says where, and may be empty.
+	// While money is due, it is the event's current bank account.
 	Due   time.Time `cbor:",omitzero"`
 	PayTo string    `cbor:",omitzero"`
 

@@ -134,7 +134,7 @@ func checkSeller(s *eventspec.Spec) string {
 	case s.Seller.Name == "" || s.Seller.Address == "" || s.Seller.TaxID == "":
 		return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
 	case s.PaymentRules.AllowInvoices && s.Seller.PayTo == "":
-		return "add the bank details of the seller: an invoice cannot be changed once it is issued"
+		return "add the bank details of the seller: without them, invoices do not say where to pay"
 	}
 	return ""
 }
