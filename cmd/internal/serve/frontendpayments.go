@@ -174,6 +174,9 @@ func (f *frontendFlags) startWorker(
 	}
 	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger,
 		Brands: brand.NewCache(c, f.Theme), PublicURL: f.PublicURL}
+	if own != nil {
+		watcher.Accounts = own.Store
+	}
 	running.Go(func() { watcher.Run(ctx) })
 	return func() {
 		cancel()

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -26,9 +27,10 @@ import (
 type Watcher struct {
 	Client    *client.Client
 	Endpoints []string
-	Sender    mail.Sender  // nil means problems are only logged
-	Brands    *brand.Cache // nil means the default look
-	PublicURL string       // for the email's link to the dashboard; may be empty
+	Accounts  *accounts.Store // nil means that payment keys are not checked
+	Sender    mail.Sender     // nil means problems are only logged
+	Brands    *brand.Cache    // nil means the default look
+	PublicURL string          // for the email's link to the dashboard; may be empty
 	Logger    *slog.Logger
 	Now       func() time.Time // default: time.Now
 
@@ -82,7 +84,8 @@ func (w *Watcher) Tick(ctx context.Context) error {
 		}
 		for _, opening := range openings(&e) {
 			if key := dueCheck(&e, opening, now); key != "" && w.checked[key].IsZero() {
-				problems := Problems(Run(ctx, w.Client, &e, w.Endpoints, w.Sender, now))
+				results := Run(ctx, w.Client, &e, w.Endpoints, w.Sender, now)
+				problems := Problems(append(results, PaymentKey(ctx, w.Accounts, &e)...))
 				if len(problems) == 0 || w.alert(ctx, &e, opening, key, problems) {
 					w.checked[key] = now
 				}

@@ -30,6 +30,9 @@ func init() {
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
+		for _, result := range c.checkPaymentKey() {
+			out.Checks = append(out.Checks, organizer.Check(result))
+		}
 		for _, result := range eventcheck.Drand(c, c.Event, c.now(), c.ProbeDrand) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
@@ -74,7 +75,8 @@ type Service struct {
 	invitations   *overload.Buckets[string]    // emailed invitations of one organization
 	providerCalls *overload.Buckets[string]    // operations of one organization that call the payment provider
 	clients       userClients
-	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed
+	doorLists     cache.Cache[holdfast.EventID, []byte]    // compressed
+	keyChecks     cache.Cache[string, []eventcheck.Result] // by payment account
 	suspicions    cache.Cache[holdfast.EventID, []organizer.Alert]
 	scannedEvents Recent[view.Event]
 	largeEvents   eventSet // the events that need a turn: see readEvent

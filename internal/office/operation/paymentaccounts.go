@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
@@ -34,6 +35,7 @@ const (
 	providerCallsPerHour = 60
 	providerCallsBurst   = 20
 	inspectTimeout       = 25 * time.Second
+	keyCheckReuse        = 5 * time.Second
 )
 
 func init() {
@@ -83,6 +85,15 @@ func (c *Call) admitProviderCalls() (*accounts.Store, error) {
 			Message: "too many checks of payment accounts; nothing was changed: try again in a minute"}
 	}
 	return c.Payments.Accounts, nil
+}
+
+// checkPaymentKey is eventcheck.PaymentKey for the call's event. It reuses results for a moment, so that reloading a page
+// cannot use up the provider's rate limit, which buyers need.
+func (c *Call) checkPaymentKey() []eventcheck.Result {
+	results, _ := c.keyChecks.Load(c, c.Event.Spec.PaymentRules.Account, func() ([]eventcheck.Result, time.Duration, error) {
+		return eventcheck.PaymentKey(context.WithoutCancel(c), c.Payments.Accounts, c.Event), keyCheckReuse, nil
+	}) // it fails only if the caller has gone
+	return results
 }
 
 func (c *Call) paymentAccountsChanged() {

@@ -235,6 +235,20 @@ func identify(ctx context.Context, provider *stripe.Client) (string, error) {
 	return id, nil
 }
 
+// CheckKey asks the provider whether it accepts the key of the account that Find returns. If not, the error has the kind
+// holdfast.Invalid.
+func (s *Store) CheckKey(ctx context.Context, id string) error {
+	account, err := s.Find(ctx, id)
+	if err != nil {
+		return err
+	}
+	if account != s.Site {
+		defer account.Provider.Close()
+	}
+	_, err = identify(ctx, account.Provider)
+	return err
+}
+
 func (s *Store) newClient(key payment.Secret, webhooks []payment.Secret, methods payment.Methods) (*stripe.Client, error) {
 	cfg := s.Stripe
 	cfg.APIKey = key

@@ -201,6 +201,18 @@ func TestTwoOrganizationsSellAtOnceUnderFaults(t *testing.T) {
 	w.awaitBooks(w.bolt, paid[w.bolt])
 }
 
+func TestAnEventsChecksAskTheProviderAboutItsKey(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{})
+	w.bolt.SetAccount(sandbox.AccountSettings{KeyRevoked: true})
+	for s, want := range map[*seller]bool{w.acme: false, w.bolt: true} {
+		checks, err := organizer.CheckEvent.Call(t.Context(), s.owner, organizer.EventRef{Event: s.event.Name})
+		must(t, err)
+		if got := strings.Contains(fmt.Sprint(checks), "does not accept the account's key"); got != want {
+			t.Errorf("the checks of %s report its key: %t, want %t: %v", s.name, got, want, checks)
+		}
+	}
+}
+
 // An account whose provider accepts requests and never answers uses up only its own room.
 func TestHangingAccountDelaysNoOther(t *testing.T) {
 	w := newTwoSellers(t, sandbox.Config{})
