@@ -163,7 +163,12 @@ type DoorList struct {
 	At    time.Time `json:"at"`    // it knows all scans and changes before this time
 	Ends  time.Time `json:"ends,omitzero"`
 	// DayEnds says when each day of the event ends. A scan counts for the first day that has not ended.
-	DayEnds   []time.Time  `json:"day_ends,omitempty"`
+	DayEnds []time.Time `json:"day_ends,omitempty"`
+	// RestrictedDays are the days, from 0, on which some type of ticket is not valid, and RestrictedAddOnDays those on
+	// which some add-on is not. A code does not name its days, so on these a door admits only what is on the list.
+	RestrictedDays      []int `json:"restricted_days,omitempty"`
+	RestrictedAddOnDays []int `json:"restricted_add_on_days,omitempty"`
+
 	Entrances []Entrance   `json:"entrances,omitempty"`
 	Keys      [][]byte     `json:"keys"`    // Ed25519 public keys, for ticket.NewVerifier
 	Tickets   []DoorTicket `json:"tickets"` // also those that are not valid

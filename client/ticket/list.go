@@ -1,6 +1,7 @@
 package ticket
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,8 @@ type List struct {
 	dayEnds   holdfast.DayEnds
 	entrances []organizer.Entrance
 
+	restrictedDays, restrictedAddOnDays []int // see organizer.DoorList
+
 	mu      sync.Mutex
 	tickets map[holdfast.TicketRef]*holdfast.DoorTicket // by Order and Number
 }
@@ -25,6 +28,8 @@ type List struct {
 func NewList(from organizer.DoorList) (*List, error) {
 	l := &List{event: holdfast.EventID(from.Event), tickets: map[holdfast.TicketRef]*holdfast.DoorTicket{}}
 	l.entrances = from.Entrances
+	l.restrictedDays = from.RestrictedDays
+	l.restrictedAddOnDays = from.RestrictedAddOnDays
 	for _, end := range from.DayEnds {
 		l.dayEnds = append(l.dayEnds, end.UnixMilli())
 	}
@@ -89,9 +94,18 @@ func (l *List) settingOf(door Door) holdfast.ScanSetting {
 	return at
 }
 
+// needsListing reports whether the verdict on a code depends on its type of ticket, which only the list knows.
+func (l *List) needsListing(code Ticket, at holdfast.ScanSetting) bool {
+	days := l.restrictedDays
+	if code.AddOn {
+		days = l.restrictedAddOnDays
+	}
+	return at.Admits != 0 || !at.Out && slices.Contains(days, at.Day)
+}
+
 // Scan decides a scan of a verified ticket, and remembers it. A code that is newer than the list does not say what it is
-// for. It counts as valid on every day, but is unknown at a door for certain tickets. The list does not know when the
-// event is over.
+// for. So it is unknown at a door for certain tickets, and on a day on which some tickets are not valid. The list does not
+// know when the event is over.
 //
 // If the verdict passes, send the scan later with organizer.ScanTicket and an OfflineAt.
 func (l *List) Scan(code Ticket, door Door) holdfast.Verdict {
@@ -105,8 +119,9 @@ func (l *List) Scan(code Ticket, door Door) holdfast.Verdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := l.tickets[nameOf(code.TicketRef)]
+	isListed := t != nil && t.Tier != holdfast.AnyTier
 	switch {
-	case t == nil && (code.IsManual() || at.Admits != 0):
+	case !isListed && (code.IsManual() || l.needsListing(code, at)):
 		return holdfast.ScanUnknown
 	case t == nil:
 		t = &holdfast.DoorTicket{Ref: code.TicketRef, AddOn: code.AddOn, Tier: holdfast.AnyTier, Status: holdfast.TicketValid}

@@ -69,6 +69,21 @@ func (t Tier) DaysOf(days int) holdfast.DaySet {
 	return holdfast.FirstDays(days)
 }
 
+// RestrictedDays returns the days on which some ticket is not valid, and those on which some add-on is not.
+func (s *Spec) RestrictedDays() (tickets, addOns holdfast.DaySet) {
+	all := holdfast.FirstDays(len(s.Days))
+	for _, t := range s.Tiers {
+		switch {
+		case t.Days == 0 || t.Removed:
+		case t.AddOn:
+			addOns |= all &^ t.Days
+		default:
+			tickets |= all &^ t.Days
+		}
+	}
+	return tickets, addOns
+}
+
 // EndedTiers returns the tiers whose listed days have all ended at a time. They are no longer sold.
 func (s *Spec) EndedTiers(ms int64) (tiers holdfast.TierSet) {
 	var ended holdfast.DaySet

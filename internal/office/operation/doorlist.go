@@ -57,6 +57,9 @@ func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.D
 	for _, ms := range e.Spec.DayEnds() {
 		list.DayEnds = append(list.DayEnds, holdfast.WallTime(ms))
 	}
+	ofTickets, ofAddOns := e.Spec.RestrictedDays()
+	list.RestrictedDays = slices.Collect(ofTickets.All())
+	list.RestrictedAddOnDays = slices.Collect(ofAddOns.All())
 	for _, name := range e.Spec.Entrances {
 		entrance := organizer.Entrance{Name: name}
 		admitted := e.Spec.Admitted(name)

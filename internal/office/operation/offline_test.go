@@ -2,11 +2,13 @@ package operation
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -58,8 +60,9 @@ type offlineScan struct {
 	Shown    map[string]any `json:"shown"`
 	Settings map[string]any `json:"settings"`
 
-	what   string // for a failure's message
-	online string
+	request organizer.ScanRequest
+	what    string // for a failure's message
+	online  string
 }
 
 // want returns the verdict of an offline door. It cannot know that a guest who leaves has not entered elsewhere.
@@ -98,6 +101,52 @@ func TestOfflineVerdictsEqualOnlineVerdicts(t *testing.T) {
 			}
 		}
 	})
+	t.Run("tickets newer than the list", func(t *testing.T) { checkNewerTickets(t, shifts) })
+}
+
+// checkNewerTickets repeats the entries by code with lists that have no tickets. A door may then refuse a valid ticket,
+// but must admit none on a wrong day.
+func checkNewerTickets(t *testing.T, shifts []shift) {
+	var early []shift
+	var verdicts []string
+	admitted := 0
+	for _, s := range shifts {
+		doorList := must(organizer.ReadDoorList(organizer.File{Write: func(w io.Writer) error {
+			_, err := w.Write(s.List)
+			return err
+		}}))
+		doorList.Tickets = []organizer.DoorTicket{}
+		var data bytes.Buffer
+		compressed := gzip.NewWriter(&data)
+		if err := errors.Join(json.NewEncoder(compressed).Encode(doorList), compressed.Close()); err != nil {
+			t.Fatal(err)
+		}
+		list := must(ticket.NewList(doorList))
+		verifier := must(ticket.NewVerifier(doorList.Keys[0]))
+		again := shift{List: data.Bytes(), Scans: []offlineScan{}}
+		for _, scan := range s.Scans {
+			isWrongDay := scan.online == holdfast.ScanWrongDay.String()
+			if scan.request.Code == "" || !isWrongDay && scan.online != holdfast.ScanWelcome.String() {
+				continue
+			}
+			verdict := verdictOfList(list, verifier, scan.request, time.UnixMilli(scan.AtMs))
+			if verdict.Passes() && isWrongDay {
+				t.Fatalf("ticket.List says %s, want a refusal: %s", verdict, scan.what)
+			}
+			if verdict.Passes() && len(doorList.DayEnds) > 0 {
+				admitted++
+			}
+			again.Scans = append(again.Scans, scan)
+			verdicts = append(verdicts, verdict.String())
+		}
+		early = append(early, again)
+	}
+	if admitted == 0 {
+		t.Error("no ticket entered an event of several days, want those of an event that sells only passes")
+	}
+	if got := verdictsOfTheScript(t, early); !slices.Equal(got, verdicts) {
+		t.Errorf("the script says\n%v\nwant, as ticket.List says,\n%v", got, verdicts)
+	}
 }
 
 func verdictsOfTheScript(t *testing.T, shifts []shift) []string {
@@ -350,6 +399,7 @@ func (r *doorRun) workAShift(begins time.Time, step time.Duration) (s shift) {
 		}
 		request := r.randomScan()
 		scan := offlineScan{AtMs: r.cluster.Wall().UnixMilli(), online: do(r.shop, organizer.ScanTicket, request).Verdict}
+		scan.request = request
 		scan.what = fmt.Sprintf("%s: scan %d of the shift from %s: %+v", r.name, i, begins, request)
 		scan.Settings = map[string]any{"door": request.Door, "out": request.Out, "add_ons": request.AddOns}
 		scan.Shown = map[string]any{"ticket": request.Ticket}

@@ -149,8 +149,10 @@ export class Door extends EventTarget {
     const t = this.#ticket(code?.ticket ?? ticket, code?.add_on);
     scan.version = code?.version;
     const unknownDoor = !this.entrance(door) && this.list.entrances?.some((entrance) => entrance.tiers);
+    const day = this.#dayAt(scan.at);
+    const restrictedDay = (code?.add_on ? this.list.restricted_add_on_days : this.list.restricted_days)?.includes(day);
     const verdict = verdictOf(t, code, { out, add_ons, admits: this.entrance(door)?.tiers, unknownDoor,
-      day: this.#dayAt(scan.at), over: scan.at >= Date.parse(this.list.ends) });
+      day, restrictedDay, over: scan.at >= Date.parse(this.list.ends) });
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });

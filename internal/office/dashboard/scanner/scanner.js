@@ -46,7 +46,9 @@ function showVerdict({ answer }) {
   if (answer.verdict === "already_in" && answer.other_door) {
     detail = `Checked in at ${answer.other_door}, ${clock(answer.other_at)}`;
   } else if (answer.verdict === "welcome" && answer.unlisted) {
-    detail = join("Newer than the offline list", door.list.day_ends && "check which days it is valid for");
+    detail = "Newer than the offline list";
+  } else if (answer.verdict === "unknown" && answer.unlisted) {
+    detail = `Not on the offline list. ${detail}`;
   }
   const unpaid = answer.verdict === "welcome" && answer.invoice_open;
   if (unpaid) detail = "The guest may enter. Tell the box office.";

@@ -3,9 +3,9 @@
 // verdictOf decides a scan of the right event. t is the ticket as the offline list has it; it has no seat if the list lacks
 // it. code is what was read, or nothing if staff have chosen the ticket manually. over says that the event has ended. admits
 // lists the door's tiers, if it is for certain ones, and day is the number of the event's current day. unknownDoor says
-// that the event has such doors, and does not list this one.
-export function verdictOf(t, code, { out, add_ons, admits, unknownDoor, day, over }) {
-  if (t.seat ? code && code.check !== t.check : !code || admits) return "unknown";
+// that the event has such doors, and does not list this one. restrictedDay says that some tickets are not valid today.
+export function verdictOf(t, code, { out, add_ons, admits, unknownDoor, day, restrictedDay, over }) {
+  if (t.seat ? code && code.check !== t.check : !code || admits || restrictedDay && !out) return "unknown";
   if (unknownDoor && !out) return "unknown_door";
   if (!admits && Boolean(code?.add_on ?? t.add_on) !== add_ons) return add_ons ? "not_add_on" : "add_on";
   if (admits && !admits.includes(t.tier ?? 0) && (!out || t.add_on)) return "wrong_door";
