@@ -226,6 +226,56 @@ var (
 	ticketPrice = holdfast.Money{AmountMinor: 5000, Currency: "eur"}
 )
 
+func TestMovingAnEntryToAnotherDayNeedsAConfirmation(t *testing.T) {
+	for _, c := range []struct {
+		scanHour, fridayEndsHour int64
+		undone                   bool
+		want                     holdfast.Outcome
+	}{
+		{scanHour: 45, fridayEndsHour: 44, want: holdfast.ConfirmationRequired}, // Saturday would refuse the pass
+		{scanHour: 47, fridayEndsHour: 48, want: holdfast.ConfirmationRequired}, // Saturday would admit it again
+		{scanHour: 43, fridayEndsHour: 44, want: holdfast.OK},
+		{scanHour: 45, fridayEndsHour: 48, want: holdfast.OK},
+		{scanHour: 45, fridayEndsHour: 44, undone: true, want: holdfast.OK},
+	} {
+		spec := festivalSpec()
+		spec.Days[0].Ends = atHour(46)
+		f := newFestival(t, spec, weekend)
+		order, _ := f.machine.Order(f.buy(ann, weekend))
+		f.wallMs = atHour(c.scanHour).UnixMs
+		f.must(&command.Scan{Scan: holdfast.ScanID{1}, Door: "north", Ticket: order.TicketRef(order.Tickets[0])})
+		if c.undone {
+			f.must(&command.UndoScan{Scan: holdfast.ScanID{1}})
+		}
+		spec.Days[0].Ends = atHour(c.fridayEndsHour)
+		plan, _ := f.machine.Plan(festivalID, &spec)
+		if _, got := f.send(&command.PutEvent{Spec: spec, ExpectedVersion: plan.Current.Version}); got != c.want {
+			t.Errorf("%+v: got %s with the impacts %v, want %s", c, got.String(), plan.Impacts, c.want.String())
+		}
+	}
+}
+
+func TestTheWaitingRoomDoesNotCountTicketsOfPastDays(t *testing.T) {
+	for _, hasCapacities := range []bool{true, false} {
+		spec := festivalSpec()
+		spec.Queue.Enabled = true
+		want := 1
+		if !hasCapacities {
+			spec.Days[0].Capacity = 0
+			spec.Days[1].Capacity = 0
+			want = 2 * sectionCapacity
+		}
+		f := newFestival(t, spec, weekend)
+		f.wallMs = spec.Days[0].Ends.UnixMs
+		f.must(&command.SetSale{State: holdfast.SaleOpen})
+		plan, _ := f.machine.Plan(festivalID, &spec)
+		if e := plan.Current; e.Queue.Units.Available != want || e.Available.Total.Tickets != want {
+			t.Errorf("with capacities %t: the waiting room has %d tickets on Saturday and the event %d, want %d",
+				hasCapacities, e.Queue.Units.Available, e.Available.Total.Tickets, want)
+		}
+	}
+}
+
 func atHour(hour int64) eventspec.LocalTime {
 	return eventspec.LocalTime{UnixMs: salesBeginMs + hour*time.Hour.Milliseconds()}
 }

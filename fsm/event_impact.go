@@ -75,6 +75,9 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 				"%q becomes a pass for all days, also for those who have bought it", t.Name)
 		}
 	}
+	moved := e.entriesOnOtherDays(next)
+	add(moved > 0, "days", 0,
+		"check-ins count for another day, so their tickets may be refused or enter twice: %d", moved)
 	for i, t := range old.Prices.Types {
 		after := &next.Prices.Types[i]
 		if soldTypes[i] && !t.Removed {
@@ -92,6 +95,26 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		"refunds at a buyer's request no longer include the fees")
 	text("checkout.fees.name", old.PaymentRules.FeeName, next.PaymentRules.FeeName, 0)
 	return impacts
+}
+
+// entriesOnOtherDays counts the check-ins that would count for another day under the next description.
+func (e *event) entriesOnOtherDays(next *eventspec.Spec) (count int) {
+	ends := next.DayEnds()
+	if slices.Equal(ends, e.dayEnds) {
+		return 0
+	}
+	isSameDay := func(was, now int) bool {
+		if was < len(e.spec.Days) && now < len(next.Days) { // days before it may have come or gone
+			return e.spec.Days[was].Identity() == next.Days[now].Identity()
+		}
+		return was == now
+	}
+	for _, x := range e.scans.All() {
+		if x.counts() && !x.Out && !isSameDay(e.dayEnds.DayAt(x.AtMs), ends.DayAt(x.AtMs)) {
+			count++
+		}
+	}
+	return count
 }
 
 // losesDay reports whether a tier is no longer for one of its days, or that day starts at another time.

@@ -86,7 +86,7 @@ func (s *state) stockOfRoom(room *event) (sum seating.Counts) {
 		if date.saleState != sale {
 			continue
 		}
-		for state, n := range date.units.Sellable() {
+		for state, n := range date.units.Sellable(date.spec.EndedTiers(s.wallMs)) {
 			sum[state] += n
 		}
 	}

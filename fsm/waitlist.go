@@ -145,7 +145,7 @@ func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Ou
 	state, hasEntry := m.queueStateOf(m.findBuyer(room, c.Key.Buyer()))
 	hasTurnInRoom := room != e && hasEntry && state == holdfast.QueueEntryAdmitted
 	othersWait := room.queue.state != holdfast.QueueOver && room.queue.calledUpTo < room.queue.tail
-	units := e.units.Sellable()
+	units := e.units.Sellable(e.spec.EndedTiers(m.state.wallMs))
 	unsold := units[holdfast.Available] + units[holdfast.Held] + units[holdfast.Paying]
 	switch {
 	case !c.WithoutQueueEntry && !e.validProof(&c.Proof):

@@ -76,6 +76,11 @@ func (inv *Inventory) OnSale() Counts {
 	return sum
 }
 
+// isOnSale reports whether OnSale counts the zone.
+func (inv *Inventory) isOnSale(z *zone) bool {
+	return z.allocation == holdfast.Public || z.allocation == inv.geometry.accessible.Allocation && inv.isOnGeneralSale(z)
+}
+
 // HasReleasedSeats reports whether some available accessible seats are on general sale.
 func (inv *Inventory) HasReleasedSeats() bool {
 	return inv.OnSale()[holdfast.Available] > inv.sums.public[holdfast.Available]

@@ -66,11 +66,18 @@ func (g *geometry) reserves(soldAs holdfast.AllocationIndex) bool {
 	return soldAs != holdfast.Public && int(soldAs) <= g.specAllocationCount
 }
 
-// Sellable is OnSale without the unsold units for which the days have no room.
-func (inv *Inventory) Sellable() Counts {
+// Sellable is OnSale without the unsold units of ended tiers, and without those for which the days have no room.
+func (inv *Inventory) Sellable(ended holdfast.TierSet) Counts {
+	g := inv.geometry
 	counts := inv.OnSale()
 	if inv.HasDayLimits() {
-		counts[holdfast.Available] = uint32(inv.geometry.days.Availability(inv.Stock(), 0).Total.Tickets)
+		counts[holdfast.Available] = uint32(g.days.Availability(inv.Stock(), ended).Total.Tickets)
+		return counts
+	}
+	for i := 0; ended != 0 && i < len(g.zones); i++ {
+		if z := &g.zones[i]; ended.Has(z.tier) && inv.isOnSale(z) {
+			counts[holdfast.Available] -= inv.zoneCounts[i][holdfast.Available]
+		}
 	}
 	return counts
 }

@@ -139,7 +139,9 @@ func (e *modelEvent) placesInOrder() []holdfast.SeatIndex {
 // sellable returns the units on public sale that are not available, and as many available ones as the days have room for. It sells
 // those with the fewest limited days first.
 func (e *modelEvent) sellable() []holdfast.SeatIndex {
-	all := filter(e.placesInOrder(), e.onSale)
+	all := filter(e.placesInOrder(), func(u holdfast.SeatIndex) bool {
+		return e.onSale(u) && (e.units[u].state != holdfast.Available || !e.daysAreOver(u))
+	})
 	if !e.limitsDays() {
 		return all
 	}

@@ -263,7 +263,12 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 		t := u.hold.order.ticketFor(e.row(u.section, u.row)[u.position]).Type
 		return !old.Prices.Types[t].Removed && next.Prices.Types[t].Removed
 	}
+	changesItsDay := func(s *modelScan) bool {
+		ms := holdfast.WallMs(s.At)
+		return s.counts() && !s.Out && e.dayAt(ms) != next.DayEnds().DayAt(ms)
+	}
 	return notices, len(notices) > 0 || changes(old.Title, next.Title) || slices.ContainsFunc(e.units, losesItsType) ||
+		slices.ContainsFunc(e.scans, changesItsDay) ||
 		next.PaymentRules.KeepFees &&
 			!old.PaymentRules.KeepFees || changes(old.PaymentRules.FeeName, next.PaymentRules.FeeName)
 }
