@@ -112,6 +112,10 @@ func defaultOrganizations(c *command, files []cli.EventFile) ([]string, error) {
 		if len(events.Items) > 0 {
 			organizations[i] = events.Items[0].Organization
 		}
+		if c.app.Served != nil && organizations[i] == "" {
+			c.app.Progress("! %s belongs to no organization, so no dashboard shows it. Open the shop's setup link first, or "+
+				"name the organization in the file. If the event exists, delete its draft and apply the file again.", f.Spec.Name)
+		}
 	}
 	return organizations, nil
 }
