@@ -32,6 +32,18 @@ func profileSet(a *cli.App) *command {
 	})
 }
 
+func profileTestEmail(a *cli.App) *command {
+	c, in := fromRow(a, organizer.SendTestEmail)
+	c.run = func() error {
+		test, err := call(c, organizer.SendTestEmail, *in)
+		if err != nil {
+			return err
+		}
+		return c.printCheck(test, test.Sent, "the email was not sent")
+	}
+	return c
+}
+
 func userSet(a *cli.App) *command {
 	c, in := fromRow(a, organizer.PutUser)
 	c.run = func() error {

@@ -121,6 +121,42 @@ func TestEveryListCanBeRead(t *testing.T) {
 	}
 }
 
+// runAgainst runs a command with an API key against a site that always gives one answer. It returns the output and the
+// URL of the last request.
+func runAgainst(t *testing.T, answer, line string) (printed, url string, _ error) {
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		url = r.URL.String()
+		fmt.Fprint(w, answer)
+	}))
+	defer site.Close()
+	t.Setenv(cli.SiteEnv, site.URL)
+	t.Setenv(cli.APIKeyEnv, apikey.New("acme", "test"))
+	var out bytes.Buffer
+	root, a := newRoot(&out)
+	AddCommands(root, a)
+	root.SetArgs(strings.Fields(line))
+	err := root.ExecuteContext(t.Context())
+	return out.String(), url, err
+}
+
+func TestATestEmailThatIsNotSentFailsTheCommand(t *testing.T) {
+	if _, _, err := runAgainst(t, `{"sent": true}`, "profile test-email acme"); err != nil {
+		t.Errorf("an email that was sent: %v, want no error", err)
+	}
+	printed, _, err := runAgainst(t, `{"sent": false, "problem": "wrong password"}`, "profile test-email acme")
+	if err == nil || !strings.Contains(printed, "wrong password") {
+		t.Errorf("an email that was not sent: %v, and %q; want an error, and the problem", err, printed)
+	}
+}
+
+func TestDailySalesCanBeSplitByShow(t *testing.T) {
+	const total = `{"day": "2027-03-08", "currency": "eur", "show": "hamlet", "tickets": 2, "gross_minor": 5000}`
+	printed, url, err := runAgainst(t, `{"days": [`+total+`], "totals": [`+total+`]}`, "report days --by-show")
+	if err != nil || !strings.Contains(url, "by_show=true") || !strings.Contains(printed, "hamlet") {
+		t.Errorf("%v; it asked for %s, and printed\n%s\nwant by_show=true, and the show hamlet", err, url, printed)
+	}
+}
+
 type lendRequest struct {
 	organizer.EventAction
 	Things   []string          `json:"things" cli:"thing"`
