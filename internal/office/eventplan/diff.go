@@ -31,6 +31,8 @@ func DiffFiles(before, after *eventfile.File) (changes []Difference, err error) 
 	now := after.Describe()
 	was.SkipDefaults = nil
 	now.SkipDefaults = nil
+	spellOutQueue(was.Queue)
+	spellOutQueue(now.Queue)
 	dropEqualSections(&was.Sections, &now.Sections)
 	comparePlans(was.Plans, now.Plans)
 	olds, err := fieldValues(&was)
@@ -56,7 +58,32 @@ func DiffFiles(before, after *eventfile.File) (changes []Difference, err error) 
 			changes = append(changes, f)
 		}
 	}
-	return changes, nil
+	return append(changes, movedQuestions(before.Spec.Questions, after.Spec.Questions)...), nil
+}
+
+// spellOutQueue gives a waiting room a field that says that it exists, because all its other fields may have their defaults.
+func spellOutQueue(q *eventfile.Queue) {
+	if q != nil && q.Enabled == nil {
+		q.Enabled = new(true)
+	}
+}
+
+// movedQuestions returns a difference if the questions that stay are asked in another order.
+func movedQuestions(was, now []eventspec.Question) []Difference {
+	shared := func(questions, others []eventspec.Question) string {
+		var names []string
+		for _, q := range questions {
+			if slices.ContainsFunc(others, func(other eventspec.Question) bool { return other.Name == q.Name }) {
+				names = append(names, q.Name)
+			}
+		}
+		return strings.Join(names, ", ")
+	}
+	change := Difference{Field: "questions", Before: shared(was, now), After: shared(now, was)}
+	if change.Before == change.After {
+		return nil
+	}
+	return []Difference{change}
 }
 
 // comparePlans leaves only the differing sections of plans that are in both lists, and only the names of the others.

@@ -55,6 +55,30 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	}
 }
 
+func TestDiffShowsAChangeThatNoValueShows(t *testing.T) {
+	const text = "name: a\ncurrency: eur\ntiers: [{name: one, price: 49, quantity: 10}]\nrules: {seats_per_buyer: 8}\n"
+	questions := func(names ...string) (list string) {
+		for _, name := range names {
+			list += "  - {name: " + name + ", label: Why}\n"
+		}
+		return "questions:\n" + list
+	}
+	for _, c := range []struct {
+		before, after string
+		want          Difference
+	}{
+		{questions("a", "b"), questions("b", "a"), Difference{Field: "questions", Before: "a, b", After: "b, a"}},
+		{"", "queue: {}\n", Difference{Field: "queue.enabled", Before: "", After: "true"}},
+		{"queue: {}\n", "", Difference{Field: "queue.enabled", Before: "true", After: ""}},
+	} {
+		before := read(t, text+c.before)
+		after := read(t, text+c.after)
+		if got, err := Diff(&before, &after); err != nil || !reflect.DeepEqual(got, []Difference{c.want}) {
+			t.Errorf("from %q to %q: got %v, %v, want %v", c.before, c.after, got, err, c.want)
+		}
+	}
+}
+
 func read(t *testing.T, text string) eventspec.Spec {
 	t.Helper()
 	file, err := eventfile.Parse("x.yaml", []byte(text))
