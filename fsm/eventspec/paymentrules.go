@@ -109,7 +109,7 @@ func (c *PaymentRules) validate() error {
 		}
 	}
 	if c.FeeBps > BpsMax || c.TaxBps > BpsMax {
-		return invalid("checkout.fee", "%d and %d hundredths of a percent, at most %d", c.FeeBps, c.TaxBps, BpsMax)
+		return invalid("checkout.fee", "a fee or a tax rate can be at most 100 %%")
 	}
 	if c.PayAgainMs > DurationMsMax || c.AutoCaptureWindowMs > DurationMsMax {
 		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AutoCaptureWindowMs)
@@ -131,7 +131,7 @@ func (c *PaymentRules) validatePromos() error {
 		case i > 0 && bytes.Compare(c.Promos[i-1].Code[:], p.Code[:]) >= 0:
 			return invalid(field, "promotion codes must be unique and in ascending order")
 		case (p.Bps == 0) == (p.AmountMinor == 0) || p.Bps > BpsMax || p.AmountMinor < 0 || p.AmountMinor > PriceMinorMax:
-			return invalid(field, "either up to %d hundredths of a percent or an amount", BpsMax)
+			return invalid(field, "give either a percentage above 0 and up to 100, or an amount above 0")
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func (r OwnRate) or(bps uint16) uint16 {
 
 func (r OwnRate) validate(field string) error {
 	if r.Bps > BpsMax || r.Bps != 0 && !r.Set {
-		return invalid(field, "%d hundredths of a percent: at most %d, and marked as set", r.Bps, BpsMax)
+		return invalid(field, "a tax rate can be at most 100 %%, and must be marked as set")
 	}
 	return nil
 }

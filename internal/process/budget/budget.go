@@ -242,7 +242,7 @@ func (b *Budget) refusal(w *work) error {
 
 func busy(k Kind, retryAfter time.Duration) error {
 	return &apierror.Error{Status: http.StatusServiceUnavailable, Code: "overloaded", RetryAfter: retryAfter,
-		Message: fmt.Sprintf("this frontend is busy with other %s; nothing was changed: try again in %.0f seconds",
+		Message: fmt.Sprintf("the server is busy with other %s; nothing was changed: try again in %.0f seconds",
 			kinds[k].plural, retryAfter.Seconds())}
 }
 

@@ -49,7 +49,7 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 
 func (s *Service) serveDashboard(r *server.Request) error {
 	if s.dashboard == nil {
-		return apierror.NotFound("page on an edge frontend: the dashboard is on the payment frontends")
+		return apierror.NotFound("page here: this server is for buyers, so ask the site's operator for the dashboard's URL")
 	}
 	s.dashboard.ServeHTTP(r.Writer, r.Request)
 	return nil
