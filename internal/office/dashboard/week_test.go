@@ -214,10 +214,18 @@ func TestTheFirstPageHasTheWeeksSalesByShow(t *testing.T) {
 	s.must(err)
 	s.event = past
 	s.sell(0, 1)
+	ofAnother := s.current().Spec
+	ofAnother.Name = "rival"
+	ofAnother.Organization = "bolt"
+	s.sellAtCounter(s.cluster.LoadEvent(ofAnother), holdfast.SoldForCash)
 	s.setClocks(s.berlin(3, 12))
 
 	viewer := s.as(holdfast.RoleViewer)
 	viewer.get("/dashboard/").want(200, "<td>Total<td><td>3<td>€75.00").
 		matches(`<td class="show">(.*)`, "Closed Play<td>2<td>€50.00 | Winter Gala<td>1<td>€25.00")
+	sales := "/dashboard/api/sales?by_show=true&days=31&from=" + s.berlin(-20, 12).Format(time.DateOnly)
+	viewer.get(sales).want(200, `"past"`, `"gala"`).lacks(`"rival"`)
+	rival := s.signIn(holdfast.User{Organization: "bolt", Email: "bolt@example.org", Role: holdfast.RoleViewer})
+	rival.get(sales).want(200, `"rival"`).lacks(`"past"`, `"gala"`)
 	viewer.get("/dashboard/api/sales?by_show=true&days=32").want(400, "1 to 31")
 }
