@@ -51,6 +51,14 @@ func TestAnUploadedPlanIsForTheDatesOfItsVenue(t *testing.T) {
 	b.stranger().get("/e/"+secondDate).want(200, "Attic", "€12.00").lacks("stalls")
 }
 
+func TestANewTicketTypeNamesTheDatesThatLackIt(t *testing.T) {
+	b := newTour(t)
+	b.form(atBarn+"/edit/plan").send("seating.template", "standing").confirm()
+	b.form(gala+"/edit/prices").send("add", "tiers").
+		send("tiers[#1].name", "Lawn", "tiers[#1].price", "9", "tiers[#1].quantity", "50").
+		is(200, "“Lawn” is not sold on dates with their own seating plan", "Leeds")
+}
+
 func TestADatePicksASavedVenue(t *testing.T) {
 	b := newTour(t)
 	const venues = "/dashboard/organization/venues"

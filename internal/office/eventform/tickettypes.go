@@ -3,6 +3,7 @@ package eventform
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -61,7 +62,11 @@ func lacksSections(f *Form, tier object) bool {
 // checkTicketTypes makes allocations follow a ticket type's new name, and requires a festival's tickets to say their days.
 func checkTicketTypes(f *Form, file object) {
 	names := map[string]string{}
+	var hadQuantity []string
 	for _, tier := range f.stored.list("tiers") {
+		if tier.get("quantity") != nil {
+			hadQuantity = append(hadQuantity, f.renamed["tiers"][tier.text("name")])
+		}
 		if lacksSections(f, tier) {
 			old := tier.text("name")
 			names[old] = f.renamed["tiers"][old]
@@ -74,5 +79,22 @@ func checkTicketTypes(f *Form, file object) {
 		if input != "" && tier.get("days") == nil && !f.skipped[input] {
 			f.Fail(input, "tick its days, or all days")
 		}
+		if tier.get("quantity") != nil && !slices.Contains(hadQuantity, tier.text("name")) {
+			f.noteDatesWithout(tier.text("name"))
+		}
+	}
+}
+
+// noteDatesWithout names the dates that do not get a new ticket type, because it is part of the show's seating plan only.
+func (f *Form) noteDatesWithout(ticketType string) {
+	var dates []string
+	for i := 0; f.show != nil && i < len(f.show.Dates); i++ {
+		if date := &f.show.Dates[i]; date.Plan != "" {
+			dates = append(dates, f.labelOf(date))
+		}
+	}
+	if len(dates) > 0 {
+		f.note(fmt.Sprintf("“%s” is not sold on dates with their own seating plan, unless you give it a section there: %s",
+			ticketType, strings.Join(dates, "; ")))
 	}
 }
