@@ -205,16 +205,16 @@ var ChangeVenue = define[VenueChange, Event](Row{Name: "changeVenue", Route: "PO
 	Summary: "Move an event to another venue, and email every buyer",
 	Help: `The venue must be in the same time zone. Tickets and seats stay as they are, and every buyer gets an email with a
 calendar entry. An event with orders needs a confirmation: answer the prompt, or pass --yes.`,
-	Example: `holdfast event venue hamlet --name "City Hall" --address "Market 1, Hamburg" --yes`,
+	Example: `holdfast event venue hamlet --name "City Hall" --city Hamburg --address "Market 1" --yes`,
 })
 
 // VenueChange has the new venue.
 type VenueChange struct {
 	EventAction
-	Name    string `json:"name" cli:",required" help:"the name of the new venue"`
-	City    string `json:"city,omitempty" help:"its city"`
-	Address string `json:"address,omitempty" help:"its address in one line"`
-	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
+	Name    string  `json:"name" cli:",required" help:"the name of the new venue"`
+	City    *string `json:"city,omitempty" help:"its city; by default the event keeps its city"`
+	Address string  `json:"address,omitempty" help:"its address in one line"`
+	Confirm bool    `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // CancelEvent cancels an event for good: every order is refunded, and every buyer gets an email.

@@ -54,7 +54,7 @@ func eventPostpone(a *cli.App) *command {
 func eventVenue(a *cli.App) *command {
 	c, in := fromRow(a, organizer.ChangeVenue)
 	return announced(c, organizer.PreviewVenueChange, in, func(e *organizer.Event, news organizer.Announcement) error {
-		question := fmt.Sprintf("%s\nPostpone %s, and email its buyers?", describeAnnouncement(news), e.Name)
+		question := fmt.Sprintf("%s\nChange the venue of %s, and email its buyers?", describeAnnouncement(news), e.Name)
 		if err := callConfirmed(c, organizer.ChangeVenue, in, &in.Confirm, question); err != nil {
 			return err
 		}

@@ -94,7 +94,7 @@ func (d *Dashboard) changeVenue(req *request) error {
 		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
 		Confirm:     true,
 		Name:        req.PostFormValue("name"),
-		City:        req.PostFormValue("city"),
+		City:        new(req.PostFormValue("city")),
 		Address:     req.PostFormValue("address"),
 	}
 	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and notify buyers",

@@ -30,7 +30,7 @@ func init() {
 		return c.send(cmd)
 	}, showEvent)
 	handleChange(organizer.ChangeVenue, func(c *Call, in *organizer.VenueChange) error {
-		return c.send(&command.ChangeVenue{Venue: newVenue(in), Confirm: in.Confirm})
+		return c.send(&command.ChangeVenue{Venue: c.newVenue(in), Confirm: in.Confirm})
 	}, showEvent)
 	handleChange(organizer.CancelEvent, func(c *Call, in *organizer.Cancellation) error {
 		text, err := ownWords(in.Text)
@@ -66,7 +66,7 @@ func init() {
 		})
 	})
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
-		venue := newVenue(in)
+		venue := c.newVenue(in)
 		change := "New venue: " + eventinfo.Place(venue) + "."
 		return c.announcement(holdfast.NotificationVenueChanged, change, "",
 			func(s *eventspec.Spec, _ *holdfast.Order) { s.Details.Venue = venue })
@@ -85,8 +85,12 @@ func init() {
 	})
 }
 
-func newVenue(in *organizer.VenueChange) eventspec.Venue {
-	return eventspec.Venue{Name: strings.TrimSpace(in.Name), City: strings.TrimSpace(in.City), Address: strings.TrimSpace(in.Address)}
+func (c *Call) newVenue(in *organizer.VenueChange) eventspec.Venue {
+	city := c.Event.Spec.Details.Venue.City
+	if in.City != nil {
+		city = strings.TrimSpace(*in.City)
+	}
+	return eventspec.Venue{Name: strings.TrimSpace(in.Name), City: city, Address: strings.TrimSpace(in.Address)}
 }
 
 // announcement asks the shard whom a change would concern, and writes the email for one of them. pretend makes the change

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -130,6 +131,22 @@ func TestAPostponementWarnsOfAFixedClose(t *testing.T) {
 	s.equal("the review", warns(do(s, organizer.PreviewPostponement, september)), "true")
 	do(s, organizer.PostponeEvent, september)
 	s.equal("the checks", warns(do(s, organizer.CheckEvent, organizer.EventRef{Event: "run"})), "true")
+}
+
+func TestAChangeOfVenueKeepsTheCityUnlessItNamesOne(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: runFile + "starts: 2091-03-14 20:00\n"})
+	for _, step := range [][2]string{
+		{`{"name": "Barn", "city": "Leeds", "address": "1 Farm Road"}`, "Barn|Leeds|1 Farm Road"},
+		{`{"name": "Mill"}`, "Mill|Leeds|"},
+		{`{"name": "Ship", "city": ""}`, "Ship||"},
+	} {
+		change := organizer.VenueChange{EventAction: organizer.EventAction{Event: "run"}}
+		s.must(json.Unmarshal([]byte(step[0]), &change))
+		do(s, organizer.ChangeVenue, change)
+		venue := s.spec("run").Details.Venue
+		s.equal("the venue after "+step[0], venue.Name+"|"+venue.City+"|"+venue.Address, step[1])
+	}
 }
 
 func TestNoNewDateLeavesAFileThatCannotBeApplied(t *testing.T) {

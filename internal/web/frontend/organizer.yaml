@@ -4272,7 +4272,7 @@ components:
     VenueChange:
       properties:
         name: {type: string, description: the name of the new venue}
-        city: {type: string, description: its city}
+        city: {type: string, description: its city; by default the event keeps its city}
         address: {type: string, description: its address in one line}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
