@@ -49,6 +49,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 	b.form(hamlet+"/edit/phases").send("add", "phases").send("phases[#1].name", "Friends",
 		"phases[#1].opens", "2041-01-10T10:00", "phases[#1].audience", "invited",
 		"phases[#1].invite", "ann@example.org bob@example.org").lists(
+		"The event has a waiting room | No | Yes",
 		"Buyer verification | None | Email link",
 		"Phases › Friends |  | Added",
 		"Phases › Friends › Opens | – | Thursday, 10 January 2041, 10:00",
