@@ -104,7 +104,7 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case holdfast.EffectFailed:
 		m.failEffect(slot, c)
 	case holdfast.EffectRetry:
-		m.retryLater(slot, c.ErrorCode)
+		m.repeatEffect(slot, c)
 	case holdfast.EffectInProgress:
 		m.pollEffect(slot, c.ErrorCode)
 	case holdfast.EffectPostponed:
@@ -122,6 +122,19 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 
 func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) {
 	m.output.result.Effect = c.Effect
+}
+
+// repeatEffect schedules another try of an effect. If a part of a refund was made directly at the provider, only the rest is
+// tried, at once.
+func (m *Machine) repeatEffect(slot uint32, c *command.AckEffect) {
+	effect := *m.state.effects.At(slot)
+	isPart := c.Amount.AmountMinor > 0 && c.Amount.AmountMinor < effect.Amount
+	if effect.Kind != holdfast.EffectRefund || !isPart {
+		m.retryLater(slot, c.ErrorCode)
+		return
+	}
+	m.coverRefunds(effect.Payment, m.state.refundsIn(slot), c.Amount.AmountMinor)
+	m.requireBalance(effect.Payment)
 }
 
 // completeEffect removes a successful effect, such as a capture or refund, from the outbox and updates its payment.

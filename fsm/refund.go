@@ -226,8 +226,8 @@ func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 
 // reportRefunds compares the refunds recorded for a payment with the refunded total that the provider reports. If the
 // provider's total is lower, a refund that seemed complete has failed, and is dead-lettered for an operator to handle.
-// If the total is higher, someone made a refund directly at the provider: the order's value is reduced, but its tickets
-// stay valid.
+// If the total is higher, someone made a refund directly at the provider. It counts towards the failed refunds. Any
+// rest reduces the order's value, but its tickets stay valid.
 func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -247,7 +247,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	switch {
 	case p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned:
 		return holdfast.OrderNotPaid
-	case difference > 0 && m.state.ledgerOf(p).Owed > 0:
+	case difference > 0 && m.state.ledgerOf(p).Owed > sumOfRefunds(m.state.failedRefunds(slot)):
 		// The provider reports a larger refunded amount than the shard has recorded. The difference may be a refund
 		// that the shard requested and that is still pending, so wait for that refund's result.
 		return holdfast.RefundPending
@@ -272,6 +272,10 @@ func (s *state) refundedByProvider(payment uint32) int64 {
 
 // recordProviderRefund records a refund that someone has made directly at the provider.
 func (m *Machine) recordProviderRefund(payment uint32, amount int64) {
+	amount -= m.coverRefunds(payment, m.state.failedRefunds(payment), amount)
+	if amount == 0 {
+		return
+	}
 	d := m.deductFromPayment(payment, holdfast.LedgerProviderRefund, amount)
 	own := deducted{m.state.payments.At(payment).Order, amount - d.linkedMinor()}
 	for _, part := range append([]deducted{own}, d.linked...) {

@@ -94,6 +94,13 @@ func (s *state) providerRefunds(payment uint32, stage refundStage) []refundRecor
 	})
 }
 
+// failedRefunds returns the refunds from a payment that staff must retry or pay out.
+func (s *state) failedRefunds(payment uint32) []refundRecord {
+	return slices.DeleteFunc(s.providerRefunds(payment, refundSent), func(r refundRecord) bool {
+		return s.stateOfRefundEffect(s.effects.At(r.Effect)) != holdfast.RefundHasFailed
+	})
+}
+
 // refundsIn returns the refunds that the effect in a slot sends.
 func (s *state) refundsIn(effect uint32) []refundRecord {
 	return slices.DeleteFunc(s.providerRefunds(s.effects.At(effect).Payment, refundSent),
@@ -266,17 +273,44 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 	if effect == 0 {
 		return holdfast.OK
 	}
-	// The other refunds of the effect need a new one: the provider refuses an idempotency key with another amount.
-	rest := m.state.refundsIn(effect)
-	code := string(m.state.effects.At(effect).lastCode())
-	m.dropEffect(effect)
-	if len(rest) > 0 {
-		m.addFailedRefund(payment, rest, code)
-	}
-	m.enqueueRefund(payment)
-	m.closeReturnedPayment(payment)
+	m.replaceRefundEffect(effect)
 	m.requireBalance(payment)
 	return holdfast.OK
+}
+
+// coverRefunds records that refunds made directly at the provider have paid up to minor of some sent refunds, which the
+// provider must not be working on. It returns the amount that it has recorded.
+func (m *Machine) coverRefunds(payment uint32, sent []refundRecord, minor int64) int64 {
+	covered := m.takeRefunds(payment, sent, minor)
+	var effects []uint32
+	for _, r := range covered {
+		if !slices.Contains(effects, r.Effect) {
+			effects = append(effects, r.Effect)
+		}
+		m.markRefundPaid(payment, &r)
+		m.announceRefund(&r, changeRefundPaid)
+	}
+	for _, effect := range effects {
+		m.replaceRefundEffect(effect)
+	}
+	return sumOfRefunds(covered)
+}
+
+// replaceRefundEffect ends an effect after some of its refunds were paid in another way. The others get a new effect in the
+// same state, because the provider refuses an idempotency key with another amount.
+func (m *Machine) replaceRefundEffect(effect uint32) {
+	old := *m.state.effects.At(effect)
+	rest := m.state.refundsIn(effect)
+	m.dropEffect(effect)
+	switch {
+	case len(rest) == 0:
+	case old.State == holdfast.EffectDeadLettered:
+		m.addFailedRefund(old.Payment, rest, string(old.lastCode()))
+	default:
+		m.failIfDisconnected(m.addRefundEffect(old.Payment, rest))
+	}
+	m.enqueueRefund(old.Payment)
+	m.closeReturnedPayment(old.Payment)
 }
 
 // findRefundsToPayOut returns the refunds that a command names, and the slot of the payment that they come from, or 0.

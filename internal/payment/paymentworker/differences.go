@@ -47,6 +47,10 @@ var repairAdvice = map[DifferenceKind]string{
 	OrderWithoutPayment:         "this is a bug: please report it; refunding the order ends the difference",
 }
 
+// advicePartlyRefunded precedes the advice for a failed refund: see mayBePartlyRefunded.
+const advicePartlyRefunded = "if money was refunded at the provider, first run payments reconcile --accept-refunds, " +
+	"which lowers the failed refund; for the rest, "
+
 // repairable lists the differences that can be repaired by reading the payment from the provider and reporting its
 // state to the shard.
 var repairable = []DifferenceKind{
@@ -95,7 +99,15 @@ func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.P
 		d.ProviderMinor = p.CapturedMinor - p.RefundedMinor
 		d.Currency = p.Amount.Currency
 	}
+	if d.mayBePartlyRefunded() {
+		d.RepairAdvice = advicePartlyRefunded + d.RepairAdvice
+	}
 	return d
+}
+
+// mayBePartlyRefunded reports whether a refund has failed, and the provider has refunded more than the shard has recorded.
+func (d *Difference) mayBePartlyRefunded() bool {
+	return d.Kind == EffectDeadLettered && d.ProviderStatus == payment.StatusCaptured && d.ProviderMinor < d.ShardMinor
 }
 
 // isSame reports whether two differences are about the same payment, and the provider has said the same of it.

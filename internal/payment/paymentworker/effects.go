@@ -207,14 +207,17 @@ func (x *Executor) void(ctx context.Context, effect holdfast.Effect, attempt pay
 // refund executes EffectRefund, after checking that the refund has not been made already. An idempotency key alone
 // would not prevent a double refund: the provider forgets keys after a day, and a refund may be pending for weeks.
 func (x *Executor) refund(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
-	refund, refundedByOrganizer, err := x.findRefund(ctx, effect, attempt)
+	refund, coveredMinor, err := x.findRefund(ctx, effect, attempt)
 	switch {
 	case isProviderError(err):
 		return x.ackRetry(ctx, effect, err)
 	case err != nil:
 		return err
-	case refundedByOrganizer:
+	case coveredMinor >= effect.Amount.AmountMinor:
 		return x.ackDone(ctx, effect, ackDetails{amountMinor: effect.Amount.AmountMinor})
+	case coveredMinor > 0: // the shard records this part, and makes a new effect for the rest
+		return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry,
+			Amount: holdfast.Money{AmountMinor: coveredMinor}})
 	}
 	if operation := attempt.operation(effect); refund.Effect != operation.Effect { // the refund does not exist yet
 		err = x.CallProvider(ctx, payment.PriorityRefund, "refund", func(ctx context.Context) (err error) {
@@ -245,18 +248,18 @@ func isInvalidRequest(kind payment.ErrorKind) bool {
 const stepFindRefund = "refunds"
 
 // findRefund checks whether an earlier try of this effect already made its refund at the provider. If so, ownRefund is
-// that refund; otherwise it is zero. refundedByOrganizer is true if the organizer has already refunded the amount
-// directly at the provider, so that no further refund is needed.
+// that refund; otherwise it is zero. If there is none, or it has failed, a positive coveredMinor is what was
+// refunded directly at the provider and counts towards this effect.
 func (x *Executor) findRefund(
 	ctx context.Context, effect holdfast.Effect, attempt paymentAttempt,
-) (ownRefund payment.Refund, refundedByOrganizer bool, err error) {
+) (ownRefund payment.Refund, coveredMinor int64, err error) {
 	var all []payment.Refund
 	err = x.CallProvider(ctx, payment.PriorityRefund, stepFindRefund, func(ctx context.Context) (err error) {
 		all, err = x.Provider.Refunds(ctx, attempt.Ref)
 		return err
 	})
 	if err != nil {
-		return ownRefund, false, err
+		return ownRefund, 0, err
 	}
 	totalRefundedMinor := int64(0)
 	for _, r := range all {
@@ -268,7 +271,17 @@ func (x *Executor) findRefund(
 		}
 	}
 	ownRefundValid := ownRefund.Effect != 0 && ownRefund.Status != payment.RefundFailed
-	return ownRefund, !ownRefundValid && totalRefundedMinor >= effect.RefundedMinor+effect.Amount.AmountMinor, nil
+	coveredMinor = totalRefundedMinor - effect.RefundedMinor
+	switch {
+	case ownRefundValid || coveredMinor <= 0:
+		return ownRefund, 0, nil
+	case effect.Order != (holdfast.OrderID{}):
+		return ownRefund, coveredMinor, nil
+	}
+	// The shard has recorded an unmatched payment without what was refunded before. All that is left must go back.
+	p, err := x.fetch(ctx, payment.PriorityRefund, attempt.Ref)
+	leftMinor := p.CapturedMinor - totalRefundedMinor
+	return ownRefund, min(coveredMinor, effect.Amount.AmountMinor-leftMinor), err
 }
 
 // ackDetails holds optional values from the payment provider's response, which are reported to the shard with the

@@ -46,8 +46,8 @@ type ReconcileOptions struct {
 	// Repair enables the one automatic repair: telling the shard the payment's current state at the provider.
 	// Differences that this cannot resolve are only reported.
 	Repair bool
-	// AcceptRefunds makes the shard record refunds that someone made directly at the provider. Each is deducted from
-	// the amount paid for its order, but the order's tickets stay valid.
+	// AcceptRefunds makes the shard record refunds that someone made directly at the provider. Each counts towards the
+	// payment's failed refunds. Any rest is deducted from the amount paid for its order, whose tickets stay valid.
 	AcceptRefunds bool
 }
 
@@ -415,14 +415,14 @@ func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Di
 	var reported []*Difference
 	for i := range found {
 		d := &found[i]
-		chosen := options.Repair && slices.Contains(repairable, d.Kind) ||
-			options.AcceptRefunds && d.Kind == RefundNotRecorded
+		hasRefundToAccept := d.Kind == RefundNotRecorded || d.mayBePartlyRefunded()
+		chosen := options.Repair && slices.Contains(repairable, d.Kind) || options.AcceptRefunds && hasRefundToAccept
 		if d.atProvider == nil || !chosen {
 			continue
 		}
 		var err error
 		p := *d.atProvider
-		if d.Kind == RefundMissingAtProvider || d.Kind == RefundNotRecorded {
+		if d.Kind == RefundMissingAtProvider || hasRefundToAccept {
 			err = w.executor.reportRefunds(ctx, event, p, d.shardCapturedMinor, d.shardCapturedMinor-d.ShardMinor)
 		} else {
 			_, err = w.executor.reportPayment(ctx, attemptOf(event, p), p)

@@ -9,9 +9,9 @@ import (
 // This file has the commands for the outbox. That is the shard's list of effects: tasks such as captures, refunds and
 // emails, which workers in the frontends carry out.
 
-// AckEffect reports the result of a background task (an effect), such as a capture or refund, to the shard. For a
-// completed capture or refund, Amount must equal the requested amount. If a payment could not be voided because it was
-// already captured, Amount is the captured amount, and the provider's payment id must be known.
+// AckEffect reports the result of an effect. For a completed capture or refund, Amount must equal the requested amount.
+// For the retry of a refund, a lower Amount is the part that was refunded directly at the provider. For a void that has
+// found the payment captured, Amount is the captured amount, and the provider's payment id must be known.
 type AckEffect struct {
 	Header `cbor:"-"`
 	Effect holdfast.EffectID     `cbor:"1,keyasint,omitzero"`

@@ -275,6 +275,9 @@ func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Com
 	if x.kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && often(t, "it was captured", 2, 3) {
 		c.Amount.AmountMinor = x.payment.total
 	}
+	if isRefund(x) && c.Result == holdfast.EffectRetry && x.id%2 == 0 { // a part was refunded at the provider
+		c.Amount.AmountMinor /= 3
+	}
 	c.Amount = drawAmount(t, c.Amount)
 	if x.payment != nil && often(t, "with an id", 2, 3) {
 		c.Payment = d.drawRef(t, x.payment)

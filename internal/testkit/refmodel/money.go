@@ -192,10 +192,18 @@ func setState(refunds []*modelRefund, state holdfast.RefundState, x *modelEffect
 	}
 }
 
-// atProvider returns the payment's refunds that are the provider's, and are in a state and an effect, which may be nil. They
-// are sorted by age; within a millisecond, those of linked orders come first.
+// atProvider returns the payment's refunds that are the provider's, and are in a state and an effect, which may be nil.
 func (p *modelPayment) atProvider(state holdfast.RefundState, x *modelEffect) []*modelRefund {
-	found := filter(p.refunded, func(r *modelRefund) bool { return r.Method == holdfast.Online && r.State == state && r.effect == x })
+	return p.refundsByAge(func(r *modelRefund) bool { return r.Method == holdfast.Online && r.State == state && r.effect == x })
+}
+
+func (p *modelPayment) failedRefunds() []*modelRefund {
+	return p.refundsByAge(func(r *modelRefund) bool { return r.view().State == holdfast.RefundHasFailed })
+}
+
+// refundsByAge returns some of the payment's refunds. Within a millisecond, those of linked orders come first.
+func (p *modelPayment) refundsByAge(keep func(*modelRefund) bool) []*modelRefund {
+	found := filter(p.refunded, keep)
 	if p.order == nil {
 		return found
 	}
@@ -350,14 +358,38 @@ func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Ou
 	if x == nil {
 		return holdfast.OK
 	}
+	m.sendRestAnew(x)
+	return holdfast.OK
+}
+
+// sendRestAnew replaces an effect of which some refunds were paid in another way.
+func (m *model) sendRestAnew(x *modelEffect) {
+	wasDead := x.dead
 	dropEffect(x)
 	if rest := x.refunds(); len(rest) > 0 {
 		again := m.sendInOneEffect(x.payment, rest)
-		again.dead = true
-		again.code = x.code
+		if wasDead {
+			again.dead = true
+			again.code = x.code
+		}
+		m.failIfDisconnected(again)
 	}
 	m.refundEnded(x.payment)
-	return holdfast.OK
+}
+
+// paidAtProvider records that refunds in effects were made directly at the provider.
+func (m *model) paidAtProvider(refunds []*modelRefund) {
+	var effects []*modelEffect
+	for _, r := range refunds {
+		if !slices.Contains(effects, r.effect) {
+			effects = append(effects, r.effect)
+		}
+		m.paidOut(r, holdfast.Online, "")
+		m.tellOfRefund(r, holdfast.NotificationRefunded, true)
+	}
+	for _, x := range effects {
+		m.sendRestAnew(x)
+	}
 }
 
 // books returns the payment's ledger.

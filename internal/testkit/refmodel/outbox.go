@@ -142,6 +142,8 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		m.effectDone(x)
 	case c.Result == holdfast.EffectFailed:
 		m.effectFailed(x, c)
+	case c.Result == holdfast.EffectRetry && isRefund(x) && c.Amount.AmountMinor > 0 && c.Amount.AmountMinor < x.amount:
+		m.paidAtProvider(m.latest(x.refunds(), c.Amount.AmountMinor))
 	case c.Result == holdfast.EffectPostponed && x.kind == holdfast.EffectReceipt:
 		if !x.dead {
 			x.code = c.ErrorCode

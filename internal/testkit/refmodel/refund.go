@@ -412,10 +412,15 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 		return holdfast.AmountMismatch
 	case outcome != holdfast.OK:
 		return outcome
-	case more > 0 && p.books().Owed > 0:
+	case more > 0 && p.books().Owed > sumOf(p.failedRefunds()):
 		return holdfast.RefundPending
 	case more > 0 && p.order != nil && p.order.order.ledgerIsFull():
 		return holdfast.LedgerFull
+	}
+	if more > 0 {
+		covered := m.latest(p.failedRefunds(), more)
+		m.paidAtProvider(covered)
+		more -= sumOf(covered)
 	}
 	if more > 0 {
 		_, parts := m.deduct(p, holdfast.LedgerProviderRefund, more)
