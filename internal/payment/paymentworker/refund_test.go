@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -111,4 +113,33 @@ func TestRestOfAPartlyRefundedLatePaymentGoesBack(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A refund of exchanged tickets may come from another payment, which has no refund that could count towards it.
+func TestAdviceForARefundAtTheProviderAfterAnExchange(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
+			s.Name = "exchangeable"
+			s.Exchanges.Enabled = true
+		}))
+		b := w.buy(1, "pm_card_visa")
+		change, err := w.client.HoldChange(w.ctx, client.ChangeRequest{Event: w.event, Order: b.hold.ID.Order(),
+			Replaces: []holdfast.TicketNumber{1}, Selections: places(1)})
+		w.must(err)
+		_, err = w.client.Sell(w.ctx, client.SellRequest{Event: w.event, Hold: change.ID,
+			SaleKind: holdfast.SoldWithoutCharge, Amount: holdfast.Money{Currency: "eur"}})
+		w.must(err)
+		w.refundAtProvider(b, 2000)
+
+		r, err := w.worker.Reconcile(w.ctx, w.event, paymentworker.ReconcileOptions{AcceptRefunds: true})
+		if err != nil || len(r.Differences) != 1 || !r.Differences[0].Repaired {
+			t.Fatalf("got %+v, %v; want one difference, which is repaired", r.Differences, err)
+		}
+		if advice := r.Differences[0].RepairAdvice; strings.Contains(advice, "order refund takes") {
+			t.Errorf("the advice is %q, want only --accept-refunds", advice)
+		}
+		w.must(w.refundAll(begun{hold: change}, holdfast.RefundOrganizer))
+		time.Sleep(10 * time.Second)
+		w.wantRefunded(b, 5150, 0)
+	})
 }
