@@ -107,15 +107,18 @@ func (m *Machine) payoutViews(e *event, refunds []refundRecord) (views []holdfas
 	for _, r := range refunds {
 		v := holdfast.Payout{Method: r.Method, AmountMinor: r.AmountMinor, State: holdfast.RefundIsPending}
 		payersDate := e
+		isChargedBack := false // the provider then refuses every refund, even of the rest
 		if hold := m.findHold(r.Payer.Hold()); hold != 0 {
 			payersDate = m.state.events[m.state.holds.At(hold).Event]
+			payment := m.paymentOf(r.Payer)
+			isChargedBack = payment != 0 && m.state.payments.At(payment).hasDispute(holdfast.DisputeLost)
 		}
 		switch {
 		case r.Stage == refundPaid:
 			v.State = holdfast.RefundIsPaid
 		case r.waitsForStaff():
 			v.State = holdfast.RefundIsDue
-		case m.state.lacksAccount(payersDate):
+		case m.state.lacksAccount(payersDate), isChargedBack:
 			v.State = holdfast.RefundHasFailed
 		}
 		if n := len(views); n > 0 && views[n-1].Method == v.Method && views[n-1].State == v.State {

@@ -41,7 +41,7 @@ type OrderRefund struct {
 type Payout struct {
 	Method      string `json:"method"`
 	AmountMinor int64  `json:"amount_minor"`
-	// The state that the refund would have. paid: you pay it out now. failed: the payment account is disconnected.
+	// The state that the refund would have. paid: you pay it out now. failed: after a chargeback, or without a payment account.
 	State string `json:"state"`
 }
 

@@ -190,7 +190,7 @@ func (o *Order) RefundsIn(states ...RefundState) []Refund {
 type Payout struct {
 	Method      PaymentMethod
 	AmountMinor int64
-	// State is RefundIsPaid if the sender pays it out now. It is RefundHasFailed if the payment account is disconnected.
+	// State is RefundIsPaid if the sender pays it out now. RefundHasFailed: a disconnected account, or a chargeback.
 	State RefundState
 }
 

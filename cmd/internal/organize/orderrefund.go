@@ -38,7 +38,7 @@ func drawRefundPreview(w io.Writer, o organizer.RefundPreview) {
 	for _, p := range o.Payouts {
 		text := console.Minor(p.AmountMinor, o.Amount.Currency) + ", " + p.Method + ", " + p.State
 		if p.State == holdfast.RefundHasFailed.String() {
-			text += ": the payment account is disconnected"
+			text += ": the payment was charged back, or the payment account is disconnected"
 		}
 		console.Row(w, "refund", text)
 	}

@@ -42,8 +42,8 @@ func (req *request) Payouts(all []organizer.Payout) (sentences []string) {
 			"paid transfer":  "Send %s by bank transfer yourself: the shop only records it.",
 			"pending online": "The payment provider refunds %s.",
 			"on_hold online": "The refund of %s waits until the dispute is decided.",
-			"failed online": "The payment account is disconnected, so %s cannot be sent until you connect it again, " +
-				"or pay it out yourself.",
+			"failed online": "The payment provider cannot refund %s: the payment was charged back, or the payment " +
+				"account is disconnected. Pay it out yourself, or connect the account again.",
 		}[p.State+" "+p.Method]
 		amount := holdfast.Money{AmountMinor: p.AmountMinor, Currency: req.Event.Spec.Currency}
 		sentences = append(sentences,

@@ -2,13 +2,16 @@ package paymentworker_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // A disputeStep is what the bank or the organizer does, and what the order of 10300 must be like afterwards.
@@ -146,6 +149,30 @@ func TestVoidIsNoRefund(t *testing.T) {
 		if r := w.settled(time.Hour); r.RefundedMinor != r.Ledger.Refunded || w.bank.Payments()[0].Status != "canceled" {
 			t.Errorf("the provider has refunded %d, and the shard %d: %+v; want r.RefundedMinor = %v, w.bank.Payments()[0].Status = %q",
 				r.RefundedMinor, r.Ledger.Refunded, w.bank.Payments(), r.Ledger.Refunded, "canceled")
+		}
+	})
+}
+
+// The provider refunds nothing of a payment that was charged back, even in part.
+func TestRestOfAPartialChargebackFailsWithItsCause(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		b := w.buy(2, "pm_card_visa")
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActDispute, sandbox.ActArguments{AmountMinor: 4000}))
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
+		time.Sleep(10 * time.Second)
+		var preview holdfast.RefundPreview
+		w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) {
+			preview = m.PreviewRefund(&command.Refund{Header: command.Header{Event: w.event.ID}, Order: b.hold.ID.Order()})
+		})
+		want := []holdfast.Payout{{Method: holdfast.Online, AmountMinor: 6300, State: holdfast.RefundHasFailed}}
+		if !slices.Equal(preview.Payouts, want) {
+			t.Errorf("the preview has %+v, want %+v", preview.Payouts, want)
+		}
+		w.must(w.refundAll(b, holdfast.RefundOrganizer))
+		time.Sleep(10 * time.Second)
+		failed := new(w.order(b)).RefundsIn(holdfast.RefundHasFailed)
+		if len(failed) != 1 || failed[0].AmountMinor != 6300 || failed[0].Code != "charge_disputed" {
+			t.Errorf("the failed refunds are %+v, want one of 6300 with the code charge_disputed", failed)
 		}
 	})
 }

@@ -355,7 +355,8 @@ func errorCode(err error) string {
 	if !ok {
 		return "unknown"
 	}
-	if failure.Kind == payment.WrongState && failure.Payment != nil {
+	// A status explains the refusal unless it is "captured", which every payment has that could be refunded.
+	if failure.Kind == payment.WrongState && failure.Payment != nil && failure.Payment.Status != payment.StatusCaptured {
 		return failure.Payment.Status.String()
 	}
 	return cmp.Or(failure.DeclineCode, failure.Code, failure.Kind.String())

@@ -3350,7 +3350,7 @@ components:
       properties:
         method: {type: string}
         amount_minor: {type: integer}
-        state: {type: string, description: 'The state that the refund would have. paid: you pay it out now. failed: the payment account is disconnected.'}
+        state: {type: string, description: 'The state that the refund would have. paid: you pay it out now. failed: after a chargeback, or without a payment account.'}
       additionalProperties: false
       type: object
       required: [method, amount_minor, state]
