@@ -201,12 +201,10 @@ func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c chang
 	if hasEnded && (p.suspendsTickets() || !before.suspendsTickets()) {
 		c.changeKind = c.withoutEmail()
 	}
-	m.record(p.Order, c)
-	m.shareDispute(p.Order, c.changeKind)
+	m.shareDispute(p.Order, c)
 	if hasEnded && p.suspendsTickets() { // so that the history and the last webhook say that they stay suspended
 		still := changeDisputed[holdfast.DisputeOpened].withoutEmail()
-		m.record(p.Order, still.of(0, 0))
-		m.shareDispute(p.Order, still)
+		m.shareDispute(p.Order, still.of(0, 0))
 	}
 }
 
@@ -216,12 +214,23 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 	}
 }
 
-// shareDispute records a change of a dispute for the linked orders that the disputed order has paid for.
-func (m *Machine) shareDispute(payer uint32, kind changeKind) {
-	for _, order := range m.ordersPaidBy(payer) {
-		m.record(order, kind.withoutEmail().of(0, 0)) // the payer's buyer has the email
-		if kind.options&emailsFriends != 0 {
-			m.emailHolders(order, kind.topic, ^ticketSet(0))
+// shareDispute records a change of a dispute for the disputed order, and for the linked orders that it has paid for. Emails
+// are about those that have tickets, or about the disputed order if none has.
+func (m *Machine) shareDispute(payer uint32, c change) {
+	s := &m.state
+	hasTickets := func(order uint32) bool { return s.openTickets(s.orders.At(order)) != 0 }
+	orders := append([]uint32{payer}, m.ordersPaidBy(payer)...)
+	anyHasTickets := slices.ContainsFunc(orders, hasTickets)
+	for _, order := range orders {
+		own := c
+		if order != payer {
+			own.amountMinor = 0
 		}
+		isAffected := hasTickets(order) || order == payer && !anyHasTickets
+		staysSuspended := c.topic == holdfast.NotificationDisputeWon && s.isDisputed(s.orders.At(order))
+		if !isAffected || staysSuspended {
+			own.changeKind = c.withoutEmail()
+		}
+		m.record(order, own)
 	}
 }

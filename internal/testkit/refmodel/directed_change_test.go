@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 
@@ -140,7 +141,8 @@ func (s *changeScene) refund(id holdfast.HoldID, ticket int) {
 // directedChanges reaches the refusals of changes and payments that random runs seldom do.
 func directedChanges(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).refuseSeats, (*changeScene).refuseSteps, (*changeScene).refusePeople,
-		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).fillAnInvoice} {
+		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).emailOfDisputes,
+		(*changeScene).fillAnInvoice} {
 		s := newChangeScene(t, reached)
 		play(s)
 		s.restore(t)
@@ -327,6 +329,43 @@ func (s *changeScene) chargeBackAChain() {
 	s.do(ok, 1, &command.ReloadEvent{Hash: s.model.cold[1].hash, Offset: uint32(len(s.model.cold[1].inState))})
 	s.do(ok, 2, &command.Refund{Order: second.Order(), Reason: holdfast.RefundBuyer})
 	must(s.t, "owed by the first payment", s.order(first).Ledger.Owed, 2000)
+}
+
+// emailOfDisputes checks that the buyer is emailed about the orders whose tickets a dispute suspends or frees.
+func (s *changeScene) emailOfDisputes() {
+	const ok = holdfast.OK
+	dispute := func(payment string, state holdfast.DisputeState, want ...holdfast.HoldID) {
+		s.t.Helper()
+		before := s.model.allEffects()
+		event := s.model.paymentByRef(payment).event.id
+		s.do(ok, event, &command.Dispute{Payment: payment, Dispute: 1, State: state, Amount: s.money(1000)})
+		var got []holdfast.HoldID
+		for _, x := range s.model.allEffects() {
+			if x.emailsBuyer() && !slices.Contains(before, x) {
+				got = append(got, x.order.id)
+			}
+		}
+		must(s.t, fmt.Sprint("emails when the dispute of ", payment, " is ", state), got, want)
+	}
+	upgrade := func(from holdfast.HoldID) holdfast.HoldID {
+		id := s.hold(ok, 2, from, placesOf(passSection, 1), 1)
+		s.begin(ok, id, 1500, holdfast.Traits{})
+		s.charge(ok, id, 1500, holdfast.Traits{})
+		return id
+	}
+	upgraded := upgrade(s.buy(daySection, 1, holdfast.Traits{}))
+	dispute("pi_1", holdfast.DisputeOpened, upgraded)
+	dispute("pi_1", holdfast.DisputeLost, upgraded)
+	dispute("pi_2", holdfast.DisputeOpened, upgraded)
+	dispute("pi_1", holdfast.DisputeWon) // the other dispute still suspends the ticket
+	dispute("pi_2", holdfast.DisputeWon, upgraded)
+
+	pair := s.buy(daySection, 2, holdfast.Traits{})
+	half := upgrade(pair)
+	dispute("pi_3", holdfast.DisputeOpened, pair, half)
+	dispute("pi_4", holdfast.DisputeOpened, half)
+	dispute("pi_4", holdfast.DisputeWon)
+	dispute("pi_3", holdfast.DisputeWon, pair, half)
 }
 
 func (s *changeScene) fillAnInvoice() {

@@ -391,15 +391,17 @@ func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReaso
 		return
 	}
 	message := modelEffect{reason: reason}
-	if emails {
-		m.notify(p.order, message)
-	} else {
-		m.callWebhook(p.order, message)
+	orders := append([]*modelHold{p.order}, p.paidFor()...)
+	affected := filter(orders, func(h *modelHold) bool { return len(h.order.openTickets()) > 0 })
+	if len(affected) == 0 {
+		affected = orders[:1]
 	}
-	for _, h := range p.paidFor() {
-		m.callWebhook(h, message)
-		if emails {
-			m.tellHolders(h, h.order.tickets, reason)
+	for _, h := range orders {
+		isTrue := reason != holdfast.NotificationDisputeWon || !h.isSuspended()
+		if emails && isTrue && slices.Contains(affected, h) {
+			m.notify(h, message)
+		} else {
+			m.callWebhook(h, message)
 		}
 	}
 }
