@@ -25,6 +25,7 @@ type ticketPlan struct {
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	replaced        []holdfast.SeatIndex     // see seating.Request.Replaced
+	withheld        []holdfast.SeatIndex     // see seating.Request.Withheld
 	ticketsBefore   uint32
 	skippedTiers    holdfast.TierSet     // tiers that a wish has found too expensive
 	steps           int                  // that the plan's searches have taken: see seating.StepsMax
@@ -47,6 +48,7 @@ func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot
 	p.oldCode = 0
 	p.before = p.before[:0]
 	p.replaced = nil
+	p.withheld = nil
 	p.ticketsBefore = 0
 	p.skippedTiers = 0
 	p.steps = 0
@@ -103,7 +105,7 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
 		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, Replaced: p.replaced, SkippedTiers: p.skippedTiers,
-		Ordinary: m.allocationFor(e, holdfast.Public, p.code), StepsUsed: p.steps}
+		Withheld: p.withheld, Ordinary: m.allocationFor(e, holdfast.Public, p.code), StepsUsed: p.steps}
 	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
 		return holdfast.SeatRestricted
 	}

@@ -234,6 +234,9 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 		e.spec.Currency != s.eventOf(o).spec.Currency {
 		return plan, holdfast.ChangeNotAllowed
 	}
+	if r.tickets != 0 && m.hasReturnedAny(r.order, e, units) {
+		return plan, holdfast.ChangeNotAllowed
+	}
 	plan.price(s, e, prices)
 	plan.credit = takeFunds(s.fundsOf(o), plan.old.owed)
 	back := takeFunds(plan.credit, max(-plan.difference(), 0))
@@ -385,6 +388,7 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	}
 	p := m.beginPlan(e, buyer, 0, 0, holdfast.Public)
 	p.replaced = m.replacedSeats(e, &r)
+	p.withheld = e.withheldFrom(&c.Change)
 	if outcome := m.planInShare(e, c.Selections); outcome != holdfast.OK {
 		return r, outcome
 	}
@@ -402,6 +406,15 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	return r, outcome
 }
 
+// withheldFrom returns the available units that a buyer's change may not have. An exchange onto a returned seat would
+// cause its refund, but leave another seat unsold. Repeated, it would refund any number of returns without a sale.
+func (e *event) withheldFrom(c *command.OrderChange) []holdfast.SeatIndex {
+	if len(c.Tickets) == 0 {
+		return nil
+	}
+	return e.units.AvailableReturned()
+}
+
 func selectsAnything(selections []command.SeatSelection) bool {
 	return slices.ContainsFunc(selections, func(s command.SeatSelection) bool { return s.Count > 0 || len(s.Seats) > 0 })
 }
@@ -410,7 +423,8 @@ func (m *Machine) fillHoldChangeResult(c *command.HoldChange, outcome holdfast.O
 	if outcome == holdfast.OK {
 		m.addHoldToResult(c.Event, holdfast.HoldID(c.ID))
 	} else if e := m.event(c.Event); e != nil {
-		m.addSeatConflictsToResult(e, &seating.Request{Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
+		request := seating.Request{Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Withheld: e.withheldFrom(&c.Change)}
+		m.addSeatConflictsToResult(e, &request, outcome)
 	}
 }
 

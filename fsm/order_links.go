@@ -98,6 +98,19 @@ func (m *Machine) linkedOrders(order uint32) (slots []uint32) {
 	return slots
 }
 
+// linkedOrdersInMemory is linkedOrders without those of offloaded dates. order may be 0.
+func (m *Machine) linkedOrdersInMemory(order uint32) (slots []uint32) {
+	if order == 0 {
+		return nil
+	}
+	for _, link := range m.state.linksOf(m.state.orders.At(order)) {
+		if hold := m.findHold(link.Order.Hold()); hold != 0 {
+			slots = append(slots, m.state.holds.At(hold).Order)
+		}
+	}
+	return slots
+}
+
 // ordersPaidBy returns the slots of the linked orders that have got money of an order, oldest first. payer may be 0.
 func (m *Machine) ordersPaidBy(payer uint32) []uint32 {
 	if payer == 0 {

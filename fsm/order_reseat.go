@@ -42,7 +42,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 			units[index] = c.To[i]
 		}
 	}
-	if len(e.takenDestinations(c)) > 0 {
+	if len(e.takenDestinations(c)) > 0 || m.hasReturnedAny(h.Order, e, c.To) {
 		return holdfast.SeatTaken
 	}
 
@@ -70,6 +70,8 @@ func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outc
 		r.Unavailable = append(r.Unavailable, e.takenDestinations(c)...)
 		if e.units.CheckDays(c.To, c.From) != holdfast.OK {
 			r.Reason = "a day of the new tickets is sold out"
+		} else if len(r.Unavailable) == 0 {
+			r.Reason = "this buyer has returned one of the new seats, and can take that ticket back instead"
 		}
 	}
 }

@@ -162,6 +162,15 @@ func (m *Machine) endResales(order uint32, tickets ticketSet) {
 	details.ForResale &^= tickets
 }
 
+// hasReturnedAny reports whether the purchase of an order has returned one of some seats of the date e. Moving another of
+// its tickets there would refund the return, although nothing was sold.
+func (m *Machine) hasReturnedAny(order uint32, e *event, seats []holdfast.SeatIndex) bool {
+	return slices.ContainsFunc(seats, func(seat holdfast.SeatIndex) bool {
+		seller := m.resales[resaleSeat{e.index, seat}]
+		return seller != 0 && (seller == order || slices.Contains(m.linkedOrdersInMemory(order), seller))
+	})
+}
+
 // isResold reports whether the return of a seat is to be refunded: the seat is blocked, or belongs to an order whose
 // payment can no longer fail. The refunds of a cancelled event are left to its order sweep.
 func (s *state) isResold(e *event, seat holdfast.SeatIndex) bool {

@@ -20,6 +20,16 @@ func (inv *Inventory) SetReturned(u holdfast.SeatIndex, returned bool) {
 	}
 }
 
+// AvailableReturned returns the units that wait for their resale, and are available.
+func (inv *Inventory) AvailableReturned() (units []holdfast.SeatIndex) {
+	for _, u := range inv.returned {
+		if inv.State(u) == holdfast.Available {
+			units = append(units, u)
+		}
+	}
+	return units
+}
+
 func (inv *Inventory) isReturned(u holdfast.SeatIndex) bool {
 	_, found := slices.BinarySearch(inv.returned, u)
 	return found

@@ -37,7 +37,8 @@ type Request struct {
 	EndedTiers    holdfast.TierSet         // none of their units may be added: see eventspec.Spec.EndedTiers
 	// Replaced has sold units that end when the hold is sold. Their places on a festival's days count as available.
 	Replaced  []holdfast.SeatIndex
-	StepsUsed int // by the command's earlier searches: see StepsMax
+	Withheld  []holdfast.SeatIndex // available units that this request may not have
+	StepsUsed int                  // by the command's earlier searches: see StepsMax
 
 	// The next two fields are for wishes: see wish.go.
 	SkippedTiers holdfast.TierSet         // tiers whose units are not picked by quantity
@@ -63,6 +64,7 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	p.Alternatives = p.Alternatives[:0]
 	inv.steps = req.StepsUsed
 	inv.treatAsAvailable(req.CurrentUnits)
+	inv.treatAsTaken(req.Withheld)
 	outcome := p.pickSpecificSeats(inv, req)
 	leavesOrphan := outcome == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
 	for i := range req.Selections {
@@ -89,6 +91,7 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	}
 	inv.resyncAvailableBits(p.Units)
 	inv.resyncAvailableBits(req.CurrentUnits)
+	inv.resyncAvailableBits(req.Withheld)
 	if outcome != holdfast.OK {
 		p.Units = p.Units[:0]
 	}
@@ -110,6 +113,7 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 	p.Unavailable = p.Unavailable[:0]
 	p.Alternatives = p.Alternatives[:0]
 	inv.steps = req.StepsUsed
+	inv.treatAsTaken(req.Withheld)
 	switch outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		for i := range req.Selections {
@@ -133,6 +137,7 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 		inv.resyncAvailableBits(p.Units)
 		inv.resyncAvailableBits(req.CurrentUnits)
 	}
+	inv.resyncAvailableBits(req.Withheld)
 	p.StepsUsed = inv.steps
 }
 
@@ -141,6 +146,14 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 func (inv *Inventory) treatAsAvailable(own []holdfast.SeatIndex) {
 	for _, u := range own {
 		inv.markAvailable(uint32(u), inv.geometry.segmentOf(u))
+	}
+}
+
+// treatAsTaken is the opposite of treatAsAvailable.
+func (inv *Inventory) treatAsTaken(units []holdfast.SeatIndex) {
+	inv.steps += len(units)
+	for _, u := range units {
+		inv.available.clear(uint32(u))
 	}
 }
 
@@ -159,6 +172,9 @@ func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.
 	}
 	if inv.available.has(uint32(u)) {
 		return holdfast.OK
+	}
+	if slices.Contains(req.Withheld, u) {
+		return holdfast.SeatRestricted
 	}
 	switch inv.State(u) {
 	case holdfast.Sold:
@@ -244,6 +260,7 @@ func (inv *Inventory) shortageOutcome(
 		}
 	}
 	obtainable -= inv.countMatching(req, sel, picked)
+	obtainable -= inv.countMatching(req, sel, req.Withheld)
 	heldByOthers -= inv.countMatching(req, sel, req.CurrentUnits)
 	if heldByOthers > 0 && obtainable >= int(sel.Count) {
 		return holdfast.NotEnough

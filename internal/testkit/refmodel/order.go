@@ -336,7 +336,7 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	if !slices.EqualFunc(c.From, c.To, func(a, b holdfast.SeatIndex) bool { return e.daysOf(a) == e.daysOf(b) }) {
 		return holdfast.ReseatChangesDays
 	}
-	if len(e.takenDestinations(c)) > 0 {
+	if len(e.takenDestinations(c)) > 0 || h.hasReturnedAny(e, c.To) {
 		return holdfast.SeatTaken
 	}
 	e.setUnits(c.From, nil, holdfast.Available)

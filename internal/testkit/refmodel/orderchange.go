@@ -107,6 +107,8 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 		return p, c.from.mayGiveUp(c.tickets)
 	case tickets != len(c.typesOn(e)), tickets+len(e.withoutAddOns(c.keptOn(e))) == 0, e.spec.Currency != c.from.event.spec.Currency:
 		return p, holdfast.ChangeNotAllowed
+	case len(c.tickets) > 0 && c.from.hasReturnedAny(e, h.units):
+		return p, holdfast.ChangeNotAllowed
 	}
 	last := len(c.tickets) > 0 && len(c.tickets) == len(o.openTickets())
 	_, lines, _ := o.lines(c.tickets, last)

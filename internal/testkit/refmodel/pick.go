@@ -64,6 +64,8 @@ type seatRequest struct {
 	byStaff      bool                     // named seats may be in any allocation
 	tooExpensive []holdfast.TierIndex     // for a wish, the tiers to leave out
 	ordinary     holdfast.AllocationIndex // for a wish, the buyer's allocation of ordinary seats
+
+	skipsReturned bool // for a buyer's exchange: take no seat that waits for its resale
 }
 
 func (e *modelEvent) newSeatRequest(
@@ -132,6 +134,8 @@ func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) ho
 		return holdfast.SeatRestricted
 	case slices.Contains(req.ownSeats, u):
 		return holdfast.OK
+	case e.units[u].state == holdfast.Available && !e.availableFor(req, nil)(u):
+		return holdfast.SeatRestricted
 	}
 	return outcomeOfState[e.units[u].state]
 }
@@ -155,6 +159,9 @@ func (e *modelEvent) unavailableSeats(req seatRequest) (units []holdfast.SeatInd
 // in the buyer's hold, and must not be in the list `chosen`. It does not check the seat's allocation.
 func (e *modelEvent) availableFor(req seatRequest, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
 	return func(u holdfast.SeatIndex) bool {
+		if req.skipsReturned && e.isReturnedSeat(u) {
+			return false
+		}
 		return (e.units[u].state == holdfast.Available || slices.Contains(req.ownSeats, u)) && !slices.Contains(chosen, u)
 	}
 }

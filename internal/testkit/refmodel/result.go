@@ -56,7 +56,9 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		} else if e != nil {
 			var details command.Result
 			details.Outcome = r.Outcome
-			m.fillSelections(e, holdfast.BuyerID{}, e.newSeatRequest(holdfast.Public, c.Selections, nil), &details)
+			req := e.newSeatRequest(holdfast.Public, c.Selections, nil)
+			req.skipsReturned = len(c.Change.Tickets) > 0
+			m.fillSelections(e, holdfast.BuyerID{}, req, &details)
 			r.Unavailable = details.Unavailable
 			r.Alternatives = details.Alternatives
 		}
@@ -65,6 +67,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			r.Unavailable = e.takenDestinations(c)
 			if e.checkDays(c.To, c.From) != holdfast.OK {
 				r.Reason = "a day of the new tickets is sold out"
+			} else if len(r.Unavailable) == 0 {
+				r.Reason = "this buyer has returned one of the new seats, and can take that ticket back instead"
 			}
 		}
 	case *command.Scan:
