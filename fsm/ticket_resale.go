@@ -255,7 +255,9 @@ func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) r
 	details := s.detailsOf(next)
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
 	amounts := details.Quote.AmountsOf(sold.Line)
-	isGift := next.Kind == holdfast.SoldComplimentary || amounts.PriceMinor > 0 && amounts.PriceMinor+amounts.DiscountMinor == 0
+	// A price of 0 that is open to everyone is no gift: sellers could take their own seats at it.
+	needsCode := amounts.DiscountMinor != 0 || sold.Type != 0 && e.spec.Prices.Types[sold.Type].NeedsCode
+	isGift := next.Kind == holdfast.SoldComplimentary || needsCode && amounts.PriceMinor+amounts.DiscountMinor == 0
 	if sold.Reseated || isGift || next.Kind == holdfast.SoldByExchange && amounts.DiscountMinor != 0 {
 		return plan
 	}

@@ -358,6 +358,8 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 		return math.MaxInt64
 	case sold.Amounts.PriceMinor > 0 && sold.Amounts.DiscountMinor == -sold.Amounts.PriceMinor:
 		return math.MaxInt64
+	case sold.Amounts.PriceMinor == 0 && sold.Type != 0 && h.event.spec.Prices.Types[sold.Type].NeedsCode:
+		return math.MaxInt64
 	case len(h.order.openTickets()) == 1:
 		return sold.Amounts.Total() + next.orderFee.Total()
 	}

@@ -1,0 +1,86 @@
+package refmodel
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func newResaleScene(t *testing.T) *changeScene {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	s.edit(1, func(spec *eventspec.Spec) {
+		spec.Resale.Enabled = true
+		spec.HoldRules.NoOrphans = false
+	})
+	return s
+}
+
+// A ticket that moves onto a returned seat leaves another seat unsold, so nothing pays for the refund.
+func TestAnExchangePassesOverReturnedSeats(t *testing.T) {
+	const ok = holdfast.OK
+	s := newResaleScene(t)
+	seller := s.do(ok, 1, &command.Hold{Buyer: people[0], Selections: append(stalls(2, 0), placesOf(parkingSection, 2)...)})
+	s.begin(ok, seller, 3040, holdfast.Traits{})
+	s.charge(ok, seller, 3040, holdfast.Traits{})
+	standing := s.buy(daySection, 2, holdfast.Traits{})
+	for order, tickets := range map[holdfast.HoldID][]holdfast.TicketNumber{seller: {1, 3}, standing: {1}} {
+		for _, ticket := range tickets {
+			s.do(ok, 1, &command.ReturnTicket{Order: order.Order(), Ticket: ticket})
+		}
+	}
+	friend := s.buy(passSection, 1, holdfast.Traits{})
+
+	s.hold(holdfast.SeatRestricted, 1, seller, stalls(2), 2)
+	s.hold(holdfast.SeatRestricted, 1, friend, stalls(2), 1)
+	best := []command.SeatSelection{{Kind: command.SelectBest, Section: stallsSection, Tier: holdfast.AnyTier, Count: 1}}
+	s.free(ok, s.hold(ok, 1, friend, best, 1))
+	s.free(ok, s.hold(ok, 1, standing, placesOf(daySection, 1), 2))
+	s.free(ok, s.hold(ok, 1, seller, placesOf(parkingSection, 1), 4))
+	must(s.t, "the seat", s.order(seller).Tickets[0].Status, holdfast.TicketReturned)
+	must(s.t, "the add-on", s.order(seller).Tickets[2].Status, holdfast.TicketReturned)
+	must(s.t, "the standing ticket", s.order(standing).Tickets[0].Status, holdfast.TicketReturned)
+
+	s.buy(daySection, 1, holdfast.Traits{})
+	must(s.t, "after a sale", s.order(standing).Tickets[0].Status, holdfast.TicketRefunded)
+	s.restore(s.t)
+}
+
+func TestStaffGiveNoPurchaseItsOwnReturnedSeat(t *testing.T) {
+	const ok = holdfast.OK
+	s := newResaleScene(t)
+	seller := s.buy(daySection, 3, holdfast.Traits{})
+	linked := s.hold(ok, 1, seller, placesOf(daySection, 1), 3)
+	s.free(ok, linked)
+	other := s.buy(daySection, 1, holdfast.Traits{})
+	returned := s.order(seller).Seats[:1]
+	s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+	reseat := func(want holdfast.Outcome, id holdfast.HoldID) {
+		t.Helper()
+		s.do(want, 1, &command.ReseatOrder{Order: id.Order(), From: s.order(id).Seats[:1], To: returned})
+	}
+	reseat(holdfast.SeatTaken, seller)
+	reseat(holdfast.SeatTaken, linked)
+	held := s.staffHold(ok, 1, linked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: returned, Count: 1}}, 1)
+	s.do(holdfast.ChangeNotAllowed, 1, &command.ChangeOrder{Order: linked.Order(), Hold: held})
+	s.do(ok, 1, &command.Release{Hold: held, Buyer: held.StaffBuyer()})
+
+	reseat(ok, other)
+	must(s.t, "after another order was reseated", s.order(seller).Tickets[0].Status, holdfast.TicketRefunded)
+}
+
+func TestASeatThatAnAccessCodeGivesAwayIsRefundedInFull(t *testing.T) {
+	const ok = holdfast.OK
+	s := newResaleScene(t)
+	s.edit(1, func(spec *eventspec.Spec) {
+		spec.Resale.Enabled = true
+		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "guest", NeedsCode: true, TierMinor: make([]int64, 4)}}
+	})
+	code := holdfast.AccessCode{1}
+	s.do(ok, 1, &command.PutCodes{Codes: []holdfast.AccessCode{code}, CodeTerms: holdfast.CodeTerms{PriceType: 1}})
+	seller := s.buy(daySection, 1, holdfast.Traits{})
+	s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+	s.free(ok, s.do(ok, 1, &command.Hold{Buyer: people[0], Code: code, Selections: placesOf(daySection, 1)}))
+	must(s.t, "the refund", s.order(seller).Ledger.Owed, 1000)
+}
