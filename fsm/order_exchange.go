@@ -386,6 +386,9 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 		m.state.detailsOf(o).ChangeHolds >= holdfast.ChangeHoldsMax || m.findBuyer(e, buyer) != 0 {
 		return r, holdfast.ChangeNotAllowed
 	}
+	if r.tickets != 0 && asksMoreOfBuyers(&e.spec.Queue, &from.spec.Queue) {
+		return r, holdfast.ChangeNotAllowed
+	}
 	p := m.beginPlan(e, buyer, 0, 0, holdfast.Public)
 	p.replaced = m.replacedSeats(e, &r)
 	p.withheld = e.withheldFrom(&c.Change)
@@ -404,6 +407,15 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 		return r, holdfast.AmountTooSmall
 	}
 	return r, outcome
+}
+
+// asksMoreOfBuyers reports whether one date needs a sign-in or a challenge that the buyers of another have not passed.
+// Signing in for the exchange would not do: the purchase keeps its buyer, so the account's limit would not count it.
+func asksMoreOfBuyers(to, from *eventspec.QueueRules) bool {
+	needsOtherSignIn := to.Identity != eventspec.Anonymous && to.Identity != from.Identity
+	// Without a waiting room, a buyer who pays meets no challenge.
+	hasSameChallenge := to.Challenge == from.Challenge && (from.Enabled || !to.Enabled)
+	return needsOtherSignIn || to.Challenge != eventspec.ChallengeNone && !hasSameChallenge
 }
 
 // withheldFrom returns the available units that a buyer's change may not have. An exchange onto a returned seat would

@@ -190,6 +190,14 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 		from.order.changeHolds == holdfast.ChangeHoldsMax {
 		return holdfast.ChangeNotAllowed
 	}
+	switch wanted, passed := e.spec.Queue, from.event.spec.Queue; {
+	case len(change.tickets) == 0:
+	case wanted.Identity != eventspec.Anonymous && wanted.Identity != passed.Identity:
+		return holdfast.ChangeNotAllowed
+	case wanted.Challenge == eventspec.ChallengeNone:
+	case wanted.Challenge != passed.Challenge, wanted.Enabled && !passed.Enabled:
+		return holdfast.ChangeNotAllowed
+	}
 	empty := e.newHold(holdfast.HoldID(c.ID), holdfast.BuyerID(c.ID))
 	empty.change = change
 	h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, c.Selections)
