@@ -85,6 +85,17 @@ func (s *state) strictestBan(e *event, traits *holdfast.Traits) (ban decision) {
 	return ban
 }
 
+// strictestBanOfPurchase is strictestBan for an order and its linked orders, which other cards may have paid for.
+func (m *Machine) strictestBanOfPurchase(e *event, order uint32) (ban decision) {
+	s := &m.state
+	for _, slot := range append(m.linkedOrdersInMemory(order), order) {
+		if d := s.strictestBan(e, s.traitsOf(s.orders.At(slot))); d.Decision >= ban.Decision {
+			ban = d
+		}
+	}
+	return ban
+}
+
 // isBanned reports whether a person belongs to a banned group, or has the mailbox or the card of an order that does. So a
 // script with a new domain cannot use its old cards.
 func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
@@ -96,7 +107,7 @@ func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 		return true
 	}
 	for _, kind := range personalKinds {
-		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}) {
+		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}, 0) {
 			if s.strictestBan(e, s.traitsOf(s.orders.At(order))).Decision.Bans() {
 				return true
 			}
@@ -194,7 +205,7 @@ func (s *state) ticketsToCancel(o *orderRecord) ticketSet {
 func (m *Machine) cancelIfBanned(e *event, order uint32) bool {
 	o := m.state.orders.At(order)
 	tickets := m.state.ticketsToCancel(o)
-	if tickets == 0 || m.state.strictestBan(e, m.state.traitsOf(o)).Decision != holdfast.BannedAndCancelled {
+	if tickets == 0 || m.strictestBanOfPurchase(e, order).Decision != holdfast.BannedAndCancelled {
 		return false
 	}
 	m.refundInFull(order, tickets, true)

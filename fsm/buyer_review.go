@@ -27,13 +27,48 @@ type reviewItem struct {
 	date   *event
 	order  *orderRecord
 
+	otherCards []holdfast.Trait // those of its linked orders, each once and without its own
+
 	tickets, entries, refusals int
 	isNewPerson                bool // no earlier order has its card, or its mailbox if it has no card
+}
+
+// groups appends the groups that the item belongs to. Some may have the zero trait.
+func (item *reviewItem) groups(to []holdfast.Group) []holdfast.Group {
+	for kind, trait := range item.traits {
+		to = append(to, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
+	}
+	for _, card := range item.otherCards {
+		to = append(to, holdfast.Group{Kind: holdfast.Card, Trait: card})
+	}
+	return to
+}
+
+// otherCardsInShow returns reviewItem.otherCards for the orders of a show that have any.
+func (s *state) otherCardsInShow(e *event) map[holdfast.OrderID][]holdfast.Trait {
+	own := map[holdfast.OrderID]holdfast.Trait{}
+	others := map[holdfast.OrderID][]holdfast.Trait{}
+	for _, date := range s.showOf(e) {
+		for _, o := range s.ordersOf(date) {
+			card := s.traitsOf(o)[holdfast.Card]
+			for _, link := range s.linksOf(o) {
+				own[s.idOf(o)] = card
+				if !slices.Contains(others[link.Order], card) {
+					others[link.Order] = append(others[link.Order], card)
+				}
+			}
+		}
+	}
+	for id, cards := range others {
+		others[id] = slices.DeleteFunc(cards, func(card holdfast.Trait) bool { return card.IsZero() || card == own[id] })
+	}
+	return others
 }
 
 // eachReviewItem calls visit for the orders of all dates of a show, and then for the other items.
 func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 	var item reviewItem
+	otherCards := s.otherCardsInShow(e)
 	people := map[holdfast.Trait]bool{}
 	for _, date := range s.showOf(e) {
 		for _, o := range s.ordersOf(date) {
@@ -49,6 +84,7 @@ func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 				item.isNewPerson = !people[person]
 				people[person] = true
 			}
+			item.otherCards = otherCards[item.id.Order()]
 			visit(&item)
 		}
 	}
@@ -92,12 +128,14 @@ func answerReview(sv *StateView, c *query.Call, q query.ReviewRequest) (holdfast
 	if q.Group.Trait.IsZero() {
 		groups = s.groupsToReview(e)
 	}
+	var ofItem []holdfast.Group
 	s.eachReviewItem(e, func(item *reviewItem) {
 		review.Orders += min(item.tickets, 1)
 		review.Tickets += item.tickets
 		review.Entries += item.entries
-		for kind, trait := range item.traits {
-			if g := groups[holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait}]; g != nil {
+		ofItem = item.groups(ofItem[:0])
+		for _, group := range ofItem {
+			if g := groups[group]; g != nil {
 				item.addTo(g)
 			}
 		}
@@ -129,17 +167,18 @@ func (s *state) groupsToReview(e *event) map[holdfast.Group]*holdfast.ReviewedGr
 	for kind := range seen {
 		seen[kind] = map[holdfast.Trait]struct{}{}
 	}
+	var ofItem []holdfast.Group
 	s.eachReviewItem(e, func(item *reviewItem) {
-		for kind, trait := range item.traits {
-			g := holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait}
+		ofItem = item.groups(ofItem[:0])
+		for _, g := range ofItem {
 			// A ballot has one entry for each mailbox.
-			if trait.IsZero() || g.Kind == holdfast.Mailbox && item.entries > 0 {
+			if g.Trait.IsZero() || g.Kind == holdfast.Mailbox && item.entries > 0 {
 				continue
 			}
-			if _, isRepeated := seen[kind][trait]; (isRepeated || item.entries > 1) && groups[g] == nil {
+			if _, isRepeated := seen[g.Kind][g.Trait]; (isRepeated || item.entries > 1) && groups[g] == nil {
 				groups[g] = &holdfast.ReviewedGroup{Group: g}
 			}
-			seen[kind][trait] = struct{}{}
+			seen[g.Kind][g.Trait] = struct{}{}
 		}
 	})
 	for _, date := range s.showOf(e) {
@@ -177,8 +216,10 @@ func (s *state) judge(e *event, g *holdfast.ReviewedGroup, all *holdfast.Review)
 // addMembers lists the members of a review's only group, and computes what its cancellation would do.
 func (s *state) addMembers(e *event, review *holdfast.Review) {
 	g := &review.Groups[0]
+	var ofItem []holdfast.Group
 	s.eachReviewItem(e, func(item *reviewItem) {
-		if item.id.IsZero() || !item.traits.IsIn(g.Group) {
+		ofItem = item.groups(ofItem[:0])
+		if item.id.IsZero() || !slices.Contains(ofItem, g.Group) {
 			return
 		}
 		member := holdfast.GroupMember{ID: item.id, Event: item.date.ref(), Tickets: item.tickets, Traits: item.traits,

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
@@ -60,16 +61,30 @@ func (s *state) traitsOf(o *orderRecord) *holdfast.Traits {
 
 var noTraits holdfast.Traits
 
-// ordersWithTrait yields the slots of the orders, on all dates of the event's show, that have a trait of personalKinds.
-func (m *Machine) ordersWithTrait(e *event, g holdfast.Group) iter.Seq[uint32] {
+// ordersWithTrait yields the slots of the orders, on all dates of the event's show, whose purchase has a trait of
+// personalKinds. The orders of a purchase differ in their cards if another one has paid for an exchange. own is an order
+// whose linked orders are yielded in any case, or 0.
+func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own uint32) iter.Seq[uint32] {
+	hasTrait := func(order uint32) bool { return m.state.traitsOf(m.state.orders.At(order)).IsIn(g) }
 	return func(yield func(uint32) bool) {
+		linked := m.linkedOrdersInMemory(own)
 		for _, date := range m.state.showOf(e) {
 			x := &date.ordersByTrait
 			for at := x.newest[g]; at != 0; at = x.links[at-1].older {
 				order := x.links[at-1].order
-				if m.state.traitsOf(m.state.orders.At(order)).IsIn(g) && !yield(order) {
+				if !hasTrait(order) {
+					continue
+				}
+				if !yield(order) {
 					return
 				}
+				linked = append(linked, m.linkedOrdersInMemory(order)...)
+			}
+		}
+		slices.Sort(linked)
+		for _, order := range slices.Compact(linked) {
+			if !hasTrait(order) && !yield(order) {
+				return
 			}
 		}
 	}
@@ -83,7 +98,7 @@ func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets, own ui
 			return false
 		}
 		others := uint32(0)
-		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}) {
+		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}, own) {
 			if order != own {
 				h := m.state.holds.At(m.state.orders.At(order).Hold)
 				others += m.state.events[h.Event].ticketCount(h)

@@ -135,7 +135,8 @@ func (e *event) finishMessage() {
 }
 
 // dueEffectView is effectView for a worker, which needs the organizer's words for an email.
-func (s *state) dueEffectView(slot uint32) holdfast.Effect {
+func (m *Machine) dueEffectView(slot uint32) holdfast.Effect {
+	s := &m.state
 	v := s.effectView(slot)
 	x := s.effects.At(slot)
 	notices := &s.events[x.Event].Notices
@@ -149,7 +150,7 @@ func (s *state) dueEffectView(slot uint32) holdfast.Effect {
 	case x.Reason == holdfast.NotificationEventCancelled:
 		v.Text = notices.CancellationText
 	case x.Reason == holdfast.NotificationBanned:
-		v.Text = s.strictestBan(s.events[x.Event], s.traitsOf(s.orders.At(x.Order))).Appeal
+		v.Text = m.strictestBanOfPurchase(s.events[x.Event], x.Order).Appeal
 	}
 	return v
 }

@@ -481,8 +481,26 @@ func (m *Machine) completePaidChange(e *event, slot, payment uint32) holdfast.Ou
 	case outcome != holdfast.OK, plan.difference() != p.Quote.TotalMinor:
 		return holdfast.ChangeNotAllowed
 	}
+	if e.units.TicketsAmong(plan.units) > 0 {
+		origin := m.state.orders.At(plan.order)
+		tickets := m.state.eventOf(origin).ticketCount(m.state.holds.At(origin.Hold))
+		traits := m.state.traitsAfterChange(e, &plan, payment)
+		if outcome := m.checkTraits(e, &traits, tickets, plan.order); outcome != holdfast.OK {
+			return outcome
+		}
+	}
 	m.completeChange(e, slot, &plan, holdfast.SoldByPayment, payment)
 	return holdfast.OK
+}
+
+// traitsAfterChange returns the traits of a change's new order: those of the old one, with the card that has paid for
+// new tickets. The old card still counts, because the orders are linked. payment may be 0.
+func (s *state) traitsAfterChange(e *event, plan *changePlan, payment uint32) holdfast.Traits {
+	traits := *s.traitsOf(s.orders.At(plan.order))
+	if payment != 0 && e.units.TicketsAmong(plan.units) > 0 {
+		traits[holdfast.Card] = cmp.Or(s.payments.At(payment).Traits[holdfast.Card], traits[holdfast.Card])
+	}
+	return traits
 }
 
 // changeOrder completes a change at the box office.
@@ -530,7 +548,7 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	m.endChange(id)
 	origin := *s.orders.At(plan.order)
 	old := s.detailsOf(&origin)
-	details := orderDetails{Quote: plan.quote, EmailHash: old.EmailHash, Traits: old.Traits}
+	details := orderDetails{Quote: plan.quote, EmailHash: old.EmailHash, Traits: s.traitsAfterChange(e, plan, payment)}
 	details.TicketVersion = old.TicketVersion // whoever has lost the purchase to a new address does not get it back
 	var cashier uint16
 	if plan.byStaff {

@@ -19,7 +19,7 @@ func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 		return 1
 	})
 	for _, slot := range slots[:min(max, len(slots))] {
-		if !visit(m.state.dueEffectView(slot)) {
+		if !visit(m.dueEffectView(slot)) {
 			return
 		}
 	}

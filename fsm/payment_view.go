@@ -100,7 +100,7 @@ func (m *Machine) DuePayments(account holdfast.PaymentAccount, max int, visit fu
 		if max < 0 || m.state.effectPriority(effect).Group != group {
 			return false
 		}
-		return rules.Account != account.Name || rules.Mode != account.Mode || visit(m.state.dueEffectView(slot))
+		return rules.Account != account.Name || rules.Mode != account.Mode || visit(m.dueEffectView(slot))
 	})
 }
 
@@ -123,7 +123,7 @@ func (m *Machine) dueMessagesFrom(kind holdfast.EffectKind, from holdfast.EmailP
 		if max < 0 || effect.Kind != kind {
 			return false
 		}
-		leased := m.state.dueEffectView(slot)
+		leased := m.dueEffectView(slot)
 		_, leased.OfferMs = m.offerOf(effect)
 		return visit(leased)
 	})

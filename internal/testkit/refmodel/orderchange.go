@@ -276,8 +276,22 @@ func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outco
 	case outcome != holdfast.OK || price.difference() != p.total:
 		return holdfast.ChangeNotAllowed
 	}
-	m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
-	return holdfast.OK
+	if from := h.change.from; len(h.event.withoutAddOns(h.units)) > 0 {
+		outcome = m.checkPerson(h.event, h.traitsAfterChange(p), len(from.event.withoutAddOns(from.units)), from)
+	}
+	if outcome == holdfast.OK {
+		m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
+	}
+	return outcome
+}
+
+// traitsAfterChange returns the old order's traits, with the card that pays for new tickets. p may be nil.
+func (h *modelHold) traitsAfterChange(p *modelPayment) holdfast.Traits {
+	traits := h.change.from.order.traits
+	if p != nil && !p.traits[holdfast.Card].IsZero() && len(h.event.withoutAddOns(h.units)) > 0 {
+		traits[holdfast.Card] = p.traits[holdfast.Card]
+	}
+	return traits
 }
 
 func (m *model) changeOrder(e *modelEvent, c *command.ChangeOrder) holdfast.Outcome {
@@ -311,10 +325,11 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	c := h.change
 	from := c.from
 	old := from.order
+	traits := h.traitsAfterChange(p)
 	h.change = nil
 	old.pending = nil
 	funds := firstOf(from.funds(), price.moves)
-	o := &modelOrder{kind: kind, mail: old.mail, traits: old.traits, linked: append(slices.Clone(old.linked), from), origin: c,
+	o := &modelOrder{kind: kind, mail: old.mail, traits: traits, linked: append(slices.Clone(old.linked), from), origin: c,
 		corrections: old.corrections}
 	if len(c.tickets) > 0 {
 		m.exchangeTickets(c, price)

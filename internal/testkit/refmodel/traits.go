@@ -32,6 +32,17 @@ func shares(a, b holdfast.Traits, kind holdfast.TraitKind) bool {
 	return !a[kind].IsZero() && a[kind] == b[kind]
 }
 
+// purchaseOf returns an order and its linked orders, without those of offloaded dates.
+func (m *model) purchaseOf(h *modelHold) []*modelHold {
+	isInMemory := func(other *modelHold) bool { return m.holds[other.id] != nil }
+	return append(filter(h.order.linked, isInMemory), h)
+}
+
+// purchaseShares is shares for a person and any order of a purchase.
+func (m *model) purchaseShares(traits holdfast.Traits, h *modelHold, kind holdfast.TraitKind) bool {
+	return slices.ContainsFunc(m.purchaseOf(h), func(other *modelHold) bool { return shares(traits, other.order.traits, kind) })
+}
+
 // decisionsOn returns the show's decisions about the groups of a person. One with an allowed mailbox has none.
 func (m *model) decisionsOn(e *modelEvent, traits holdfast.Traits) (all []holdfast.Decision) {
 	for _, date := range m.datesOf(e) {
@@ -56,7 +67,7 @@ func (m *model) isAllowed(e *modelEvent, traits holdfast.Traits) bool {
 func (m *model) isBanned(e *modelEvent, traits holdfast.Traits) bool {
 	decisions := m.decisionsOn(e, traits)
 	for _, h := range m.ordersInShow(e) {
-		if shares(traits, h.order.traits, holdfast.Mailbox) || shares(traits, h.order.traits, holdfast.Card) {
+		if m.purchaseShares(traits, h, holdfast.Mailbox) || m.purchaseShares(traits, h, holdfast.Card) {
 			decisions = append(decisions, m.decisionsOn(e, h.order.traits)...)
 		}
 	}
@@ -68,7 +79,7 @@ func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, 
 	exceeds := func(kind holdfast.TraitKind) bool {
 		has := 0
 		for _, h := range without(m.ordersInShow(e), own) {
-			if shares(traits, h.order.traits, kind) {
+			if m.purchaseShares(traits, h, kind) || !traits[kind].IsZero() && slices.Contains(h.order.linked, own) {
 				has += len(h.event.withoutAddOns(h.units))
 			}
 		}
@@ -157,7 +168,9 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 func (m *model) cancelBannedOrders(e *modelEvent) {
 	for _, h := range e.orders[:e.toTell[holdfast.NotificationBanned]] {
 		tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Door == "" })
-		isCancelled := slices.Contains(m.decisionsOn(e, h.order.traits), holdfast.BannedAndCancelled)
+		isCancelled := slices.ContainsFunc(m.purchaseOf(h), func(other *modelHold) bool {
+			return slices.Contains(m.decisionsOn(e, other.order.traits), holdfast.BannedAndCancelled)
+		})
 		if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
 			continue
 		}

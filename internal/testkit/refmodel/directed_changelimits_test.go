@@ -1,0 +1,77 @@
+package refmodel
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func TestAPurchaseCountsForEveryCardThatPaidForItsTickets(t *testing.T) {
+	const ok = holdfast.OK
+	const first, second = 1, 2
+	for _, cancelled := range []byte{first, second} {
+		s := newChangeScene(newDice(t, 0), reachedPairs{})
+		for event := range holdfast.EventID(2) {
+			s.edit(event+1, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 2 })
+		}
+		upgrade := func(want holdfast.Outcome, order holdfast.HoldID, card byte) holdfast.HoldID {
+			t.Helper()
+			held := s.hold(ok, 1, order, placesOf(passSection, 2), 1, 2)
+			s.begin(ok, held, 3000, holdfast.Traits{})
+			s.charge(want, held, 3000, personWith(0, 0, card))
+			return held
+		}
+		sale := s.do(ok, 1, &command.Hold{Buyer: people[0], Selections: placesOf(daySection, 1)})
+		buyWithEachCard := func(want holdfast.Outcome) {
+			t.Helper()
+			for _, card := range []byte{first, second} {
+				s.begin(ok, sale, 1000, holdfast.Traits{})
+				s.charge(want, sale, 1000, personWith(0, 0, card))
+			}
+		}
+
+		upgraded := upgrade(ok, s.buy(daySection, 2, personWith(1, 1, first)), second)
+		last := s.hold(ok, 2, upgraded, placesOf(passSection, 2), 1, 2)
+		s.free(ok, last)
+		s.restore(s.t)
+		buyWithEachCard(holdfast.CardOverLimit)
+		other := s.buy(daySection, 2, personWith(2, 2, 3))
+		upgrade(holdfast.CardOverLimit, other, first)
+		upgrade(holdfast.CardOverLimit, other, second)
+		upgrade(ok, other, 3)
+
+		s.do(ok, 1, decide(holdfast.Card, cancelled, holdfast.BannedAndCancelled))
+		s.idle(s.t, 1)
+		must(s.t, "the last ticket", s.order(last).Tickets[0].Status, holdfast.TicketRefunded)
+		buyWithEachCard(holdfast.BuyerBanned)
+	}
+}
+
+func TestAnExchangeSkipsNoSignInOrChallenge(t *testing.T) {
+	const ok = holdfast.OK
+	open := eventspec.QueueRules{Enabled: true}
+	signIn := eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink}
+	account := eventspec.QueueRules{Enabled: true, Identity: eventspec.ByAccount}
+	captcha := eventspec.QueueRules{Enabled: true, Challenge: eventspec.ChallengeCaptcha}
+	captchaIfFree := eventspec.QueueRules{Challenge: eventspec.ChallengeCaptcha}
+	for _, c := range []struct {
+		from, to eventspec.QueueRules
+		want     holdfast.Outcome
+	}{
+		{eventspec.QueueRules{}, open, ok}, {signIn, signIn, ok}, {signIn, open, ok}, {captcha, captcha, ok},
+		{captcha, captchaIfFree, ok}, {open, signIn, holdfast.ChangeNotAllowed}, {signIn, account, holdfast.ChangeNotAllowed},
+		{open, captcha, holdfast.ChangeNotAllowed}, {captchaIfFree, captcha, holdfast.ChangeNotAllowed},
+	} {
+		s := newChangeScene(newDice(t, 0), reachedPairs{})
+		order := s.buy(daySection, 1, holdfast.Traits{})
+		s.edit(2, func(spec *eventspec.Spec) { spec.Queue = c.to })
+		if c.to.Enabled {
+			s.do(ok, 2, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+			s.do(ok, 2, &command.Draw{})
+		}
+		s.edit(1, func(spec *eventspec.Spec) { spec.Queue = c.from })
+		s.hold(c.want, 2, order, placesOf(daySection, 1), 1)
+	}
+}
