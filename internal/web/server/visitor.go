@@ -22,6 +22,8 @@ type Visitor struct {
 	Rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
 	Account   Account                    // has the kind eventspec.Anonymous if not signed in
 	Token     string                     // the queue token from the Authorization header, if any
+	// AccountInHeader is set if Account is from the Authorization header. Such a client need not keep cookies.
+	AccountInHeader bool
 	// Email is the account's confirmed email address, encrypted: see signin.Service.VerifiedAddress.
 	Email string
 }
@@ -54,6 +56,7 @@ func (s *Server) identify(r *http.Request) (v Visitor) {
 	}
 	if a, ok := s.decodeAccount(account); ok {
 		v.Account = a
+		v.AccountInHeader = strings.EqualFold(scheme, "Account")
 	}
 	for _, c := range r.Cookies() {
 		if event, ok := strings.CutPrefix(c.Name, CookieRejoins); ok {

@@ -67,6 +67,9 @@ func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
 		}
 		return s.AccountKey(v.Account, event.FirstDate()), nil
 	}
+	if v.AccountInHeader && v.Account.Kind == eventspec.ByLink { // the header has no room for a secret as well
+		return s.AccountKey(v.Account, event.FirstDate()), nil
+	}
 	if !v.HasSecret {
 		return holdfast.QueueKey{}, ErrTokenMissing
 	}
