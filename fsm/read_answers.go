@@ -67,6 +67,7 @@ var machineAnswers = query.Table(
 		}
 		if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
 			h.PaymentRefusal = m.state.payments.At(slot).Refusal
+			h.PaymentEmailHash = m.state.payments.At(slot).EmailHash
 		}
 		return query.HoldAnswer{Hold: h}, nil
 	}),

@@ -35,6 +35,8 @@ type Hold struct {
 	// PaymentRefusal is 0, or says why the shard has voided that payment: BuyerBanned, MailboxOverLimit or CardOverLimit.
 	// Only GetHold sets it.
 	PaymentRefusal Outcome `cbor:",omitzero"`
+	// PaymentEmailHash is that of the address with which the attempt began, or zero. Only GetHold sets it.
+	PaymentEmailHash EmailHash `cbor:",omitzero"`
 	// Change is set if the hold is for a change of an order, which then decides what it costs. Only GetHold sets it.
 	Change *ChangeQuote `cbor:",omitzero"`
 

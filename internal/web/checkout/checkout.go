@@ -68,7 +68,7 @@ func (s *Service) HoldOfBuyer(
 
 // Begin starts an attempt to pay for a hold. It records the amount due in the shard, and then creates the payment at
 // the provider. If the total is zero, it sells the seats at once. If an attempt is already in progress, Begin returns
-// that one, unless a promotion code changes the total.
+// that one, unless a promotion code changes the total, or the email address is another.
 //
 // A duplicate of a request can arrive minutes after the original. By then the buyer may have cancelled the payment, so
 // the duplicate must not start a new one. Begin recognises it by its idempotency key: see retries.go.
@@ -169,12 +169,13 @@ func (p *purchase) isAsShown() bool {
 	return shown.TotalMinor == nil || due == *shown.TotalMinor || due < *shown.TotalMinor && shown.PromoCode != ""
 }
 
-// needsNewAttempt reports whether a new payment attempt must be started: either none is in progress, or a promotion
-// code has changed the total of the current attempt.
+// needsNewAttempt reports whether a new payment attempt must be started: none is in progress, a promotion code has
+// changed the total of the current attempt, or the buyer has corrected its email address.
 func (p *purchase) needsNewAttempt() bool {
 	hold := p.result.Hold
 	promoChangesTotal := p.request.Promo != holdfast.PromoCode{} && p.newQuote.Total != hold.Amount
-	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && promoChangesTotal
+	addressChanges := hold.PaymentEmailHash != holdfast.EmailHash{} && hold.PaymentEmailHash != p.request.EmailHash
+	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && (promoChangesTotal || addressChanges)
 }
 
 // checkAccount refuses an attempt that this frontend's key cannot serve, before it begins: the organizer cannot correct

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // TestSeatsArePaidFor follows a card payment: the amount is recorded, the browser authorises it, the seats are sold,
@@ -290,4 +291,44 @@ func TestDetailsCanBeChangedAfterAPaymentHasBegun(t *testing.T) {
 	if again := b.Checkout(s, h, webtest.AnnsDetails); again.Attempt != 2 {
 		t.Errorf("the new details begin the attempt %d, want 2", again.Attempt)
 	}
+}
+
+func TestACheckoutWithAnotherAddressBeginsAnotherAttempt(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	h := b.API(s.Frontend, "POST", "/api/v1/events/first/holds", webtest.BestSeats(1)).Want(201).Hold()
+	mistyped := b.Checkout(s.Frontend, h, checkouthttp.CheckoutRequest{Email: "ann@exmaple.org", Name: "Ann"})
+	s.Bank.Pay(mistyped.ClientSecret, "pm_card_visa_chargeDeclined")
+	corrected := checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann"}
+	c := b.Checkout(s.Frontend, h, corrected)
+	if again := b.Checkout(s.Frontend, h, corrected); c.Attempt != 2 || again.Attempt != 2 {
+		t.Errorf("the correction has attempt %d, and its repetition %d; want 2 for both", c.Attempt, again.Attempt)
+	}
+	s.Bank.Pay(c.ClientSecret, "pm_card_visa")
+	if got := s.Show(b.Confirm(s.Frontend, h).WantPayment("sold").Order).Email; got != corrected.Email {
+		t.Errorf("the order's address is %q, want %q", got, corrected.Email)
+	}
+}
+
+func TestABallotsWinnerPaysWithoutCookies(t *testing.T) {
+	s := webtest.NewBallotShop(t, nil, webtest.PairSpec("evening"))
+	withoutCookies := func(b *webtest.Browser) *webtest.Browser {
+		site, err := url.Parse(s.URL)
+		must(t, err)
+		app := webtest.NewBrowser(t)
+		app.HTTP.Jar = nil
+		for _, cookie := range b.HTTP.Jar.Cookies(site) {
+			if cookie.Name == server.CookieAccount {
+				app.Header.Set("Authorization", "Account "+cookie.Value)
+			}
+		}
+		return app
+	}
+	first, second := s.WinnerAndLoser()
+	winner := withoutCookies(first)
+	hold := s.Call(winner, "POST", "/offer", nil).Want(200).Hold()
+	withoutCookies(second).RequestCheckout(s.Frontend, hold, webtest.AnnsDetails).WantError(403, "hold_not_yours")
+	order := winner.Checkout(s.Frontend, hold, webtest.AnnsDetails).Order
+	winner.API(s.Frontend, "GET", "/api/v1/orders/"+order+"/tickets", nil).Want(200)
 }

@@ -327,7 +327,8 @@ paths:
       description: >-
         A repeated request continues the attempt under way. If that has failed, a request with the same Idempotency-Key is refused with
         payment_over, and one with a new key begins the next attempt. A
-        promotion code that changes the total begins another one.
+        promotion code that changes the total begins another one, and so does another email address.
+        Other details change only with a new attempt.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Buyer"}}}}
       responses:
         "200": {description: "The payment, or the order if nothing is to be paid", content: {application/json: {schema: {$ref: "#/components/schemas/Checkout"}}}}
