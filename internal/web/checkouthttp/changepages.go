@@ -172,9 +172,9 @@ func (s *Service) changeReviewPage(r *server.Request, c change) error {
 		Seats: present.Hold(p, c.Hold).Seats, OldWhen: eventinfo.When(from.Spec(), p.Locale),
 		New: money(c.order, quote.NewMinor), Old: money(c.order, -quote.OldMinor), DifferenceMinor: quote.DifferenceMinor,
 		Amount: money(c.order, max(quote.DifferenceMinor, -quote.DifferenceMinor))}
-	if quote.Refused != 0 {
+	v.IsRefused = quote.Refused != 0
+	if v.IsRefused && status.Reason == "" { // the text of a refused payment also tells of its refund
 		v.Problem = server.ErrorText(p.Locale, &holdfast.Refusal{Outcome: quote.Refused})
-		v.IsRefused = true
 	}
 	for _, number := range quote.Tickets {
 		ticket := ordersummary.NewTicket(from.Settings().Layout, c.order.Code, c.order.Tickets[number-1])

@@ -204,7 +204,7 @@ func (s *Service) newPaymentStatusResponse(
 	case status.Refusal != 0:
 		response.State = "failed"
 		response.Reason = status.Refusal.String()
-		response.Message = server.ErrorText(r.Language(), &holdfast.Refusal{Outcome: status.Refusal})
+		response.Message = refusedPaymentText(r.Language(), status.Refusal)
 		response.NextPollMs = 0
 	case status.State == checkout.PaymentFailed:
 		response.State = "failed"
@@ -216,4 +216,12 @@ func (s *Service) newPaymentStatusResponse(
 		response.NextPollMs = 0
 	}
 	return response
+}
+
+// refusedPaymentText says why the shard has refused a payment that the bank had approved, and what becomes of the money.
+func refusedPaymentText(l *locale.Locale, refusal holdfast.Outcome) string {
+	if refusal == holdfast.ChangeNotAllowed { // its usual text is for a buyer who has not paid
+		return l.Text("This change was no longer possible when your payment arrived. We will refund what your bank has charged for it.")
+	}
+	return server.ErrorText(l, &holdfast.Refusal{Outcome: refusal})
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 )
@@ -377,4 +379,44 @@ func TestACorrectionKeepsWhatItDoesNotName(t *testing.T) {
 			t.Errorf("the buyer is %s, %s, %v; want %+v", got.Name, got.Email, got.Billing, want)
 		}
 	}
+}
+
+func TestTheReviewCountsTheCardThatPaysAnUpgrade(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	for _, address := range []string{"ann@example.org", "bob@example.org"} {
+		b := webtest.NewBrowser(t)
+		a, _ := s.Change(b, s.Buy(b, 1, address), upgrade, "pm_card_mastercard")
+		a.WantPayment("sold")
+	}
+	review, err := conn.Ask(t.Context(), s.Cluster.Client, s.Cluster.Event, query.Review, query.ReviewRequest{})
+	must(t, err)
+	var tickets []int
+	for _, g := range review.Groups {
+		if g.Kind == holdfast.Card {
+			tickets = append(tickets, g.Tickets)
+		}
+	}
+	if want := []int{2, 2}; !reflect.DeepEqual(tickets, want) {
+		t.Errorf("the groups of cards have %v tickets, want %v", tickets, want)
+	}
+}
+
+func TestABuyerIsToldOfTheRefundOfARefusedUpgrade(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	order := s.Buy(b, 1, "ann@example.org")
+	_, path := s.Change(b, order, upgrade, "pm_card_visa_chargeDeclined")
+	var begun checkouthttp.CheckoutResponse
+	b.API(s.Frontend, "POST", path+"/checkout", checkouthttp.ChangeConfirmation{DifferenceMinor: 20_00}).Want(200).Into(&begun)
+	webtest.StaffCall(s, organizer.Refund, organizer.RefundRequest{OrderAction: s.Action(order), All: true})
+	s.Bank.Pay(begun.ClientSecret, "pm_card_visa")
+
+	const want = "We will refund what your bank has charged"
+	if got := b.API(s.Frontend, "POST", path+"/confirm", nil).WantPayment("failed").Message; !strings.Contains(got, want) {
+		t.Errorf("the message is %q, want it to contain %q", got, want)
+	}
+	_, change, _ := strings.Cut(path, "/changes/")
+	b.Get(s.Frontend, strings.Replace(s.Link(order), "?", "/change/"+change+"?", 1)).WantText(want)
 }
