@@ -177,6 +177,9 @@ func (reader *OrderReader) Offer(
 	if err != nil {
 		return s, ends, err
 	}
+	for i, t := range quote.Tickets { // the shard gives only sold tickets their days
+		quote.Tickets[i].Days = event.Spec.Tiers[t.Tier].DaysOf(len(event.Spec.Days))
+	}
 	order := holdfast.Order{
 		ID:       id.Order(),
 		Event:    ref,

@@ -102,7 +102,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	if err != nil {
 		return err
 	}
-	v.Event = present.EventHead(p)
+	v.Event = present.EventHeadOfHold(p, h)
 	v.Hold = *present.Hold(p, h)
 	v.Units = h.Seats
 	v.Location = present.Location(p, h.Seats)

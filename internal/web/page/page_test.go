@@ -305,3 +305,13 @@ func TestPolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestALiveOfferDoesNotSayThatSalesHaveEnded(t *testing.T) {
+	p := newPages(t, Config{})
+	for _, offer := range []*Hold{nil, {}} {
+		html := rendered(t, p.Waitlist, WaitlistView{Sale: Sale{State: holdfast.SaleClosed}, Offer: offer})
+		if got, want := strings.Contains(html, "sales have ended"), offer == nil; got != want {
+			t.Errorf("with an offer: %t; the page says that sales have ended: %t, want %t", offer != nil, got, want)
+		}
+	}
+}

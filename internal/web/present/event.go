@@ -30,6 +30,18 @@ func EventHeadOn(p *server.PageRequest, days holdfast.DaySet) page.EventHead {
 	return headOfTranslated(p, eventinfo.OnDays(&p.View.Event.Spec, days))
 }
 
+// EventHeadOfHold is EventHeadOn for the days of a hold's tickets.
+func EventHeadOfHold(p *server.PageRequest, h holdfast.Hold) page.EventHead {
+	spec := &p.View.Event.Spec
+	var days holdfast.DaySet
+	for _, t := range h.Tickets {
+		if !t.AddOn && int(t.Tier) < len(spec.Tiers) { // the cached event may be older than the hold
+			days |= spec.Tiers[t.Tier].DaysOf(len(spec.Days))
+		}
+	}
+	return EventHeadOn(p, days)
+}
+
 // EventHeadOf is EventHead for any event, which may be of another organization.
 func EventHeadOf(p *server.PageRequest, spec *eventspec.Spec) page.EventHead {
 	return headOfTranslated(p, p.BrandOf(spec.Organization).Spec(p.Locale, spec))

@@ -11,7 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -235,4 +237,34 @@ func TestTheListExplainsSharedCapacity(t *testing.T) {
 	b.Get(s, list).WantText("Saturday: only 2 left across all ticket types")
 	webtest.NewBrowser(t).Hold(s, wishFor(seatwish.TicketQuantity{Section: saturdays, Count: 2}))
 	webtest.Until(t, "the pass names its full day", func() bool { return b.Get(s, list).Has("Saturday is sold out.") })
+}
+
+func TestAnOfferOfADayTicketNamesItsDay(t *testing.T) {
+	spec := festivalSpec()
+	spec.Queue.Enabled = true
+	g := webtest.NewCluster(t, spec)
+	s := g.Serve()
+	first := webtest.NewBrowser(t)
+	second := webtest.NewBrowser(t)
+	first.Join(s)
+	s.Admit(1)
+	first.Poll(s)
+	h := first.Hold(s, wishFor(seatwish.TicketQuantity{Section: saturdays, Count: 3}))
+	second.Join(s)
+	second.API(s, "POST", "/api/v1/events/dunes/waitlist", map[string]int{"count": 1, "section": saturdays}).Want(200)
+	first.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(204)
+	g.Shards.Advance(time.Second)
+	var offers []holdfast.HoldID
+	webtest.Until(t, "the ticket is offered", func() bool {
+		v, _ := queue.ReadVisitor(t.Context(), g.Client, g.Event, webtest.AnonymousKeyOf(t, s, second).Buyer())
+		offers = v.Holds
+		return len(offers) > 0
+	})
+	emailed, _, err := ordersummary.NewOrderReader(g.Client).Offer(t.Context(), g.Event, offers[0])
+	must(t, err)
+	if got := emailed.Days(); got != 0b10 {
+		t.Errorf("the email is about the days %b, want 10", got)
+	}
+	second.Get(s, "/e/dunes/waitlist").WantText("reserved for you", "2 September").WantNoText("14:00 –")
+	second.Get(s, "/e/dunes/checkout").WantText("2 September").WantNoText("14:00 –")
 }

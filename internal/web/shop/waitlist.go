@@ -282,6 +282,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 			if len(record.Holds) > 0 && (record.State == holdfast.QueueEntryOffered || record.Holds[0].IsEmailedOffer()) {
 				if h, ok := s.OpenHold(p); ok {
 					v.Offer = present.Hold(p, h)
+					v.Event = present.EventHeadOfHold(p, h)
 				}
 			}
 		}
