@@ -60,7 +60,7 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	case c.ExpectedVersion != 0 && c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
 	}
-	r := checkNewDate(old, &next, now)
+	r := refusalOf(holdfast.EventInvalid, cmp.Or(old.CheckNewDate(&next, now), next.Validate()))
 	written := next // as the next edit will describe it, without the times that were kept
 	written.ResolveTimes()
 	if r == nil && !eventspec.Equal(written.SaleTimes(), next.SaleTimes()) {
@@ -91,27 +91,6 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	m.state.touchRecord(e)
 	m.announce(e)
 	return holdfast.OK
-}
-
-func checkNewDate(old, next *eventspec.Spec, nowMs int64) *explanation {
-	was := &old.Details
-	is := &next.Details
-	until := next.Postponed.RefundUntilMs
-	switch {
-	case !was.Starts.IsSet():
-		return invalid("starts", "the event has no date yet: write it into the event's file")
-	case is.Starts.UnixMs <= nowMs:
-		return invalid("starts", "the new start is in the past")
-	case is.Starts.UnixMs == next.Postponed.FromMs:
-		return invalid("starts", "the event already has this date")
-	case was.Doors.IsSet() && !is.Doors.IsSet():
-		return invalid("doors", "the event has a doors time, so enter a new one")
-	case was.Ends.IsSet() && !is.Ends.IsSet():
-		return invalid("ends", "the event has an end time, so enter a new one")
-	case until != 0 && (until <= nowMs || until > is.Starts.UnixMs):
-		return invalid("refund-until", "it must be between now and the new start")
-	}
-	return refusalOf(holdfast.EventInvalid, next.Validate())
 }
 
 // returnUntilMs returns until when the buyer may return the order because of a postponement, or 0 if no postponement

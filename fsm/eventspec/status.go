@@ -52,6 +52,35 @@ type Postponement struct {
 	FromMs int64 `cbor:"1,keyasint,omitzero"`
 	// Deadline for buyers to return their orders; 0 means no returns.
 	RefundUntilMs int64 `cbor:"2,keyasint,omitzero"`
+	// The start before the first postponement; 0 unless there were several.
+	FirstMs int64 `cbor:"3,keyasint,omitzero"`
+}
+
+// OriginalStartMs returns when the event was to start before any postponement.
+func (s *Spec) OriginalStartMs() int64 {
+	return cmp.Or(s.Postponed.FirstMs, s.Postponed.FromMs, s.Details.Starts.UnixMs)
+}
+
+// CheckNewDate returns why the event cannot be postponed to the times and the deadline for returns of next, or nil.
+func (s *Spec) CheckNewDate(next *Spec, nowMs int64) error {
+	was := &s.Details
+	is := &next.Details
+	until := next.Postponed.RefundUntilMs
+	switch {
+	case !was.Starts.IsSet():
+		return invalid("starts", "the event has no date yet: write it into the event's file")
+	case is.Starts.UnixMs <= nowMs:
+		return invalid("starts", "the new start is in the past")
+	case is.Starts.UnixMs == was.Starts.UnixMs && s.Postponed.FromMs == 0:
+		return invalid("starts", "the event already has this date")
+	case was.Doors.IsSet() && !is.Doors.IsSet():
+		return invalid("doors", "the event has a doors time, so enter a new one")
+	case was.Ends.IsSet() && !is.Ends.IsSet():
+		return invalid("ends", "the event has an end time, so enter a new one")
+	case until != 0 && (until <= nowMs || until > is.Starts.UnixMs):
+		return invalid("refund-until", "it must be between now and the new start")
+	}
+	return nil
 }
 
 // WaitlistOfferMsDefault is how long seats stay reserved after they are offered by email to a buyer on the waitlist.

@@ -42,6 +42,9 @@ func init() {
 
 	handle(organizer.PreviewPostponement, func(c *Call, in *organizer.Postponement) (organizer.Announcement, error) {
 		to, err := parseNewDate(*in, &c.Event.Spec, c.now())
+		if err == nil {
+			err = to.check(c.Event, c.now())
+		}
 		if err != nil {
 			return organizer.Announcement{}, err
 		}

@@ -3,6 +3,7 @@ package operation
 // This file reads the new date of a postponed event.
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // newDate is when a postponed event takes place. Times in the venue's time zone stay the same on the clock if that zone's
@@ -37,6 +39,20 @@ func (to newDate) command(e *view.Event, confirm bool) *command.PostponeEvent {
 	return &command.PostponeEvent{ExpectedVersion: e.Version, Confirm: confirm, Days: days,
 		Doors: localTime(to.Doors, zone), Starts: localTime(to.Starts, zone), Ends: localTime(to.Ends, zone),
 		RefundUntilMs: holdfast.WallMs(to.RefundUntil)}
+}
+
+// check returns the refusal that the shard would give these times, or nil.
+func (to newDate) check(e *view.Event, now time.Time) error {
+	cmd := to.command(e, false)
+	next := e.Spec
+	next.Details.Doors = cmd.Doors
+	next.Details.Starts = cmd.Starts
+	next.Details.Ends = cmd.Ends
+	next.Postponed.RefundUntilMs = cmd.RefundUntilMs
+	if wrong, ok := errors.AsType[*holdfast.Error](e.Spec.CheckNewDate(&next, now.UnixMilli())); ok {
+		return conn.WithOp("postpone event", conn.Invalid(wrong.Field, "%s; nothing was changed", wrong.Message))
+	}
+	return nil
 }
 
 // localTime converts t. It keeps the time on the clock too if t is in the given zone, unless that time occurs twice.
@@ -70,6 +86,10 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 		if n.Ends != "" {
 			return to, invalidOrder("ends", "a festival ends with its last day: change that day's hours afterwards")
 		}
+		if first := days[0]; first.Starts.UnixMs >= first.Ends.UnixMs {
+			return to, invalidOrder("starts", "the first day ends at %s: choose an earlier start, or change that day's hours first",
+				timezone.In(first.Ends.UnixMs, zone).Format("15:04"))
+		}
 		to.Starts = timezone.In(days[0].Starts.UnixMs, zone)
 		to.Ends = timezone.In(days[len(days)-1].Ends.UnixMs, zone)
 	}
@@ -93,7 +113,7 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 }
 
 // daysFrom returns a festival's days, moved by as many calendar days as its start. They keep their hours on the venue's
-// clock, but the first day starts at the new time, unless it has ended by then.
+// clock, but the first day starts at the new time.
 func daysFrom(s *eventspec.Spec, starts time.Time) []eventspec.Day {
 	zone := s.TimeZone.Name
 	shift := daysBetween(timezone.In(s.Details.Starts.UnixMs, zone), timezone.In(starts.UnixMilli(), zone))
@@ -107,7 +127,7 @@ func daysFrom(s *eventspec.Spec, starts time.Time) []eventspec.Day {
 	for i, day := range s.Days {
 		days[i].Starts = move(day.Starts)
 		days[i].Ends = move(day.Ends)
-		if i == 0 && starts.UnixMilli() < days[i].Ends.UnixMs {
+		if i == 0 {
 			days[i].Starts = localTime(starts, zone)
 		}
 	}

@@ -89,6 +89,41 @@ func TestAPostponedFestivalEndsWithItsLastDay(t *testing.T) {
 	}
 }
 
+func TestAFestivalStartsAtTheTypedTimeOrIsNotPostponed(t *testing.T) {
+	const zone = "Europe/Berlin"
+	day := eventspec.Day{Starts: must(timezone.Parse("2027-01-08 08:00", zone)), Ends: must(timezone.Parse("2027-01-08 18:00", zone))}
+	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: zone}, Days: []eventspec.Day{day},
+		Details: eventspec.Details{Starts: day.Starts, Ends: day.Ends}}
+	for hour := range 24 {
+		typed := fmt.Sprintf("2027-01-15 %02d:00", hour)
+		to, err := parseNewDate(organizer.Postponement{Starts: typed}, &spec, time.Time{})
+		got := to.Starts.Format("2006-01-02 15:04")
+		if hour < 18 && (err != nil || got != typed) {
+			t.Errorf("it starts at %s, %v; want %s", got, err, typed)
+		}
+		if hour >= 18 && !errors.Is(err, holdfast.Invalid) {
+			t.Errorf("postponed to %s, it starts at %s, %v; want %v", typed, got, err, holdfast.Invalid)
+		}
+	}
+}
+
+func TestThePreviewRefusesTheDatesThatAPostponementRefuses(t *testing.T) {
+	s := newShop(t)
+	s.newRun("")
+	for _, to := range []organizer.Postponement{
+		{Starts: "2091-05-01 20:00"},
+		{Starts: "1999-05-01 20:00"},
+		{Starts: "2091-05-08 20:00", RefundUntil: "2091-05-09 20:00"},
+	} {
+		to.Event = "d1"
+		_, want := organizer.PostponeEvent.Call(s.Context(), s.owner, to)
+		_, got := organizer.PreviewPostponement.Call(s.Context(), s.owner, to)
+		if want == nil || fmt.Sprint(got) != want.Error() {
+			t.Errorf("the preview of %+v: %v, want %v", to, got, want)
+		}
+	}
+}
+
 // A date on 20 May is postponed by ten days, on different days of its sale.
 func TestRelativeTimesMoveWithTheDateUnlessTheyHavePassed(t *testing.T) {
 	file := strings.NewReplacer(`"50.00"}`, `"50.00", steps: [{name: Early, price: 40, until: 12d before start}]}`,
