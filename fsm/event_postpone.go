@@ -45,6 +45,7 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 		latest.AtMs = e.Life.Postponements[n-1].AtMs
 	} else {
 		next.Postponed.FromMs = old.Details.Starts.UnixMs
+		next.Postponed.FirstMs = cmp.Or(old.Postponed.FirstMs, old.Postponed.FromMs)
 	}
 	// The new postponement covers the orders of all earlier ones, so only those with a later deadline still matter.
 	earlier := slices.DeleteFunc(slices.Clone(e.Life.Postponements), func(p postponement) bool {

@@ -1,6 +1,10 @@
 package eventspec
 
-import "github.com/holdfast-db/holdfast/fsm/holdfast"
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
 
 // Status says whether an event is a draft, published, deleted or cancelled. Whether it is on sale is a separate state,
 // holdfast.SaleState.
@@ -93,6 +97,8 @@ func (s *Spec) validateWaitlistAndPostponement() error {
 	case p == Postponement{}:
 	case p.FromMs <= 0 || p.RefundUntilMs < 0 || max(p.FromMs, p.RefundUntilMs) > InstantMsMax:
 		return invalid("postponed", "%d and %d are not instants in Unix milliseconds", p.FromMs, p.RefundUntilMs)
+	case p.FirstMs < 0 || p.FirstMs > InstantMsMax:
+		return invalid("postponed", "%d is not an instant in Unix milliseconds", p.FirstMs)
 	}
 	return nil
 }

@@ -119,10 +119,10 @@ func openingOf(original *eventspec.Spec, dates []view.Event) time.Time {
 		}
 		return all
 	}
-	openingMs := cmp.Or(original.Postponed.FromMs, original.Details.Starts.UnixMs)
+	openingMs := original.OriginalStartMs()
 	for i := range dates {
 		if s := &dates[i].Spec; s.Details.Starts.IsSet() && slices.Equal(instants(s), instants(original)) {
-			openingMs = min(openingMs, cmp.Or(s.Postponed.FromMs, s.Details.Starts.UnixMs))
+			openingMs = min(openingMs, s.OriginalStartMs())
 		}
 	}
 	return timezone.In(openingMs, original.TimeZone.Name)
@@ -270,8 +270,10 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	}
 	listed := len(show.Dates)
 	for _, start := range starts {
-		startsThen := func(e view.Event) bool { return e.Spec.Details.Starts.UnixMs == start.UnixMilli() }
-		if slices.ContainsFunc(existing, startsThen) {
+		isThatWeek := func(e view.Event) bool {
+			return e.Spec.Details.Starts.UnixMs == start.UnixMilli() || e.Spec.OriginalStartMs() == start.UnixMilli()
+		}
+		if slices.ContainsFunc(existing, isThatWeek) {
 			continue
 		}
 		date := dateLike(&c.Event.Spec, start, c.Event.Spec.TimeZone.Name)

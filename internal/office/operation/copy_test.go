@@ -260,3 +260,17 @@ sections: [{name: Floor, tier: all, capacity: 9}]}`})
 		t.Errorf("the checks say %s, want it to contain %q", checks, want)
 	}
 }
+
+func TestARepetitionLeavesOutTheWeekOfAPostponedDate(t *testing.T) {
+	s := newShop(t)
+	s.newRun("", "") // on 1 and 2 May
+	repeat := func(weeks int) []organizer.Event {
+		return do(s, organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: "d1"}, Weeks: weeks}).Items
+	}
+	moved := organizer.EventAction{Event: repeat(1)[0].Name}
+	do(s, organizer.PublishEvent, moved)
+	for i, starts := range []string{"2091-05-09 20:00", "2091-05-10 20:00", "2091-05-11 20:00"} {
+		do(s, organizer.PostponeEvent, organizer.Postponement{EventAction: moved, Starts: starts})
+		s.equal("new dates of one more week, after a postponement to "+starts, len(repeat(i+2)), "1")
+	}
+}

@@ -28,6 +28,7 @@ type writtenShow struct {
 type writtenDate struct {
 	name        string
 	day         int // of 2091, at 20:00 local time
+	firstDay    int // before its first postponement, or 0
 	venue, zone string
 	price, rows int
 	press       map[int]bool // whether a seat of row A is the press's
@@ -142,6 +143,7 @@ func (h *showHistory) cancelDate(w *writtenShow, d *writtenDate) {
 }
 
 func (h *showHistory) postpone(_ *writtenShow, d *writtenDate) {
+	d.firstDay = cmp.Or(d.firstDay, d.day)
 	d.day = h.newDay()
 	do(h.shop, organizer.PostponeEvent, organizer.Postponement{EventAction: organizer.EventAction{Event: d.name}, Starts: d.localStart()})
 }
@@ -167,8 +169,9 @@ func (h *showHistory) allocate(_ *writtenShow, d *writtenDate) {
 func (h *showHistory) repeat(w *writtenShow, d *writtenDate) {
 	next := *d
 	next.day += 7
+	next.firstDay = 0
 	next.press = nil
-	if slices.ContainsFunc(w.dates, func(other *writtenDate) bool { return other.day == next.day }) {
+	if slices.ContainsFunc(w.dates, func(other *writtenDate) bool { return other.day == next.day || other.firstDay == next.day }) {
 		return
 	}
 	next.name = do(h.shop, organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: d.name}, Weeks: 1}).Items[0].Name

@@ -132,6 +132,9 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 		notices, _ := e.impactOf(&next)
 		e.tellBuyers(notices...)
 	} else {
+		if next.Postponed.FirstMs == 0 {
+			next.Postponed.FirstMs = next.Postponed.FromMs
+		}
 		next.Postponed.FromMs = old.Starts.UnixMs
 		if times[0] > m.wallMs+dayMs/4 {
 			m.sendGuestsHome(e)

@@ -110,6 +110,7 @@ func Any(t *rapid.T) eventspec.Spec {
 		s.Postponed = eventspec.Postponement{
 			FromMs:        from,
 			RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds"),
+			FirstMs:       rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "first start"),
 		}
 	}
 	s.HideStock = rapid.Bool().Draw(t, "hidden stock")
