@@ -195,13 +195,14 @@ type keptOffPlan struct {
 	toBlock       map[seatKey]bool // seats whose allocation is gone
 }
 
-// keepAllocated changes the valid description next, so that the seats which Allocate has moved stay where they are.
-func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan keptOffPlan) {
+// keepAllocated changes the valid description u.next, so that the seats which Allocate has moved stay where they are.
+func (e *event) keepAllocated(u *update) (plan keptOffPlan) {
 	if len(e.KeptOff.Allocated) == 0 {
 		return plan
 	}
+	next := &u.next
 	fresh := next.FreshLayout()
-	names := e.allocatedAfter(next, fresh, fromScratch)
+	names := e.allocatedAfter(u, fresh)
 	indexes := map[string]holdfast.AllocationIndex{}
 	for i, a := range next.Allocations {
 		if index := holdfast.AllocationIndex(i + 1); index != next.Accessible.Allocation {
@@ -231,25 +232,30 @@ func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan kept
 }
 
 // allocatedAfter returns seatsKeptOff.Allocated with the names that its seats and allocations have in the description
-// next, whose fresh layout is given.
-func (e *event) allocatedAfter(next *eventspec.Spec, fresh *eventspec.Layout, fromScratch bool) map[seatKey]string {
+// u.next, whose fresh layout is given.
+func (e *event) allocatedAfter(u *update, fresh *eventspec.Layout) map[seatKey]string {
+	next := &u.next
 	has := func(spec *eventspec.Spec, name string) bool {
 		return slices.ContainsFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
 	}
 	renamed := map[string]string{}
-	for i := range min(len(e.spec.Allocations), len(next.Allocations)) {
-		if old, now := e.spec.Allocations[i].Name, next.Allocations[i].Name; !has(next, old) && !has(e.spec, now) {
-			renamed[old] = now
+	for i, old := range e.spec.Allocations {
+		renamed[old.Name] = u.renamed.Allocations[i].Name
+		if len(u.renames) > 0 || i >= len(next.Allocations) {
+			continue
+		}
+		if now := next.Allocations[i].Name; !has(next, old.Name) && !has(e.spec, now) {
+			renamed[old.Name] = now
 		}
 	}
 	layout := e.units.Layout(e.spec)
 	names := e.KeptOff.allocationsBySeat()
 	followed := make(map[seatKey]string, len(names))
-	renumbering := layout.Renumber(next, fromScratch)
+	renumbering := layout.WithNames(u.renamed).Renumber(next, u.fromScratch)
 	for _, seat := range describedSeats(e.spec, layout, names) {
 		at, _ := layout.SeatLocation(seat.unit)
 		to, kept := renumbering.Unit(seat.unit)
-		if fromScratch {
+		if u.fromScratch {
 			at, _ = fresh.SeatLocation(to)
 		}
 		if kept && hasLocation(next, at) {

@@ -22,8 +22,9 @@ type update struct {
 	refusal *explanation
 	impacts []view.Impact
 
-	renamed        *eventspec.Spec // the current description, with the names that next gives to its parts
-	fromScratch    bool            // the event is unused, so its seats are numbered anew
+	renames        eventspec.Renames // those that the organizer has stated
+	renamed        *eventspec.Spec   // the current description, with the names that next gives to its parts
+	fromScratch    bool              // the event is unused, so its seats are numbered anew
 	renumbering    *eventspec.Renumbering
 	removal        seating.Removal
 	keptOff        keptOffPlan
@@ -35,7 +36,7 @@ type update struct {
 
 // updateEvent executes PutEvent for an event that exists.
 func (m *Machine) updateEvent(e *event, c *command.PutEvent) holdfast.Outcome {
-	u := m.planUpdate(e, &c.Spec)
+	u := m.planUpdate(e, &c.Spec, c.Renames)
 	outcome := m.checkUpdates(e, c, []*command.PutEvent{c}, []*update{u})
 	if outcome == holdfast.OK && !u.same {
 		m.applyUpdate(e, u)
@@ -83,15 +84,15 @@ func noRoomForCodes() *explanation {
 
 // Plan says what applying a valid description to an event would do. It returns false if the shard does not have the
 // event, or if it is deleted.
-func (m *Machine) Plan(id holdfast.EventID, written *eventspec.Spec) (view.Plan, bool) {
+func (m *Machine) Plan(id holdfast.EventID, written *eventspec.Spec, renames ...eventspec.Rename) (view.Plan, bool) {
 	if e := m.liveEvent(id); e != nil {
-		return m.planEvent(e, written), true
+		return m.planEvent(e, written, renames...), true
 	}
 	return view.Plan{}, false
 }
 
-func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
-	u := m.planUpdate(e, written)
+func (m *Machine) planEvent(e *event, written *eventspec.Spec, renames ...eventspec.Rename) view.Plan {
+	u := m.planUpdate(e, written, renames)
 	p := view.Plan{Current: m.eventView(e), Next: u.next}
 	if r := u.refusal; r != nil {
 		p.Refusal = &holdfast.Refusal{Op: "plan event", Outcome: r.outcome, Version: e.version, Field: r.Field,
@@ -110,8 +111,8 @@ func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
 }
 
 // planUpdate works out what applying the organizer's valid description would do.
-func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
-	u := &update{next: *written}
+func (m *Machine) planUpdate(e *event, written *eventspec.Spec, renames eventspec.Renames) *update {
+	u := &update{next: *written, renames: renames}
 	u.refusal = m.mergeDescription(e, u)
 	if u.refusal != nil {
 		return u
@@ -163,8 +164,15 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 		return notAsWritten()
 	}
 	u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0
-	if !u.fromScratch {
+	switch {
+	case len(u.renames) > 0:
+		u.renamed = old.Renamed(u.renames, next)
+	case u.fromScratch:
+		u.renamed = old
+	default:
 		u.renamed = old.RenamedLike(next)
+	}
+	if !u.fromScratch {
 		u.reshapedSeats = next.ReshapedSeats(u.renamed)
 		if u.reshapedSeats > eventspec.ReshapedSeatsMax {
 			return conflict("sections", "this removes or reshapes %d seats of an event in use, at most %d: "+
@@ -179,7 +187,7 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	if r := refusalOf(holdfast.EventConflict, next.Validate()); r != nil {
 		return r
 	}
-	u.keptOff = e.keepAllocated(next, u.fromScratch)
+	u.keptOff = e.keepAllocated(u)
 	if u.keptOff.stayAllocated > 0 {
 		return refusalOf(holdfast.EventConflict, next.Validate())
 	}
@@ -246,13 +254,14 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 
 // planSeats finds the seats that the update removes or brings back, and refuses if buyers have any that would change.
 func (m *Machine) planSeats(e *event, u *update) *explanation {
-	layout := e.units.Layout(e.spec)
+	layout := e.units.Layout(e.spec).WithNames(u.renamed)
 	if !u.fromScratch {
-		if field, reason, seats := layout.WithNames(u.renamed).Conflict(&u.next, e.units.IsTaken); field != "" {
+		if field, reason, seats := layout.Conflict(&u.next, e.units.IsTaken); field != "" {
 			return conflict(field, "%s", reason).naming(seats)
 		}
 	}
 	u.renumbering = layout.Renumber(&u.next, u.fromScratch)
+	u.renumbering.ByNameOnly = len(u.renames) > 0
 	if u.fromScratch {
 		u.removal = e.units.PlanRenumbering(u.renumbering)
 	} else {

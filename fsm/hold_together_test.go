@@ -186,3 +186,43 @@ func TestAReturnedTicketThatHadEnteredWaitsForStaff(t *testing.T) {
 	s.must(holdfast.OK, &command.Scan{Scan: holdfast.ScanID{1}, Ticket: code, Door: "Yard", OfflineMs: before})
 	equal(t, "afterwards", s.figures().Problems.UsedReturns.Count, 1)
 }
+
+func TestStatedRenamesDecideWhichPartIsWhich(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.AddAddOn("Parking", 500, 2, 2)
+		spec.AddAddOn("Programme", 300, 2, 2)
+	})
+	s.paidOrder("pi", 0)
+	before, _ := s.m.Event(theEvent)
+	tier := len(before.Spec.Tiers) - 2
+	section := len(before.Spec.Sections) - 2
+	for _, c := range []struct {
+		written []string
+		renames []string // pairs of an old and a new name
+		want    string   // the stored add-ons, in the order of their indexes
+	}{
+		{[]string{"Backstage", "Programme"}, nil, "[Backstage Programme]"},
+		{[]string{"Backstage", "Programme"}, []string{"Parking", ""}, "[Parking Programme Backstage]"},
+		{[]string{"Programme", "Parking"}, []string{"Parking", "Programme", "Programme", "Parking"}, "[Programme Parking]"},
+		{[]string{"Parking", "Bar"}, []string{"Parking", "", "Programme", "Parking"}, "[Parking (2) Parking Bar]"},
+	} {
+		spec := before.Spec.Clone()
+		for i, name := range c.written {
+			spec.Tiers[tier+i].Name = name
+			spec.Sections[section+i].Name = name
+		}
+		var renames eventspec.Renames
+		for i := 0; i < len(c.renames); i += 2 {
+			renames = append(renames, eventspec.Rename{List: eventspec.ListAddOns, From: c.renames[i], To: c.renames[i+1]})
+		}
+		plan, _ := s.m.Plan(theEvent, &spec, renames...)
+		if plan.Refusal != nil {
+			t.Fatalf("%v: %v, want no refusal", renames, plan.Refusal)
+		}
+		var got []string
+		for _, addOn := range plan.Next.Tiers[tier:] {
+			got = append(got, addOn.Name)
+		}
+		equal(t, fmt.Sprint(renames), fmt.Sprint(got), c.want)
+	}
+}

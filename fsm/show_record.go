@@ -116,7 +116,7 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 	overrides := make([]*dateRecord, len(puts))
 	for i, put := range puts {
 		date := m.event(put.Event)
-		updates[i] = m.planUpdate(date, &put.Spec)
+		updates[i] = m.planUpdate(date, &put.Spec, put.Renames)
 		overrides[i] = newDateRecord(&c.Show, c.Show.Dates[i])
 		same = same && updates[i].same && date.overrides != nil && eventspec.Equal(date.overrides, overrides[i])
 	}

@@ -207,8 +207,7 @@ func (p Placement) follows(other Placement) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
 
-// mergeTiers reorders the price tiers of s so that each keeps its index from the old spec. A new tier at the index of a
-// dropped one is treated as the same tier under a new name.
+// mergeTiers reorders the price tiers of s so that each keeps its index from the old spec.
 func (s *Spec) mergeTiers(old *Spec) {
 	tiers := edited(old.Tiers, func(t *Tier) {
 		t.Removed = !t.AddOn
@@ -217,7 +216,7 @@ func (s *Spec) mergeTiers(old *Spec) {
 	})
 	indexes := make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
-		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.AddOn && !b.AddOn && !b.Removed })
+		at := indexOf(old.Tiers, t.Name)
 		if at < 0 {
 			at = len(tiers)
 			tiers = append(tiers, t)

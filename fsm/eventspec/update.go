@@ -68,7 +68,7 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 
 // Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
 // reason. A held or sold seat must keep its label and its tier; ForbiddenChange has the other rules. To allow new names,
-// use the layout of Spec.RenamedLike.
+// use the layout of Spec.Renamed or Spec.RenamedLike.
 // blockingUnits lists up to holdfast.UnitsPerHoldMax held or sold seats that the update would change.
 func (l *Layout) Conflict(
 	next *Spec, taken func(holdfast.SeatIndex) bool,
@@ -200,6 +200,10 @@ func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (u
 // updated spec, matching them by name. This lets blocked seats and access codes survive an update. It is not safe for
 // concurrent use.
 type Renumbering struct {
+	// ByNameOnly is for a layout that has the names of Spec.Renamed. Otherwise a phase, an allocation or a price type whose
+	// name is gone is matched with a new one that is in its place and like it.
+	ByNameOnly bool
+
 	from *Layout
 	next *Spec
 
@@ -318,6 +322,14 @@ func (r *renumberedRow) unitOf(old *Row, position uint32) (holdfast.SeatIndex, b
 	return r.first + holdfast.SeatIndex(at), found
 }
 
+// successor returns the index that from[i] has in the updated list, or -1 if the update dropped it.
+func successor[T named](r *Renumbering, from, to []T, i int, alike func(a, b T) bool) int {
+	if r.ByNameOnly {
+		return indexOf(to, from[i].name())
+	}
+	return matchingIndex(from, to, i, alike)
+}
+
 // Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated
 // spec. If the update removes an item that the code refers to, Terms instead returns the item's field, such as
 // "phases", and its name.
@@ -325,13 +337,13 @@ func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
 		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
-		t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike))
+		t.Phase = uint8(1 + successor(r, s.Phases, r.next.Phases, i, alike))
 		if t.Phase == 0 {
 			return holdfast.CodeTerms{}, "phases", s.Phases[i].Name
 		}
 	}
 	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
-		at := matchingIndex(s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
+		at := successor(r, s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
 			return slices.Equal(a.Spans, b.Spans)
 		})
 		t.Allocation = holdfast.AllocationIndex(1 + at)
@@ -340,7 +352,7 @@ func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms
 		}
 	}
 	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
-		at := matchingIndex(s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
+		at := successor(r, s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
 			return slices.Equal(a.TierMinor, b.TierMinor)
 		})
 		t.PriceType = holdfast.PriceTypeIndex(at)

@@ -191,3 +191,58 @@ func TestASoldTicketTypeIsRenamedAndKeepsItsStockAndItsDay(t *testing.T) {
 		t.Errorf("the receipt is for %s", got)
 	}
 }
+
+func TestARemovedRowDoesNotPassItsTicketsToANewOne(t *testing.T) {
+	b := newFestival(t)
+	b.sellAtFestival("Sunday ticket")
+	e := b.named("dunes")
+	hold, err := b.client.StaffHold(b.Context(), client.StaffHoldRequest{Event: e.EventRef,
+		Selections: []client.Selection{client.SeatIndexes([]holdfast.SeatIndex{0}), client.AddOn{Name: "Camping", Count: 1}}})
+	b.must(err)
+	_, err = b.client.Sell(b.Context(),
+		client.SellRequest{Event: e.EventRef, Hold: hold.ID, SaleKind: holdfast.SoldForCash, Amount: hold.Total()})
+	b.must(err)
+
+	b.form(dunes+"/edit/checkout").send("add", "add_ons").send("add_ons[Camping].remove", "on",
+		"entrances[Camp%20site].remove", "on", "add_ons[#1].name", "Backstage", "add_ons[#1].price", "150",
+		"add_ons[#1].stock", "9000").is(422, "buyers have seats that this change removes", "Camping")
+	b.form(dunes+"/edit/prices").send("add", "tiers").send("tiers[Sunday%20ticket].remove", "on",
+		"tiers[#1].name", "VIP", "tiers[#1].price", "400", "tiers[#1].days", "Sunday").
+		is(422, "buyers have seats that this change removes", "Sunday ticket")
+}
+
+func TestTicketsStayWithTheirRowWhateverNamesTheRowsGet(t *testing.T) {
+	const friday, saturday, sunday = "tiers[Friday%20ticket]", "tiers[Saturday%20ticket]", "tiers[Sunday%20ticket]"
+	for name, edit := range map[string]struct {
+		inputs []string
+		want   string // the names of the tickets that were sold for Saturday and Sunday
+	}{
+		"each takes the next name": {[]string{friday + ".name", "Saturday ticket", saturday + ".name", "Sunday ticket",
+			sunday + ".name", "Monday ticket"}, "Sunday ticket, Monday ticket"},
+		"two swap": {[]string{saturday + ".name", "Sunday ticket", sunday + ".name", "Saturday ticket"},
+			"Sunday ticket, Saturday ticket"},
+		"one before it is removed": {[]string{friday + ".remove", "on", saturday + ".name", "Opening"},
+			"Opening, Sunday ticket"},
+		"one takes the name of a removed one": {[]string{friday + ".remove", "on", sunday + ".name", "Friday ticket"},
+			"Saturday ticket, Friday ticket"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newFestival(t)
+			orders := []holdfast.Order{b.sellAtFestival("Saturday ticket"), b.sellAtFestival("Sunday ticket")}
+			b.form(dunes + "/edit/prices").send(edit.inputs...).confirm()
+			e := b.named("dunes")
+			var names []string
+			for i, order := range orders {
+				tier := e.Spec.Tiers[e.Layout.Tier(order.Tickets[0].Seat)]
+				names = append(names, tier.Name)
+				if want := holdfast.DaySet(0).With(i + 1); tier.Days != want {
+					t.Errorf("%s is for the days %b, want %b", tier.Name, tier.Days, want)
+				}
+			}
+			if got := strings.Join(names, ", "); got != edit.want {
+				t.Errorf("the sold tickets are %s, want %s", got, edit.want)
+			}
+			b.file("dunes").lacks("sections", "(2)")
+		})
+	}
+}

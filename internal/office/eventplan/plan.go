@@ -22,9 +22,9 @@ import (
 
 // Make asks the cluster what Apply would do with this description. It changes nothing. It fails if the event was
 // described with newer time zone rules than this program has.
-func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
+func Make(ctx context.Context, c *client.Client, spec eventspec.Spec, opts ...Option) (view.Plan, error) {
 	spec.Status = eventspec.StatusDraft
-	plan, err := Preview(ctx, c, spec)
+	plan, err := Preview(ctx, c, spec, opts...)
 	if err != nil {
 		return view.Plan{}, err
 	}

@@ -29,6 +29,7 @@ type FilePlan struct {
 	// Version is that of the show's record or, without one, of the event. It is 0 if there is neither yet.
 	Version uint32
 
+	renames       eventspec.Renames
 	recordVersion uint32
 	anyDate       holdfast.EventRef // of the show, if it has one
 }
@@ -44,9 +45,9 @@ func (s *Step) Deletes() bool { return s.Next.Status == eventspec.StatusDeleted 
 
 // PlanFile asks the cluster what a file would do, and changes nothing. Dates that are over or cancelled stay as they are,
 // and so do those with a file of their own, unless this one lists them.
-func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
+func PlanFile(ctx context.Context, c *client.Client, f eventfile.File, renames ...eventspec.Rename) (FilePlan, error) {
 	if len(f.Dates) == 0 {
-		return planEvent(ctx, c, f)
+		return planEvent(ctx, c, f, renames)
 	}
 	existing, err := Dates(ctx, c, f.Spec.ShowKey())
 	if err != nil {
@@ -59,7 +60,7 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan
 	f.Dates = slices.Clone(f.Dates)
 	nameByStart(f.Dates, existing)
 	f.NameNewDates(nil)
-	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version}
+	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version, renames: renames}
 	before := record.Show
 	for i := range existing {
 		p.anyDate = existing[i].EventRef
@@ -77,7 +78,7 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan
 			p.Steps = append(p.Steps, Step{Plan: view.Plan{Current: existing[i], Next: existing[i].Spec}, Untouched: true})
 			continue
 		}
-		plan, err := Make(ctx, c, spec)
+		plan, err := Make(ctx, c, spec, Renaming(renames))
 		if err != nil {
 			return FilePlan{}, err
 		}
@@ -98,8 +99,8 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan
 }
 
 // planEvent plans the file of one event. That must not follow a show's record, whose next change would undo it.
-func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
-	plan, err := Make(ctx, c, f.Spec)
+func planEvent(ctx context.Context, c *client.Client, f eventfile.File, renames eventspec.Renames) (FilePlan, error) {
+	plan, err := Make(ctx, c, f.Spec, Renaming(renames))
 	if err == nil && !plan.IsNew() && plan.Changes() && plan.Current.Spec.Details.Show != "" {
 		var record view.Show
 		record, err = Record(ctx, c, []view.Event{plan.Current})
@@ -109,7 +110,7 @@ func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePla
 					f.Spec.Name, record.Spec.ShowName())}
 		}
 	}
-	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version}, err
+	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version, renames: renames}, err
 }
 
 // ShowOfOne returns the show whose only date is an event that was described by itself. That date overrides nothing.
@@ -180,7 +181,7 @@ func (p *FilePlan) step(name string) *Step {
 // is of the kind holdfast.Unknown. It is safe to plan and apply the file again.
 func (p *FilePlan) Apply(ctx context.Context, c *client.Client, opts ...Option) (holdfast.EventRef, error) {
 	if len(p.File.Dates) == 0 {
-		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version))...)
+		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version), Renaming(p.renames))...)
 		if err == nil && p.Steps[0].IsNew() && p.File.Spec.Details.Show != "" {
 			err = accesscode.Inherit(ctx, c, applied.EventRef)
 		}
@@ -220,7 +221,7 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		if version == 0 && len(part.Dates) == 0 {
 			break // all dates are past, and there is no record to change
 		}
-		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm}
+		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm, Renames: a.plan.renames}
 		for _, d := range part.Dates {
 			put.Events = append(put.Events, command.DateEvent{Event: a.events[d.Name].ID, ExpectedVersion: a.events[d.Name].Version})
 		}

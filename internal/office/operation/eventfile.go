@@ -169,11 +169,18 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 	if err != nil {
 		return p, cmp.Or(failure, err)
 	}
-	return c.planFile(file)
+	var renames eventspec.Renames
+	for _, r := range in.Renames {
+		renames = append(renames, eventspec.Rename(r))
+	}
+	if err := renames.Validate(); err != nil {
+		return p, err
+	}
+	return c.planFile(file, renames...)
 }
 
 // planFile is plan for a file that has been read. It adds the organization's defaults.
-func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
+func (c *Call) planFile(file eventfile.File, renames ...eventspec.Rename) (p filePlan, err error) {
 	spec := &file.Spec
 	spec.Organization = cmp.Or(spec.Organization, c.User.Organization)
 	switch {
@@ -187,7 +194,7 @@ func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 	if p.warnings, err = c.fillDefaults(&file); err != nil {
 		return p, err
 	}
-	p.FilePlan, err = eventplan.PlanFile(c, c.Client, file)
+	p.FilePlan, err = eventplan.PlanFile(c, c.Client, file, renames...)
 	for i := 0; err == nil && i < len(p.Steps); i++ {
 		if err = c.checkIsOurs(&p.Steps[i]); err == nil {
 			err = c.checkAccountIsConfirmed(&p.Steps[i])

@@ -2563,6 +2563,7 @@ components:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
+        renames: {items: {$ref: '#/components/schemas/Rename'}, type: array, description: 'All entries that the file renames or removes, by their names in the current version. Without any, a new name in the place of one that is gone counts as a rename.'}
       additionalProperties: false
       type: object
       description: EventFile describes an event, either as the text of an event file or as a JSON object with the same fields.
@@ -2593,6 +2594,7 @@ components:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
+        renames: {items: {$ref: '#/components/schemas/Rename'}, type: array, description: 'All entries that the file renames or removes, by their names in the current version. Without any, a new name in the place of one that is gone counts as a rename.'}
         version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed. For the file of a show, take it from the export or the plan.'}
         confirm: {type: boolean, description: 'allow a change for people who have tickets, which may email them'}
       additionalProperties: false
@@ -3770,6 +3772,15 @@ components:
       type: object
       required: [hold, state]
       description: ReleasedHold is a hold that has ended.
+    Rename:
+      properties:
+        list: {type: string, description: 'tiers, add_ons, price_types, phases or allocations'}
+        from: {type: string}
+        to: {type: string, description: absent if the entry is removed}
+      additionalProperties: false
+      type: object
+      required: [list, from]
+      description: Rename says what a file does to an entry of one of its lists.
     Repetition:
       properties:
         weeks: {type: integer, description: for how many weeks after the date}
