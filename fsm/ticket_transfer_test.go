@@ -187,7 +187,8 @@ func TestWhatEndsAReturn(t *testing.T) {
 		}, 3000},
 		"reseat onto it": {func(s *shard, order holdfast.OrderID) {
 			s.must(holdfast.SeatNotInOrder, reseatCommand(order, 10, 11))
-			s.must(holdfast.OK, reseatCommand(order, 0, 10))
+			s.must(holdfast.SeatTaken, reseatCommand(order, 0, 10))
+			s.must(holdfast.OK, reseatCommand(s.paidOrder("pi_2", 11), 11, 10))
 		}, 3000},
 		"return after a postponement": {func(s *shard, order holdfast.OrderID) {
 			s.must(holdfast.OK, postponeTo(2*day, day))

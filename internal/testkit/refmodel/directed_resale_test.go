@@ -25,11 +25,9 @@ func TestAnExchangePassesOverReturnedSeats(t *testing.T) {
 	s.begin(ok, seller, 3040, holdfast.Traits{})
 	s.charge(ok, seller, 3040, holdfast.Traits{})
 	standing := s.buy(daySection, 2, holdfast.Traits{})
-	for order, tickets := range map[holdfast.HoldID][]holdfast.TicketNumber{seller: {1, 3}, standing: {1}} {
-		for _, ticket := range tickets {
-			s.do(ok, 1, &command.ReturnTicket{Order: order.Order(), Ticket: ticket})
-		}
-	}
+	s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+	s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 3})
+	s.do(ok, 1, &command.ReturnTicket{Order: standing.Order(), Ticket: 1})
 	friend := s.buy(passSection, 1, holdfast.Traits{})
 
 	s.hold(holdfast.SeatRestricted, 1, seller, stalls(2), 2)
@@ -62,9 +60,7 @@ func TestStaffGiveNoPurchaseItsOwnReturnedSeat(t *testing.T) {
 	}
 	reseat(holdfast.SeatTaken, seller)
 	reseat(holdfast.SeatTaken, linked)
-	held := s.staffHold(ok, 1, linked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: returned, Count: 1}}, 1)
-	s.do(holdfast.ChangeNotAllowed, 1, &command.ChangeOrder{Order: linked.Order(), Hold: held})
-	s.do(ok, 1, &command.Release{Hold: held, Buyer: held.StaffBuyer()})
+	s.staffHold(holdfast.ChangeNotAllowed, 1, linked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: returned, Count: 1}}, 1)
 
 	reseat(ok, other)
 	must(s.t, "after another order was reseated", s.order(seller).Tickets[0].Status, holdfast.TicketRefunded)

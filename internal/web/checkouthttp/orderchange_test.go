@@ -386,7 +386,7 @@ func TestTheReviewCountsTheCardThatPaysAnUpgrade(t *testing.T) {
 	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
 	for _, address := range []string{"ann@example.org", "bob@example.org"} {
 		b := webtest.NewBrowser(t)
-		a, _ := s.Change(b, s.Buy(b, 1, address), upgrade, "pm_card_mastercard")
+		a, _ := s.Change(b, s.Buy(b, 1, address), upgrade, "pm_card_visa_2")
 		a.WantPayment("sold")
 	}
 	review, err := conn.Ask(t.Context(), s.Cluster.Client, s.Cluster.Event, query.Review, query.ReviewRequest{})
