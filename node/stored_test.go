@@ -1,13 +1,9 @@
 package node_test
 
 import (
-	"archive/tar"
-	"bytes"
-	"compress/gzip"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -23,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
+	"github.com/holdfast-db/holdfast/internal/testkit/tarball"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -63,7 +60,7 @@ func TestFolderOfAnotherFormatIsRefused(t *testing.T) {
 
 func startStoredMember(t *testing.T, file string) {
 	dir := t.TempDir()
-	unpack(t, file, dir)
+	must(t, tarball.Unpack(file, dir))
 	verifyArchives(t, dir)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(24 * time.Hour)
@@ -214,38 +211,5 @@ func pack(t *testing.T, dir, to string) {
 	for _, name := range []string{"lock", "ballast"} {
 		must(t, os.RemoveAll(filepath.Join(dir, name)))
 	}
-	var out bytes.Buffer
-	packed, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
-	must(t, err)
-	w := tar.NewWriter(packed)
-	must(t, w.AddFS(os.DirFS(dir)))
-	must(t, w.Close())
-	must(t, packed.Close())
-	must(t, os.MkdirAll(filepath.Dir(to), 0o755))
-	must(t, os.WriteFile(to, out.Bytes(), 0o644))
-}
-
-func unpack(t *testing.T, from, dir string) {
-	t.Helper()
-	f, err := os.Open(from)
-	must(t, err)
-	defer f.Close()
-	unpacked, err := gzip.NewReader(f)
-	must(t, err)
-	for r := tar.NewReader(unpacked); ; {
-		h, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return
-		}
-		must(t, err)
-		path := filepath.Join(dir, filepath.FromSlash(h.Name))
-		if h.Typeflag == tar.TypeDir {
-			must(t, os.MkdirAll(path, 0o700))
-			continue
-		}
-		must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-		data, err := io.ReadAll(r)
-		must(t, err)
-		must(t, os.WriteFile(path, data, 0o600))
-	}
+	must(t, tarball.Pack(dir, to))
 }
