@@ -256,12 +256,18 @@ func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) r
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
 	amounts := details.Quote.AmountsOf(sold.Line)
 	// A price of 0 that is open to everyone is no gift: sellers could take their own seats at it.
-	needsCode := amounts.DiscountMinor != 0 || sold.Type != 0 && e.spec.Prices.Types[sold.Type].NeedsCode
-	isGift := next.Kind == holdfast.SoldComplimentary || needsCode && amounts.PriceMinor+amounts.DiscountMinor == 0
+	isForGuests := amounts.PriceMinor == 0 && sold.Type != 0 && e.spec.Prices.Types[sold.Type].NeedsCode
+	given := int64(0) // by a promo code that pays for the whole ticket
+	if amounts.PriceMinor+amounts.DiscountMinor == 0 {
+		given = amounts.PriceMinor
+	}
+	returned := s.detailsOf(s.orders.At(order))
+	price := returned.Quote.AmountsOf(t.Line).PriceMinor
+	isGift := next.Kind == holdfast.SoldComplimentary || isForGuests || given > 0 && given >= price
 	if sold.Reseated || isGift || next.Kind == holdfast.SoldByExchange && amounts.DiscountMinor != 0 {
 		return plan
 	}
-	earned := amounts.Total()
+	earned := amounts.Total() + given
 	if plan.after.open == 0 { // the fee per order goes back too
 		earned += details.Quote.AmountsOf(details.Quote.OrderFee()).Total()
 	}

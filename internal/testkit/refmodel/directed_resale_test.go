@@ -80,3 +80,23 @@ func TestASeatThatAnAccessCodeGivesAwayIsRefundedInFull(t *testing.T) {
 	s.free(ok, s.do(ok, 1, &command.Hold{Buyer: people[0], Code: code, Selections: placesOf(daySection, 1)}))
 	must(s.t, "the refund", s.order(seller).Ledger.Owed, 1000)
 }
+
+func TestAPromoCodeGivesAwayNoMoreThanItsTicketCosts(t *testing.T) {
+	const ok = holdfast.OK
+	for priceType, want := range []int64{1000, 100} { // an adult's ticket, and a child's
+		s := newResaleScene(t)
+		promo := holdfast.PromoCode{1}
+		s.edit(1, func(spec *eventspec.Spec) {
+			spec.Resale.Enabled = true
+			spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{100, 100, 100, 0}}}
+			spec.PaymentRules.Promos = []eventspec.Promo{{Code: promo, AmountMinor: want}}
+		})
+		seller := s.buy(daySection, 1, holdfast.Traits{})
+		s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+		next := s.do(ok, 1, &command.Hold{Buyer: people[0], Selections: placesOf(daySection, 1)})
+		s.do(ok, 1, &command.SetPriceTypes{Buyer: people[0], Hold: next,
+			Seats: []command.SeatPriceType{{Seat: s.order(seller).Tickets[0].Seat, Type: holdfast.PriceTypeIndex(priceType)}}})
+		s.do(ok, 1, &command.Sell{Hold: next, SaleKind: holdfast.SoldWithoutCharge, Amount: s.money(0), Promo: promo})
+		must(s.t, "the refund", s.order(seller).Ledger.Owed, want)
+	}
+}

@@ -353,15 +353,20 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 	}
 	next := at.hold.order
 	sold := first(next.tickets, func(other *modelTicket) bool { return other.Seat == t.Seat && !other.SeatReturned })
+	earns := sold.Amounts.Total()
+	isPaidByPromo := sold.Amounts.PriceMinor > 0 && sold.Amounts.DiscountMinor == -sold.Amounts.PriceMinor
+	if isPaidByPromo {
+		earns += sold.Amounts.PriceMinor
+	}
 	switch {
 	case sold.reseated, next.kind == holdfast.SoldComplimentary, next.kind == holdfast.SoldByExchange && sold.Amounts.DiscountMinor != 0:
 		return math.MaxInt64
-	case sold.Amounts.PriceMinor > 0 && sold.Amounts.DiscountMinor == -sold.Amounts.PriceMinor:
+	case isPaidByPromo && sold.Amounts.PriceMinor >= t.Amounts.PriceMinor:
 		return math.MaxInt64
 	case sold.Amounts.PriceMinor == 0 && sold.Type != 0 && h.event.spec.Prices.Types[sold.Type].NeedsCode:
 		return math.MaxInt64
 	case len(h.order.openTickets()) == 1:
-		return sold.Amounts.Total() + next.orderFee.Total()
+		return earns + next.orderFee.Total()
 	}
-	return sold.Amounts.Total()
+	return earns
 }
