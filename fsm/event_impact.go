@@ -15,8 +15,12 @@ import (
 // impactsOf lists the impacts of replacing the event's description with next, which must keep the numbers of all sold
 // seats and their price types.
 func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
-	if len(e.orders) == 0 || e.spec.Status == eventspec.StatusCancelled {
+	if e.spec.Status == eventspec.StatusCancelled {
 		return nil
+	}
+	impacts = e.renamesOfTakenTickets(next)
+	if len(e.orders) == 0 {
+		return impacts
 	}
 	add := func(applies bool, field string, notice holdfast.NotificationReason, format string, args ...any) {
 		if applies {
@@ -64,12 +68,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		"sold seats become, or stop being, wheelchair or companion seats: %d", otherAccess)
 	add(lostView > 0, "sections", 0, "sold seats get a restricted view: %d", lostView)
 	for i, t := range old.Tiers {
-		field := "tiers"
-		if t.AddOn {
-			field = "add_ons"
-		}
 		if soldTiers[i] {
-			text(field, t.Name, next.Tiers[i].Name, 0)
 			add(losesDay(old, next, i), "days", holdfast.NotificationEventChanged, "%q is for other days or times", t.Name)
 			add(t.Days != 0 && next.Tiers[i].Days == 0 && !t.AddOn && len(next.Days) > 1, "days", 0,
 				"%q becomes a pass for all days, also for those who have bought it", t.Name)
@@ -79,10 +78,9 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	add(moved > 0, "days", 0,
 		"check-ins count for another day, so their tickets may be refused or enter twice: %d", moved)
 	for i, t := range old.Prices.Types {
-		after := &next.Prices.Types[i]
 		if soldTypes[i] && !t.Removed {
-			add(after.Removed, "price_types", 0, "%q is no longer sold; its tickets keep their type and price", t.Name)
-			text("price_types", t.Name, after.Name, 0)
+			add(next.Prices.Types[i].Removed, "price_types", 0,
+				"%q is no longer sold; its tickets keep their type and price", t.Name)
 		}
 	}
 	for _, q := range old.Questions {
@@ -94,6 +92,37 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	add(next.PaymentRules.KeepFees && !old.PaymentRules.KeepFees, "checkout.fees.keep", 0,
 		"refunds at a buyer's request no longer include the fees")
 	text("checkout.fees.name", old.PaymentRules.FeeName, next.PaymentRules.FeeName, 0)
+	return impacts
+}
+
+// renamesOfTakenTickets lists the new names of the tiers, add-ons and price types of held or sold tickets. A hold keeps its
+// price, so an unintended rename would sell the new thing at the price of the old one.
+func (e *event) renamesOfTakenTickets(next *eventspec.Spec) (impacts []view.Impact) {
+	var takenTiers [eventspec.TiersMax]bool
+	var takenTypes [eventspec.PriceTypesMax]bool
+	for unit := range holdfast.SeatIndex(e.units.Len()) {
+		if e.units.IsTaken(unit) {
+			takenTiers[e.units.Tier(unit)] = true
+			takenTypes[e.units.PriceType(unit)] = true
+		}
+	}
+	add := func(field, old, now string) {
+		if old != now {
+			impacts = append(impacts, view.Impact{Field: field, Text: fmt.Sprintf("%q becomes %q", old, now)})
+		}
+	}
+	for i, t := range e.spec.Tiers {
+		if takenTiers[i] && t.AddOn {
+			add("add_ons", t.Name, next.Tiers[i].Name)
+		} else if takenTiers[i] {
+			add("tiers", t.Name, next.Tiers[i].Name)
+		}
+	}
+	for i, t := range e.spec.Prices.Types {
+		if takenTypes[i] && !t.Removed {
+			add("price_types", t.Name, next.Prices.Types[i].Name)
+		}
+	}
 	return impacts
 }
 

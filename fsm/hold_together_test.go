@@ -226,3 +226,27 @@ func TestStatedRenamesDecideWhichPartIsWhich(t *testing.T) {
 		equal(t, fmt.Sprint(renames), fmt.Sprint(got), c.want)
 	}
 }
+
+func TestRenamingWhatABuyerHoldsOrHasBoughtNeedsAConfirmation(t *testing.T) {
+	for state, take := range map[string]func(*shard){
+		"available": func(*shard) {},
+		"held":      func(s *shard) { s.hold(1, 0) },
+		"sold":      func(s *shard) { s.paidOrder("pi", 0) },
+	} {
+		for field, rename := range map[string]func(*eventspec.Spec){
+			"tiers":       func(spec *eventspec.Spec) { spec.Tiers[0].Name = "Backstage" },
+			"price_types": func(spec *eventspec.Spec) { spec.Prices.Types[0].Name = "Patron" },
+		} {
+			s := newCheckout(t, func(spec *eventspec.Spec) { spec.Prices.Types = []eventspec.PriceType{{Name: "Adult"}} })
+			take(s)
+			before, _ := s.m.Event(theEvent)
+			spec := before.Spec.Clone()
+			rename(&spec)
+			plan, _ := s.m.Plan(theEvent, &spec)
+			asks := len(plan.Impacts) == 1 && plan.Impacts[0].Field == field
+			if want := state != "available"; asks != want {
+				t.Errorf("%s, %s: got the impacts %v (%v), want one: %t", state, field, plan.Impacts, plan.Refusal, want)
+			}
+		}
+	}
+}
