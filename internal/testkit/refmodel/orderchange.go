@@ -276,7 +276,8 @@ func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outco
 	case outcome != holdfast.OK || price.difference() != p.total:
 		return holdfast.ChangeNotAllowed
 	}
-	if from := h.change.from; len(h.event.withoutAddOns(h.units)) > 0 {
+	if len(h.event.withoutAddOns(h.units)) > 0 {
+		from := h.change.from
 		outcome = m.checkPerson(h.event, h.traitsAfterChange(p), len(from.event.withoutAddOns(from.units)), from)
 	}
 	if outcome == holdfast.OK {
