@@ -179,6 +179,11 @@ func (f *Form) write(skipped map[string]bool) object {
 			f.writeList(g, file, skipped)
 		}
 	}
+	for _, g := range f.groups() { // after all lists, because an input that refers to a row has its stored name
+		for _, ref := range g.refs {
+			rename(file, strings.Split(ref, "."), f.namesInReferences(g.list))
+		}
+	}
 	for _, g := range f.groups() { // last, because the fields inside a block create and remove it too
 		for _, x := range g.fields {
 			if x.kind == block && f.typed[x.key] == "" {
@@ -227,9 +232,32 @@ func (f *Form) writeList(g group, file object, skipped map[string]bool) {
 		file.set(path, list)
 	}
 	f.renamed[g.list] = names
-	for _, ref := range g.refs {
+	for _, ref := range g.priceRefs { // at once, because a price that is typed in a later list has the new name as its key
 		rename(file, strings.Split(ref, "."), names)
 	}
+}
+
+// namesInReferences returns what a reference to each stored entry of a written list becomes. A reference to a removed entry
+// must lead nowhere, so it gets an unused name if another row has taken its own.
+func (f *Form) namesInReferences(list string) map[string]string {
+	names := map[string]string{}
+	isTaken := map[string]bool{}
+	for _, id := range f.rows[list] {
+		if row := rowName(list, id); f.typed[row+removeKey] == "" {
+			isTaken[f.typed[row+".name"]] = true
+		}
+	}
+	for _, old := range f.stored.names(list) {
+		name, stays := f.renamed[list][old]
+		if !stays {
+			name = old
+			for isTaken[name] {
+				name += " (removed)"
+			}
+		}
+		names[old] = name
+	}
+	return names
 }
 
 // sortKey returns a typed time as the venue's clock shows it. A relative one counts from the event's start.

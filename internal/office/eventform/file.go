@@ -97,9 +97,8 @@ func (o object) set(path []string, value any) {
 	}
 }
 
-// rename replaces the names at a path, and returns the changed value. A name that maps to "" is that of a removed
-// entry. In the path, * stands for every element of a list. A last step ? or ! stands for the keys of an object: with ?
-// those of removed entries go, and with ! they stay, to be refused.
+// rename replaces the names at a path, and returns the changed value. In the path, * stands for every element of a list.
+// A last step ? or ! stands for the keys of an object: with ? those without a new name go, and with ! they stay.
 func rename(value any, path []string, names map[string]string) any {
 	switch v := value.(type) {
 	case string:

@@ -46,6 +46,8 @@ type group struct {
 	first []string
 	// refs are the paths at which the file names an entry, so that they follow a new name. See rename.
 	refs []string
+	// priceRefs are the paths of prices that have an entry's name as their key. They are removed with the entry.
+	priceRefs []string
 }
 
 // A field is one setting.
@@ -164,8 +166,8 @@ var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSea
 // Prices is the step for prices, fees, tax and the payment account.
 var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices, groups: []group{
 	{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
-		intro: "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
-		refs:  []string{"tiers.*.prices.?", priceSteps + ".*.prices.?"}, fields: []field{
+		intro:     "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
+		priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?"}, fields: []field{
 			name,
 			{key: "per_order", label: "Maximum per order", kind: number, example: "No limit"},
 			{key: "needs_code", label: "Requires an access code", kind: tick},

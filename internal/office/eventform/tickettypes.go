@@ -14,15 +14,16 @@ import (
 
 var (
 	ticketTypes = group{title: "Ticket types", list: "tiers", add: "Add a ticket type", columns: tierColumns, refs: tierRefs,
-		intro:  "What you sell, such as General admission or VIP.",
-		fields: tierFields, shown: func(f *Form) bool { return !f.hasSeats() }}
+		intro:     "What you sell, such as General admission or VIP.",
+		priceRefs: tierPriceRefs, fields: tierFields, shown: func(f *Form) bool { return !f.hasSeats() }}
 	priceCategories = group{title: "Price categories", list: "tiers", add: "Add a price category", columns: tierColumns,
 		intro: "The price of a seat depends on its category, such as Stalls or Balcony. For concessions, add price types below.",
-		refs:  tierRefs, fields: tierFields, shown: (*Form).hasSeats}
+		refs:  tierRefs, priceRefs: tierPriceRefs, fields: tierFields, shown: (*Form).hasSeats}
 
 	tierRefs = []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "plans.*.sections.*.tier",
-		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "dates.*.prices.?", "entrances.*.admits.*"}
-	tierFields = []field{
+		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "entrances.*.admits.*"}
+	tierPriceRefs = []string{"dates.*.prices.?"}
+	tierFields    = []field{
 		name,
 		{key: "description", label: "Description", example: "For unseated events"},
 		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
@@ -61,15 +62,14 @@ func lacksSections(f *Form, tier object) bool {
 
 // checkTicketTypes makes allocations follow a ticket type's new name, and requires a festival's tickets to say their days.
 func checkTicketTypes(f *Form, file object) {
-	names := map[string]string{}
+	names := f.namesInReferences("tiers")
 	var hadQuantity []string
 	for _, tier := range f.stored.list("tiers") {
 		if tier.get("quantity") != nil {
 			hadQuantity = append(hadQuantity, f.renamed["tiers"][tier.text("name")])
 		}
-		if lacksSections(f, tier) {
-			old := tier.text("name")
-			names[old] = f.renamed["tiers"][old]
+		if !lacksSections(f, tier) { // it has no section of its name
+			delete(names, tier.text("name"))
 		}
 	}
 	rename(file, []string{"allocations", "*", "seats", "*", "section"}, names)
