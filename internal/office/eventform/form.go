@@ -183,7 +183,8 @@ func (f *Form) Saved() string {
 }
 
 // Read takes over what was typed into a submitted form, and merges it with what colleagues have saved since the form
-// was loaded: an input that was not changed gets the stored value, and one that both have changed gets an error.
+// was loaded: an input that was not changed gets the stored value, and one that both have changed gets an error. So does
+// a changed row whose name may have passed to another entry.
 func (f *Form) Read(posted url.Values) {
 	loaded := f.saved
 	if text := posted.Get("saved"); text != "" {
@@ -197,6 +198,13 @@ func (f *Form) Read(posted url.Values) {
 		for _, r := range f.rowsOf(g) {
 			gone := loaded[r.name] != "" && f.saved[r.name] == ""
 			changed := f.readRow(r, posted, loaded)
+			getsSeats := len(f.Marked) > 0 && posted.Get("target") == r.id
+			isEdited := changed || getsSeats || posted.Has(r.name+removeKey)
+			hasConflict := slices.ContainsFunc(r.fields, func(x field) bool { return f.errors[r.prefix+x.key] != "" })
+			if isEdited && !hasConflict && f.mayBeAnotherEntry(g, r, posted[g.list], loaded) {
+				f.Fail(r.name, "a colleague has just changed this list, and this name may belong to another entry now; "+
+					"check it, and save again")
+			}
 			if gone && changed {
 				f.Fail(r.name, "a colleague has just removed or renamed this; save again to add it once more")
 			} else if gone {
@@ -207,6 +215,33 @@ func (f *Form) Read(posted url.Values) {
 	if f.Step == Allocations || f.Step == Seats {
 		f.readTarget(posted)
 	}
+}
+
+// mayBeAnotherEntry reports whether a colleague may have given a row's name to another entry since the page was loaded. ids
+// are the page's rows, in its order. Entries have no identity but their names, so it goes by their order and their values,
+// and in doubt it reports true.
+func (f *Form) mayBeAnotherEntry(g group, r row, ids []string, loaded map[string]string) bool {
+	if r.entry == nil || loaded[r.prefix+"name"] == "" {
+		return false
+	}
+	hasValuesOf := func(id string) bool {
+		return !slices.ContainsFunc(r.fields, func(x field) bool {
+			was, wasShown := loaded[rowName(g.list, id)+"."+x.key]
+			now, isStored := f.saved[r.prefix+x.key]
+			return x.key != "name" && wasShown && isStored && was != now
+		})
+	}
+	stored := f.stored.list(g.list)
+	ids = ids[:min(len(ids), len(stored)+newRowsMax)]
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return loaded[rowName(g.list, id)] == "" })
+	keepsOrder := slices.EqualFunc(ids, stored[:min(len(ids), len(stored))], func(id string, entry object) bool {
+		return id == g.id(entry)
+	})
+	isLikeAnother := slices.ContainsFunc(ids, func(id string) bool { return id != r.id && hasValuesOf(id) })
+	if hasValuesOf(r.id) {
+		return !keepsOrder && isLikeAnother
+	}
+	return !keepsOrder || isLikeAnother
 }
 
 // readRows adds the posted rows that are not stored to the stored ones.

@@ -3,6 +3,7 @@ package eventform
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
@@ -87,5 +88,41 @@ func TestATickedAddOnFollowsItsNewName(t *testing.T) {
 		if got := fmt.Sprint(file.Spec.AdmittedNames("Gate")); got != "[Bus]" {
 			t.Errorf("%v: the gate admits %s, want [Bus]; mistakes: %v", bus, got, f.Mistakes())
 		}
+	}
+}
+
+func TestAnEditOfARowWhoseNameHasPassedToAnotherIsAConflict(t *testing.T) {
+	const (
+		gold   = "{name: Gold, price: 80, quantity: 5}"
+		silver = "{name: Silver, price: 30, quantity: 5}"
+		cheap  = "{name: Gold, price: 30, quantity: 5}"
+	)
+	loaded := parseGala(t, oneDate+"tiers: [{name: Box, price: 99, quantity: 5}, "+gold+", "+silver+"]")
+	for name, c := range map[string]struct {
+		tiers string // after the colleague's save
+		want  bool
+	}{
+		"swap":            {"{name: Box, price: 99, quantity: 5}, {name: Silver, price: 80, quantity: 5}, " + cheap, true},
+		"takeover":        {"{name: Box, price: 99, quantity: 5}, " + cheap, true},
+		"with a new one":  {"{name: Box, price: 99, quantity: 5}, " + cheap + ", {name: Silver, price: 9, quantity: 5}", true},
+		"with new prices": {"{name: Silver, price: 81, quantity: 5}, {name: Gold, price: 31, quantity: 5}", true},
+		"another removed": {gold + ", " + silver, false},
+		"another renamed": {"{name: Loge, price: 99, quantity: 5}, " + gold + ", " + silver, false},
+		"another field":   {"{name: Box, price: 99, quantity: 5}, {name: Gold, price: 85, quantity: 5}, " + silver, false},
+	} {
+		stored := parseGala(t, oneDate+"tiers: ["+c.tiers+"]")
+		for _, edit := range [][]string{{"tiers[Gold].quantity", "50"}, {"tiers[Gold].remove", "on"}} {
+			f := submit(Prices, loaded, stored, edit...)
+			if got := strings.Contains(fmt.Sprint(f.Mistakes()), "colleague"); got != c.want {
+				t.Errorf("%s, %v: the mistakes are %v, want a conflict: %t", name, edit, f.Mistakes(), c.want)
+			}
+		}
+	}
+
+	// Their inputs do not tell these rows apart.
+	swapped := strings.NewReplacer("members", "sponsor", "sponsor", "members").Replace(kept)
+	f := submit(Allocations, parseGala(t, oneDate+seats+kept), parseGala(t, oneDate+seats+swapped), "allocations[members].owner", "Club")
+	if !f.Failed() {
+		t.Error("swapped allocations: no mistake, want a conflict")
 	}
 }
