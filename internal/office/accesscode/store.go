@@ -60,7 +60,12 @@ func datesForCodes(ctx context.Context, c *client.Client, event holdfast.EventRe
 
 // Inherit gives a draft the access codes of the latest date that its show had before, if possible one that is still to
 // come. It leaves out codes that the draft has, and those for something that it lacks. It is safe to repeat.
-func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef) error {
+//
+// Terms are matched by name. missed, which may be nil, has the renames of the show that have not reached a date, such as a
+// past one.
+func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef,
+	missed map[holdfast.EventID]eventspec.Renames,
+) error {
 	const op = "copy codes"
 	e, err := c.Event(ctx, event)
 	if err != nil || e.Spec.Status != eventspec.StatusDraft {
@@ -88,7 +93,9 @@ func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef) err
 	}
 	var groups []command.PutCodes // of codes that follow each other and have the same terms
 	var revoked []holdfast.AccessCode
-	renumbering := from.Layout.Renumber(&e.Spec, true)
+	renames := missed[from.ID]
+	renumbering := from.Layout.WithNames(from.Spec.Renamed(renames, &e.Spec)).Renumber(&e.Spec, true)
+	renumbering.ByNameOnly = len(renames) > 0
 	for code, err := range conn.Items(ctx, c, from.EventRef, query.Codes, query.Range{}) {
 		if err != nil {
 			return err

@@ -138,7 +138,7 @@ func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef, by 
 		err = eventcheck.MayOpen(&e, by)
 	}
 	if err == nil && len(e.Dates) > 0 { // an apply may have been interrupted before it had copied all codes
-		err = accesscode.Inherit(ctx, c, event)
+		err = accesscode.Inherit(ctx, c, event, nil)
 	}
 	if err == nil {
 		err = conn.Of(c).Send(ctx, event, &command.PublishEvent{})

@@ -28,10 +28,11 @@ type FilePlan struct {
 	Before eventfile.File
 	// Version is that of the show's record or, without one, of the event. It is 0 if there is neither yet.
 	Version uint32
+	// Renames are the entries that the organizer has stated to be renamed or removed.
+	Renames eventspec.Renames
 
-	renames       eventspec.Renames
 	recordVersion uint32
-	anyDate       holdfast.EventRef // of the show, if it has one
+	existing      []holdfast.EventRef // all dates of the show
 }
 
 // A Step is what a file does to one event.
@@ -60,10 +61,10 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File, renames .
 	f.Dates = slices.Clone(f.Dates)
 	nameByStart(f.Dates, existing)
 	f.NameNewDates(nil)
-	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version, renames: renames}
+	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version, Renames: renames}
 	before := record.Show
 	for i := range existing {
-		p.anyDate = existing[i].EventRef
+		p.existing = append(p.existing, existing[i].EventRef)
 		if record.Version == 0 {
 			p.Version = max(p.Version, existing[i].Version)
 		}
@@ -110,7 +111,7 @@ func planEvent(ctx context.Context, c *client.Client, f eventfile.File, renames 
 					f.Spec.Name, record.Spec.ShowName())}
 		}
 	}
-	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version, renames: renames}, err
+	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version, Renames: renames}, err
 }
 
 // ShowOfOne returns the show whose only date is an event that was described by itself. That date overrides nothing.
@@ -181,9 +182,9 @@ func (p *FilePlan) step(name string) *Step {
 // is of the kind holdfast.Unknown. It is safe to plan and apply the file again.
 func (p *FilePlan) Apply(ctx context.Context, c *client.Client, opts ...Option) (holdfast.EventRef, error) {
 	if len(p.File.Dates) == 0 {
-		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version), Renaming(p.renames))...)
+		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version), Renaming(p.Renames))...)
 		if err == nil && p.Steps[0].IsNew() && p.File.Spec.Details.Show != "" {
-			err = accesscode.Inherit(ctx, c, applied.EventRef)
+			err = accesscode.Inherit(ctx, c, applied.EventRef, nil)
 		}
 		return applied.EventRef, err
 	}
@@ -212,16 +213,18 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 	if err := a.createDates(ctx, &show); err != nil {
 		return err
 	}
-	anyDate := a.plan.anyDate
+	var anyDate holdfast.EventRef
 	if len(show.Dates) > 0 {
 		anyDate = a.events[show.Dates[0].Name].EventRef
+	} else { // the file's dates are all past, so they exist
+		anyDate = a.plan.existing[len(a.plan.existing)-1]
 	}
 	version := a.plan.recordVersion
 	for _, part := range show.Split(command.ShowBytesMax) {
 		if version == 0 && len(part.Dates) == 0 {
 			break // all dates are past, and there is no record to change
 		}
-		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm, Renames: a.plan.renames}
+		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm, Renames: a.plan.Renames}
 		for _, d := range part.Dates {
 			put.Events = append(put.Events, command.DateEvent{Event: a.events[d.Name].ID, ExpectedVersion: a.events[d.Name].Version})
 		}
@@ -231,6 +234,9 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		}
 		version = result.Version
 		a.hasBegun = true
+	}
+	if err := a.inheritCodes(ctx, &show); err != nil {
+		return err
 	}
 	if len(show.Dates) > 0 { // the dates share their shard, which stores each image once
 		if err := putImage(ctx, a.c, anyDate, a.plan.File.Image); err != nil {
@@ -261,13 +267,30 @@ func (a *application) createDates(ctx context.Context, show *eventspec.Show) err
 	}
 	for _, d := range added.Dates {
 		applied, err := Put(ctx, a.c, added.Event(&d))
-		if err == nil {
-			err = accesscode.Inherit(ctx, a.c, applied.EventRef)
-		}
 		if err != nil {
 			return err
 		}
 		a.events[d.Name] = applied
+	}
+	return nil
+}
+
+// inheritCodes gives the access codes to the dates that have joined the show. It runs after the other dates have
+// changed, so that the codes' terms have the file's names.
+func (a *application) inheritCodes(ctx context.Context, show *eventspec.Show) error {
+	missed := map[holdfast.EventID]eventspec.Renames{}
+	for _, date := range a.plan.existing {
+		if !hasDate(show.Dates, date.Name) {
+			missed[date.ID] = a.plan.Renames
+		}
+	}
+	for _, d := range show.Dates {
+		if hasDate(a.plan.Before.Dates, d.Name) {
+			continue
+		}
+		if err := accesscode.Inherit(ctx, a.c, a.events[d.Name].EventRef, missed); err != nil {
+			return err
+		}
 	}
 	return nil
 }
