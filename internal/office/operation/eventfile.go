@@ -26,6 +26,9 @@ import (
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
 		p, err := c.plan(in)
+		if err == nil {
+			err = p.CheckRenames()
+		}
 		if err == nil && p.Steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large seating plan
 			err = c.takeTurn(budget.File, showBytes(&p.Steps[0].Current)+eventfile.DescribeBytes(&p.File.Spec))
 		}
@@ -40,6 +43,9 @@ func init() {
 			return apierror.Invalid("version", "send the version that you have read; nothing was changed")
 		}
 		p, err := c.plan(&in.EventFile)
+		if err == nil && in.Version == p.Version { // the old names of a retry are those of an earlier version
+			err = p.CheckRenames()
+		}
 		if err == nil {
 			err = p.check(in.Version, in.Confirm)
 		}
@@ -230,6 +236,9 @@ func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
 	p, err := c.plan(in)
 	if err == nil && p.changesExisting() {
 		err = errNameTaken
+	}
+	if err == nil {
+		err = p.CheckRenames()
 	}
 	if err == nil {
 		err = c.apply(&p, false)

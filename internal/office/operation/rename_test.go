@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 const tourFile = `name: tour
@@ -52,4 +53,23 @@ func TestNewDatesInheritCodesByTheStatedRenames(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestRenamesMustNameEntriesOfBothVersions(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: tourFile})
+	file := strings.ReplaceAll(tourFile, "Gold", "Premium")
+	for rename, field := range map[organizer.Rename]string{
+		{List: "tiers", From: "Bronze", To: "Premium"}: "renames[0].from",
+		{List: "add_ons", From: "Gold", To: "Premium"}: "renames[0].from",
+		{List: "phases", From: "Presale"}:              "renames[0].from",
+		{List: "tiers", From: "Gold", To: "Platinum"}:  "renames[0].to",
+	} {
+		update := s.tourUpdate(file, rename)
+		s.refuses(s.owner, stepOf(organizer.PlanEvent, update.EventFile), holdfast.Invalid, field)
+		s.refuses(s.owner, stepOf(organizer.UpdateEvent, update), holdfast.Invalid, field)
+	}
+	update := s.tourUpdate(file, organizer.Rename{List: "tiers", From: "Gold", To: "Premium"})
+	do(s, organizer.UpdateEvent, update)
+	do(s, organizer.UpdateEvent, update) // a retry, when Gold is gone
 }
