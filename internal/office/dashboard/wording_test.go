@@ -129,3 +129,14 @@ func TestPagesHaveLabelsInsteadOfTheValuesOfTheAPI(t *testing.T) {
 	owner.get(gala+"/orders").want(200, ">Payment processing").lacks("Capturing")
 	owner.form(gala+"/edit/phases").send("add", "phases").is(200, "Public lottery").lacks("drand")
 }
+
+func TestTheTableOfChangesFollowsRenamedRows(t *testing.T) {
+	b := newFestival(t)
+	const friday, sunday = "tiers[Friday%20ticket]", "tiers[Sunday%20ticket]"
+	b.form(dunes+"/edit/prices").send(friday+".name", "Sunday ticket", sunday+".name", "Friday ticket").lists(
+		"Price categories › Sunday ticket › Name | Friday ticket | Sunday ticket",
+		"Price categories › Friday ticket › Name | Sunday ticket | Friday ticket")
+	b.form(dunes+"/edit/prices").send(friday+".remove", "on", sunday+".name", "Friday ticket").lists(
+		"Price categories › Friday ticket › Name | Sunday ticket | Friday ticket",
+		"Price categories › Friday ticket (removed) |  | Removed or renamed")
+}

@@ -29,7 +29,8 @@ const notSet = "–"
 func (w Wording) Changes(all []organizer.Difference) (rows []organizer.Difference) {
 	names := map[string]organizer.Difference{} // by the path of an entry that comes or goes
 	for _, c := range all {
-		if entry := entryOf(c.Field); entry != "" && c.Field == entry+".name" {
+		isRename := c.Before != "" && c.After != ""
+		if entry := entryOf(c.Field); entry != "" && c.Field == entry+".name" && !isRename {
 			names[entry] = c
 		}
 	}

@@ -20,13 +20,14 @@ import (
 type Difference = organizer.Difference
 
 // Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
-func Diff(before, after *eventspec.Spec) ([]Difference, error) {
-	changes, err := DiffFiles(&eventfile.File{Spec: *before}, &eventfile.File{Spec: *after})
+// A renamed entry is compared with itself, under its new name.
+func Diff(before, after *eventspec.Spec, renames ...eventspec.Rename) ([]Difference, error) {
+	changes, err := DiffFiles(&eventfile.File{Spec: *before}, &eventfile.File{Spec: *after}, renames...)
 	return append(changes, movedTimes(before, after)...), err
 }
 
 // DiffFiles is like Diff for two files, of which it compares only the text. Dates and plans are matched by their names.
-func DiffFiles(before, after *eventfile.File) (changes []Difference, err error) {
+func DiffFiles(before, after *eventfile.File, renames ...eventspec.Rename) (changes []Difference, err error) {
 	was := before.Describe()
 	now := after.Describe()
 	was.SkipDefaults = nil
@@ -35,11 +36,11 @@ func DiffFiles(before, after *eventfile.File) (changes []Difference, err error) 
 	spellOutQueue(now.Queue)
 	dropEqualSections(&was.Sections, &now.Sections)
 	comparePlans(was.Plans, now.Plans)
-	olds, err := fieldValues(&was)
+	olds, err := fieldValues(&was, renames)
 	if err != nil {
 		return nil, err
 	}
-	news, err := fieldValues(&now)
+	news, err := fieldValues(&now, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -171,8 +172,8 @@ func entryNames(s *eventspec.Spec) *strings.Replacer {
 }
 
 // fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
-// Before.
-func fieldValues(s *eventfile.Event) (all []Difference, err error) {
+// Before. The paths have the names that the entries get by the renames.
+func fieldValues(s *eventfile.Event, renames eventspec.Renames) (all []Difference, err error) {
 	var doc yaml.Node
 	if err := doc.Encode(s); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
@@ -182,11 +183,13 @@ func fieldValues(s *eventfile.Event) (all []Difference, err error) {
 		switch {
 		case n.Kind == yaml.MappingNode:
 			for i := 0; i+1 < len(n.Content); i += 2 {
-				walk(strings.TrimPrefix(field+"."+n.Content[i].Value, "."), n.Content[i+1])
+				key := nameAfter(renames, listOfKeys(field), n.Content[i].Value)
+				walk(strings.TrimPrefix(field+"."+key, "."), n.Content[i+1])
 			}
 		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode:
+			list := field[strings.LastIndex(field, ".")+1:]
 			for i, e := range n.Content {
-				walk(fmt.Sprintf("%s[%s]", field, elementName(e, i)), e)
+				walk(fmt.Sprintf("%s[%s]", field, nameAfter(renames, list, elementName(e, i))), e)
 			}
 		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.SequenceNode:
 			sum := crc32.NewIEEE() // a list of points is too long to print, so show its checksum
@@ -209,6 +212,35 @@ func fieldValues(s *eventfile.Event) (all []Difference, err error) {
 	}
 	walk("", &doc)
 	return all, nil
+}
+
+// listOfKeys returns the list whose entries' names are the keys of the object at a path, or "".
+func listOfKeys(path string) string {
+	switch {
+	case !strings.HasSuffix(path, "].prices"):
+		return ""
+	case strings.HasPrefix(path, "dates["):
+		return eventspec.ListTiers
+	}
+	return eventspec.ListPriceTypes
+}
+
+// nameAfter returns the name under which an entry of the earlier version is compared. A removed entry is not compared
+// with the one that takes its name.
+func nameAfter(renames eventspec.Renames, list, name string) string {
+	after := name
+	for _, r := range renames {
+		if r.List != list || r.To == "" {
+			continue
+		}
+		if r.From == name {
+			return r.To
+		}
+		if r.To == name {
+			after = name + " (removed)"
+		}
+	}
+	return after
 }
 
 // elementName returns the name that identifies a list element in a diff, or its index if it has no name.

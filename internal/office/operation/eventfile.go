@@ -97,7 +97,7 @@ func (p *filePlan) show() (out organizer.Plan, err error) {
 	if len(p.File.Dates) > 0 {
 		out, err = newShowPlan(&p.FilePlan)
 	} else {
-		out, err = NewPlan(&p.Steps[0].Plan)
+		out, err = NewPlan(&p.Steps[0].Plan, p.Renames...)
 	}
 	out.Warnings = append(out.Warnings, p.warnings...)
 	return out, err
