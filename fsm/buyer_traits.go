@@ -91,23 +91,23 @@ func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own uint32) iter.S
 }
 
 // checkTraits returns OK if a person with these traits may have an order of this many tickets. own is the slot of that order if
-// it exists already, and otherwise 0. As a hold keeps what it has when the limit is lowered, a person's only order always passes.
+// it exists already, and otherwise 0. The tickets count for the whole purchase, so the traits of own's linked orders, which other
+// cards may have paid for, must pass too.
 func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets, own uint32) holdfast.Outcome {
+	purchase := []holdfast.Traits{*traits}
+	for _, order := range m.linkedOrdersInMemory(own) {
+		if linked := *m.state.traitsOf(m.state.orders.At(order)); !slices.Contains(purchase, linked) {
+			purchase = append(purchase, linked)
+		}
+	}
+	isBanned := func(t holdfast.Traits) bool { return m.isBanned(e, &t) }
 	isOverLimit := func(kind holdfast.TraitKind) bool {
-		if e.rules.SeatsPerBuyer == 0 || traits[kind].IsZero() {
-			return false
-		}
-		others := uint32(0)
-		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}, own) {
-			if order != own {
-				h := m.state.holds.At(m.state.orders.At(order).Hold)
-				others += m.state.events[h.Event].ticketCount(h)
-			}
-		}
-		return others > 0 && tickets > e.remainingLimit(others)
+		return slices.ContainsFunc(purchase, func(t holdfast.Traits) bool {
+			return m.exceedsLimit(e, holdfast.Group{Kind: kind, Trait: t[kind]}, tickets, own)
+		})
 	}
 	switch {
-	case m.isBanned(e, traits):
+	case slices.ContainsFunc(purchase, isBanned):
 		return holdfast.BuyerBanned
 	case isOverLimit(holdfast.Mailbox):
 		return holdfast.MailboxOverLimit
@@ -115,6 +115,22 @@ func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets, own ui
 		return holdfast.CardOverLimit
 	}
 	return holdfast.OK
+}
+
+// exceedsLimit is checkTraits for the limit of one mailbox or card. As a hold keeps what it has when the limit is lowered, a
+// person's only order always passes.
+func (m *Machine) exceedsLimit(e *event, g holdfast.Group, tickets, own uint32) bool {
+	if e.rules.SeatsPerBuyer == 0 || g.Trait.IsZero() {
+		return false
+	}
+	others := uint32(0)
+	for order := range m.ordersWithTrait(e, g, own) {
+		if order != own {
+			h := m.state.holds.At(m.state.orders.At(order).Hold)
+			others += m.state.events[h.Event].ticketCount(h)
+		}
+	}
+	return others > 0 && tickets > e.remainingLimit(others)
 }
 
 // traitsOfBuyer returns the traits of someone who buys a hold. A ballot's winner keeps those of their entry, which are confirmed,

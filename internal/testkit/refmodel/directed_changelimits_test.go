@@ -49,6 +49,35 @@ func TestAPurchaseCountsForEveryCardThatPaidForItsTickets(t *testing.T) {
 	}
 }
 
+func TestAPurchaseGrowsOnlyWithinTheLimitOfEachOfItsCards(t *testing.T) {
+	const ok = holdfast.OK
+	const first, second = 1, 2
+	for _, full := range []byte{first, second} {
+		s := newChangeScene(newDice(t, 0), reachedPairs{})
+		s.edit(1, func(spec *eventspec.Spec) {
+			spec.Resale.Enabled = true
+			spec.HoldRules.SeatsPerBuyer = 3
+		})
+		old := s.buy(daySection, 3, personWith(1, 1, first))
+		upgraded := s.hold(ok, 1, old, placesOf(passSection, 2), 1, 2)
+		s.begin(ok, upgraded, 3000, holdfast.Traits{})
+		s.charge(ok, upgraded, 3000, personWith(0, 0, second))
+		s.do(ok, 1, &command.ReturnTicket{Order: old.Order(), Ticket: 3})
+		s.do(ok, 1, &command.ReturnTicket{Order: upgraded.Order(), Ticket: 1})
+		other := s.do(ok, 1, &command.Hold{Buyer: people[0], Selections: stalls(0, 1)})
+		s.begin(ok, other, 2040, personWith(2, 2, 0))
+		s.charge(ok, other, 2040, personWith(0, 0, full))
+
+		s.do(holdfast.BuyerOverLimit, 1, &command.WithdrawReturn{Order: old.Order(), Ticket: 3})
+		s.do(holdfast.BuyerOverLimit, 1, &command.WithdrawReturn{Order: upgraded.Order(), Ticket: 1})
+		s.edit(2, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 2 })
+		s.hold(holdfast.CardOverLimit, 2, upgraded, placesOf(passSection, 1), 2)
+
+		s.refund(other, 1)
+		s.do(ok, 1, &command.WithdrawReturn{Order: upgraded.Order(), Ticket: 1})
+	}
+}
+
 func TestAnExchangeSkipsNoSignInOrChallenge(t *testing.T) {
 	const ok = holdfast.OK
 	open := eventspec.QueueRules{Enabled: true}

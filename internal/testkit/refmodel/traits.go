@@ -74,8 +74,25 @@ func (m *model) isBanned(e *modelEvent, traits holdfast.Traits) bool {
 	return !m.isAllowed(e, traits) && slices.ContainsFunc(decisions, holdfast.Decision.Bans)
 }
 
-// checkPerson returns OK if a person may have this many tickets beside their orders other than own, which may be nil.
+// checkPerson returns OK if a person may have this many tickets beside their orders other than own, which may be nil. So
+// must everyone who has paid for an order that is linked to own.
 func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, own *modelHold) holdfast.Outcome {
+	outcomes := []holdfast.Outcome{m.checkPayer(e, traits, tickets, own)}
+	if own != nil && own.order != nil {
+		for _, h := range without(m.purchaseOf(own), own) {
+			outcomes = append(outcomes, m.checkPayer(e, h.order.traits, tickets, own))
+		}
+	}
+	for _, refusal := range []holdfast.Outcome{holdfast.BuyerBanned, holdfast.MailboxOverLimit, holdfast.CardOverLimit} {
+		if slices.Contains(outcomes, refusal) {
+			return refusal
+		}
+	}
+	return holdfast.OK
+}
+
+// checkPayer is checkPerson for one set of traits.
+func (m *model) checkPayer(e *modelEvent, traits holdfast.Traits, tickets int, own *modelHold) holdfast.Outcome {
 	exceeds := func(kind holdfast.TraitKind) bool {
 		has := 0
 		for _, h := range without(m.ordersInShow(e), own) {
@@ -99,6 +116,9 @@ func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, 
 }
 
 func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Outcome {
+	if traits == (holdfast.Traits{}) { // as in a sale by staff
+		return holdfast.OK
+	}
 	return m.checkPerson(h.event, traits, len(h.event.withoutAddOns(h.units)), h)
 }
 
