@@ -55,9 +55,15 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 
 // setPerson stores or replaces personal data, and returns its slot in state.persons.
 func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) uint32 {
+	p := personRecord{Hold: hold, Bytes: uint16(len(blob))}
+	if old := m.findPerson(hold); old != 0 { // another address at the checkout does not change who got the offer
+		p.OfferedTo = m.state.persons.At(old).OfferedTo
+	}
 	m.deletePerson(hold)
-	slot := m.state.persons.Add(personRecord{Hold: hold, First: putChunks(&m.state.chunks, blob), Bytes: uint16(len(blob))})
+	p.First = putChunks(&m.state.chunks, blob)
+	slot := m.state.persons.Add(p)
 	m.personByHold.Add(container.HashID(m.hashSeed, hold), slot)
+	m.indexOfferedTo(slot)
 	if held := m.findHold(hold); held != 0 && m.state.holds.At(held).Order != 0 {
 		m.state.orders.Edit(m.state.holds.At(held).Order).Person = slot
 	}
@@ -139,6 +145,9 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 	}
 	dropChunks(&m.state.chunks, m.state.persons.At(slot).First)
 	m.personByHold.Remove(container.HashID(m.hashSeed, hold), slot)
+	if mailbox := m.state.persons.At(slot).OfferedTo; !mailbox.IsZero() {
+		m.personByOfferedTo.Remove(m.hashMailbox(mailbox), slot)
+	}
 	m.state.persons.Remove(slot)
 }
 

@@ -55,6 +55,7 @@ type Machine struct {
 	promoByCode                container.Index            // by event and promotion code
 	orderByTransfer            container.Index            // by the id of a transfer
 	personByHold               container.Index            // the personal data of a hold or order
+	personByOfferedTo          container.Index            // the personal data of a waitlist's offer, by its mailbox
 	pendingChanges             map[holdfast.HoldID]uint32 // the order that a hold changes
 	resales                    map[resaleSeat]uint32      // the order that has returned a seat, and waits for its refund
 

@@ -582,7 +582,10 @@ type promoRecord struct {
 // personRecord refers to the personal data of a hold or order, which is encrypted before it enters the log. It is
 // deleted on request, or when the hold has ended and no late payment can still buy its seats.
 type personRecord struct {
-	Hold  holdfast.HoldID
+	Hold holdfast.HoldID
+	// OfferedTo is the mailbox of the waitlist entry that got the hold as its offer, or zero. It is erased with the data.
+	OfferedTo holdfast.Trait
+
 	First uint32 // slot in state.chunks where the encrypted data starts
 	Bytes uint16
 	_     [2]uint8

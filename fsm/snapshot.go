@@ -469,10 +469,12 @@ func (m *Machine) rebuildPaymentIndexes() {
 	}
 	m.promoByCode = container.Index{}
 	m.personByHold = container.Index{}
+	m.personByOfferedTo = container.Index{}
 	for slot, p := range m.state.promos.All() {
 		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}
 	for slot, p := range m.state.persons.All() {
 		m.personByHold.Add(container.HashID(m.hashSeed, p.Hold), slot)
+		m.indexOfferedTo(slot)
 	}
 }

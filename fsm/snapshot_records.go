@@ -374,12 +374,20 @@ func (p *personRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
 	f.U32(p.First)
 	f.U16(p.Bytes)
+	if p.Hold.IsEmailedOffer() {
+		writeTraits(f, []holdfast.Trait{p.OfferedTo})
+	}
 }
 
 func (p *personRecord) read(f *frame.Reader) {
 	p.Hold = f.ID()
 	p.First = f.U32()
 	p.Bytes = f.U16()
+	if p.Hold.IsEmailedOffer() {
+		var mailbox [1]holdfast.Trait
+		readTraits(f, mailbox[:])
+		p.OfferedTo = mailbox[0]
+	}
 }
 
 func (c *chunkRecord) write(f *frame.Writer) {

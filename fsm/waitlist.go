@@ -103,7 +103,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	case m.isBanned(e, entry.Traits.all()):
 		return holdfast.BuyerBanned
 	}
-	if other := e.waitlistByMailbox[entry.Traits[holdfast.Mailbox]]; other != 0 && other != b.WaitlistSlot {
+	mailbox := entry.Traits[holdfast.Mailbox]
+	if other := e.waitlistByMailbox[mailbox]; other != 0 && other != b.WaitlistSlot || m.hasOpenOffer(e, mailbox) {
 		return holdfast.MailboxHasEntry
 	}
 	switch {
@@ -296,6 +297,7 @@ func (m *Machine) offerUnits(e *event) {
 			continue
 		}
 		m.makeOffer(e, entry.Buyer, entry.Offer)
+		m.setOfferedTo(&entry)
 		m.removeFromWaitlist(e, entry.Buyer)
 		available -= uint32(entry.Count)
 		steps = max(steps-offerSteps, withheld)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file maintains the entries of an event's waitlist. The commands and the offers are in waitlist.go.
@@ -86,6 +87,39 @@ func (e *event) indexWaitlistMailbox(entry *waitlistEntry, slot uint32) {
 		e.waitlistByMailbox = map[holdfast.Trait]uint32{}
 	}
 	e.waitlistByMailbox[mailbox] = slot
+}
+
+// setOfferedTo records the mailbox of an entry that gets its offer. The entry ends, but the mailbox must not join again
+// while the offer holds seats.
+func (m *Machine) setOfferedTo(entry *waitlistEntry) {
+	if slot := m.findPerson(entry.Offer); slot != 0 {
+		m.state.persons.Edit(slot).OfferedTo = entry.Traits[holdfast.Mailbox]
+		m.indexOfferedTo(slot)
+	}
+}
+
+// indexOfferedTo takes a slot in state.persons.
+func (m *Machine) indexOfferedTo(slot uint32) {
+	if mailbox := m.state.persons.At(slot).OfferedTo; !mailbox.IsZero() {
+		m.personByOfferedTo.Add(m.hashMailbox(mailbox), slot)
+	}
+}
+
+func (m *Machine) hashMailbox(mailbox holdfast.Trait) uint64 {
+	return container.Hash(m.hashSeed, mailbox[:])
+}
+
+// hasOpenOffer reports whether the event's waitlist has made an offer to a mailbox that is neither sold nor ended.
+func (m *Machine) hasOpenOffer(e *event, mailbox holdfast.Trait) bool {
+	return m.personByOfferedTo.Find(m.hashMailbox(mailbox), func(slot uint32) bool {
+		p := m.state.persons.At(slot)
+		hold := m.findHold(p.Hold)
+		if p.OfferedTo != mailbox || hold == 0 {
+			return false
+		}
+		h := m.state.holds.At(hold)
+		return h.Event == e.index && h.State != holdfast.HoldSold
+	}) != 0
 }
 
 // waitlistRank returns how many waitlist entries are ahead of the entry in the given table slot, or 0 if slot is 0.

@@ -61,6 +61,9 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 			}
 		}
 	}
+	if h := m.holds[c.Hold]; h != nil && h.event == e {
+		h.offeredTo = holdfast.Trait{}
+	}
 	delete(e.persons, c.Hold)
 	e.eraseEmailHash(c.Hold)
 	return holdfast.OK

@@ -74,7 +74,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	isTwin := func(other *modelWaiter) bool {
 		return other.buyer != w.buyer && shares(other.traits, w.traits, holdfast.Mailbox)
 	}
-	if slices.ContainsFunc(e.waitlist, isTwin) {
+	if slices.ContainsFunc(e.waitlist, isTwin) || m.hasOpenOffer(e, w.traits[holdfast.Mailbox]) {
 		return holdfast.MailboxHasEntry
 	}
 	if !c.WithoutQueueEntry {
@@ -105,6 +105,15 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	e.waitlist = append(e.waitlist, w)
 	slices.SortStableFunc(e.waitlist, func(a, b *modelWaiter) int { return cmp.Compare(a.position, b.position) })
 	return holdfast.OK
+}
+
+func (m *model) hasOpenOffer(e *modelEvent, mailbox holdfast.Trait) bool {
+	for _, h := range m.holds {
+		if h.event == e && h.order == nil && !mailbox.IsZero() && h.offeredTo == mailbox {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *model) isOfferIDInUse(id holdfast.HoldID) bool {
@@ -243,6 +252,7 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	e := h.event
 	lasts := ms(e.queueRules().OfferMs)
 	if w.byEmail() {
+		h.offeredTo = w.traits[holdfast.Mailbox]
 		lasts = e.emailedOfferTime(m.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		m.addEffect(e, modelEffect{
 			kind:   holdfast.EffectReceipt,

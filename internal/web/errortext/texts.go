@@ -88,6 +88,7 @@ var texts = map[string]string{
 		"You have already entered with a variant of this email address. Please confirm that address instead."),
 	"mailbox_on_waitlist": locale.Message(
 		"This email address, or a variant of it, is already on the waitlist. " +
+			"If we have emailed you an offer, please use its link. " +
 			"To change your request, please use the browser in which you joined."),
 	"no_ballot_offer":    locale.Message("No tickets are reserved for your entry at the moment."),
 	"too_many_downloads": locale.Message("The record is already being downloaded on your network. Please try again later."),

@@ -219,7 +219,7 @@ func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish wai
 }
 
 var errMailboxOnWaitlist = apierror.New(http.StatusConflict, holdfast.MailboxHasEntry.String(),
-	"this email address, or a variant of it, is already on the waitlist; that entry stays as it is").
+	"this email address, or a variant of it, is already on the waitlist or has an open offer; that stays as it is").
 	WithSubcode("mailbox_on_waitlist")
 
 func (s *Service) leaveWaitlist(r *server.Request) error {
