@@ -17,6 +17,7 @@ type ChangeRequest struct {
 	// Replaces are the tickets that end. Selections must have as many tickets, and can have add-ons.
 	Replaces   []holdfast.TicketNumber
 	Selections []Selection
+	Network    holdfast.Trait // see HoldRequest.Network
 }
 
 // HoldChange reserves what a buyer wants in an exchange, or add-ons for their order, and ends the hold of any earlier
@@ -26,7 +27,7 @@ func (c *Client) HoldChange(ctx context.Context, req ChangeRequest) (holdfast.Ho
 	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
 		s, err := resolve(e, "", req.Selections)
 		return &command.HoldChange{Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces},
-			Selections: countSeats(s.selections), SpecVersion: s.specVersion}, err
+			Selections: countSeats(s.selections), SpecVersion: s.specVersion, Network: req.Network}, err
 	})
 	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
 }

@@ -373,6 +373,9 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	if outcome := m.state.takesChangesOfBuyers(e, seating.SelectedTickets(c.Selections) > 0); outcome != holdfast.OK {
 		return r, outcome
 	}
+	if m.state.isNetworkBanned(e, c.Network) {
+		return r, holdfast.BuyerBanned
+	}
 	if !e.validSelections(holdfast.Public, c.Selections) || !selectsAnything(c.Selections) {
 		return r, holdfast.SelectionInvalid
 	}

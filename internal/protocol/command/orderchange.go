@@ -42,6 +42,7 @@ type HoldChange struct {
 	Change      OrderChange     `cbor:"1,keyasint,omitzero"`
 	Selections  []SeatSelection `cbor:"2,keyasint,omitempty"`
 	SpecVersion uint32          `cbor:"3,keyasint,omitzero"` // optional: see SpecVersionOf
+	Network     holdfast.Trait  `cbor:"4,keyasint,omitzero"` // optional: see Hold.Network
 }
 
 func (c *HoldChange) Validate() error {

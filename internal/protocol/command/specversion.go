@@ -48,6 +48,7 @@ func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 		if c, err := DecodeAs[HoldChange](new(Decoder), cmd); err == nil {
 			version = c.SpecVersion
 			c.SpecVersion = 0
+			c.Network = holdfast.Trait{}
 			return version, Encode(c)
 		}
 	}

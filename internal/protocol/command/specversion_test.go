@@ -60,6 +60,9 @@ func TestTheNetworkIsNoPartOfARequest(t *testing.T) {
 			func(n holdfast.Trait) command.Command {
 				return &command.Swap{Selections: selections, Network: n, SpecVersion: version}
 			},
+			func(n holdfast.Trait) command.Command {
+				return &command.HoldChange{Selections: selections, Network: n, SpecVersion: version}
+			},
 		} {
 			first := command.Encode(from(holdfast.Trait{1}))
 			retry := command.Encode(from(holdfast.Trait{7: 2}))

@@ -78,6 +78,19 @@ func TestAPurchaseGrowsOnlyWithinTheLimitOfEachOfItsCards(t *testing.T) {
 	}
 }
 
+func TestABannedNetworkHoldsNothingThroughAChange(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	order := s.buy(daySection, 1, personWith(1, 1, 1))
+	s.do(holdfast.OK, 1, decide(holdfast.Network, 1, holdfast.Banned))
+	for i, want := range []holdfast.Outcome{holdfast.BuyerBanned, holdfast.OK} {
+		network := traitOf(holdfast.Network, byte(i+1))
+		s.do(want, 2, &command.HoldChange{Selections: placesOf(passSection, 1), Network: network,
+			Change: command.OrderChange{Order: order.Order(), Tickets: []holdfast.TicketNumber{1}}})
+		s.do(want, 1, &command.HoldChange{Selections: placesOf(parkingSection, 1), Network: network,
+			Change: command.OrderChange{Order: order.Order()}})
+	}
+}
+
 func TestAnExchangeSkipsNoSignInOrChallenge(t *testing.T) {
 	const ok = holdfast.OK
 	open := eventspec.QueueRules{Enabled: true}

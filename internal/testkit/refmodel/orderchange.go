@@ -178,6 +178,8 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 		return holdfast.BallotOnly
 	case count > 0 && (e.audience() != eventspec.ForEveryone || peopleWait):
 		return holdfast.ChangeNotAllowed
+	case m.isBanned(e, holdfast.Traits{holdfast.Network: c.Network}):
+		return holdfast.BuyerBanned
 	case !e.validSelections(holdfast.Public, c.Selections) || selectsNothing(c.Selections):
 		return holdfast.SelectionInvalid
 	}

@@ -100,6 +100,7 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 	}
 	r.Event = date
 	request.Event = date.Ref
+	request.Network = s.cfg.Traits.Network(date.FirstDate(), r.Address)
 	if h, err = c.HoldChange(r.Context(), request); err != nil {
 		return h, err
 	}

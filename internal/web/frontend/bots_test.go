@@ -201,7 +201,9 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 }
 
 func TestABannedNetworkHoldsNoSeats(t *testing.T) {
-	s, money := webtest.NewPaidShop(t, webtest.FloorSpec(100), webtest.WithPersons, behindProxy)
+	spec := webtest.FloorSpec(100)
+	spec.Exchanges.Enabled = true
+	s, money := webtest.NewPaidShop(t, spec, webtest.WithPersons, behindProxy)
 	const banned, other = "203.0.113.1", "203.0.113.2"
 	for i := range 2 {
 		b := browserAt(t, banned)
@@ -218,7 +220,18 @@ func TestABannedNetworkHoldsNoSeats(t *testing.T) {
 	browserAt(t, banned).RequestHold(s, places(1)).WantError(403, "buyer_banned")
 	early.API(s, "PATCH", "/api/v1/holds/"+held.ID, places(4)).WantError(403, "buyer_banned")
 	early.API(s, "DELETE", "/api/v1/holds/"+held.ID, nil).Want(204)
-	browserAt(t, other).Hold(s, places(1))
+
+	roaming := browserAt(t, other)
+	h := roaming.Hold(s, places(1))
+	details := checkouthttp.CheckoutRequest{Email: "ann@gmail.com", Name: "Ann"}
+	money.Pay(roaming.Checkout(s, h, details).ClientSecret, "pm_card_visa_2")
+	order := roaming.Confirm(s, h).WantPayment("sold").Order
+	roaming.AwaitOrder(s, order, "paid")
+	exchange := checkouthttp.ChangeRequest{Tickets: []int{1}, Section: spec.Sections[0].Name}
+	roaming.API(s, "POST", "/api/v1/orders/"+order+"/changes", exchange).Want(201)
+	roaming.Header.Set("X-Forwarded-For", banned)
+	roaming.API(s, "POST", "/api/v1/orders/"+order+"/changes", exchange).WantError(403, "buyer_banned")
+
 	s.Decide(network.Group, "undecided")
 	browserAt(t, banned).Hold(s, places(1))
 }
