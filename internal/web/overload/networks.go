@@ -14,7 +14,7 @@ var prefixBits = [prefixLevels]int{48, 56, 64}
 
 // networks returns the /48, /56 and /64 prefixes of an IPv6 address, in that order. For IPv4, it returns just the /32.
 func networks(addr netip.Addr) (list [prefixLevels]netip.Prefix, count int) {
-	addr = addr.Unmap().WithZone("")
+	addr = unwrapIPv4(addr.WithZone(""))
 	if !addr.IsValid() {
 		return list, 0 // no valid address: there is nothing to limit
 	}
@@ -26,6 +26,24 @@ func networks(addr netip.Addr) (list [prefixLevels]netip.Prefix, count int) {
 		list[i], _ = addr.Prefix(bits)
 	}
 	return list, prefixLevels
+}
+
+// The IPv6 addresses that stand for an IPv4 address.
+var (
+	sixToFour = netip.MustParsePrefix("2002::/16")    // RFC 3056
+	nat64     = netip.MustParsePrefix("64:ff9b::/96") // RFC 6052
+)
+
+// unwrapIPv4 returns the IPv4 address in an IPv4-mapped, 6to4 or NAT64 address, and any other address as it is.
+func unwrapIPv4(addr netip.Addr) netip.Addr {
+	b := addr.As16()
+	switch {
+	case sixToFour.Contains(addr):
+		return netip.AddrFrom4([4]byte(b[2:6]))
+	case nat64.Contains(addr):
+		return netip.AddrFrom4([4]byte(b[12:]))
+	}
+	return addr.Unmap()
 }
 
 // Widest returns the largest network that one customer of an ISP may have: an IPv4 address, or an IPv6 /48.
