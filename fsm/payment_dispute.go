@@ -215,7 +215,7 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 }
 
 // shareDispute records a change of a dispute for the disputed order, and for the linked orders that it has paid for. Emails
-// are about those that have tickets, or about the disputed order if none has.
+// are about those that have tickets, or about the disputed order if none has. A win is emailed only about valid tickets.
 func (m *Machine) shareDispute(payer uint32, c change) {
 	s := &m.state
 	hasTickets := func(order uint32) bool { return s.openTickets(s.orders.At(order)) != 0 }
@@ -227,10 +227,23 @@ func (m *Machine) shareDispute(payer uint32, c change) {
 			own.amountMinor = 0
 		}
 		isAffected := hasTickets(order) || order == payer && !anyHasTickets
-		staysSuspended := c.topic == holdfast.NotificationDisputeWon && s.isDisputed(s.orders.At(order))
-		if !isAffected || staysSuspended {
+		if c.topic == holdfast.NotificationDisputeWon { // its email says that tickets are valid again
+			isAffected = s.hasValidTicket(s.orders.At(order))
+		}
+		if !isAffected {
 			own.changeKind = c.withoutEmail()
 		}
 		m.record(order, own)
 	}
+}
+
+func (s *state) hasValidTicket(o *orderRecord) bool {
+	details := s.detailsOf(o)
+	open := s.openTickets(o)
+	for index := range s.ticketsOf(o) {
+		if open.has(index) && s.ticketStatus(o, &details, index) == holdfast.TicketValid {
+			return true
+		}
+	}
+	return false
 }

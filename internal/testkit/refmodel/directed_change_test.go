@@ -3,6 +3,7 @@ package refmodel
 import (
 	"fmt"
 	"slices"
+	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 
@@ -366,6 +367,22 @@ func (s *changeScene) emailOfDisputes() {
 	dispute("pi_4", holdfast.DisputeOpened, half)
 	dispute("pi_4", holdfast.DisputeWon)
 	dispute("pi_3", holdfast.DisputeWon, pair, half)
+
+	refunded := s.buy(daySection, 1, holdfast.Traits{})
+	s.refund(refunded, 1)
+	dispute("pi_5", holdfast.DisputeOpened, refunded)
+	dispute("pi_5", holdfast.DisputeLost, refunded)
+	dispute("pi_5", holdfast.DisputeWon) // no ticket is valid again
+
+	s.edit(1, func(spec *eventspec.Spec) { spec.Resale.Enabled = true })
+	returned := s.buy(daySection, 1, holdfast.Traits{})
+	s.do(ok, 1, &command.ReturnTicket{Order: returned.Order(), Ticket: 1})
+	dispute("pi_6", holdfast.DisputeOpened, returned)
+	dispute("pi_6", holdfast.DisputeWon)
+}
+
+func TestDisputesAreEmailedAboutTheOrdersThatTheyAffect(t *testing.T) {
+	newChangeScene(newDice(t, 0), reachedPairs{}).emailOfDisputes()
 }
 
 func (s *changeScene) fillAnInvoice() {

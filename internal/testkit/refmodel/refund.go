@@ -397,7 +397,8 @@ func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReaso
 		affected = orders[:1]
 	}
 	for _, h := range orders {
-		isTrue := reason != holdfast.NotificationDisputeWon || !h.isSuspended()
+		isValid := func(t *modelTicket) bool { return h.statusOf(t) == holdfast.TicketValid }
+		isTrue := reason != holdfast.NotificationDisputeWon || slices.ContainsFunc(h.order.openTickets(), isValid)
 		if emails && isTrue && slices.Contains(affected, h) {
 			m.notify(h, message)
 		} else {
