@@ -39,7 +39,7 @@ var repairAdvice = map[DifferenceKind]string{
 	SoldButNotCaptured:          "the payment was changed at the provider, or this is a bug: capture it there while it is authorised, otherwise refund the order",
 	AmountDiffers:               "find out who changed the payment at the provider; refund the order with --reason organizer and sell it again",
 	CapturedDiffers:             "find out who captured at the provider; refund the difference there, or refund the order",
-	RefundNotRecorded:           "the refund was made at the provider: order refund takes the tickets back, and no money moves again; payments reconcile --accept-refunds leaves them valid",
+	RefundNotRecorded:           "the refund was made at the provider: order refund for the same amount takes the tickets back, and no money moves again; payments reconcile --accept-refunds leaves them valid",
 	RefundMissingAtProvider:     "run payments reconcile --repair: the order then says that the refund failed, and the organizer returns the money",
 	DisputeDiffers:              "run payments reconcile --repair: the shard gets the state of each dispute; if the difference stays, the log says why",
 	MissingAtProvider:           "check which account the workers' keys belong to, and whether a shop of your own took the money elsewhere; if it was never paid, refund the order",
