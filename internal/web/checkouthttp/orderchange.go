@@ -1,6 +1,7 @@
 package checkouthttp
 
 import (
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -102,7 +103,7 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 	request.Event = date.Ref
 	request.Network = s.cfg.Traits.Network(date.FirstDate(), r.Address)
 	if h, err = c.HoldChange(r.Context(), request); err != nil {
-		return h, err
+		return h, errorOfChange(err)
 	}
 	if h, err = c.GetHold(r.Context(), date.Ref, h.ID); err == nil && h.Change == nil {
 		err = &holdfast.Refusal{Op: "change order", Outcome: holdfast.HoldReleased}
@@ -195,6 +196,18 @@ func (s *Service) readChange(r *server.Request, order holdfast.Order) (c change,
 var errChangeEnded = apierror.New(http.StatusGone, holdfast.HoldExpired.String(),
 	"this change has ended, and the order is as it was; anything that was charged for it is refunded").WithSubcode("change_ended")
 
+var errChangeTooSmall = apierror.New(http.StatusConflict, holdfast.AmountTooSmall.String(),
+	"the difference is below the smallest amount that can be charged; the order is as it was: choose something else, or ask the organizer").
+	WithSubcode("change_too_small")
+
+// errorOfChange replaces a refusal whose advice fits only a checkout. err may be nil.
+func errorOfChange(err error) error {
+	if errors.Is(err, holdfast.AmountTooSmall) {
+		return errChangeTooSmall
+	}
+	return err
+}
+
 // confirmChange also returns the order if an earlier request has completed the change.
 func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (p checkout.BeginResult, err error) {
 	if c.Change == nil {
@@ -212,7 +225,7 @@ func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (
 	if p, err = s.cfg.Checkout.ConfirmChange(r.Context(), r.Event, c.Hold, shownMinor); err == nil {
 		s.paymentBegun(r, &p, true)
 	}
-	return p, err
+	return p, errorOfChange(err)
 }
 
 func (s *Service) postChangeCheckout(r *server.Request, c change) error {

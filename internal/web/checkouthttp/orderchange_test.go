@@ -420,3 +420,11 @@ func TestABuyerIsToldOfTheRefundOfARefusedUpgrade(t *testing.T) {
 	_, change, _ := strings.Cut(path, "/changes/")
 	b.Get(s.Frontend, strings.Replace(s.Link(order), "?", "/change/"+change+"?", 1)).WantText(want)
 }
+
+func TestATooSmallDifferenceGetsAdviceThatFitsAChange(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, strings.Replace(webtest.TwoDatesFile, `"50.00"`, `"30.30"`, 1)+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	a, _ := s.Change(b, s.Buy(b, 1, "ann@example.org"), upgrade, "")
+	a.WantError(409, "amount_too_small").WantText("your order is unchanged").WantNoText("promo")
+}

@@ -180,6 +180,9 @@ var texts = map[string]string{
 	"change_incomplete":    locale.Message("Please choose the tickets and what to exchange them for, or an add-on."),
 	"change_ended": locale.Message(
 		"This change has expired, and your order is unchanged. If you have paid for it, we will refund you."),
+	"change_too_small": locale.Message(
+		"This amount is too small to pay online, and your order is unchanged. " +
+			"Please choose something else, or contact the organizer."),
 	"seat_being_bought": locale.Message("Someone is buying this seat. If they do not, you can take it back later."),
 
 	// Outcomes of refused commands. Those that only staff can meet have no text.
