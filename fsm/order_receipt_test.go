@@ -1,12 +1,14 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -131,6 +133,30 @@ func TestOnlyMoneyGetsANumberAndAResaleHasBothDocuments(t *testing.T) {
 	s.mustHaveReceipts("E7-000001 sale, "+ticket, "E7-000002 capture_failed E7-000001, "+back,
 		"E7-000003 sale, "+ticket, "E7-000004 sale, "+ticket,
 		"E7-000005 refund E7-000003, "+back+", kept_fees 200/32@19")
+}
+
+// An invoice keeps the terms under which it was issued, however much of it is paid.
+func TestAnUpdateChangesOnlyLaterInvoices(t *testing.T) {
+	s := newCheckout(t, dated, twoRates)
+	var issued []holdfast.Receipt
+	for i, days := range []uint8{30, 7, 0, 60} {
+		s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+			spec.Seller = eventspec.Seller{Name: fmt.Sprint("Hall ", i), Address: fmt.Sprint(i, " Street"),
+				TaxID: fmt.Sprint("DE", i), InvoiceDays: days}
+			spec.Title = fmt.Sprint("Ball ", i)
+		})
+		order := s.sellAs("ann", holdfast.SoldByInvoice, 5200, holdfast.SeatIndex(i))
+		if i > 0 {
+			s.must(holdfast.OK, &command.RecordPayment{Order: order, AmountMinor: []int64{0, 1000}[i%2]})
+		}
+		all := s.receipts()
+		issued = append(issued, all[i])
+		if !reflect.DeepEqual(all, issued) {
+			t.Fatalf("after update %d, the invoices are\n%+v\nwant\n%+v", i, all, issued)
+		}
+		want := time.Duration(cmp.Or(days, eventspec.InvoiceDaysDefault)) * 24 * time.Hour
+		equal(t, "the time to pay", all[i].Due.Sub(all[i].At), want)
+	}
 }
 
 func TestAReceiptNeverChanges(t *testing.T) {
