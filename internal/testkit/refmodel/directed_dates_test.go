@@ -1,0 +1,61 @@
+package refmodel
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file sends commands that reach all dates of a show to each of its dates. The driver compares the shard with the
+// model after each. Random runs seldom have two dates in different states that share a purchase or a decision.
+
+func TestANewAddressForAPurchaseOnDatesInDifferentStates(t *testing.T) {
+	for name, change := range map[string]func() command.Command{
+		"paused":    func() command.Command { return &command.SetSale{State: holdfast.SalePaused} },
+		"closed":    func() command.Command { return &command.SetSale{State: holdfast.SaleClosed} },
+		"cancelled": func() command.Command { return &command.CancelEvent{Confirm: true} },
+	} {
+		for _, date := range []holdfast.EventID{1, 2} {
+			t.Run(fmt.Sprint(date, " is ", name), func(t *testing.T) {
+				s := newChangeScene(newDice(t, 0), reachedPairs{})
+				first := s.buy(daySection, 2, holdfast.Traits{})
+				second := s.hold(holdfast.OK, 2, first, placesOf(daySection, 1), 1)
+				s.free(holdfast.OK, second)
+				s.do(holdfast.OK, date, change())
+				for i, named := range []holdfast.HoldID{first, second} {
+					address := holdfast.EmailHash{2, byte(i)}
+					s.do(holdfast.OK, s.eventOf(named), &command.EmailOrder{Order: named.Order(), EmailHash: address})
+				}
+				s.restore(s.t)
+			})
+		}
+	}
+}
+
+func TestTheLatestDecisionOnAnyDateHoldsForAllDates(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	person := personWith(1, 0, 0)
+	dates := []holdfast.EventID{1, 2}
+	var buyers byte
+	checkOut := func(want holdfast.Outcome) {
+		t.Helper()
+		for _, date := range dates {
+			buyers++
+			hold := &command.Hold{Buyer: holdfast.BuyerID{buyers}, Selections: placesOf(daySection, 1)}
+			s.begin(want, s.do(holdfast.OK, date, hold), 1000, person)
+		}
+	}
+	for _, bannedOn := range dates {
+		for _, liftedOn := range dates {
+			for _, lifted := range []holdfast.Decision{holdfast.Undecided, holdfast.Allowed} {
+				s.do(holdfast.OK, bannedOn, decide(holdfast.Mailbox, 1, holdfast.Banned))
+				checkOut(holdfast.BuyerBanned)
+				s.do(holdfast.OK, liftedOn, decide(holdfast.Mailbox, 1, lifted))
+				checkOut(holdfast.OK)
+			}
+		}
+	}
+	s.restore(s.t)
+}
