@@ -659,9 +659,22 @@ sections: [{name: Floor, tier: A, capacity: 10}]`}
 	must(t, errors.Join(create("before", paid), create("free", "")))
 	_, err := organizer.RemoveUser.Call(t.Context(), owner, organizer.UserRef{Email: "owner@example.org"})
 	must(t, err)
-	if got := fmt.Sprint(told); got != "[heir@example.org acct_acme owner@example.org]" {
-		t.Errorf("the emails: %s, want %q", got, "[heir@example.org acct_acme owner@example.org]")
+	wantOneEmail := func(after string) {
+		t.Helper()
+		const want = "[heir@example.org acct_acme owner@example.org]"
+		if got := fmt.Sprint(told); got != want {
+			t.Errorf("the emails after %s: %s, want %s", after, got, want)
+		}
 	}
+	wantOneEmail("the maker has left")
+	for _, role := range []holdfast.UserRole{holdfast.RoleOwner, holdfast.RoleViewer} {
+		_, err = organizer.PutUser.Call(t.Context(), owner, organizer.UserRequest{Email: "door@example.org", Role: role})
+		must(t, err)
+		wantOneEmail(fmt.Sprint("another user has become ", role))
+	}
+	_, err = organizer.RemoveUser.Call(t.Context(), owner, organizer.UserRef{Email: "door@example.org"})
+	must(t, err)
+	wantOneEmail("another user has left")
 	_, copying := organizer.CopyShow.Call(t.Context(), owner, organizer.ShowCopy{EventRef: organizer.EventRef{Event: "before"},
 		Name: "copy", Starts: []string{"2091-07-02T21:00:00Z"}})
 	for way, err := range map[string]error{"a new event": create("meanwhile", paid), "a change": change("free", paid), "a copy": copying} {
