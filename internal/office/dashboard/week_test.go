@@ -80,6 +80,41 @@ func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 	}
 }
 
+// At any moment, the venues are on two or three different days, and the server can be on only one of them.
+func TestTonightIsTheDayOfEachVenue(t *testing.T) {
+	s := newSite(t)
+	zones := []string{"Pacific/Auckland", "Europe/Berlin", "America/Los_Angeles"}
+	day := s.berlin(5, 12).Format(time.DateOnly)
+	for i, zone := range zones {
+		spec := s.current().Spec
+		spec.Name = fmt.Sprint("tour-", i)
+		spec.Title = fmt.Sprint("Tour Stop ", i)
+		spec.TimeZone = eventspec.TimeZone{Name: zone, Release: timezone.Release()}
+		spec.Details.Venue.Name = "Hall"
+		var err error
+		spec.Details.Starts, err = timezone.Parse(day+" 20:00", zone)
+		s.must(err)
+		s.cluster.LoadEvent(spec)
+	}
+	end := s.berlin(6, 6)
+	for now := s.berlin(4, 0); now.Before(end); now = now.Add(3 * time.Hour) {
+		s.setClocks(now)
+		tonight, coming, _ := strings.Cut(s.as(holdfast.RoleViewer).get("/dashboard/").want(200).text, "Upcoming dates")
+		for i, zone := range zones {
+			local := timezone.In(now.UnixMilli(), zone)
+			today := local.Format(time.DateOnly)
+			if today > day {
+				continue
+			}
+			title := fmt.Sprint("Tour Stop ", i)
+			got := [2]bool{strings.Contains(tonight, title), strings.Contains(coming, title)}
+			if want := [2]bool{today == day, today < day}; got != want {
+				t.Errorf("at %s in %s, the date of %s is tonight and upcoming: %v, want %v", local, zone, day, got, want)
+			}
+		}
+	}
+}
+
 func TestListsOfEventsReadOnlyWhatTheyShow(t *testing.T) {
 	s := newSite(t)
 	s.setClocks(s.berlin(1, 12))
