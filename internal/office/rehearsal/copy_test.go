@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"errors"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -131,6 +132,40 @@ dates: [{starts: 2090-06-01 20:00}, {starts: 2090-06-02 20:00}, {starts: 2090-06
 				t.Errorf("the copies have %v seats, want %v", got, test.want)
 			}
 		})
+	}
+}
+
+// A rehearsal predicts the sale only if its copy has the original's rules. So each rule is either copied or listed here.
+func TestACopyKeepsEveryRuleThatItHasNoReasonToChange(t *testing.T) {
+	changed := []string{
+		"HoldTTLMs", "PayWindowMs", "SessionMs", "IdleMs", "CallMs", // see ShortenTimes
+		"OpensMs", "DrawMs", "SaleMs", "Beacon", "FallbackMs", // the coordinator opens and draws
+		"Identity", "Challenge", "WorkBits", "OfferMs", // the crowd neither signs in, solves challenges nor waits for offers
+	}
+	original := eventspec.Spec{Tiers: []eventspec.Tier{{Name: "all"}}}
+	rulesOf := func(s *eventspec.Spec) []reflect.Value {
+		return []reflect.Value{reflect.ValueOf(&s.HoldRules).Elem(), reflect.ValueOf(&s.Queue).Elem()}
+	}
+	for _, rules := range rulesOf(&original) {
+		for i := range rules.NumField() {
+			switch field := rules.Field(i); {
+			case slices.Contains(changed, rules.Type().Field(i).Name):
+			case field.Kind() == reflect.Bool:
+				field.SetBool(true)
+			default:
+				field.SetUint(uint64(i + 1))
+			}
+		}
+	}
+	copied := copyOf(&original, CopyName("key"), "", "acct_test", 0)
+	for part, rules := range rulesOf(&copied) {
+		for i := range rules.NumField() {
+			name := rules.Type().Field(i).Name
+			want := rulesOf(&original)[part].Field(i)
+			if got := rules.Field(i); !slices.Contains(changed, name) && !got.Equal(want) {
+				t.Errorf("the copy has %s %v, want %v", name, got, want)
+			}
+		}
 	}
 }
 
