@@ -4,6 +4,7 @@ package envelope
 
 import (
 	"net/mail"
+	"strings"
 
 	gomail "github.com/wneessen/go-mail"
 
@@ -42,6 +43,11 @@ func SetReturnPath(m *gomail.Msg, address email.Address) {
 	m.EnvelopeFromMailAddress(Party{Address: address}.header())
 }
 
+// header leaves out a name that readers would decode as an RFC 2047 encoded word, because nobody has checked the result.
 func (p Party) header() *mail.Address {
-	return &mail.Address{Name: p.Name, Address: p.Address.String()}
+	header := &mail.Address{Address: p.Address.String()}
+	if !strings.Contains(p.Name, "=?") {
+		header.Name = p.Name
+	}
+	return header
 }

@@ -84,3 +84,17 @@ func deliver(t *testing.T, typed, name string) (_ email.Address, mailbox string)
 	}
 	return address, mailboxOf(t, got)
 }
+
+// A name is checked as it was typed, so a reader must not decode it into another.
+func TestADisplayNameIsNeverDecodedIntoAnother(t *testing.T) {
+	address, err := email.Parse("ann@example.org")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"Ann Lee": "Ann Lee", "Änne": "Änne", "=?utf-8?q?Bob?=": ""} {
+		party := envelope.Party{Name: name, Address: address}
+		if got := envelope.New(party, party, party).GetTo()[0].Name; got != want {
+			t.Errorf("the name %q is sent as %q, want %q", name, got, want)
+		}
+	}
+}
