@@ -40,7 +40,7 @@ func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, buyerSlot uint3
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
-	case b.CoolDownUntil > m.state.clock:
+	case m.isCoolingDown(buyerSlot):
 		return holdfast.BuyerCoolingDown
 	case tickets > m.remainingLimit(e, buyer, b.Tickets):
 		return holdfast.BuyerOverLimit
@@ -110,6 +110,31 @@ func (e *event) remainingLimit(tickets uint32) uint32 {
 	return uint32(e.rules.SeatsPerBuyer) - min(tickets, uint32(e.rules.SeatsPerBuyer))
 }
 
+// chooserOf returns the slot of the buyer who has chosen the seats of an open hold, and so waits if it ends unsold. For a
+// buyer's change, that is the buyer of the order, who gets a record on the hold's date if they have none.
+func (m *Machine) chooserOf(h *holdRecord) uint32 {
+	r, ok := m.pendingChangeOf(h.ID)
+	if !ok || r.byStaff {
+		return h.Buyer
+	}
+	e := m.state.events[h.Event]
+	buyer := m.state.buyerIDOf(r.order)
+	if slot := m.findBuyer(e, buyer); slot != 0 {
+		return slot
+	}
+	return m.addBuyer(e, buyer)
+}
+
+// buyerIDOf returns the id of the buyer of the order in a slot.
+func (s *state) buyerIDOf(order uint32) holdfast.BuyerID {
+	return s.buyers.At(s.holds.At(s.orders.At(order).Hold).Buyer).ID
+}
+
+// isCoolingDown reports whether a buyer must wait before the next hold. buyerSlot may be 0.
+func (m *Machine) isCoolingDown(buyerSlot uint32) bool {
+	return buyerSlot != 0 && m.state.buyers.At(buyerSlot).CoolDownUntil > m.state.clock
+}
+
 // coolDownAfterExpiry makes a buyer whose hold has expired wait before the next hold.
 func (m *Machine) coolDownAfterExpiry(e *event, buyerSlot uint32, expiredAt holdfast.Clock) {
 	m.extendCoolDown(buyerSlot, expiredAt+clockFromMs(e.rules.CoolDownMs))
@@ -118,7 +143,7 @@ func (m *Machine) coolDownAfterExpiry(e *event, buyerSlot uint32, expiredAt hold
 // coolDownAfterRelease makes a buyer who released a hold wait before holding seats again. Otherwise they could keep
 // seats by releasing and holding them repeatedly. The wait is proportional to the hold time used: a release after half
 // the time gives half of CoolDownMs. It is rounded down to whole seconds.
-func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
+func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord, buyerSlot uint32) {
 	holdTimeMs := uint64(e.rules.HoldTTLMs)
 	if h.Extended {
 		holdTimeMs += uint64(e.rules.ExtensionMs)
@@ -126,7 +151,7 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 	leftMs := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
 	usedMs := holdTimeMs - min(leftMs, holdTimeMs) // the min prevents an underflow if the hold time was shortened meanwhile
 	seconds := uint64(e.rules.CoolDownMs) * usedMs / max(holdTimeMs, 1) / 1000
-	m.extendCoolDown(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
+	m.extendCoolDown(buyerSlot, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
 
 func (m *Machine) extendCoolDown(buyerSlot uint32, until holdfast.Clock) {

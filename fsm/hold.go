@@ -256,10 +256,10 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 		return outcome
 	}
 
-	m.endHold(slot, holdfast.HoldReleased)
 	if c.CoolDown {
-		m.coolDownAfterRelease(e, &h)
+		m.coolDownAfterRelease(e, &h, m.chooserOf(&h))
 	}
+	m.endHold(slot, holdfast.HoldReleased)
 	return holdfast.OK
 }
 

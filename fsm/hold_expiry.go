@@ -85,6 +85,7 @@ func (m *Machine) endGrace(slot uint32) {
 // hold, so that a buyer cannot keep seats forever by holding them again and again.
 func (m *Machine) expireHold(slot uint32) {
 	h := *m.state.holds.At(slot)
+	chooser := m.chooserOf(&h)
 	m.endHold(slot, holdfast.HoldExpired)
 	m.expiredHoldCount++
 	// The buyer's cool-down (the wait before the next hold) normally starts at the hold's deadline. If an answer from
@@ -92,5 +93,5 @@ func (m *Machine) expireHold(slot uint32) {
 	if h.Deadline == 0 || h.Deadline > m.state.clock {
 		h.Deadline = m.state.clock
 	}
-	m.coolDownAfterExpiry(m.state.events[h.Event], h.Buyer, h.Deadline)
+	m.coolDownAfterExpiry(m.state.events[h.Event], chooser, h.Deadline)
 }

@@ -392,6 +392,9 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	if r.tickets != 0 && asksMoreOfBuyers(&e.spec.Queue, &from.spec.Queue) {
 		return r, holdfast.ChangeNotAllowed
 	}
+	if m.isCoolingDown(m.findBuyer(e, m.state.buyerIDOf(r.order))) {
+		return r, holdfast.BuyerCoolingDown
+	}
 	p := m.beginPlan(e, buyer, 0, 0, holdfast.Public)
 	p.replaced = m.replacedSeats(e, &r)
 	p.withheld = e.withheldFrom(&c.Change)
@@ -440,6 +443,9 @@ func (m *Machine) fillHoldChangeResult(c *command.HoldChange, outcome holdfast.O
 	} else if e := m.event(c.Event); e != nil {
 		request := seating.Request{Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Withheld: e.withheldFrom(&c.Change)}
 		m.addSeatConflictsToResult(e, &request, outcome)
+		if outcome == holdfast.BuyerCoolingDown {
+			m.addBuyerToResult(e, m.state.buyerIDOf(m.orderSlot(c.Change.Order)), outcome)
+		}
 	}
 }
 
@@ -571,7 +577,7 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 		ref = string(s.payments.At(payment).ref())
 	}
 	order := m.makeOrder(e, slot, orderRecord{Cashier: cashier, Kind: kind, State: holdfast.OrderPaid}, details, ref)
-	m.giveOrderTo(e, slot, s.buyers.At(s.holds.At(origin.Hold).Buyer).ID)
+	m.giveOrderTo(e, slot, s.buyerIDOf(plan.order))
 	m.joinPurchase(order, plan.order, plan.tickets)
 	m.passFunds(plan.order, order, plan.credit)
 	m.grantRefunds(order, plan.refunds, 0)

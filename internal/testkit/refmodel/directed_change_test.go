@@ -143,7 +143,7 @@ func (s *changeScene) refund(id holdfast.HoldID, ticket int) {
 func directedChanges(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).refuseSeats, (*changeScene).refuseSteps, (*changeScene).refusePeople,
 		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).emailOfDisputes,
-		(*changeScene).fillAnInvoice} {
+		(*changeScene).fillAnInvoice, (*changeScene).coolDown} {
 		s := newChangeScene(t, reached)
 		play(s)
 		s.restore(t)

@@ -117,3 +117,45 @@ func TestAnExchangeSkipsNoSignInOrChallenge(t *testing.T) {
 		s.hold(c.want, 2, order, placesOf(daySection, 1), 1)
 	}
 }
+
+func TestAChangeSharesTheCoolDownOfItsBuyer(t *testing.T) {
+	newChangeScene(newDice(t, 0), reachedPairs{}).coolDown()
+}
+
+// coolDown lets ordinary holds and those of changes end unsold, on the order's date and on another.
+func (s *changeScene) coolDown() {
+	const ok = holdfast.OK
+	pass := placesOf(passSection, 1)
+	for event := holdfast.EventID(1); event <= 2; event++ {
+		s.edit(event, func(spec *eventspec.Spec) {
+			spec.HoldRules.HoldTTLMs = 4000
+			spec.HoldRules.CoolDownMs = 4000
+		})
+		order := s.buy(daySection, 1, holdfast.Traits{})
+		buyer := s.model.holds[order].buyer
+		wantCoolDown := func() {
+			s.t.Helper()
+			s.restore(s.t)
+			s.hold(holdfast.BuyerCoolingDown, event, order, pass, 1)
+			s.do(holdfast.BuyerCoolingDown, event, &command.Hold{Buyer: buyer, Selections: pass})
+			s.idle(s.t, 9)
+		}
+
+		s.do(ok, event, &command.Hold{Buyer: buyer, Selections: pass})
+		s.idle(s.t, 9)
+		wantCoolDown()
+
+		s.hold(ok, event, order, pass, 1)
+		s.idle(s.t, 9)
+		wantCoolDown()
+
+		held := s.hold(ok, event, order, pass, 1)
+		s.idle(s.t, 6)
+		s.do(ok, event, &command.Release{Hold: held, Buyer: held.StaffBuyer(), CoolDown: true})
+		wantCoolDown()
+
+		s.staffHold(ok, event, order, pass, 1)
+		s.idle(s.t, 9)
+		s.hold(ok, event, order, pass, 1)
+	}
+}

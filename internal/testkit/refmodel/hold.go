@@ -206,6 +206,7 @@ func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
 func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 	h, o := m.openHold(e, c.Hold, c.Buyer)
 	if o == holdfast.OK {
+		buyer := h.chooser()
 		m.endHold(h, holdfast.HoldReleased)
 		rules := e.rules()
 		if c.CoolDown {
@@ -218,7 +219,7 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 			used := max(lifetime-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
 			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (lifetime / time.Millisecond)).Truncate(
 				time.Second)
-			e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], m.clock.Add(wait))
+			e.coolDownUntil[buyer] = max(e.coolDownUntil[buyer], m.clock.Add(wait))
 		}
 	}
 	return o
@@ -268,10 +269,11 @@ func (m *model) expireHolds() {
 
 // expire ends a hold whose time is over. The buyer's cool-down starts at its deadline, or now if that has not come.
 func (m *model) expire(h *modelHold) {
+	buyer := h.chooser()
 	m.endHold(h, holdfast.HoldExpired)
 	e := h.event
 	from := min(cmp.Or(h.deadline, m.clock), m.clock)
-	e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], from.Add(ms(e.rules().CoolDownMs)))
+	e.coolDownUntil[buyer] = max(e.coolDownUntil[buyer], from.Add(ms(e.rules().CoolDownMs)))
 }
 
 // findHold looks up a hold or order of the event. If the hold has ended, it returns nil and the reason, such as

@@ -200,6 +200,9 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 	case wanted.Challenge != passed.Challenge, wanted.Enabled && !passed.Enabled:
 		return holdfast.ChangeNotAllowed
 	}
+	if e.coolDownUntil[from.buyer] > m.clock {
+		return holdfast.BuyerCoolingDown
+	}
 	empty := e.newHold(holdfast.HoldID(c.ID), holdfast.BuyerID(c.ID))
 	empty.change = change
 	h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, c.Selections)
@@ -232,6 +235,14 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 	m.addHold(h, m.clock.Add(ms(e.rules().HoldTTLMs)))
 	m.beginChange(h)
 	return holdfast.OK
+}
+
+// chooser returns the buyer who waits if an open hold ends unsold.
+func (h *modelHold) chooser() holdfast.BuyerID {
+	if h.change != nil && !h.change.byStaff {
+		return h.change.from.buyer
+	}
+	return h.buyer
 }
 
 // beginChange ends the order's earlier change.

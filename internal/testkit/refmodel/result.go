@@ -58,6 +58,9 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			details.Outcome = r.Outcome
 			req := e.newSeatRequest(holdfast.Public, c.Selections, nil)
 			req.skipsReturned = len(c.Change.Tickets) > 0
+			if r.Outcome == holdfast.BuyerCoolingDown {
+				m.addBuyerToResult(e, m.holds[c.Change.Order.Hold()].buyer, r)
+			}
 			m.fillSelections(e, holdfast.BuyerID{}, req, &details)
 			r.Unavailable = details.Unavailable
 			r.Alternatives = details.Alternatives
