@@ -95,20 +95,39 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 		return h, err
 	}
 	c := s.cfg.Checkout.Client
-	if pending := order.LinkTo(holdfast.PendingChange); pending != nil { // its seats may be wanted again
-		id := pending.Order.Hold()
-		_ = c.Release(r.Context(), client.HoldRef{Event: holdfast.EventRef{ID: pending.Event}, Buyer: id.StaffBuyer(), Hold: id})
+	pending := order.LinkTo(holdfast.PendingChange)
+	if pending != nil { // its seats may be wanted again
+		_ = s.releaseHoldOfChange(r, holdfast.EventRef{ID: pending.Event}, pending.Order.Hold())
 	}
 	r.Event = date
 	request.Event = date.Ref
 	request.Network = s.cfg.Traits.Network(date.FirstDate(), r.Address)
-	if h, err = c.HoldChange(r.Context(), request); err != nil {
+	done, err := s.cfg.Shop.LimitSeats(r, client.HoldRef{Buyer: order.Buyer}, ticketsAmong(&order, request.Replaces))
+	if err != nil {
+		return h, err
+	}
+	h, err = c.HoldChange(r.Context(), request)
+	done(h, err)
+	if err != nil {
 		return h, errorOfChange(err)
+	}
+	if pending != nil { // the shard has ended it even if it was in payment
+		s.cfg.Holds.End(pending.Order.Hold())
 	}
 	if h, err = c.GetHold(r.Context(), date.Ref, h.ID); err == nil && h.Change == nil {
 		err = &holdfast.Refusal{Op: "change order", Outcome: holdfast.HoldReleased}
 	}
 	return h, err
+}
+
+// ticketsAmong returns how many of an order's tickets with these numbers are not add-ons.
+func ticketsAmong(order *holdfast.Order, numbers []holdfast.TicketNumber) (count int) {
+	for _, number := range numbers {
+		if !order.Tickets[number-1].AddOn {
+			count++
+		}
+	}
+	return count
 }
 
 // resolve returns the request without its date. spec is that of the order's event.
@@ -190,6 +209,9 @@ func (s *Service) readChange(r *server.Request, order holdfast.Order) (c change,
 	}
 	r.Event = date
 	c.Hold, err = s.cfg.Checkout.Client.GetHold(r.Context(), date.Ref, link.Order.Hold())
+	if err == nil && c.Change == nil { // the provider's webhook may have completed it
+		s.paymentChecked(c.ID, checkout.PaymentStatus{State: checkout.PaymentSold})
+	}
 	return c, err
 }
 
@@ -223,7 +245,7 @@ func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (
 		}
 	}
 	if p, err = s.cfg.Checkout.ConfirmChange(r.Context(), r.Event, c.Hold, shownMinor); err == nil {
-		s.paymentBegun(r, &p, true)
+		s.paymentBegun(r, &p, false)
 	}
 	return p, errorOfChange(err)
 }
@@ -270,7 +292,16 @@ func (s *Service) releaseChange(r *server.Request, c change) error {
 			return err
 		}
 	}
-	return s.cfg.Checkout.Client.Release(r.Context(), ref)
+	return s.releaseHoldOfChange(r, ref.Event, c.ID)
+}
+
+// releaseHoldOfChange gives back the seats of a change that is not in payment. Its buyer waits as after any hold.
+func (s *Service) releaseHoldOfChange(r *server.Request, event holdfast.EventRef, id holdfast.HoldID) error {
+	err := s.cfg.Checkout.Client.Release(r.Context(), client.HoldRef{Event: event, Buyer: id.StaffBuyer(), Hold: id, CoolDown: true})
+	if err == nil {
+		s.cfg.Holds.End(id)
+	}
+	return err
 }
 
 func (s *Service) deleteChange(r *server.Request, c change) error {

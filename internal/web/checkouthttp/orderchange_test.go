@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -427,4 +428,48 @@ func TestATooSmallDifferenceGetsAdviceThatFitsAChange(t *testing.T) {
 	b := webtest.NewBrowser(t)
 	a, _ := s.Change(b, s.Buy(b, 1, "ann@example.org"), upgrade, "")
 	a.WantError(409, "amount_too_small").WantText("your order is unchanged").WantNoText("promo")
+}
+
+func TestTheHoldsOfChangesCountTowardsTheShareOfTheirNetwork(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	// The network may hold 30 of the 120 seats at first, and never fewer than 20.
+	exchange := checkouthttp.ChangeRequest{Tickets: []int{1, 2, 3, 4}, Date: "second", Section: "Good"}
+	type buyer struct {
+		*webtest.Browser
+		order, path string
+	}
+	var buyers []buyer
+	for i := range 8 {
+		b := webtest.NewBrowser(t)
+		order := s.Buy(b, 4, strconv.Itoa(i)+"@example.org")
+		buyers = append(buyers, buyer{b, order, "/api/v1/orders/" + order + "/changes"})
+	}
+	s.Settle()
+	hold := func(b buyer) webtest.Response { return b.API(s.Frontend, "POST", b.path, exchange) }
+	for range 9 { // a change that is replaced stops counting
+		hold(buyers[0]).Want(201)
+	}
+	for _, b := range buyers[1:7] {
+		hold(b)
+	}
+	hold(buyers[7]).Want(429).WantText("too_many_holds_from_network")
+	webtest.NewBrowser(t).API(s.Frontend, "POST", "/api/v1/events/second/holds", webtest.BestSeats(4)).
+		Want(429).WantText("too_many_holds_from_network")
+}
+
+func TestAChangeThatHasEndedLeavesTheShareOfItsNetwork(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	exchange := checkouthttp.ChangeRequest{Tickets: []int{1, 2, 3, 4}, Date: "second", Tier: "Best"}
+	for i := range 8 {
+		b := webtest.NewBrowser(t)
+		order := s.Buy(b, 4, strconv.Itoa(i)+"@example.org")
+		path := "/api/v1/orders/" + order + "/changes"
+		var held checkouthttp.ChangeResponse
+		b.API(s.Frontend, "POST", path, exchange).Want(201).Into(&held)
+		b.API(s.Frontend, "DELETE", path+"/"+held.ID, nil).Want(204)
+		a, _ := s.Change(b, order, exchange, "pm_card_visa")
+		a.WantPayment("sold")
+	}
 }

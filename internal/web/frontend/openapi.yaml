@@ -488,8 +488,8 @@ paths:
       operationId: postChange
       summary: Hold the seats of an exchange, or add-ons for an order
       description: >-
-        It needs the buyer, or an emailed code. It ends any earlier change of the order, so a repeat is harmless. The old tickets
-        stay valid until the change is paid.
+        It needs the buyer, or an emailed code. It gives up any earlier change of the order. The cool-down and the network's
+        share of held seats apply as to any hold. The old tickets stay valid until the change is paid.
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/ChangeRequest"}}}}
       responses:
         "201": {description: The change with its difference, content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}}

@@ -131,7 +131,7 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 		return hold, err
 	}
 	accessCode := s.cfg.Codes.AccessCode(r, code)
-	done, err := s.limitSeats(r, ref, body.seatCount())
+	done, err := s.LimitSeats(r, ref, body.seatCount())
 	if err != nil {
 		return hold, err
 	}

@@ -22,11 +22,11 @@ const usualSeatsMax = 4
 // those seats have probably been paid for and no longer count.
 const holdsRetry = 5 * time.Second
 
-// limitSeats returns an error if holding count more seats would give the visitor's IP network too large a share of the
+// LimitSeats returns an error if holding count more seats would give the visitor's IP network too large a share of the
 // available seats. Otherwise the caller must request the seats from the shard, and pass the result to done. ref names the hold
 // whose seats are being replaced, or none for a new hold. A waiting room does not replace this limit, because
 // one person can pose as many visitors there too.
-func (s *Service) limitSeats(r *server.Request, ref client.HoldRef,
+func (s *Service) LimitSeats(r *server.Request, ref client.HoldRef,
 	count int) (done func(holdfast.Hold, error), err error) {
 	if count == 0 {
 		return func(holdfast.Hold, error) {}, nil
