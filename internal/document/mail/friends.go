@@ -103,7 +103,7 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 		v.Footnote = tr.Text(
 			"You are receiving this email because the ticket's holder entered this address. If you do not accept, we will delete your address.")
 	case n.Reason == holdfast.NotificationTransferred || n.Reason == holdfast.NotificationRecalled:
-	case holds && n.Reason != holdfast.NotificationTransferStarted:
+	case holds && n.Reason != holdfast.NotificationTransferStarted && !data.isOutdated(n.Reason):
 		v.tickets = []ordersummary.Ticket{t}
 		id := holdfast.TicketID{Order: n.Order, Number: t.Number}
 		button(tr.Text("View my ticket"), r.cfg.FriendLinks.HolderPath(id, n.Transfer))

@@ -240,6 +240,9 @@ func compose(
 	if !ok || data.isOutdated(reason) {
 		return Message{}, false, nil
 	}
+	if reason == holdfast.NotificationInvoiced && !data.InvoiceOpen { // it was paid meanwhile
+		texts = messageTexts[holdfast.NotificationPaid]
+	}
 	v := newMessageView(data, name, tr)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
 	v.Footnote = tr.Text(
@@ -261,13 +264,25 @@ func compose(
 	return message, true, err
 }
 
-// isOutdated reports whether the order has changed again, so that the subject of an email would be untrue.
+// isOutdated reports whether the order has changed again, so that an email would be untrue. That later change has
+// an email of its own.
 func (data *messageData) isOutdated(reason holdfast.NotificationReason) bool {
+	hasEnded := data.State == holdfast.OrderCancelled || data.State == holdfast.OrderRefunded || data.State == holdfast.OrderExchanged
 	switch reason {
 	case holdfast.NotificationInvoicePaid:
-		return data.InvoiceOpen
+		return data.InvoiceOpen || data.State == holdfast.OrderCancelled
 	case holdfast.NotificationInvoicePartPaid:
-		return data.Balance.PaidMinor == 0
+		return data.Balance.PaidMinor == 0 || hasEnded
+	case holdfast.NotificationUnpaid:
+		return data.State != holdfast.OrderUnpaid
+	case holdfast.NotificationDisputed:
+		return !data.Disputed
+	case holdfast.NotificationDisputeWon:
+		return data.Disputed || hasEnded
+	case holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationRecalled,
+		holdfast.NotificationReturnWithdrawn, holdfast.NotificationPostponed, holdfast.NotificationVenueChanged,
+		holdfast.NotificationEventChanged: // they say that tickets are valid
+		return hasEnded
 	case holdfast.NotificationRefundFailed:
 		return !slices.ContainsFunc(data.refundsOfMessage(), func(r holdfast.Refund) bool { return r.State == holdfast.RefundHasFailed })
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -249,7 +250,8 @@ func TestReceiptSpeaksLanguageOfOrder(t *testing.T) {
 func TestEveryReasonHasMessage(t *testing.T) {
 	s := newShop(t, anna)
 	subjects := map[string]bool{}
-	for _, topic := range []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed} {
+	for _, topic := range []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded,
+		holdfast.NotificationReseated, holdfast.NotificationCancelled, holdfast.NotificationDisputeLost} {
 		s.cause.Reason = topic
 		must(t, s.receipts.Send(t.Context(), s.cause))
 		emails := s.server.Emails()
@@ -261,6 +263,52 @@ func TestEveryReasonHasMessage(t *testing.T) {
 	s.cause.Reason = 99
 	if err := s.receipts.Send(t.Context(), s.cause); err != nil || len(s.server.Emails()) != 5 {
 		t.Errorf("an unknown reason returned %v", err)
+	}
+}
+
+func TestAnEmailIsSentOnlyWhileItIsTrue(t *testing.T) {
+	s := newShop(t, anna)
+	order, err := ordersummary.NewOrderReader(s.client).Summary(t.Context(), s.cause.Event, s.cause.Order)
+	must(t, err)
+	look, err := brand.NewCache(s.client, brand.Theme{}).Of(t.Context(), "acme")
+	must(t, err)
+	order.Balance.PaidMinor = 40_00
+	type state struct {
+		state    holdfast.OrderState
+		disputed bool
+	}
+	paid := state{state: holdfast.OrderPaid}
+	refunded := state{state: holdfast.OrderRefunded}
+	cancelled := state{state: holdfast.OrderCancelled}
+	disputed := state{holdfast.OrderPaid, true}
+	for _, c := range []struct {
+		reason      holdfast.NotificationReason
+		then, later state
+		subject     string
+	}{
+		{holdfast.NotificationUnpaid, state{state: holdfast.OrderUnpaid}, paid, "failed"},
+		{holdfast.NotificationDisputed, disputed, paid, "are on hold"},
+		{holdfast.NotificationDisputeWon, paid, disputed, "no longer on hold"},
+		{holdfast.NotificationInvoicePaid, paid, cancelled, "is paid"},
+		{holdfast.NotificationInvoicePartPaid, paid, cancelled, "received your payment"},
+		{holdfast.NotificationInvoiced, paid, cancelled, "Your tickets for"},
+		{holdfast.NotificationReseated, paid, refunded, "new seats"},
+		{holdfast.NotificationRecalled, paid, refunded, "is back"},
+		{holdfast.NotificationVenueChanged, paid, state{state: holdfast.OrderExchanged}, "New venue"},
+	} {
+		subjectIn := func(now state) string {
+			order.State = now.state
+			order.Disputed = now.disputed
+			m, err := mail.Preview(order, c.reason, mail.Words{}, "https://tickets.example/o", look, locale.English)
+			must(t, err)
+			return m.Subject
+		}
+		if got := subjectIn(c.then); !strings.Contains(got, c.subject) {
+			t.Errorf("%s: the subject is %q, want it to contain %q", c.reason, got, c.subject)
+		}
+		if got := subjectIn(c.later); got != "" {
+			t.Errorf("%s: an order that is %+v gets %q, want no email", c.reason, c.later, got)
+		}
 	}
 }
 

@@ -473,3 +473,22 @@ func TestAChangeThatHasEndedLeavesTheShareOfItsNetwork(t *testing.T) {
 		a.WantPayment("sold")
 	}
 }
+
+func TestNoEmailCallsACancelledInvoicePaid(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	id := webtest.StaffCall(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "first"},
+		Selection: organizer.Selection{Best: 2}, By: "invoice", Name: "Ann", Email: "ann@example.org"}).Order
+	webtest.StaffCall(s, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: s.Action(id), AmountMinor: new(int64(40_00))})
+	webtest.StaffCall(s, organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: s.Action(id)})
+	if got := s.Order(id).State; got != holdfast.OrderCancelled {
+		t.Errorf("the order is %s, want %s", got, holdfast.OrderCancelled)
+	}
+	emails, _ := s.Settle()
+	webtest.WantEmail(t, emails, holdfast.NotificationCancelled, "€40.00")
+	for _, e := range emails {
+		if strings.Contains(e.Message.Text, "This invoice is paid") {
+			t.Errorf("the email about %s calls the invoice paid:\n%s", e.Reason, e.Message.Text)
+		}
+	}
+}
