@@ -116,6 +116,9 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 	if err != nil {
 		return out, err
 	}
+	if err := refund.Validate(); err != nil {
+		return out, conn.WithOp("refund", err)
+	}
 	p, err := conn.Ask(c, c.Client, c.Event.EventRef, query.RefundPreview, *refund)
 	if err != nil {
 		return out, err

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -29,6 +30,8 @@ func TestARefundIsOfAllOfTicketsOrOfAnAmount(t *testing.T) {
 		for _, err := range []error{errPreview, errRefund} {
 			if e, ok := errors.AsType[*holdfast.Error](err); !ok || e.Kind != holdfast.Invalid || e.Field != c.field {
 				t.Errorf("%+v gives %v, want an invalid %s", c.in, err, c.field)
+			} else if strings.Contains(err.Error(), "decode") {
+				t.Errorf("%+v gives %q, want no word of decoding", c.in, err)
 			}
 		}
 	}
