@@ -170,6 +170,17 @@ func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
 	}
 }
 
+func TestTheSeatsOfAnErasedWinnerGoToTheNextEntry(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(3, rowOfLeft)
+	s.decide()
+	s.wait(500)
+	order := s.byPosition(3)
+	s.must(holdfast.OK, &command.ErasePerson{Hold: entryID(order[0])})
+	s.wait(500)
+	equal(t, "the states", s.entryStates(order...), "missed offered offered")
+}
+
 func TestEntryCanChangeUntilTheClose(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(2, rowOfLeft)

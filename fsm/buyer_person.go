@@ -76,6 +76,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
+	m.releaseOfferTo(e, c.Hold)
 	slot, _ := m.findEventHold(e, c.Hold)
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
 	// reserved for a buyer who can no longer be notified.
@@ -104,6 +105,20 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		m.eraseFriendsHash(holdfast.TransferID(c.Hold))
 	}
 	return holdfast.OK
+}
+
+// releaseOfferTo ends the offer to a waitlist entrant or a ballot's winner whose data is being erased, unless they are
+// paying. They could no longer buy its seats, which would stay held for hours or days.
+func (m *Machine) releaseOfferTo(e *event, person holdfast.HoldID) {
+	offer := uint32(0)
+	if person.IsEmailedOffer() {
+		offer, _ = m.findEventHold(e, person)
+	} else if b, entry := m.findBallotEntry(person); b != nil && !b.ended && person.Event() == e.id {
+		offer = m.unpaidOfferOf(b.entries.At(entry))
+	}
+	if offer != 0 && m.state.holds.At(offer).State == holdfast.HoldHeld {
+		m.endHold(offer, holdfast.HoldReleased)
+	}
 }
 
 // isOrderWithAddress takes the slot of a hold, or 0.

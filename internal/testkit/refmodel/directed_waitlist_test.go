@@ -46,6 +46,9 @@ func TestAnOpenOfferCountsAsTheEntryOfItsMailbox(t *testing.T) {
 		join(ok, 1, 2)
 
 		end(s, offer)
+		if h := s.model.holds[offer]; h != nil {
+			must(s.t, "the state of an offer that has not ended", h.state, holdfast.HoldSold)
+		}
 		join(ok, 1, 1)
 		s.restore(s.t)
 	}

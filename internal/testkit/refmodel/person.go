@@ -37,6 +37,16 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 }
 
 func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
+	var offer *modelHold
+	if h := m.holds[c.Hold]; h != nil && h.event == e && c.Hold.IsEmailedOffer() {
+		offer = h
+	}
+	if b, x := m.findEntry(c.Hold); x != nil && !b.ended && c.Hold.Event() == e.id {
+		offer = m.unpaidOffer(x)
+	}
+	if offer != nil && offer.state == holdfast.HoldHeld {
+		m.endHold(offer, holdfast.HoldReleased)
+	}
 	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byEmail() && w.offer == c.Hold }); w != nil {
 		m.removeFromWaitlist(e, w.buyer)
 	}
