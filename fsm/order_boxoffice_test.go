@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -107,6 +108,28 @@ func TestEachCashierHasATotal(t *testing.T) {
 		"{bob cash eur 0 0 0 0 0 3000} {bob complimentary eur 1 2 0 0 0 0} {cem card eur 0 0 0 0 0 5100}]")
 }
 
+// However often others correct a payment, the money stays with the cashier who took it, on that day.
+func TestCorrectionsStayInTheDrawerThatTookTheMoney(t *testing.T) {
+	for _, by := range []holdfast.SaleKind{holdfast.SoldForCash, holdfast.SoldByInvoice} {
+		s := newBoxOffice(t)
+		order := s.sellAs("ann", by, 5100, 0)
+		if by == holdfast.SoldByInvoice {
+			s.authored([]string{"ann"}, &command.RecordPayment{Order: order, Method: holdfast.InCash})
+		}
+		nextDay := s.m.state.wallMs + 1
+		before := s.cashReport(0, nextDay)
+		for i, method := range []holdfast.PaymentMethod{holdfast.ByCard, holdfast.ByBankTransfer, holdfast.InCash} {
+			latest := uint16(2*i + 1)
+			s.authored([]string{"bob"}, &command.CorrectPayment{Order: order, Payment: latest, Method: method})
+			equal(t, "payments", len(s.orderOf(order).Payments), int(latest)+2)
+			equal(t, fmt.Sprint("the next day, after a correction to ", method), s.cashReport(nextDay, math.MaxInt64), "[]")
+		}
+		after := strings.NewReplacer("{ann card eur 0 0 0 0 0 0} ", "", " {ann transfer eur 0 0 0 0 0 0}", "").
+			Replace(s.cashReport(0, nextDay))
+		equal(t, "the day of the sale, once the payment is cash again", after, before)
+	}
+}
+
 func TestOpenInvoices(t *testing.T) {
 	s := newBoxOffice(t)
 	paid := s.sellAs("ann", holdfast.SoldByInvoice, 8200, 0, 10)
@@ -139,6 +162,24 @@ func TestOpenInvoices(t *testing.T) {
 	s.authored([]string{"bob"}, &command.MarkRefunded{Order: paid, Refund: 1, Reference: "SEPA 2"})
 	equal(t, "cash report after the event is cancelled", s.cashReport(nextDay, math.MaxInt64),
 		"[{ann invoice eur 0 0 0 0 0 5100} {bob transfer eur 0 0 0 0 0 5100}]")
+}
+
+func TestMoneyGoesBackByTheMethodOfTheLatestPayment(t *testing.T) {
+	methods := []holdfast.PaymentMethod{holdfast.InCash, holdfast.ByCard, holdfast.ByBankTransfer}
+	for _, first := range methods {
+		for _, latest := range methods {
+			s := newBoxOffice(t)
+			order := s.sellAs("ann", holdfast.SoldByInvoice, 5100, 0)
+			s.must(holdfast.OK, &command.RecordPayment{Order: order, Method: first, AmountMinor: 3000})
+			s.must(holdfast.OK, &command.RecordPayment{Order: order, Method: latest})
+			s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
+			var got []string
+			for _, r := range s.orderOf(order).Refunds {
+				got = append(got, fmt.Sprint(r.Method, " ", r.AmountMinor))
+			}
+			equal(t, fmt.Sprintf("the refunds after %s and %s", first, latest), fmt.Sprint(got), fmt.Sprintf("[%s 5100]", latest))
+		}
+	}
 }
 
 // A released allocation joins the public seats, also while a presale keeps those back.
