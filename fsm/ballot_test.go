@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -609,6 +610,36 @@ func TestLateSealKeepsTheRulesOfTheBallot(t *testing.T) {
 			late.must(holdfast.OK, &command.ClaimOffer{Hold: late.ballotStatus(1).Entry.Offer, Buyer: holdfast.BuyerOf("phone"),
 				Entrant: enter(1, holdfast.BallotWish{}).Buyer})
 		})
+	}
+}
+
+// An offer belongs to its entrant and keeps their confirmed traits, whichever dates have the entry and the seats.
+func TestAnOfferKnowsItsEntryOnEveryDate(t *testing.T) {
+	dates := []holdfast.EventID{theEvent, theEvent + 1}
+	for _, entered := range dates {
+		for _, wished := range dates {
+			t.Run(fmt.Sprintf("entered on %d for %d", entered, wished), func(t *testing.T) {
+				s := newBallotShard(t)
+				s.addSecondDate()
+				c := enter(1, holdfast.BallotWish{Count: 2, Dates: []holdfast.EventID{wished}})
+				c.Event = entered
+				c.Entry = holdfast.NewBallotEntryID(entered, time.Unix(1, 0), [6]byte{1})
+				c.Traits[holdfast.Mailbox] = holdfast.Trait{1}
+				s.must(holdfast.OK, c)
+				s.decide()
+
+				offer := s.ballotStatus(1).Entry.Offer
+				claim := func(by holdfast.BuyerID) *command.ClaimOffer {
+					return &command.ClaimOffer{Header: command.Header{Event: wished}, Hold: offer,
+						Buyer: holdfast.BuyerOf("phone"), Entrant: by}
+				}
+				s.must(holdfast.HoldNotYours, claim(holdfast.BuyerID{}))
+				s.must(holdfast.HoldNotYours, claim(entrant(2)))
+				s.must(holdfast.OK, claim(entrant(1)))
+				atCheckout := holdfast.Traits{holdfast.Mailbox: {2}}
+				equal(t, "the buyer's traits", s.m.traitsOfBuyer(s.m.event(wished), offer, atCheckout), c.Traits)
+			})
+		}
 	}
 }
 

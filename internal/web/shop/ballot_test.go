@@ -250,6 +250,26 @@ func TestBallotOfATour(t *testing.T) {
 	ann.Get(s.Frontend, "/e/rostock/checkout").Want(200).WantText("Stalls, row 1, seat 1")
 }
 
+// Staff find and ban a tout's entries, whichever dates they were made on.
+func TestEntriesOnAllDatesShareTheirGroups(t *testing.T) {
+	second := webtest.PairSpec("rostock")
+	second.Details.Show = "kiel"
+	s := webtest.NewBallotShop(t, nil, webtest.PairSpec("kiel"), second)
+	for _, date := range []string{"kiel", "rostock"} {
+		s.Visitor(date+"@tout.example").API(s.Frontend, "PUT", "/api/v1/events/"+date+"/ballot/entry",
+			shop.EnterBallotRequest{Wish: webtest.TwoTickets}).Want(200)
+	}
+	review, err := conn.Ask(t.Context(), s.Cluster.Client, s.Cluster.Event, query.Review, query.ReviewRequest{})
+	must(t, err)
+	entries := map[holdfast.TraitKind]int{}
+	for _, g := range review.Groups {
+		entries[g.Kind] = g.Entries
+	}
+	if want := (map[holdfast.TraitKind]int{holdfast.Network: 2, holdfast.Domain: 2}); !reflect.DeepEqual(entries, want) {
+		t.Errorf("the review's groups have the entries %v, want %v", entries, want)
+	}
+}
+
 func TestBallotGoesOnWithoutACancelledDate(t *testing.T) {
 	second := webtest.PairSpec("rostock")
 	second.Details.Show = "kiel"
