@@ -276,6 +276,10 @@ func TestAGroupsCancellationMeetsReturnsScansAndTheBoxOffice(t *testing.T) {
 	codes := codesOf(second)
 	scan(codes[0], true)
 	expect("after a scan", 4, 3)
+	for _, decision := range []string{"banned", "undecided", "allowed"} { // the cancellation replaces each of them
+		s.Decide(group.Group, decision)
+		expect("while it is "+decision, 4, 3)
+	}
 	preview := webtest.Call(s, organizer.PreviewGroupCancellation, organizer.GroupCancellation{GroupRef: group, Appeal: "Call us."})
 	if want := "The group keeps 1 ticket"; !strings.Contains(preview.Change, want) {
 		t.Errorf("the preview says %q, want it to contain %q", preview.Change, want)
