@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -406,5 +407,28 @@ func TestStripeFixturesAsWebhooks(t *testing.T) {
 			t.Errorf("thin %v: the payment is %+v; want p.Ledger.Refunded = 0, len(p.Disputes) = 1, p.Disputes[0].State = %v",
 				thin, p, holdfast.DisputeInquiry)
 		}
+	}
+}
+
+// A frontend stores an account of its settings again only if Has notices the change.
+func TestAChangeOfAnySettingOfAnAccountIsNoticed(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{})
+	keys := w.acme.keys
+	stored := accounts.Settings{SecretKey: payment.NewSecret(keys.SecretKey), PublishableKey: keys.PublishableKey,
+		WebhookSecrets: []payment.Secret{payment.NewSecret(keys.WebhookSecrets[0])}, RequestsPerSecond: 2000}
+	other := accounts.Settings{SecretKey: payment.NewSecret("sk_test_other"), PublishableKey: "pk_test_other",
+		WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_other")}, RequestsPerSecond: 100,
+		Methods: []string{"card", "ideal"}, FromSettings: true}
+	expect := func(changed string, in accounts.Settings, want bool) {
+		t.Helper()
+		if got, err := w.store.Has(t.Context(), "acme", in); got != want || err != nil {
+			t.Errorf("after a change of %s, Has returns %t, %v; want %t", changed, got, err, want)
+		}
+	}
+	expect("nothing", stored, true)
+	for field := range reflect.TypeFor[accounts.Settings]().Fields() {
+		in := stored
+		reflect.ValueOf(&in).Elem().FieldByIndex(field.Index).Set(reflect.ValueOf(other).FieldByIndex(field.Index))
+		expect(field.Name, in, false)
 	}
 }
