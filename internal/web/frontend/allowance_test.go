@@ -57,6 +57,31 @@ func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
 	}
 }
 
+// Neither another topic nor another organization can use up the emails that a mailbox may get.
+func TestLimitsOnEmailsToOneMailboxAreIndependent(t *testing.T) {
+	m := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons).Mailer()
+	to := email.MustParse("ada@mail.example")
+	limits := map[string]func() (time.Duration, bool){
+		"searches":            func() (time.Duration, bool) { return m.AllowSearch(to) },
+		"invitations of acme": func() (time.Duration, bool) { return m.AllowInvitation("acme", to) },
+		"invitations of bolt": func() (time.Duration, bool) { return m.AllowInvitation("bolt", to) },
+		"corrections":         func() (time.Duration, bool) { return m.AllowTo(mailer.AddressChange, to) },
+		"tickets":             func() (time.Duration, bool) { return m.AllowTo(mailer.Tickets, to) },
+		"test emails":         func() (time.Duration, bool) { return m.AllowTo(mailer.Test, to) },
+	}
+	for name, allow := range limits {
+		allowed := 0
+		for range 10 {
+			if _, ok := allow(); ok {
+				allowed++
+			}
+		}
+		if allowed != 3 {
+			t.Errorf("%s: %d of 10 emails are allowed, want 3", name, allowed)
+		}
+	}
+}
+
 // Using a link or a code gives back the one email that it has cost, so that many visitors can share a network. It gives
 // no more, however often and at whichever frontend it is used.
 func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
