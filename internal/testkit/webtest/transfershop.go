@@ -22,6 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
+const annsAddress = "ann@example.org"
+
 // TransferShop is a shop that allows transfers and returns, in which Ann has paid for two tickets.
 type TransferShop struct {
 	*testing.T
@@ -53,12 +55,12 @@ func NewTransferShopOf(t *testing.T, spec eventspec.Spec, seats shop.CreateHoldR
 	must(t, err)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(g.Client), Signer: signer,
 		PersonalData: person.StoreOf(g.Client), Vault: w.Vault, Sender: w, OrderLink: Secrets.OrderPath,
-		FriendLinks: Secrets})
+		FriendLinks: Secrets, BounceKeys: Secrets.BounceKeys})
 	must(t, err)
 	w.Bank.Handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
 	w.Frontend = g.Serve(w.Bank.Configure, WithEmail(w.Found), func(c *frontend.Config) { c.Persons = w.Vault })
 	w.Ann = NewBrowser(t)
-	w.Order = w.Buy(w.Ann, seats, "ann@example.org")
+	w.Order = w.Buy(w.Ann, seats, annsAddress)
 	w.Link = Secrets.OrderPath(g.Event.ID, w.Order, 0)
 	return w
 }
@@ -79,7 +81,8 @@ func (w *TransferShop) Deliver(_ context.Context, m mail.Message) error {
 	return nil
 }
 
-// EmailTo waits for an email, and returns it with the path of its link.
+// EmailTo waits for an email, and returns it with the path of its link. If the email is about Ann's order, it checks that a
+// bounce would mark her address only if the email went to her.
 func (w *TransferShop) EmailTo(address, subject string) (m mail.Message, link string) {
 	w.Helper()
 	Until(w.T, address+" gets the email "+subject, func() bool {
@@ -94,7 +97,12 @@ func (w *TransferShop) EmailTo(address, subject string) (m mail.Message, link st
 		}
 		return at >= 0
 	})
-	return m, regexp.MustCompile(`/o/\S+`).FindString(m.Text)
+	link = regexp.MustCompile(`/o/\S+`).FindString(m.Text)
+	hasToken := m.BounceToken != ""
+	if want := address == annsAddress; strings.Contains(link, w.Order.String()) && hasToken != want {
+		w.Errorf("the email %q to %s has a bounce token: %t, want %t", m.Subject, address, hasToken, want)
+	}
+	return m, link
 }
 
 // Below puts more into the path of a link.
