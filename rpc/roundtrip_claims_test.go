@@ -76,6 +76,7 @@ func testHolds(t *testing.T, w *wire) {
 			Buyer:      q.Buyer,
 			Selections: byIndex(q.Selections),
 			Code:       q.Code,
+			Network:    q.Network,
 		}
 	}, func(q client.HoldRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
@@ -90,6 +91,7 @@ func testHolds(t *testing.T, w *wire) {
 			Hold:       q.Hold,
 			Selections: byIndex(q.Selections),
 			Code:       q.Code,
+			Network:    q.Network,
 		}
 	}, func(q client.SwapRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
