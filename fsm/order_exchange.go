@@ -443,8 +443,9 @@ func (m *Machine) fillHoldChangeResult(c *command.HoldChange, outcome holdfast.O
 	} else if e := m.event(c.Event); e != nil {
 		request := seating.Request{Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Withheld: e.withheldFrom(&c.Change)}
 		m.addSeatConflictsToResult(e, &request, outcome)
-		if outcome == holdfast.BuyerCoolingDown {
-			m.addBuyerToResult(e, m.state.buyerIDOf(m.orderSlot(c.Change.Order)), outcome)
+		// If the command is repeated, its order may have been offloaded since.
+		if hold := m.findHold(c.Change.Order.Hold()); hold != 0 && outcome == holdfast.BuyerCoolingDown {
+			m.addBuyerToResult(e, m.state.buyers.At(m.state.holds.At(hold).Buyer).ID, outcome)
 		}
 	}
 }

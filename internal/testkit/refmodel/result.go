@@ -58,8 +58,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			details.Outcome = r.Outcome
 			req := e.newSeatRequest(holdfast.Public, c.Selections, nil)
 			req.skipsReturned = len(c.Change.Tickets) > 0
-			if r.Outcome == holdfast.BuyerCoolingDown {
-				m.addBuyerToResult(e, m.holds[c.Change.Order.Hold()].buyer, r)
+			if from := m.holds[c.Change.Order.Hold()]; from != nil && r.Outcome == holdfast.BuyerCoolingDown {
+				m.addBuyerToResult(e, from.buyer, r)
 			}
 			m.fillSelections(e, holdfast.BuyerID{}, req, &details)
 			r.Unavailable = details.Unavailable
