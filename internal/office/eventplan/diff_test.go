@@ -1,4 +1,4 @@
-package eventplan
+package eventplan_test
 
 import (
 	"reflect"
@@ -7,20 +7,21 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 )
 
 func TestDiffNamesWhatChanges(t *testing.T) {
 	text := "name: a\ncurrency: eur\ntiers:\n  - {name: one, price: 49}\nsections: [{name: Floor, tier: one, capacity: 10}]\n" +
 		"title: Old\nvenue: {time_zone: America/Vancouver}\nqueue: {sale: 2026-12-15 10:00}\n"
 	before := read(t, text)
-	if changes, err := Diff(&before, &before); err != nil || len(changes) > 0 {
+	if changes, err := eventplan.Diff(&before, &before); err != nil || len(changes) > 0 {
 		t.Errorf("no difference: %v, %v", changes, err)
 	}
 	after := read(t,
 		strings.NewReplacer("price: 49}", "price: 52}\n  - {name: two, price: 10}", "title: Old\n", "rules: {hold_ttl: 90s}\n").
 			Replace(text))
-	changes, err := Diff(&before, &after)
-	if want := []Difference{
+	changes, err := eventplan.Diff(&before, &after)
+	if want := []eventplan.Difference{
 		{Field: "rules.hold_ttl", Before: "", After: "1m30s"},
 		{Field: "tiers[one].price", Before: "49.00", After: "52.00"},
 		{Field: "tiers[two].name", Before: "", After: "two"},
@@ -35,15 +36,15 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	}
 	narrow := stage("5")
 	wide := stage("7")
-	if changes, err := Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
+	if changes, err := eventplan.Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
 		t.Errorf("other points: %v, %v; want len(changes) = 1, changes[0].Field = %q", changes, err, "shapes[0].points")
 	}
 
 	// Simulate an event that was saved with outdated time zone rules, which put the start of the sale an hour later.
 	stale := read(t, text)
 	stale.Queue.SaleMs += 3_600_000
-	changes, err = Diff(&stale, &before)
-	if want := []Difference{
+	changes, err = eventplan.Diff(&stale, &before)
+	if want := []eventplan.Difference{
 		{
 			Field:  "queue.sale",
 			Before: "2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z",
@@ -65,15 +66,15 @@ func TestDiffShowsAChangeThatNoValueShows(t *testing.T) {
 	}
 	for _, c := range []struct {
 		before, after string
-		want          Difference
+		want          eventplan.Difference
 	}{
-		{questions("a", "b"), questions("b", "a"), Difference{Field: "questions", Before: "a, b", After: "b, a"}},
-		{"", "queue: {}\n", Difference{Field: "queue.enabled", Before: "", After: "true"}},
-		{"queue: {}\n", "", Difference{Field: "queue.enabled", Before: "true", After: ""}},
+		{questions("a", "b"), questions("b", "a"), eventplan.Difference{Field: "questions", Before: "a, b", After: "b, a"}},
+		{"", "queue: {}\n", eventplan.Difference{Field: "queue.enabled", Before: "", After: "true"}},
+		{"queue: {}\n", "", eventplan.Difference{Field: "queue.enabled", Before: "true", After: ""}},
 	} {
 		before := read(t, text+c.before)
 		after := read(t, text+c.after)
-		if got, err := Diff(&before, &after); err != nil || !reflect.DeepEqual(got, []Difference{c.want}) {
+		if got, err := eventplan.Diff(&before, &after); err != nil || !reflect.DeepEqual(got, []eventplan.Difference{c.want}) {
 			t.Errorf("from %q to %q: got %v, %v, want %v", c.before, c.after, got, err, c.want)
 		}
 	}
