@@ -90,7 +90,8 @@ func TestMistakeInADraftIsCorrected(t *testing.T) {
 	s.applies(strings.Replace(right, "gbp", "eur", 1), exitConflict, "currency cannot change: the prices are in gbp")
 	s.applies(strings.Replace(right, "A-C", "A-B", 1), exitConflict, "Hall, row C, seat 7")
 	renamed := strings.NewReplacer("{name: a, pric", "{name: b, pric", "tier: a", "tier: b").Replace(right)
-	s.applies(renamed, exitOK, "")
+	s.applies(renamed, exitConflict, `this needs a confirmation: "a" becomes "b"`) // a buyer holds such a seat
+	s.must("event", "apply", "-f", tempFile(t, renamed), "--yes")
 }
 
 const season = `title: Hamlet
