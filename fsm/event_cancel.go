@@ -89,7 +89,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 			holders[address] = true
 		}
 		plan := s.planRefund(slot, s.openTickets(o), 0, false)
-		plan.payOut(s, payoutChoice{})
+		plan.payOut(s, s.fundsOf(o), payoutChoice{})
 		for _, r := range plan.refunds {
 			if r.waitsForStaff() {
 				a.ManualMinor += r.AmountMinor

@@ -489,6 +489,8 @@ type paymentRecord struct {
 	ChargedBack    int64
 	ChargebackLoss int64 // the organizer's loss when chargebacks exceed what is left of the payment
 
+	ReportedRefunds int64 // the refunded total that the provider has last reported: see unbookedRefundsOf
+
 	Disputes [holdfast.DisputesMax]disputeRecord
 
 	StartedMs int64 // wall clock at the start of the payment

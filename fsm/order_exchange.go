@@ -41,6 +41,17 @@ type changePlan struct {
 // difference returns what the buyer pays or, if it is negative, gets back.
 func (p *changePlan) difference() int64 { return p.quote.TotalMinor - p.old.owed }
 
+// isTooSmallToCharge reports whether the buyer owes a difference that cannot be paid online for the date e.
+func (p *changePlan) isTooSmallToCharge(e *event) bool {
+	return p.difference() > 0 && p.difference() < e.smallestCharge()
+}
+
+// keepsPrices reports whether the new tickets have the price of the old ones, before discounts, fees and tax.
+func (p *changePlan) keepsPrices(s *state) bool {
+	lines, _ := s.sumLines(s.orders.At(p.order), &p.old.after.quote, p.tickets, false)
+	return p.tickets != 0 && lines.PriceMinor == p.quote.SeatsMinor
+}
+
 // pendingChangeOf returns the change for which a hold was made, and false if there is none.
 func (m *Machine) pendingChangeOf(hold holdfast.HoldID) (changeRequest, bool) {
 	if len(m.pendingChanges) == 0 {
@@ -238,7 +249,11 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 		return plan, holdfast.ChangeNotAllowed
 	}
 	plan.price(s, e, prices)
-	plan.credit = takeFunds(s.fundsOf(o), plan.old.owed)
+	if !r.byStaff && plan.isTooSmallToCharge(e) && plan.keepsPrices(s) { // usually rounding, which must not block the exchange
+		plan.waive = true
+		plan.price(s, e, prices)
+	}
+	plan.credit = takeFunds(m.fundsToRefund(o), plan.old.owed)
 	back := takeFunds(plan.credit, max(-plan.difference(), 0))
 	plan.refunds = s.planPayouts(back, payoutChoice{byStaff: r.byStaff, manual: r.method != 0, method: r.method})
 	if r.byStaff {
@@ -409,7 +424,7 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	}
 	m.pricePlan(e)
 	plan, outcome := m.planChange(e, r, p.units, p.prices[:])
-	if outcome == holdfast.OK && plan.difference() > 0 && plan.difference() < e.smallestCharge() {
+	if outcome == holdfast.OK && plan.isTooSmallToCharge(e) {
 		return r, holdfast.AmountTooSmall
 	}
 	return r, outcome

@@ -13,6 +13,8 @@ type fund struct {
 	payer  holdfast.OrderID
 	method holdfast.PaymentMethod
 	minor  int64
+	// unbookedMinor was refunded from the payer's payment directly at the provider: see Machine.fundsToRefund.
+	unbookedMinor int64
 }
 
 // worth returns the order's revenue, which is also the most that can still be refunded.
@@ -25,11 +27,11 @@ func (s *state) fundsOf(o *orderRecord) (funds []fund) {
 	}
 	details := s.detailsOf(o)
 	if own := s.ownFundOf(o, &details); own > 0 {
-		funds = append(funds, fund{s.idOf(o), s.methodOf(o, &details), own})
+		funds = append(funds, fund{payer: s.idOf(o), method: s.methodOf(o, &details), minor: own})
 	}
 	for link := range s.links.Backward(details.Links) {
 		if link.HeldMinor > 0 {
-			funds = append(funds, fund{link.Order, link.Method, link.HeldMinor})
+			funds = append(funds, fund{payer: link.Order, method: link.Method, minor: link.HeldMinor})
 		}
 	}
 	return funds
@@ -40,11 +42,41 @@ func (s *state) ownFundOf(o *orderRecord, details *orderDetails) int64 {
 	return details.worth() - s.sumLinks(details).HeldMinor - s.invoiceDue(o, details)
 }
 
-// takeFunds returns the first funds that add up to an amount.
+// fundsToRefund is fundsOf with what the buyer has got back of each fund already, directly from the provider. A refund
+// must take that first, because only the worker that refunds the same payment counts it and sends no money.
+func (m *Machine) fundsToRefund(o *orderRecord) []fund {
+	funds := m.state.fundsOf(o)
+	for i, f := range funds {
+		if m.findHold(f.payer.Hold()) == 0 { // its date is offloaded, which only a preview can meet
+			continue
+		}
+		if payment := m.paymentOf(f.payer); payment != 0 {
+			funds[i].unbookedMinor = m.state.unbookedRefundsOf(m.state.payments.At(payment))
+		}
+	}
+	return funds
+}
+
+// unbookedRefundsOf returns what the provider has refunded of a payment beyond the refunds that the shard has granted.
+func (s *state) unbookedRefundsOf(p *paymentRecord) int64 {
+	if p.ReportedRefunds == 0 {
+		return 0
+	}
+	l := s.ledgerOf(p)
+	return max(p.ReportedRefunds-(l.Refunded-l.ManuallyRefunded)-l.Owed, 0)
+}
+
+// takeFunds returns parts of funds that add up to an amount: their unbooked refunds, and then the first funds.
 func takeFunds(funds []fund, minor int64) (taken []fund) {
-	for _, f := range funds {
-		f.minor = min(f.minor, minor)
-		minor -= f.minor
+	unbooked := make([]int64, len(funds))
+	for i, f := range funds {
+		unbooked[i] = min(f.unbookedMinor, f.minor, minor)
+		minor -= unbooked[i]
+	}
+	for i, f := range funds {
+		more := min(f.minor-unbooked[i], minor)
+		minor -= more
+		f.minor = unbooked[i] + more
 		if f.minor > 0 {
 			taken = append(taken, f)
 		}

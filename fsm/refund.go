@@ -90,7 +90,8 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	}
 
 	plan = s.planRefund(s.holds.At(slot).Order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
-	plan.payOut(s, payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference})
+	how := payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
+	plan.payOut(s, m.fundsToRefund(o), how)
 	method := holdfast.ManualMethodOf(m.payoutViews(e, plan.refunds))
 	if c.ExpectedMinor != 0 && (c.ExpectedMinor != plan.owed || c.ExpectedMethod != method) {
 		return plan, holdfast.AmountMismatch
@@ -138,11 +139,11 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	return plan
 }
 
-// payOut decides how the money of a plan goes back. It first lowers an open invoice.
-func (p *refundPlan) payOut(s *state, how payoutChoice) {
+// payOut decides how the money of a plan goes back from the funds of its order. It first lowers an open invoice.
+func (p *refundPlan) payOut(s *state, funds []fund, how payoutChoice) {
 	o := s.orders.At(p.order)
 	p.entry.UnpaidMinor = min(p.owed, s.invoiceDue(o, new(s.detailsOf(o))))
-	p.refunds = s.planPayouts(takeFunds(s.fundsOf(o), p.owed-p.entry.UnpaidMinor), how)
+	p.refunds = s.planPayouts(takeFunds(funds, p.owed-p.entry.UnpaidMinor), how)
 }
 
 // applyRefund books a refund, marks its tickets as refunded, and sends its money. If returnSeats is set, their seats go back
@@ -193,7 +194,7 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 // taken becomes due. If returnSeats is set, the seats go back on sale.
 func (m *Machine) refundInFull(order uint32, tickets ticketSet, returnSeats bool) refundPlan {
 	plan := m.state.planRefund(order, tickets, 0, false)
-	plan.payOut(&m.state, payoutChoice{})
+	plan.payOut(&m.state, m.fundsToRefund(m.state.orders.At(order)), payoutChoice{})
 	m.applyRefund(&plan, returnSeats)
 	return plan
 }
@@ -226,8 +227,8 @@ func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 
 // reportRefunds compares the refunds recorded for a payment with the refunded total that the provider reports. If the
 // provider's total is lower, a refund that seemed complete has failed, and is dead-lettered for an operator to handle.
-// If the total is higher, someone made a refund directly at the provider. It counts towards the failed refunds. Any
-// rest reduces the order's value, but its tickets stay valid.
+// If the total is higher, someone made a refund directly at the provider. It counts towards the next refunds or, if staff
+// accept it, towards the failed ones. Any rest then reduces the order's value, but its tickets stay valid.
 func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -244,6 +245,9 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	}
 	p := m.state.payments.At(slot)
 	difference := c.Refunded.AmountMinor - c.RecordedMinor
+	if c.Unaccepted {
+		difference = min(difference, 0)
+	}
 	switch {
 	case p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned:
 		return holdfast.OrderNotPaid
@@ -256,6 +260,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 		return holdfast.LedgerFull
 	}
 
+	m.state.payments.Edit(slot).ReportedRefunds = c.Refunded.AmountMinor
 	if difference < 0 {
 		m.reopenRefund(slot, -difference, c.ErrorCode)
 	} else if difference > 0 {

@@ -14,7 +14,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 8
+	snapshotFormat = 9
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -221,7 +221,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	writeTraits(f, p.Traits[:])
 	f.U8(uint8(p.Refusal))
 	writeQuote(f, &p.Quote)
-	for _, v := range [...]int64{p.Captured, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
+	for _, v := range [...]int64{p.Captured, p.ChargedBack, p.ChargebackLoss, p.ReportedRefunds, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
 	}
 	f.U32(p.Order)
@@ -256,7 +256,7 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	readTraits(f, p.Traits[:])
 	p.Refusal = holdfast.Outcome(f.U8())
 	p.Quote = readQuote(f)
-	for _, v := range [...]*int64{&p.Captured, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
+	for _, v := range [...]*int64{&p.Captured, &p.ChargedBack, &p.ChargebackLoss, &p.ReportedRefunds, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
 	p.Order = f.U32()

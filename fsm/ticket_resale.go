@@ -226,7 +226,7 @@ func (m *Machine) refundResales() {
 			continue
 		}
 		plan := m.state.planResale(e, order, index, t)
-		plan.payOut(&m.state, payoutChoice{})
+		plan.payOut(&m.state, m.fundsToRefund(o), payoutChoice{})
 		m.applyRefund(&plan, false)
 		m.notifyOfRefundWithoutMoney(&plan)
 	}

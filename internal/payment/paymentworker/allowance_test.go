@@ -19,6 +19,7 @@ import (
 // year stands in for the shards and for the provider, so that 70,000 runs of the real reconciler take seconds.
 type year struct {
 	payment.Provider
+	Cluster
 	payments []payment.Payment // oldest first; the Ref is pi_ and the index
 	events   []yearEvent       // by id minus 1
 	reads    map[int64]int     // by day
@@ -87,6 +88,8 @@ func (y *year) Orders(context.Context, holdfast.EventRef, ...client.ReadOption) 
 	return func(func(holdfast.Order, error) bool) {}
 }
 
+func (y *year) ReportRefunds(context.Context, client.RefundReport) error { return nil }
+
 // sell adds an event with some paid orders. It leaves the memory after six hours.
 func (y *year) sell(orders int) {
 	e := yearEvent{offloadedAt: time.Now().Add(6 * time.Hour)}
@@ -121,6 +124,7 @@ func TestAYearStaysWithinTheAllowanceOfReads(t *testing.T) {
 		}
 		defer w.Close()
 		w.books = y
+		w.executor.Cluster = y
 		w.limiter.accountID = func() string { return "" } // so it asks no cluster
 		w.identityByShard.set(1, holdfast.ClusterIdentity{Cluster: "main"})
 		w.executor.Owns = func(context.Context, holdfast.EventRef) (bool, error) { return true, nil }

@@ -51,16 +51,11 @@ var repairAdvice = map[DifferenceKind]string{
 const advicePartlyRefunded = "if money was refunded at the provider, first run payments reconcile --accept-refunds, " +
 	"which lowers the failed refund; for the rest, "
 
-// adviceAfterExchange replaces the advice for RefundNotRecorded if tickets of the payment's order were exchanged. A refund of the
-// new tickets begins with the latest payment, where the refund that was made at the provider does not count.
-const adviceAfterExchange = "the refund was made at the provider, and the order's tickets were exchanged: run payments " +
-	"reconcile --accept-refunds, which leaves the new tickets valid; a refund before that can pay the buyer again"
-
 // repairable lists the differences that can be repaired by reading the payment from the provider and reporting its
-// state to the shard.
+// state to the shard. RefundNotRecorded stays after that, but the shard knows which payment the next refund must come from.
 var repairable = []DifferenceKind{
 	ChargedWithoutRecord, AuthorisedWithoutRecord, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded,
-	DisputeDiffers, RefundMissingAtProvider,
+	DisputeDiffers, RefundMissingAtProvider, RefundNotRecorded,
 }
 
 // Difference describes a payment on which the payment provider's records and the cluster's disagree.

@@ -144,8 +144,7 @@ type shardRecords struct {
 	holdfast.EventPayments
 	byRef                map[payment.Ref]*holdfast.Payment
 	byHold               map[holdfast.HoldID][]*holdfast.Payment
-	exchanged            map[holdfast.HoldID]bool // orders whose money has gone to linked orders
-	ordersWithoutPayment []holdfast.Order         // paid orders whose payment the shard does not list
+	ordersWithoutPayment []holdfast.Order // paid orders whose payment the shard does not list
 }
 
 func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) (*shardRecords, error) {
@@ -157,7 +156,6 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 		EventPayments: payments,
 		byRef:         make(map[payment.Ref]*holdfast.Payment, len(payments.Payments)),
 		byHold:        make(map[holdfast.HoldID][]*holdfast.Payment, len(payments.Payments)),
-		exchanged:     map[holdfast.HoldID]bool{},
 	}
 	hasOrder := make(map[holdfast.HoldID]bool, len(payments.Payments))
 	for i := range payments.Payments {
@@ -171,9 +169,6 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 	for o, err := range w.books.Orders(ctx, event) {
 		if err != nil {
 			return nil, err
-		}
-		if o.Balance.ExchangedMinor > 0 {
-			records.exchanged[o.ID.Hold()] = true
 		}
 		if o.SaleKind == holdfast.SoldByPayment && !hasOrder[o.ID.Hold()] &&
 			(o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
@@ -293,7 +288,7 @@ func (records *shardRecords) compare(
 		recorded := records.find(&p)
 		atProvider[p.Ref] = true
 		seen[recorded] = true
-		found = records.appendDifference(found, recorded, &p)
+		found = appendDifference(found, recorded, &p)
 	}
 	for _, p := range listed.byEvent[event] {
 		r.CapturedMinor += p.CapturedMinor
@@ -319,7 +314,7 @@ func (records *shardRecords) compare(
 		}
 		isJudged := recorded.DeadLettered || listed.covers(recorded.StartedAt) || missing[payment.Ref(recorded.Ref)]
 		if isJudged && !seen[recorded] {
-			found = records.appendDifference(found, recorded, nil)
+			found = appendDifference(found, recorded, nil)
 		}
 	}
 	for _, o := range records.ordersWithoutPayment {
@@ -351,18 +346,12 @@ func awaitsProvider(p *holdfast.Payment) bool {
 	return false
 }
 
-func (records *shardRecords) appendDifference(
-	found []Difference, recorded *holdfast.Payment, p *payment.Payment,
-) []Difference {
+func appendDifference(found []Difference, recorded *holdfast.Payment, p *payment.Payment) []Difference {
 	kind := compareStates(recorded, p)
 	if kind == "" {
 		return found
 	}
-	d := newDifference(kind, recorded, p)
-	if kind == RefundNotRecorded && records.exchanged[recorded.Hold] {
-		d.RepairAdvice = adviceAfterExchange
-	}
-	return append(found, d)
+	return append(found, newDifference(kind, recorded, p))
 }
 
 // recheck reads the payments with suspected differences again, from both the shard and the provider, and returns the
@@ -414,7 +403,7 @@ func (w *Worker) recheck(
 			}
 		}
 		if recorded != nil || p != nil {
-			found = records.appendDifference(found, recorded, p)
+			found = appendDifference(found, recorded, p)
 		}
 	}
 	return found, nil
@@ -434,7 +423,8 @@ func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Di
 		var err error
 		p := *d.atProvider
 		if d.Kind == RefundMissingAtProvider || hasRefundToAccept {
-			err = w.executor.reportRefunds(ctx, event, p, d.shardCapturedMinor, d.shardCapturedMinor-d.ShardMinor)
+			err = w.executor.reportRefunds(ctx, event, p, d.shardCapturedMinor, d.shardCapturedMinor-d.ShardMinor,
+				options.AcceptRefunds)
 		} else {
 			_, err = w.executor.reportPayment(ctx, attemptOf(event, p), p)
 		}

@@ -115,31 +115,80 @@ func TestRestOfAPartlyRefundedLatePaymentGoesBack(t *testing.T) {
 	}
 }
 
-// A refund of exchanged tickets may come from another payment, which has no refund that could count towards it.
-func TestAdviceForARefundAtTheProviderAfterAnExchange(t *testing.T) {
-	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
-			s.Name = "exchangeable"
-			s.Exchanges.Enabled = true
-		}))
-		b := w.buy(1, "pm_card_visa")
-		change, err := w.client.HoldChange(w.ctx, client.ChangeRequest{Event: w.event, Order: b.hold.ID.Order(),
-			Replaces: []holdfast.TicketNumber{1}, Selections: places(1)})
-		w.must(err)
-		_, err = w.client.Sell(w.ctx, client.SellRequest{Event: w.event, Hold: change.ID,
-			SaleKind: holdfast.SoldWithoutCharge, Amount: holdfast.Money{Currency: "eur"}})
-		w.must(err)
-		w.refundAtProvider(b, 2000)
+// upgrade exchanges the first ticket of an order for a better one, and pays the difference.
+func (w *world) upgrade(order begun) (change begun) {
+	w.t.Helper()
+	var err error
+	change.hold, err = w.client.HoldChange(w.ctx, client.ChangeRequest{Event: w.event, Order: order.hold.ID.Order(),
+		Replaces: []holdfast.TicketNumber{1}, Selections: []client.Selection{client.General{Section: "Front", Count: 1}}})
+	w.must(err)
+	w.payAtOnce(&change)
+	return change
+}
 
-		r, err := w.worker.Reconcile(w.ctx, w.event, paymentworker.ReconcileOptions{AcceptRefunds: true})
-		if err != nil || len(r.Differences) != 1 || !r.Differences[0].Repaired {
-			t.Fatalf("got %+v, %v; want one difference, which is repaired", r.Differences, err)
+func (w *world) payAtOnce(b *begun) {
+	w.t.Helper()
+	w.must(w.attempt(w.ctx, b, 1, holdfast.CaptureAutomatic))
+	w.pay(*b, "pm_card_visa")
+	w.awaitPaid(*b, time.Minute)
+}
+
+// After an upgrade an order has the money of two payments. What was refunded of either at the provider is not sent again.
+func TestRefundAtTheProviderCountsWhicheverPaymentItCameFrom(t *testing.T) {
+	for _, c := range []struct{ ofFirst, ofSecond, refund, want int64 }{
+		{2000, 0, 2000, 2000},
+		{0, 2000, 2000, 2000},
+		{2000, 500, 2500, 2500},
+		{2000, 0, 6000, 6000},
+		{5150, 0, 1000, 5150},
+	} {
+		for _, learnsBy := range []string{"webhook", "reconciliation"} {
+			t.Run(fmt.Sprint(c, " ", learnsBy), func(t *testing.T) {
+				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+					w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
+						s.Name = "exchangeable"
+						s.Exchanges.Enabled = true
+						s.Tiers = append(s.Tiers, eventspec.Tier{Name: "better", PriceMinor: 8000})
+						s.Sections = append(s.Sections, eventspec.Section{Name: "Front", Tier: eventspec.TierOf(1), Capacity: 4})
+					}))
+					var first begun
+					var err error
+					first.hold, err = w.client.Hold(w.ctx, client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1},
+						Selections: []client.Selection{client.General{Section: "Floor", Count: 1}}})
+					w.must(err)
+					w.payAtOnce(&first)
+					second := w.upgrade(first)
+					time.Sleep(time.Minute)
+					w.mu.Lock()
+					w.online = learnsBy == "webhook"
+					w.mu.Unlock()
+					for payment, minor := range map[*begun]int64{&first: c.ofFirst, &second: c.ofSecond} {
+						if minor > 0 {
+							w.refundAtProvider(*payment, minor)
+						}
+					}
+					time.Sleep(10 * time.Second)
+					if learnsBy == "reconciliation" {
+						_, err := w.worker.Reconcile(w.ctx, w.event, paymentworker.ReconcileOptions{Repair: true})
+						w.must(err)
+					}
+					if booked := w.order(second).Balance.RefundedMinor; booked != 0 {
+						t.Errorf("%d are booked before anyone has accepted them", booked)
+					}
+
+					_, err = conn.Of(w.client).Submit(w.ctx, w.event, &command.Refund{Order: second.hold.ID.Order(), NoTickets: true,
+						Reason: holdfast.RefundOrganizer, Amount: holdfast.Money{AmountMinor: c.refund, Currency: "eur"}})
+					w.must(err)
+					time.Sleep(time.Minute)
+					got := int64(0)
+					for _, p := range w.bank.Payments() {
+						got += p.RefundedMinor
+					}
+					if booked := w.order(second).Balance.RefundedMinor; got != c.want || booked != c.refund {
+						t.Errorf("the buyer has got %d, and %d are booked; want %d and %d", got, booked, c.want, c.refund)
+					}
+				})
+			})
 		}
-		if advice := r.Differences[0].RepairAdvice; strings.Contains(advice, "order refund takes") {
-			t.Errorf("the advice is %q, want only --accept-refunds", advice)
-		}
-		w.must(w.refundAll(begun{hold: change}, holdfast.RefundOrganizer))
-		time.Sleep(10 * time.Second)
-		w.wantRefunded(b, 5150, 0)
-	})
+	}
 }

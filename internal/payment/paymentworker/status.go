@@ -433,8 +433,9 @@ func (x *Executor) checkForWebhook(ctx context.Context, webhook payment.WebhookE
 	return result, x.checkRefunds(ctx, attempt, p)
 }
 
-// checkRefunds detects refunds that the provider first reported as successful but that later failed, and reports them
-// to the shard. It skips payments without an order, which reconciliation checks instead.
+// checkRefunds detects refunds that were made directly at the provider, and those that the provider first reported as
+// successful but that later failed, and reports them to the shard. It skips payments without an order, which
+// reconciliation checks instead.
 func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
 	order, err := x.Cluster.GetOrder(ctx, attempt.Event, attempt.Key.Hold.Order())
 	if errors.Is(err, holdfast.NotFound) {
@@ -443,17 +444,20 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 		return err
 	}
 	shardRefundedMinor := order.Ledger.Refunded - order.Ledger.ManuallyRefunded
-	if order.Payment != string(attempt.Ref) || refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
+	isAsRecorded := func(p payment.Payment) bool {
+		refunded := refundedSinceRecorded(p, order.Ledger.Captured)
+		return refunded >= shardRefundedMinor && refunded <= shardRefundedMinor+order.Ledger.Owed
+	}
+	if order.Payment != string(attempt.Ref) || order.Ledger.Captured == 0 || isAsRecorded(p) {
 		return nil
 	}
 	// Fetch the payment again before concluding that a refund has failed. p was read before the order was, so p may
 	// simply be too old to show the order's latest refund.
 	p, err = x.fetchOrCreatePayment(ctx, attempt)
-	if err != nil ||
-		refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
+	if err != nil || isAsRecorded(p) {
 		return err
 	}
-	return x.reportRefunds(ctx, attempt.Event, p, order.Ledger.Captured, shardRefundedMinor)
+	return x.reportRefunds(ctx, attempt.Event, p, order.Ledger.Captured, shardRefundedMinor, false)
 }
 
 // refundedSinceRecorded returns how much of p the provider has refunded since the shard recorded the payment. Money
@@ -466,9 +470,11 @@ func refundedSinceRecorded(p payment.Payment, shardCapturedMinor int64) int64 {
 
 // reportRefunds tells the shard how much of p the provider has refunded. The caller must read shardCapturedMinor and
 // shardRefundedMinor from the shard before it fetches p. Otherwise the shard's figures could include a refund that p
-// does not show yet, and that refund would appear to have failed.
+// does not show yet, and that refund would appear to have failed. accept books a refund that was made directly at the
+// provider.
 func (x *Executor) reportRefunds(
 	ctx context.Context, event holdfast.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64,
+	accept bool,
 ) error {
 	report := client.RefundReport{
 		Event:   event,
@@ -478,6 +484,7 @@ func (x *Executor) reportRefunds(
 			Currency:    p.Amount.Currency,
 		},
 		RecordedMinor: shardRefundedMinor,
+		Unaccepted:    !accept,
 	}
 	if report.Refunded.AmountMinor < shardRefundedMinor {
 		var refunds []payment.Refund // the provider lists the newest refund first

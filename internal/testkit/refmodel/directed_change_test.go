@@ -143,7 +143,8 @@ func (s *changeScene) refund(id holdfast.HoldID, ticket int) {
 func directedChanges(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).refuseSeats, (*changeScene).refuseSteps, (*changeScene).refusePeople,
 		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).emailOfDisputes,
-		(*changeScene).fillAnInvoice, (*changeScene).coolDown} {
+		(*changeScene).fillAnInvoice, (*changeScene).coolDown, (*changeScene).refundWhatIsUnbooked,
+		(*changeScene).waiveRounding} {
 		s := newChangeScene(t, reached)
 		play(s)
 		s.restore(t)
@@ -330,6 +331,42 @@ func (s *changeScene) chargeBackAChain() {
 	s.do(ok, 1, &command.ReloadEvent{Hash: s.model.cold[1].hash, Offset: uint32(len(s.model.cold[1].inState))})
 	s.do(ok, 2, &command.Refund{Order: second.Order(), Reason: holdfast.RefundBuyer})
 	must(s.t, "owed by the first payment", s.order(first).Ledger.Owed, 2000)
+}
+
+// refundWhatIsUnbooked checks that refunds begin with what was refunded at the provider, and count it once.
+func (s *changeScene) refundWhatIsUnbooked() {
+	const ok = holdfast.OK
+	first := s.buy(daySection, 2, holdfast.Traits{})
+	second := s.hold(ok, 2, first, placesOf(passSection, 2), 1, 2)
+	s.begin(ok, second, 3000, holdfast.Traits{})
+	s.charge(ok, second, 3000, holdfast.Traits{})
+	s.do(ok, 1, &command.ReportRefunds{Payment: "pi_1", Refunded: s.money(700), Unaccepted: true})
+	s.restore(s.t)
+	for _, wantOfFirst := range []int64{500, 700, 700} {
+		s.do(ok, 2, &command.Refund{Order: second.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: s.money(500)})
+		must(s.t, "owed by the first payment", s.order(first).Ledger.Owed, wantOfFirst)
+	}
+}
+
+// waiveRounding checks that only a buyer's exchange at the same price gets a small difference waived.
+func (s *changeScene) waiveRounding() {
+	const ok = holdfast.OK
+	order := s.buy(daySection, 3, holdfast.Traits{})
+	goodwill := func(minor int64) {
+		s.do(ok, 1, &command.Refund{Order: order.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: s.money(minor)})
+	}
+	goodwill(49)
+	byStaff := s.staffHold(ok, 2, order, placesOf(daySection, 3), 1, 2, 3)
+	s.do(holdfast.AmountMismatch, 2, &command.ChangeOrder{Hold: byStaff, Order: order.Order()})
+	change := s.hold(ok, 2, order, placesOf(daySection, 3), 1, 2, 3)
+	goodwill(1)
+	s.free(holdfast.PaymentRequired, change)
+
+	order = s.buy(daySection, 1, holdfast.Traits{})
+	goodwill(49)
+	change = s.hold(ok, 2, order, placesOf(daySection, 1), 1)
+	s.free(ok, change)
+	must(s.t, "total", s.order(change).Balance.TotalMinor, 951)
 }
 
 // emailOfDisputes checks that the buyer is emailed about the orders whose tickets a dispute suspends or frees.

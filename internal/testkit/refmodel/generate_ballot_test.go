@@ -2,7 +2,6 @@ package refmodel
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -19,15 +18,27 @@ import (
 // playBallots makes random runs whose events have ballots.
 func playBallots(t *testing.T, reached reachedPairs) {
 	seen := map[string]bool{}
-	results, isComplete := playSeeds(t, soak.Pick(16, 3000), ballotRun)
-	for _, result := range results {
+	add := func(result ballotRunResult) {
 		reached.add(result.reached)
 		for what, isReached := range result.seen {
 			seen[what] = seen[what] || isReached
 		}
 	}
-	if missing := filter(ballotMilestones, func(what string) bool { return !seen[what] }); len(missing) > 0 && isComplete {
-		t.Errorf("no run has reached %q; they reached %q", missing, slices.Sorted(maps.Keys(seen)))
+	missing := func() []string { return filter(ballotMilestones, func(what string) bool { return !seen[what] }) }
+	runs := soak.Pick(16, 3000)
+	results, isComplete := playSeeds(t, runs, ballotRun)
+	for _, result := range results {
+		add(result)
+	}
+	if !isComplete {
+		return
+	}
+	// A change to a generator changes all runs, so that a rare milestone may need more of them.
+	for seed := runs; seed < runs+50 && len(missing()) > 0 && !t.Failed(); seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { add(ballotRun(newDice(t, seed))) })
+	}
+	if len(missing()) > 0 {
+		t.Errorf("no run has reached %q", missing())
 	}
 }
 

@@ -58,10 +58,21 @@ func (h *modelHold) funds() (funds []modelFund) {
 	return filter(funds, func(f modelFund) bool { return f.amount > 0 })
 }
 
-func firstOf(funds []modelFund, amount int64) (taken []modelFund) {
-	for _, f := range funds {
-		taken = append(taken, modelFund{f.payer, min(f.amount, amount)})
-		amount -= min(f.amount, amount)
+// firstOf takes an amount from funds: first what the provider has refunded of them unasked, and then in their order.
+func firstOf(funds []modelFund, amount int64) []modelFund {
+	taken := make([]modelFund, len(funds))
+	take := func(i int, most int64) {
+		part := min(most, funds[i].amount-taken[i].amount, amount)
+		taken[i] = modelFund{funds[i].payer, taken[i].amount + part}
+		amount -= part
+	}
+	for i, f := range funds {
+		if p := f.payer.order.payment; p != nil {
+			take(i, max(p.reportedRefunds-p.refundedByProvider()-p.books().Owed, 0))
+		}
+	}
+	for i := range funds {
+		take(i, amount)
 	}
 	return filter(taken, func(f modelFund) bool { return f.amount > 0 })
 }

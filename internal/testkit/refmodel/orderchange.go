@@ -123,7 +123,12 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	p.moves = p.old
 	p.bill = h.billBy(rules, 0)
 	p.full = p.bill.totals().Total()
-	if waive {
+	oldPrice := int64(0)
+	for _, t := range c.tickets {
+		oldPrice += t.Amounts.PriceMinor
+	}
+	isLikeForLike := len(c.tickets) > 0 && oldPrice == p.bill.price
+	if waive || !c.byStaff && isLikeForLike && e.tooSmall(p.difference()) {
 		currency, _ := e.spec.Currency.Rule()
 		steps := sort.Search(int(p.bill.price/currency.ChargeStep), func(steps int) bool {
 			return h.billBy(rules, int64(steps)*currency.ChargeStep).totals().Total() <= p.old

@@ -13,6 +13,8 @@ import (
 
 // modelPayment is one attempt to pay, or money at the provider that belongs to no attempt.
 type modelPayment struct {
+	reportedRefunds int64 // the total that the provider has last reported
+
 	event     *modelEvent
 	hold      holdfast.HoldID
 	attempt   holdfast.Attempt

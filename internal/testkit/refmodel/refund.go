@@ -410,6 +410,9 @@ func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReaso
 func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.Outcome {
 	p, outcome := m.reportedOn(e, c.Payment, c.Refunded, 1)
 	more := c.Refunded.AmountMinor - c.RecordedMinor
+	if c.Unaccepted && more > 0 {
+		more = 0
+	}
 	switch {
 	case p != nil && c.RecordedMinor != p.refundedByProvider():
 		return holdfast.AmountMismatch
@@ -420,6 +423,7 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 	case more > 0 && p.order != nil && p.order.order.ledgerIsFull():
 		return holdfast.LedgerFull
 	}
+	p.reportedRefunds = c.Refunded.AmountMinor
 	if more > 0 {
 		covered := m.latest(p.failedRefunds(), more)
 		m.paidAtProvider(covered)
