@@ -174,25 +174,35 @@ func (m *Machine) deletePersonAfter(p *paymentRecord) {
 	}
 }
 
-// deleteUnneededPerson deletes the personal data of a hold that has ended without an order. If a late payment could
-// still buy the seats, the data is kept for the receipt.
+// deleteUnneededPerson deletes the personal data of a hold that has ended without an order. The data stays while
+// one of its payments needs it.
 func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
 	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.findLateCapture(hold) == 0 {
 		m.deletePerson(hold)
 	}
 }
 
-// findLateCapture returns the table slot of a payment that could still buy the seats of an ended hold, or 0 if there is
-// none. This is a payment that charges immediately, and whose cancellation the provider has not confirmed yet.
+// findLateCapture returns the slot of a payment that needs the personal data of an ended hold, or 0 if there is none.
 func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
-		slot := m.findAttempt(hold, attempt)
-		if slot != 0 && m.state.payments.At(slot).Seats != 0 &&
-			m.state.payments.At(slot).State == holdfast.PaymentVoidPending {
+		if slot := m.findAttempt(hold, attempt); slot != 0 && m.state.needsPerson(m.state.payments.At(slot)) {
 			return slot
 		}
 	}
 	return 0
+}
+
+// needsPerson reports whether the buyer of a payment without an order may have to be emailed: it can still charge them,
+// or it has. The record of a refunded payment outlasts the retries of its email, and takes the data with it. One that staff
+// have paid out is kept for good, so its data must not be.
+func (s *state) needsPerson(p *paymentRecord) bool {
+	if p.Unmatched || p.Order != 0 {
+		return false
+	}
+	if p.State == holdfast.PaymentVoidPending {
+		return p.Capture == holdfast.CaptureAutomatic
+	}
+	return p.Captured > 0 && s.ledgerOf(p).ManuallyRefunded == 0
 }
 
 // Person returns the encrypted personal data of a hold, an order or a ballot's entry.
@@ -230,7 +240,7 @@ func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.Pe
 		matches = append(matches, query.PersonMatch{Hold: h.ID})
 	}
 	for _, p := range s.paymentsOf(e) {
-		if p.Seats != 0 && p.State == holdfast.PaymentVoidPending { // see findLateCapture
+		if s.needsPerson(p) {
 			matches = append(matches, query.PersonMatch{Hold: p.Hold})
 		}
 	}

@@ -38,8 +38,8 @@ func (s *shard) knows(hold holdfast.HoldID, want string) {
 	equal(s, "persons", s.m.state.persons.Len(), map[bool]int{true: 1}[ok])
 }
 
-// After a hold expires, its personal data is kept while a late payment may still buy the seats. The data is deleted as
-// soon as that is ruled out.
+// After a hold expires, its personal data is kept while a late payment may still buy the seats, or its buyer must be told
+// of its refund. The data is deleted as soon as both are ruled out.
 func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 	unmatched := func(r command.Result, minor int64) *command.ReportUnmatchedPayment {
 		return &command.ReportUnmatchedPayment{
@@ -51,6 +51,11 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 			Account:  "acct",
 			Payment:  "pi_1",
 		}
+	}
+	endRefund := func(s *shard, r command.Result, result holdfast.EffectResult) holdfast.EffectID {
+		refund := s.must(holdfast.OK, unmatched(r, 1)).Effect
+		s.must(holdfast.OK, &command.AckEffect{Effect: refund, Result: result, Amount: eur(1)})
+		return refund
 	}
 	for name, c := range map[string]struct {
 		then func(s *shard, r command.Result, void holdfast.EffectID)
@@ -69,10 +74,28 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 		"its money, reported by the failed void": {func(s *shard, r command.Result, void holdfast.EffectID) {
 			s.must(holdfast.OK, &command.AckEffect{Effect: void, Result: holdfast.EffectFailed, Amount: eur(5000), Payment: "pi_1"})
 		}, "ann"},
-		"other money": {func(s *shard, r command.Result, _ holdfast.EffectID) { s.must(holdfast.OK, unmatched(r, 1)) }, ""},
+		"other money": {func(s *shard, r command.Result, _ holdfast.EffectID) { s.must(holdfast.OK, unmatched(r, 1)) }, "ann"},
 		"its money, but the seat is held by another buyer": {func(s *shard, r command.Result, _ holdfast.EffectID) {
 			s.hold(2, 1)
 			s.must(holdfast.OK, unmatched(r, 5000))
+			emails := s.emailsFor(holdfast.NotificationPaymentReturned)
+			if len(emails) != 1 || emails[0].Hold != r.Hold || emails[0].Amount != eur(5000) {
+				s.Errorf("the emails are %+v, want one about 50.00 for %s", emails, r.Hold)
+			}
+		}, "ann"},
+		"other money, refunded just now": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			endRefund(s, r, holdfast.EffectDone)
+		}, "ann"},
+		"other money, refunded four days ago": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			endRefund(s, r, holdfast.EffectDone)
+			s.wait(retentionMs + 1000)
+		}, ""},
+		"other money, paid out by staff": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			s.must(holdfast.OK, &command.MarkRefunded{Effect: endRefund(s, r, holdfast.EffectFailed), Reference: "SEPA 1"})
+		}, ""},
+		"other money, and erased": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			s.must(holdfast.OK, unmatched(r, 1))
+			s.must(holdfast.OK, &command.ErasePerson{Hold: r.Hold})
 		}, ""},
 		"cancelled": {func(s *shard, _ command.Result, void holdfast.EffectID) {
 			s.must(holdfast.OK, &command.AckEffect{Effect: void, Result: holdfast.EffectDone, Amount: eur(0)})

@@ -544,7 +544,8 @@ type effectRecord struct {
 	Code        [errorCodeBytesMax]byte     // error code of the last try
 
 	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For an email to a friend of the buyer, it is
-	// the id of their transfer, and for one to an entrant of a ballot, that of their entry.
+	// the id of their transfer, and for one to an entrant of a ballot, that of their entry. For
+	// NotificationPaymentReturned, it is the hold that the payment was for.
 	Offer holdfast.HoldID
 }
 

@@ -92,7 +92,7 @@ func (m *Machine) isMatched(payment uint32) bool {
 }
 
 // captureUnmatched records that the provider charged a buyer who has no order. If possible, it sells the buyer the
-// seats that they paid for. Otherwise it enqueues a refund.
+// seats that they paid for. Otherwise it enqueues a refund, and an email that explains it.
 func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	p := *m.state.payments.At(payment)
 	m.dropEffect(p.Effect)
@@ -105,7 +105,10 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	if m.sellFromLatePayment(payment) {
 		return
 	}
-	m.deletePersonAfter(&p)
+	if !p.Unmatched && m.findPerson(p.Hold) != 0 {
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationPaymentReturned, Offer: p.Hold,
+			Amount: amount, Event: p.Event, State: holdfast.EffectPending})
+	}
 	m.storeRefund(payment, m.state.newProviderRefund(payment, 0, amount))
 	m.requireBalance(payment)
 	m.enqueueRefund(payment)

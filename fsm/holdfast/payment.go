@@ -253,6 +253,8 @@ const (
 	NotificationInvoicePartPaid  NotificationReason = 37
 	NotificationPaymentCorrected NotificationReason = 38 // only for webhooks
 	NotificationAddOnsBought     NotificationReason = 39 // only for webhooks; the new order gets NotificationPaid
+
+	NotificationPaymentReturned NotificationReason = 40 // a payment has bought nothing, and is being refunded; no order
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -260,7 +262,7 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"transfer_started", "ticket_received", "transferred", "recalled", "returned", "return_withdrawn", "exchanged",
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
 	"refund_retried", "details_changed", "erased", "transfer_cancelled", "dispute_inquiry", "ballot_offer", "ballot_lost",
-	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought"}
+	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

@@ -228,12 +228,15 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 func compose(
 	data *messageData, reason holdfast.NotificationReason, name string, tr *locale.Locale,
 ) (message Message, ok bool, err error) {
-	if reason == holdfast.NotificationAddressChanged {
+	switch reason {
+	case holdfast.NotificationAddressChanged:
 		message, err = addressChanged(data, tr)
 		return message, true, err
-	}
-	if reason == holdfast.NotificationBallotLost {
+	case holdfast.NotificationBallotLost:
 		message, err = ballotLost(data, tr)
+		return message, true, err
+	case holdfast.NotificationPaymentReturned:
+		message, err = paymentReturned(data, name, tr)
 		return message, true, err
 	}
 	texts, ok := messageTexts[reason]

@@ -273,6 +273,9 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		return r.readOffer(ctx, notification.Event, notification.Order.Hold())
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder, holdfast.NotificationBallotLost:
 		return r.readBallotResult(ctx, notification)
+	case holdfast.NotificationPaymentReturned:
+		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
+		return &messageData{Summary: event, link: r.cfg.PublicURL, amount: notification.Amount}, err
 	}
 	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
 	if err != nil || data.EventCancelled() && !slices.Contains(reasonsAfterCancellation, notification.Reason) {

@@ -4,8 +4,25 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 )
+
+// paymentReturned returns the email about a payment that has bought nothing. Its reader may have paid again since, or may
+// have tried to change an order.
+func paymentReturned(data *messageData, name string, tr *locale.Locale) (Message, error) {
+	v := newMessageView(data, name, tr)
+	v.Title = ""
+	v.Subject = tr.Text("We are refunding your payment for {title}", "title", data.Title)
+	v.Paragraphs = []string{
+		tr.Text("Your payment of {amount} for {title} arrived, but we could not complete the purchase. No tickets were issued for it.",
+			"amount", tr.Money(data.amount), "title", data.Title),
+		tr.Text("We are refunding the whole amount to the payment method that you used. This can take several days."),
+		tr.Text("Any tickets that you already have are not affected."),
+	}
+	v.Footnote = tr.Text("You are receiving this email because this address was given at the checkout.")
+	return render(v)
+}
 
 // addRefund says how much went back, and for what.
 func (v *messageView) addRefund(data *messageData) {

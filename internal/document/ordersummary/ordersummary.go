@@ -203,6 +203,15 @@ func (reader *OrderReader) BallotEntry(
 	return status, event, err
 }
 
+// WithoutOrder returns a summary that describes only an event.
+func (reader *OrderReader) WithoutOrder(ctx context.Context, ref holdfast.EventRef) (Summary, error) {
+	event, err := reader.event(ctx, ref, false)
+	if err != nil {
+		return Summary{}, err
+	}
+	return New(holdfast.Order{Event: event.EventRef}, event.Spec, event.Layout), nil
+}
+
 func (reader *OrderReader) event(ctx context.Context, ref holdfast.EventRef, bypassCache bool) (view.Event, error) {
 	if cached, ok := reader.events.Get(ref); ok && !bypassCache {
 		return cached, nil

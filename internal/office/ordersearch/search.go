@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -330,11 +331,29 @@ func (f Finder) findByPaymentOrEffect(ctx context.Context, q *parsedQuery) error
 	}
 	all, err := f.Client.Payments(ctx, f.Event.EventRef)
 	for _, p := range all.Payments {
-		if p.Ref == q.text {
-			q.orders[p.Hold.Order()] = true
+		if p.Ref != q.text {
+			continue
+		}
+		q.orders[p.Hold.Order()] = true
+		if p.Ledger.Captured > 0 && !p.HasOrder() {
+			return errUnmatched(&p)
 		}
 	}
 	return err
+}
+
+// errUnmatched tells staff what has become of money that has bought nothing. An order of the same hold would mislead them,
+// because another payment has paid for it.
+func errUnmatched(p *holdfast.Payment) error {
+	state := "it has been refunded"
+	switch {
+	case p.DeadLettered:
+		state = "its refund has failed, and needs attention"
+	case p.Ledger.Owed > 0:
+		state = "it is being refunded"
+	}
+	charged := locale.English.Money(holdfast.Money{AmountMinor: p.Ledger.Captured, Currency: p.Amount.Currency})
+	return invalid("query", "the payment %s of %s has no order, because the sale was refused or too late; %s", p.Ref, charged, state)
 }
 
 func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness {

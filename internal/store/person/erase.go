@@ -117,7 +117,7 @@ func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email
 }
 
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
-// order, and no pending payment could still create one. Transfers of tickets that have ended without being accepted count
+// order, and the shard keeps its data for no payment. Transfers of tickets that have ended without being accepted count
 // too. It examines at most max holds. Beyond those, it returns all entries of ballots that were withdrawn, refused or have ended.
 func AbandonedHolds(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, max int,
@@ -142,6 +142,7 @@ func AbandonedHolds(
 	if err != nil {
 		return nil, err
 	}
+	var endedHolds []holdfast.HoldID
 	for _, hold := range holds {
 		if hold.IsBallotEntry() {
 			abandoned = append(abandoned, hold)
@@ -168,12 +169,16 @@ func AbandonedHolds(
 		}
 		if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) ||
 			errors.Is(err, holdfast.HoldReleased) {
-			abandoned = append(abandoned, hold)
+			endedHolds = append(endedHolds, hold)
 		} else if err != nil {
 			return nil, err
 		}
 	}
-	return withoutPayments(ctx, c, event, abandoned)
+	endedHolds, err = withoutStored(ctx, c, event, endedHolds)
+	if err != nil {
+		return nil, err
+	}
+	return append(abandoned, endedHolds...), nil
 }
 
 // needsFriend reports whether a transfer's personal data must be kept. The margin allows for clocks that differ.
@@ -207,7 +212,15 @@ func withoutWaiting(ctx context.Context, c *client.Client, event holdfast.EventR
 			mayWait = append(mayWait, id)
 		}
 	}
-	for some := range slices.Chunk(mayWait, query.StoredPersonsMax) {
+	gone, err := withoutStored(ctx, c, event, mayWait)
+	return append(rest, gone...), err
+}
+
+// withoutStored returns the given ids, except those whose personal data the shard still keeps.
+func withoutStored(ctx context.Context, c *client.Client, event holdfast.EventRef, ids []holdfast.HoldID) (
+	rest []holdfast.HoldID, _ error,
+) {
+	for some := range slices.Chunk(ids, query.StoredPersonsMax) {
 		stored, err := conn.Ask(ctx, c, event, query.StoredPersons, query.StoredPersonsRequest{IDs: some})
 		if err != nil {
 			return nil, err
@@ -219,27 +232,6 @@ func withoutWaiting(ctx context.Context, c *client.Client, event holdfast.EventR
 		}
 	}
 	return rest, nil
-}
-
-// withoutPayments returns the given holds, except those with a pending payment that may still create an order.
-func withoutPayments(
-	ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID,
-) ([]holdfast.HoldID, error) {
-	if len(holds) == 0 {
-		return nil, nil
-	}
-	payments, err := c.Payments(ctx, event)
-	if err != nil {
-		return nil, err
-	}
-	pending := map[holdfast.HoldID]bool{}
-	for _, p := range payments.Payments {
-		if p.State != holdfast.PaymentVoided && p.State != holdfast.PaymentFailed &&
-			p.State != holdfast.PaymentReturned {
-			pending[p.Hold] = true
-		}
-	}
-	return slices.DeleteFunc(holds, func(hold holdfast.HoldID) bool { return pending[hold] }), nil
 }
 
 const (

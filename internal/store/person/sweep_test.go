@@ -17,7 +17,7 @@ import (
 )
 
 // The background cleanup must not erase a buyer's personal data while the buyer holds seats, has an order, or has an
-// unfinished payment that could still produce an order.
+// unfinished payment that could still charge them.
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
@@ -44,14 +44,15 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 		return h
 	}
-	pay := func(h holdfast.Hold) {
+	pay := func(h holdfast.Hold, capture holdfast.CaptureMethod) {
 		t.Helper()
 		_, err := c.BeginPayment(ctx, client.PaymentRequest{
-			Event:   event,
-			Buyer:   h.Buyer,
-			Hold:    h.ID,
-			Attempt: 1,
-			Amount:  h.Amount,
+			Event:         event,
+			Buyer:         h.Buyer,
+			Hold:          h.ID,
+			Attempt:       1,
+			Amount:        h.Amount,
+			CaptureMethod: capture,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -72,9 +73,13 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}))
-	pay(voiding)
-	pay(failed)
-	cluster.Advance(10 * time.Minute) // let both payment attempts time out, which starts their cancellation
+	pay(voiding, holdfast.CaptureAutomatic)
+	ref := client.HoldRef{Event: event, Hold: voiding.ID, Buyer: voiding.Buyer}
+	_, err = c.CancelPayment(ctx, ref)
+	must(t, err)
+	must(t, c.Release(ctx, ref))
+	pay(failed, holdfast.CaptureManual)
+	cluster.Advance(10 * time.Minute) // let the other attempt time out, which starts its cancellation
 	must(t, c.ReportPaymentFailure(ctx, client.AttemptRef{Event: event, Hold: failed.ID, Attempt: 1}))
 	open := hold()
 

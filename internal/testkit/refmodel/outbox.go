@@ -312,7 +312,7 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 	e.effects = slices.DeleteFunc(e.effects, func(x *modelEffect) bool {
 		return x.payment == nil && x.dead && x.deadlineMs+keepEndedMs <= m.wallMs
 	})
-	e.payments = slices.DeleteFunc(e.payments, func(p *modelPayment) bool {
+	old := filter(e.payments, func(p *modelPayment) bool {
 		if p.endedMs == 0 || p.endedMs+keepEndedMs > m.wallMs || p.current != nil || p.books().ManuallyRefunded > 0 {
 			return false
 		}
@@ -320,6 +320,12 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 		return h == nil || p.unmatched || h.attempt != p.attempt ||
 			h.order != nil && h.order.state != holdfast.OrderUnpaid
 	})
+	for _, p := range old {
+		e.payments = without(e.payments, p)
+		if !p.unmatched {
+			m.dropUnneededPerson(e, p.hold)
+		}
+	}
 	if q := e.queue; q != nil && m.deletesVisitors(e) {
 		for buyer, v := range q.visitors {
 			if m.isDone(e, buyer, v) {

@@ -531,8 +531,9 @@ func (m *model) capturedWithoutOrder(p *modelPayment, amount int64) {
 		m.sellPaid(h, p)
 		return
 	}
-	if !p.unmatched {
-		m.dropUnneededPerson(p.event, p.hold)
+	if !p.unmatched && p.event.persons[p.hold] != nil {
+		m.addEffect(p.event,
+			modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationPaymentReturned, offer: p.hold, amount: amount})
 	}
 	m.addRefund(p, nil, amount)
 	m.payOut(p)

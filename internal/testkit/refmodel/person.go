@@ -108,12 +108,14 @@ func (m *model) person(id holdfast.HoldID) []byte {
 	return nil
 }
 
-// dropUnneededPerson deletes the personal data of a hold that has ended, unless a late payment can still buy its seats.
+// dropUnneededPerson deletes the personal data of a hold that has ended, unless one of its payments can still charge
+// the buyer, or has done so and was not paid out by staff.
 func (m *model) dropUnneededPerson(e *modelEvent, id holdfast.HoldID) {
-	mayStillBuy := func(p *modelPayment) bool {
-		return p.hold == id && p.wanted != nil && p.state == holdfast.PaymentVoidPending
+	needsIt := func(p *modelPayment) bool {
+		mayCharge := p.capture == holdfast.CaptureAutomatic && p.state == holdfast.PaymentVoidPending
+		return p.hold == id && !p.unmatched && (mayCharge || p.hasMoney() && p.books().ManuallyRefunded == 0)
 	}
-	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, mayStillBuy) {
+	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, needsIt) {
 		delete(e.persons, id)
 	}
 }

@@ -420,6 +420,62 @@ func TestABuyerIsToldOfTheRefundOfARefusedUpgrade(t *testing.T) {
 	}
 	_, change, _ := strings.Cut(path, "/changes/")
 	b.Get(s.Frontend, strings.Replace(s.Link(order), "?", "/change/"+change+"?", 1)).WantText(want)
+	emails, _ := s.Settle()
+	email := wantEmailAbout(t, emails, "We are refunding your payment", "€20.00", "Hello Ann")
+	if email.To.Email.String() != "ann@example.org" {
+		t.Errorf("the email went to %s", email.To.Email)
+	}
+}
+
+func wantEmailAbout(t *testing.T, emails []webtest.SentEmail, subject string, texts ...string) webtest.SentEmail {
+	t.Helper()
+	for _, e := range emails {
+		if strings.Contains(e.Message.Subject, subject) {
+			return webtest.WantEmail(t, emails, e.Reason, texts...)
+		}
+	}
+	t.Fatalf("none of %d emails has the subject %q", len(emails), subject)
+	return webtest.SentEmail{}
+}
+
+// A buyer who has left the page, and the staff whom they call, must still learn where the money is.
+func TestAPaymentThatBuysNothingIsExplained(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	order := s.Buy(b, 1, "ann@example.org")
+	_, path := s.Change(b, order, upgrade, "pm_card_visa_chargeDeclined")
+	var begun checkouthttp.CheckoutResponse
+	b.API(s.Frontend, "POST", path+"/checkout", checkouthttp.ChangeConfirmation{DifferenceMinor: 20_00}).Want(200).Into(&begun)
+	s.Settle()
+	s.Bank.Pay(begun.ClientSecret, "pm_card_visa")
+	// A new address ends the change, before the shop has heard of its payment.
+	webtest.StaffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(order), Email: "anne@example.org"})
+	emails, _ := s.Settle()
+	wantEmailAbout(t, emails, "We are refunding your payment", "€20.00", "No tickets were issued")
+
+	ref, _, _ := strings.Cut(begun.ClientSecret, "_secret_")
+	s.Owner.Form(s.Frontend, "/dashboard/orders", "/dashboard/orders", url.Values{"query": {ref}}).
+		WantText("has no order", "20.00", "it has been refunded")
+}
+
+// Each ticket has a share of its order's fee and tax. Alone, the same ticket can be rounded the other way.
+func TestRoundingBlocksNoExchangeAtTheSamePrice(t *testing.T) {
+	t.Parallel()
+	const checkout = "checkout: {mode: test, account: acct_sandbox, tax: {percent: 8.25}, fees: {percent: 3.35}}\n"
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+checkout)
+	b := webtest.NewBrowser(t)
+	first := s.Buy(b, 4, "ann@example.org")
+	paid := s.Order(first).Balance.PaidMinor
+	worth := int64(0)
+	for ticket := 1; ticket <= 4; ticket++ {
+		a, _ := s.Change(b, first, checkouthttp.ChangeRequest{Tickets: []int{ticket}, Date: "second", Section: "Good"}, "")
+		balance := s.Order(a.WantPayment("sold").Order).Balance
+		worth += balance.TotalMinor + balance.RefundedMinor + balance.OwedMinor()
+	}
+	if worth += s.Order(first).Balance.TotalMinor; worth != paid {
+		t.Errorf("the orders and their refunds add up to %d, want the %d that were paid", worth, paid)
+	}
 }
 
 func TestATooSmallDifferenceGetsAdviceThatFitsAChange(t *testing.T) {

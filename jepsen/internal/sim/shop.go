@@ -196,7 +196,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 
 // sendReceipt stands in for emailing a receipt: it only records that the order's receipt was sent.
 func (s *shop) sendReceipt(_ context.Context, e holdfast.Effect) error {
-	if s.sim.cluster.sabotage.SkipReceipts {
+	if s.sim.cluster.sabotage.SkipReceipts || e.Reason == holdfast.NotificationPaymentReturned {
 		return nil
 	}
 	s.mu.Lock()
