@@ -26,6 +26,53 @@ func TestAnOfflineScanIsJudgedAtItsTime(t *testing.T) {
 	s.scan(holdfast.ScanAlreadyIn, command.Scan{Ticket: s.codeOf(order, 1), Door: "North"})
 }
 
+// Whatever has happened to a ticket, a late scan passes with the code that it had at the door, and with no other.
+func TestALateScanKnowsTheCodeOfEveryMoment(t *testing.T) {
+	changes := map[string]func(*shard, holdfast.OrderID){
+		"reseated": func(s *shard, order holdfast.OrderID) {
+			seat := s.ticketNow(order, 1).Seat
+			s.must(holdfast.OK, reseatCommand(order, seat, seat+1))
+		},
+		"transferred": func(s *shard, order holdfast.OrderID) { s.transferTicket(byte(s.index), order, 1) },
+		"recalled": func(s *shard, order holdfast.OrderID) {
+			s.transferTicket(byte(s.index), order, 1)
+			s.must(holdfast.OK, &command.RecallTicket{Order: order, Ticket: 1})
+		},
+		"readdressed": func(s *shard, order holdfast.OrderID) {
+			s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{byte(s.index), 1}})
+		},
+		"untouched": func(*shard, holdfast.OrderID) {},
+	}
+	for first := range changes {
+		for second := range changes {
+			t.Run(first+" and "+second, func(t *testing.T) {
+				s := newHandovers(t)
+				order := s.paidOrder("pi", 10)
+				var moments []command.Scan
+				for _, change := range []string{"untouched", first, second} {
+					changes[change](s, order)
+					s.wait(1000)
+					moments = append(moments, command.Scan{Ticket: s.codeOf(order, 1), Door: "Yard", OfflineMs: s.m.WallMs()})
+					s.wait(1000)
+				}
+				s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
+				for i, moment := range moments {
+					for j, other := range moments {
+						scan := moment
+						scan.Ticket = other.Ticket
+						scan.Scan = holdfast.ScanID{byte(i + 1), byte(j + 1)}
+						entered := s.must(holdfast.OK, &scan).Scan.Verdict == holdfast.ScanWelcome
+						equal(t, fmt.Sprintf("the code of moment %d enters at moment %d", j, i), entered, other.Ticket == moment.Ticket)
+						if entered {
+							s.must(holdfast.OK, &command.UndoScan{Scan: scan.Scan})
+						}
+					}
+				}
+			})
+		}
+	}
+}
+
 func TestADelayKeepsTheGuestsInside(t *testing.T) {
 	s := newCheckout(t, dated)
 	scan := command.Scan{Ticket: s.codeOf(s.paidOrder("pi", 10), 1), Door: "North"}

@@ -3,6 +3,7 @@ package refmodel
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -115,6 +116,71 @@ func TestAnExchangeSkipsNoSignInOrChallenge(t *testing.T) {
 		}
 		s.edit(1, func(spec *eventspec.Spec) { spec.Queue = c.from })
 		s.hold(c.want, 2, order, placesOf(daySection, 1), 1)
+	}
+}
+
+// An exchange needs no turn in the waiting room, so it is possible only while a visitor would get one at once.
+func TestAnExchangeJumpsNoQueue(t *testing.T) {
+	const ok = holdfast.OK
+	const refused = holdfast.ChangeNotAllowed
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	order := s.buy(daySection, 1, holdfast.Traits{})
+	s.edit(2, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
+	s.hold(refused, 2, order, placesOf(daySection, 1), 1)
+	keys := []holdfast.QueueKey{keyOf("ann"), keyOf("ben")}
+	join := &command.JoinBatch{Count: 2, Root: draw.Root(leavesOf(2, keys))}
+	s.model.keysByRoot[join.Root] = keys
+	for _, step := range []struct {
+		do   command.Command
+		want holdfast.Outcome
+	}{
+		{&command.OpenQueue{Secret: holdfast.QueueSecret{1}}, refused},
+		{&command.Draw{}, ok},
+		{&command.SetQueue{Change: holdfast.QueuePause}, refused},
+		{&command.SetQueue{Change: holdfast.QueueResume}, ok},
+		{join, refused},
+		{&command.AdvanceQueue{Count: 1}, refused},
+		{&command.AdvanceQueue{Count: 1}, ok},
+		{&command.SetSale{State: holdfast.SalePaused}, holdfast.EventPaused},
+	} {
+		s.do(ok, 2, step.do)
+		s.hold(step.want, 2, order, placesOf(daySection, 1), 1)
+	}
+}
+
+// Money that has gone anywhere else can no longer be declared to have never come. Its method can still be corrected.
+func TestAPaymentIsReversedOnlyWhileItsOrderHasAllOfIt(t *testing.T) {
+	const ok = holdfast.OK
+	change := func(s *changeScene, order holdfast.HoldID, to []command.SeatSelection, minor int64, tickets ...holdfast.TicketNumber) {
+		held := s.staffHold(ok, 1, order, to, tickets...)
+		s.do(ok, 1, &command.ChangeOrder{Order: order.Order(), Hold: held, Method: holdfast.InCash, DifferenceMinor: minor})
+	}
+	for name, c := range map[string]struct {
+		then func(*changeScene, holdfast.HoldID)
+		want holdfast.Outcome
+	}{
+		"nothing":   {func(*changeScene, holdfast.HoldID) {}, ok},
+		"an add-on": {func(s *changeScene, order holdfast.HoldID) { change(s, order, placesOf(parkingSection, 1), 500) }, ok},
+		"a refund":  {func(s *changeScene, order holdfast.HoldID) { s.refund(order, 1) }, holdfast.PaymentFixed},
+		"goodwill": {func(s *changeScene, order holdfast.HoldID) {
+			s.do(ok, 1, &command.Refund{Order: order.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: s.money(1)})
+		}, holdfast.PaymentFixed},
+		"an exchange": {func(s *changeScene, order holdfast.HoldID) {
+			change(s, order, placesOf(daySection, 1), 0, 1)
+		}, holdfast.PaymentFixed},
+		"an upgrade of all tickets": {func(s *changeScene, order holdfast.HoldID) {
+			change(s, order, placesOf(passSection, 2), 3000, 1, 2)
+		}, holdfast.PaymentFixed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newChangeScene(newDice(t, 0), reachedPairs{})
+			order := s.do(ok, 1, &command.StaffHold{Selections: placesOf(daySection, 2)})
+			s.do(ok, 1, &command.Sell{Hold: order, SaleKind: holdfast.SoldByInvoice, InvoiceOpen: true, Amount: s.money(2000)})
+			s.do(ok, 1, &command.RecordPayment{Order: order.Order()})
+			c.then(s, order)
+			s.do(ok, 1, &command.CorrectPayment{Order: order.Order(), Payment: 1, Method: holdfast.InCash})
+			s.do(c.want, 1, &command.CorrectPayment{Order: order.Order(), Payment: 3})
+		})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -55,6 +56,25 @@ func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
 			t.Errorf("%s: subaddresses got %d of 50 emails and a plain address %d, want the same few", name, suffixed, plain)
 		}
 	}
+}
+
+// A free order costs its sender nothing, and is emailed to an address that nobody has confirmed.
+func TestFreeOrdersFloodNoMailbox(t *testing.T) {
+	spec := webtest.VenueSpec("evening")
+	spec.Sections[2].Capacity = 100
+	s := webtest.NewCluster(t, spec).Serve(withoutLimits, webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons)
+	order := func(address string) webtest.Response {
+		b := webtest.NewBrowser(t)
+		h := b.Hold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: 2, Count: 1}})
+		return b.RequestCheckout(s, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ada"})
+	}
+	for n := range mailer.FreeOrdersPerMailboxPerHour {
+		order(fmt.Sprintf("ada+%d@mail.example", n)).Want(200)
+	}
+	for _, address := range []string{"ada@mail.example", "ADA+0@mail.example", "ada+new@mail.example"} {
+		order(address).Want(429).WantText("too_many_free_orders")
+	}
+	order("ben@mail.example").Want(200)
 }
 
 // Neither another topic nor another organization can use up the emails that a mailbox may get.

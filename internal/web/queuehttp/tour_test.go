@@ -23,13 +23,16 @@ type tour struct {
 	dates map[string]holdfast.EventRef
 }
 
-func newTour(t *testing.T) tour {
+func newTour(t *testing.T, changes ...func(*eventspec.Spec)) tour {
 	date := func(name string, days int) eventspec.Spec {
 		spec := webtest.QueuedSpec(name)
 		spec.Details.Show = "tour"
 		spec.Details.Venue.Name = "Hall of " + name
 		spec.Details.Starts.UnixMs = time.Now().AddDate(0, 0, days).UnixMilli()
 		spec.HoldRules.SkipCoolDown = true
+		for _, change := range changes {
+			change(&spec)
+		}
 		return spec
 	}
 	g := webtest.NewCluster(t, date("kiel", 10))
@@ -140,6 +143,29 @@ func TestAWishTriesDatesInOrder(t *testing.T) {
 		if refusal.Error.Field != "wish.dates" {
 			t.Errorf("%s: %+v, want refusal.Error.Field = %q", name, refusal.Error, "wish.dates")
 		}
+	}
+}
+
+// A wish for any date gets the first one that has room, even if that takes its last seat.
+func TestAWishForAnyDateGetsTheFirstWithRoom(t *testing.T) {
+	s := newTour(t, func(spec *eventspec.Spec) {
+		row := map[string]eventspec.Row{"kiel": {Seats: 2}, "rostock": {Seats: 3}, "hamburg": {Seats: 5}}[spec.Name]
+		row.Label = "A"
+		spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row}}}
+		spec.Allocations = nil
+	})
+	b := s.admitted(1)[0]
+	for i, want := range []string{"kiel", "kiel", "rostock", "hamburg", "hamburg"} {
+		wish := seatwish.Wish{Count: i + 1, OrAnyDate: true}
+		h := s.requestHold(b, "kiel", shop.CreateHoldRequest{Wish: &wish}).Want(http.StatusCreated).Hold()
+		if h.Event != want {
+			t.Errorf("%d seats are in %s, want %s", wish.Count, h.Event, want)
+		}
+		b.API(s.Frontend, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(http.StatusNoContent)
+		webtest.Until(t, "the seats are available again", func() bool {
+			dates := b.Get(s.Frontend, "/e/kiel/dates")
+			return dates.Has("2 available") && dates.Has("3 available") && dates.Has("5 available")
+		})
 	}
 }
 
