@@ -143,7 +143,7 @@ func (a *applier) applyToMachine(l *raft.Log) (position holdfast.LogPosition, ha
 	if sales, ok := a.machine.(salesMachine); ok {
 		a.coldChanges = sales.ColdChanges()
 	}
-	if a.machine.HashRequested() {
+	if a.machine.HashRequested() && !a.stateHashes.isFromBeforeStart(l) {
 		a.stateHashes.compute(l.Index, a.machine.stateView())
 	}
 	a.proposer.cacheMachineState(a.machine.HasTimers(), a.machine.NextScheduledMs(), a.machine.dedupUsage())

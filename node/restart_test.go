@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
@@ -39,6 +40,24 @@ func TestAllNodesRestart(t *testing.T) {
 			t.Errorf("before %+v, after %+v", before, at)
 		}
 		c.checkReplicas(shard)
+	})
+}
+
+// A hash costs as much as a snapshot, and would take that time from the replay.
+func TestARestartedNodeHashesOnlyForNewRequests(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		_, shard := c.event("one", 10, eventspec.HoldRules{})
+		_, old := c.do(shard, &command.HashState{Header: c.header(shard, 0)})
+		c.checkReplicas(shard)
+		c.killAll()
+		c.openAll()
+		c.awaitReady()
+		c.checkReplicas(shard)
+		for i, n := range c.Nodes {
+			if _, err := n.Digest(t.Context(), shard, old.Index); !errors.Is(err, holdfast.NotFound) {
+				t.Errorf("the hash of node %d from before its restart: got %v, want %v", i+1, err, holdfast.NotFound)
+			}
+		}
 	})
 }
 

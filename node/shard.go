@@ -159,6 +159,7 @@ func (g *group) start() (err error) {
 			err = fmt.Errorf("open: %v", cause)
 		}
 	}()
+	g.applier.stateHashes.noteStart(g.stores.Log)
 	r, err := raft.NewRaft(g.raftConfig(), g.applier, termCheckedLogStore{g.stores.Log, g.proposer},
 		g.stores.RaftStableStore(&g.applier.raftStarted), g.stores.Snapshots, g.transport)
 	if err != nil {

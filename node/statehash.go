@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -20,12 +22,30 @@ type stateHashes struct {
 	mu        sync.Mutex
 	hashes    []*stateHash    // ordered by index
 	computing *sync.WaitGroup // counts the goroutines that compute hashes
+
+	// The last entry of the log when the node started. They are set before Raft starts.
+	startIndex, startTerm uint64
 }
 
 type stateHash struct {
 	index uint64
 	done  chan struct{} // closed when sum is set
 	sum   [32]byte
+}
+
+// noteStart remembers where the log ends. If that cannot be read, Raft reports it, and every request is hashed.
+func (s *stateHashes) noteStart(log raft.LogStore) {
+	var last raft.Log
+	if index, err := log.LastIndex(); err == nil && index > 0 && log.GetLog(index, &last) == nil {
+		s.startIndex = last.Index
+		s.startTerm = last.Term
+	}
+}
+
+// isFromBeforeStart reports whether an entry is only replayed, so that its sender no longer waits for this node's hash. An
+// entry that replaces an uncommitted one has a later term.
+func (s *stateHashes) isFromBeforeStart(l *raft.Log) bool {
+	return l.Index <= s.startIndex && l.Term <= s.startTerm
 }
 
 // compute hashes the given state in a new goroutine. If too many hashes are still being computed, it does nothing, and
@@ -62,8 +82,8 @@ func (s *stateHashes) at(index uint64) *stateHash {
 }
 
 // Digest returns the state hash that this node computed for the HashState command at the given log index, waiting until
-// it is ready. Only recent hashes are kept. If this one is missing, Digest returns an error of kind NotFound, and the
-// caller should submit HashState again.
+// it is ready. Only recent hashes are kept, and none across a restart. If this one is missing, Digest returns an error of
+// kind NotFound, and the caller should submit HashState again.
 func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64) ([32]byte, error) {
 	g, err := n.group(shard)
 	if err != nil {
