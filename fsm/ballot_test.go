@@ -643,6 +643,34 @@ func TestAnOfferKnowsItsEntryOnEveryDate(t *testing.T) {
 	}
 }
 
+// The draw awards seats by the sealed record. A winner is offered them only if no other date has used up their code since.
+func TestACodeGivesNoMoreOffersThanItHasUses(t *testing.T) {
+	for uses := uint32(1); uses <= 2; uses++ {
+		for usedElsewhere := range uses + 1 {
+			s := newBallotShard(t, func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes })
+			second := s.addSecondDate(func(spec *eventspec.Spec) {
+				spec.Phases = []eventspec.Phase{{Name: "members", Opens: eventspec.LocalTime{UnixMs: 1}, Audience: eventspec.ForCodes}}
+			})
+			code := holdfast.AccessCode{1}
+			for _, date := range []command.Header{{Event: theEvent}, second} {
+				s.must(holdfast.OK, &command.PutCodes{Header: date, CodeTerms: holdfast.CodeTerms{UsesMax: uses},
+					Codes: []holdfast.AccessCode{code}})
+			}
+			entry := enter(1, holdfast.BallotWish{Count: 1})
+			entry.Code = code
+			s.must(holdfast.OK, entry)
+			s.seal()
+			for i := range usedElsewhere {
+				s.must(holdfast.OK, &command.Hold{Header: second, Buyer: entrant(int(10 + i)), Code: code,
+					Selections: wantSeats(1, holdfast.SeatIndex(i)).Selections})
+			}
+			s.must(holdfast.OK, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+			s.finishSteps()
+			equal(t, fmt.Sprintf("an offer with %d of %d uses gone", usedElsewhere, uses), s.entryStates(1) == "offered", usedElsewhere < uses)
+		}
+	}
+}
+
 func TestSealedSeatingPlanIsTheFirstRefusalWithACodeToo(t *testing.T) {
 	s := newBallotShard(t)
 	s.addSecondDate(withLaterGeneralSale)

@@ -62,3 +62,39 @@ func TestCalendarDaysAgreeWithPackageTime(t *testing.T) {
 		}
 	}
 }
+
+// Calendars know a day by its identity, so it must outlast any series of edits.
+func TestADayKeepsItsIdentity(t *testing.T) {
+	edits := map[string]func([]Day){
+		"nothing": func([]Day) {},
+		"rename":  func(days []Day) { days[0].Name += " night" },
+		"swap":    func(days []Day) { days[0].Name, days[1].Name = days[1].Name, days[0].Name },
+		"postpone": func(days []Day) {
+			for i := range days {
+				days[i].Starts.UnixMs += 7 * 24 * hourMs
+				days[i].Ends.UnixMs += 7 * 24 * hourMs
+			}
+		},
+	}
+	day := func(name string, hour int64) Day {
+		return Day{Name: name, Starts: LocalTime{UnixMs: hour * hourMs}, Ends: LocalTime{UnixMs: (hour + 12) * hourMs}}
+	}
+	for first := range edits {
+		for second := range edits {
+			spec := Spec{Days: []Day{day("Friday", 24), day("Saturday", 48)}}
+			for _, edit := range []string{first, second, "nothing"} {
+				next := Spec{Days: slices.Clone(spec.Days)}
+				for i := range next.Days {
+					next.Days[i].FirstName = "" // as in an event file
+				}
+				edits[edit](next.Days)
+				next.FollowDays(&spec)
+				spec = next
+			}
+			if got := spec.Days[0].Identity() + " " + spec.Days[1].Identity(); got != "Friday Saturday" || len(spec.CalledOff) > 0 {
+				t.Errorf("after %s and %s, the days are %q and %v are called off; want the first names, and none",
+					first, second, got, spec.CalledOff)
+			}
+		}
+	}
+}

@@ -16,8 +16,38 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
-// Two people enter on the first date of a tour, for the only seat of the second.
 func TestEntrantsAreEmailedTheirResult(t *testing.T) {
+	b := newClosedBallot(t)
+	must(t, conn.Of(b.cluster.Client()).Send(t.Context(), b.second, &command.DrawBallot{Secret: holdfast.QueueSecret{1}}))
+	emails := b.expectEmails("You have won tickets in the ballot.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer",
+		"position 2 of 2", "https://tickets.example/e/tour/ballot", " UTC. If you have not completed your order by then")
+	if emails != 2 {
+		t.Fatalf("there are %d emails, want 2", emails)
+	}
+	must(t, conn.Of(b.cluster.Client()).Send(t.Context(), b.second, &command.CancelEvent{}))
+	b.expectEmails("tickets reserved was cancelled", "entry is not currently eligible for tickets")
+}
+
+func TestEntrantsAreEmailedIfThereIsNoDraw(t *testing.T) {
+	b := newClosedBallot(t)
+	b.cluster.SetWall(b.cluster.Wall().Add(2 * ballotPhaseLasts))
+	b.cluster.Advance(time.Second)
+	if emails := b.expectEmails("the ballot was cancelled before the draw"); emails != 2 {
+		t.Errorf("there are %d emails, want 2", emails)
+	}
+}
+
+const ballotPhaseLasts = 30 * 24 * time.Hour
+
+// closedBallot has two people who have entered on the first date of a tour, for the only seat of the second.
+type closedBallot struct {
+	cluster *testcluster.Cluster
+	second  holdfast.EventRef
+	// expectEmails sends what is in the outbox, looks for the texts, and returns the number of all emails so far.
+	expectEmails func(texts ...string) int
+}
+
+func newClosedBallot(t *testing.T) closedBallot {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	ctx := t.Context()
@@ -25,6 +55,7 @@ func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 	spec := eventspec.Spec{Name: "tour", Title: "The Tour", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 1}}}},
 		Phases: []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: 1},
+			Closes: eventspec.LocalTime{UnixMs: closes.Add(ballotPhaseLasts).UnixMilli()},
 			Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: closes.UnixMilli()}}}}}
 	first := cluster.LoadEvent(spec)
 	spec.Name = "tour-2"
@@ -41,7 +72,6 @@ func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 	}
 	cluster.SetWall(closes)
 	cluster.Advance(time.Second)
-	must(t, conn.Of(c).Send(ctx, second, &command.DrawBallot{Secret: holdfast.QueueSecret{1}}))
 
 	box := newMailbox(t)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(c), PersonalData: person.StoreOf(c),
@@ -52,7 +82,7 @@ func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 		},
 	})
 	must(t, err)
-	expectEmails := func(texts ...string) {
+	expectEmails := func(texts ...string) int {
 		t.Helper()
 		cluster.Advance(time.Second)
 		outbox, err := conn.AskShard(ctx, c, first.Shard, query.Effects, query.EffectsRequest{})
@@ -70,12 +100,7 @@ func TestEntrantsAreEmailedTheirResult(t *testing.T) {
 				t.Fatalf("the emails should say %q:\n%s", want, all)
 			}
 		}
+		return len(box.Messages())
 	}
-	expectEmails("You have won tickets in the ballot.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer", "position 2 of 2",
-		"https://tickets.example/e/tour/ballot", " UTC. If you have not completed your order by then")
-	if count := len(box.Messages()); count != 2 {
-		t.Fatalf("there are %d emails, want 2", count)
-	}
-	must(t, conn.Of(c).Send(ctx, second, &command.CancelEvent{}))
-	expectEmails("tickets reserved was cancelled", "entry is not currently eligible for tickets")
+	return closedBallot{cluster, second, expectEmails}
 }

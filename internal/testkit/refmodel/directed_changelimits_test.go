@@ -184,6 +184,65 @@ func TestAPaymentIsReversedOnlyWhileItsOrderHasAllOfIt(t *testing.T) {
 	}
 }
 
+func TestEveryKindOfRefundBeginsWithWhatIsUnbooked(t *testing.T) {
+	const ok = holdfast.OK
+	for name, refund := range map[string]func(*changeScene, holdfast.HoldID){
+		"of a ticket": func(s *changeScene, order holdfast.HoldID) { s.refund(order, 1) },
+		"of a downgrade": func(s *changeScene, order holdfast.HoldID) {
+			s.free(ok, s.hold(ok, 1, order, placesOf(daySection, 1), 1))
+		},
+		"of a downgrade by staff": func(s *changeScene, order holdfast.HoldID) {
+			held := s.staffHold(ok, 1, order, placesOf(daySection, 1), 1)
+			s.do(ok, 1, &command.ChangeOrder{Order: order.Order(), Hold: held, DifferenceMinor: -1500})
+		},
+		"of a resale": func(s *changeScene, order holdfast.HoldID) {
+			s.do(ok, 1, &command.ReturnTicket{Order: order.Order(), Ticket: 1})
+			s.do(ok, 1, &command.Block{Seats: []holdfast.SeatIndex{s.order(order).Tickets[0].Seat}})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newChangeScene(newDice(t, 0), reachedPairs{})
+			s.edit(1, func(spec *eventspec.Spec) { spec.Resale.Enabled = true })
+			first := s.buy(daySection, 2, holdfast.Traits{})
+			second := s.hold(ok, 1, first, placesOf(passSection, 2), 1, 2)
+			s.begin(ok, second, 3000, holdfast.Traits{})
+			s.charge(ok, second, 3000, holdfast.Traits{})
+			s.do(ok, 1, &command.ReportRefunds{Payment: "pi_1", Refunded: s.money(700), Unaccepted: true})
+			refund(s, second)
+			must(s.t, "owed by the first payment", s.order(first).Ledger.Owed, 700)
+		})
+	}
+}
+
+// Each date numbers its price types by itself.
+func TestAnExchangeKeepsThePriceTypeByItsName(t *testing.T) {
+	const ok = holdfast.OK
+	types := func(names ...string) func(*eventspec.Spec) {
+		return func(spec *eventspec.Spec) {
+			spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
+			for _, name := range names {
+				price := map[string]int64{"child": 400, "student": 700}[name]
+				spec.Prices.Types = append(spec.Prices.Types, eventspec.PriceType{Name: name, TierMinor: []int64{price, price, price, 500}})
+			}
+		}
+	}
+	for _, c := range []struct {
+		others    []string
+		wantMinor int64
+	}{{[]string{"child", "student"}, 400}, {[]string{"student", "child"}, 400}, {[]string{"student"}, 1000}, {nil, 1000}} {
+		s := newChangeScene(newDice(t, 0), reachedPairs{})
+		s.edit(1, types("child", "student"))
+		s.edit(2, types(c.others...))
+		order := s.do(ok, 1, &command.Hold{Buyer: people[0], Selections: placesOf(daySection, 1)})
+		child := command.SeatPriceType{Seat: s.model.holds[order].units[0], Type: 1}
+		s.do(ok, 1, &command.SetPriceTypes{Buyer: people[0], Hold: order, Seats: []command.SeatPriceType{child}})
+		s.begin(ok, order, 400, holdfast.Traits{})
+		s.charge(ok, order, 400, holdfast.Traits{})
+		change := s.hold(ok, 2, order, placesOf(daySection, 1), 1)
+		must(s.t, "the price of the new ticket", s.model.holds[change].seatsPrice(), c.wantMinor)
+	}
+}
+
 func TestAChangeSharesTheCoolDownOfItsBuyer(t *testing.T) {
 	newChangeScene(newDice(t, 0), reachedPairs{}).coolDown()
 }

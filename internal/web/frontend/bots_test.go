@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -461,6 +462,40 @@ func TestFreeTicketsAndTheWaitlistNeedTheChallenge(t *testing.T) {
 		t.Fatal("an email was sent without the challenge")
 	}
 	late.API(s, "POST", "/api/v1/events/evening/waitlist", late.Solved(s, wish)).Want(200)
+}
+
+func TestASignInThatLeadsToAnEventNeedsItsChallenge(t *testing.T) {
+	spec := webtest.PairSpec("evening")
+	withPuzzle(&spec)
+	box := &webtest.Mailbox{}
+	s := webtest.NewCluster(t, spec).Serve(webtest.WithEmail(box), webtest.WithPersons)
+	for i, c := range []struct {
+		to     string
+		emails int
+	}{
+		{"/e/evening", 0}, {"/e/evening/", 0}, {"/e/evening/ballot", 0}, {"/e/evening?lang=de", 0}, {"/e/evening?next=/x", 0},
+		{"/e/evening#seats", 0}, {"/find", 1},
+	} {
+		before := len(box.All())
+		webtest.NewBrowser(t).Form(s, "/find", "/signin/link", url.Values{"email": {fmt.Sprint(i, "@example.org")}, "to": {c.to}})
+		if got := len(box.All()) - before; got != c.emails {
+			t.Errorf("%s: %d emails were sent without the challenge, want %d", c.to, got, c.emails)
+		}
+	}
+}
+
+func TestTheReviewIsTheSameOnEveryDateOfAShow(t *testing.T) {
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	for i := range 3 {
+		s.Buy(webtest.NewBrowser(t), 4, fmt.Sprintf("ann+%d@tout.example", i))
+	}
+	first := webtest.StaffCall(s, organizer.GetReview, organizer.EventRef{Event: "first"})
+	if !slices.ContainsFunc(first.Items, func(g organizer.ReviewGroup) bool { return g.Label == "Mailbox ann@tout.example" }) {
+		t.Fatalf("the review lacks Ann's mailbox: %+v", first)
+	}
+	if second := webtest.StaffCall(s, organizer.GetReview, organizer.EventRef{Event: "second"}); !reflect.DeepEqual(second, first) {
+		t.Errorf("the second date has %+v, want %+v", second, first)
+	}
 }
 
 func TestStaffExcludeEntriesAndLookAfterTheWinners(t *testing.T) {

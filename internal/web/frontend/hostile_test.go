@@ -314,6 +314,29 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	}
 }
 
+// The same holds for an order whose capture has failed: it exists, but proves no success until it is paid again.
+func TestPayingAgainSucceedsOnlyIfTheOrderIsPaid(t *testing.T) {
+	for _, pays := range []bool{true, false} {
+		g := webtest.NewCluster(t, webtest.PricedSpec())
+		money := webtest.NewBank(g)
+		b := webtest.NewBrowser(t)
+		one := g.Serve(money.Configure, webtest.FailedPaymentsPerHour(1))
+		two := g.Serve(money.Configure)
+		order, _ := webtest.UnpaidOrder(t, two, money, b)
+		var c checkouthttp.CheckoutResponse
+		b.API(one, "POST", "/api/v1/orders/"+order+"/pay", nil).Want(200).Into(&c)
+		if pays {
+			money.Pay(c.ClientSecret, "pm_card_visa")
+			b.API(two, "POST", "/api/v1/orders/"+order+"/confirm", nil).Want(200)
+		}
+		g.Clock.Advance(30 * 24 * time.Hour)
+		one.Checkout().CountOverduePayments(t.Context())
+		if _, ok := one.Holds().MayPay(netip.MustParseAddr("127.0.0.1")); ok != pays {
+			t.Errorf("the buyer has paid: %t; the network may pay again: %t", pays, ok)
+		}
+	}
+}
+
 // Visitors from one IP network may together hold at most 20 of the event's 80 tickets. Each visitor holds 1 place,
 // enlarges the hold to 8, and then repeats the first request. After that repeat, the hold must still count as 8 tickets
 // towards the limit.
