@@ -253,9 +253,10 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 		plan.waive = true
 		plan.price(s, e, prices)
 	}
-	plan.credit = takeFunds(m.fundsToRefund(o), plan.old.owed)
-	back := takeFunds(plan.credit, max(-plan.difference(), 0))
-	plan.refunds = s.planPayouts(back, payoutChoice{byStaff: r.byStaff, manual: r.method != 0, method: r.method})
+	how := payoutChoice{byStaff: r.byStaff, manual: r.method != 0, method: r.method}
+	plan.credit = takeFunds(m.fundsToRefund(o), plan.old.owed, how.manual)
+	back := takeFunds(plan.credit, max(-plan.difference(), 0), how.manual)
+	plan.refunds = s.planPayouts(back, how)
 	if r.byStaff {
 		return plan, holdfast.OK
 	}

@@ -66,17 +66,22 @@ func (s *state) unbookedRefundsOf(p *paymentRecord) int64 {
 	return max(p.ReportedRefunds-(l.Refunded-l.ManuallyRefunded)-l.Owed, 0)
 }
 
-// takeFunds returns parts of funds that add up to an amount: their unbooked refunds, and then the first funds.
-func takeFunds(funds []fund, minor int64) (taken []fund) {
-	unbooked := make([]int64, len(funds))
+// takeFunds returns parts of the first funds that add up to an amount. It begins with their unbooked refunds, unless staff
+// pay the amount out: that money really leaves, so it takes those last.
+func takeFunds(funds []fund, minor int64, isPaidOut bool) (taken []fund) {
+	first := make([]int64, len(funds))
 	for i, f := range funds {
-		unbooked[i] = min(f.unbookedMinor, f.minor, minor)
-		minor -= unbooked[i]
+		preferred := min(f.unbookedMinor, f.minor)
+		if isPaidOut {
+			preferred = f.minor - preferred
+		}
+		first[i] = min(preferred, minor)
+		minor -= first[i]
 	}
 	for i, f := range funds {
-		more := min(f.minor-unbooked[i], minor)
+		more := min(f.minor-first[i], minor)
 		minor -= more
-		f.minor = unbooked[i] + more
+		f.minor = first[i] + more
 		if f.minor > 0 {
 			taken = append(taken, f)
 		}

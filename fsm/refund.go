@@ -143,7 +143,7 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 func (p *refundPlan) payOut(s *state, funds []fund, how payoutChoice) {
 	o := s.orders.At(p.order)
 	p.entry.UnpaidMinor = min(p.owed, s.invoiceDue(o, new(s.detailsOf(o))))
-	p.refunds = s.planPayouts(takeFunds(funds, p.owed-p.entry.UnpaidMinor), how)
+	p.refunds = s.planPayouts(takeFunds(funds, p.owed-p.entry.UnpaidMinor, how.manual), how)
 }
 
 // applyRefund books a refund, marks its tickets as refunded, and sends its money. If returnSeats is set, their seats go back

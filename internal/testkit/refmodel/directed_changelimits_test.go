@@ -214,6 +214,30 @@ func TestEveryKindOfRefundBeginsWithWhatIsUnbooked(t *testing.T) {
 	}
 }
 
+// What staff pay out really leaves. If it used up the fund that the provider has refunded, the rest would be sent again.
+func TestAPayoutLeavesWhatIsUnbooked(t *testing.T) {
+	const ok = holdfast.OK
+	for _, refunded := range []string{"pi_1", "pi_2"} {
+		for _, isDowngrade := range []bool{false, true} {
+			s := newChangeScene(newDice(t, 0), reachedPairs{})
+			first := s.buy(daySection, 2, holdfast.Traits{})
+			second := s.hold(ok, 1, first, placesOf(passSection, 2), 1, 2)
+			s.begin(ok, second, 3000, holdfast.Traits{})
+			s.charge(ok, second, 3000, holdfast.Traits{})
+			s.do(ok, 1, &command.ReportRefunds{Payment: refunded, Refunded: s.money(2000), Unaccepted: true})
+			if isDowngrade {
+				held := s.staffHold(ok, 1, second, placesOf(daySection, 2), 1, 2)
+				s.do(ok, 1, &command.ChangeOrder{Order: second.Order(), Hold: held, Method: holdfast.InCash, DifferenceMinor: -3000})
+			} else {
+				s.do(ok, 1, &command.Refund{Order: second.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true,
+					Amount: s.money(3000), Method: holdfast.InCash})
+			}
+			books := s.model.paymentByRef(refunded).books()
+			must(s.t, "what is left of "+refunded, books.Captured-books.ManuallyRefunded, 2000)
+		}
+	}
+}
+
 // Each date numbers its price types by itself.
 func TestAnExchangeKeepsThePriceTypeByItsName(t *testing.T) {
 	const ok = holdfast.OK

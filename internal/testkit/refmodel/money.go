@@ -58,8 +58,9 @@ func (h *modelHold) funds() (funds []modelFund) {
 	return filter(funds, func(f modelFund) bool { return f.amount > 0 })
 }
 
-// firstOf takes an amount from funds: first what the provider has refunded of them unasked, and then in their order.
-func firstOf(funds []modelFund, amount int64) []modelFund {
+// firstOf takes an amount from funds: first what the provider has refunded of them unasked, and then in their order. A
+// manual payout takes everything else first.
+func firstOf(funds []modelFund, amount int64, how modelPayout) []modelFund {
 	taken := make([]modelFund, len(funds))
 	take := func(i int, most int64) {
 		part := min(most, funds[i].amount-taken[i].amount, amount)
@@ -67,8 +68,14 @@ func firstOf(funds []modelFund, amount int64) []modelFund {
 		amount -= part
 	}
 	for i, f := range funds {
+		unasked := int64(0)
 		if p := f.payer.order.payment; p != nil {
-			take(i, max(p.reportedRefunds-p.refundedByProvider()-p.books().Owed, 0))
+			unasked = max(p.reportedRefunds-p.refundedByProvider()-p.books().Owed, 0)
+		}
+		if how.manual {
+			take(i, max(f.amount-unasked, 0))
+		} else {
+			take(i, unasked)
 		}
 	}
 	for i := range funds {

@@ -146,7 +146,7 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 		return e.isAddOn(u) && len(same) > int(e.spec.Tiers[tier].PerOrderMax)
 	}
 	switch limit := int(e.rules().SeatsPerBuyer); {
-	case needsStaff(firstOf(c.from.funds(), max(-p.difference(), 0))), p.difference() > 0 && (!e.takesPayments() || m.lacksAccount(e)):
+	case needsStaff(firstOf(c.from.funds(), max(-p.difference(), 0), modelPayout{})), p.difference() > 0 && (!e.takesPayments() || m.lacksAccount(e)):
 		return p, holdfast.ChangeNotAllowed
 	case slices.ContainsFunc(h.units, tooMany):
 		return p, holdfast.BuyerOverLimit
@@ -347,7 +347,7 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	traits := h.traitsAfterChange(p)
 	h.change = nil
 	old.pending = nil
-	funds := firstOf(from.funds(), price.moves)
+	funds := firstOf(from.funds(), price.moves, how)
 	o := &modelOrder{kind: kind, mail: old.mail, traits: traits, linked: append(slices.Clone(old.linked), from), origin: c,
 		corrections: old.corrections}
 	if len(c.tickets) > 0 {
@@ -390,7 +390,7 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	m.notify(h, modelEffect{reason: holdfast.NotificationExchanged})
 	if back := -price.difference(); back > 0 {
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationRefundGranted, amount: back, refund: 1})
-		m.send(m.grant(h, firstOf(funds, back), nil, how))
+		m.send(m.grant(h, firstOf(funds, back, how), nil, how))
 	}
 }
 

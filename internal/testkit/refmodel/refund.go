@@ -94,7 +94,7 @@ func (m *model) refundBy(h *modelHold, terms refundTerms) {
 	due := o.invoiceDue()
 	isPaid := o.state != holdfast.OrderUnpaid
 	gets := m.lowerByRefund(h, terms)
-	refunds := m.grant(h, firstOf(funds, max(gets-due, 0)), tickets, terms.how)
+	refunds := m.grant(h, firstOf(funds, max(gets-due, 0), terms.how), tickets, terms.how)
 	granted := modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets}
 	if len(refunds) > 0 {
 		granted.refund = refunds[0].Number
