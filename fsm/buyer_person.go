@@ -91,9 +91,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		m.withdrawEntry(b, entry)
 	}
 	m.eraseTraits(e, c.Hold)
-	latePayment := m.findLateCapture(c.Hold)
-	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id ||
-		latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
+	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id || m.eventNeedingPerson(c.Hold) == e {
 		if m.findPerson(c.Hold) != 0 || m.isOrderWithAddress(slot) {
 			m.personChanged(c.Hold, changeErased)
 		}
@@ -174,35 +172,37 @@ func (m *Machine) deletePersonAfter(p *paymentRecord) {
 	}
 }
 
-// deleteUnneededPerson deletes the personal data of a hold that has ended without an order. The data stays while
-// one of its payments needs it.
+// deleteUnneededPerson deletes the personal data of a hold that has ended without an order, unless a payment needs it.
 func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
-	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.findLateCapture(hold) == 0 {
+	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.eventNeedingPerson(hold) == nil {
 		m.deletePerson(hold)
 	}
 }
 
-// findLateCapture returns the slot of a payment that needs the personal data of an ended hold, or 0 if there is none.
-func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
+// eventNeedingPerson returns the event that may still have to email the buyer of an ended hold about a payment, or nil.
+func (m *Machine) eventNeedingPerson(hold holdfast.HoldID) *event {
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
-		if slot := m.findAttempt(hold, attempt); slot != 0 && m.state.needsPerson(m.state.payments.At(slot)) {
-			return slot
+		if slot := m.findAttempt(hold, attempt); slot != 0 && m.state.payments.At(slot).isUndecided() {
+			return m.state.events[m.state.payments.At(slot).Event]
 		}
 	}
-	return 0
+	slot := m.emailsByOffer.Find(m.hashOffer(hold), func(slot uint32) bool {
+		x := m.state.effects.At(slot)
+		return x.Reason == holdfast.NotificationPaymentReturned && x.Offer == hold
+	})
+	if slot == 0 {
+		return nil
+	}
+	return m.state.events[m.state.effects.At(slot).Event]
 }
 
-// needsPerson reports whether the buyer of a payment without an order may have to be emailed: it can still charge them,
-// or it has. The record of a refunded payment outlasts the retries of its email, and takes the data with it. One that staff
-// have paid out is kept for good, so its data must not be.
-func (s *state) needsPerson(p *paymentRecord) bool {
-	if p.Unmatched || p.Order != 0 {
-		return false
-	}
+// isUndecided reports whether the payment of an ended attempt may yet become an order or a refund: it charges at once and its
+// cancellation is not confirmed, or captureUnmatched is at work on it.
+func (p *paymentRecord) isUndecided() bool {
 	if p.State == holdfast.PaymentVoidPending {
 		return p.Capture == holdfast.CaptureAutomatic
 	}
-	return p.Captured > 0 && s.ledgerOf(p).ManuallyRefunded == 0
+	return p.State == holdfast.PaymentCaptured && p.Order == 0 && p.Refunds == 0
 }
 
 // Person returns the encrypted personal data of a hold, an order or a ballot's entry.
@@ -240,8 +240,13 @@ func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.Pe
 		matches = append(matches, query.PersonMatch{Hold: h.ID})
 	}
 	for _, p := range s.paymentsOf(e) {
-		if s.needsPerson(p) {
+		if p.isUndecided() {
 			matches = append(matches, query.PersonMatch{Hold: p.Hold})
+		}
+	}
+	for _, x := range s.effectsOf(e) {
+		if x.Reason == holdfast.NotificationPaymentReturned {
+			matches = append(matches, query.PersonMatch{Hold: x.Offer})
 		}
 	}
 	for _, slot := range e.waitlist {

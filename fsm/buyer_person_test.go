@@ -11,12 +11,12 @@ import (
 // holdWithTwoAttempts creates an expired hold that has personal data and two payment attempts. The first attempt used a
 // payment method that takes the money immediately; the second used a card. The effect that cancels the first attempt is
 // still in the outbox, and its ID is the last return value.
-func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
-	s = newCheckout(t, func(spec *eventspec.Spec) {
+func holdWithTwoAttempts(t *testing.T, change ...func(*eventspec.Spec)) (s *shard, r command.Result, void holdfast.EffectID) {
+	s = newCheckout(t, append(change, func(spec *eventspec.Spec) {
 		spec.HoldRules.HoldTTLMs = 5_000
 		spec.HoldRules.PayWindowMs = 5_000
 		spec.PaymentRules.AutoCaptureWindowMs = 5_000
-	})
+	})...)
 	r = s.hold(1, 1)
 	first := begin(r, 1)
 	first.Capture = holdfast.CaptureAutomatic
@@ -52,10 +52,10 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 			Payment:  "pi_1",
 		}
 	}
-	endRefund := func(s *shard, r command.Result, result holdfast.EffectResult) holdfast.EffectID {
-		refund := s.must(holdfast.OK, unmatched(r, 1)).Effect
-		s.must(holdfast.OK, &command.AckEffect{Effect: refund, Result: result, Amount: eur(1)})
-		return refund
+	endEmail := func(s *shard, r command.Result, result holdfast.EffectResult) {
+		s.must(holdfast.OK, unmatched(r, 1))
+		email := s.emailsFor(holdfast.NotificationPaymentReturned)[0]
+		s.must(holdfast.OK, &command.AckEffect{Effect: email.ID, Result: result, Amount: eur(0)})
 	}
 	for name, c := range map[string]struct {
 		then func(s *shard, r command.Result, void holdfast.EffectID)
@@ -83,15 +83,16 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 				s.Errorf("the emails are %+v, want one about 50.00 for %s", emails, r.Hold)
 			}
 		}, "ann"},
-		"other money, refunded just now": {func(s *shard, r command.Result, _ holdfast.EffectID) {
-			endRefund(s, r, holdfast.EffectDone)
-		}, "ann"},
-		"other money, refunded four days ago": {func(s *shard, r command.Result, _ holdfast.EffectID) {
-			endRefund(s, r, holdfast.EffectDone)
-			s.wait(retentionMs + 1000)
+		"other money, whose email is sent": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			endEmail(s, r, holdfast.EffectDone)
 		}, ""},
-		"other money, paid out by staff": {func(s *shard, r command.Result, _ holdfast.EffectID) {
-			s.must(holdfast.OK, &command.MarkRefunded{Effect: endRefund(s, r, holdfast.EffectFailed), Reference: "SEPA 1"})
+		"other money, whose email can be retried": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			endEmail(s, r, holdfast.EffectFailed)
+			s.m = restored(s, snapshot(s, s.m))
+		}, "ann"},
+		"other money, whose email failed four days ago": {func(s *shard, r command.Result, _ holdfast.EffectID) {
+			endEmail(s, r, holdfast.EffectFailed)
+			s.wait(retentionMs + 1000)
 		}, ""},
 		"other money, and erased": {func(s *shard, r command.Result, _ holdfast.EffectID) {
 			s.must(holdfast.OK, unmatched(r, 1))
@@ -118,6 +119,12 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 			s.knows(r.Hold, c.want)
 		})
 	}
+}
+
+func TestARehearsalKeepsNoPersonForAnEmail(t *testing.T) {
+	s, r, void := holdWithTwoAttempts(t, func(spec *eventspec.Spec) { spec.Organization = eventspec.RehearsalOrganization })
+	s.must(holdfast.OK, &command.AckEffect{Effect: void, Result: holdfast.EffectFailed, Amount: eur(1), Payment: "pi_1"})
+	s.knows(r.Hold, "")
 }
 
 // TestUnneededPersonalDataIsDeleted checks that a buyer's personal data is deleted as soon as the hold ends, provided

@@ -238,7 +238,7 @@ func (c *checker) checkPromos() {
 		found := c.findPerson(p.Hold)
 		c.require(found == slot, RuleIndex, "the personal data of %s is in slot %d, but the index says %d",
 			p.Hold, slot, found)
-		c.require(c.findHold(p.Hold) != 0 || c.findLateCapture(p.Hold) != 0 || waiting[p.Hold],
+		c.require(c.findHold(p.Hold) != 0 || c.eventNeedingPerson(p.Hold) != nil || waiting[p.Hold],
 			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
 		chunks += chunksFor(int(p.Bytes))
 	}

@@ -520,7 +520,7 @@ func (c *eventCopy) linkPayments() {
 }
 
 // copyPersons copies buyers' personal data. That data can belong to a hold, to an ended hold that still has a payment
-// record, to a waitlist entry, or to a transfer.
+// record or an email about one, to a waitlist entry, or to a transfer.
 func (c *eventCopy) copyPersons() {
 	if c.from.persons.Len() == 0 {
 		return
@@ -531,6 +531,9 @@ func (c *eventCopy) copyPersons() {
 	}
 	for p := range container.EditEach(&c.to.payments, c.payments) {
 		copied[p.Hold] = copied[p.Hold] || !p.Unmatched
+	}
+	for x := range container.EditEach(&c.to.effects, c.effects) {
+		copied[x.Offer] = copied[x.Offer] || x.Reason == holdfast.NotificationPaymentReturned
 	}
 	for w := range container.EditEach(&c.to.waitlist, c.waitlist) {
 		copied[w.Offer] = true

@@ -50,7 +50,7 @@ type Machine struct {
 	orderByProviderPaymentID   container.Index
 	paymentByProviderPaymentID container.Index
 	paymentByAttempt           container.Index // by hold and attempt number
-	offerEmails                container.Index // the effects that email an offer, by hashOffer
+	emailsByOffer              container.Index // the effects that are emails about a hold, by hashOffer
 	effectByID                 container.Index
 	promoByCode                container.Index            // by event and promotion code
 	orderByTransfer            container.Index            // by the id of a transfer

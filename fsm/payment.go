@@ -196,9 +196,7 @@ func (m *Machine) sweepPayments(commandCount int) {
 		}
 		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) &&
 			!m.isCurrentAttempt(payments.At(slot)) {
-			p := *payments.At(slot)
 			m.dropPayment(slot)
-			m.deletePersonAfter(&p)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 	effect.NotBefore = max(effect.NotBefore, m.state.clock)
 	slot := m.state.effects.Add(effect)
 	m.effectByID.Add(m.hashEffect(effect.ID), slot)
-	m.indexOfferEmail(slot)
+	m.indexEmail(slot)
 	m.state.effectLists.Add(&m.state.events[effect.Event].effects, slot)
 	m.scheduleEffect(slot)
 	if m.output.wantResults {
@@ -82,11 +82,14 @@ func (m *Machine) dropEffect(slot uint32) {
 		m.state.payments.Edit(effect.Payment).Effect = 0
 	}
 	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
-	if effect.isOfferEmail() {
-		m.offerEmails.Remove(m.hashOffer(effect.Offer), slot)
+	if effect.isEmailAboutHold() {
+		m.emailsByOffer.Remove(m.hashOffer(effect.Offer), slot)
 	}
 	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
 	m.state.effects.Remove(slot)
+	if effect.Reason == holdfast.NotificationPaymentReturned {
+		m.deleteUnneededPerson(effect.Offer)
+	}
 }
 
 // findEffect returns the slot in state.effects of the outbox task with this ID, or 0 if there is none.

@@ -110,6 +110,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 			Amount: amount, Event: p.Event, State: holdfast.EffectPending})
 	}
 	m.storeRefund(payment, m.state.newProviderRefund(payment, 0, amount))
+	m.deletePersonAfter(&p) // a rehearsal has no emails
 	m.requireBalance(payment)
 	m.enqueueRefund(payment)
 }

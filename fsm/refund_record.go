@@ -274,7 +274,6 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 		return holdfast.OK
 	}
 	m.replaceRefundEffect(effect)
-	m.deletePersonAfter(m.state.payments.At(payment))
 	m.requireBalance(payment)
 	return holdfast.OK
 }

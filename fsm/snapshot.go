@@ -457,13 +457,13 @@ func (m *Machine) rebuildPaymentIndexes() {
 		m.indexPayment(slot)
 	}
 	m.effectByID = container.NewIndex(m.state.effects.Len(), nil)
-	m.offerEmails = container.Index{}
+	m.emailsByOffer = container.Index{}
 	m.dueEffects = container.PriorityQueue{}
 	m.delayedEffects = container.NewWheel(m.state.clock)
 	m.deadLetterCount = 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
-		m.indexOfferEmail(slot)
+		m.indexEmail(slot)
 		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
 		m.scheduleEffect(slot)
 	}

@@ -20,15 +20,20 @@ const (
 
 func (x *effectRecord) isOfferEmail() bool { return x.Reason.EmailPriority() == holdfast.EmailOffer }
 
+// isEmailAboutHold reports whether an effect is an email that a hold waits for, or that keeps its personal data.
+func (x *effectRecord) isEmailAboutHold() bool {
+	return x.isOfferEmail() || x.Reason == holdfast.NotificationPaymentReturned
+}
+
 // hashOffer gives a ballot's entry and its offers on all dates the same hash.
 func (m *Machine) hashOffer(id holdfast.HoldID) uint64 {
 	id = id.BallotOffer(0)
 	return container.Hash(m.hashSeed, id[:])
 }
 
-func (m *Machine) indexOfferEmail(slot uint32) {
-	if x := m.state.effects.At(slot); x.isOfferEmail() {
-		m.offerEmails.Add(m.hashOffer(x.Offer), slot)
+func (m *Machine) indexEmail(slot uint32) {
+	if x := m.state.effects.At(slot); x.isEmailAboutHold() {
+		m.emailsByOffer.Add(m.hashOffer(x.Offer), slot)
 	}
 }
 
@@ -74,5 +79,5 @@ func (m *Machine) awaitsItsEmail(hold uint32) bool {
 		withinLimits := mail.Tries <= offerEmailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerEmailWaitMsMax)
 		return offered == hold && mail.State == holdfast.EffectPending && withinLimits
 	}
-	return m.state.hasEmailWorker && id.IsEmailedOffer() && m.offerEmails.Find(m.hashOffer(id), keepsIt) != 0
+	return m.state.hasEmailWorker && id.IsEmailedOffer() && m.emailsByOffer.Find(m.hashOffer(id), keepsIt) != 0
 }

@@ -15,10 +15,10 @@ func paymentReturned(data *messageData, name string, tr *locale.Locale) (Message
 	v.Title = ""
 	v.Subject = tr.Text("We are refunding your payment for {title}", "title", data.Title)
 	v.Paragraphs = []string{
-		tr.Text("Your payment of {amount} for {title} arrived, but we could not complete the purchase. No tickets were issued for it.",
+		tr.Text("Your payment of {amount} for {title} arrived, but we could not complete the purchase. You have no valid tickets from it.",
 			"amount", tr.Money(data.amount), "title", data.Title),
 		tr.Text("We are refunding the whole amount to the payment method that you used. This can take several days."),
-		tr.Text("Any tickets that you already have are not affected."),
+		tr.Text("Tickets from any other payment are not affected."),
 	}
 	v.Footnote = tr.Text("You are receiving this email because this address was given at the checkout.")
 	return render(v)

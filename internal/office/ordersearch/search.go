@@ -347,6 +347,8 @@ func (f Finder) findByPaymentOrEffect(ctx context.Context, q *parsedQuery) error
 func errUnmatched(p *holdfast.Payment) error {
 	state := "it has been refunded"
 	switch {
+	case len(p.Disputes) > 0:
+		state = "the buyer's bank has disputed it, so see the provider's dashboard"
 	case p.DeadLettered:
 		state = "its refund has failed, and needs attention"
 	case p.Ledger.Owed > 0:

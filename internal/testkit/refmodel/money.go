@@ -377,9 +377,6 @@ func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Ou
 		return holdfast.OK
 	}
 	m.sendRestAnew(x)
-	if !x.payment.unmatched {
-		m.dropUnneededPerson(x.payment.event, x.payment.hold)
-	}
 	return holdfast.OK
 }
 

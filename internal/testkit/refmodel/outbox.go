@@ -184,6 +184,7 @@ func (m *model) effectDone(x *modelEffect) {
 	switch x.kind {
 	case holdfast.EffectReceipt:
 		m.offerEmailed(x)
+		m.emailEnded(x)
 	case holdfast.EffectCapture:
 		m.captured(p, x.amount)
 		m.orderPaid(p.order)
@@ -197,6 +198,13 @@ func (m *model) effectDone(x *modelEffect) {
 			m.tellOfRefund(r, holdfast.NotificationRefunded, true)
 		}
 		m.refundEnded(p)
+	}
+}
+
+// emailEnded deletes the personal data that was kept only for an email that has left the outbox.
+func (m *model) emailEnded(x *modelEffect) {
+	if x.reason == holdfast.NotificationPaymentReturned {
+		m.dropUnneededPerson(x.event, x.offer)
 	}
 }
 
@@ -309,10 +317,13 @@ func (m *model) subscribe(_ *modelEvent, c *command.Subscribe) holdfast.Outcome 
 // deleteOldRecords deletes ended payments and undeliverable messages after four days, and queue entries a day after the
 // sale has closed.
 func (m *model) deleteOldRecords(e *modelEvent) {
-	e.effects = slices.DeleteFunc(e.effects, func(x *modelEffect) bool {
-		return x.payment == nil && x.dead && x.deadlineMs+keepEndedMs <= m.wallMs
-	})
-	old := filter(e.payments, func(p *modelPayment) bool {
+	for _, x := range filter(e.effects, func(x *modelEffect) bool { return x.payment == nil && x.dead }) {
+		if x.deadlineMs+keepEndedMs <= m.wallMs {
+			dropEffect(x)
+			m.emailEnded(x)
+		}
+	}
+	e.payments = slices.DeleteFunc(e.payments, func(p *modelPayment) bool {
 		if p.endedMs == 0 || p.endedMs+keepEndedMs > m.wallMs || p.current != nil || p.books().ManuallyRefunded > 0 {
 			return false
 		}
@@ -320,12 +331,6 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 		return h == nil || p.unmatched || h.attempt != p.attempt ||
 			h.order != nil && h.order.state != holdfast.OrderUnpaid
 	})
-	for _, p := range old {
-		e.payments = without(e.payments, p)
-		if !p.unmatched {
-			m.dropUnneededPerson(e, p.hold)
-		}
-	}
 	if q := e.queue; q != nil && m.deletesVisitors(e) {
 		for buyer, v := range q.visitors {
 			if m.isDone(e, buyer, v) {

@@ -109,13 +109,14 @@ func (m *model) person(id holdfast.HoldID) []byte {
 }
 
 // dropUnneededPerson deletes the personal data of a hold that has ended, unless one of its payments can still charge
-// the buyer, or has done so and was not paid out by staff.
+// the buyer, or has done so and they are yet to be told what has become of it.
 func (m *model) dropUnneededPerson(e *modelEvent, id holdfast.HoldID) {
 	needsIt := func(p *modelPayment) bool {
 		mayCharge := p.capture == holdfast.CaptureAutomatic && p.state == holdfast.PaymentVoidPending
-		return p.hold == id && !p.unmatched && (mayCharge || p.hasMoney() && p.books().ManuallyRefunded == 0)
+		return p.hold == id && !p.unmatched && (mayCharge || p.hasMoney() && len(p.refunded) == 0)
 	}
-	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, needsIt) {
+	tells := func(x *modelEffect) bool { return x.reason == holdfast.NotificationPaymentReturned && x.offer == id }
+	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, needsIt) && !slices.ContainsFunc(e.effects, tells) {
 		delete(e.persons, id)
 	}
 }

@@ -452,7 +452,7 @@ func TestAPaymentThatBuysNothingIsExplained(t *testing.T) {
 	// A new address ends the change, before the shop has heard of its payment.
 	webtest.StaffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(order), Email: "anne@example.org"})
 	emails, _ := s.Settle()
-	wantEmailAbout(t, emails, "We are refunding your payment", "€20.00", "No tickets were issued")
+	wantEmailAbout(t, emails, "We are refunding your payment", "€20.00", "no valid tickets from it")
 
 	ref, _, _ := strings.Cut(begun.ClientSecret, "_secret_")
 	s.Owner.Form(s.Frontend, "/dashboard/orders", "/dashboard/orders", url.Values{"query": {ref}}).
