@@ -265,6 +265,8 @@ func needsNginx(t *testing.T) *proxytest.Proxy {
 	return proxytest.New(t)
 }
 
+// It needs an idle machine. Admission slows down when the cores are busy, even with work of the lowest priority, and the
+// report then rightly blames the servers.
 func TestRehearsalBehindNginx(t *testing.T) {
 	s := newRehearsedSite(t, 2000, needsNginx(t))
 	check := s.sellMeanwhile()
