@@ -46,10 +46,15 @@ func (p *changePlan) isTooSmallToCharge(e *event) bool {
 	return p.difference() > 0 && p.difference() < e.smallestCharge()
 }
 
-// keepsPrices reports whether the new tickets have the price of the old ones, before discounts, fees and tax.
-func (p *changePlan) keepsPrices(s *state) bool {
+// differsByRounding reports whether the new tickets have the price of the old ones, before discounts, fees and tax, and
+// the buyer owes less than the provider can charge. The organizer's smallest total does not count, as it can be any amount.
+func (p *changePlan) differsByRounding(s *state, e *event) bool {
+	currency, _ := e.spec.Currency.Rule()
+	if p.tickets == 0 || p.difference() <= 0 || p.difference() >= currency.ChargeMin {
+		return false
+	}
 	lines, _ := s.sumLines(s.orders.At(p.order), &p.old.after.quote, p.tickets, false)
-	return p.tickets != 0 && lines.PriceMinor == p.quote.SeatsMinor
+	return lines.PriceMinor == p.quote.SeatsMinor
 }
 
 // pendingChangeOf returns the change for which a hold was made, and false if there is none.
@@ -249,7 +254,7 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 		return plan, holdfast.ChangeNotAllowed
 	}
 	plan.price(s, e, prices)
-	if !r.byStaff && plan.isTooSmallToCharge(e) && plan.keepsPrices(s) { // usually rounding, which must not block the exchange
+	if !r.byStaff && plan.differsByRounding(s, e) { // which must not block the exchange
 		plan.waive = true
 		plan.price(s, e, prices)
 	}

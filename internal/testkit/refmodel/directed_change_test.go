@@ -362,6 +362,12 @@ func (s *changeScene) waiveRounding() {
 	goodwill(1)
 	s.free(holdfast.PaymentRequired, change)
 
+	// The organizer's smallest total does not raise what is given away.
+	s.edit(2, func(spec *eventspec.Spec) { spec.PaymentRules.MinimumTotalMinor = 900 })
+	order = s.buy(daySection, 1, holdfast.Traits{})
+	goodwill(50)
+	s.hold(holdfast.AmountTooSmall, 2, order, placesOf(daySection, 1), 1)
+
 	order = s.buy(daySection, 1, holdfast.Traits{})
 	goodwill(49)
 	change = s.hold(ok, 2, order, placesOf(daySection, 1), 1)

@@ -128,8 +128,8 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 		oldPrice += t.Amounts.PriceMinor
 	}
 	isLikeForLike := len(c.tickets) > 0 && oldPrice == p.bill.price
-	if waive || !c.byStaff && isLikeForLike && e.tooSmall(p.difference()) {
-		currency, _ := e.spec.Currency.Rule()
+	currency, _ := e.spec.Currency.Rule()
+	if waive || !c.byStaff && isLikeForLike && p.difference() > 0 && p.difference() < currency.ChargeMin {
 		steps := sort.Search(int(p.bill.price/currency.ChargeStep), func(steps int) bool {
 			return h.billBy(rules, int64(steps)*currency.ChargeStep).totals().Total() <= p.old
 		})
