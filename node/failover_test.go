@@ -91,6 +91,77 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 
 // When a leader is isolated, some command batches are being replicated and others are still queued. Each must be
 // answered exactly once.
+// interrupt cuts off the leader of a shard until it has stepped down. Its last entry reaches nobody.
+func (c *cluster) interrupt(shard holdfast.ShardID, entry command.Command) (old int) {
+	old = c.awaitLeader(shard)
+	c.isolate(old)
+	submit(c.Nodes[old], shard, entry) // answered when it steps down
+	for other := range c.Nodes {
+		c.Network.Reset(testcluster.Name(old), testcluster.Name(other))
+	}
+	return old
+}
+
+// A leader with flapping links must not win the election that it has caused, only to step down again.
+func TestLeaderThatLostItsQuorumYieldsTheElection(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		const losses = 40
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
+		reelected := 0
+		for range losses {
+			c.Network.Cut(testcluster.Name((c.awaitLeader(shard)+1)%3), testcluster.Name((c.awaitLeader(shard)+2)%3))
+			old := c.interrupt(shard, c.hold(shard, event, 1, 1))
+			time.Sleep(250 * time.Millisecond) // the others' first attempts fail, as when they split the vote
+			c.Network.HealAll()
+			if c.awaitLeader(shard) == old {
+				reelected++
+			}
+			time.Sleep(5 * time.Second)
+		}
+		if reelected > losses/10 {
+			t.Errorf("the old leader has won %d of %d elections, want at most %d", reelected, losses, losses/10)
+		}
+	})
+}
+
+func TestLeaderThatTheQuorumNeedsDoesNotYield(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
+		c.Kill((c.awaitLeader(shard) + 1) % 3)
+		for range 10 {
+			time.Sleep(5 * time.Second)
+			c.interrupt(shard, c.hold(shard, event, 1, 1))
+			c.Network.HealAll()
+			healed := time.Now()
+			c.awaitLeader(shard)
+			if took := time.Since(healed); took > 1100*time.Millisecond {
+				t.Errorf("the shard has a leader after %v, want at most %v", took, 1100*time.Millisecond)
+			}
+		}
+	})
+}
+
+func TestLeaderThatHasFollowedAnotherDoesNotYield(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
+		time.Sleep(2 * time.Second)
+		first := c.awaitLeader(shard)
+		second, behind := (first+1)%3, (first+2)%3
+		c.isolate(behind)
+		must(t, c.Nodes[first].TransferLeadership(t.Context(), shard, testcluster.Name(second)))
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 1))
+		time.Sleep(20 * time.Millisecond)
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 2))
+		c.isolate(second)
+		c.Network.Heal(testcluster.Name(first), testcluster.Name(behind))
+		lost := time.Now()
+		c.await("the first leads again", func() bool { return c.Nodes[first].IsLeader(shard) }) // no other can win
+		if took := time.Since(lost); took > 1100*time.Millisecond {
+			t.Errorf("the shard has a leader after %v, want at most %v", took, 1100*time.Millisecond)
+		}
+	})
+}
+
 func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})

@@ -74,6 +74,8 @@ type group struct {
 	reloadMu     sync.Mutex  // serialises calls of reloadRaftConfig
 	snapshotting atomic.Bool // true while a snapshot is being taken; shown in status reports
 
+	steppedDownAt atomic.Pointer[time.Time] // nil if this node has not led the group
+
 	stopping     atomic.Bool   // stop was called
 	stopped      chan struct{} // closed once stop has told Raft to shut down
 	raftShutdown raft.Future   // completes when Raft has shut down; set before stopped is closed

@@ -112,6 +112,7 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	g.createComponents(n.limits, n.machineKind(s.id), n.snapshotDelayPercent(), n.cfg.SnapshotEntries)
 	g.transport = n.mux.Transport(s.id, raftlog.New(n.log.With("shard", uint32(s.id))))
 	g.transport.Muted = g.proposer.isPausedForDiskStall
+	g.transport.Yields = g.yieldsElection
 	if err := g.start(); err != nil {
 		g.transport.Close()
 		stores.Close()
@@ -212,6 +213,7 @@ func (g *group) watchLeadership(ctx context.Context) {
 			if leading {
 				g.tally.RecordElectionWon()
 			} else {
+				g.steppedDownAt.Store(new(time.Now()))
 				trySend(g.steppedDown, struct{}{})
 			}
 			g.notifyLeaderTasks()
@@ -219,6 +221,27 @@ func (g *group) watchLeadership(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// yieldTimeouts is how many election timeouts a former leader waits before it campaigns: two attempts of the others.
+const yieldTimeouts = 4
+
+// yieldsElection reports whether this node has just stepped down, has heard of no successor, and is not needed for a
+// quorum. Raft favours a former leader, because its log is the longest. But if its links are flapping, it would lose the
+// quorum again, and each of its terms would be another pause.
+func (g *group) yieldsElection() bool {
+	at := g.steppedDownAt.Load()
+	if at == nil || time.Since(*at) >= yieldTimeouts*g.timing.ElectionTimeout || g.raft.LastContact().After(*at) {
+		return false
+	}
+	others := g.otherVoters()
+	reachable := 0
+	for _, voter := range others {
+		if peer, known := g.peers.ByID(voter.ID); known && peer.Reachable(g.timing.PeerPoll) {
+			reachable++
+		}
+	}
+	return reachable > (len(others)+1)/2
 }
 
 // runElectionTimer speeds up failover. On its own, the Raft library checks for a missing leader so rarely that a

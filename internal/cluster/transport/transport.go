@@ -386,7 +386,10 @@ type RaftTransport struct {
 	// While Muted returns true, this leader sends nothing to its followers, so that they elect a new leader. This is
 	// used when the leader's disk stalls. The field must be set before Raft starts.
 	Muted func() bool
-	Acks  FollowerAcks
+	// While Yields returns true, this node asks for no pre-votes, so that another wins the election. It still votes, and
+	// accepts a leadership transfer. The field must be set before Raft starts.
+	Yields func() bool
+	Acks   FollowerAcks
 
 	heartbeats heartbeatPacer
 	layer      *streamLayer
@@ -415,6 +418,7 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 		layer:       l,
 		unreachable: map[raft.ServerID]bool{},
 		Muted:       func() bool { return false },
+		Yields:      func() bool { return false },
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 		}),
@@ -491,6 +495,10 @@ func (t *RaftTransport) RequestVote(
 func (t *RaftTransport) RequestPreVote(
 	id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
+	if t.Yields() {
+		*resp = raft.RequestPreVoteResponse{} // as if refused, because the library logs every error
+		return nil
+	}
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
