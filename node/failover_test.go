@@ -146,7 +146,8 @@ func TestLeaderThatHasFollowedAnotherDoesNotYield(t *testing.T) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		time.Sleep(2 * time.Second)
 		first := c.awaitLeader(shard)
-		second, behind := (first+1)%3, (first+2)%3
+		second := (first + 1) % 3
+		behind := (first + 2) % 3
 		c.isolate(behind)
 		must(t, c.Nodes[first].TransferLeadership(t.Context(), shard, testcluster.Name(second)))
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 1))
