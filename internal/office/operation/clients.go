@@ -13,8 +13,9 @@ import (
 const (
 	// clientLife is for how long calls share a user's client. Its token lasts 10 minutes longer.
 	clientLife = 5 * time.Minute
-	// idleClientsMax is the number of clients from which those that are not in use are closed.
-	idleClientsMax = 256
+	// idleClientsMax is the number of clients from which those that are not in use are closed. Each has a connection
+	// to a node, which accepts 256 from one address. Running calls and the frontend's own client need the rest.
+	idleClientsMax = 64
 )
 
 // userClients keeps the connections of recent callers, so that a call needs no TLS handshake with the nodes.

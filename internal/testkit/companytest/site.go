@@ -4,6 +4,7 @@ package companytest
 
 import (
 	"context"
+	"io"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -205,9 +206,10 @@ func (f *Frontend) SignIn(user holdfast.User) *http.Client {
 	browser := &http.Client{Jar: jar}
 	response, err := browser.Get(f.SignInLink(user))
 	f.site.must(err)
-	response.Body.Close()
+	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		f.site.tb.Fatalf("%s cannot sign in: status %s, want 200", user.Email, response.Status)
+		body, _ := io.ReadAll(response.Body)
+		f.site.tb.Fatalf("%s cannot sign in: status %s at %s, want 200\n%s", user.Email, response.Status, response.Request.URL.Path, body)
 	}
 	return browser
 }
