@@ -95,7 +95,7 @@ type EventUpdate struct {
 // ExportEvent returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all
 // dates that are still to come.
 var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
-	Roles: FigureReaders, Command: "event export",
+	Roles: Auditors, Command: "event export",
 	TakesShow: true, Summary: "Export an event as a file; applying that changes nothing",
 	Example: "holdfast event export hamlet > hamlet.yaml",
 })

@@ -268,10 +268,6 @@ func exportEvent(c *Call, _ *organizer.EventRef) (organizer.ExportedEvent, error
 	if err != nil {
 		return organizer.ExportedEvent{}, err
 	}
-	if e.CodesHidden() {
-		return organizer.ExportedEvent{}, &holdfast.Error{Kind: holdfast.Denied, Message: "your role cannot view the " +
-			"event's promotion codes and invited addresses, so the file would be incomplete: ask an owner"}
-	}
 	file, version, err := eventplan.Export(c, c.Client, &e)
 	if err != nil {
 		return organizer.ExportedEvent{}, err

@@ -109,10 +109,8 @@ func (c *caller) key(role holdfast.UserRole) *organizer.Client {
 func (c *caller) try(row *organizer.Row, role holdfast.UserRole, e *company.Event) bool {
 	status, err := c.call(c.key(role), row, e)
 	may := slices.Contains(row.Roles, role)
-	// A file with promotion codes is only for those who may see them.
-	hidesCodes := row == organizer.ExportEvent.Row && e == c.site.Everything && role != holdfast.RoleOwner
 	switch isDenied := status == http.StatusForbidden || status == http.StatusUnauthorized; {
-	case status >= http.StatusInternalServerError, may && isDenied && !hidesCodes:
+	case status >= http.StatusInternalServerError, may && isDenied:
 		c.Errorf("%s of %s as %s: %d %v", row.Name, e.Name, role, status, err)
 	case !may && !isDenied:
 		c.Errorf("%s as %s: %d %v, want a refusal of the role", row.Name, role, status, err)

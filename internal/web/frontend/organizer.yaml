@@ -508,7 +508,7 @@ paths:
     get:
       operationId: exportEvent
       summary: "Export an event as a file; applying that changes nothing"
-      description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event export."
+      description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, auditor. Command: holdfast event export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
