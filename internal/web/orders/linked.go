@@ -43,9 +43,15 @@ func (s *Service) WithProvenBuyerPage(next func(*server.Request, holdfast.Order)
 	})
 }
 
+// mayProveBuyer reports whether a link to a page of WithProvenBuyerPage leads anywhere: the visitor is known to be the
+// buyer, or can be emailed a code.
+func (s *Service) mayProveBuyer(r *server.Request, link ticketLink) bool {
+	return s.canEmailTickets() || s.mayChange(r, link)
+}
+
 // linkedOrders lists the other orders of a purchase. The link to one order does not open them, because it may have been
 // forwarded for the sake of, say, a parking ticket.
-func linkedOrders(p *server.PageRequest, link ticketLink) (all []page.Link) {
+func (s *Service) linkedOrders(p *server.PageRequest, link ticketLink) (all []page.Link) {
 	for _, other := range link.order.Links {
 		var text string
 		switch code := other.Code.String(); {
@@ -61,7 +67,7 @@ func linkedOrders(p *server.PageRequest, link ticketLink) (all []page.Link) {
 			text = p.Locale.Text("Order {order} belongs to the same purchase", "order", code)
 		}
 		all = append(all, page.Link{Text: text})
-		if !link.ofStaff {
+		if !link.ofStaff && s.mayProveBuyer(p.Request, link) {
 			all[len(all)-1].URL = link.path("/linked/" + other.Order.String())
 		}
 	}

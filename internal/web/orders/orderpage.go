@@ -30,7 +30,7 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 		Order:      order.ID,
 		Code:       order.Code,
 		State:      pageOrderStates[order.State],
-		Linked:     linkedOrders(p, link),
+		Linked:     s.linkedOrders(p, link),
 		WasCharged: order.Balance.PaidMinor+order.Balance.CreditMinor > 0,
 		BoughtMs:   order.SoldAt.UnixMilli(),
 		Bill:       present.Bill(p, summary.Bill),
@@ -92,7 +92,7 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 		}
 	}
 	mayExchange := order.AllowsAny(holdfast.MayExchange, s.cfg.Now())
-	if (mayExchange || order.MayBuyAddOns) && (s.canEmailTickets() || s.mayChange(p.Request, link)) {
+	if (mayExchange || order.MayBuyAddOns) && s.mayProveBuyer(p.Request, link) {
 		v.Change = &page.Link{Text: p.Locale.Text("Buy add-ons"), URL: ChangePath(order.ID, "", link.token)}
 		if mayExchange && order.MayBuyAddOns {
 			v.Change.Text = p.Locale.Text("Exchange tickets or buy add-ons")

@@ -443,7 +443,7 @@ type OrderView struct {
 	Code   holdfast.OrderCode
 	State  OrderState
 	Bill          // as sold
-	Linked []Link // the other orders of the purchase; without URLs for staff
+	Linked []Link // the other orders of the purchase; without URLs for those who cannot open them
 	Change *Link  // to the page of exchanges and add-ons; may be nil
 	// Changes lists refunds and the like. With Total they add up to NewTotal.
 	Changes        []Change
