@@ -216,9 +216,14 @@ func (s *FullShop) Link(id string) string {
 	return Secrets.OrderPath(o.Event.ID, o.ID, o.TicketVersion)
 }
 
-func (s *FullShop) Dashboard(id string) Response {
+// Dashboard returns the owner's page of an order. It waits if the test has outrun the rate limit of staff.
+func (s *FullShop) Dashboard(id string) (page Response) {
 	s.T.Helper()
-	return s.Owner.Get(s.Frontend, "/dashboard/events/"+s.Show(id).EventName+"/orders/"+id).Want(200)
+	Until(s.T, "the rate limit allows the page", func() bool {
+		page = s.Owner.Get(s.Frontend, "/dashboard/events/"+s.Show(id).EventName+"/orders/"+id)
+		return page.Status != http.StatusTooManyRequests
+	})
+	return page.Want(200)
 }
 
 // Buy has a browser buy tickets of the section Good for the first date, and returns the order.
