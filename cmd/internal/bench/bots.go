@@ -63,7 +63,7 @@ Once a script has bought what it can, staff cancel the first group of the review
 new mailboxes. Staff do nothing else. A tenth of the fans abandon their seats.
 
 All default times and the fans' pauses are divided by --speed. The 15 s for a late payment are not, which favours the hoarders.
-hoard-farm takes up to an hour, and each of the others a minute. A ballot's winners have as long to pay as a buyer has. Exit code 3: a script kept more than its cards' limits, was not first in
+hoard-farm takes up to an hour, and the others 1 to 7 minutes. A ballot's winners have as long to pay as a buyer has. Exit code 3: a script kept more than its cards' limits, was not first in
 the review, or got returned seats; or a fan was refused or not served; or the campus had less than half the others' chance.`,
 		Example: `  holdfast bench bots -o json
   holdfast bench bots --sales queue --attackers none,hoard`,
