@@ -89,8 +89,6 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 	})
 }
 
-// When a leader is isolated, some command batches are being replicated and others are still queued. Each must be
-// answered exactly once.
 // interrupt cuts off the leader of a shard until it has stepped down. Its last entry reaches nobody.
 func (c *cluster) interrupt(shard holdfast.ShardID, entry command.Command) (old int) {
 	old = c.awaitLeader(shard)
@@ -163,6 +161,8 @@ func TestLeaderThatHasFollowedAnotherDoesNotYield(t *testing.T) {
 	})
 }
 
+// When a leader is isolated, some command batches are being replicated and others are still queued. Each must be
+// answered exactly once.
 func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 var upgrade = checkouthttp.ChangeRequest{Tickets: []int{1}, Tier: "Best"}
@@ -206,6 +207,21 @@ func TestALinkAloneChangesNothingAndOpensNoLinkedOrder(t *testing.T) {
 	_, path := s.Change(b, second, upgrade, "pm_card_visa_chargeDeclined")
 	other.API(s.Frontend, "DELETE", strings.Replace(path, second, own, 1), nil).Want(410)
 	other.Get(s.Frontend, "/o/"+own+"/linked/"+second).Want(404)
+}
+
+// Without email, a visitor with only the link cannot prove to be the buyer. The buyer's own browser needs no proof.
+func TestAShopWithoutEmailOffersEachVisitorTheLinksThatWork(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	buyer := webtest.NewBrowser(t)
+	first, second := exchangedOrder(s, buyer)
+	withoutEmail := s.Cluster.Serve(s.Bank.Configure, func(c *frontend.Config) { c.Persons = s.Vault })
+	stranger := webtest.NewBrowser(t)
+	for from, to := range map[string]string{first: second, second: first} {
+		linked := buyer.Get(withoutEmail, s.Link(from)).Want(200).Find(`href="(/o/[^"]*/linked/[^"]*)"`)
+		buyer.Get(withoutEmail, linked).WantRedirect(s.Link(to))
+		stranger.Get(withoutEmail, s.Link(from)).Want(200).WantText(s.Order(to).Code.String()).WantNoText("/linked/")
+	}
 }
 
 func TestABuyerChangesAnOrderWithoutJavaScript(t *testing.T) {
