@@ -35,8 +35,8 @@
 //     caller submits them again with the same command ids. The shard executes each id at most once.
 //   - With any other error: its commands were not executed.
 //
-// Read sees every command that was acknowledged before the call. To ensure this, it waits until an entry that was
-// packed after the call has been applied. A caller that accepts stale data skips this wait (read.go). CatchUp makes
+// Read sees every command that was acknowledged before the call. To ensure this, the leader first has a quorum
+// confirm that it still leads. A caller that accepts stale data skips this wait (read.go). CatchUp makes
 // any replica current, so that a stale read can be trusted (catchup.go).
 //
 // Watch streams an event's changes, and works on any replica. A watcher that falls too far behind gets the full current
@@ -66,18 +66,22 @@
 //   - The same snapshot may be installed again and again (#697, snapshot.go).
 //   - A follower can take up to three heartbeat timeouts to notice a dead leader (shard.go).
 //
-// # Subpackages
+// # Parts in other packages
+//
+// In internal/store:
 //
 //	disk        the interface to the disk
 //	storage     the node's identity, Raft logs and snapshots
 //	archive     keeps and verifies all applied entries
-//	transport   connects the nodes
 //	personkeys  stores the encryption keys of buyers' personal data, outside the log
+//
+// In internal/cluster:
+//
+//	transport   connects the nodes
 //	holdclock   measures the clock deltas
 //	admission   decides how many visitors to admit from the waiting room
 //	outbox      assigns pending captures, refunds and emails to workers, which run in the frontends
 //	upgrade     keeps new kinds of commands out of the log until all nodes support them
-//	tally       collects statistics, which package metrics exports
+//	tally       collects statistics, which a server exports as metrics
 //	raftlog     passes the Raft library's messages to slog
-//	sim         a network and disks in memory, for tests
 package node
