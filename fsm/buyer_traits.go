@@ -27,19 +27,32 @@ type traitLink struct {
 	older uint32 // position in links, from 1; 0: none
 }
 
-// add lists an order under those of its traits that it did not have before.
-func (x *traitIndex) add(order uint32, traits, before *holdfast.Traits) {
+// add lists an order that is new to the index.
+func (x *traitIndex) add(order uint32, traits *holdfast.Traits) {
 	for _, kind := range personalKinds {
-		g := holdfast.Group{Kind: kind, Trait: traits[kind]}
-		if g.Trait.IsZero() || before.IsIn(g) || !before[kind].IsZero() && x.has(g, order) {
-			continue
-		}
-		if x.newest == nil {
-			x.newest = map[holdfast.Group]uint32{}
-		}
-		x.links = append(x.links, traitLink{order, x.newest[g]})
-		x.newest[g] = uint32(len(x.links))
+		x.link(holdfast.Group{Kind: kind, Trait: traits[kind]}, order)
 	}
+}
+
+// update lists an order under the traits of a later payment, unless an earlier one had them. An order that was listed twice
+// would count twice, but only on the nodes that have not rebuilt the index since.
+func (x *traitIndex) update(order uint32, traits *holdfast.Traits) {
+	for _, kind := range personalKinds {
+		if g := (holdfast.Group{Kind: kind, Trait: traits[kind]}); !x.has(g, order) {
+			x.link(g, order)
+		}
+	}
+}
+
+func (x *traitIndex) link(g holdfast.Group, order uint32) {
+	if g.Trait.IsZero() {
+		return
+	}
+	if x.newest == nil {
+		x.newest = map[holdfast.Group]uint32{}
+	}
+	x.links = append(x.links, traitLink{order, x.newest[g]})
+	x.newest[g] = uint32(len(x.links))
 }
 
 func (x *traitIndex) has(g holdfast.Group, order uint32) bool {

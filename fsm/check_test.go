@@ -67,6 +67,16 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			m.state.orders.Add(*m.state.orders.At(h.Order))
 		}},
 		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.orderByProviderPaymentID = container.Index{} }},
+		"an order is not listed under its card": {RuleIndex, func(m *Machine, e *event, slots []uint32) {
+			m.editDetails(m.state.holds.At(slots[sold]).Order).Traits[holdfast.Card] = holdfast.Trait{7}
+		}},
+		"an order is listed twice under its card": {RuleIndex, func(m *Machine, e *event, slots []uint32) {
+			order := m.state.holds.At(slots[sold]).Order
+			traits := holdfast.Traits{holdfast.Card: {7}}
+			m.editDetails(order).Traits = traits
+			e.ordersByTrait.add(order, &traits)
+			e.ordersByTrait.add(order, &traits)
+		}},
 		"an order belongs to another hold": {RuleHold, func(m *Machine, e *event, slots []uint32) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Hold = slots[open]
 		}},

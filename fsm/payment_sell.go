@@ -175,9 +175,9 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 		m.state.detailsOf(o).TicketVersion == 0 {
 		m.setEmailHash(order, c)
 	}
-	if before, traits := *m.state.traitsOf(o), m.state.payments.At(payment).Traits; traits != before {
+	if traits := m.state.payments.At(payment).Traits; traits != *m.state.traitsOf(o) {
 		m.editDetails(order).Traits = traits
-		e.ordersByTrait.add(order, &traits, &before)
+		e.ordersByTrait.update(order, &traits)
 	}
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
@@ -320,7 +320,7 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orders = append(e.orders, slot)
-	e.ordersByTrait.add(slot, m.state.traitsOf(&o), &noTraits)
+	e.ordersByTrait.add(slot, m.state.traitsOf(&o))
 	m.state.indexNewOrder(slot)
 	m.orderChanged(slot)
 	buyerSlot := m.state.holds.At(o.Hold).Buyer

@@ -406,7 +406,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	for slot, o := range m.state.orders.All() {
 		e := m.state.events[m.state.holds.At(o.Hold).Event]
 		e.orders = append(e.orders, slot)
-		e.ordersByTrait.add(slot, m.state.traitsOf(o), &noTraits)
+		e.ordersByTrait.add(slot, m.state.traitsOf(o))
 		m.indexOrderCode(slot)
 		if o.Kind == holdfast.SoldByPayment {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)

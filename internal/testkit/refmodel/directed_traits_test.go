@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"fmt"
+	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -234,5 +235,43 @@ func directedBallotWithTout(t *dice, reached reachedPairs) {
 	d.restore(t)
 	for range 30 { // the record is checked only now and then
 		d.idle(t, 1)
+	}
+}
+
+// Captures fail, and the buyer pays again with any sequence of two cards and a method without a card. Only the last payment's
+// card counts, and only once.
+func TestAnOrderCountsOnceForTheCardOfItsLastPayment(t *testing.T) {
+	const ok = holdfast.OK
+	for sequence := range byte(27) {
+		cards := []byte{sequence / 9, sequence / 3 % 3, sequence % 3}
+		t.Run(fmt.Sprint("cards ", cards), func(test *testing.T) {
+			t := newDice(test, 0)
+			d := newDriver(t, fsm.Config{}, reachedPairs{})
+			d.expect(t, ok, 1, &command.PutEvent{Spec: standingSpec(6)})
+			d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+			hold := func(buyer int, count uint8) holdfast.HoldID {
+				return d.expect(t, ok, 1, &command.Hold{Buyer: people[buyer], Selections: placesOf(0, count)})
+			}
+			pay := func(want holdfast.Outcome, id holdfast.HoldID, card byte) {
+				h := d.model.holds[id]
+				price := d.events[0].money(h.seatsPrice())
+				d.expect(t, ok, 1, &command.BeginPayment{Buyer: h.buyer, Hold: id, Attempt: h.attempt + 1, Amount: price})
+				d.expect(t, want, 1, &command.Sell{Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: h.attempt, Amount: price,
+					Payment: refOf(id, h.attempt), Mode: holdfast.ModeTest, Account: "north", Traits: personWith(0, 0, card)})
+			}
+			order := hold(0, 1)
+			for attempt, card := range cards {
+				if attempt > 0 {
+					d.expect(t, ok, 1, &command.FailPayment{Hold: order, Attempt: holdfast.Attempt(attempt)})
+				}
+				pay(ok, order, card)
+			}
+			if cards[2] == 1 { // the limit is 2
+				pay(holdfast.CardOverLimit, hold(1, 2), 1)
+				pay(ok, hold(2, 1), 1)
+			} else {
+				pay(ok, hold(1, 2), 1)
+			}
+		})
 	}
 }
