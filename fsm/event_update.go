@@ -58,12 +58,15 @@ func (m *Machine) checkUpdates(e *event, c command.Command, puts []*command.PutE
 		case reshapedSeats > reshapedSeatsOfShowMax:
 			return e.refuse(c, conflict("sections", "this removes or reshapes more than %d seats across all dates: "+
 				"keep them and block them", reshapedSeatsOfShowMax))
-		case len(u.impacts) > 0 && !puts[i].Confirm:
-			return e.refuse(c, needsConfirmation(u.impacts))
 		}
 	}
 	if !m.state.accessCodes.HasRoomFor(addedCodeTerms(updates)) {
 		return e.refuse(c, noRoomForCodes())
+	}
+	for i, u := range updates { // last, so that nobody confirms what is then refused
+		if !u.same && len(u.impacts) > 0 && !puts[i].Confirm {
+			return e.refuse(c, needsConfirmation(u.impacts))
+		}
 	}
 	return holdfast.OK
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -58,4 +59,30 @@ func TestTheLatestDecisionOnAnyDateHoldsForAllDates(t *testing.T) {
 		}
 	}
 	s.restore(s.t)
+}
+
+// Nobody is asked to confirm an edit that another date refuses, in whichever order the dates are listed.
+func TestAShowAsksForConfirmationOnlyIfEveryDateCanChange(t *testing.T) {
+	for _, ids := range [][]holdfast.EventID{{1, 2}, {2, 1}} {
+		s := newChangeScene(newDice(t, 0), reachedPairs{})
+		s.edit(1, func(spec *eventspec.Spec) { spec.Title = "Gala" })
+		s.buy(daySection, 1, holdfast.Traits{})
+		retitle := func(versionsBehind uint32) command.Command {
+			c := &command.PutShow{Show: eventspec.Show{Spec: changeSpec("gala")}}
+			c.Show.Spec.Title = "Another title"
+			for _, id := range ids {
+				date := s.model.events[id]
+				own := &date.spec.Details
+				c.Show.Dates = append(c.Show.Dates, eventspec.Date{Name: date.spec.Name, Starts: own.Starts, Ends: own.Ends})
+				listed := command.DateEvent{Event: id, ExpectedVersion: date.version}
+				if id == 2 { // which has no orders
+					listed.ExpectedVersion -= versionsBehind
+				}
+				c.Events = append(c.Events, listed)
+			}
+			return c
+		}
+		s.do(holdfast.EventChanged, 1, retitle(1))
+		s.do(holdfast.ConfirmationRequired, 1, retitle(0))
+	}
 }
