@@ -136,11 +136,14 @@ func (e *modelEvent) placesInOrder() []holdfast.SeatIndex {
 	return slices.Concat(e.unitsWhere(comesFirst), e.unitsWhere(func(u holdfast.SeatIndex) bool { return !comesFirst(u) }))
 }
 
-// sellable returns the units on public sale that are not available, and as many available ones as the days have room for. It sells
+// sellable is sellableOf for the units on public sale.
+func (e *modelEvent) sellable() []holdfast.SeatIndex { return e.sellableOf(e.onSale) }
+
+// sellableOf returns the offered units that are not available, and as many available ones as the days have room for. It sells
 // those with the fewest limited days first.
-func (e *modelEvent) sellable() []holdfast.SeatIndex {
+func (e *modelEvent) sellableOf(isOffered func(holdfast.SeatIndex) bool) []holdfast.SeatIndex {
 	all := filter(e.placesInOrder(), func(u holdfast.SeatIndex) bool {
-		return e.onSale(u) && (e.units[u].state != holdfast.Available || !e.daysAreOver(u))
+		return isOffered(u) && (e.units[u].state != holdfast.Available || !e.daysAreOver(u))
 	})
 	if !e.limitsDays() {
 		return all

@@ -57,7 +57,9 @@ func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
 			reserved = append(reserved, u)
 		}
 	}
-	must(t, "available places", got.Available.Total.Tickets, len(filter(e.sellable(), canSell))+len(reserved))
+	// Staff can also sell the places that the current phase does not offer to the public.
+	unreserved := e.sellableOf(func(u holdfast.SeatIndex) bool { return !e.isAddOn(u) && !e.reservesDays(u) })
+	must(t, "available places", got.Available.Total.Tickets, len(filter(unreserved, canSell))+len(reserved))
 	for tier := range holdfast.TierIndex(min(festivalTicketTypes, len(e.spec.Tiers))) {
 		var bought []holdfast.SeatIndex
 		for _, u := range filter(e.placesInOrder(), isAvailable) {
