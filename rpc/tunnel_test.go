@@ -87,6 +87,25 @@ func TestAClientThatReachesOneMemberReachesAQuorum(t *testing.T) {
 	})
 }
 
+// The client closes the connection of the old path. That says nothing about the member.
+func TestACallToOneMemberOutlastsAChangeOfItsPath(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		c := s.client()
+		event := s.onSale(c, concert(10))
+		leader, _, _ := s.roles()
+		s.Network.Cut(clientHost, leader)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		answered := make(chan error, 1)
+		go func() {
+			_, err := admin.Of(c).Status(ctx, leader)
+			answered <- err
+		}()
+		_, err := c.Event(ctx, event) // it finds the tunnel
+		must(t, errors.Join(err, <-answered))
+	})
+}
+
 func TestARestartedMemberGetsNoTunnel(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()

@@ -19,8 +19,8 @@ func (c *Client) Routes(ctx context.Context, opts ...client.ReadOption) (*api.Ro
 	return conn.Read(ctx, c.conn(), "routes", holdfast.Directory, conn.ReadOptions(opts), conn.AskRoutes)
 }
 
-// Status returns the state of the member at the given address. It does not retry, so it fails if that member is
-// unreachable.
+// Status returns the state of the member at the given address. It fails if that member is unreachable, and
+// does not wait for its return.
 func (c *Client) Status(ctx context.Context, address string) (*api.StatusResponse, error) {
 	return conn.CallMember(ctx, c.conn(), "status", address, api.ClusterClient.Status, &api.StatusRequest{})
 }

@@ -168,18 +168,23 @@ func AskRoutes(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*
 	return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
 }
 
-// CallMember sends one request to a node, without a retry.
+// CallMember sends a request to one node. It repeats the request only if the client itself has cut it off, by changing its path
+// to the node. So the request must be idempotent.
 func CallMember[Q, A any](ctx context.Context, c *Conn, op, address string,
 	method func(api.ClusterClient, context.Context, *Q, ...grpc.CallOption) (*A, error), request *Q) (*A, error) {
-	conn, err := c.Member(address)
-	if err != nil {
-		return nil, WithOp(op, err)
-	}
 	ctx, cancel := context.WithDeadline(ctx, c.Deadline(ctx))
 	defer cancel()
-	answer, err := method(api.NewClusterClient(conn), ctx, request)
-	if err != nil {
-		return nil, WithOp(op, err)
+	for {
+		conn, err := c.Member(address)
+		if err != nil {
+			return nil, WithOp(op, err)
+		}
+		answer, err := method(api.NewClusterClient(conn), ctx, request)
+		if err == nil {
+			return answer, nil
+		}
+		if current, _ := c.Member(address); current == conn || ctx.Err() != nil { // if the client is closed, the loop reports it
+			return nil, WithOp(op, err)
+		}
 	}
-	return answer, nil
 }
