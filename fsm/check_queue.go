@@ -169,6 +169,11 @@ func (c *checker) checkWaitlist(e *event) {
 		}
 	}
 	slices.SortFunc(want, c.compareWaitlist)
+	for i := 1; i < len(want); i++ {
+		if c.compareWaitlist(want[i-1], want[i]) == 0 {
+			c.require(false, RuleWaitlist, "%s: waitlist entries %d and %d have the same rank", e.id, want[i-1], want[i])
+		}
+	}
 	c.require(slices.Equal(want, e.waitlist), RuleWaitlist, "%s: the waitlist is %v, the records say %v",
 		e.id, e.waitlist, want)
 }

@@ -67,10 +67,14 @@ func (m *Machine) endPhaseQueue(e *event) {
 	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
 	e.queue = nil
 	e.activity.EndQueue()
+	for _, index := range e.otherDates { // they may have shared the queue, and stay in their phase
+		if date := m.state.events[index]; m.state.roomOf(date).queue == nil {
+			m.clearWaitlistPositions(date)
+		}
+	}
 }
 
-// clearWaitlistPositions keeps the waitlist's order in Arrival, because positions in one phase's queue mean nothing in the
-// next.
+// clearWaitlistPositions keeps the waitlist's order in Arrival, because positions in one queue mean nothing in the next.
 func (m *Machine) clearWaitlistPositions(e *event) {
 	for i, slot := range e.waitlist {
 		r := m.state.waitlist.Edit(slot)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 	"unsafe"
 
@@ -58,6 +59,14 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		"the waitlist is in the wrong order": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
 			list := m.event(theEvent).waitlist
 			list[0], list[1] = list[1], list[0]
+		}},
+		"two waitlist entries have the same rank": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
+			list := m.event(theEvent).waitlist
+			slices.Sort(list) // as a restore would order them
+			for _, slot := range list {
+				m.state.waitlist.Edit(slot).Position = 0
+				m.state.waitlist.Edit(slot).Arrival = 0
+			}
 		}},
 		"a visitor is missing from the waitlist": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
 			m.event(theEvent).waitlist = m.event(theEvent).waitlist[:1]

@@ -160,9 +160,6 @@ func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Ou
 // putWaitlistEntry adds an entry, or updates the buyer's existing entry without changing its rank.
 func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 	b := m.state.buyers.At(entry.Buyer)
-	if len(e.waitlist) > 0 {
-		entry.Arrival = m.state.waitlist.At(e.waitlist[len(e.waitlist)-1]).Arrival + 1
-	}
 	switch {
 	case b.WaitlistSlot != 0:
 		existing := m.state.waitlist.Edit(b.WaitlistSlot)
@@ -182,7 +179,7 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		if e.queue.waitlistArrivals == 0 {
 			// The waitlist may have entries from before this queue opened. Continue their numbering, so that new
 			// entries rank behind them.
-			e.queue.waitlistArrivals = entry.Arrival
+			e.queue.waitlistArrivals = m.nextWaitlistArrival(e)
 		}
 		entry.Position = b.QueuePosition
 		entry.Arrival = e.queue.waitlistArrivals
@@ -196,9 +193,9 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		if slot := m.findBuyer(room, b.ID); slot != 0 && m.state.buyers.At(slot).QueueEntryState != notInQueue {
 			entry.Position = m.state.buyers.At(slot).QueuePosition
 		}
-		for _, slot := range e.waitlist { // the last in the list need not be the latest
-			entry.Arrival = max(entry.Arrival, m.state.waitlist.At(slot).Arrival+1)
-		}
+		entry.Arrival = m.nextWaitlistArrival(e)
+	default:
+		entry.Arrival = m.nextWaitlistArrival(e)
 	}
 	slot := m.state.waitlist.Add(entry)
 	m.state.buyers.Edit(entry.Buyer).WaitlistSlot = slot

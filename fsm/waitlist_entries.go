@@ -10,8 +10,6 @@ import (
 
 // This file maintains the entries of an event's waitlist. The commands and the offers are in waitlist.go.
 
-// The functions below maintain waitlist entries. The waitlist's commands and offers are in waitlist.go.
-
 // removeFromWaitlist removes a buyer's waitlist entry, if there is one.
 func (m *Machine) removeFromWaitlist(e *event, buyerSlot uint32) {
 	slot := m.state.buyers.At(buyerSlot).WaitlistSlot
@@ -69,6 +67,19 @@ func (m *Machine) compareWaitlist(x, y uint32) int {
 	a := m.state.waitlist.At(x)
 	b := m.state.waitlist.At(y)
 	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
+}
+
+// nextWaitlistArrival returns an Arrival above that of every entry. No two entries may compare as equal, or a restored replica
+// could sort them differently.
+func (m *Machine) nextWaitlistArrival(e *event) (next uint32) {
+	for _, slot := range slices.Backward(e.waitlist) {
+		r := m.state.waitlist.At(slot)
+		next = max(next, r.Arrival+1)
+		if r.Position == 0 { // those before it have the same position, and came earlier
+			break
+		}
+	}
+	return next
 }
 
 // insertWaitlistEntry adds an entry's slot to e.waitlist, keeping the list sorted.

@@ -162,6 +162,11 @@ func (m *model) changePhase(e *modelEvent) {
 		if next != e.phase && e.queue != nil { // those on the waitlist who can be told by email stay, at its front
 			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byEmail() })
 			e.queue = nil
+			for _, date := range filter(e.otherDates(), func(date *modelEvent) bool { return date.room().queue == nil }) {
+				for _, w := range date.waitlist {
+					w.position = 0
+				}
+			}
 		}
 		for _, w := range e.waitlist {
 			if next != e.phase {
