@@ -64,18 +64,26 @@ func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 	e.next = (e.next + 1) % EndedHoldsMax
 }
 
-// Find returns how a hold ended, if it is still known.
+// Find returns how a hold ended, if it is still known. The id of an offer can end twice. Then the later end counts, and not
+// the first that a search meets: that depends on where the ring starts, which a restore changes.
 func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	hash := container.HashID(e.seed, id)
-	same := func(position uint32) bool { return e.ring.At(position-1).id == id }
-	position := e.oldIndex.Find(hash, same)
-	for i := 0; i < ringParts && position == 0; i++ {
-		position = e.indexes[i].Find(hash, same)
+	age := func(position uint32) uint32 { return (e.next + EndedHoldsMax - position) % EndedHoldsMax }
+	var latest uint32 // ring position plus one
+	visit := func(position uint32) (stop bool) {
+		if e.ring.At(position-1).id == id && (latest == 0 || age(position) < age(latest)) {
+			latest = position
+		}
+		return false
 	}
-	if position == 0 {
+	e.oldIndex.Find(hash, visit)
+	for i := range e.indexes {
+		e.indexes[i].Find(hash, visit)
+	}
+	if latest == 0 {
 		return 0, false
 	}
-	return e.ring.At(position - 1).outcome, true
+	return e.ring.At(latest - 1).outcome, true
 }
 
 // Len returns the number of ended holds that are remembered.

@@ -188,6 +188,27 @@ func TestEndedHoldsAgainstAList(t *testing.T) {
 	}
 }
 
+// An offer's id can come again. A restore turns the ring, so the answer must not depend on where the ring starts.
+func TestAnIDThatEndedTwiceHasItsLaterOutcome(t *testing.T) {
+	id := holdfast.HoldID{1}
+	for _, before := range []uint32{0, holdsPerPart - 1, EndedHoldsMax - 1, EndedHoldsMax + 5} {
+		for _, between := range []uint32{0, holdsPerPart, EndedHoldsMax - 2} {
+			e := NewEndedHolds()
+			for i := range before + 1 + between {
+				if i == before {
+					e.Add(id, holdfast.HoldExpired)
+				} else {
+					e.Add(scrambledID(i), holdfast.HoldExpired)
+				}
+			}
+			e.Add(id, holdfast.HoldReleased)
+			if got, _ := e.Find(id); got != holdfast.HoldReleased {
+				t.Errorf("with %d holds before and %d between: %s, want %s", before, between, got.String(), holdfast.HoldReleased.String())
+			}
+		}
+	}
+}
+
 func BenchmarkMemory(b *testing.B) {
 	const perMs = 100 // commands per ms: 100,000 a second, each valid for 30 s
 	m := NewTable(6_500_000)
