@@ -97,6 +97,50 @@ func TestAnAddressGetsOneEmailFromASweepOfManyEntries(t *testing.T) {
 	equal(t, "addresses that are kept", len(s.m.event(theEvent).Notices.Emailed), 0)
 }
 
+// The sweep pauses for its backlog after the event's last order. Only another event's orders remain, which do not migrate.
+func TestAMessageReachesEveryoneAfterAMigrationHasEndedTheLastSweep(t *testing.T) {
+	from := newCheckout(t, dated, addRow, func(spec *eventspec.Spec) {
+		long := &spec.Sections[len(spec.Sections)-1]
+		long.Rows = append(long.Rows, eventspec.Row{Label: "B", First: 1, Seats: 600})
+	})
+	first := holdfast.SeatIndex(from.m.event(theEvent).units.Len() - 1200)
+	var holds, payments []command.Command
+	for i := range orderSweepBacklogMax {
+		hold := wantSeats(1, first+holdfast.SeatIndex(i))
+		hold.Buyer = holdfast.BuyerID{1, byte(i >> 8), byte(i)}
+		holds = append(holds, hold)
+	}
+	for i, r := range from.entry(0, holds...) {
+		pay := begin(r, 1)
+		pay.Buyer = holdfast.BuyerID{1, byte(i >> 8), byte(i)}
+		pay.EmailHash = holdfast.EmailHash{1, byte(i >> 8), byte(i)}
+		payments = append(payments, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte{1}}, pay, paidBy(r, 1, fmt.Sprint("pi_", i)))
+	}
+	for _, r := range from.entry(0, payments...) {
+		equal(t, "a step of a purchase", r.Outcome, holdfast.OK)
+	}
+	from.addNeighbour()
+	from.finishEffects()
+	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	from.must(holdfast.OK, news("Rain"))
+	for range orderSweepBacklogMax / orderSweepChangesMax {
+		from.wait(1)
+	}
+	equal(t, "the sweep pauses", from.messages()[0].Sending, true)
+
+	to := shardWithNeighbour(t, 4)
+	equal(t, "the migration", migrate(from, to), holdfast.OK)
+	to.finishEffects()
+	to.must(holdfast.OK, news("Sun"))
+	for to.messages()[1].Sending {
+		to.finishEffects()
+		to.wait(1)
+	}
+	for _, m := range to.messages() {
+		equal(t, "the recipients of "+m.Text, m.Recipients, orderSweepBacklogMax)
+	}
+}
+
 func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {
 	s := newHandovers(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 0 })
 	s.refused(holdfast.EventConflict, "event", news("Nobody"))

@@ -395,6 +395,7 @@ func (s *state) takeEvents(from *state, events ...*event) {
 				e.orderSweeps[i] = orderSweep{c.firstOrderFrom(a.next), c.firstOrderFrom(a.end)}
 			}
 		}
+		e.finishMessage() // its sweep has ended if it had only other events' orders left
 		e.Life.Postponements = slices.Clone(e.Life.Postponements)
 		for i, p := range e.Life.Postponements {
 			e.Life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
