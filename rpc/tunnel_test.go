@@ -96,13 +96,34 @@ func TestACallToOneMemberOutlastsAChangeOfItsPath(t *testing.T) {
 		s.Network.Cut(clientHost, leader)
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
+		fromAll := conn.AskAll(conn.Of(c), []*api.Member{{ClientAddress: leader}},
+			func(ctx context.Context, to *grpc.ClientConn) (*api.RoutesResponse, error) {
+				return conn.AskRoutes(ctx, to, api.Consistency_STALE)
+			})
 		answered := make(chan error, 1)
 		go func() {
 			_, err := admin.Of(c).Status(ctx, leader)
 			answered <- err
 		}()
 		_, err := c.Event(ctx, event) // it finds the tunnel
-		must(t, errors.Join(err, <-answered))
+		must(t, errors.Join(err, <-answered, (<-fromAll).Err))
+	})
+}
+
+func TestACallToOneMemberIsNotRepeatedAfterItsOwnFailure(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		c := s.client()
+		_, follower, _ := s.roles()
+		calls := 0
+		fail := func(api.ClusterClient, context.Context, *api.StatusRequest, ...grpc.CallOption) (*api.StatusResponse, error) {
+			calls++
+			time.Sleep(time.Second)
+			return nil, status.Error(codes.Unavailable, "the node is stopping")
+		}
+		_, err := conn.CallMember(t.Context(), conn.Of(c), "status", follower, fail, &api.StatusRequest{})
+		if holdfast.KindOf(err) != holdfast.Unavailable || calls != 1 {
+			t.Errorf("%d calls end with %v, want one that is unavailable", calls, err)
+		}
 	})
 }
 

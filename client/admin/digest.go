@@ -17,7 +17,7 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 }
 
 // Digest returns the hash of a shard's state at a log index, from the node at address. The entry at that index must
-// be a HashState command. Digest does not retry. It returns an error of kind holdfast.Unavailable if the node has not
+// be a HashState command. Digest does not wait. It returns an error of kind holdfast.Unavailable if the node has not
 // applied the entry yet, and holdfast.NotFound if the node no longer has the hash.
 func (c *Client) Digest(
 	ctx context.Context, address string, shard holdfast.ShardID, index uint64,

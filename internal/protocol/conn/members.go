@@ -40,7 +40,8 @@ type MemberAnswer[T any] struct {
 }
 
 // AskAll sends a request to all nodes concurrently, and returns a buffered channel that receives one answer per
-// node. The requests keep running after the caller stops waiting, so that writes also reach slow nodes.
+// node. The requests keep running after the caller stops waiting, so that writes also reach slow nodes. They must be
+// idempotent: see askOnAnyPath.
 func AskAll[T any](
 	c *Conn, members []*api.Member, question func(context.Context, *grpc.ClientConn) (T, error),
 ) <-chan MemberAnswer[T] {
@@ -55,14 +56,9 @@ func AskAll[T any](
 				}
 				return a
 			}
-			conn, err := c.Member(m.GetClientAddress())
-			if err != nil {
-				a.Err = err
-				return a
-			}
 			ctx, cancel := context.WithTimeout(c.ctx, memberTimeout)
 			defer cancel()
-			a.Answer, a.Err = question(ctx, conn)
+			a.Answer, a.Err = askOnAnyPath(ctx, c, m.GetClientAddress(), question)
 			return a
 		}
 		if !c.startGoroutine(func() { answers <- one() }) {
@@ -168,23 +164,34 @@ func AskRoutes(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*
 	return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
 }
 
-// CallMember sends a request to one node. It repeats the request only if the client itself has cut it off, by changing its path
-// to the node. So the request must be idempotent.
+// CallMember sends a request to one node. It must be idempotent: see askOnAnyPath.
 func CallMember[Q, A any](ctx context.Context, c *Conn, op, address string,
 	method func(api.ClusterClient, context.Context, *Q, ...grpc.CallOption) (*A, error), request *Q) (*A, error) {
 	ctx, cancel := context.WithDeadline(ctx, c.Deadline(ctx))
 	defer cancel()
+	answer, err := askOnAnyPath(ctx, c, address, func(ctx context.Context, conn *grpc.ClientConn) (*A, error) {
+		return method(api.NewClusterClient(conn), ctx, request)
+	})
+	if err != nil {
+		return nil, WithOp(op, err)
+	}
+	return answer, nil
+}
+
+// askOnAnyPath asks one node. It asks again only if the client itself has cut the request off, by changing its path to the node.
+func askOnAnyPath[T any](
+	ctx context.Context, c *Conn, address string, question func(context.Context, *grpc.ClientConn) (T, error),
+) (answer T, err error) {
 	for {
-		conn, err := c.Member(address)
-		if err != nil {
-			return nil, WithOp(op, err)
+		conn, failed := c.Member(address)
+		if failed != nil {
+			return answer, failed
 		}
-		answer, err := method(api.NewClusterClient(conn), ctx, request)
-		if err == nil {
-			return answer, nil
+		if answer, err = question(ctx, conn); err == nil || ctx.Err() != nil {
+			return answer, err
 		}
-		if current, _ := c.Member(address); current == conn || ctx.Err() != nil { // if the client is closed, the loop reports it
-			return nil, WithOp(op, err)
+		if current, _ := c.Member(address); current == conn { // if the client is closed, the next round says so
+			return answer, err
 		}
 	}
 }
