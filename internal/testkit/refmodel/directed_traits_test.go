@@ -239,7 +239,7 @@ func directedBallotWithTout(t *dice, reached reachedPairs) {
 }
 
 // Captures fail, and the buyer pays again with any sequence of two cards and a method without a card. Only the last payment's
-// card counts, and only once.
+// card counts, and only once. Another order is paid with the first card in between.
 func TestAnOrderCountsOnceForTheCardOfItsLastPayment(t *testing.T) {
 	const ok = holdfast.OK
 	for sequence := range byte(27) {
@@ -247,7 +247,9 @@ func TestAnOrderCountsOnceForTheCardOfItsLastPayment(t *testing.T) {
 		t.Run(fmt.Sprint("cards ", cards), func(test *testing.T) {
 			t := newDice(test, 0)
 			d := newDriver(t, fsm.Config{}, reachedPairs{})
-			d.expect(t, ok, 1, &command.PutEvent{Spec: standingSpec(6)})
+			spec := standingSpec(6)
+			spec.HoldRules.SeatsPerBuyer = 3
+			d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
 			d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
 			hold := func(buyer int, count uint8) holdfast.HoldID {
 				return d.expect(t, ok, 1, &command.Hold{Buyer: people[buyer], Selections: placesOf(0, count)})
@@ -265,8 +267,11 @@ func TestAnOrderCountsOnceForTheCardOfItsLastPayment(t *testing.T) {
 					d.expect(t, ok, 1, &command.FailPayment{Hold: order, Attempt: holdfast.Attempt(attempt)})
 				}
 				pay(ok, order, card)
+				if attempt == 0 {
+					pay(ok, hold(3, 1), 1)
+				}
 			}
-			if cards[2] == 1 { // the limit is 2
+			if cards[2] == 1 {
 				pay(holdfast.CardOverLimit, hold(1, 2), 1)
 				pay(ok, hold(2, 1), 1)
 			} else {
