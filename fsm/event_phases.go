@@ -69,8 +69,16 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 	for _, index := range e.otherDates { // they may have shared the queue, and stay in their phase
 		if date := m.state.events[index]; m.state.roomOf(date).queue == nil {
-			m.clearWaitlistPositions(date)
+			m.forgetFormerQueue(date)
 		}
+	}
+}
+
+// forgetFormerQueue is for a date that has lost its queue within a phase. Nobody in that queue is ahead of its waitlist any more.
+func (m *Machine) forgetFormerQueue(e *event) {
+	if n := len(e.waitlist); n > 0 && m.state.waitlist.At(e.waitlist[n-1]).Position > 0 {
+		m.clearWaitlistPositions(e)
+		m.queueOffers(e)
 	}
 }
 

@@ -54,6 +54,9 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 		batchChain: draw.EmptyChain(e.id),
 		admission:  newAdmissionState(m.state.clock),
 	}
+	for date := range m.state.datesIn(e) {
+		m.forgetFormerQueue(date)
+	}
 	if m.state.leadingDate(e).saleState != holdfast.SaleOpen || m.state.pausedAfterRestore {
 		e.queue.timersPausedAt = m.state.clock
 	}

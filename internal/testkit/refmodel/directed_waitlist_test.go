@@ -57,67 +57,136 @@ func TestAnOpenOfferCountsAsTheEntryOfItsMailbox(t *testing.T) {
 	}
 }
 
-// A date loses the waiting room that it shares, and stays in its phase. Positions in that queue must not rank anyone afterwards.
-func TestAWaitlistKeepsItsOrderWhenASharedQueueEnds(t *testing.T) {
-	for name, afterwards := range map[string]func(*changeScene){
-		"a queue of its own": func(s *changeScene) {
-			s.do(holdfast.OK, 2, &command.OpenQueue{Secret: holdfast.QueueSecret{2}})
-			s.do(holdfast.OK, 2, &command.Draw{})
+// roomScene is a show whose second date uses the queue of the first. The second is sold out, and has two buyers on its waitlist.
+type roomScene struct {
+	*changeScene
+	opens int64           // of the sale
+	sold  holdfast.HoldID // the second date's only place
+	joins byte
+}
+
+// The sale of the first date lasts a minute, and that of the others ten.
+func newRoomScene(t *dice) *roomScene {
+	const ok = holdfast.OK
+	s := &roomScene{changeScene: &changeScene{driver: newDriver(t, fsm.Config{}, reachedPairs{}), t: t}, opens: t.wallMs + 1000}
+	s.addDate(s.opens, s.opens+60_000)
+	s.addDate(s.opens, s.opens+600_000)
+	room := s.events[0]
+	s.do(ok, 1, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	s.enqueue("in the queue")
+	t.wallMs = s.opens + 1000
+	s.do(ok, 1, &command.Draw{})
+	s.do(ok, 1, &command.AdvanceQueue{Count: 1})
+	s.do(ok, 1, &command.StartSession{Proof: s.model.proofOf(room, room.queue.joinBatches[0], 0)})
+	s.sold = s.do(ok, 2, &command.StaffHold{Selections: placesOf(0, 1)})
+	s.do(ok, 2, &command.Sell{Hold: s.sold, SaleKind: holdfast.SoldComplimentary, Amount: s.money(0)})
+	s.join("not in the queue")
+	s.join("in the queue")
+	return s
+}
+
+func (s *roomScene) addDate(opens, closes int64) holdfast.EventID {
+	id := holdfast.EventID(len(s.events) + 1)
+	spec := standingSpec(1)
+	spec.Name = fmt.Sprint("gala-", uint32(id))
+	spec.Details.Show = "gala"
+	spec.Queue = eventspec.QueueRules{Enabled: true}
+	spec.Phases = []eventspec.Phase{{Name: "sale", WaitingRoom: true, JoinLeadMs: 5000,
+		Opens: eventspec.LocalTime{UnixMs: opens}, Closes: eventspec.LocalTime{UnixMs: closes}}}
+	s.do(holdfast.OK, id, &command.PutEvent{Spec: spec})
+	return id
+}
+
+func (s *roomScene) update(id holdfast.EventID, change func(*eventspec.Spec)) {
+	spec := s.model.events[id].spec.Clone()
+	change(&spec)
+	s.do(holdfast.OK, id, &command.PutEvent{Spec: spec, ExpectedVersion: s.model.events[id].version})
+}
+
+func (s *roomScene) enqueue(name string) {
+	keys := []holdfast.QueueKey{keyOf(name)}
+	batch := &command.JoinBatch{Count: 1, Root: draw.Root(leavesOf(1, keys))}
+	s.model.keysByRoot[batch.Root] = keys
+	s.do(holdfast.OK, 1, batch)
+}
+
+// join puts a buyer on the second date's waitlist.
+func (s *roomScene) join(name string) {
+	s.t.Helper()
+	s.joins++
+	s.do(holdfast.OK, 2, &command.JoinWaitlist{WithoutQueueEntry: true, Count: 1, Tier: holdfast.AnyTier,
+		Proof: command.Proof{Key: keyOf(name)}, Person: []byte("address"),
+		Offer: holdfast.NewOfferID(2, time.UnixMilli(s.t.wallMs), [6]byte{s.joins})})
+}
+
+func (s *roomScene) endFirstSale() {
+	s.t.wallMs = s.opens + 61_000
+	s.idle(s.t, 1)
+}
+
+func (s *roomScene) openOwnQueue() {
+	s.do(holdfast.OK, 2, &command.OpenQueue{Secret: holdfast.QueueSecret{2}})
+	s.do(holdfast.OK, 2, &command.Draw{})
+}
+
+func (s *roomScene) wantWaitlist(names ...string) {
+	s.t.Helper()
+	s.restore(s.t)
+	must(s.t, "the length of the waitlist", len(s.events[1].waitlist), len(names))
+	for rank, name := range names {
+		must(s.t, "the rank of the buyer "+name, s.events[1].waitlistRank(keyOf(name).Buyer()), rank)
+	}
+}
+
+// A date loses the queue that it shares, and stays in its phase. Positions in that queue must not rank anyone afterwards.
+func TestAWaitlistKeepsItsOrderWhenItsDateLosesASharedQueue(t *testing.T) {
+	for name, lose := range map[string]func(*roomScene){
+		"the queue ends, and the date opens its own": func(s *roomScene) {
+			s.endFirstSale()
+			s.openOwnQueue()
 		},
-		"no queue": func(s *changeScene) {
-			spec := s.events[1].spec.Clone()
-			spec.Phases[0].WaitingRoom = false
-			spec.Phases[0].JoinLeadMs = 0
-			spec.Queue = eventspec.QueueRules{}
-			s.do(holdfast.OK, 2, &command.PutEvent{Spec: spec, ExpectedVersion: s.events[1].version})
+		"the queue ends, and the date needs none": func(s *roomScene) {
+			s.endFirstSale()
+			s.update(2, func(spec *eventspec.Spec) {
+				spec.Phases[0].WaitingRoom = false
+				spec.Phases[0].JoinLeadMs = 0
+				spec.Queue = eventspec.QueueRules{}
+			})
+		},
+		"the queue gets another audience": func(s *roomScene) {
+			s.update(1, func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes })
+			s.openOwnQueue()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			const ok = holdfast.OK
-			dice := newDice(t, 0)
-			s := &changeScene{driver: newDriver(dice, fsm.Config{}, reachedPairs{}), t: dice}
-			opens := dice.wallMs + 1000
-			for i, closes := range []int64{opens + 60_000, opens + 600_000} {
-				spec := standingSpec(1)
-				spec.Name = fmt.Sprint("gala-", i)
-				spec.Details.Show = "gala"
-				spec.Queue = eventspec.QueueRules{Enabled: true}
-				spec.Phases = []eventspec.Phase{{Name: "sale", WaitingRoom: true, JoinLeadMs: 5000,
-					Opens: eventspec.LocalTime{UnixMs: opens}, Closes: eventspec.LocalTime{UnixMs: closes}}}
-				s.do(ok, holdfast.EventID(i+1), &command.PutEvent{Spec: spec})
-			}
-			room := s.events[0]
-			date := s.events[1]
-			s.do(ok, 1, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
-			keys := []holdfast.QueueKey{keyOf("in the queue")}
-			batch := &command.JoinBatch{Count: 1, Root: draw.Root(leavesOf(1, keys))}
-			s.model.keysByRoot[batch.Root] = keys
-			s.do(ok, 1, batch)
-			dice.wallMs = opens + 1000
-			s.do(ok, 1, &command.Draw{})
-			s.do(ok, 1, &command.AdvanceQueue{Count: 1})
-			s.do(ok, 1, &command.StartSession{Proof: s.model.proofOf(room, room.queue.joinBatches[0], 0)})
-			s.do(ok, 2, &command.StaffHold{Selections: placesOf(0, 1)})
-
-			var joins byte
-			join := func(name string) {
-				t.Helper()
-				joins++
-				s.do(ok, 2, &command.JoinWaitlist{WithoutQueueEntry: true, Count: 1, Tier: holdfast.AnyTier,
-					Proof: command.Proof{Key: keyOf(name)}, Person: []byte("address"),
-					Offer: holdfast.NewOfferID(2, time.UnixMilli(dice.wallMs), [6]byte{joins})})
-			}
-			join("not in the queue")
-			join("in the queue")
-			dice.wallMs = opens + 61_000
-			s.idle(dice, 1)
-			afterwards(s)
-			join("later")
-			join("last")
-			s.restore(dice)
-			for rank, name := range []string{"in the queue", "not in the queue", "later", "last"} {
-				must(dice, "the rank of the buyer "+name, date.waitlistRank(keyOf(name).Buyer()), rank)
-			}
+			s := newRoomScene(newDice(t, 0))
+			lose(s)
+			s.join("later")
+			s.join("last")
+			s.wantWaitlist("in the queue", "not in the queue", "later", "last")
 		})
 	}
+}
+
+func TestAWaitlistIsServedWhenTheSharedQueueAheadOfItEnds(t *testing.T) {
+	s := newRoomScene(newDice(t, 0))
+	s.do(holdfast.OK, 2, &command.LeaveWaitlist{Buyer: keyOf("in the queue").Buyer()})
+	s.do(holdfast.OK, 2, &command.LeaveWaitlist{Buyer: keyOf("not in the queue").Buyer()})
+	s.enqueue("never called")
+	s.join("behind the queue")
+	s.do(holdfast.OK, 2, &command.Refund{Order: s.sold.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true})
+	s.wantWaitlist("behind the queue")
+	s.endFirstSale()
+	s.wantWaitlist()
+}
+
+func TestTheEndOfAnotherQueueLeavesAWaitlistsPositions(t *testing.T) {
+	s := newRoomScene(newDice(t, 0))
+	s.do(holdfast.OK, 2, &command.LeaveWaitlist{Buyer: keyOf("in the queue").Buyer()})
+	other := s.addDate(s.opens+500, s.opens+10_000)
+	s.do(holdfast.OK, other, &command.OpenQueue{Secret: holdfast.QueueSecret{3}})
+	s.t.wallMs = s.opens + 11_000
+	s.idle(s.t, 1)
+	s.join("in the queue")
+	s.wantWaitlist("in the queue", "not in the queue")
 }

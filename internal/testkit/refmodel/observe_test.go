@@ -133,6 +133,12 @@ func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	must(t, "event", got, want)
 	must(t, "revision", revision, e.revision)
 	must(t, "seats", states, e.states())
+	for rank, w := range e.waitlist {
+		visitor, _ := m.Visitor(e.id, w.buyer)
+		if !visitor.Waitlisted || int(visitor.WaitlistRank) != rank {
+			t.Fatalf("%s has the rank %d on the waitlist of %s, but is %+v", w.buyer, rank, e.id, visitor)
+		}
+	}
 	must(t, "image", m.Image(e.id), d.model.images[e.spec.Details.Image.Hash])
 	codes := slices.Collect(stateView.Codes(e.id, query.Range{}))
 	must(t, "codes", len(codes), len(e.codes))

@@ -163,9 +163,7 @@ func (m *model) changePhase(e *modelEvent) {
 			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byEmail() })
 			e.queue = nil
 			for _, date := range filter(e.otherDates(), func(date *modelEvent) bool { return date.room().queue == nil }) {
-				for _, w := range date.waitlist {
-					w.position = 0
-				}
+				date.forgetFormerQueue()
 			}
 		}
 		for _, w := range e.waitlist {

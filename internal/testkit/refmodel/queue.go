@@ -163,6 +163,9 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 		payRate:       65536 * 7 / 10,
 		changed:       true,
 	}
+	for _, date := range e.roomDates() {
+		date.forgetFormerQueue()
+	}
 	m.updateTurnClock(e)
 	m.applySchedule(e)
 	return holdfast.OK

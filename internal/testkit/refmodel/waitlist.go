@@ -197,6 +197,14 @@ func (m *model) removeFromWaitlist(e *modelEvent, buyer holdfast.BuyerID) {
 	}
 }
 
+// forgetFormerQueue puts the whole waitlist ahead of any later queue, in its present order.
+func (e *modelEvent) forgetFormerQueue() {
+	for _, w := range filter(e.waitlist, func(w *modelWaiter) bool { return w.position > 0 }) {
+		w.position = 0
+		e.queueOffers()
+	}
+}
+
 // dropWaiters removes buyers from the waitlist, with their email addresses.
 func (m *model) dropWaiters(e *modelEvent, goes func(*modelWaiter) bool) {
 	for _, w := range filter(e.waitlist, goes) {
