@@ -173,6 +173,9 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 				old.Rows[j] = section.Rows[at]
 				section.Rows = slices.Delete(section.Rows, at, at+1)
 			} else {
+				for k := range row.Runs { // a removed seat is in no allocation, so it cannot be accessible seating
+					row.Runs[k].Access = eventspec.OrdinarySeat
+				}
 				next.Removed = append(next.Removed, eventspec.Removal{
 					Section: index,
 					Row:     uint16(j),
