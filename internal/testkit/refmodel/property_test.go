@@ -149,6 +149,7 @@ func (d *driver) visit(t *dice, e *modelEvent) {
 		d.continueMigration(t, e)
 		return
 	}
+	d.deliverBacklog(t)
 	d.keepSelling(t, e)
 	d.step(t, e)
 	if d.hasShows && often(t, "exchange tickets", 1, 4) {
@@ -476,6 +477,22 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 			Amount: e.money(0),
 		}
 	})
+}
+
+// deliverBacklog delivers webhooks and emails until few are due. The shard pauses an order sweep while its event has 1,024 effects due,
+// which the model does not do: the tests of fsm cover that.
+func (d *driver) deliverBacklog(t *dice) {
+	const dueMax = 512
+	due := filter(d.model.dueEffects(), func(x *modelEffect) bool {
+		return x.kind == holdfast.EffectNotify || x.kind == holdfast.EffectReceipt
+	})
+	for batch := range slices.Chunk(due[:max(len(due)-dueMax, 0)], 256) {
+		d.do(t, 0, len(batch), func() command.Command {
+			x := batch[0]
+			batch = batch[1:]
+			return &command.AckEffect{Header: d.header(x.event.id), Effect: x.id, Result: holdfast.EffectDone, Amount: x.event.money(0)}
+		})
+	}
 }
 
 // idle advances the hold clock by applying empty entries, like those that an idle leader writes.
