@@ -102,7 +102,7 @@ func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (resu
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{31, 34, 36, 37, 43, 44, 45, 51, 56, 66, 92}
+var rareSeeds = []int{33, 36, 43, 45, 52, 54, 92, 112}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 
