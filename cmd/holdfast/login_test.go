@@ -104,11 +104,6 @@ func browserCertificate(t *testing.T, dir string) {
 	}{{"roots.pem", append(trusted, cert...)}, {"public.key", key}, {"public.crt", cert}} {
 		path := filepath.Join(dir, file.name)
 		must(t, errors.Join(os.WriteFile(path+".new", file.text, 0o600), os.Rename(path+".new", path)))
-		if file.name == "roots.pem" && len(trusted) > 0 {
-			// Before the frontends switch to the new certificate, let the buyers who trust only older certificates
-			// finish their visits.
-			time.Sleep(2 * time.Second)
-		}
 	}
 }
 

@@ -349,26 +349,33 @@ func buyAsChild() int {
 	return exitOK
 }
 
-// buyOne makes one purchase as a new buyer, over new connections.
-func buyOne(frontends []string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	roots := x509.NewCertPool()
+// verifyWithCurrentRoots reads roots.pem after the frontend has shown its certificate. The test adds a root just before it
+// replaces that certificate, which can be in the middle of a purchase.
+func verifyWithCurrentRoots(state tls.ConnectionState) error {
 	text, err := os.ReadFile("roots.pem")
 	if err != nil {
 		return err
 	}
+	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
 		return errors.New("roots.pem has no certificate")
 	}
+	_, err = state.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, DNSName: "localhost"})
+	return err
+}
+
+// buyOne makes one purchase as a new buyer, over new connections.
+func buyOne(frontends []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
 	v := visitor.New(visitor.Config{Frontends: frontends, Event: "hall", HTTP: &http.Client{
 		Timeout: 10 * time.Second,
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
-			TLSClientConfig:   &tls.Config{RootCAs: roots, ServerName: "localhost"},
+			TLSClientConfig:   &tls.Config{ServerName: "localhost", InsecureSkipVerify: true, VerifyConnection: verifyWithCurrentRoots},
 		},
 	}})
-	_, err = v.Buy(ctx, visitor.Purchase{
+	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats: visitor.SeatSelection{General: &visitor.General{Count: 1}},
 		Buyer: visitor.NumberedBuyer(int(time.Now().UnixMicro())), // a mailbox gets few free orders
 	})
