@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/reachability"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -156,7 +157,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	f.Client = c
 	f.Dependencies = dependency.NewMonitor(f.Logger)
 	f.endpoints = a.Endpoints
-	f.NewCPUMeter = func() func() float64 { return new(resources.CPUMeter).Busy }
+	f.NewProbe = overload.NewProbe
 	f.SiteSells = reachability.AskSite(f.PublicURL)
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err

@@ -41,8 +41,8 @@ const (
 	// On slow networks and disks the goal for holds is this multiple of the fastest hold, if that is more.
 	fastestHoldFactor = 3
 
-	cpuGoal = 0.9 // share of time in which the frontends' machines should work
-	// However busy they are, the gain and the arrivals a second stay above these, since other programs or a rush of
+	cpuGoal = 0.9 // how saturated the frontends' cores should be
+	// However busy they are, the gain and the arrivals a second stay above these, since a rush of
 	// new visitors may be the cause. Slow holds still lower both.
 	busyGain  = 0.7
 	busyFloor = 16
@@ -165,7 +165,7 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	floor := c.floor
 	if cpuBusy > 0 {
 		latencyRoom := min((g-1)/(fullRoomGain-1), 1)
-		// A frontend cannot time how long a request waited for the CPU before it was read, or in a proxy beside it.
+		// A frontend cannot time how long a request waited for the CPU before it was read.
 		g = min(g, max(math.Pow((1-cpuBusy)/(1-cpuGoal), 0.25), busyGain))
 		// Idle CPU time can serve its share of the initial rate, on top of what is being served.
 		cpuRoom := 1 - cpuBusy/cpuGoal

@@ -196,6 +196,7 @@ func (s *Service) openSession(ctx context.Context, session string) (signedState,
 	if !ok {
 		return signedState{}, nil, errSession
 	}
+	overload.ConnOf(ctx).Prove(overload.Staff)
 	roles, err := s.rolesOf(ctx, state)
 	return state, roles, err
 }
@@ -268,6 +269,7 @@ func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.Us
 	if err != nil || len(roles) == 0 {
 		return nil, cmp.Or[error](err, errKey)
 	}
+	overload.ConnOf(ctx).Prove(overload.Staff)
 	s.noteKeyUse(ctx, roles[0])
 	return roles, nil
 }

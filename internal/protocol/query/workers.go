@@ -141,7 +141,7 @@ type LatencyReport struct {
 	Hold, Checkout   time.Duration     // 90th percentile latencies
 	FastestHold      time.Duration     // lowest latency of a successful hold so far; 0 if unknown
 	OrdersPerMinute  uint32            // order rate that the provider's rate limit allows; 0 if unknown
-	CPUPercent       uint8             `cbor:",omitzero"` // how busy the cores of its machine were; 0 if unknown
+	CPUPercent       uint8             `cbor:",omitzero"` // how saturated the cores of its process were; 0 if unknown
 }
 
 // RehearsalsRequest asks for the rehearsals of one event, or with Running for the one that has not ended.

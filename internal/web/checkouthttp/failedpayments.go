@@ -30,6 +30,7 @@ func (s *Service) limitPayments(r *server.Request) error {
 // paymentBegun records a new payment for the limit on failed payments (see limitPayments). The payment counts as failed
 // unless it later succeeds. Pass again = true if the payment is for an existing, unpaid order.
 func (s *Service) paymentBegun(r *server.Request, p *checkout.BeginResult, again bool) {
+	r.RememberHolder()
 	if p.Order != nil {
 		s.paymentEnded(p.Hold.ID, p.Order)
 		return

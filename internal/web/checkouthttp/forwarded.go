@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -19,5 +20,6 @@ func (s *Service) serveForwarded(r *server.Request) error {
 	if err != nil {
 		return err
 	}
+	r.Conn().Prove(overload.Internal)
 	return r.JSON(http.StatusOK, out)
 }

@@ -9,32 +9,32 @@ import (
 
 // Routes lists the checkout's part of the API, its pages, and the routes of the provider and of edge frontends.
 func (s *Service) Routes() (routes server.Routes) {
-	routes.Add("POST /api/v1/holds/{hold}/checkout", server.Buyer, s.cfg.Shop.WithHold(s.beginCheckout))
-	routes.Add("POST /api/v1/holds/{hold}/confirm", server.Buyer, s.cfg.Shop.WithHold(s.getPaymentStatus))
-	routes.Add("POST /api/v1/orders/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgain))
-	routes.Add("POST /api/v1/orders/{order}/confirm", server.Buyer, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
+	routes.Add("POST /api/v1/holds/{hold}/checkout", server.Visit, s.cfg.Shop.WithHold(s.beginCheckout))
+	routes.Add("POST /api/v1/holds/{hold}/confirm", server.Visit, s.cfg.Shop.WithHold(s.getPaymentStatus))
+	routes.Add("POST /api/v1/orders/{order}/pay", server.Visit, s.cfg.Orders.WithOrder(s.payAgain))
+	routes.Add("POST /api/v1/orders/{order}/confirm", server.Visit, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
 
 	const changes = "/api/v1/orders/{order}/changes"
 	proven := s.cfg.Orders.WithProvenBuyer
-	routes.Add("POST "+changes, server.Buyer, proven(s.postChange))
-	routes.Add("DELETE "+changes+"/{change}", server.Buyer, proven(s.withChange(s.deleteChange)))
-	routes.Add("POST "+changes+"/{change}/checkout", server.Buyer, proven(s.withChange(s.postChangeCheckout)))
-	routes.Add("POST "+changes+"/{change}/confirm", server.Buyer, proven(s.withChange(s.getChangeStatus)))
+	routes.Add("POST "+changes, server.Visit, proven(s.postChange))
+	routes.Add("DELETE "+changes+"/{change}", server.Visit, proven(s.withChange(s.deleteChange)))
+	routes.Add("POST "+changes+"/{change}/checkout", server.Visit, proven(s.withChange(s.postChangeCheckout)))
+	routes.Add("POST "+changes+"/{change}/confirm", server.Visit, proven(s.withChange(s.getChangeStatus)))
 
 	webhooks := server.NewLimits(overload.Internal, server.WebhookRate, checkout.WebhookBytesMax).ReadByHandler()
 	routes.Add("POST "+accounts.WebhookPath, webhooks, s.webhook)
 	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), webhooks, s.webhook)
 	routes.Add("POST "+checkout.ForwardingPath+"{action}", server.Forwarded, s.serveForwarded)
-	routes.Add("GET /e/{event}/checkout", server.Buyer, server.Page(s.checkoutPage))
-	routes.Add("POST /e/{event}/checkout", server.Buyer, server.Form(s.checkoutForm))
-	routes.Add("POST /e/{event}/tab", server.Buyer, s.continueInTab)
-	routes.Add("GET /o/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgainPage))
-	routes.Add("POST /o/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgainForm))
+	routes.Add("GET /e/{event}/checkout", server.Visit, server.Page(s.checkoutPage))
+	routes.Add("POST /e/{event}/checkout", server.Visit, server.Form(s.checkoutForm))
+	routes.Add("POST /e/{event}/tab", server.Visit, s.continueInTab)
+	routes.Add("GET /o/{order}/pay", server.Visit, s.cfg.Orders.WithOrder(s.payAgainPage))
+	routes.Add("POST /o/{order}/pay", server.Visit, s.cfg.Orders.WithOrder(s.payAgainForm))
 
 	provenPage := s.cfg.Orders.WithProvenBuyerPage
-	routes.Add("GET /o/{order}/change", server.Buyer, provenPage(s.changePage))
-	routes.Add("POST /o/{order}/change", server.Buyer, provenPage(s.changeForm))
-	routes.Add("GET /o/{order}/change/{change}", server.Buyer, provenPage(s.withChangePage(s.changeReviewPage)))
-	routes.Add("POST /o/{order}/change/{change}", server.Buyer, provenPage(s.withChangePage(s.changeReviewForm)))
+	routes.Add("GET /o/{order}/change", server.Visit, provenPage(s.changePage))
+	routes.Add("POST /o/{order}/change", server.Visit, provenPage(s.changeForm))
+	routes.Add("GET /o/{order}/change/{change}", server.Visit, provenPage(s.withChangePage(s.changeReviewPage)))
+	routes.Add("POST /o/{order}/change/{change}", server.Visit, provenPage(s.withChangePage(s.changeReviewForm)))
 	return routes
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -23,5 +24,6 @@ func (s *Service) webhook(r *server.Request) error {
 		}
 		return err
 	}
+	r.Conn().Prove(overload.Internal)
 	return r.NoContent()
 }

@@ -78,15 +78,14 @@ func (d *backlogDetector) observe(reports []accountReport, cpuPercent uint8) boo
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
 //
 // paymentsPerSecond returns a payment account's limit, or 0 if it is unknown. The reports divide this limit equally
-// among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
-// latency of hold requests for the slowest event. cpuBusy is called once a second while there is something to report.
+// among the events whose queues are admitting visitors. cpuBusy says how saturated this process's cores are, from 0 to 1. It
+// is called once a second while there is something to report.
 func (c *Cache) ReportLatencies(
-	frontendName string, paymentsPerSecond func(account string) float64, cpuBusy func() float64, observe func(time.Duration),
+	frontendName string, paymentsPerSecond func(account string) float64, cpuBusy func() float64,
 ) {
 	var backlog backlogDetector
 	for range timing.Ticks(c.ctx, time.Second) {
-		reports, movingQueues, slowestHold := c.takeLatencies()
-		observe(slowestHold)
+		reports, movingQueues := c.takeLatencies()
 		var cpuPercent uint8
 		if len(reports) > 0 {
 			cpuPercent = uint8(math.Ceil(100 * cpuBusy()))
@@ -132,7 +131,7 @@ func (r *accountReport) shareOfLimit(paymentsPerSecond func(account string) floa
 
 // takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
 // movingQueues counts, by payment account, the queues that have waiting visitors and are neither paused nor sold out.
-func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[string]int, slowestHold time.Duration) {
+func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[string]int) {
 	movingQueues = map[string]int{}
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
@@ -145,7 +144,6 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()
-		slowestHold = max(slowestHold, r.Hold)
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
 			if v.waitingVisitors() > 0 { // the first visitors are called before any of them has caused a report
 				reports = append(reports, r)
@@ -160,5 +158,5 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 			reports = append(reports, r)
 		}
 	}
-	return reports, movingQueues, slowestHold
+	return reports, movingQueues
 }

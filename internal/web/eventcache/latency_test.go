@@ -62,7 +62,7 @@ func TestABacklogEndsWhenNothingIsOnSale(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t.Context(), &sync.WaitGroup{}, Config{Client: unused, Now: time.Now})
 		c.backlogged.Store(true)
-		go c.ReportLatencies("f1", nil, func() float64 { return 1 }, func(time.Duration) {})
+		go c.ReportLatencies("f1", nil, func() float64 { return 1 })
 		time.Sleep((backlogSeconds + 1) * time.Second)
 		if c.backlogged.Load() {
 			t.Error("got a backlog, want none")

@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -104,9 +105,9 @@ type Config struct {
 	LeaderTimeout time.Duration
 	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
-	// NewCPUMeter makes a function that returns the share of time, from 0 to 1, in which the machine's cores have worked
-	// since its last call. If nil, waiting rooms and load shedding follow latency alone.
-	NewCPUMeter func() func() float64
+	// NewProbe is overload.NewProbe, except in virtual time. If it is nil, no request is queued, and waiting rooms follow
+	// the latency of holds alone.
+	NewProbe func() (overload.Probe, error)
 	// SiteSells may be nil: see reachability.Reporter.
 	SiteSells func(context.Context) bool
 	// StaticSuffix lets tests imitate another build: see page.Config.
@@ -144,10 +145,6 @@ func (c Config) withDefaults() Config {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.Printer = cmp.Or(c.Printer, &ticket.Printer{Log: c.Logger})
 	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
-	if c.NewCPUMeter == nil {
-		unknown := func() float64 { return 0 }
-		c.NewCPUMeter = func() func() float64 { return unknown }
-	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -212,11 +209,11 @@ func IsOrigin(text string) bool {
 // Limits are the limits of one frontend. Zero fields use their defaults. docs/operating/frontend.md says what happens
 // at each limit.
 type Limits struct {
-	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
+	// ConnsMax bounds open connections, 20,000 by default. Near the limit, idle ones are released.
 	ConnsMax int `yaml:"connections"`
 	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
 	InFlightMax int `yaml:"in_flight"`
-	// StreamsMax bounds open server-sent event streams (default 4,096).
+	// StreamsMax bounds open server-sent event streams (default 4,096, or a quarter of ConnsMax if that is less).
 	StreamsMax int `yaml:"streams"`
 	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
 	JoinsPerSecond int `yaml:"joins_per_second"`
@@ -249,7 +246,7 @@ type Limits struct {
 func (l Limits) withDefaults() Limits {
 	setDefault(&l.ConnsMax, ConnsMaxDefault)
 	setDefault(&l.InFlightMax, 2048)
-	setDefault(&l.StreamsMax, 4096)
+	setDefault(&l.StreamsMax, min(4096, max(l.ConnsMax/4, 1)))
 	setDefault(&l.JoinsPerSecond, 20_000)
 	setDefault(&l.PollsPerSecond, queue.PollBudgetDefault)
 	setDefault(&l.AddressPerSecond, 1000)

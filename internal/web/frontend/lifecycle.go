@@ -3,7 +3,6 @@ package frontend
 import (
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"time"
 
@@ -37,33 +36,32 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.beaconFetcher.WatchRelays(s.ctx) })
 	s.wg.Go(func() { s.signIn.WatchProvider(s.ctx) })
 	s.wg.Go(func() { s.bots.WatchCaptcha(s.ctx) })
-	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.cfg.NewCPUMeter(), s.gate.Observe) })
-	s.wg.Go(func() { s.gate.PaceArrivals(s.ctx, s.cfg.NewCPUMeter()) })
+	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.gate.Load) })
+	s.wg.Go(s.runGate)
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })
 	s.wg.Go(func() { s.mailer.Run(s.ctx) })
 	if pacer, ok := s.cfg.Email.(*mail.Pacer); ok {
 		s.wg.Go(func() { pacer.Watch(s.ctx) })
 	}
-	s.wg.Go(func() {
-		var err error
-		if s.cfg.TLS != nil {
-			err = s.http.ServeTLS(s.listener, "", "")
-		} else {
-			err = s.http.Serve(s.listener)
-		}
-		if errors.Is(err, http.ErrServerClosed) {
-			err = nil
-		}
-		s.serveResult <- err
-	})
+	s.listener.Start(func(err error) { s.serveResult <- err })
 	s.cfg.Logger.Info("ready", "name", s.cfg.Name, "address", s.cfg.Listener.Addr().String(),
 		"key", s.queue.SigningKeys.Signer().ID.String())
 	return nil
 }
 
+// runGate runs until the server closes.
+func (s *Server) runGate() {
+	if s.cfg.NewProbe == nil {
+		return
+	}
+	if err := s.gate.Run(s.ctx, s.cfg.NewProbe); err != nil {
+		s.cfg.Logger.Error("the scheduler's latency cannot be measured, so buyers get no priority under overload", "err", err)
+	}
+}
+
 // Handler returns the handler of all requests, for callers in the same process. Use it only after Open.
-func (s *Server) Handler() http.Handler { return s.http.Handler }
+func (s *Server) Handler() http.Handler { return s.handler }
 
 // Failed returns a channel that receives the error that stopped the server, or nil after Drain or Close. Only one value
 // is sent.
@@ -74,7 +72,7 @@ func (s *Server) Failed() <-chan error { return s.serveResult }
 func (s *Server) Drain(ctx context.Context) error {
 	s.draining.Store(true)
 	s.events.WakeStreams()
-	return s.http.Shutdown(ctx)
+	return s.listener.Shutdown(ctx)
 }
 
 // closeTimeout is how long Close waits for running handlers. They normally return at once, because their context is
@@ -85,10 +83,7 @@ const closeTimeout = 10 * time.Second
 func (s *Server) Close() error {
 	s.draining.Store(true)
 	s.cancel()
-	err := s.http.Close()
-	if e := s.listener.Close(); err == nil && e != nil && !errors.Is(e, net.ErrClosed) {
-		err = e
-	}
+	err := s.listener.Close()
 	if waitErr := s.handlers.close(closeTimeout); waitErr != nil {
 		// Some handlers are still running and could add to s.wg, so it is not safe to wait on it.
 		return errors.Join(err, waitErr)

@@ -8,100 +8,142 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
 
-// An overloaded frontend refuses less important requests first. This test checks over HTTP which classes of requests
-// are refused at which load.
-func TestClassesAreShedInOrder(t *testing.T) {
-	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
-	s := g.Serve(func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
-	b := webtest.NewBrowser(t)
-	b.Join(s)
-	for _, c := range []struct {
-		busy                   int64
-		join, wait, view, hold int
-	}{{0, 200, 200, 200, 403}, {70, 429, 200, 200, 403}, {80, 429, 429, 200, 403}, {90, 429, 429, 429, 403}, {100, 429, 429, 429, 429}} {
-		for s.Gate().InFlight() < c.busy {
-			must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
-		}
-		b.API(s, "GET", "/api/v1/events/evening", nil).Want(c.view)
-		b.API(s, "GET", "/api/v1/events/evening/queue/entry", nil).Want(c.wait)
-		b.RequestHold(s, webtest.BestSeats(1)).Want(c.hold)
-		b.API(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).Want(c.join)
-		if a := webtest.NewBrowser(t).Get(s, "/e/evening").Want(c.join); c.join == 429 &&
-			(a.Header.Get("Refresh") == "" || a.Header.Get("Set-Cookie") != "") {
-			t.Errorf("the page of a refused arrival: %v", a.Header)
-		}
-		if c.join == 429 && c.wait == 200 {
-			webtest.NewBrowser(t).Get(s, "/e/evening?lang=de").Want(429).WantText("stark besucht")
-			webtest.NewBrowser(t).Form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).Want(429)
-		}
-		b.Get(s, "/livez").Want(200)
-		for _, path := range []string{"/webhooks/stripe", "/dashboard/"} {
-			if a := b.Do("POST", s.URL+path, nil); a.Status == 429 {
-				t.Errorf("%s was shed", path)
-			}
-		}
-	}
-	for s.Gate().InFlight() > 0 {
-		s.Gate().Leave(overload.Buyer, netip.Addr{})
+// occupy keeps requests in flight until the test ends.
+func occupy(t *testing.T, s *webtest.Frontend, count int64) {
+	for s.Gate().InFlight() < count {
+		must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
+		t.Cleanup(func() { s.Gate().Leave(overload.Buyer, netip.Addr{}) })
 	}
 }
 
-func TestVisitorsWhoWaitOrBuyAreNoArrivals(t *testing.T) {
-	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
-	s := g.Serve(func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
-	if got, limit := s.Gate().WaitingMax, int64(s.Config.Limits.ConnsMax); got == 0 || got > limit/2 {
-		t.Errorf("%d arrivals may wait, want some, and at most half of the %d connections", got, limit)
-	}
-	buyer := webtest.NewBrowser(t)
-	buyer.Join(s)
-	s.Admit(1)
-	buyer.Poll(s)
-	buyer.Hold(s, webtest.BestSeats(1))
-	waiter := webtest.NewBrowser(t)
-	token := waiter.Join(s).Token
-	forger := webtest.NewBrowser(t)
-	forger.SetCookie(s, &http.Cookie{Name: queuehttp.TokenCookie(g.Event.ID), Value: strings.ToUpper(token), Path: "/"})
+func withHundredInFlight(c *frontend.Config) { c.Limits.InFlightMax = 100 }
 
-	for _, c := range []struct {
-		busy                  int64
-		forger, waiter, buyer int
-	}{{70, 429, 200, 200}, {90, 429, 429, 200}} {
-		for s.Gate().InFlight() < c.busy {
-			must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
-			defer s.Gate().Leave(overload.Buyer, netip.Addr{})
-		}
-		for _, path := range []string{"/e/evening", "/api/v1/events"} {
-			forger.Get(s, path).Want(c.forger)
-			waiter.Get(s, path).Want(c.waiter)
-			buyer.Get(s, path).Want(c.buyer)
-		}
-		buyer.API(s, "GET", "/api/v1/events/evening/queue/challenge", nil).Want(429)
-		buyer.API(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).Want(429)
+// An overloaded frontend sheds by what a visitor proves, whatever the route. Only a join has no priority for anyone.
+func TestPriorityFollowsTheProof(t *testing.T) {
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	var ahead atomic.Int64
+	s := g.Serve(withHundredInFlight, func(c *frontend.Config) {
+		c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	})
+	g.Draw()
+	admitted := webtest.NewBrowser(t)
+	admitted.Join(s)
+	called := webtest.NewBrowser(t)
+	calledToken := called.Join(s).Token
+	waiter := webtest.NewBrowser(t)
+	waiterToken := waiter.Join(s).Token
+	g.Shards.AdvanceQueue(g.Event, 2)
+	webtest.Until(t, "the first is admitted", func() bool { return admitted.Poll(s).State == "admitted" })
+	forger := webtest.NewBrowser(t)
+	forged := calledToken[:20] + strings.ToUpper(calledToken[20:])
+	forger.SetCookie(s, &http.Cookie{Name: queuehttp.TokenCookie(g.Event.ID), Value: forged, Path: "/"})
+	ahead.Store(int64(2 * queue.TokenLifetime)) // waiting does not renew a token
+
+	visitors := []struct {
+		name    string
+		browser *webtest.Browser
+		headers []string
+		class   overload.Class
+	}{
+		{"stranger", webtest.NewBrowser(t), nil, overload.Arrival},
+		{"forger", forger, nil, overload.Arrival},
+		{"waiter", waiter, nil, overload.Waiter},
+		{"waiting program", webtest.NewBrowser(t), []string{"Authorization", "Queue " + waiterToken}, overload.Waiter},
+		{"called", called, nil, overload.Buyer},
+		{"called program", webtest.NewBrowser(t), []string{"Authorization", "Queue " + calledToken}, overload.Buyer},
+		{"admitted", admitted, nil, overload.Buyer},
 	}
+	for _, load := range []struct {
+		inFlight int64
+		served   overload.Class // and all above it
+	}{{0, overload.Arrival}, {70, overload.Waiter}, {90, overload.Buyer}, {100, overload.Staff}} {
+		occupy(t, s, load.inFlight)
+		for _, v := range visitors {
+			for request, class := range map[string]overload.Class{
+				"GET /api/v1/events":                         v.class,
+				"GET /api/v1/events/evening":                 v.class,
+				"POST /api/v1/events/evening/holds":          v.class,
+				"GET /api/v1/holds/unknown":                  v.class,
+				"GET /api/v1/events/evening/queue":           max(v.class, overload.Waiter),
+				"GET /api/v1/events/evening/queue/challenge": overload.Arrival,
+				"GET /livez":            overload.Internal,
+				"POST /webhooks/stripe": overload.Internal,
+				"POST /dashboard/":      overload.Staff,
+			} {
+				method, path, _ := strings.Cut(request, " ")
+				status := v.browser.Do(method, s.URL+path, nil, v.headers...).Status
+				if want := class < load.served; (status == 429) != want {
+					t.Errorf("%d in flight, %s, %s: status %d; want it shed: %t", load.inFlight, v.name, request, status, want)
+				}
+			}
+		}
+	}
+}
+
+// Without a waiting room there is no token, and the hold is the proof.
+func TestAHoldGivesPriorityAtALimitedRate(t *testing.T) {
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve(withHundredInFlight)
+	other := g.Serve(withHundredInFlight)
+	buyer := webtest.NewBrowser(t)
+	hold := buyer.Hold(s, webtest.BestSeats(1))
+	buyer.API(other, "GET", "/api/v1/holds/"+hold.ID, nil).Want(200)
+	looker := webtest.NewBrowser(t)
+	looker.Get(s, "/e/evening/checkout")
+	for _, frontend := range []*webtest.Frontend{s, other} {
+		occupy(t, frontend, 90)
+		buyer.Get(frontend, "/e/evening/checkout").Want(200)
+		looker.Get(frontend, "/e/evening/checkout").Want(429)
+		looker.RequestHold(frontend, webtest.BestSeats(1)).Want(429)
+	}
+	webtest.Until(t, "a flood loses the priority", func() bool {
+		for range 50 {
+			if buyer.API(s, "GET", "/api/v1/keys", nil).Status == 429 {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+func TestAShedPageIsSmallAndRetriesByItself(t *testing.T) {
+	s := webtest.NewCluster(t, webtest.QueuedSpec("evening")).Serve(withHundredInFlight)
+	joiner := webtest.NewBrowser(t)
+	joiner.Get(s, "/e/evening/queue")
+	occupy(t, s, 70)
+	a := webtest.NewBrowser(t).Get(s, "/e/evening?lang=de").Want(429).WantText("stark besucht")
+	if a.Header.Get("Refresh") != "5" || a.Header.Get("Set-Cookie") != "" || len(a.Body) > 1000 {
+		t.Errorf("got %d bytes with %v; want at most 1,000, a refresh after 5 s, and no cookie", len(a.Body), a.Header)
+	}
+	if files := regexp.MustCompile(`(src|href)="/`).FindAll(a.Body, -1); len(files) > 0 {
+		t.Errorf("the page loads %d files, want none", len(files))
+	}
+	joiner.Do("POST", s.URL+"/e/evening/queue", url.Values{}).Want(429)
 }
 
 // An account leads to a queue entry, and is good for all events. So no token gets one sooner.
 func TestAQueueTokenGivesPriorityOnlyAtItsEvent(t *testing.T) {
 	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
 	g.Load(webtest.QueuedSpec("other"))
-	s := g.Serve(webtest.WithEmail(&webtest.Mailbox{}), func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
+	s := g.Serve(webtest.WithEmail(&webtest.Mailbox{}), withHundredInFlight)
 	b := webtest.NewBrowser(t)
 	b.Join(s)
 	b.Get(s, "/e/other").Want(200)
-	for s.Gate().InFlight() < 70 {
-		must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
-		defer s.Gate().Leave(overload.Buyer, netip.Addr{})
-	}
+	occupy(t, s, 70)
 	for _, c := range []struct {
 		method, path string
 		isShed       bool
@@ -124,12 +166,12 @@ func TestAQueueTokenGivesPriorityOnlyAtItsEvent(t *testing.T) {
 
 func TestASignInAtABallotIsAnArrival(t *testing.T) {
 	s := webtest.NewBallotShop(t, nil, webtest.PairSpec("evening")).
-		Another(func(c *frontend.Config) { c.Limits.InFlightMax = 100 })
-	for s.Gate().InFlight() < 70 {
-		must(t, s.Gate().Enter(t.Context(), overload.Buyer, netip.Addr{}))
-		defer s.Gate().Leave(overload.Buyer, netip.Addr{})
-	}
-	s.Submit(webtest.NewBrowser(t), "action=link&email=ann@example.org")
+		Another(withHundredInFlight)
+	s.Cluster.Load(webtest.VenueSpec("other"))
+	holder := webtest.NewBrowser(t)
+	holder.API(s.Frontend, "POST", "/api/v1/events/other/holds", webtest.BestSeats(1)).Want(201)
+	occupy(t, s.Frontend, 70)
+	s.Submit(holder, "action=link&email=ann@example.org")
 	if sent := s.Mailbox.All(); len(sent) > 0 {
 		t.Errorf("%d emails were sent while arrivals are shed, want none", len(sent))
 	}
@@ -169,22 +211,48 @@ func TestLimitsOfOneAddress(t *testing.T) {
 	}
 }
 
-// A connection over the limit gets a response that says when to retry.
+// Waiting visitors keep their connections open, as browsers do.
+func TestVisitorsBeyondTheLimitOfConnectionsGetAPlace(t *testing.T) {
+	g := webtest.NewCluster(t, webtest.QueuedSpec("evening"))
+	s := g.Serve(func(c *frontend.Config) { c.Limits.ConnsMax = 8 })
+	for range 20 {
+		const join = "POST /api/v1/events/evening/queue HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n" +
+			"Content-Length: 2\r\n\r\n{}"
+		if response := sendOnNewConnection(t, s, join); response.StatusCode != 200 {
+			t.Fatalf("got %s, want a place", response.Status)
+		}
+	}
+	if response := sendOnNewConnection(t, s, livez); response.StatusCode != 200 {
+		t.Errorf("a new connection gets %s, want 200", response.Status)
+	}
+}
+
+const livez = "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n"
+
+func dial(t *testing.T, s *webtest.Frontend) net.Conn {
+	c, err := net.Dial("tcp", strings.TrimPrefix(s.URL, "http://"))
+	must(t, err)
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func sendOnNewConnection(t *testing.T, s *webtest.Frontend, request string) *http.Response {
+	c := dial(t, s)
+	fmt.Fprint(c, request)
+	response, err := http.ReadResponse(bufio.NewReader(c), nil)
+	must(t, err)
+	return response
+}
+
+// A connection over the limit of its network gets a response that says when to retry.
 func TestConnectionOverTheLimitGetsAResponse(t *testing.T) {
 	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
-	s := g.Serve(func(c *frontend.Config) { c.Limits.ConnsMax = 2 })
-	connect := func() (net.Conn, *http.Response) {
-		c, err := net.Dial("tcp", s.URL[len("http://"):])
-		must(t, err)
-		t.Cleanup(func() { c.Close() })
-		fmt.Fprintf(c, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
-		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-		must(t, err)
-		return c, resp
+	s := g.Serve(func(c *frontend.Config) { c.Limits.ConnsMax = 50 })
+	first := dial(t, s)
+	for range 31 {
+		dial(t, s)
 	}
-	first, _ := connect()
-	connect()
-	_, resp := connect()
+	resp := sendOnNewConnection(t, s, livez)
 	if resp.StatusCode != 503 || resp.Header.Get("Retry-After") == "" {
 		t.Fatal(resp)
 	}
@@ -194,5 +262,5 @@ func TestConnectionOverTheLimitGetsAResponse(t *testing.T) {
 		t.Errorf("%s", body)
 	}
 	first.Close()
-	webtest.Until(t, "the slot of the closed connection is free", func() bool { return s.Listener().Open() < 2 })
+	webtest.Until(t, "the slot of the closed connection is free", func() bool { return s.Listener().Open() < 32 })
 }

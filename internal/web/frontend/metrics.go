@@ -20,8 +20,10 @@ func (s *Server) registerMetrics() {
 		func() float64 { return float64(s.gate.InFlight()) })
 	s.gauge("connections", "Open connections.", nil,
 		func() float64 { return float64(s.listener.Open()) })
-	s.counter("connections_refused_total", "Connections over the limit.", nil,
+	s.counter("connections_refused_total", "Connections over the limit of their network, or whose handshake waited too long.", nil,
 		func() float64 { return float64(s.listener.Refused()) })
+	s.counter("connections_released_total", "Idle connections that were closed to make room or to save memory.", nil,
+		func() float64 { return float64(s.listener.Released()) })
 	s.counter("limited_total", "Requests rejected by a per-IP or per-buyer rate limit.", nil,
 		func() float64 { return float64(s.server.OverLimit()) })
 	s.gauge("streams", "Open change streams.", nil,
@@ -29,8 +31,10 @@ func (s *Server) registerMetrics() {
 	s.gauge("events", "Events being watched.", nil,
 		func() float64 { return float64(len(s.events.Cached())) })
 
-	s.gauge("arrivals_waiting", "Requests of new visitors that are delayed because the machine's cores are saturated.", nil,
-		func() float64 { return float64(s.gate.WaitingArrivals()) })
+	s.gauge("arrivals_waiting", "Requests of visitors without a turn or a hold that are queued until a core is idle.", nil,
+		func() float64 { return float64(s.gate.WaitingRequests()) })
+	s.gauge("handshakes_waiting", "TLS handshakes that are queued until a core is idle.", nil,
+		func() float64 { return float64(s.gate.WaitingHandshakes()) })
 	s.gauge("joins_waiting", "Joins waiting for their batch.", nil,
 		s.sumOfJoins(func(j queue.JoinStats) uint64 { return uint64(j.Backlog) }))
 	s.counter("join_batches_total", "Committed batches of joins.", nil,

@@ -23,7 +23,7 @@ var (
 func (s *Server) routes() server.Routes {
 	routes := slices.Concat(s.signIn.Routes(), s.queue.Routes(s.shop.HoldSavedWish), s.shop.Routes(), s.orders.Routes(),
 		s.checkout.Routes(), s.office.Routes())
-	routes.Add("GET /api/v1/openapi.json", server.Arrival, openAPI)
+	routes.Add("GET /api/v1/openapi.json", server.Visit, openAPI)
 	routes.Add("GET /livez", healthLimits, s.livez)
 	routes.Add("GET /readyz", healthLimits, s.readyz)
 	return routes
@@ -44,8 +44,8 @@ func (s *Server) Patterns() (all []string) {
 	return all
 }
 
-// handler builds the server's root HTTP handler.
-func (s *Server) handler() http.Handler {
+// newHandler builds the server's root HTTP handler.
+func (s *Server) newHandler() http.Handler {
 	next := s.server.Handler(s.allRoutes())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.handlers.enter() {
@@ -61,13 +61,13 @@ func (s *Server) handler() http.Handler {
 // allRoutes adds to routes those of the organizers' operations, rehearsals, static files and the sandbox.
 func (s *Server) allRoutes() server.Routes {
 	routes := slices.Concat(s.routes(), s.office.UploadRoutes(), s.office.OperationRoutes(), s.rehearsals.Routes())
-	routes.Add("GET "+organizer.Path+"/openapi.json", server.Arrival, organizerOpenAPI)
+	routes.Add("GET "+organizer.Path+"/openapi.json", server.Visit, organizerOpenAPI)
 	routes.AddUnchecked("GET /static/", assetLimits, handlerOf(s.pages.Static(s.server.LanguageOf)))
 	routes.AddUnchecked("OPTIONS /api/", assetLimits, s.server.Preflight)
 	if s.cfg.Sandbox != nil {
 		// The origin is not checked: like a real provider, the sandbox uses no cookies and checks its own keys.
-		routes.AddUnchecked("/v1/", server.Buyer, handlerOf(s.cfg.Sandbox))
-		routes.AddUnchecked("/sandbox/", server.Buyer, handlerOf(s.cfg.Sandbox))
+		routes.AddUnchecked("/v1/", server.Visit, handlerOf(s.cfg.Sandbox))
+		routes.AddUnchecked("/sandbox/", server.Visit, handlerOf(s.cfg.Sandbox))
 	}
 	return routes
 }

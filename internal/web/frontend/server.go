@@ -78,13 +78,13 @@ type Server struct {
 	bots   *botcheck.Checker
 	traits traits.Hasher
 	budget *budget.Budget        // for expensive work, such as decoding images
-	gate   overload.Gate         // sheds load by the priority of each route
+	gate   overload.Gate         // the overload controller
 	holds  *overload.HoldLimiter // held seats and failed payments
 
 	beaconFetcher queue.BeaconFetcher        // fetches public randomness for draws
 	external      []*overload.ServiceLimiter // the limit of each outside service, for the metrics
 	registry      *prometheus.Registry
-	http          *http.Server
+	handler       http.Handler
 	listener      *overload.Listener
 
 	ctx         context.Context // cancelled by Close

@@ -83,7 +83,7 @@ func (s *Server) buildShared() {
 	cfg := &s.cfg
 	limits := &cfg.Limits
 	s.gate.Capacity = int64(limits.InFlightMax)
-	s.gate.WaitingMax = int64(limits.ConnsMax) / 3 // buyers must still get connections
+	s.gate.WaitingMax = int64(limits.ConnsMax) / 4 // for each of two classes; buyers must still get connections
 	failedPerHour := limits.AddressFailedPaymentsPerHour / float64(limits.Frontends)
 	s.holds = overload.NewHoldLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
 	s.brands = brand.NewCache(cfg.Client, cfg.Theme)
@@ -108,7 +108,7 @@ func (s *Server) buildShared() {
 		ReturnTo:       cfg.ReturnTo,
 		Gate:           &s.gate,
 		Rates:          cmp.Or(cfg.rates, limits.rates()),
-		ClassOfVisitor: func(r *server.Request) overload.Class { return s.queue.ClassOfVisitor(r) }, // s.queue is set later
+		QueueProof:     func(r *server.Request) server.Proof { return s.queue.Proof(r) }, // s.queue is set later
 		CrowdAddress:   s.rehearsals.VisitorAddress,
 		Registry:       s.registry,
 		Tracer:         cfg.Tracer,
@@ -170,7 +170,6 @@ func (s *Server) buildWaitingRoom() {
 		PollsPerSecond:   cfg.Limits.PollsPerSecond,
 		SessionPerSecond: cfg.Limits.SessionPerSecond,
 		SessionBurst:     cfg.Limits.SessionBurst,
-		Gate:             &s.gate,
 		Draining:         s.draining.Load,
 		Log:              cfg.Logger,
 		Now:              cfg.Now,
@@ -295,26 +294,30 @@ func (s *Server) buildOffice() {
 
 func (s *Server) buildHTTP() {
 	cfg := &s.cfg
-	s.listener = &overload.Listener{
-		Listener:       cfg.Listener,
-		ConnsMax:       int64(cfg.Limits.ConnsMax),
-		Plaintext:      cfg.TLS == nil,
-		IsTrustedProxy: s.server.IsTrustedProxy,
-	}
+	s.handler = s.newHandler()
 	// A proxy that ends TLS may go on by HTTP/2 without TLS (h2c).
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
-	s.http = &http.Server{
-		Protocols:         &protocols,
-		Handler:           s.handler(),
-		TLSConfig:         cfg.TLS,
-		ReadHeaderTimeout: readHeaderTimeout,
-		ReadTimeout:       cfg.readTimeout,
-		WriteTimeout:      server.WriteTimeout,
-		IdleTimeout:       idleTimeout,
-		MaxHeaderBytes:    headerBytesMax,
-		ErrorLog:          slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug),
-	}
+	errorLog := slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug)
+	s.listener = overload.NewListener(overload.ListenerConfig{
+		Listener:       cfg.Listener,
+		TLS:            cfg.TLS,
+		ConnsMax:       int64(cfg.Limits.ConnsMax),
+		Gate:           &s.gate,
+		IsTrustedProxy: s.server.IsTrustedProxy,
+		NewServer: func() *http.Server {
+			return &http.Server{
+				Protocols:         &protocols,
+				Handler:           s.handler,
+				ReadHeaderTimeout: readHeaderTimeout,
+				ReadTimeout:       cfg.readTimeout,
+				WriteTimeout:      server.WriteTimeout,
+				IdleTimeout:       idleTimeout,
+				MaxHeaderBytes:    headerBytesMax,
+				ErrorLog:          errorLog,
+			}
+		},
+	})
 }

@@ -93,3 +93,20 @@ func (b *Buckets[K]) take(key K, tokens int) (untilFull time.Duration) {
 	}
 	return untilFull
 }
+
+// A RecentSet remembers keys for a while. It has the size limit of Buckets, and is safe for concurrent use.
+type RecentSet[K comparable] struct{ empty *Buckets[K] }
+
+// NewRecentSet returns a set that forgets a key when it has not been added for the time life.
+func NewRecentSet[K comparable](life time.Duration) *RecentSet[K] {
+	return &RecentSet[K]{NewBuckets[K](1/life.Seconds(), 1)}
+}
+
+// Add adds a key, or begins its time again.
+func (s *RecentSet[K]) Add(key K) {
+	s.empty.Credit(key, 1)
+	s.empty.Take(key)
+}
+
+// Has reports whether the key was added recently.
+func (s *RecentSet[K]) Has(key K) bool { return s.empty.Used(key) > 0 }

@@ -1,117 +1,339 @@
 package overload
 
 import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"errors"
+	"maps"
 	"net"
+	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
-// Listener limits the number of open connections to ConnsMax. One IP network may use at most a quarter of the free
-// capacity. A connection over a limit is accepted, answered with status 503 and closed. If it were left unaccepted, the
-// browser would wait until it times out.
-type Listener struct {
-	net.Listener
-	ConnsMax  int64
-	Plaintext bool // true without TLS; only then can the listener itself write the 503 response
-	// IsTrustedProxy reports whether an address is a trusted proxy. Such proxies are exempt from the per-network limit,
-	// since they forward the requests of many visitors. nil means there are no trusted proxies.
+// ListenerConfig configures a Listener. Only TLS and IsTrustedProxy may be nil.
+type ListenerConfig struct {
+	Listener net.Listener
+	TLS      *tls.Config // nil means plain HTTP
+	ConnsMax int64
+	Gate     *Gate // queues the handshakes
+	// NewServer returns the server for one connection. Its ReadHeaderTimeout also limits the TLS handshake.
+	NewServer func() *http.Server
+	// IsTrustedProxy reports whether an address forwards the requests of many visitors. Its connections have no limit
+	// for each network, are never queued, and are released last.
 	IsTrustedProxy func(netip.Addr) bool
-
-	open           atomic.Int64
-	refused        atomic.Uint64
-	refusing       atomic.Int64 // number of goroutines that are writing a refusal
-	refusalWriters sync.WaitGroup
-	networks       NetworkUsage
 }
 
+// Listener serves HTTP on at most ConnsMax connections. It is safe for concurrent use.
+//
+// It refuses no connection for lack of room. Near the limit it releases idle connections, the least recently used
+// first and those of buyers, staff and webhooks last, as nginx does. Browsers connect again when they need to. If no
+// connection is idle, new ones wait in the kernel's backlog.
+//
+// One IP network keeps at most a quarter of the connections that are not busy. Beyond that it gets a few that end after
+// one answer, and only then are its connections refused.
+type Listener struct {
+	cfg ListenerConfig
+	tls *tls.Config
+
+	ctx    context.Context // ends when no more connections are accepted
+	cancel context.CancelFunc
+	closed chan struct{}  // signals that a connection has closed; capacity 1
+	wg     sync.WaitGroup // has Serve, and the goroutines that release or refuse a connection
+
+	mu        sync.Mutex // guards the fields below, and those of each Conn
+	conns     map[*Conn]struct{}
+	idle      [idleKindCount]list.List // of *Conn, the longest idle first
+	releasing int64                    // connections that were released, and have not closed yet
+
+	kept, singleUse NetworkUsage
+	// A handshake comes before any credential, so it gets the class that its address has proved recently.
+	waiterAddresses, priorityAddresses *RecentSet[netip.Addr]
+	priorityHandshakes                 *NetworkBuckets
+
+	refusing          atomic.Int64 // number of goroutines that are writing a refusal
+	refused, released atomic.Uint64
+}
+
+// The kinds of idle connections, in the order in which they are released.
+type idleKind int
+
 const (
+	idleUnused   idleKind = iota // has had no request
+	idleVisitor                  // of a class below Buyer
+	idlePriority                 // all others, and those of proxies
+	idleKindCount
+)
+
+const (
+	// settleTime is how long an idle connection is expected to be used again, as by the next request of a page.
+	settleTime = 2 * time.Second
+	// roomInterval is how often a full listener looks for connections that have settled.
+	roomInterval = 50 * time.Millisecond
+	// acceptRetry is the pause after a temporary error, such as too many open files.
+	acceptRetry = 50 * time.Millisecond
+
+	// connsPerNetworkMin is how many connections one IP network may always have of each sort, kept and single-use.
+	connsPerNetworkMin = 16
 	// refusingMax is the maximum number of goroutines that send 503 responses to refused connections. While all are
 	// busy, further refused connections are closed without a response.
 	refusingMax = 64
 	// refusalTimeout is how long a client may take to read the 503 response to a refused connection.
 	refusalTimeout = 2 * time.Second
-	// connsPerNetworkMin is how many connections one IP network may always have open, as long as ConnsMax is not
-	// reached.
-	connsPerNetworkMin = 16
+
+	provenAddressLife = time.Hour
+	// One network's handshakes skip the queue only at this rate.
+	priorityHandshakesPerSecond = 20
+	priorityHandshakesBurst     = 100
 )
 
-var refusalResponse = func() []byte {
-	body := `{"error":{"code":"overloaded","message":"too many connections; nothing was changed","retry_after_ms":10000}}` + "\n"
-	return []byte(
-		"HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nRetry-After: 10\r\nConnection: close\r\nContent-Length: " +
-			strconv.Itoa(len(body)) + "\r\n\r\n" + body,
-	)
-}()
+// NewListener returns a Listener. It accepts nothing before Start.
+func NewListener(cfg ListenerConfig) *Listener {
+	l := &Listener{
+		cfg:                cfg,
+		closed:             make(chan struct{}, 1),
+		conns:              map[*Conn]struct{}{},
+		waiterAddresses:    NewRecentSet[netip.Addr](provenAddressLife),
+		priorityAddresses:  NewRecentSet[netip.Addr](provenAddressLife),
+		priorityHandshakes: NewNetworkBuckets(priorityHandshakesPerSecond, priorityHandshakesBurst),
+	}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	if cfg.TLS != nil {
+		l.tls = withQueuedHandshakes(cfg.TLS)
+	}
+	return l
+}
 
-// Open returns the number of open connections.
-func (l *Listener) Open() int64 { return l.open.Load() }
+// Start accepts connections in the background. When that ends, it calls ended with nil after Shutdown or Close, and
+// otherwise with the listener's error.
+func (l *Listener) Start(ended func(error)) {
+	l.wg.Go(func() { ended(l.accept()) })
+}
 
-// Refused returns how many connections were rejected for exceeding a limit.
-func (l *Listener) Refused() uint64 { return l.refused.Load() }
-
-// Accept returns the next connection that does not exceed the connection limits. It refuses the others.
-func (l *Listener) Accept() (net.Conn, error) {
-	for {
-		conn, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
+func (l *Listener) accept() error {
+	for l.awaitRoom() {
+		raw, err := l.cfg.Listener.Accept()
+		var temporary interface{ Temporary() bool }
+		switch {
+		case err == nil:
+			l.serve(raw)
+		case l.ctx.Err() != nil:
+		case errors.As(err, &temporary) && temporary.Temporary():
+			timing.Sleep(l.ctx, acceptRetry)
+		default:
+			return err
 		}
-		from := l.peer(conn)
-		if n := l.open.Add(1); n <= l.ConnsMax && l.networks.Take(from, 1, l.ConnsMax-n, connsPerNetworkMin) {
-			return &boundedConn{Conn: conn, listener: l, from: from}, nil
+	}
+	return nil
+}
+
+// awaitRoom returns true when another connection fits, and false when the listener stops.
+func (l *Listener) awaitRoom() bool {
+	for !l.makeRoom() {
+		select {
+		case <-l.closed:
+		case <-time.After(roomInterval):
+		case <-l.ctx.Done():
+			return false
 		}
-		l.open.Add(-1)
-		l.refused.Add(1)
-		if !l.Plaintext || l.refusing.Load() >= refusingMax {
-			_ = conn.Close()
+	}
+	return l.ctx.Err() == nil
+}
+
+// makeRoom releases idle connections if few are left, and reports whether another one fits now.
+func (l *Listener) makeRoom() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for c := l.nextToRelease(); c != nil; c = l.nextToRelease() {
+		c.release()
+	}
+	return int64(len(l.conns)) < l.cfg.ConnsMax
+}
+
+// nextToRelease returns an idle connection that must make room, or nil. The caller must hold l.mu.
+//
+// A quarter of the connections is kept available at the expense of visitors whose connections have settled, and a
+// sixteenth at the expense of any that has had an answer. Browsers do not repeat the first request of a connection.
+func (l *Listener) nextToRelease() *Conn {
+	available := l.cfg.ConnsMax - int64(len(l.conns)) + l.releasing
+	if available > l.cfg.ConnsMax/4 {
+		return nil
+	}
+	isUrgent := available <= l.cfg.ConnsMax/16
+	for kind := range idleKindCount {
+		oldest := l.idle[kind].Front()
+		if oldest == nil {
 			continue
 		}
-		l.refusing.Add(1)
-		l.refusalWriters.Go(func() {
-			defer l.refusing.Add(-1)
-			defer conn.Close()
-			_ = conn.SetDeadline(time.Now().Add(refusalTimeout))
-			// Read the request first. Closing with unread bytes would reset the connection, and the client would lose
-			// the response.
-			buf := make([]byte, 4<<10)
-			if _, err := conn.Read(buf); err == nil {
-				_, _ = conn.Write(refusalResponse)
-			}
-		})
+		c := oldest.Value.(*Conn)
+		hasSettled := time.Since(c.idleSince) >= settleTime
+		if hasSettled && kind != idlePriority || isUrgent && kind != idleUnused {
+			return c
+		}
+	}
+	return nil
+}
+
+// serve serves a new connection in the background, unless its network has too many.
+func (l *Listener) serve(raw net.Conn) {
+	c := &Conn{Conn: raw, listener: l, from: l.peer(raw)}
+	// Each connection has its own server, because net/http can send GOAWAY only by shutting a server down.
+	c.server = l.cfg.NewServer()
+	if !l.add(c) {
+		l.refuse(raw)
+		return
+	}
+	c.server.ConnState = c.setState
+	c.server.BaseContext = c.newContext
+	if c.usage == &l.singleUse {
+		c.server.SetKeepAlivesEnabled(false)
+		c.server.IdleTimeout = c.server.ReadHeaderTimeout
+	}
+	one := &oneConnListener{conn: c, addr: raw.LocalAddr()}
+	if l.tls != nil {
+		one.conn = tls.Server(c, l.tls)
+	}
+	_ = c.server.Serve(one) // returns after it has started the connection's goroutine
+	if one.conn != nil {    // the listener has stopped meanwhile
+		_ = c.Close()
 	}
 }
 
-// peer returns the connection's remote IP address. For a trusted proxy it returns the zero address, which is exempt
-// from the per-network limit.
+// add counts a new connection, unless its network has too many or the listener has stopped.
+func (l *Listener) add(c *Conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	notBusy := l.cfg.ConnsMax - int64(len(l.conns)) - 1
+	for kind := range l.idle {
+		notBusy += int64(l.idle[kind].Len())
+	}
+	switch {
+	case l.ctx.Err() != nil:
+		return false
+	case l.kept.Take(c.from, 1, notBusy, connsPerNetworkMin):
+		c.usage = &l.kept
+	case l.singleUse.Take(c.from, 1, notBusy/4, connsPerNetworkMin):
+		c.usage = &l.singleUse
+	default:
+		return false
+	}
+	l.conns[c] = struct{}{}
+	return true
+}
+
+// peer returns the connection's remote IP address, or the zero address for a trusted proxy.
 func (l *Listener) peer(conn net.Conn) netip.Addr {
 	peer, err := netip.ParseAddrPort(conn.RemoteAddr().String())
-	if addr := peer.Addr().Unmap(); err == nil && (l.IsTrustedProxy == nil || !l.IsTrustedProxy(addr)) {
+	if addr := peer.Addr().Unmap(); err == nil && (l.cfg.IsTrustedProxy == nil || !l.cfg.IsTrustedProxy(addr)) {
 		return addr
 	}
 	return netip.Addr{}
 }
 
-// Close stops accepting connections, and waits until the 503 responses to refused connections have been written.
-func (l *Listener) Close() error {
-	err := l.Listener.Close()
-	l.refusalWriters.Wait()
+var refusalResponse = func() []byte {
+	body := `{"error":{"code":"overloaded","message":"too many connections; nothing was changed","retry_after_ms":10000}}` + "\n"
+	return []byte("HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nRetry-After: 10\r\nRefresh: 10\r\n" +
+		"Connection: close\r\nContent-Length: " + strconv.Itoa(len(body)) + "\r\n\r\n" + body)
+}()
+
+// refuse closes a connection. Without TLS an answer costs nearly nothing, so it sends 503 first.
+func (l *Listener) refuse(conn net.Conn) {
+	l.refused.Add(1)
+	if l.tls != nil || l.refusing.Load() >= refusingMax {
+		_ = conn.Close()
+		return
+	}
+	l.refusing.Add(1)
+	l.wg.Go(func() {
+		defer l.refusing.Add(-1)
+		defer conn.Close()
+		_ = conn.SetDeadline(time.Now().Add(refusalTimeout))
+		// Read the request first. Closing with unread bytes would reset the connection, and the client would lose
+		// the response.
+		buf := make([]byte, 4<<10)
+		if _, err := conn.Read(buf); err == nil {
+			_, _ = conn.Write(refusalResponse)
+		}
+	})
+}
+
+// stop stops accepting and releasing connections, and returns the open ones.
+func (l *Listener) stop() ([]*Conn, error) {
+	l.mu.Lock()
+	l.cancel()
+	conns := slices.Collect(maps.Keys(l.conns))
+	l.mu.Unlock()
+	if err := l.cfg.Listener.Close(); !errors.Is(err, net.ErrClosed) {
+		return conns, err
+	}
+	return conns, nil
+}
+
+// Shutdown stops accepting connections, and closes each when its requests are answered. It returns ctx's error if ctx
+// ends before.
+func (l *Listener) Shutdown(ctx context.Context) error {
+	conns, err := l.stop()
+	var closing sync.WaitGroup
+	var isIncomplete atomic.Bool
+	for _, c := range conns {
+		closing.Go(func() {
+			if c.server.Shutdown(ctx) != nil {
+				isIncomplete.Store(true)
+			}
+		})
+	}
+	closing.Wait()
+	if isIncomplete.Load() {
+		return errors.Join(err, ctx.Err())
+	}
 	return err
 }
 
-type boundedConn struct {
-	net.Conn
-	listener *Listener
-	from     netip.Addr
-	once     sync.Once
+// Close stops accepting connections, and closes the open ones at once. It does not wait for their handlers.
+func (l *Listener) Close() error {
+	conns, err := l.stop()
+	for _, c := range conns {
+		_ = c.Close()
+	}
+	l.wg.Wait()
+	return err
 }
 
-func (c *boundedConn) Close() error {
-	c.once.Do(func() {
-		c.listener.open.Add(-1)
-		c.listener.networks.Release(c.from, 1)
-	})
-	return c.Conn.Close()
+// Open returns the number of open connections.
+func (l *Listener) Open() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return int64(len(l.conns))
 }
+
+// Refused returns how many connections were closed without an answer to their request: their network had too many, or
+// their handshake waited too long.
+func (l *Listener) Refused() uint64 { return l.refused.Load() }
+
+// Released returns how many idle connections were closed before their timeout.
+func (l *Listener) Released() uint64 { return l.released.Load() }
+
+// oneConnListener hands one connection to http.Server.Serve.
+type oneConnListener struct {
+	conn net.Conn // nil once it is accepted
+	addr net.Addr
+}
+
+func (l *oneConnListener) Accept() (net.Conn, error) {
+	conn := l.conn
+	if conn == nil {
+		return nil, net.ErrClosed
+	}
+	l.conn = nil
+	return conn, nil
+}
+
+func (l *oneConnListener) Close() error   { return nil }
+func (l *oneConnListener) Addr() net.Addr { return l.addr }

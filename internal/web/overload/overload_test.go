@@ -4,9 +4,8 @@ import (
 	"errors"
 	"maps"
 	"net/netip"
-	"runtime"
-	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -50,14 +49,14 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 	g := &Gate{Capacity: 100}
 	admitted := map[Class]int{}
 	for range 200 {
-		for _, c := range []Class{Buyer, Viewer, Waiter, Arrival} {
+		for _, c := range []Class{Buyer, Waiter, Arrival} {
 			if g.Enter(t.Context(), c, netip.Addr{}) == nil {
 				admitted[c]++
 			}
 		}
 	}
-	if !maps.Equal(admitted, map[Class]int{Arrival: 15, Waiter: 20, Viewer: 25, Buyer: 40}) {
-		t.Errorf("admitted: %v, want %+v", admitted, map[Class]int{Arrival: 15, Waiter: 20, Viewer: 25, Buyer: 40})
+	if !maps.Equal(admitted, map[Class]int{Arrival: 20, Waiter: 30, Buyer: 50}) {
+		t.Errorf("admitted: %v, want %+v", admitted, map[Class]int{Arrival: 20, Waiter: 30, Buyer: 50})
 	}
 	for range 1000 {
 		if err := errors.Join(g.Enter(t.Context(), Internal, netip.Addr{}), g.Enter(t.Context(), Staff, netip.Addr{})); err != nil {
@@ -74,52 +73,16 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 	}
 }
 
-// The throttle must refuse the least important requests until buyers' hold requests are fast again. In this simulation,
-// each priority class sends 1,000 requests per second, and holds are slow whenever the throttle admits more requests than
-// the CPU can handle.
-func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
-	var th throttle
-	now := time.Now()
-	for _, c := range []struct {
-		cpu  int
-		from Class // the lowest class that must not be throttled
-	}{{3700, Waiter}, {2900, Viewer}, {1000, Buyer}, {5000, Arrival}} {
-		var served [Staff]int
-		for range 40 {
-			served = [Staff]int{}
-			for range 1000 {
-				now = now.Add(time.Millisecond)
-				for class := range Staff {
-					if th.allow(class, now) {
-						served[class]++
-					}
-				}
-			}
-			th.adjust(served[Arrival]+served[Waiter]+served[Viewer]+served[Buyer] > c.cpu)
+func TestRecentSetCountsFromTheLastAdd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewRecentSet[int](time.Hour)
+		s.Add(1)
+		s.Add(2)
+		time.Sleep(40 * time.Minute)
+		s.Add(2)
+		time.Sleep(40 * time.Minute)
+		if got := [...]bool{s.Has(1), s.Has(2), s.Has(3)}; got != [...]bool{false, true, false} {
+			t.Errorf("has the old, the renewed and the unknown key: got %v, want only the renewed one", got)
 		}
-		for class, n := range served {
-			if (n == 1000) != (Class(class) >= c.from) || n < rateFloor {
-				t.Errorf("CPU for %d requests: served %v", c.cpu, served)
-			}
-		}
-	}
-}
-
-func TestBusyGoroutinesShowCPUSaturation(t *testing.T) {
-	var th throttle
-	th.cpuSaturated()
-	var wg sync.WaitGroup
-	for range 16 * runtime.GOMAXPROCS(0) {
-		wg.Go(func() {
-			for range 16 {
-				for began := time.Now(); time.Since(began) < time.Millisecond; {
-				}
-				runtime.Gosched()
-			}
-		})
-	}
-	wg.Wait()
-	if !th.cpuSaturated() {
-		t.Error("sixteen goroutines for each processor were not noticed")
-	}
+	})
 }

@@ -172,6 +172,17 @@ func ParseToken(text string, keys mac.Keys, event holdfast.EventID) (Token, erro
 	return t, nil
 }
 
+// ClaimedEvent returns the event that a token names, or 0, without verifying anything.
+func ClaimedEvent(text string) holdfast.EventID {
+	const firstChars = 8 // of the payload, which begins with the event
+	payloadText, _, _, _ := splitToken(text)
+	first, err := b64.DecodeString(payloadText[:min(len(payloadText), firstChars)])
+	if err != nil || len(first) < 4 {
+		return 0
+	}
+	return holdfast.EventID(binary.LittleEndian.Uint32(first))
+}
+
 func splitToken(text string) (payload, macText, signature string, ok bool) {
 	if len(text) > tokenCharsMax {
 		return "", "", "", false

@@ -171,10 +171,9 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 	if token := p.PostFormValue("token"); token != "" {
 		return s.recoverEntry(p, token, true)
 	}
-	// Under overload, new visitors are refused before those who already wait. Both use this form, and the route has the
-	// priority of waiting visitors, so check the stricter limit for new visitors here.
+	// New visitors and those who wait both use this form. A hold or a token of somebody else gives a join no priority.
 	if _, waiting := s.EntryEvenIfExpired(p); !waiting {
-		if err := s.cfg.Gate.Demote(r.Context(), r.Address); err != nil {
+		if err := r.Demote(); err != nil {
 			return err
 		}
 	}

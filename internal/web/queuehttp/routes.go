@@ -11,25 +11,25 @@ import (
 // Routes lists the waiting room's part of the API, and its pages. holdWish takes over a visitor who enters the shop
 // with a saved wish.
 func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
-	routes.Add("GET /api/v1/keys", server.Viewer, s.publicKeys)
-	routes.Add("GET /api/v1/events/{event}/draw", server.Arrival, s.getDraw)
+	routes.Add("GET /api/v1/keys", server.Shared, s.publicKeys)
+	routes.Add("GET /api/v1/events/{event}/draw", server.Visit, s.getDraw)
 	routes.Add("GET /api/v1/events/{event}/queue/challenge", server.Join, s.getChallenge)
-	routes.Add("GET /api/v1/events/{event}/queue", server.Waiter, s.getQueue)
+	routes.Add("GET /api/v1/events/{event}/queue", server.Shared, s.getQueue)
 	routes.Add("POST /api/v1/events/{event}/queue", server.Join, s.joinQueue)
-	routes.Add("GET /api/v1/events/{event}/queue/entry", server.Waiter, s.getQueueEntry)
-	routes.Add("DELETE /api/v1/events/{event}/queue/entry", server.Waiter, s.leaveQueue)
-	routes.Add("POST /api/v1/events/{event}/queue/activity", server.Buyer, s.postActivity)
+	routes.Add("GET /api/v1/events/{event}/queue/entry", server.Visit, s.getQueueEntry)
+	routes.Add("DELETE /api/v1/events/{event}/queue/entry", server.Visit, s.leaveQueue)
+	routes.Add("POST /api/v1/events/{event}/queue/activity", server.Visit, s.postActivity)
 
-	routes.Add("GET /e/{event}/queue", server.Waiter, server.SeatMapPage(s.queuePage))
-	routes.Add("GET /e/{event}/queue/shared", server.Waiter, s.sharedQueuePage)
-	routes.Add("POST /e/{event}/queue", server.Waiter, func(r *server.Request) error {
+	routes.Add("GET /e/{event}/queue", server.Visit, server.SeatMapPage(s.queuePage))
+	routes.Add("GET /e/{event}/queue/shared", server.Shared, s.sharedQueuePage)
+	routes.Add("POST /e/{event}/queue", server.Visit, func(r *server.Request) error {
 		return s.joinForm(r, holdWish)
 	})
-	routes.Add("POST /e/{event}/queue/leave", server.Waiter, server.Form(s.leaveForm))
-	routes.Add("GET /e/{event}/wish", server.Waiter, server.SeatMapPage(s.wishPage))
-	routes.Add("POST /e/{event}/wish", server.Waiter, server.Form(s.wishForm))
-	routes.Add("GET /e/{event}/draw", server.Arrival, server.Page(s.drawPage))
-	routes.Add("GET /e/{event}/delay", server.Arrival, server.Page(s.delayPage))
+	routes.Add("POST /e/{event}/queue/leave", server.Visit, server.Form(s.leaveForm))
+	routes.Add("GET /e/{event}/wish", server.Visit, server.SeatMapPage(s.wishPage))
+	routes.Add("POST /e/{event}/wish", server.Visit, server.Form(s.wishForm))
+	routes.Add("GET /e/{event}/draw", server.Visit, server.Page(s.drawPage))
+	routes.Add("GET /e/{event}/delay", server.Visit, server.Page(s.delayPage))
 	for i, route := range routes {
 		routes[i].Handler = inRoom(route.Handler)
 		if strings.HasPrefix(route.Pattern, "GET /e/") {

@@ -51,7 +51,6 @@ type Config struct {
 	PollsPerSecond   int
 	SessionPerSecond float64
 	SessionBurst     int
-	Gate             *overload.Gate
 	Draining         func() bool // reports whether the frontend is about to stop
 
 	Log *slog.Logger

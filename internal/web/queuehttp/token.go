@@ -79,29 +79,41 @@ func (s *Service) ParseToken(text string, event *eventcache.Event) (queue.Token,
 	return t, err
 }
 
-// ClassOfVisitor returns Buyer if the browser has a valid token of an admitted entry, Waiter if it has another valid
-// token, and otherwise Arrival. It looks only at events that this frontend has cached. If the path names an event, only a
-// token of its waiting room counts, because tokens of a quiet event are easy to get.
-func (s *Service) ClassOfVisitor(r *server.Request) overload.Class {
-	class := overload.Arrival
+// Proof returns the class Buyer if the request has the token of an entry whose turn has come, Waiter if it has another
+// token, and otherwise Arrival. A token may have expired, because waiting does not renew it. Proof looks only at events
+// that this frontend has cached. If the path names an event, only a token of its waiting room counts, because tokens of a
+// quiet event are easy to get.
+func (s *Service) Proof(r *server.Request) (proof server.Proof) {
 	name := r.PathValue("event")
-	cookies := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, cookieToken) })
-	for _, c := range cookies[:min(len(cookies), tokenCookiesMax)] {
-		id, _ := strconv.ParseUint(strings.TrimPrefix(c.Name, cookieToken), 10, 64) // no event has the id 0
-		event := s.cfg.Events.IfCached(holdfast.EventID(id))
+	for _, text := range queueTokenTexts(r) {
+		event := s.cfg.Events.IfCached(queue.ClaimedEvent(text))
 		if event == nil || name != "" && !isRoomOf(event, name) {
 			continue
 		}
-		token, err := s.ParseToken(c.Value, event)
-		if err != nil || token.Expired(s.cfg.Now()) {
+		token, err := s.ParseToken(text, event)
+		if err != nil {
 			continue
 		}
-		if token.State == queue.TokenAdmitted {
-			return overload.Buyer
+		state := token.Status(event.Queue(), nil).State
+		if state == holdfast.QueueEntryCalled || state == holdfast.QueueEntryAdmitted {
+			return server.Proof{Class: overload.Buyer, Key: token.Key}
 		}
-		class = overload.Waiter
+		proof.Class = overload.Waiter
 	}
-	return class
+	return proof
+}
+
+// queueTokenTexts returns the request's queue tokens, of any event.
+func queueTokenTexts(r *server.Request) (texts []string) {
+	if r.Visitor.Token != "" {
+		return []string{r.Visitor.Token}
+	}
+	for _, c := range r.Cookies() {
+		if strings.HasPrefix(c.Name, cookieToken) && len(texts) < tokenCookiesMax {
+			texts = append(texts, c.Value)
+		}
+	}
+	return texts
 }
 
 // isRoomOf reports whether room keeps the queue of the event with this name or id.

@@ -5,25 +5,22 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/errortext"
-	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
-	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
-// guard wraps a handler in the limit on concurrent requests and the route's rate limit, and sends the handler's error,
+// guard wraps a handler in the route's rate limit and the overload controller, and sends the handler's error,
 // if any, as the response. It reads the request body first, so that slow uploads do not count toward the concurrency
 // limit.
 func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
-	perAddress := s.perAddress[limits.rate]
 	return func(w http.ResponseWriter, from *http.Request) {
 		r := s.NewRequest(w, from)
+		handshakeWait := r.Conn().BeginRequest()
 		if !limits.handlerReads && r.ContentLength != 0 {
 			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
@@ -34,69 +31,57 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 			}
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
-		wait, withinLimit := perAddress.Take(r.Address)
-		c := limits.class
-		if withinLimit && c < limits.classMax && s.cfg.ClassOfVisitor != nil {
-			c = min(max(c, s.cfg.ClassOfVisitor(r)), limits.classMax)
-		}
-		if err := s.enter(r, c, withinLimit); err != nil {
-			if err := s.shed(r, c, err); err != nil {
-				r.fail(err)
-			}
+		if err := s.admit(r, limits, handshakeWait); err != nil {
+			s.shed(r, err)
 			return
 		}
-		defer s.cfg.Gate.Leave(c, r.Address)
-		if !withinLimit {
-			r.fail(r.LimitExceeded(wait, "too_many_requests",
-				"too many requests from your address; nothing was changed"))
-			return
-		}
+		defer s.cfg.Gate.Leave(r.class, r.Address)
 		if err := next(r); err != nil {
 			r.fail(err)
 		}
 	}
 }
 
-// enter asks the gate. A request over its address's rate limit must not take a turn from the arrivals that wait.
-func (s *Server) enter(r *Request, c overload.Class, withinLimit bool) error {
-	if !withinLimit && c == overload.Arrival && s.cfg.Gate.WaitingArrivals() > 0 {
-		return s.cfg.Gate.Refuse(c)
-	}
-	return s.cfg.Gate.Enter(r.Context(), c, r.Address)
-}
+// handshakeWaitLong is the wait for a handshake from which new visitors are asked to come back later. Otherwise the
+// wait would grow until browsers give up and show their error page.
+const handshakeWaitLong = 12 * time.Second
 
-// shed responds to a request that was rejected because of overload. Rejecting must be cheaper than serving, so the
-// error page is cached for all visitors and sets no cookie.
-func (s *Server) shed(r *Request, c overload.Class, refusal error) error {
-	if !IsPage(r.Request) || r.Method != http.MethodGet {
+// admit sets the request's class, and returns an error unless it may run. If it may, the caller must leave the gate.
+func (s *Server) admit(r *Request, limits Limits, handshakeWait time.Duration) error {
+	if wait, ok := s.perAddress[limits.rate].Take(r.Address); !ok {
+		return r.LimitExceeded(wait, "too_many_requests", "too many requests from your address; nothing was changed")
+	}
+	r.class = limits.class
+	if r.class < limits.classMax {
+		proven := s.provenClass(r)
+		r.Conn().Prove(proven)
+		r.class = min(max(r.class, proven), limits.classMax)
+	}
+	if r.class == overload.Arrival && r.Method == http.MethodGet && handshakeWait >= handshakeWaitLong {
+		refusal := s.cfg.Gate.Refuse(r.class)
+		refusal.RetryAfter = handshakeWait + rand.N(2*handshakeWait)
 		return refusal
 	}
-	status, body := HTTPError(refusal)
-	l := r.Language()
-	ancestors := r.errorAncestors()
-	out, err := s.overloadPages.Get(l.Tag+c.String()+strings.Join(ancestors, " "), func() (httpcache.Response, error) {
-		var b bytes.Buffer
-		err := s.cfg.Pages.Error(&b, page.ErrorView{
-			Frame:        page.Frame{Locale: l, CSRF: page.SharedCSRF, Theme: s.cfg.Brands.OfShop(r.Context()).Look(l)},
-			Status:       status,
-			Title:        l.Text(errorTitles[status]),
-			Message:      errortext.Of(l, status, body.Code, body.Subcode),
-			Code:         body.Code,
-			RetryAfterMs: body.RetryAfterMs,
-		})
-		return httpcache.Response{
-			Body:   b.Bytes(),
-			Policy: s.cfg.Pages.Policy(page.PolicyOptions{Ancestors: ancestors}),
-		}, err
-	})
-	if err != nil {
-		return err
-	}
-	s.metrics.refusals.WithLabelValues(body.Code).Inc()
-	retryAfter(r.Writer.Header(), body.RetryAfterMs)
-	r.Writer.Header().Set("Refresh", r.Writer.Header().Get("Retry-After"))
-	return r.html(status, out)
+	return s.cfg.Gate.Enter(r.Context(), r.class, r.Address)
 }
+
+// Demote applies the limits of the class Arrival to a request that turns out to be a new visitor's.
+func (r *Request) Demote() error {
+	if r.class == overload.Arrival {
+		return nil
+	}
+	gate := r.server.cfg.Gate
+	resume := gate.Suspend(r.Address) // while it waits, it must not take the capacity of others
+	defer resume()
+	err := gate.Enter(r.Context(), overload.Arrival, r.Address)
+	if err == nil {
+		gate.Leave(overload.Arrival, r.Address)
+	}
+	return err
+}
+
+// Conn returns the request's connection, which may be nil.
+func (r *Request) Conn() *overload.Conn { return overload.ConnOf(r.Context()) }
 
 var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid",
 	"the request did not arrive completely in time; nothing was changed: send it again").WithSubcode("body_too_slow")

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
 
 // Handler answers a request. It either writes a response or returns an error, which the Server then writes.
@@ -34,7 +35,8 @@ type Request struct {
 	// SessionRecord is what the waiting room has read about the visitor for this request, or nil.
 	SessionRecord *holdfast.Visitor
 
-	isOfCrowd bool // Address is that of a simulated visitor: see Config.CrowdAddress
+	class     overload.Class // with which the request was admitted
+	isOfCrowd bool           // Address is that of a simulated visitor: see Config.CrowdAddress
 }
 
 // idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.

@@ -36,7 +36,7 @@ func (routes *Routes) AddUnchecked(pattern string, limits Limits, handler Handle
 // serve a route. It panics if a route has no limits, or if patterns conflict.
 func (s *Server) Handler(routes Routes) http.Handler {
 	mux := http.NewServeMux()
-	unknown := Route{Pattern: anyPattern, Limits: Arrival, Unchecked: true, Handler: func(r *Request) error {
+	unknown := Route{Pattern: anyPattern, Limits: Visit, Unchecked: true, Handler: func(r *Request) error {
 		if allowed := allowedMethods(mux, r.Request); allowed != "" {
 			r.Writer.Header().Set("Allow", allowed)
 			return errMethod

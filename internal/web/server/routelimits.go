@@ -11,7 +11,7 @@ import (
 // makes them, and Server.Handler refuses a route without them. There is no value that means "unlimited".
 type Limits struct {
 	class        overload.Class
-	classMax     overload.Class // the highest to which Config.ClassOfVisitor raises a request
+	classMax     overload.Class // the highest to which a visitor's proof raises a request
 	rate         Rate
 	bodyBytesMax int64
 	handlerReads bool // see ReadByHandler
@@ -44,17 +44,16 @@ func (l Limits) raisedUpTo(class overload.Class) Limits {
 // ShortBodyBytesMax is enough for any form or API request of a visitor.
 const ShortBodyBytesMax = 16 << 10
 
-// The limits of most routes, named after their class.
+// The limits of most routes.
 var (
 	// Join has the class Arrival for every visitor, so that one queue entry does not help to get another sooner. That
 	// includes the start of a sign-in, because an account is good for all events.
 	Join = NewLimits(overload.Arrival, VisitorRate, ShortBodyBytesMax)
-	// Arrival is for what mostly new visitors request. Those who wait or buy keep their own class.
-	Arrival = Join.raisedUpTo(overload.Buyer)
-	Waiter  = NewLimits(overload.Waiter, VisitorRate, ShortBodyBytesMax)
-	Viewer  = NewLimits(overload.Viewer, VisitorRate, ShortBodyBytesMax)
-	Buyer   = NewLimits(overload.Buyer, VisitorRate, ShortBodyBytesMax)
-	Staff   = NewLimits(overload.Staff, VisitorRate, ShortBodyBytesMax)
+	// Visit has the class that the visitor proves: see proof.go.
+	Visit = Join.raisedUpTo(overload.Buyer)
+	// Shared is for a prepared response that all who wait or buy need. A cache asks for it without their cookies.
+	Shared = NewLimits(overload.Waiter, VisitorRate, ShortBodyBytesMax).raisedUpTo(overload.Buyer)
+	Staff  = NewLimits(overload.Staff, VisitorRate, ShortBodyBytesMax)
 )
 
 // Forwarded is for what edge frontends send to a payment frontend.

@@ -6,7 +6,7 @@
 // the cluster, and writes the response. If it returns an error, errors.go translates that to an HTTP status and a
 // message, which says what happened to the visitor's seats and when to retry.
 //
-// Under load, package overload refuses new visitors first, then polls, and buyers last.
+// Under load, visitors who prove a turn or a hold (proof.go) go first, and package overload queues the others.
 package server
 
 import (
@@ -25,7 +25,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
-	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
@@ -44,7 +43,7 @@ type Config struct {
 	Origins        []string
 	ReturnTo       []string
 
-	Gate   *overload.Gate // sheds load by the class of each route
+	Gate   *overload.Gate // queues and sheds requests by their class
 	Budget *budget.Budget // nil admits all work
 	Rates  RateLimits     // limit the requests of each client network
 
@@ -52,8 +51,8 @@ type Config struct {
 	Tracer   *tracing.Tracer
 	Log      *slog.Logger
 	Now      func() time.Time
-	// ClassOfVisitor returns the priority that a request's cookies prove, without any I/O. It may be nil.
-	ClassOfVisitor func(*Request) overload.Class
+	// QueueProof returns what a request's queue tokens prove, without any I/O. It may be nil.
+	QueueProof func(*Request) Proof
 	// CrowdAddress returns the imagined address of a visitor in a rehearsal. It may be nil.
 	CrowdAddress func(http.ResponseWriter, *http.Request) (_ netip.Addr, isOfCrowd bool)
 }
@@ -63,15 +62,18 @@ type Server struct {
 	cfg           Config
 	metrics       *metrics
 	perAddress    [rateEnd]*overload.NetworkBuckets
-	overloadPages httpcache.Cache // cached error pages for load shedding
-	uploads       atomic.Int64    // requests whose body is being read
-	overLimit     atomic.Uint64   // requests refused by a per-IP or per-buyer limit
-	proxyWarning  sync.Once       // warns once about a proxy that is not in Config.TrustedProxies
+	holders       *overload.RecentSet[[32]byte] // the visitors who were seen with a hold
+	buyerRequests *overload.Buckets[[32]byte]   // those with the class Buyer, by Proof.Key
+	uploads       atomic.Int64                  // requests whose body is being read
+	overLimit     atomic.Uint64                 // requests refused by a per-IP or per-buyer limit
+	proxyWarning  sync.Once                     // warns once about a proxy that is not in Config.TrustedProxies
 }
 
 // New returns a Server. It starts no goroutine.
 func New(cfg Config) *Server {
 	s := &Server{cfg: cfg, metrics: newMetrics(cfg.Registry)}
+	s.holders = overload.NewRecentSet[[32]byte](holderLife)
+	s.buyerRequests = overload.NewBuckets[[32]byte](buyerRequestsPerSecond, buyerRequestsBurst)
 	for rate := VisitorRate; rate < rateEnd; rate++ {
 		s.perAddress[rate] = overload.NewNetworkBuckets(cfg.Rates[rate].PerSecond, cfg.Rates[rate].Burst)
 	}

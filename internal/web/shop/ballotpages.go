@@ -260,8 +260,8 @@ func (s *Service) ballotForm(p *server.PageRequest) error {
 // answerBallotForm writes a response, or returns an error. back is the URL of the page.
 func (s *Service) answerBallotForm(p *server.PageRequest, back string) error {
 	action := p.PostFormValue("action")
-	if action == "link" { // the route has the priority of entrants
-		if err := s.cfg.Gate.Demote(p.Context(), p.Address); err != nil {
+	if action == "link" { // it begins a sign-in: see server.Join
+		if err := p.Demote(); err != nil {
 			return err
 		}
 		return s.cfg.SignIn.SendConfirmation(p.Request, back)

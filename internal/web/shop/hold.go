@@ -345,6 +345,7 @@ func (s *Service) getHold(r *server.Request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
+	r.RememberHolder()
 	out := s.newHoldResponse(r.Event.Settings(), hold)
 	out.Extendable = mayExtend(r, hold)
 	return r.JSON(http.StatusOK, out)
@@ -406,7 +407,11 @@ func (s *Service) OpenHold(p *server.PageRequest) (holdfast.Hold, bool) {
 	}
 	ifOpen := func(id holdfast.HoldID) (holdfast.Hold, bool) {
 		h, err := s.cfg.Checkout.HoldOfBuyer(p.Context(), p.Event.Ref, key.Buyer(), id)
-		return h, err == nil && h.State != holdfast.HoldSold
+		isOpen := err == nil && h.State != holdfast.HoldSold
+		if isOpen {
+			p.RememberHolder()
+		}
+		return h, isOpen
 	}
 	if id, ok := LastHold(p); ok {
 		if h, ok := ifOpen(id); ok {

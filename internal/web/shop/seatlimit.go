@@ -50,6 +50,7 @@ func (s *Service) LimitSeats(r *server.Request, ref client.HoldRef,
 			return
 		}
 		seats := slices.DeleteFunc(slices.Clone(hold.Seats), r.Event.Settings().Layout.IsAddOn)
+		r.RememberHolder()
 		s.cfg.Holds.Confirm(r.Event.Ref.ID, r.Address, hold.ID, len(seats), taken, now.Add(hold.Remaining))
 	}, nil
 }

@@ -58,7 +58,7 @@ func (s *Service) streamEvent(r *server.Request) error {
 	n := s.streams.Add(1)
 	if n > streamsMax || s.cfg.Draining() ||
 		!s.streamUsage.Take(r.Address, 1, streamsMax-n, streamsPerNetworkMin) {
-		return s.cfg.Gate.Refuse(overload.Viewer)
+		return s.cfg.Gate.Refuse(overload.Waiter)
 	}
 	defer s.streamUsage.Release(r.Address, 1)
 	h := r.Writer.Header()

@@ -1,0 +1,193 @@
+package overload
+
+import (
+	"container/list"
+	"context"
+	"runtime"
+	"sync"
+	"time"
+)
+
+// This file queues work that can wait, and releases it whenever a core has nothing else to do.
+//
+// Go's scheduler has no priorities. If it had all handshakes and requests of a rush, each step of a buyer's request
+// would wait behind them. So that work waits here, and is released in rounds. A round lasts as long as the scheduler
+// needs to run what it has (see Probe). Queued work therefore gets the CPU time that buyers leave, however much the
+// machine or the container gives, and there is no rate to estimate. On an idle process a round takes microseconds.
+//
+// CockroachDB's admission control likewise keeps its queue outside the scheduler. As in CoDel (RFC 8289), the time in
+// the queue is the sign of overload.
+
+// A lane is a first-in, first-out queue. Each round serves every lane, so that none can starve another.
+type lane int
+
+const (
+	arrivalRequests lane = iota
+	waiterRequests
+	arrivalHandshakes
+	waiterHandshakes
+	laneCount
+)
+
+var (
+	requestLanes   = [Buyer]lane{Arrival: arrivalRequests, Waiter: waiterRequests}
+	handshakeLanes = [Buyer]lane{Arrival: arrivalHandshakes, Waiter: waiterHandshakes}
+)
+
+// A quota says how much of a lane one round releases for each core: min, and one more for each step that the oldest
+// has waited. A long wait thus takes time from the buyers, to which the waiting room reacts by calling fewer.
+type quota struct {
+	min, max int
+	step     time.Duration
+}
+
+// Requests have the larger quota, because each handshake leads to several, and begun work should end first.
+var (
+	requestQuota   = quota{min: 4, max: 64, step: 20 * time.Millisecond}
+	handshakeQuota = quota{min: 1, max: 16, step: time.Second}
+	quotas         = [laneCount]quota{
+		arrivalRequests:   requestQuota,
+		waiterRequests:    requestQuota,
+		arrivalHandshakes: handshakeQuota,
+		waiterHandshakes:  handshakeQuota,
+	}
+)
+
+// backlog has the queued work. Work is queued only during a round, and rounds go on until all lanes are empty.
+type backlog struct {
+	mu      sync.Mutex
+	begun   chan struct{} // tells run that a round has begun; nil unless run is running
+	inRound bool
+	lanes   [laneCount]list.List // of *queued
+}
+
+type queued struct {
+	since    time.Time
+	released chan struct{}
+}
+
+// tryPass reports whether work may start at once. That work begins a round.
+func (b *backlog) tryPass() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.beginRound()
+}
+
+// beginRound is tryPass for a caller that holds b.mu.
+func (b *backlog) beginRound() bool {
+	if b.inRound {
+		return false
+	}
+	if b.begun != nil {
+		b.inRound = true
+		b.begun <- struct{}{}
+	}
+	return true
+}
+
+// wait reports whether the work was released before the timeout and before ctx ended.
+func (b *backlog) wait(ctx context.Context, l lane, timeout time.Duration) bool {
+	b.mu.Lock()
+	if b.beginRound() {
+		b.mu.Unlock()
+		return true
+	}
+	work := &queued{since: time.Now(), released: make(chan struct{})}
+	element := b.lanes[l].PushBack(work)
+	b.mu.Unlock()
+
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	select {
+	case <-work.released:
+		return true
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lanes[l].Remove(element) // does nothing if the work was released meanwhile
+	return false
+}
+
+// run releases the queued work until ctx ends. From then on nothing is queued.
+func (b *backlog) run(ctx context.Context, probe Probe) {
+	begun := make(chan struct{}, 1)
+	b.mu.Lock()
+	b.begun = begun
+	b.mu.Unlock()
+	defer b.stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-begun:
+		}
+		for more := true; more && ctx.Err() == nil; more = b.nextRound() {
+			probe.Yield()
+		}
+	}
+}
+
+// nextRound releases each lane's quota. It returns false, and begins no round, if all lanes are empty.
+func (b *backlog) nextRound() bool {
+	cores := runtime.GOMAXPROCS(0)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.inRound = false
+	for l, q := range quotas {
+		if oldest := b.lanes[l].Front(); oldest != nil {
+			steps := int(time.Since(oldest.Value.(*queued).since) / q.step)
+			b.release(lane(l), cores*min(q.min+steps, q.max))
+			b.inRound = true
+		}
+	}
+	return b.inRound
+}
+
+// release releases the oldest work of a lane. The caller must hold b.mu.
+func (b *backlog) release(l lane, count int) {
+	waiting := &b.lanes[l]
+	for range min(count, waiting.Len()) {
+		close(waiting.Remove(waiting.Front()).(*queued).released)
+	}
+}
+
+func (b *backlog) stop() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.begun = nil
+	b.inRound = false
+	for l := range laneCount {
+		b.release(l, b.lanes[l].Len())
+	}
+}
+
+// Run releases queued work, and measures the load, until ctx ends. It closes the two probes that it gets from newProbe,
+// and fails only if it gets none. A Gate that does not run queues nothing, and reports a load of 0.
+func (g *Gate) Run(ctx context.Context, newProbe func() (Probe, error)) error {
+	forRounds, err := newProbe()
+	if err != nil {
+		return err
+	}
+	defer forRounds.Close()
+	forLoad, err := newProbe()
+	if err != nil {
+		return err
+	}
+	defer forLoad.Close()
+
+	var measuring sync.WaitGroup
+	defer measuring.Wait()
+	measuring.Go(func() { g.load.run(ctx, forLoad) })
+	g.backlog.run(ctx, forRounds)
+	return nil
+}
+
+// WaitingHandshakes is the number of queued TLS handshakes.
+func (g *Gate) WaitingHandshakes() int {
+	b := &g.backlog
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.lanes[arrivalHandshakes].Len() + b.lanes[waiterHandshakes].Len()
+}

@@ -1,0 +1,247 @@
+package overload
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// This file follows one connection from its handshake to its release.
+
+// Conn is a connection of a Listener. Handlers tell it what they learn about its user. Its methods are safe for
+// concurrent use. Those that handlers call do nothing on a nil Conn.
+type Conn struct {
+	net.Conn
+	listener *Listener
+	server   *http.Server
+	from     netip.Addr    // zero for a trusted proxy
+	usage    *NetworkUsage // counts it
+
+	// The listener's mutex guards the fields below.
+	handshakeWait time.Duration // in the Gate's queue
+	hasHadRequest bool
+	class         Class // the highest that a request has proved
+	isNeeded      bool  // false if the next request is far away
+	isReleased    bool
+
+	idleElement *list.Element // nil unless it is idle
+	idleKind    idleKind
+	idleSince   time.Time
+	releaser    *time.Timer // runs while it is idle and not needed
+}
+
+const (
+	// handshakeWaitMax is just below the 30 s after which Chromium and Firefox give a handshake up.
+	handshakeWaitMax = 28 * time.Second
+	// nextRequestMax is the longest pause for which a connection is worth its memory. A resumed handshake costs about
+	// 1 ms of CPU time, and an idle HTTP/2 connection about 70 kB.
+	nextRequestMax = 30 * time.Second
+)
+
+type connKey struct{}
+
+func (c *Conn) newContext(net.Listener) context.Context {
+	return context.WithValue(context.Background(), connKey{}, c)
+}
+
+// ConnOf returns the connection of a request's context, or nil if no Listener has served the request.
+func ConnOf(ctx context.Context) *Conn {
+	c, _ := ctx.Value(connKey{}).(*Conn)
+	return c
+}
+
+// withQueuedHandshakes returns a copy of cfg that waits for the Gate before the expensive part of each handshake.
+func withQueuedHandshakes(cfg *tls.Config) *tls.Config {
+	queued := cfg.Clone()
+	queued.NextProtos = slices.Clone(cfg.NextProtos)
+	for _, protocol := range []string{"h2", "http/1.1"} {
+		if !slices.Contains(queued.NextProtos, protocol) {
+			queued.NextProtos = append(queued.NextProtos, protocol)
+		}
+	}
+	queued.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if err := hello.Conn.(*Conn).awaitHandshake(); err != nil || cfg.GetConfigForClient == nil {
+			return nil, err
+		}
+		return cfg.GetConfigForClient(hello)
+	}
+	return queued
+}
+
+var errHandshakeShed = errors.New("the frontend is too busy for a handshake")
+
+func (c *Conn) awaitHandshake() error {
+	l := c.listener
+	class := c.handshakeClass()
+	if class >= Buyer {
+		return nil
+	}
+	began := time.Now()
+	if !l.cfg.Gate.backlog.wait(l.ctx, handshakeLanes[class], handshakeWaitMax) {
+		l.refused.Add(1)
+		return errHandshakeShed
+	}
+	l.mu.Lock()
+	c.handshakeWait = time.Since(began)
+	l.mu.Unlock()
+	if timeout := c.server.ReadHeaderTimeout; timeout > 0 { // the wait was not the client's fault
+		return c.SetDeadline(time.Now().Add(timeout))
+	}
+	return nil
+}
+
+func (c *Conn) handshakeClass() Class {
+	if !c.from.IsValid() {
+		return Internal
+	}
+	l := c.listener
+	if l.priorityAddresses.Has(c.from) {
+		if _, withinRate := l.priorityHandshakes.Take(c.from); withinRate {
+			return Buyer
+		}
+		return Waiter
+	}
+	if l.waiterAddresses.Has(c.from) {
+		return Waiter
+	}
+	return Arrival
+}
+
+// BeginRequest must be called for each request. For the connection's first one, it returns how long the handshake was
+// queued, and otherwise 0.
+func (c *Conn) BeginRequest() (handshakeWait time.Duration) {
+	if c == nil {
+		return 0
+	}
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	if c.hasHadRequest {
+		return 0
+	}
+	c.hasHadRequest = true
+	c.isNeeded = true
+	return c.handshakeWait
+}
+
+// Prove records that a request on the connection has proved a class. From Buyer on, the connection is released last. The
+// next handshakes of its address have that class too.
+func (c *Conn) Prove(class Class) {
+	if c == nil || !c.from.IsValid() {
+		return
+	}
+	l := c.listener
+	l.mu.Lock()
+	isNew := class > c.class
+	c.class = max(c.class, class)
+	c.isNeeded = c.isNeeded || class >= Buyer
+	l.mu.Unlock()
+	switch {
+	case !isNew:
+	case class >= Buyer:
+		l.priorityAddresses.Add(c.from)
+	default:
+		l.waiterAddresses.Add(c.from)
+	}
+}
+
+// ExpectNextRequest says when the client will probably ask again. If that is far away, the connection is released once
+// it has been idle for a moment, unless it is a proxy's, or has proved the class Buyer or a higher one.
+func (c *Conn) ExpectNextRequest(after time.Duration) {
+	if c == nil || !c.from.IsValid() {
+		return
+	}
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	c.isNeeded = after <= nextRequestMax || c.class >= Buyer
+}
+
+// setState is the hook http.Server.ConnState.
+func (c *Conn) setState(_ net.Conn, state http.ConnState) {
+	l := c.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c.endIdle()
+	if _, isOpen := l.conns[c]; state != http.StateIdle || c.isReleased || !isOpen {
+		return
+	}
+	switch {
+	case !c.hasHadRequest:
+		c.idleKind = idleUnused
+	case c.class < Buyer && c.from.IsValid():
+		c.idleKind = idleVisitor
+	default:
+		c.idleKind = idlePriority
+	}
+	c.idleSince = time.Now()
+	c.idleElement = l.idle[c.idleKind].PushBack(c)
+	if c.hasHadRequest && !c.isNeeded {
+		c.releaser = time.AfterFunc(settleTime, c.releaseIfSettled)
+	}
+}
+
+// endIdle takes the connection off its list of idle ones. The caller must hold the listener's mutex.
+func (c *Conn) endIdle() {
+	if c.idleElement != nil {
+		c.listener.idle[c.idleKind].Remove(c.idleElement)
+		c.idleElement = nil
+	}
+	if c.releaser != nil {
+		c.releaser.Stop()
+		c.releaser = nil
+	}
+}
+
+func (c *Conn) releaseIfSettled() {
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	if c.idleElement != nil && time.Since(c.idleSince) >= settleTime {
+		c.release()
+	}
+}
+
+// release ends an idle connection in a way that loses no request: HTTP/2 sends GOAWAY, and HTTP/1.1 closes. Closing an
+// idle HTTP/2 connection without GOAWAY makes Firefox fail the POST that it has just sent. The caller must hold the
+// listener's mutex.
+func (c *Conn) release() {
+	l := c.listener
+	c.endIdle()
+	if l.ctx.Err() != nil { // Shutdown or Close ends it
+		return
+	}
+	c.isReleased = true
+	l.releasing++
+	l.released.Add(1)
+	l.wg.Go(func() {
+		ended, cancel := context.WithCancel(context.Background())
+		cancel()
+		_ = c.server.Shutdown(ended) // begins the shutdown, and does not wait for it
+	})
+}
+
+// Close closes the connection at once.
+func (c *Conn) Close() error {
+	err := c.Conn.Close()
+	l := c.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, isOpen := l.conns[c]; !isOpen {
+		return err
+	}
+	delete(l.conns, c)
+	c.endIdle()
+	c.usage.Release(c.from, 1)
+	if c.isReleased {
+		l.releasing--
+	}
+	select {
+	case l.closed <- struct{}{}:
+	default:
+	}
+	return err
+}

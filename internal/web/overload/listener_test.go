@@ -1,0 +1,328 @@
+package overload
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// A site is a Listener with TLS. The path of a request tells its handler what to do with the connection.
+type site struct {
+	*Listener
+	t           *testing.T
+	gate        *Gate
+	address     string
+	certificate tls.Certificate
+	page        string // the answer to /page
+}
+
+const handshakeTimeout = time.Second
+
+var trustedProxy = netip.MustParseAddr("127.9.9.9")
+
+func newSite(t *testing.T, connsMax int64) *site {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs the addresses of 127.0.0.0/8")
+	}
+	borrowed := httptest.NewTLSServer(nil)
+	borrowed.Close()
+	raw, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	s := &site{t: t, gate: &Gate{}, address: raw.Addr().String(), certificate: borrowed.TLS.Certificates[0]}
+	s.Listener = NewListener(ListenerConfig{
+		Listener:       raw,
+		TLS:            &tls.Config{Certificates: []tls.Certificate{s.certificate}},
+		ConnsMax:       connsMax,
+		Gate:           s.gate,
+		IsTrustedProxy: func(a netip.Addr) bool { return a == trustedProxy },
+		NewServer: func() *http.Server {
+			return &http.Server{Handler: s, ReadHeaderTimeout: handshakeTimeout, ErrorLog: log.New(io.Discard, "", 0)}
+		},
+	})
+	s.Start(func(err error) {
+		if err != nil {
+			t.Error(err)
+		}
+	})
+	t.Cleanup(func() {
+		must(t, s.Close())
+		if s.Open() != 0 || s.releasing != 0 || len(s.kept.used)+len(s.singleUse.used) != 0 {
+			t.Errorf("still counted: %d open, %d releasing, %v, %v", s.Open(), s.releasing, s.kept.used, s.singleUse.used)
+		}
+	})
+	return s
+}
+
+func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	conn := ConnOf(r.Context())
+	w.Header().Set("Handshake-Wait", conn.BeginRequest().String())
+	for step := range strings.SplitSeq(r.URL.Path, "/") {
+		switch step {
+		case "buyer":
+			conn.Prove(Buyer)
+		case "waiter":
+			conn.Prove(Waiter)
+		case "far":
+			conn.ExpectNextRequest(nextRequestMax + 1)
+		case "near":
+			conn.ExpectNextRequest(nextRequestMax)
+		case "slow":
+			time.Sleep(200 * time.Millisecond)
+		case "page":
+			fmt.Fprint(w, s.page)
+		}
+	}
+	io.Copy(io.Discard, r.Body)
+}
+
+// A browser has an address of its own, and keeps its connection until the server ends it.
+type browser struct {
+	*site
+	client      http.Client
+	dials, open atomic.Int64
+}
+
+func addressOf(n int) netip.Addr { return netip.AddrFrom4([4]byte{127, 1, byte(n >> 8), byte(n)}) }
+
+func (s *site) browser(from netip.Addr, http2 bool) *browser {
+	b := &browser{site: s}
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}}
+	transport := &http.Transport{
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+		ForceAttemptHTTP2: http2,
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			b.dials.Add(1)
+			b.open.Add(1)
+			conn, err := dialer.DialContext(ctx, network, address)
+			return &watchedConn{Conn: conn, onClose: sync.OnceFunc(func() { b.open.Add(-1) })}, err
+		},
+	}
+	s.t.Cleanup(transport.CloseIdleConnections)
+	b.client = http.Client{Transport: transport, Timeout: 20 * time.Second}
+	return b
+}
+
+type watchedConn struct {
+	net.Conn
+	onClose func()
+}
+
+func (c *watchedConn) Close() error {
+	c.onClose()
+	return c.Conn.Close()
+}
+
+// get returns how long the handshake was queued.
+func (b *browser) get(path string) time.Duration {
+	response, err := b.client.Get("https://" + b.address + path)
+	if err != nil {
+		b.t.Error(err)
+		return 0
+	}
+	defer response.Body.Close()
+	wait, _ := time.ParseDuration(response.Header.Get("Handshake-Wait"))
+	return wait
+}
+
+func until(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for began := time.Now(); !done(); time.Sleep(5 * time.Millisecond) {
+		if time.Since(began) > 20*time.Second {
+			t.Fatalf("not yet after 20 s: %s", what)
+		}
+	}
+}
+
+func inBothProtocols(t *testing.T, test func(t *testing.T, http2 bool)) {
+	for name, http2 := range map[string]bool{"HTTP1": false, "HTTP2": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, http2)
+		})
+	}
+}
+
+func TestVisitorsBeyondTheLimitAreServed(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, http2 bool) {
+		const limit = 64
+		s := newSite(t, limit)
+		buyer := s.browser(addressOf(1000), http2)
+		buyer.get("/buyer")
+		behindProxy := s.browser(trustedProxy, http2)
+		behindProxy.get("/")
+		var crowd []*browser
+		for n := range limit * 3 / 2 {
+			crowd = append(crowd, s.browser(addressOf(n), http2))
+			crowd[n].get("/waiter")
+			within(t, "open connections", s.Open(), 0, limit)
+		}
+		buyer.get("/")
+		behindProxy.get("/")
+		within(t, "connections of the buyer and the proxy", buyer.dials.Load()+behindProxy.dials.Load(), 2, 2)
+		crowd[len(crowd)-1].get("/")
+		within(t, "connections of the latest visitor", crowd[len(crowd)-1].dials.Load(), 1, 1)
+		crowd[0].get("/")
+		within(t, "connections of the first visitor", crowd[0].dials.Load(), 2, 2)
+		within(t, "refused", int64(s.Refused()), 0, 0)
+
+		time.Sleep(settleTime)
+		s.browser(addressOf(2000), http2).get("/")
+		until(t, "a quarter is available", func() bool { return s.Open() <= limit*3/4 })
+	})
+}
+
+func TestBuyersConnectionsMakeRoomWhenNoOthersCan(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, http2 bool) {
+		s := newSite(t, 4)
+		for n := range 7 {
+			s.browser(addressOf(n), http2).get("/buyer")
+		}
+	})
+}
+
+func TestNewConnectionsWaitWhileAllAreBusy(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, http2 bool) {
+		s := newSite(t, 4)
+		var visitors sync.WaitGroup
+		for n := range 7 {
+			visitors.Go(func() { s.browser(addressOf(n), http2).get("/slow") })
+		}
+		visitors.Wait()
+	})
+}
+
+func TestConnectionsWithoutRequestsMakeRoom(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 4)
+	for range 4 {
+		conn, err := tls.Dial("tcp", s.address, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
+		must(t, err)
+		defer conn.Close()
+		const prefaceAndSettings = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00"
+		_, err = io.WriteString(conn, prefaceAndSettings)
+		must(t, err)
+	}
+	began := time.Now()
+	s.browser(addressOf(1), true).get("/")
+	if took := time.Since(began); took < settleTime/2 {
+		t.Errorf("a connection was released after %v, when its first request could still be on its way", took)
+	}
+}
+
+func TestACampusIsServedBeyondItsShare(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, http2 bool) {
+		s := newSite(t, 100)
+		for range 120 {
+			s.browser(addressOf(1), http2).get("/")
+		}
+		until(t, "it keeps only its share", func() bool { return s.Open() <= 25 })
+		within(t, "kept", s.Open(), 20, 25)
+	})
+}
+
+func TestAConnectionIsReleasedIfItsNextRequestIsFarAway(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, http2 bool) {
+		s := newSite(t, 100)
+		var kept []*browser
+		for n, paths := range [][]string{{"/"}, {"/near"}, {"/far", "/near"}, {"/far", "/buyer"}, {"/buyer", "/far"}} {
+			kept = append(kept, s.browser(addressOf(n), http2))
+			for _, path := range paths {
+				kept[n].get(path)
+			}
+		}
+		kept = append(kept, s.browser(trustedProxy, http2))
+		kept[len(kept)-1].get("/far")
+
+		waiting := s.browser(addressOf(100), http2)
+		waiting.get("/far")
+		waiting.get("/image")
+		until(t, "the connection has ended", func() bool { return waiting.open.Load() == 0 })
+		within(t, "connections for a poll and the image after it", waiting.dials.Load(), 1, 1)
+		for n, b := range kept {
+			within(t, fmt.Sprint("open connections of browser ", n), b.open.Load(), 1, 1)
+		}
+	})
+}
+
+// A heldProbe ends a round whenever the test says so.
+type heldProbe chan struct{}
+
+func (p heldProbe) Yield() { <-p }
+func (p heldProbe) Close() {}
+
+func TestHandshakesAreQueuedByWhatTheirAddressHasProved(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	s := newSite(t, 1000)
+	s.browser(addressOf(1), true).get("/buyer")
+	s.browser(addressOf(1), true).get("/waiter") // a neighbour does not lower the address's class
+	s.browser(addressOf(2), true).get("/waiter")
+	probe := make(heldProbe)
+	var visitors sync.WaitGroup
+	defer visitors.Wait()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	defer close(probe)
+	visitors.Go(func() { s.gate.backlog.run(ctx, probe) })
+	until(t, "a round has begun", func() bool { return !s.gate.backlog.tryPass() })
+
+	const arrivals = 40
+	for n := range arrivals {
+		visitors.Go(func() {
+			if wait := s.browser(addressOf(100+n), true).get("/"); wait < handshakeTimeout {
+				t.Errorf("the handshake was queued for %v, want longer than its timeout", wait)
+			}
+		})
+	}
+	until(t, "all are queued", func() bool { return s.gate.WaitingHandshakes() == arrivals })
+	s.browser(addressOf(1), true).get("/")
+	s.browser(trustedProxy, true).get("/")
+
+	returned := make(chan struct{})
+	visitors.Go(func() {
+		s.browser(addressOf(2), true).get("/")
+		close(returned)
+	})
+	until(t, "the waiting visitor is queued", func() bool { return s.gate.WaitingHandshakes() == arrivals+1 })
+	time.Sleep(handshakeTimeout)
+	probe <- struct{}{}
+	<-returned
+	within(t, "queued after one round", int64(s.gate.WaitingHandshakes()), int64(arrivals-handshakeQuota.max), arrivals-2)
+}
+
+func TestOneAddressHasPriorityForFewHandshakes(t *testing.T) {
+	l := NewListener(ListenerConfig{})
+	c := &Conn{listener: l, from: addressOf(1)}
+	c.Prove(Staff)
+	count := int64(0)
+	for range 1000 {
+		if c.handshakeClass() == Buyer {
+			count++
+		}
+	}
+	within(t, "handshakes with priority", count, priorityHandshakesBurst, 2*priorityHandshakesBurst)
+}
+
+func TestShutdownAnswersTheRequestsInFlight(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, http2 bool) {
+		s := newSite(t, 100)
+		s.browser(addressOf(1), http2).get("/")
+		var visitors sync.WaitGroup
+		visitors.Go(func() { s.browser(addressOf(2), http2).get("/buyer/slow") })
+		until(t, "the request is in flight", func() bool { return s.priorityAddresses.Has(addressOf(2)) })
+		must(t, s.Shutdown(t.Context()))
+		within(t, "open", s.Open(), 0, 0)
+		visitors.Wait()
+	})
+}
