@@ -24,6 +24,13 @@ import (
 // of the secret is published, and from then on the draw's schedule and source of randomness cannot change.
 const drawSecretLeadTime = time.Minute
 
+// A new leader does not know which pages are asleep. It waits up to firstReportWait for a frontend's report, unless at most
+// smallCrowd visitors wait, whose pages never sleep for long.
+const (
+	firstReportWait = 3 * time.Second
+	smallCrowd      = 100
+)
+
 // manageWaitingRooms submits the commands that open the shard's waiting rooms, run their lotteries, and admit visitors.
 // It is called once a second and does not wait for the results. It submits nothing while earlier commands are
 // unanswered.
@@ -120,7 +127,7 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 }
 
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
-// so. It returns nil if nobody is waiting or the waiting room is paused.
+// so. It returns nil if nobody is waiting, the waiting room is paused, or the next visitor's page may be asleep.
 func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, payingEvents int) command.Command {
 	rooms := &g.tasks.waitingRooms
 	queue := &e.Queue
@@ -137,9 +144,15 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, payingEv
 		VacanciesLimitedBy: e.VacanciesLimitedBy,
 		BatchWait:          admission.FrontendBatchWait,
 	}
+	hasReport := false
 	if state, err := g.lockLeaderState(); err == nil {
 		inputs.Report = state.latencyReports.Merged(g.leaseTime(), e.ID)
+		hasReport = state.latencyReports.Has(e.ID)
 		state.mu.Unlock()
+	}
+	isNewLeader := g.clock.Monotonic()-g.tasks.servingSince < firstReportWait
+	if isNewLeader && !hasReport && queue.Tail > queue.CalledUpTo+smallCrowd {
+		return nil
 	}
 	if e.NeedsPayments { // divide the payment provider's capacity evenly among the events that use it
 		share := g.ordersPerSecond / float64(payingEvents)
@@ -157,7 +170,7 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, payingEv
 		elapsed = 0
 	}
 	count, limitedBy := controller.Step(inputs, elapsed)
-	if queue.Tail <= queue.CalledUpTo || queue.Paused {
+	if queue.Tail <= queue.CalledUpTo || queue.Paused || inputs.Awake() == 0 {
 		return nil
 	}
 	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count,

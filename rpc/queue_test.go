@@ -173,3 +173,49 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 		}
 	})
 }
+
+func TestLeaderCallsNoPageThatIsAsleep(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		c := s.client()
+		ctx := t.Context()
+		applied, err := eventplan.Put(ctx, c, eventspec.Spec{
+			Name:     "night",
+			Title:    "Night",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "all"}},
+			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000}},
+			Queue:    eventspec.QueueRules{Enabled: true},
+		})
+		must(t, err)
+		event := applied.EventRef
+		must(t, queue.Open(ctx, c, event))
+		_, err = conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}})
+		must(t, err)
+		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
+		report := func(frontend string, firstAsleep uint32) {
+			_, err := conn.Ask(ctx, c, event, query.ReportLatency,
+				query.LatencyReport{Event: event, Frontend: frontend, FirstAsleep: firstAsleep})
+			must(t, err)
+		}
+		calledAfter := func(wait time.Duration) holdfast.QueuePosition {
+			time.Sleep(wait)
+			q, err := c.Queue(ctx, event)
+			must(t, err)
+			return q.CalledUpTo
+		}
+		report("f1", 1)
+		report("f2", 0)
+		must(t, conn.Of(c).Send(ctx, event, &command.Draw{}))
+		if got := calledAfter(6 * time.Second); got != 0 {
+			t.Errorf("all pages were asleep before the draw, and %d were called, want 0", got)
+		}
+		report("f1", 151)
+		report("f2", 3000)
+		if got := calledAfter(6 * time.Second); got != 150 {
+			t.Errorf("150 pages are awake, and %d were called", got)
+		}
+		if got := calledAfter(8 * time.Second); got <= 150 {
+			t.Errorf("the frontends are gone, and %d were called, want more than 150", got)
+		}
+	})
+}

@@ -75,6 +75,7 @@ const (
 	inFlightJoinShare = 0.5 // share of in-flight requests that may be requests to join the queue
 	endpointsPerTotal = payment.TotalLimitDefault / payment.EndpointLimitDefault
 	nodesMin          = 3
+	learnOfDrawWithin = 2 * time.Minute
 )
 
 func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
@@ -91,13 +92,10 @@ func New(s Sale, c Costs) Plan {
 	}
 	s.Queue = s.Queue.WithDefaults()
 
-	// Waiting visitors learn by polling that it is their turn, and then have CallMs to respond. Allow enough polls per
-	// second for every visitor to poll at least four times within that period.
-	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
-	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()),
-		queue.PollBudgetDefault)
-	// Visitors far back in the queues use half of PollBudget, the allowed polls per second. Visitors near the front of
-	// each queue poll more often, which adds to that.
+	// Every visitor polls once after the draw, and the first turns wait for that.
+	p.PollBudget = max(ceil(float64(s.Visitors)/learnOfDrawWithin.Seconds()), queue.PollBudgetDefault)
+	// Later, visitors far back in the queues use at most half of PollBudget, the allowed polls per second. Visitors near
+	// the front of each queue poll more often, which adds to that.
 	polls := max(p.PollBudget, p.PollBudget/2+s.Shows*queue.ExtraPollsPerSecondMax)
 	cacheablePerS := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)

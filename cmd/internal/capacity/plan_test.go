@@ -32,10 +32,10 @@ func TestPlanOfATour(t *testing.T) {
 		Shards:                  1,
 		Frontends:               5,
 		Cores:                   4,
-		PollBudget:              350_000,
+		PollBudget:              116_667,
 		InFlight:                10_000,
 		Ceiling:                 240,
-		CDNRequestsPerS:         550_000,
+		CDNRequestsPerS:         316_667,
 		ProviderLimit:           200,
 		EndpointLimit:           50,
 		SaleWithCurrentLimitsMs: 47_128_130,
@@ -46,8 +46,8 @@ func TestPlanOfATour(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	s.CDN = false
-	if New(s, c).Frontends != 18 { // serving the CDN's 550,000 requests/s takes 27.5 more cores
-		t.Errorf("without a CDN: %+v, want New(s, c).Frontends = 18", New(s, c))
+	if New(s, c).Frontends != 13 { // serving the CDN's 316,667 requests/s takes 15.8 more cores
+		t.Errorf("without a CDN: %+v, want New(s, c).Frontends = 13", New(s, c))
 	}
 }
 

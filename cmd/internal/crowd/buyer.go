@@ -35,7 +35,6 @@ const (
 	impatientShare        = 5               // buyers who leave the queue if a seat is unlikely
 	impatientWaitMin      = 3 * time.Second // minimum time before an impatient buyer leaves
 	impatientWaitMax      = 8 * time.Second
-	firstPollDelay        = time.Second
 	// With Config.EagerPolling, a buyer polls every eagerPoll once fewer than eagerAhead visitors are ahead.
 	eagerAhead     = 10
 	eagerPoll      = 200 * time.Millisecond

@@ -86,7 +86,7 @@ func (b *buyer) enter(ctx context.Context, due time.Time) {
 		b.leaveAt = b.queueMovedAt + b.between(impatientWaitMin, impatientWaitMax)
 	}
 	b.Live.InQueue.Add(1)
-	b.sleep(ctx, b.between(firstPollDelay/2, firstPollDelay))
+	b.sleep(ctx, time.Duration(entry.NextPollMs)*time.Millisecond)
 }
 
 func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
@@ -200,7 +200,7 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 		b.visitorsAhead = o.Ahead
 		b.queueMovedAt = time.Since(epoch)
 	}
-	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
+	return max(o.NextPoll, retryDelayMin), ongoing
 }
 
 // readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If the
@@ -228,6 +228,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 		return b.askFrontend(ctx)
 	}
 	o := d.Outlook(b.position)
+	o.NextPoll = d.NextPoll(b.position, b.rng.Float64())
 	if now := newScreen(d.Screen, d.SaleState, d.Paused, d.Leaderless); now != b.screen && !o.TurnHasCome {
 		b.screen = now
 		_, err = b.load(ctx, b.pagePath("/queue/shared?lang=en"))

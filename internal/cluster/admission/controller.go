@@ -56,8 +56,8 @@ const (
 	increaseMax  = 300
 	fullRoomGain = 1.5
 
-	// The opening lasts for this share of a turn after the draw. By then every visitor knows of the draw: frontends let a
-	// large crowd poll up to a quarter of a turn after it, plus jitter and the age of a cached answer.
+	// The opening lasts for this share of a turn after the first call. By then every called page has polled: frontends
+	// report the positions of those that might not (Report.FirstAsleep).
 	openingShare = 3. / 8
 
 	silentStepsMax = 10 // a request that is not answered in this many seconds has timed out
@@ -87,6 +87,7 @@ type Controller struct {
 	holds, checkouts recentLatencies
 	showUp, pay      share // called visitors who arrive; payments begun for each ended session
 	last             Inputs
+	openingFrom      time.Duration // Inputs.SinceDraw at the first call, or when sleeping pages last limited the calls
 }
 
 // Handover is the part of a Controller that is replicated, so that a new leader continues where the old one stopped.
@@ -124,9 +125,19 @@ func (in *Inputs) withoutBatchWait(latency time.Duration) time.Duration {
 // due counts the called visitors who have arrived or have had time to.
 func (in *Inputs) due() float64 { return float64(in.CalledTotal) - float64(in.CalledRecently) }
 
-// isOpening reports whether some visitors may not know of the draw yet. SinceDraw is negative if leaders' clocks differ.
-func (in *Inputs) isOpening() bool {
-	return in.SinceDraw.Abs().Seconds() < openingShare*in.TurnLength.Seconds()
+// isOpening reports whether some called visitors may not know of their turn yet. SinceDraw is negative if leaders' clocks
+// differ.
+func (c *Controller) isOpening(in *Inputs) bool {
+	return (in.SinceDraw - c.openingFrom).Abs().Seconds() < openingShare*in.TurnLength.Seconds()
+}
+
+// Awake returns how many more visitors can be called before the first whose page may be asleep. If that is 0, the leader
+// must send no command at all, because the state machine can call one visitor more than it is asked to.
+func (in *Inputs) Awake() int {
+	if in.FirstAsleep == 0 {
+		return math.MaxInt32
+	}
+	return int(min(in.FirstAsleep-1-min(in.FirstAsleep-1, in.CalledTotal), math.MaxInt32))
 }
 
 // ended counts the sessions that are over.
@@ -142,6 +153,19 @@ func (in *Inputs) progress() float64 {
 // visitors to call for the next second, and which limit gave that number. The state machine calls fewer if the seats,
 // the organizer's limits or the queue's length demand it.
 func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedBy holdfast.LimitedBy) {
+	if in.CalledTotal == 0 {
+		c.openingFrom = in.SinceDraw
+	}
+	count, limitedBy = c.pace(in, elapsed)
+	if awake := in.Awake(); awake < count {
+		c.openingFrom = in.SinceDraw
+		return awake, holdfast.LimitedByRampUp
+	}
+	return count, limitedBy
+}
+
+// pace is Step without regard to sleeping pages.
+func (c *Controller) pace(in Inputs, elapsed time.Duration) (count int, limitedBy holdfast.LimitedBy) {
 	dt := min(max(elapsed.Seconds(), 0), stepSecondsMax)
 	if dt > 0 {
 		served := max(in.progress()-c.last.progress(), 0) / elapsed.Seconds()
@@ -191,7 +215,7 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 		limitedBy = holdfast.LimitedByProvider
 	}
 	showUp := c.showUp.value()
-	if in.isOpening() && showUp < c.showUp.prior {
+	if c.isOpening(&in) && showUp < c.showUp.prior {
 		// The missing visitors may only be late. Call no others in their place, although the state machine keeps seats and
 		// sessions for them only during an eighth of the turn.
 		showUp = c.showUp.prior

@@ -14,6 +14,8 @@ type Report struct {
 	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
 	CPUBusy                      float64       // how saturated the cores of its process were, 0 to 1; 0: not known
 	OrdersPerSecondMax           float64       // payments that may begin per second at the provider; 0: unknown
+	// FirstAsleep is the first position, counted from 1, whose page might poll too late if it were called now; 0: none.
+	FirstAsleep uint64
 }
 
 // Reports stores the latest latency report from each frontend for each event. The zero value is ready to use. It is not
@@ -31,8 +33,10 @@ type timedReport struct {
 }
 
 const (
-	reportTTL  = 3 * time.Second // older reports are discarded
-	reportsMax = 4096            // limit on stored reports; once it is reached, new senders are ignored
+	reportTTL = 3 * time.Second // older measurements are ignored
+	// asleepTTL is how long FirstAsleep counts. The pages sleep on while their frontend is too busy to report.
+	asleepTTL  = 10 * time.Second
+	reportsMax = 4096 // limit on stored reports; once it is reached, new senders are ignored
 )
 
 // Add stores a frontend's report for an event, replacing its previous one.
@@ -48,13 +52,20 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 
 // Merged combines the frontends' recent latency reports for an event into one, and deletes expired reports. Latencies
 // are averaged, weighted by the number of requests. CPUBusy is the mean, FastestHold the highest value reported, and
-// the rate limit the lowest.
+// the rate limit and FirstAsleep the lowest.
 func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Report) {
 	var holdSum, checkoutSum, machines float64
 	for from, report := range r.latest {
-		if now-report.at > reportTTL {
+		age := now - report.at
+		if age > asleepTTL {
 			delete(r.latest, from)
-		} else if from.event == event {
+			continue
+		}
+		if from.event != event {
+			continue
+		}
+		merged.FirstAsleep = LowerLimit(merged.FirstAsleep, report.FirstAsleep)
+		if age <= reportTTL {
 			merged.HoldCount += report.HoldCount
 			merged.CheckoutCount += report.CheckoutCount
 			holdSum += float64(report.HoldLatency) * float64(report.HoldCount)
@@ -73,5 +84,15 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Repo
 	return merged
 }
 
+// Has reports whether a frontend's report for the event is stored.
+func (r *Reports) Has(event holdfast.EventID) bool {
+	for from := range r.latest {
+		if from.event == event {
+			return true
+		}
+	}
+	return false
+}
+
 // LowerLimit returns the lower of two limits, where 0 means unlimited.
-func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+func LowerLimit[T float64 | uint64](a, b T) T { return min(cmp.Or(a, b), cmp.Or(b, a)) }

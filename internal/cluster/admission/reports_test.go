@@ -35,3 +35,17 @@ func TestMeansLeaveOutWhatIsNotKnown(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, Report{CPUBusy: 0.5, CheckoutCount: 4, CheckoutLatency: 20})
 	}
 }
+
+func TestTheFirstSleepingPageOutlastsTheMeasurements(t *testing.T) {
+	var r Reports
+	r.Add(0, 1, "a", Report{FirstAsleep: 70})
+	r.Add(0, 1, "b", Report{FirstAsleep: 50, HoldCount: 1})
+	r.Add(0, 1, "c", Report{})
+	r.Add(0, 2, "a", Report{FirstAsleep: 1})
+	if got := r.Merged(asleepTTL, 1); got != (Report{FirstAsleep: 50}) || !r.Has(1) {
+		t.Errorf("got %+v, want only the position 50", got)
+	}
+	if got := r.Merged(asleepTTL+1, 1); got != (Report{}) || r.Has(1) {
+		t.Errorf("got %+v, want no report", got)
+	}
+}

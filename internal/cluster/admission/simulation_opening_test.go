@@ -2,6 +2,7 @@ package admission_test
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -37,8 +38,12 @@ func TestOpeningWaitsForVisitorsWhoPollRarely(t *testing.T) {
 		sc.WaitingAtStart = 300_000
 		sc.PollBudget = queue.PollBudgetDefault
 		change(&sc)
-		sc.SecondsMax = int(sc.TurnLength.Seconds() / 2)
+		// Both sales run for half a turn from their first call.
+		sc.SecondsMax = int(queue.PollIntervalMax.Seconds())
+		delay := slices.IndexFunc(Run(sc).Samples, func(s Sample) bool { return s.Called > 0 })
+		sc.SecondsMax = delay + int(sc.TurnLength.Seconds()/2)
 		got := Run(sc).Figures
+		sc.SecondsMax -= delay
 		sc.PollBudget = 0
 		want := Run(sc).Figures
 		t.Logf("%s: %d calls, at most %d a second; without the delay %d and %d",

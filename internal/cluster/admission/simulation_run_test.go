@@ -229,6 +229,7 @@ func (r *run) inputs() admission.Inputs {
 		Vacancies:          vacancies,
 		VacanciesLimitedBy: limitedBy,
 		Report: admission.Report{
+			FirstAsleep:        r.firstAsleep(),
 			OrdersPerSecondMax: r.providerLimit(),
 			CheckoutLatency:    time.Duration(quantile(r.checkoutsThisSecond, 0.9) * float64(time.Second)),
 			HoldLatency:        time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
@@ -278,7 +279,9 @@ func (r *run) tick() {
 			count = *r.calls
 		}
 		count, why = r.limitCalls(count, why)
-		s.Called = r.call(count)
+		if inputs.Awake() > 0 {
+			s.Called = r.call(count)
+		}
 		s.LimitedBy = why.String()
 		s.controllerRan = true
 		r.limit.addTurn(r.now, s.Called)

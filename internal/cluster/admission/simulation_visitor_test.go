@@ -37,17 +37,38 @@ func (r *run) learnsOfDraw(number int) float64 {
 		return 0
 	}
 	const cacheTime = time.Second
-	document := queue.StatusDocument{Joined: uint32(r.WaitingAtStart)}
 	at := -time.Duration(r.rng.Int64N(int64(10 * time.Minute)))
 	for at < cacheTime {
-		untilDraw := max(-at, 0)
-		if r.ManualDraw {
-			untilDraw = 0
-		}
-		document.SetPollIntervals(r.PollBudget, r.TurnLength, untilDraw)
-		at += queue.Jitter(document.Outlook(0).NextPoll, r.rng.Uint32())
+		at += r.documentBeforeDraw(at).NextPoll(0, r.rng.Float64())
 	}
 	return at.Seconds()
+}
+
+// drawTime is second 0 of a simulation, on the frontends' clock.
+var drawTime = time.Unix(1e9, 0)
+
+func (r *run) documentBeforeDraw(sinceDraw time.Duration) *queue.StatusDocument {
+	plan := queue.PollPlan{Now: drawTime.Add(sinceDraw), Budget: r.PollBudget, TurnLength: r.TurnLength}
+	if !r.ManualDraw {
+		plan.DrawAt = drawTime
+	}
+	document := &queue.StatusDocument{Joined: uint32(r.WaitingAtStart)}
+	document.SetPollIntervals(plan)
+	return document
+}
+
+// firstAsleep returns what the frontends report of the pages that have not learned of the draw.
+func (r *run) firstAsleep() uint64 {
+	if r.PollBudget == 0 {
+		return 0
+	}
+	var promises queue.Promises
+	promises.Record(drawTime, r.documentBeforeDraw(0))
+	now := drawTime.Add(time.Duration(r.now * float64(time.Second)))
+	if position, ok := promises.FirstAsleep(now.Add(queue.Grace(r.TurnLength))); ok {
+		return uint64(position) + 1
+	}
+	return 0
 }
 
 func (r *run) startSession(calledAt float64) {

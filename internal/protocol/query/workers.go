@@ -142,6 +142,8 @@ type LatencyReport struct {
 	FastestHold      time.Duration     // lowest latency of a successful hold so far; 0 if unknown
 	OrdersPerMinute  uint32            // order rate that the provider's rate limit allows; 0 if unknown
 	CPUPercent       uint8             `cbor:",omitzero"` // how saturated the cores of its process were; 0 if unknown
+	// FirstAsleep is the first position, counted from 1, whose page might poll too late if it were called now; 0 if none.
+	FirstAsleep uint32 `cbor:",omitzero"`
 }
 
 // RehearsalsRequest asks for the rehearsals of one event, or with Running for the one that has not ended.

@@ -99,15 +99,58 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	v.wellBehaved()
 }
 
+// Polls of the shared document do not renew the queue token, so it has expired when a long wait ends.
+func TestPageTakesItsTurnAfterAnHour(t *testing.T) {
+	s := testShop(t, nil)
+	s.PauseQueue()
+	plain := visit(t, s.URL, desktop)
+	wishing := visit(t, s.URL, phone)
+	rush(t, s.URL)
+	plain.open("/e/" + *event)
+	plain.do("join", click("#join button"))
+	plain.until("the visitor waits", `document.querySelector('#queue .waiting') !== null`)
+	wishing.makeWish(2, nil)
+	s.SetTime(s.Now().Add(time.Hour))
+	s.ResumeQueue()
+	plain.until("the session has begun", `document.querySelector('#queue .turn a.main') !== null`)
+	wishing.until("the seats are reserved", `document.querySelector('#pay') !== null`)
+}
+
+func TestPageSleepsUntilTheDraw(t *testing.T) {
+	s := testShop(t, nil)
+	v := visit(t, s.URL, phone)
+	spec := moonlight()
+	spec.Name = "later"
+	spec.Queue.DrawMs = time.Now().Add(10 * time.Second).UnixMilli()
+	must(t, queue.Open(t.Context(), s.Client(), s.Cluster().LoadEvent(spec)))
+	v.open("/e/later/queue")
+	v.do("join", click("#join button"))
+	v.until("the page counts down", `document.querySelector('.waiting .countdown') && document.querySelector('.polling')`)
+	v.until("the countdown gives way to a text",
+		`document.querySelector('.waiting .big')?.textContent.includes('Your position appears shortly')`)
+	if n := eval[int](v, requests("/events/later/queue")); n > 1 {
+		t.Errorf("%d polls before the draw, want at most 1", n)
+	}
+}
+
 func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	v := visit(t, testShop(t, nil).URL, desktop)
 	v.open("/e/" + *event + "/queue")
 	v.eval("load the script",
 		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`)
 	v.until("the script is loaded", `!!window.m`)
-	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, DeferredEntries: 7000, Joined: 200_000, CalledUpTo: 9000,
+	plan := queue.PollPlan{Budget: queue.PollBudgetDefault, TurnLength: time.Minute}
+	d := queue.StatusDocument{DrawnEntries: 90_000, DeferredEntries: 7000, Joined: 200_000, CalledUpTo: 9000,
 		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, AvailableSeats: 50_000, HeldSeats: 3000}
-	d.SetPollIntervals(queue.PollBudgetDefault, time.Minute, 0)
+	d.SetPollIntervals(plan)
+	undrawn, err := json.Marshal(d)
+	must(t, err)
+	got := eval[int64](v, fmt.Sprintf(`m.outlook(%s, undefined, 0.25).next_poll_ms`, undrawn))
+	if want := d.NextPoll(0, 0.25).Milliseconds(); got != want {
+		t.Errorf("before the draw, the browser polls after %d ms, want %d", got, want)
+	}
+	d.Seed = strings.Repeat("5a", 32)
+	d.SetPollIntervals(plan)
 	document, err := json.Marshal(d)
 	must(t, err)
 	for i := range 25 {
@@ -115,9 +158,11 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 		key := holdfast.QueueKey{byte(i)}
 		position, _ := d.Position(number, key, holdfast.Trait{})
 		if o := d.Outlook(position); !o.TurnHasCome {
+			random := float64(i) / 25
+			o.NextPoll = d.NextPoll(position, random)
 			v.eval("compute", fmt.Sprintf(
-				`void m.computePosition({seed: %q, cohort: %d, deferred: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
-				d.Seed, d.DrawnEntries, d.DeferredEntries, number, key[:], document))
+				`void m.computePosition({seed: %q, cohort: %d, deferred: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p, %v))`,
+				d.Seed, d.DrawnEntries, d.DeferredEntries, number, key[:], document, random))
 			v.until(fmt.Sprintf("the browser computes %+v", o), fmt.Sprintf(
 				`!!window.o && [o.ahead, o.wait_min_ms | 0, o.wait_max_ms | 0, o.next_poll_ms | 0, o.availability].join() === '%d,%d,%d,%d,%s'`,
 				o.Ahead, o.WaitMin.Milliseconds(), o.WaitMax.Milliseconds(), o.NextPoll.Milliseconds(), o.Availability))

@@ -9,7 +9,7 @@ import (
 )
 
 // QueueDocument builds the JSON document that the event's waiting visitors poll. pollBudget is how many polls per
-// second they may send in total.
+// second they may send in total. The event remembers how long the document lets them sleep.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
 	d := queue.StatusDocument{
 		Screen:         "before_draw",
@@ -49,10 +49,54 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 	} else if v.SoldOut() {
 		d.Screen = "sold_out"
 	}
-	rules := v.Event.Spec.Queue.WithDefaults()
-	d.SetPollIntervals(pollBudget, time.Duration(rules.CallMs)*time.Millisecond,
-		max(time.UnixMilli(rules.DrawMs).Sub(now), 0))
+	if v.Queue == nil {
+		d.SetPollIntervals(v.pollPlan(now, pollBudget))
+		return d
+	}
+	promises := &e.Room().promises
+	if d.Seed != "" && !promises.Knows(d.Commitment) {
+		// This frontend may have been restarted. Pages can still be asleep on what it told them just before the draw.
+		before := d
+		before.Seed = ""
+		before.CalledUpTo = 0
+		before.Joined = d.DrawnEntries
+		drawnAt := now.Add(-max(now.Sub(v.Queue.DrawnAt), 0))
+		before.SetPollIntervals(v.pollPlan(drawnAt, pollBudget))
+		promises.Record(drawnAt, &before)
+	}
+	plan := v.pollPlan(now, pollBudget)
+	plan.JoinsPerSecond = promises.JoinsPerSecond(now)
+	d.SetPollIntervals(plan)
+	promises.Record(now, &d)
 	return d
+}
+
+func (v *View) pollPlan(now time.Time, budget int) queue.PollPlan {
+	rules := &v.Event.Spec.Queue
+	plan := queue.PollPlan{Now: now, Budget: budget, TurnLength: v.turnLength()}
+	if rules.DrawMs != 0 {
+		plan.DrawAt = time.UnixMilli(rules.DrawMs)
+	}
+	if rules.SaleMs != 0 {
+		plan.SaleAt = time.UnixMilli(rules.SaleMs)
+	}
+	return plan
+}
+
+func (v *View) turnLength() time.Duration {
+	return time.Duration(v.Event.Spec.Queue.WithDefaults().CallMs) * time.Millisecond
+}
+
+// firstAsleep returns the value of query.LatencyReport.FirstAsleep for the event's waiting room.
+func (e *Event) firstAsleep(v *View, now time.Time) uint32 {
+	if v.Queue == nil || v.SaleEnded() {
+		return 0
+	}
+	position, ok := e.promises.FirstAsleep(now.Add(queue.Grace(v.turnLength())))
+	if !ok {
+		return 0
+	}
+	return uint32(position) + 1
 }
 
 // estimate rounds a number of tickets to one significant digit if the event hides its stock. That is enough to tell waiting

@@ -26,6 +26,7 @@ type Event struct {
 	Joins *queue.JoinBatcher
 
 	WaitEstimator queue.WaitEstimator
+	promises      queue.Promises // only those of a room are used: see Room
 	image         imageCache
 
 	// These fields record the latencies of buyers' requests. The time for uploading a request is excluded: otherwise a

@@ -144,6 +144,7 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()
+		r.FirstAsleep = e.firstAsleep(&v, c.cfg.Now())
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
 			if v.waitingVisitors() > 0 { // the first visitors are called before any of them has caused a report
 				reports = append(reports, r)
@@ -154,7 +155,8 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 		if r.isMoving && !r.isFree {
 			movingQueues[r.account]++
 		}
-		if r.isMoving || r.Holds+r.Checkouts > 0 {
+		// A stopped queue can move again at any moment, so the leader must know which pages are asleep.
+		if v.waitingVisitors() > 0 || r.FirstAsleep > 0 || r.Holds+r.Checkouts > 0 {
 			reports = append(reports, r)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"runtime"
 	"strings"
 	"time"
 
@@ -139,6 +140,9 @@ func (c *Config) inTestMode() bool {
 }
 
 func (c Config) withDefaults() Config {
+	if c.TLS != nil && len(c.TrustedProxies) == 0 { // this frontend answers every poll, most after a new TLS handshake
+		setDefault(&c.Limits.PollsPerSecond, min(pollsPerCore*runtime.GOMAXPROCS(0), queue.PollBudgetDefault))
+	}
 	c.Limits = c.Limits.withDefaults()
 	c.PublicURL = strings.TrimSuffix(c.PublicURL, "/")
 	c.Locale = cmp.Or(c.Locale, locale.English)
@@ -218,7 +222,7 @@ type Limits struct {
 	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
 	JoinsPerSecond int `yaml:"joins_per_second"`
 	// PollsPerSecond is the target rate of status polls from all visitors in all queues, including polls that a CDN
-	// answers (default 5,000).
+	// answers. The default is 5,000, or at most pollsPerCore for each core if browsers connect to the frontend by TLS.
 	PollsPerSecond int `yaml:"polls_per_second"`
 	// AddressPerSecond and AddressBurst limit the requests from one IP address (defaults 1,000 and 4,000). The defaults
 	// are high because many people can share an address, for example in a mobile network.
@@ -242,6 +246,9 @@ type Limits struct {
 	// Frontends is the number of frontends, among which the limits per IP address are divided (default 1).
 	Frontends int `yaml:"frontends"`
 }
+
+// pollsPerCore is how many polls a second on new TLS connections take about three quarters of a core.
+const pollsPerCore = 500
 
 func (l Limits) withDefaults() Limits {
 	setDefault(&l.ConnsMax, ConnsMaxDefault)

@@ -947,9 +947,10 @@ components:
         reserved: {type: integer, description: seats that are held or being paid for}
         stock_hidden: {type: boolean, description: 'The organizer does not show exact stock: available and reserved are rounded to one significant digit.'}
         tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array}
-        poll_min_ms: {type: integer, description: 'A visitor polls every (people ahead / poll_step) seconds, but within the limits poll_min_ms and poll_max_ms. For example, with a poll_step of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone polls every poll_max_ms.'}
+        poll_min_ms: {type: integer, description: 'After the draw, a visitor polls every (people ahead / poll_step) seconds, but within the limits poll_min_ms and poll_max_ms, and then varied at random by up to 15%. For example, with a poll_step of 200 and 1,000 people ahead, they poll about every 5 seconds. A client that waits longer can miss its turn.'}
         poll_max_ms: {type: integer}
         poll_step: {type: integer}
+        poll_spread_ms: {type: integer, description: 'Before the draw, a visitor polls again after poll_max_ms less a random share of this time.'}
       additionalProperties: false
       type: object
       required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, available, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
@@ -988,6 +989,7 @@ components:
         paused: {type: boolean}
         leaderless: {type: boolean}
         sale: {type: string, enum: [draft, open, paused, closed]}
+        commitment: {type: string, description: As in the queue's document. A document with another value belongs to the queue of a later phase.}
         join_log_hash: {type: string, description: The hash of all joins before the draw; two different values for one event prove a manipulated draw.}
         tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array, description: 'The event''s price categories, in their order.'}
         call_remaining_ms: {type: integer, description: time left in the visitor's turn}

@@ -2,7 +2,6 @@ package queue
 
 import (
 	"encoding/hex"
-	"math"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -47,12 +46,14 @@ type StatusDocument struct {
 	StockHidden bool        `json:"stock_hidden,omitempty"`
 	Tiers       []TierStock `json:"tiers"`
 
-	// A visitor polls every (people ahead / PollStep) seconds, but within the limits PollMinMs and PollMaxMs. For
-	// example, with a PollStep of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone
-	// polls every PollMaxMs.
+	// After the draw, a visitor polls every (people ahead / PollStep) seconds, but within the limits PollMinMs and
+	// PollMaxMs, and then varied at random by up to 15%. For example, with a PollStep of 200 and 1,000 people ahead, they
+	// poll about every 5 seconds. A client that waits longer can miss its turn.
 	PollMinMs int64 `json:"poll_min_ms"`
 	PollMaxMs int64 `json:"poll_max_ms"`
 	PollStep  int64 `json:"poll_step"`
+	// Before the draw, a visitor polls again after PollMaxMs less a random share of this time.
+	PollSpreadMs int64 `json:"poll_spread_ms,omitempty"`
 }
 
 // TierStock describes one price tier: the price of a seat, including fees and tax, and the number of available seats.
@@ -60,54 +61,6 @@ type TierStock struct {
 	PriceMinor int64 `json:"price_minor"`       // in the currency's minor unit, such as cents
 	Available  int   `json:"available"`         // about how many seats are available
 	OrMore     bool  `json:"or_more,omitempty"` // the stock is hidden, and there may be more than available
-}
-
-const (
-	// PollBudgetDefault is the default poll budget: how many polls per second all waiting visitors may send in total.
-	// The queues of all events share it.
-	PollBudgetDefault = 5000
-	// PollIntervalMax caps the time between a visitor's polls even under high load, so that visitors notice the end of
-	// a sale in time.
-	PollIntervalMax = 5 * time.Minute
-	// pollIntervalMin is how often visitors at the front of the queue poll for its status. It is short enough for them
-	// to notice an outage within two seconds.
-	pollIntervalMin = 500 * time.Millisecond
-	// pollStepMin is the lower limit for PollStep; a visitor polls every (people ahead / PollStep) seconds. The limit
-	// makes visitors near the front poll often, even if few polls are allowed and the queue's speed is unknown.
-	pollStepMin = 200
-	// ExtraPollsPerSecondMax is for capacity planning. Visitors near the front of a queue always poll often (see
-	// pollStepMin), so a queue may exceed its configured polls per second by up to this number.
-	ExtraPollsPerSecondMax = 1500
-)
-
-// SetPollIntervals sets PollMinMs, PollMaxMs and PollStep, so that the polls per second of all visitors in this queue
-// stay within the budget. It exceeds the budget only if an interval would otherwise be longer than PollIntervalMax, or
-// so long that a visitor could miss their turn.
-//
-// turnLength is how long a visitor has to enter the shop once their turn has come. untilDraw is the time left until the
-// draw, or 0 if that is unknown or the draw is over.
-func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time.Duration) {
-	// Half of the allowed polls go to the visitors far from the front. They all poll at the same interval, computed
-	// here in seconds.
-	halfBudget := float64(budget) / 2
-	waiting := d.Joined - min(d.Joined, d.CalledUpTo)
-	longest := min(float64(waiting)/halfBudget, PollIntervalMax.Seconds())
-	// The draw could put any visitor first, so before the draw everyone's next poll must come soon after the draw time.
-	// Jitter can add a fifth. Admission waits only so long for these polls: see openingShare in package admission.
-	if d.Seed == "" {
-		longest = min(longest, (untilDraw*5/6 + turnLength/4).Seconds())
-	}
-	longest = max(longest, pollIntervalMin.Seconds())
-	// The other half of the budget goes to the visitors near the front, who poll every (people ahead / step) seconds.
-	// Together they send step * (1 + ln(longest/pollIntervalMin)) polls per second. Set this equal to halfBudget, and
-	// solve for step.
-	step := halfBudget / (1 + math.Log(longest/pollIntervalMin.Seconds()))
-	// A visitor must poll again before half of the people ahead of them have had their turn, even if that exceeds the
-	// allowed polls per second.
-	step = max(step, 2*d.TurnsPerSecondMax, pollStepMin)
-	d.PollMinMs = pollIntervalMin.Milliseconds()
-	d.PollMaxMs = int64(longest * 1000)
-	d.PollStep = int64(step)
 }
 
 // Position returns the position that the draw gave to a queue entry. Its second result is false before the draw, and if only a
@@ -128,7 +81,7 @@ type Outlook struct {
 	Ahead            int64         // number of people ahead; -1 before the draw
 	WaitMin, WaitMax time.Duration // the estimated wait, as a range; both 0 if unknown
 	Availability     Availability
-	NextPoll         time.Duration // time until the next poll; callers vary it with Jitter
+	NextPoll         time.Duration // mean time until the next poll: see StatusDocument.NextPoll
 }
 
 // Outlook returns what the visitor at the given queue position can expect, such as the waiting time. Before the draw,
@@ -136,12 +89,12 @@ type Outlook struct {
 func (d *StatusDocument) Outlook(position holdfast.QueuePosition) Outlook {
 	// Positions are unknown before the draw, so assume that half of the visitors will be ahead.
 	if d.Seed == "" {
-		return Outlook{Ahead: -1, NextPoll: time.Duration(d.PollMaxMs) * time.Millisecond,
+		return Outlook{Ahead: -1, NextPoll: d.NextPoll(position, 0.5),
 			Availability: EstimateAvailability(d.AvailableSeats, d.HeldSeats, uint64(d.Joined/2))}
 	}
 	o := Outlook{TurnHasCome: uint32(position) < d.CalledUpTo, Ahead: max(int64(position)-int64(d.CalledUpTo), 0)}
 	o.Availability = EstimateAvailability(d.AvailableSeats, d.HeldSeats, uint64(o.Ahead))
-	o.NextPoll = time.Duration(min(max(o.Ahead*1000/max(d.PollStep, 1), d.PollMinMs), d.PollMaxMs)) * time.Millisecond
+	o.NextPoll = d.NextPoll(position, 0.5)
 	if d.TurnsPerSecondMin > 0 && !o.TurnHasCome {
 		wait := func(rate float64) time.Duration {
 			return time.Duration(min(float64(o.Ahead+1)/rate, waitMax.Seconds()) * float64(time.Second))

@@ -151,12 +151,6 @@ func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitRea
 	return max(min(slow, e.baselineRate), fast/20), fast, reason
 }
 
-// Jitter varies a poll interval by up to ±20%, so that visitors do not all poll at once. The low 16 bits of random
-// select the amount.
-func Jitter(d time.Duration, random uint32) time.Duration {
-	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(random&0xFFFF)>>16)
-}
-
 // Availability says how likely a waiting visitor is to find an available seat.
 type Availability string
 

@@ -48,6 +48,8 @@ type EntryResponse struct {
 	Paused     bool   `json:"paused"`
 	Leaderless bool   `json:"leaderless"`
 	Sale       string `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	// As in the queue's document. A document with another value belongs to the queue of a later phase.
+	Commitment string `json:"commitment,omitempty"`
 	// The hash of all joins before the draw; two different values for one event prove a manipulated draw.
 	JoinLogHash string `json:"join_log_hash,omitempty"`
 
@@ -188,8 +190,10 @@ func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.St
 	view := r.Event.RoomSummary(s.cfg.Now())
 	document := r.Event.QueueDocument(&view, s.cfg.Now(), s.pollBudget(&view))
 	screen := chooseScreen(status, &view)
-	if !status.Drawn {
-		// The draw may have happened after status was computed, so status has no position yet. Clear the draw's seed,
+	planned := document.NextPoll(status.Position, pollRandom(&view, entry))
+	if !status.Drawn && document.Seed != "" {
+		planned = pollDuringTurn // the position is known by now
+		// The draw has happened after status was computed, so status has no position yet. Clear the draw's seed,
 		// so that the waiting time below is also estimated as it is before the draw.
 		document.Seed = ""
 	}
@@ -211,6 +215,7 @@ func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.St
 		Paused:         document.Paused,
 		Leaderless:     document.Leaderless,
 		Sale:           document.SaleState,
+		Commitment:     document.Commitment,
 		JoinLogHash:    document.JoinLogHash,
 		Tiers:          document.Tiers,
 	}
@@ -230,7 +235,7 @@ func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.St
 	if !status.Hold.IsZero() {
 		response.Hold = status.Hold.String()
 	}
-	response.NextPollMs = nextPoll(&view, entry, status, screen, outlook.NextPoll).Milliseconds()
+	response.NextPollMs = nextPoll(entry, status, screen, planned).Milliseconds()
 	return response
 }
 
@@ -242,14 +247,16 @@ const (
 	pollAfterEnd   = 30 * time.Second
 )
 
-// nextPoll returns how long the visitor should wait before the next poll. planned is the normal polling interval for
-// the visitor's position in the queue.
-func nextPoll(
-	view *eventcache.View, entry *Entry, status queue.Status, screen page.Screen, planned time.Duration,
-) time.Duration {
-	// Derive the jitter from the visitor's key and the seat map's revision, so that it differs between visitors and
-	// changes over time. The constant comes from Knuth's multiplicative hash.
-	random := binary.LittleEndian.Uint32(entry.Token.Key[len(entry.Token.Key)-4:]) ^ uint32(view.Revision)*2654435761
+// pollRandom returns a number from 0 to 1 for the jitter of a poll. It comes from the visitor's key and the seat map's
+// revision, so that it differs between visitors and changes over time. The constant is from Knuth's multiplicative hash.
+func pollRandom(view *eventcache.View, entry *Entry) float64 {
+	key := &entry.Token.Key
+	return float64(binary.LittleEndian.Uint32(key[len(key)-4:])^uint32(view.Revision)*2654435761) / (1 << 32)
+}
+
+// nextPoll returns how long the visitor should wait before the next poll. planned is the interval for the visitor's
+// position in the queue, with its jitter.
+func nextPoll(entry *Entry, status queue.Status, screen page.Screen, planned time.Duration) time.Duration {
 	switch {
 	case status.RetryAfter > 0:
 		return status.RetryAfter
@@ -265,5 +272,5 @@ func nextPoll(
 		screen == page.ScreenSoldOut:
 		return max(pollAfterEnd, planned)
 	}
-	return queue.Jitter(max(planned, pollDuringTurn), random)
+	return max(planned, pollDuringTurn)
 }

@@ -195,16 +195,35 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s := g.Serve(func(c *frontend.Config) { c.Limits.PollsPerSecond = 800 })
-	// The two queues split the budget of 800 polls a second into 200 and 600. Each spends half of its share on visitors
-	// far from the front: 100 polls for 1,000 visitors, and 300 for 3,000. So in both queues, a visitor polls every 10
-	// s.
+	s := g.Serve(func(c *frontend.Config) { c.Limits.PollsPerSecond = 40 })
+	// The two queues split the budget of 40 polls a second into 10 for 1,000 visitors, and 30 for 3,000. So in both
+	// queues, a visitor polls every 100 s.
 	webtest.Until(t, "both queues have the same interval", func() bool {
 		var evening, matinee queue.StatusDocument
 		webtest.NewBrowser(t).API(s, "GET", "/api/v1/events/evening/queue", nil).Want(200).Into(&evening)
 		webtest.NewBrowser(t).API(s, "GET", "/api/v1/events/matinee/queue", nil).Want(200).Into(&matinee)
-		return evening.PollMaxMs == 10_000 && matinee.PollMaxMs == 10_000
+		return evening.PollMaxMs == 100_000 && matinee.PollMaxMs == 100_000
 	})
+}
+
+// A browser sleeps after its join, so the answer must say for how long, and which queue it has joined.
+func TestAJoinTellsWhatAPollWould(t *testing.T) {
+	spec := webtest.QueuedSpec("evening")
+	spec.Queue.CallMs = 120_000
+	g := webtest.NewCluster(t, spec)
+	if _, err := conn.Of(g.Client).Submit(t.Context(), g.Event, &command.JoinBatch{Count: 3000}); err != nil {
+		t.Fatal(err)
+	}
+	s := g.Serve()
+	var d queue.StatusDocument
+	webtest.Until(t, "the frontend knows of the crowd", func() bool {
+		webtest.NewBrowser(t).API(s, "GET", "/api/v1/events/evening/queue", nil).Want(200).Into(&d)
+		return d.Joined == 3000
+	})
+	entry := webtest.NewBrowser(t).Join(s)
+	if entry.Commitment != d.Commitment || entry.NextPollMs < 24_000 || entry.NextPollMs > 30_000 {
+		t.Errorf("got %+v, want the commitment %s and a poll in 24 to 30 s", entry, d.Commitment)
+	}
 }
 
 // In a rush the event's page and the seat map are rendered once for many visitors. Each still gets their own CSRF token

@@ -66,7 +66,8 @@ function show(entry) {
   if (delay && !me) delay.hidden = !(delay.textContent = entry.wait_reason || '');
 }
 
-const wait = ms => { clearTimeout(timer); timer = setTimeout(poll, jitter(ms)); };
+// wait adds no jitter: next_poll_ms has it, and the leader relies on the page sleeping no longer.
+const wait = ms => { clearTimeout(timer); timer = setTimeout(poll, ms); };
 
 function readEntry() {
   const { number, entryKey: key, event, network } = root()?.dataset || {};
@@ -94,10 +95,11 @@ async function showShared(entry) {
 }
 
 async function showOwn() {
-  if (!await refresh()) return;
+  if (!await refresh()) return false;
   readEntry();
   showWish();
   if (['called', 'admitted'].includes(root()?.dataset.screen)) showTurn($('.turn'));
+  return true;
 }
 
 // showTurn also reaches a visitor who has scrolled down to the wish.
@@ -132,7 +134,8 @@ async function poll() {
   }
   r ||= await api('GET', `/api/v1/events/${root().dataset.event}/queue/entry`);
   if (r.body.state === 'admitted' && await holdWish()) return;
-  if (r.status === 401) await showOwn(); // renews an expired token
+  // Polls of the shared document do not renew the token, but the visitor's own page does.
+  if (r.status === 401 && await showOwn() && r.body.error?.code === 'token_expired') return wait(500);
   if (r.status === 403) return showOwn(); // its button says why
   if (!r.ok) {
     const note = $('[data-show=connection]'), text = t('Reconnecting. You keep your position.');
@@ -140,30 +143,41 @@ async function poll() {
       note.textContent = text;
       announce(text);
     }
-    return wait(retryAfter(r, 4000));
+    return wait(jitter(retryAfter(r, 4000)));
   }
   updated = Date.now();
   const p = r.body, page = root().dataset;
   const changed = [p.page, p.paused, p.leaderless, p.sale].join('|') !== page.key;
   if (me) me.position ??= p.position ?? undefined;
   if (me && p.deferred) Object.assign(me, { deferred: true, position: p.position, called: false });
-  if (r.shared && (changed || p.wait_reason !== page.reason)) await showShared(p);
-  else if (changed) await showOwn();
+  let shown = true;
+  if (r.shared && (changed || p.wait_reason !== page.reason)) shown = await showShared(p);
+  else if (changed) shown = await showOwn();
   else show(p);
   const box = $('#sound');
   if (box) box.checked = !!audio;
-  wait(Math.max(500, p.next_poll_ms));
+  wait(Math.max(500, shown ? p.next_poll_ms : Math.min(p.next_poll_ms, jitter(10000))));
 }
 
 document.addEventListener('joined', async ({ detail: entry }) => {
-  me = { number: entry.number, key: entry.key, event: entry.event, network: entry.network };
+  me = { number: entry.number, key: entry.key, event: entry.event, network: entry.network, commitment: entry.commitment };
   if (!await showShared(entry)) location.reload();
   scrollTo(0, 0);
-  wait(1000);
+  updated = Date.now();
+  wait(['before_draw', 'waiting'].includes(entry.page) ? entry.next_poll_ms : 1000);
 });
 
 // The end of a countdown does not reload the page, because all visitors see it at once. The next poll shows the change.
-addEventListener('expired', e => { if (me || claiming) e.preventDefault(); }, true);
+addEventListener('expired', e => {
+  if (!me && !claiming) return;
+  e.preventDefault();
+  const untilDraw = e.target.closest('.waiting .number');
+  if (!untilDraw) return;
+  const text = t('The queue order is being drawn. Your position appears shortly.');
+  untilDraw.previousElementSibling.remove();
+  untilDraw.replaceWith(el('p', { class: 'big' }, text));
+  announce(text);
+}, true);
 
 // A visitor who has seen only shared pages has no CSRF token, and leaves through the API.
 document.addEventListener('submit', async e => {
