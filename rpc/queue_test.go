@@ -3,6 +3,7 @@ package rpc_test
 import (
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -192,29 +193,37 @@ func TestLeaderCallsNoPageThatIsAsleep(t *testing.T) {
 		_, err = conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}})
 		must(t, err)
 		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
-		report := func(frontend string, firstAsleep uint32) {
-			_, err := conn.Ask(ctx, c, event, query.ReportLatency,
-				query.LatencyReport{Event: event, Frontend: frontend, FirstAsleep: firstAsleep})
-			must(t, err)
+		// report sends one report for each frontend.
+		report := func(firstAsleep ...uint32) {
+			for i, position := range firstAsleep {
+				_, err := conn.Ask(ctx, c, event, query.ReportLatency,
+					query.LatencyReport{Event: event, Frontend: fmt.Sprint("f", i), FirstAsleep: position})
+				must(t, err)
+			}
 		}
-		calledAfter := func(wait time.Duration) holdfast.QueuePosition {
-			time.Sleep(wait)
+		calledAfter := func(seconds int, firstAsleep ...uint32) holdfast.QueuePosition {
+			for range seconds {
+				report(firstAsleep...)
+				time.Sleep(time.Second)
+			}
 			q, err := c.Queue(ctx, event)
 			must(t, err)
 			return q.CalledUpTo
 		}
-		report("f1", 1)
-		report("f2", 0)
+		report(1, 0)
 		must(t, conn.Of(c).Send(ctx, event, &command.Draw{}))
-		if got := calledAfter(6 * time.Second); got != 0 {
-			t.Errorf("all pages were asleep before the draw, and %d were called, want 0", got)
+		if got := calledAfter(6, 1, 0); got != 0 {
+			t.Errorf("all pages are asleep, and %d were called, want 0", got)
 		}
-		report("f1", 151)
-		report("f2", 3000)
-		if got := calledAfter(6 * time.Second); got != 150 {
+		if got := calledAfter(20, 3000, 151); got != 150 {
 			t.Errorf("150 pages are awake, and %d were called", got)
 		}
-		if got := calledAfter(8 * time.Second); got <= 150 {
+		s.stop(s.leader(1))
+		calledAfter(0) // waits for the election
+		if got := calledAfter(2); got != 150 {
+			t.Errorf("a new leader called up to %d before the frontends could report, want 150", got)
+		}
+		if got := calledAfter(3); got <= 150 {
 			t.Errorf("the frontends are gone, and %d were called, want more than 150", got)
 		}
 	})

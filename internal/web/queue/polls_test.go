@@ -57,7 +57,7 @@ func TestPollsAfterTheDrawAreSpread(t *testing.T) {
 	late := slices.Max(polls[drawSecond+130:])
 	t.Logf("%d polls before the draw, and at most %d a second after it", before, peak)
 	if before > crowd/5 || peak > budget*3/2 || late > 0 {
-		t.Errorf("%d polls before the draw, at most %d a second after it, and %d a second after 130 s; want at most %d, %d and 0",
+		t.Errorf("%d polls before the draw, %d a second after it, %d after 130 s; want at most %d, %d and 0",
 			before, peak, late, crowd/5, budget*3/2)
 	}
 }
