@@ -46,6 +46,7 @@ import (
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
 	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
+		demo.ServeCommand(out), demo.BareServerCommand(),
 		ballotCommand(out), botsCommand(out), yearCommand(out), worstCommand(out), plainRaftMemberCommand())
 	return c
 }

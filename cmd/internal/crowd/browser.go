@@ -1,31 +1,73 @@
 package crowd
 
 import (
-	"bytes"
 	"cmp"
-	"compress/gzip"
 	"context"
-	"encoding/json"
-	"io"
-	"regexp"
+	"errors"
+	"hash/maphash"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // This file simulates the buyers' browsers and the CDN in front of the frontends.
 
-// resource is an HTTP response that the simulated CDN can cache. It is parsed only once, however many buyers receive
-// it.
+// resource is an HTTP response that the simulated CDN can cache.
 type resource struct {
-	visitor.Resource
-	expires  time.Time
+	*content
+	SharedFor time.Duration // as in visitor.Resource
+	expires   time.Time
+}
+
+// content is what buyers read in a response. Each part is parsed when it is first needed.
+type content struct {
 	document func() (*queue.StatusDocument, error)
+	page     func() pageContent
+}
+
+func newContent(r visitor.Resource) *content {
+	return &content{
+		document: sync.OnceValues(func() (*queue.StatusDocument, error) {
+			d := &queue.StatusDocument{}
+			return d, r.Decode(d)
+		}),
+		page: sync.OnceValue(func() pageContent {
+			text, _ := r.Text() // a damaged page has no files
+			return parsePage(text)
+		}),
+	}
+}
+
+// contents has the latest shared responses by their checksums, so that each is parsed once, however many buyers get it.
+type contents struct {
+	mu    sync.Mutex
+	bySum map[uint64]*content
+}
+
+const contentsMax = 256
+
+var contentSeed = maphash.MakeSeed()
+
+func (c *contents) of(r visitor.Resource) *content {
+	if r.SharedFor == 0 {
+		return newContent(r)
+	}
+	sum := maphash.Bytes(contentSeed, r.Body)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.bySum[sum] == nil {
+		if c.bySum == nil || len(c.bySum) == contentsMax {
+			c.bySum = map[uint64]*content{}
+		}
+		c.bySum[sum] = newContent(r)
+	}
+	return c.bySum[sum]
 }
 
 // cdn simulates a CDN's cache. While one request refreshes an expired response, the others get the stale one.
@@ -65,44 +107,25 @@ func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r
 	return r, false, err
 }
 
+// A getter requests a path from a frontend, such as visitor.Visitor.Get.
+type getter func(ctx context.Context, path string) (visitor.Resource, error)
+
 // fetch loads a path from a frontend.
-func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
-	r := &resource{}
+func (b *buyer) fetch(ctx context.Context, get getter, path string) (*resource, error) {
+	var got visitor.Resource
 	err := b.request(ctx, func(ctx context.Context) (err error) {
-		r.Resource, err = b.Get(ctx, path)
+		got, err = get(ctx, path)
 		return err
 	})
-	if err == nil && r.Gzipped && isRead(path) {
-		r.Body, err = gunzip(r.Body)
-	}
-	r.expires = time.Now().Add(r.SharedFor)
-	r.document = sync.OnceValues(func() (*queue.StatusDocument, error) {
-		d := &queue.StatusDocument{}
-		return d, json.Unmarshal(r.Body, d)
-	})
-	return r, err
-}
-
-// isRead reports whether buyers look into a response. They only download static files, images and seat maps.
-func isRead(path string) bool {
-	return strings.HasSuffix(path, "/queue") || strings.HasPrefix(path, "/o/") ||
-		strings.HasPrefix(path, "/e/") && !strings.Contains(path, "/image")
-}
-
-func gunzip(packed []byte) ([]byte, error) {
-	text, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		return nil, err
-	}
-	return io.ReadAll(text)
+	return &resource{content: b.contents.of(got), SharedFor: got.SharedFor, expires: time.Now().Add(got.SharedFor)}, err
 }
 
 // load fetches a path whose response is the same for all buyers. It uses the simulated CDN if that is enabled.
-func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
+func (b *buyer) load(ctx context.Context, get getter, path string) (*resource, error) {
 	if !b.cfg.CDN {
-		return b.fetch(ctx, path)
+		return b.fetch(ctx, get, path)
 	}
-	r, hit, err := b.cdn.get(path, path != b.pagePath(""), func() (*resource, error) { return b.fetch(ctx, path) })
+	r, hit, err := b.cdn.get(path, path != b.pagePath(""), func() (*resource, error) { return b.fetch(ctx, get, path) })
 	if hit && strings.HasSuffix(path, "/queue") {
 		b.Live.PollsCached.Add(1)
 	}
@@ -113,30 +136,48 @@ func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	return r, err
 }
 
-// These patterns find the assets of a page. Buyers load all assets of their first page, but only the scripts of later
-// pages, because a browser would have cached the rest.
-var (
-	allFiles = regexp.MustCompile(`(?:src|href)="(/static/[^"]+|/e/[^"]+/image[^"]*)"`)
-	scripts  = regexp.MustCompile(`src="(/static/[^"]+)"`)
+// A person reloads the browser's error page after this time.
+const (
+	reloadDelayMin = 3 * time.Second
+	reloadDelayMax = 10 * time.Second
 )
 
-// loadFiles loads the assets of a page that match the pattern. Failures are counted, but do not stop the buyer.
-func (b *buyer) loadFiles(ctx context.Context, kind string, page *resource, names *regexp.Regexp) {
-	paths, known := b.files.Load(kind)
-	if !known {
-		paths = names.FindAllStringSubmatch(string(page.Body), -1)
-		b.files.Store(kind, paths)
+// navigate is the getter for a page that replaces the current one. With a connection of their own, the buyer follows a
+// page that asks for a retry, and reloads the error page that a browser shows if it gets no answer.
+func (b *buyer) navigate(ctx context.Context, path string) (visitor.Resource, error) {
+	if b.connection == nil {
+		return b.Get(ctx, path)
 	}
-	for _, match := range paths.([][]string) {
-		_, _ = b.load(ctx, match[1])
+	for began := time.Now(); ; {
+		page, err := b.GetOnce(ctx, path)
+		refusal, answered := errors.AsType[*visitor.APIError](err)
+		var pause time.Duration
+		switch {
+		case err == nil || ctx.Err() != nil || answered && !refusal.Retryable():
+			return page, err
+		case answered:
+			b.Live.RetryPages.Add(1)
+			pause = cmp.Or(refusal.RetryAfter, reloadDelayMin)
+		default:
+			b.Live.ErrorPages.Add(1)
+			pause = b.between(reloadDelayMin, reloadDelayMax)
+		}
+		b.recordRetry(err)
+		if time.Since(began)+pause > directPatience || !timing.Sleep(ctx, pause) {
+			return page, err
+		}
 	}
 }
 
-// open loads one of the event's personalized pages, bypassing the CDN, and then loads its scripts.
+// open loads one of the event's personalized pages, bypassing the CDN, and then loads its files.
 func (b *buyer) open(ctx context.Context, suffix string) error {
-	page, err := b.fetch(ctx, b.pagePath(suffix))
+	return b.openPath(ctx, b.pagePath(suffix))
+}
+
+func (b *buyer) openPath(ctx context.Context, path string) error {
+	r, err := b.fetch(ctx, b.navigate, path)
 	if err == nil {
-		b.loadFiles(ctx, suffix, page, scripts)
+		b.loadFiles(ctx, slices.Concat(r.page().files, r.page().images))()
 	}
 	return err
 }
@@ -163,7 +204,7 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	err = b.open(ctx, "/seats")
 	for _, suffix := range []string{"/map", "/seats"} {
 		if err == nil {
-			_, err = b.load(ctx, b.apiPath(suffix))
+			_, err = b.load(ctx, b.Get, b.apiPath(suffix))
 		}
 	}
 	if err != nil {
@@ -174,10 +215,4 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 }
 
 // openOrder loads the order page with the tickets. The sale has already been recorded, so errors are ignored.
-func (b *buyer) openOrder(ctx context.Context, order string) {
-	page, err := b.fetch(ctx, "/o/"+order)
-	if err != nil {
-		return
-	}
-	b.loadFiles(ctx, "order", page, scripts)
-}
+func (b *buyer) openOrder(ctx context.Context, order string) { _ = b.openPath(ctx, "/o/"+order) }

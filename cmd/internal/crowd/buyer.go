@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"syscall"
 	"time"
 
@@ -55,7 +56,8 @@ type buyer struct {
 	*Crowd
 	*visitor.Visitor
 	waiter
-	rng *rand.Rand
+	connection *connection // nil unless Config.Direct is set
+	rng        *rand.Rand
 	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is
 	// zero if that request is sent without a pause.
 	plannedClick time.Time
@@ -68,14 +70,27 @@ type buyer struct {
 // newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
 func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
 	b := &buyer{Crowd: crowd, waiter: state}
-	n := state.buyerNumber
 	b.rng = rand.New(&b.random)
-	b.Visitor = visitor.New(
-		visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.event.Spec.Name,
-			HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
-			Address: visitor.NumberedAddress(n)},
-	)
+	if crowd.cfg.Direct {
+		b.connection = crowd.connectionOf(state.buyerNumber)
+	}
+	b.Visitor = b.newVisitor(cookies)
 	return b
+}
+
+func (b *buyer) newVisitor(cookies string) *visitor.Visitor {
+	cfg := visitor.Config{Frontends: b.frontends[b.buyerNumber%len(b.frontends)], Event: b.event.Spec.Name,
+		Browser: true, Cookies: cookies, OnRetry: b.Crowd.recordRetry}
+	if b.connection != nil {
+		cfg.HTTP = &http.Client{Transport: b.connection}
+		cfg.Patience = directPatience
+		cfg.RetryDelay = reconnectDelay
+	} else {
+		cfg.HTTP = b.http
+		cfg.Patience = patience
+		cfg.Address = visitor.NumberedAddress(b.buyerNumber)
+	}
+	return visitor.New(cfg)
 }
 
 // end records the outcome of the visit.
@@ -87,6 +102,12 @@ func (b *buyer) end(result outcome) {
 				Bought: result == bought, Left: b.left})
 		}
 	})
+	if b.awaitsPosition {
+		b.Live.AwaitingPosition.Add(-1)
+	}
+	if b.connection != nil {
+		b.closeConnection(b.buyerNumber)
+	}
 	b.visits.Done()
 }
 
@@ -96,10 +117,15 @@ func (crowd *Crowd) recordRetry(err error) {
 	if p, ok := errors.AsType[*visitor.APIError](err); ok {
 		code = p.Code
 	}
+	crowd.noteShortage(err)
+	crowd.updateRecord(func(r *Record) { r.Retried[code]++ })
+}
+
+// noteShortage remembers if err says that this machine has no file or port for a connection.
+func (crowd *Crowd) noteShortage(err error) {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.EADDRNOTAVAIL) {
 		crowd.outOfConnections.Store(true)
 	}
-	crowd.updateRecord(func(r *Record) { r.Retried[code]++ })
 }
 
 func (b *buyer) chance(share int) bool { return b.rng.IntN(100) < share }

@@ -1,6 +1,6 @@
-// Package crowd simulates the buyers in a ticket sale, for "holdfast rehearse", "holdfast demo" and "holdfast bench
-// minute". The buyers send the same requests as browsers, wait in the queue, compete for good seats, and pay at the payment
-// sandbox. Start with Crowd.Play, or for a ballot with Entrants.
+// Package crowd simulates the buyers in a ticket sale, for "holdfast rehearse", "holdfast demo" and the benchmarks
+// "minute" and "serve". The buyers send the same requests as browsers, wait in the queue, compete for good seats, and pay at
+// the payment sandbox. Start with Crowd.Play, or for a ballot with Entrants.
 //
 // The load is open-loop: buyers arrive on schedule even if the frontends are slow, and latency is measured from the
 // time at which a request was due. A buyer who waits in the queue has no goroutine between polls, and takes about 100
@@ -33,6 +33,11 @@ type Config struct {
 	RehearsalKey string
 	// CDN puts a shared HTTP cache, which obeys Cache-Control headers, between the buyers and the frontends.
 	CDN bool
+	// Direct gives each buyer an address in 127.0.0.0/8 and an HTTP/2 connection of their own, to one frontend that serves
+	// HTTPS on loopback. Otherwise buyers share connections, as behind a proxy.
+	Direct bool
+	// CloseTabs makes buyers go away as soon as they see the waiting room.
+	CloseTabs bool
 	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell
 	// sooner.
 	EagerPolling bool
@@ -65,10 +70,14 @@ type Crowd struct {
 	frontends      [][]string
 	http           *http.Client
 	cdn            cdn
-	files          sync.Map    // caches the asset paths for each kind of page
+	contents       contents
+	files          files
 	noSharedStatus atomic.Bool // set if the frontends are too old to serve the shared queue status
 
 	visits sync.WaitGroup
+	// tabsClosed ends when all who still wait in the queue go away without another request.
+	tabsClosed     context.Context
+	markTabsClosed context.CancelFunc
 
 	openedAt         atomic.Int64 // when the sale opened, as an offset from epoch
 	outOfConnections atomic.Bool  // this machine has had no file or port for a connection
@@ -77,6 +86,7 @@ type Crowd struct {
 	record       Record
 	queueNumbers map[uint32]struct{}         // queue numbers that buyers received
 	pollSlots    map[time.Duration]*pollSlot // waiting buyers, keyed by the time of their next poll
+	connections  map[int]*connection         // with Config.Direct: of the buyers who have not left, by their numbers
 }
 
 // Counters holds live statistics, which are safe to read during the sale.
@@ -87,6 +97,14 @@ type Counters struct {
 	Orders, PaidMinor          atomic.Int64 // totals of confirmed sales
 	// SeatRequests counts all that browsers ask of a frontend or the CDN between their turn and the checkout's form.
 	SeatRequests, RefusedHolds atomic.Int64
+	AwaitingPosition           atomic.Int64 // buyers who joined before the draw, and do not know its result yet
+	MissedTurns                atomic.Int64 // buyers who learned of their turn too late
+	FailedFiles                atomic.Int64 // style sheets, scripts and images that did not load
+
+	// These need Config.Direct.
+	Connections, Dials atomic.Int64 // that are open, and that were begun
+	ErrorPages         atomic.Int64 // pages without an answer, for which a browser shows its own
+	RetryPages         atomic.Int64 // pages that ask the browser to try again
 }
 
 // connsMax limits the connections to each frontend, so that this process does not run out of file descriptors. Time
@@ -131,6 +149,8 @@ func Join(ctx context.Context, site rehearsal.Site, cfg Config) (*Crowd, error) 
 func newCrowd(cfg Config, brief rehearsal.Brief, dates ...view.Event) *Crowd {
 	crowd := &Crowd{cfg: cfg, brief: brief, event: dates[0], queueNumbers: map[uint32]struct{}{},
 		pollSlots: map[time.Duration]*pollSlot{}, record: Record{Refused: map[string]int{}, Retried: map[string]int{}}}
+	crowd.connections = map[int]*connection{}
+	crowd.tabsClosed, crowd.markTabsClosed = context.WithCancel(context.Background())
 	connections := pools{arrivals: newPool(), others: newPool()}
 	crowd.http = &http.Client{Transport: connections}
 	if cfg.RehearsalKey != "" {
@@ -210,6 +230,12 @@ func (crowd *Crowd) reload() {
 			slot.timer.Reset(0)
 		}
 	}
+}
+
+// closeTabs makes all waiting buyers go away. Those who have had their turn go on.
+func (crowd *Crowd) closeTabs() {
+	crowd.markTabsClosed()
+	crowd.reload()
 }
 
 // updateRecord calls change on the crowd's Record while holding crowd.mu.

@@ -147,7 +147,10 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	for _, s := range hold.Seats {
 		t.Seats = append(t.Seats, holdfast.SeatIndex(s.Index))
 	}
-	b.updateRecord(func(r *Record) { r.Confirmed = append(r.Confirmed, t) })
+	b.updateRecord(func(r *Record) {
+		r.Confirmed = append(r.Confirmed, t)
+		r.Sales = append(r.Sales, sampleSince(time.Now()))
+	})
 	b.Live.Orders.Add(1)
 	b.Live.PaidMinor.Add(t.Amount.AmountMinor)
 	return bought

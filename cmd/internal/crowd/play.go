@@ -18,6 +18,8 @@ const (
 	// progressInterval is how often the crowd talks to the coordinator, and phaseInterval how often while it waits for it.
 	progressInterval = 500 * time.Millisecond
 	phaseInterval    = 50 * time.Millisecond
+	// rewakeInterval is how often buyers are woken again after the sale. Some were in the middle of a poll the first time.
+	rewakeInterval = 10 * time.Second
 )
 
 // Play sends the buyers, and hands their results to the site that the crowd has joined. It calls show, which may be nil,
@@ -34,7 +36,7 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 	background.Go(func() { p.follow(following, show) })
 
 	plan := &crowd.brief.Plan
-	early := crowd.brief.Visitors * rehearsal.EarlyPercent / 100
+	early := crowd.brief.EarlyVisitors()
 	p.await(ctx, rehearsal.Prequeue)
 	var strain strainMeter
 	background.Go(func() { strain.run(following) })
@@ -44,7 +46,10 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 	p.stage.Store(uint32(rehearsal.EarlyArrived))
 	p.await(ctx, rehearsal.Selling)
 	crowd.openedAt.Store(int64(time.Since(epoch)))
+	timing.Sleep(ctx, plan.Pause)
+	crowd.updateRecord(func(r *Record) { r.LateFrom = time.Now() })
 	crowd.arrive(ctx, crowd.brief.Visitors-early, plan.Window)
+	crowd.updateRecord(func(r *Record) { r.LateUntil = time.Now() })
 	p.stage.Store(uint32(rehearsal.AllArrived))
 	crowd.wait(ctx)
 	if ctx.Err() != nil {
@@ -54,7 +59,32 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 	attack := stopScript()
 	stopFollowing()
 	background.Wait()
-	return p.deliver(ctx, strain.verdict(), attack)
+	crowd.recordStrain(&strain)
+	return p.deliver(ctx, attack)
+}
+
+// Queue is Play for a waiting room whose draw is far away. All buyers arrive within the plan's Prequeue. Queue then calls
+// meanwhile, and when that has returned, they go away.
+func (crowd *Crowd) Queue(ctx context.Context, meanwhile func()) {
+	measuring, stopMeasuring := context.WithCancel(ctx)
+	var strain strainMeter
+	var background sync.WaitGroup
+	background.Go(func() { strain.run(measuring) })
+	crowd.arrive(ctx, crowd.brief.Visitors, crowd.brief.Plan.Prequeue)
+	meanwhile()
+	stopMeasuring()
+	background.Wait()
+	crowd.closeTabs()
+	crowd.wait(ctx)
+	crowd.recordStrain(&strain)
+}
+
+func (crowd *Crowd) recordStrain(meter *strainMeter) {
+	strain := meter.verdict()
+	if crowd.outOfConnections.Load() {
+		strain = "it ran out of open files or ports"
+	}
+	crowd.updateRecord(func(r *Record) { r.Strain = strain })
 }
 
 // player is the state of Play.
@@ -63,6 +93,8 @@ type player struct {
 	site  rehearsal.Site
 	stop  context.CancelCauseFunc
 	stage atomic.Uint32 // a rehearsal.Stage
+
+	wokenForClosing bool // only follow uses it
 }
 
 // startScript lets the plan's attacker loose, on the first load generator. stop returns what it got, or nil if there is none.
@@ -108,21 +140,32 @@ func (p *player) await(ctx context.Context, phase rehearsal.Phase) {
 	}
 }
 
-// follow keeps in touch with the site until ctx ends. When the waiting room has closed, all who wait look at it at once.
+// follow keeps in touch with the site until ctx ends. Waiting browsers sleep for minutes, so it wakes them when the
+// waiting room has closed or all seats are sold. With connections of their own, that would be a rush that no real sale has,
+// so they go away instead when it has closed.
 func (p *player) follow(ctx context.Context, show func(rehearsal.Progress)) {
-	for closed := false; timing.Sleep(ctx, progressInterval); {
+	wakeAfter := time.Now().Add(rehearsal.CacheTime)
+	for timing.Sleep(ctx, progressInterval) {
 		progress, ok := p.ask(ctx)
 		if ok && show != nil {
 			show(progress)
 		}
-		if progress.Phase == rehearsal.Closed && !closed {
-			closed = true
+		isClosed := progress.Phase == rehearsal.Closed
+		isSoldOut := progress.Seats > 0 && progress.Sold == progress.Seats
+		switch {
+		case isClosed && p.cfg.Direct:
+			p.closeTabs()
+		case p.cfg.Direct || !isClosed && !isSoldOut:
+			wakeAfter = time.Now().Add(rehearsal.CacheTime)
+		case isClosed && !p.wokenForClosing, time.Now().After(wakeAfter):
+			p.wokenForClosing = isClosed
+			wakeAfter = time.Now().Add(rewakeInterval)
 			p.reload()
 		}
 	}
 }
 
-func (p *player) deliver(ctx context.Context, strain string, attack *organizer.AttackResults) error {
+func (p *player) deliver(ctx context.Context, attack *organizer.AttackResults) error {
 	record := p.Record()
 	results := organizer.CrowdResults{
 		TurnedAway:  record.JoinsRefused(),
@@ -132,13 +175,10 @@ func (p *player) deliver(ctx context.Context, strain string, attack *organizer.A
 		Checkout:    percentilesOf(record.Checkouts),
 		Polls:       p.Live.Polls.Load(),
 		PollsCached: p.Live.PollsCached.Load(),
-		Strain:      strain,
+		Strain:      record.Strain,
 		Attack:      attack,
 	}
 	results.Answered, results.Dropped = record.Answered()
-	if p.outOfConnections.Load() {
-		results.Strain = "it ran out of open files or ports"
-	}
 	parts := record.Parts()
 	for i, part := range parts {
 		delivery := rehearsal.Delivery{Generator: p.brief.Generator, Part: i, Told: part}

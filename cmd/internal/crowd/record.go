@@ -27,13 +27,15 @@ const (
 	joinRefused      // could not join the queue, and was told why
 	leftQueue        // left the queue because the chance of a ticket was low
 	entryLost        // was told that the queue entry does not exist
+	closedTab        // went away while waiting, because the benchmark was over
 	unanswered       // got no answer
 	outcomeCount
 )
 
 var outcomeNames = [outcomeCount]string{
 	"ongoing", "bought", "sold_out", "gave_up", "released_hold", "abandoned_hold", "abandoned_payment",
-	"paid_unconfirmed", "paid_too_late", "session_expired", "join_refused", "left_queue", "entry_lost", "dropped",
+	"paid_unconfirmed", "paid_too_late", "session_expired", "join_refused", "left_queue", "entry_lost",
+	"closed_tab", "dropped",
 }
 
 func (e outcome) String() string { return outcomeNames[e] }
@@ -46,6 +48,14 @@ type Record struct {
 
 	Joins, Holds, Checkouts Latencies
 	Waits                   Latencies // from the opening, or a later arrival, until the turn
+	Positions               Latencies // from a scheduled draw until a buyer knew their position
+	AwaitedDraw             int       // buyers who joined before the draw
+	Sales                   Latencies // the moments at which orders were confirmed
+
+	Traffic []Traffic // of a sample of the buyers; needs Config.Direct
+	// The buyers who come after the draw began to arrive at LateFrom. By LateUntil each had joined or left.
+	LateFrom, LateUntil time.Time
+	Strain              string // why the load generator could not keep up, or ""; set when all have left
 
 	outcomes [outcomeCount]int
 	acks     Latencies // the acknowledged writes
@@ -123,6 +133,25 @@ func sampleSince(due time.Time) sample { return sample{due.Sub(epoch), time.Sinc
 func (l Latencies) Outside(from time.Time, length time.Duration) Latencies {
 	at := from.Sub(epoch)
 	return slices.DeleteFunc(slices.Clone(l), func(s sample) bool { return s.at+s.took >= at && s.at <= at+length })
+}
+
+// Within returns the samples that began in a period.
+func (l Latencies) Within(from, until time.Time) Latencies {
+	return slices.DeleteFunc(slices.Clone(l), func(s sample) bool { return s.at < from.Sub(epoch) || s.at > until.Sub(epoch) })
+}
+
+// Span returns the time from the start of the first sample to the end of the last.
+func (l Latencies) Span() time.Duration {
+	if len(l) == 0 {
+		return 0
+	}
+	first := l[0].at
+	last := first
+	for _, s := range l {
+		first = min(first, s.at)
+		last = max(last, s.at+s.took)
+	}
+	return last - first
 }
 
 // Percentiles returns the median and the 99th percentile in milliseconds.

@@ -1,13 +1,13 @@
 package crowd
 
 import (
-	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
 	"hash/crc32"
 	"math/rand/v2"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -29,6 +29,9 @@ type waiter struct {
 	hasPosition            bool
 	joined, admitted, left bool // what the frontends have confirmed
 	called                 bool // the queue's document has shown the buyer's turn
+	awaitsPosition         bool // joined before the draw, and has not learned the result
+	missedTurn             bool
+	cached                 fileSet
 	screen                 screen
 	joinedAt               time.Duration // as an offset from epoch
 	queueMovedAt           time.Duration // when the buyer last saw the queue move, as an offset from epoch
@@ -56,30 +59,13 @@ func newScreen(page, sale string, paused, leaderless bool) screen {
 
 // enter opens the event's page and joins the queue. Latency is measured from due, the scheduled arrival time.
 func (b *buyer) enter(ctx context.Context, due time.Time) {
-	page, err := b.load(ctx, b.pagePath(""))
-	if err != nil {
-		b.end(b.outcomeOfError(err, joinRefused))
-		return
+	entry, result := b.takePlace(ctx, due)
+	if result == ongoing && b.cfg.CloseTabs {
+		result = closedTab
 	}
-	b.loadFiles(ctx, "event", page, allFiles)
-	if bytes.Contains(page.Body, []byte(`id="action-h">Sold out<`)) {
-		b.end(soldOut)
+	if result != ongoing {
+		b.end(result)
 		return
-	}
-	var entry visitor.QueueEntry
-	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
-		entry, err = b.Join(ctx)
-		return err
-	})
-	if err != nil {
-		b.end(b.outcomeOfError(err, joinRefused))
-		return
-	}
-	b.recordEntry(entry, due)
-	// A visitor who joins from a personalized (not cacheable) event page is sent to a separate queue page. Load that
-	// page, as a browser would.
-	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil {
-		b.screen = newScreen(entry.Page, entry.Sale, false, false)
 	}
 	b.queueMovedAt = time.Since(epoch)
 	if b.chance(impatientShare) {
@@ -88,6 +74,52 @@ func (b *buyer) enter(ctx context.Context, due time.Time) {
 	b.Live.InQueue.Add(1)
 	b.sleep(ctx, time.Duration(entry.NextPollMs)*time.Millisecond)
 }
+
+// takePlace makes a browser's requests from the event's page to the waiting room. The buyer does not wait for the image
+// before joining.
+func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.QueueEntry, _ outcome) {
+	r, err := b.load(ctx, b.navigate, b.pagePath(""))
+	if err != nil {
+		return entry, b.outcomeOfError(err, joinRefused)
+	}
+	page := r.page()
+	awaitImages := func() {}
+	if !b.measuresTraffic() {
+		awaitImages = sync.OnceFunc(b.loadFiles(ctx, page.images))
+	}
+	defer awaitImages()
+	b.loadFiles(ctx, page.files)()
+	if page.soldOut {
+		return entry, soldOut
+	}
+	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
+		entry, err = b.Join(ctx)
+		return err
+	})
+	if err != nil {
+		return entry, b.outcomeOfError(err, joinRefused)
+	}
+	b.recordEntry(entry, due)
+
+	// A shared page replaces its content with the waiting room. A personalized one leads to a separate page.
+	if r.SharedFor > 0 {
+		r, err = b.load(ctx, b.Get, b.pagePath(sharedRoomSuffix))
+	} else if r, err = b.fetch(ctx, b.navigate, b.pagePath("/queue")); err == nil {
+		b.loadFiles(ctx, r.page().files)()
+	}
+	if err != nil { // the first poll loads it again
+		return entry, ongoing
+	}
+	b.screen = newScreen(entry.Page, entry.Sale, false, false)
+	if b.measuresTraffic() {
+		b.measureTraffic(ctx, page.images)
+	}
+	awaitImages()
+	b.loadFiles(ctx, r.page().images)()
+	return entry, ongoing
+}
+
+const sharedRoomSuffix = "/queue/shared?lang=en"
 
 func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	// The error is ignored, because the checks after the sale would detect an invalid key.
@@ -98,13 +130,32 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	b.queueNumber = holdfast.QueueNumber(entry.Number)
 	b.joined = true
 	b.joinedAt = time.Since(epoch)
+	b.awaitsPosition = entry.Position == nil
+	if b.awaitsPosition {
+		b.Live.AwaitingPosition.Add(1)
+	}
 	b.updateRecord(func(r *Record) {
 		if _, taken := b.queueNumbers[entry.Number]; taken {
 			r.DuplicateNumbers++
 		}
 		b.queueNumbers[entry.Number] = struct{}{}
+		if b.awaitsPosition {
+			r.AwaitedDraw++
+		}
 		r.Joins = append(r.Joins, sampleSince(due))
 	})
+}
+
+// recordPosition records when a buyer who has waited for a scheduled draw first knows their position.
+func (b *buyer) recordPosition() {
+	if !b.awaitsPosition || !b.hasPosition {
+		return
+	}
+	b.awaitsPosition = false
+	b.Live.AwaitingPosition.Add(-1)
+	if drawMs := b.event.Spec.Queue.DrawMs; drawMs != 0 {
+		b.updateRecord(func(r *Record) { r.Positions = append(r.Positions, sampleSince(time.UnixMilli(drawMs))) })
+	}
 }
 
 // pollSlot groups the waiting buyers who will next poll the queue at about the same time, so that they share one timer.
@@ -121,7 +172,7 @@ func (b *buyer) sleep(ctx context.Context, d time.Duration) {
 	crowd := b.Crowd
 	crowd.mu.Lock()
 	defer crowd.mu.Unlock()
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || crowd.tabsClosed.Err() != nil {
 		d = 0
 	}
 	due := (time.Since(epoch) + d).Truncate(slotLength)
@@ -147,6 +198,7 @@ func (crowd *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
 // wake polls the queue. Depending on the result, the buyer keeps waiting, starts shopping or leaves.
 func (b *buyer) wake(ctx context.Context) {
 	next, result := b.poll(ctx)
+	b.recordPosition()
 	if result == ongoing && next > 0 {
 		b.sleep(ctx, next)
 		return
@@ -167,6 +219,9 @@ func (b *buyer) wake(ctx context.Context) {
 func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 	if ctx.Err() != nil || time.Since(epoch)-b.queueMovedAt > queueTimeout {
 		return 0, unanswered
+	}
+	if b.tabsClosed.Err() != nil {
+		return 0, closedTab
 	}
 	o, err := b.readDocument(ctx)
 	b.sent = 0
@@ -210,7 +265,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 		return queue.Outlook{TurnHasCome: true}, nil
 	}
 	b.Live.Polls.Add(1)
-	r, err := b.load(ctx, b.apiPath("/queue"))
+	r, err := b.load(ctx, b.getWhileOpen, b.apiPath("/queue"))
 	if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Status == http.StatusMethodNotAllowed {
 		b.noSharedStatus.Store(true)
 		return queue.Outlook{TurnHasCome: true}, nil
@@ -231,9 +286,17 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	o.NextPoll = d.NextPoll(b.position, b.rng.Float64())
 	if now := newScreen(d.Screen, d.SaleState, d.Paused, d.Leaderless); now != b.screen && !o.TurnHasCome {
 		b.screen = now
-		_, err = b.load(ctx, b.pagePath("/queue/shared?lang=en"))
+		_, err = b.load(ctx, b.Get, b.pagePath(sharedRoomSuffix))
 	}
 	return o, err
+}
+
+// getWhileOpen is the getter for the queue's document. It gives up when the buyer closes the tab.
+func (b *buyer) getWhileOpen(ctx context.Context, path string) (visitor.Resource, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(b.tabsClosed, cancel)()
+	return b.Get(ctx, path)
 }
 
 // askFrontend asks a frontend for the buyer's own queue entry. If it is the buyer's turn, this starts the shopping
@@ -254,13 +317,18 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		b.position = holdfast.QueuePosition(*entry.Position)
 		b.hasPosition = true
 	}
+	isMissed := entry.State == holdfast.QueueEntryNoShow.String() || entry.State == holdfast.QueueEntryRequeued.String()
+	if isMissed && !b.missedTurn {
+		b.missedTurn = true
+		b.Live.MissedTurns.Add(1)
+	}
 	b.admitted = b.admitted || !visitor.IsWaiting(entry.State)
 	if entry.State == holdfast.QueueEntryAdmitted.String() && b.wishes() && b.sendWish(ctx) {
 		return queue.Outlook{TurnHasCome: true}, nil
 	}
 	if now := newScreen(entry.Page, entry.Sale, false, false); now != b.screen {
 		b.screen = now
-		_, err = b.fetch(ctx, b.pagePath("/queue"))
+		_, err = b.fetch(ctx, b.Get, b.pagePath("/queue"))
 	}
 	return queue.Outlook{
 		TurnHasCome:  !visitor.IsWaiting(entry.State),
@@ -275,7 +343,7 @@ func (b *buyer) leaveQueue(ctx context.Context, result outcome) outcome {
 	err := b.request(ctx, b.Leave)
 	b.left = err == nil
 	if b.left {
-		_, err = b.fetch(ctx, b.pagePath(""))
+		_, err = b.fetch(ctx, b.navigate, b.pagePath(""))
 	}
 	if err != nil {
 		return b.outcomeOfError(err, result)

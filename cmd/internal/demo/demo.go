@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -464,9 +465,13 @@ func (o demoReport) Table(w io.Writer) {
 	console.Row(w)
 	console.Row(w, heads...)
 	console.Row(w, values...)
+	printChecks(w, "AUDIT", o.Checks)
+}
+
+func printChecks(w io.Writer, heading string, checks []organizer.AuditCheck) {
 	console.Row(w)
-	console.Row(w, "AUDIT")
-	for _, c := range o.Checks {
+	console.Row(w, heading)
+	for _, c := range checks {
 		mark := "ok"
 		if !c.OK {
 			mark = "FAILED"

@@ -24,6 +24,7 @@ import (
 type Config struct {
 	Client *client.Client
 	// Dates are the events to sell. The first has the waiting room, which must be open, and all have its seating plan.
+	// If it has a time for the draw, the dates must have one for the sale, and the coordinator waits for the shard.
 	Dates   []view.Event
 	Plan    Plan
 	Blocked int // seats that were taken off sale
@@ -34,6 +35,8 @@ type Config struct {
 
 	// Run calls these at the steps that they name. Each may be nil, and an error ends the run.
 	BeforeOpening, AfterOpening, WhenMostlySold, AfterCrowd, BeforeAudit func(context.Context) error
+	// KeepOpen, if not nil, delays the closing of the waiting room for as long as it returns true.
+	KeepOpen func() bool
 }
 
 // A Coordinator opens a sale when its crowd is ready, watches it, and audits it. It is safe for concurrent use.
@@ -92,8 +95,10 @@ const (
 	pollInterval = 250 * time.Millisecond
 	// gatherTimeMax is how long the first load generator waits for the others.
 	gatherTimeMax = 5 * time.Minute
-	// cacheTime is how long frontends and a CDN need to show a change of the waiting room.
-	cacheTime = 2 * time.Second
+	// drawTimeMax is how late a scheduled draw may be.
+	drawTimeMax = 2 * time.Minute
+	// CacheTime is how long frontends and a CDN need to show a change of the waiting room.
+	CacheTime = 2 * time.Second
 	// settleTimeMax is how long payments may need beyond the end of the last hold. Captures wait for the provider's limit.
 	settleTimeMax = 3 * time.Minute
 )
@@ -106,9 +111,6 @@ func (d *Coordinator) Run(ctx context.Context) (none Result, _ error) {
 		return none, err
 	}
 	d.setPhase(Prequeue)
-	if err := d.await(ctx, EarlyArrived, nil); err != nil {
-		return none, err
-	}
 	if err := d.open(ctx); err != nil {
 		return none, err
 	}
@@ -195,15 +197,48 @@ func (d *Coordinator) setPhase(phase Phase) {
 }
 
 func (d *Coordinator) open(ctx context.Context) error {
-	if err := callHook(ctx, d.cfg.BeforeOpening); err != nil {
-		return err
+	open := d.drawWhenArrived
+	if d.room().Spec.Queue.DrawMs != 0 {
+		open = d.awaitScheduledDraw
 	}
-	if err := DrawAndOpen(ctx, d.cfg.Client, d.cfg.Dates); err != nil {
+	if err := open(ctx); err != nil {
 		return err
 	}
 	d.watch.openedAt = time.Now()
 	defer d.setPhase(Selling)
 	return callHook(ctx, d.cfg.AfterOpening)
+}
+
+func (d *Coordinator) drawWhenArrived(ctx context.Context) error {
+	if err := d.await(ctx, EarlyArrived, nil); err != nil {
+		return err
+	}
+	if err := callHook(ctx, d.cfg.BeforeOpening); err != nil {
+		return err
+	}
+	return DrawAndOpen(ctx, d.cfg.Client, d.cfg.Dates)
+}
+
+// awaitScheduledDraw does not wait for visitors who are late, because the shard does not either.
+func (d *Coordinator) awaitScheduledDraw(ctx context.Context) error {
+	rules := &d.room().Spec.Queue
+	if !timing.Sleep(ctx, time.Until(time.UnixMilli(max(rules.DrawMs, rules.SaleMs)))) {
+		return context.Cause(ctx)
+	}
+	if err := callHook(ctx, d.cfg.BeforeOpening); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, drawTimeMax, errors.New("the shard has not made the scheduled draw"))
+	defer cancel()
+	for {
+		// A read that fails is repeated, because the node may be overloaded.
+		if q, err := d.cfg.Client.Queue(ctx, d.room().EventRef); err == nil && q.State >= holdfast.QueueDrawn {
+			return nil
+		}
+		if !timing.Sleep(ctx, pollInterval) {
+			return context.Cause(ctx)
+		}
+	}
 }
 
 // DrawAndOpen makes the draw of the first date's waiting room, and opens the sale of every date.

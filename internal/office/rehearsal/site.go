@@ -33,6 +33,9 @@ type Plan struct {
 	Visitors, Generators int
 	// The first EarlyPercent of the visitors arrive within Prequeue, before the draw, and the others within Window after it.
 	Prequeue, Window time.Duration
+	// Early, if not 0, is the number of visitors who arrive before the draw. The others begin Pause after the opening.
+	Early int           `json:",omitempty"`
+	Pause time.Duration `json:",omitempty"`
 	// Unless SellAll is set, the waiting room closes when all have arrived, and either 95 % of the seats are sold or the sale
 	// has lasted SaleTime. 0 means no limit.
 	SellAll  bool
@@ -73,6 +76,14 @@ type Brief struct {
 type Date struct {
 	Spec       []byte  // encoded
 	FullPrices []int64 // see view.Event
+}
+
+// EarlyVisitors returns how many of the load generator's visitors arrive before the draw.
+func (b *Brief) EarlyVisitors() int {
+	if b.Plan.Early > 0 {
+		return b.Visitors * b.Plan.Early / b.Plan.Visitors
+	}
+	return b.Visitors * EarlyPercent / 100
 }
 
 // Events returns the description, the layout and the prices of each date. There is at least one.

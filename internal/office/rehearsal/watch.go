@@ -32,6 +32,7 @@ type watch struct {
 	mostlySoldAfter time.Duration
 	ordersThen      int
 	timeWasUp       bool
+	firstCallAfter  time.Duration // 0 until the first visitor is called
 
 	pointAt, disksReadAt time.Time
 	writes               map[string][]time.Duration // to the log, by the name of the node
@@ -43,10 +44,13 @@ func (d *Coordinator) MostlySold() (after time.Duration, orders int) {
 	return d.watch.mostlySoldAfter, d.watch.ordersThen
 }
 
+// FirstCall returns how long after the opening the first visitor was called, or 0. Call it like MostlySold.
+func (d *Coordinator) FirstCall() time.Duration { return d.watch.firstCallAfter }
+
 // observe reads the state of the sale. A read that fails is left out, because a node may be down.
 func (d *Coordinator) observe(ctx context.Context) error {
 	w := &d.watch
-	if !w.closedAt.IsZero() && time.Since(w.closedAt) > cacheTime {
+	if !w.closedAt.IsZero() && time.Since(w.closedAt) > CacheTime {
 		d.setPhase(Closed)
 	}
 	q, err := d.cfg.Client.Queue(ctx, d.room().EventRef, client.AllowStale())
@@ -54,6 +58,9 @@ func (d *Coordinator) observe(ctx context.Context) error {
 		return nil
 	}
 	elapsed := time.Since(w.openedAt)
+	if w.firstCallAfter == 0 && q.CalledUpTo > 0 {
+		w.firstCallAfter = elapsed
+	}
 	w.seats = q.Units.Available + q.Units.Held + q.Units.Paying + q.Units.Sold
 	point := organizer.SalePoint{
 		AtMs:      elapsed.Milliseconds(),
@@ -96,6 +103,9 @@ func (d *Coordinator) closeIfOver(ctx context.Context, elapsed time.Duration) {
 	plan := &d.cfg.Plan
 	w.timeWasUp = plan.SaleTime > 0 && elapsed >= plan.SaleTime
 	if plan.SellAll || w.mostlySoldAfter == 0 && !w.timeWasUp || !d.allReached(AllArrived) {
+		return
+	}
+	if d.cfg.KeepOpen != nil && d.cfg.KeepOpen() {
 		return
 	}
 	if conn.Of(d.cfg.Client).Send(ctx, d.room().EventRef, &command.SetQueue{Change: holdfast.QueueClose}) == nil {

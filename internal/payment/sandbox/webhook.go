@@ -131,7 +131,7 @@ func (s *Server) deliver(ctx context.Context, d *delivery) bool {
 		return false
 	}
 	r.Header.Set("Content-Type", "application/json; charset=utf-8")
-	r.Header.Set("Stripe-Signature", sign(time.Now(), d.body, d.to.Secret.Reveal()))
+	r.Header.Set("Stripe-Signature", Sign(time.Now(), d.body, d.to.Secret.Reveal()))
 	// Call the transport directly: an http.Client would follow redirects, which Stripe does not.
 	answer, err := s.cfg.Transport.RoundTrip(r)
 	if err != nil {
@@ -143,9 +143,9 @@ func (s *Server) deliver(ctx context.Context, d *delivery) bool {
 	return answer.StatusCode/100 == 2
 }
 
-// sign returns the value of the Stripe-Signature header. Pass the real time rather than the sandbox's clock, because
+// Sign returns the value of the Stripe-Signature header. Pass the real time rather than the sandbox's clock, because
 // the receiver compares the timestamp with its own clock.
-func sign(at time.Time, body []byte, secret string) string {
+func Sign(at time.Time, body []byte, secret string) string {
 	mac := hmac.New(sha256.New, []byte(secret))
 	fmt.Fprintf(mac, "%d.%s", at.Unix(), body)
 	return fmt.Sprintf("t=%d,v1=%s", at.Unix(), hex.EncodeToString(mac.Sum(nil)))

@@ -23,6 +23,7 @@ type Process struct {
 	Args    []string
 	WorkDir string // empty means that of this process
 	LogFile string // gets stdout and stderr of all runs
+	Cores   []int  // on which it runs; nil means those of this process. See SplitCores.
 	// OnExit is called when the process has ended by itself, with the result of exec.Cmd.Wait. It may be nil.
 	OnExit func(*Process, error)
 
@@ -92,7 +93,7 @@ func (p *Process) supervise(r *run, started chan<- error) {
 	// child ends.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	err := r.cmd.Start()
+	err := startOnCores(r.cmd, p.Cores)
 	started <- err
 	if err != nil {
 		return

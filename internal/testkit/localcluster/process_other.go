@@ -3,6 +3,7 @@
 package localcluster
 
 import (
+	"os/exec"
 	"syscall"
 	"time"
 )
@@ -15,3 +16,8 @@ func CPUTime(int) time.Duration { return 0 }
 
 // Resume does nothing, because processes are paused only on Linux.
 func (p *Process) Resume() {}
+
+// SplitCores returns nil, because only Linux can keep processes to their cores.
+func SplitCores(int) (others, own []int, _ error) { return nil, nil, nil }
+
+func startOnCores(cmd *exec.Cmd, _ []int) error { return cmd.Start() }

@@ -62,6 +62,14 @@ type Shop struct {
 // ShopKeys are the API keys and the webhook secret for the payment sandbox.
 type ShopKeys struct{ Secret, Publishable, Webhook string }
 
+func newShopKeys() ShopKeys {
+	return ShopKeys{
+		Secret:      "sk_test_" + randomHex(16),
+		Publishable: "pk_test_" + randomHex(16),
+		Webhook:     "whsec_" + randomHex(16),
+	}
+}
+
 // Env returns the environment variables that give the keys to a holdfast command.
 func (k ShopKeys) Env() []string {
 	return []string{
@@ -96,11 +104,7 @@ func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
 // shop.
 func (c *Cluster) StartShop(cfg ShopConfig) (*Shop, error) {
 	s := &Shop{
-		Keys: ShopKeys{
-			Secret:      "sk_test_" + randomHex(16),
-			Publishable: "pk_test_" + randomHex(16),
-			Webhook:     "whsec_" + randomHex(16),
-		},
+		Keys:    newShopKeys(),
 		cluster: c,
 		dir:     filepath.Join(c.cfg.Dir, "shop"),
 		stop:    func() {},
@@ -137,19 +141,12 @@ func (s *Shop) start(cfg ShopConfig) error {
 		err = s.startSandboxProcess(cfg.SandboxFlags, webhooks)
 	} else {
 		err = s.startSandbox(cfg.Sandbox, webhooks)
-		flags = append(flags,
-			"--payments-reads", fmt.Sprint(s.limits.ReadsPerSecond),
-			"--payments-writes", fmt.Sprint(s.limits.WritesPerSecond),
-			"--payments-total", fmt.Sprint(s.limits.TotalPerSecond))
 	}
 	if err != nil {
 		return err
 	}
-	flags = append(flags,
-		"--payments", "sandbox",
-		"--sandbox", s.SandboxURL,
-		"--publishable-key", s.Keys.Publishable,
-		"--trusted-proxies", cmp.Or(cfg.TrustedProxies, "127.0.0.0/8"))
+	flags = append(flags, s.providerFlags()...)
+	flags = append(flags, "--trusted-proxies", cmp.Or(cfg.TrustedProxies, "127.0.0.0/8"))
 	for i, address := range addresses {
 		frontend, err := s.cluster.StartFrontend(FrontendConfig{
 			Name:    fmt.Sprintf("f%d", i+1),
@@ -162,6 +159,18 @@ func (s *Shop) start(cfg ShopConfig) error {
 		s.Frontends = append(s.Frontends, frontend)
 	}
 	return nil
+}
+
+// providerFlags returns the flags with which a frontend uses the sandbox, once that has started.
+func (s *Shop) providerFlags() []string {
+	flags := []string{"--payments", "sandbox", "--sandbox", s.SandboxURL, "--publishable-key", s.Keys.Publishable}
+	if s.SandboxProcess != nil {
+		return flags
+	}
+	return append(flags,
+		"--payments-reads", fmt.Sprint(s.limits.ReadsPerSecond),
+		"--payments-writes", fmt.Sprint(s.limits.WritesPerSecond),
+		"--payments-total", fmt.Sprint(s.limits.TotalPerSecond))
 }
 
 // writeFiles saves the frontends' keys and settings, and returns the command-line flags that name these files.

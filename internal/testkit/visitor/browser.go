@@ -22,25 +22,53 @@ type Resource struct {
 	Body      []byte // raw bytes as received; static files and seat maps are still gzipped
 	Gzipped   bool
 	SharedFor time.Duration // how long a CDN may cache it; 0 if not cacheable
+
+	discard bool // set before a request whose body is not needed
+}
+
+// unpackers has *gzip.Reader values, of which each takes 40 kB.
+var unpackers = sync.Pool{New: func() any { return new(gzip.Reader) }}
+
+// Text returns the body without its compression.
+func (r Resource) Text() ([]byte, error) {
+	if !r.Gzipped || len(r.Body) == 0 {
+		return r.Body, nil
+	}
+	unpacker := unpackers.Get().(*gzip.Reader)
+	defer unpackers.Put(unpacker)
+	if err := unpacker.Reset(bytes.NewReader(r.Body)); err != nil {
+		return nil, err
+	}
+	return io.ReadAll(unpacker)
 }
 
 // Decode reads the body as JSON.
 func (r Resource) Decode(into any) error {
-	var text io.Reader = bytes.NewReader(r.Body)
-	if r.Gzipped {
-		unpacked, err := gzip.NewReader(text)
-		if err != nil {
-			return err
-		}
-		text = unpacked
+	text, err := r.Text()
+	if err != nil {
+		return err
 	}
-	return json.NewDecoder(text).Decode(into)
+	return json.Unmarshal(text, into)
 }
 
 // Get loads a path, such as /e/concert.
 func (v *Visitor) Get(ctx context.Context, path string) (Resource, error) {
 	var r Resource
 	err := v.call(ctx, http.MethodGet, path, "", nil, &r)
+	return r, err
+}
+
+// GetOnce is Get without retries.
+func (v *Visitor) GetOnce(ctx context.Context, path string) (Resource, error) {
+	var r Resource
+	err := v.tryOnce(ctx, http.MethodGet, path, "", nil, &r)
+	return r, err
+}
+
+// Download is GetOnce for a file whose content does not matter. The result has no body.
+func (v *Visitor) Download(ctx context.Context, path string) (Resource, error) {
+	r := Resource{discard: true}
+	err := v.tryOnce(ctx, http.MethodGet, path, "", nil, &r)
 	return r, err
 }
 

@@ -42,6 +42,8 @@ type Config struct {
 	// Patience limits how long a failed request is retried and, if Browser is set, how long each response may take.
 	// Unlike a context deadline, the retry limit never interrupts a request, so no answer is lost. 0 means no limit.
 	Patience time.Duration
+	// RetryDelay is the pause after a try that got no answer; default 50 ms.
+	RetryDelay time.Duration
 	// SolvesPuzzles makes the visitor fetch and solve the event's proof of work before each request that needs one.
 	SolvesPuzzles bool
 	// Impatient makes a rate limit an error, instead of a reason to wait and repeat the request.
@@ -86,8 +88,8 @@ func (apiErr *APIError) Error() string {
 	return fmt.Sprintf("%d %s: %s", apiErr.Status, apiErr.Code, apiErr.Message)
 }
 
-// retryable reports whether the failure is temporary, so that a retry may succeed.
-func (apiErr *APIError) retryable() bool {
+// Retryable reports whether the failure is temporary, so that a retry may succeed.
+func (apiErr *APIError) Retryable() bool {
 	return apiErr.Status == http.StatusServiceUnavailable ||
 		apiErr.Status == http.StatusBadGateway || apiErr.Status == http.StatusGatewayTimeout || // from a proxy
 		apiErr.Status == http.StatusTooManyRequests && apiErr.Code == "overloaded"
@@ -111,12 +113,12 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, request, r
 	for began := time.Now(); ; {
 		err := v.tryOnce(ctx, method, path, key, body, response)
 		apiErr, answered := errors.AsType[*APIError](err)
-		if err == nil || answered && (!apiErr.retryable() || v.cfg.Impatient && apiErr.Status == http.StatusTooManyRequests) {
+		if err == nil || answered && (!apiErr.Retryable() || v.cfg.Impatient && apiErr.Status == http.StatusTooManyRequests) {
 			return err
 		}
-		wait := retryDelayMin
+		wait := max(retryDelayMin, v.cfg.RetryDelay)
 		if answered {
-			wait = max(wait, apiErr.RetryAfter)
+			wait = max(retryDelayMin, apiErr.RetryAfter)
 		}
 		if v.cfg.Patience > 0 && time.Since(began)+wait > v.cfg.Patience {
 			return err
@@ -154,6 +156,7 @@ func (v *Visitor) tryOnce(ctx context.Context, method, path, key string, body []
 		req.Header.Set("Idempotency-Key", key)
 	}
 	resource, isResource := response.(*Resource)
+	discards := isResource && resource.discard
 	if isResource {
 		req.Header.Set("Accept-Encoding", "gzip")
 	}
@@ -163,19 +166,29 @@ func (v *Visitor) tryOnce(ctx context.Context, method, path, key string, body []
 		return err
 	}
 	defer res.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(res.Body, bodyBytesMax))
+	got := Resource{Gzipped: res.Header.Get("Content-Encoding") == "gzip", SharedFor: sharedFor(res.Header)}
+	refused := res.StatusCode >= http.StatusMultipleChoices
+	if discards && !refused {
+		_, err = io.Copy(io.Discard, res.Body)
+	} else {
+		got.Body, err = io.ReadAll(io.LimitReader(res.Body, bodyBytesMax))
+	}
 	if err != nil {
 		return err
 	}
 	if v.cfg.Browser {
 		v.keepCookies(res)
 	}
-	if res.StatusCode >= http.StatusMultipleChoices {
-		return parseAPIError(res, text)
-	}
-	if isResource {
-		*resource = Resource{Body: text, Gzipped: res.Header.Get("Content-Encoding") == "gzip", SharedFor: sharedFor(res.Header)}
+	if isResource && !refused {
+		*resource = got
 		return nil
+	}
+	text, err := got.Text()
+	if err != nil {
+		return err
+	}
+	if refused {
+		return parseAPIError(res, text)
 	}
 	if response == nil || len(text) == 0 {
 		return nil
