@@ -4,17 +4,13 @@ import (
 	"bytes"
 	"context"
 	"path"
-	"regexp"
-	"strconv"
 	"strings"
 	"sync"
-
-	"golang.org/x/net/html"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
-// This file finds and loads the files of a page, as Chromium does on a phone.
+// This file loads the files of a page, as Chromium does on a phone.
 
 // pageContent is what a buyer reads in a page.
 type pageContent struct {
@@ -25,62 +21,8 @@ type pageContent struct {
 
 func parsePage(text []byte) (page pageContent) {
 	page.soldOut = bytes.Contains(text, []byte(`id="action-h">Sold out<`))
-	tokens := html.NewTokenizer(bytes.NewReader(text))
-	for kind := tokens.Next(); kind != html.ErrorToken; kind = tokens.Next() {
-		if kind != html.StartTagToken && kind != html.SelfClosingTagToken {
-			continue
-		}
-		switch name, _ := tokens.TagName(); string(name) {
-		case "link":
-			link := attributes(tokens)
-			if rel := link["rel"]; rel == "stylesheet" || rel == "icon" || rel == "modulepreload" {
-				page.files = appendIfLocal(page.files, link["href"])
-			}
-		case "script":
-			page.files = appendIfLocal(page.files, attributes(tokens)["src"])
-		case "img":
-			image := attributes(tokens)
-			page.images = appendIfLocal(page.images, chooseImage(image["src"], image["srcset"]))
-		}
-	}
+	page.files, page.images = visitor.FilesOf(text)
 	return page
-}
-
-func attributes(tag *html.Tokenizer) map[string]string {
-	all := map[string]string{}
-	for more := true; more; {
-		var name, value []byte
-		name, value, more = tag.TagAttr()
-		all[string(name)] = string(value)
-	}
-	return all
-}
-
-// appendIfLocal leaves out data: URLs and other sites.
-func appendIfLocal(paths []string, url string) []string {
-	if !strings.HasPrefix(url, "/") || strings.HasPrefix(url, "//") {
-		return paths
-	}
-	return append(paths, url)
-}
-
-// screenPixels is the width of a phone: 390 CSS pixels, of two device pixels each.
-const screenPixels = 780
-
-// chooseImage returns the smallest candidate that fills a phone's screen, or else the largest.
-func chooseImage(src, srcset string) string {
-	chosenWidth := 0
-	for candidate := range strings.SplitSeq(srcset, ",") {
-		url, size, _ := strings.Cut(strings.TrimSpace(candidate), " ")
-		width, err := strconv.Atoi(strings.TrimSuffix(size, "w"))
-		fitsBetter := width >= screenPixels && width < chosenWidth
-		isSharper := chosenWidth < screenPixels && width > chosenWidth
-		if err == nil && (fitsBetter || isSharper) {
-			src = url
-			chosenWidth = width
-		}
-	}
-	return src
 }
 
 // A fileSet has one bit for each file that buyers share. It is the content of a browser's cache.
@@ -106,8 +48,6 @@ func (f *files) bitOf(path string) fileSet {
 	return f.bits[path]
 }
 
-var importStatement = regexp.MustCompile(`\b(?:from|import) ?['"]\./([\w.-]+\.js)['"]`)
-
 // get requests a file. Only the first buyers read a script, to find its imports.
 func (f *files) get(ctx context.Context, v *visitor.Visitor, file string) (visitor.Resource, error) {
 	if _, known := f.imports.Load(file); known || path.Ext(file) != ".js" {
@@ -118,11 +58,7 @@ func (f *files) get(ctx context.Context, v *visitor.Visitor, file string) (visit
 		return script, err
 	}
 	text, err := script.Text()
-	var modules []string
-	for _, found := range importStatement.FindAllSubmatch(text, -1) {
-		modules = append(modules, path.Join(path.Dir(file), string(found[1])))
-	}
-	f.imports.Store(file, modules)
+	f.imports.Store(file, visitor.ImportsOf(file, text))
 	return script, err
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -45,23 +45,7 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	v.wellBehaved()
 }
 
-// rush simulates a traffic spike. It requests the event page repeatedly, each time as a new visitor, until the frontend
-// switches to the version of the page that a CDN can cache.
-func rush(t *testing.T, site string) {
-	inARow := 0
-	for i := range 10_000 { // the query takes each request past a proxy's cache, and so to every frontend
-		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).Get(t.Context(),
-			fmt.Sprintf("/e/%s?visit=%d", *event, i))
-		must(t, err)
-		inARow++
-		if page.SharedFor == 0 {
-			inARow = 0
-		} else if inARow == 4 {
-			return
-		}
-	}
-	t.Fatal("the page is not shared")
-}
+func rush(t *testing.T, site string) { frontendtest.Rush(t, site, *event) }
 
 // requests returns a JavaScript expression that counts the page's requests to URLs ending in suffix.
 func requests(suffix string) string {
