@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 )
 
 // This file gives each buyer an address and a connection of their own: see Config.Direct.
@@ -80,9 +82,15 @@ func (crowd *Crowd) closeConnection(buyerNumber int) {
 
 func (c *connection) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	c.crowd.Live.Dials.Add(1)
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: c.address}, Timeout: handshakeTimeout, KeepAlive: -1}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	if err := c.crowd.takeSocket(ctx); err != nil {
+		return nil, err
+	}
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: c.address}, KeepAlive: -1}
 	conn, err := dialer.DialContext(ctx, network, address)
 	if err != nil {
+		<-c.crowd.sockets
 		c.crowd.noteShortage(err)
 		return nil, err
 	}
@@ -90,11 +98,36 @@ func (c *connection) dial(ctx context.Context, network, address string) (net.Con
 	defer c.mu.Unlock()
 	if c.closed {
 		conn.Close()
+		<-c.crowd.sockets
 		return nil, net.ErrClosed
 	}
 	c.crowd.Live.Connections.Add(1)
 	c.socket = &socket{Conn: conn, owner: c}
 	return c.socket, nil
+}
+
+// socketsMax returns how many connections the buyers may have in all. The other files are for the rest of this process, such
+// as a payment sandbox.
+func socketsMax() int {
+	const otherFiles = 400
+	files := resources.Read().Files
+	return max(files-otherFiles, files/2, 1)
+}
+
+// takeSocket waits until a buyer may open a connection.
+func (crowd *Crowd) takeSocket(ctx context.Context) error {
+	select {
+	case crowd.sockets <- struct{}{}:
+		return nil
+	default:
+		crowd.outOfConnections.Store(true)
+	}
+	select {
+	case crowd.sockets <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 func (c *connection) currentSocket() *socket {
@@ -145,10 +178,12 @@ func (s *socket) Write(p []byte) (int, error) {
 }
 
 func (s *socket) Close() error {
+	err := s.Conn.Close()
 	if s.closed.CompareAndSwap(false, true) {
 		s.owner.crowd.Live.Connections.Add(-1)
+		<-s.owner.crowd.sockets
 	}
-	return s.Conn.Close()
+	return err
 }
 
 // chromiumHeaders returns the headers that Chromium on a phone sends for one kind of request.

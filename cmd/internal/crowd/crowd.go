@@ -69,6 +69,7 @@ type Crowd struct {
 	// spreads the load evenly over the frontends.
 	frontends      [][]string
 	http           *http.Client
+	sockets        chan struct{} // with Config.Direct: has an element for each open connection
 	cdn            cdn
 	contents       contents
 	files          files
@@ -149,6 +150,7 @@ func Join(ctx context.Context, site rehearsal.Site, cfg Config) (*Crowd, error) 
 func newCrowd(cfg Config, brief rehearsal.Brief, dates ...view.Event) *Crowd {
 	crowd := &Crowd{cfg: cfg, brief: brief, event: dates[0], queueNumbers: map[uint32]struct{}{},
 		pollSlots: map[time.Duration]*pollSlot{}, record: Record{Refused: map[string]int{}, Retried: map[string]int{}}}
+	crowd.sockets = make(chan struct{}, socketsMax())
 	crowd.connections = map[int]*connection{}
 	crowd.tabsClosed, crowd.markTabsClosed = context.WithCancel(context.Background())
 	connections := pools{arrivals: newPool(), others: newPool()}

@@ -138,7 +138,9 @@ func benchServe(ctx context.Context, out *console.Console, f serveFlags) error {
 		return fmt.Errorf("the visitors need all addresses of 127.0.0.0/8, as Linux has them: %w", err)
 	}
 	listener.Close()
-	resources.Read().LimitHeap(slog.Default())
+	limits := resources.Read()
+	limits.MemoryBytes /= 2 // the other half is the server's
+	limits.LimitHeap(slog.Default())
 	resources.ReduceGCFrequency()
 	if f.serveCores, f.crowdCores, err = localcluster.SplitCores(f.cores); err != nil {
 		return err

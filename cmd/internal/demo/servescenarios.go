@@ -24,10 +24,10 @@ import (
 // This file sends the crowds of "bench serve", and measures the server meanwhile.
 
 const (
-	// idleTime is how long the server's CPU use is measured before the crowd comes.
-	idleTime = time.Second
+	// The server's CPU use is measured for so many seconds before the crowd comes. The median leaves out work of its start.
+	idleSeconds = 3
 	// drawDelay is the time from the last arrival to the draw, plus the time from creating the event to the first arrival.
-	drawDelay = idleTime + 4*time.Second
+	drawDelay = (idleSeconds + 4) * time.Second
 	// rushBuyersPerSecond is the rate at which those arrive who buy during a rush.
 	rushBuyersPerSecond = 150
 	// positionsTimeMax is how long after the draw the queue stays open for visitors who do not know their position.
@@ -75,9 +75,14 @@ func (r *serveRun) gather(ctx context.Context, sale rehearsal.Config) (_ *rehear
 	if err := r.crowd.WarmUp(ctx); err != nil {
 		return nil, err
 	}
-	idle := startCPUMeter(r.serve.Process)
-	timing.Sleep(ctx, idleTime)
-	r.report.IdleCores = idle.cores()
+	var idle []float64
+	for range idleSeconds {
+		cpu := startCPUMeter(r.serve.Process)
+		timing.Sleep(ctx, time.Second)
+		idle = append(idle, cpu.cores())
+	}
+	slices.Sort(idle)
+	r.report.IdleCores = idle[idleSeconds/2]
 	r.report.ResidentAtStartBytes = r.serve.ResidentBytes()
 	return coordinator, nil
 }
