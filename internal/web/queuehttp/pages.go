@@ -111,6 +111,7 @@ func waitingRoom(p *server.PageRequest) page.WaitingRoomView {
 // own numbers. This avoids rendering a page per visitor when they all reload at once, after the lottery, a pause or a
 // sell-out.
 func (s *Service) sharedQueuePage(r *server.Request) error {
+	s.expectNextPoll(r)
 	return r.SharedPage("/queue", cmp.Or(locale.Find(r.FormValue(server.LanguageField)), s.cfg.Locale),
 		func(p *server.PageRequest, w io.Writer) error {
 			v := waitingRoom(p)

@@ -235,7 +235,9 @@ func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.St
 	if !status.Hold.IsZero() {
 		response.Hold = status.Hold.String()
 	}
-	response.NextPollMs = nextPoll(entry, status, screen, planned).Milliseconds()
+	next := nextPoll(entry, status, screen, planned)
+	r.Conn().ExpectNextRequest(next)
+	response.NextPollMs = next.Milliseconds()
 	return response
 }
 

@@ -72,8 +72,20 @@ func (s *Service) getQueue(r *server.Request) error {
 	if err != nil {
 		return err
 	}
+	s.expectNextPoll(r)
 	httpcache.Share(r.Writer.Header(), httpcache.ForOneSecond)
 	return r.Bytes(http.StatusOK, "application/json", doc.Body)
+}
+
+// expectNextPoll tells the connection of a request for a shared response when its visitor will poll again.
+func (s *Service) expectNextPoll(r *server.Request) {
+	token, err := s.ParseToken(queueTokenText(r), r.Event)
+	if err != nil {
+		return
+	}
+	v := r.Event.RoomSummary(s.cfg.Now())
+	document := r.Event.QueueDocument(&v, s.cfg.Now(), s.pollBudget(&v))
+	r.Conn().ExpectNextRequest(document.Outlook(token.Status(v.Queue, nil).Position).NextPoll)
 }
 
 // pollBudget returns how many polls per second the visitors of one queue may send.
