@@ -9,11 +9,11 @@ import (
 	"image"
 	"image/color"
 	"image/jpeg"
-	_ "image/png" // register the accepted formats
+	"image/png"
 	"math"
 
 	"golang.org/x/image/draw"
-	_ "golang.org/x/image/webp"
+	_ "golang.org/x/image/webp" // register the format
 
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -49,6 +49,35 @@ func Fit(data []byte) ([]byte, error) {
 	}
 }
 
+// Scale returns an upright copy of an image that is about width pixels wide: a JPEG or, if the image has transparent
+// parts, a PNG. It returns data itself if that is no wider, has no more bytes, or cannot be decoded. A call needs
+// FitBytes of memory.
+func Scale(data []byte, width int) []byte {
+	img, orientation, err := decode(data, errFormat)
+	if err != nil {
+		return data
+	}
+	size := img.Bounds().Size()
+	if orientation >= 5 && orientation <= 8 {
+		size.X, size.Y = size.Y, size.X
+	}
+	if size.X <= width {
+		return data
+	}
+	side := min(max(size.X, size.Y)*width/size.X, SideMax)
+	small := upright(shrink(img, side, image.Transparent), orientation)
+	var out bytes.Buffer
+	if small.Opaque() {
+		err = jpeg.Encode(&out, small, &jpeg.Options{Quality: 80})
+	} else {
+		err = png.Encode(&out, small)
+	}
+	if err != nil || out.Len() >= len(data) {
+		return data
+	}
+	return out.Bytes()
+}
+
 // DecodeBytes estimates, from an image's header, the memory that image.Decode needs for it. It returns 0 for other data.
 func DecodeBytes(data []byte) int64 {
 	size, format, err := image.DecodeConfig(bytes.NewReader(data))
@@ -70,7 +99,7 @@ func DecodeBytes(data []byte) int64 {
 	return min(int64(size.Width), math.MaxInt32>>4) * min(int64(size.Height), math.MaxInt32>>4) * perPixel
 }
 
-// FitBytes estimates, from an image's header, the memory that Fit or FitLogo needs for it.
+// FitBytes estimates, from an image's header, the memory that Fit, FitLogo or Scale needs for it.
 func FitBytes(data []byte) int64 {
 	size, _, err := checkHeader(data, errFormat)
 	if err != nil {

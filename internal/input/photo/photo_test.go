@@ -66,3 +66,26 @@ func TestTooManyPixelsAreRefused(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestScaleKeepsTransparencyAndNeverEnlarges(t *testing.T) {
+	img := image.NewNRGBA(image.Rect(0, 0, 300, 600))
+	for i := len(img.Pix) / 2; i < len(img.Pix); i++ {
+		img.Pix[i] = byte(rand.Uint32())
+	}
+	var file bytes.Buffer
+	if err := png.Encode(&file, img); err != nil {
+		t.Fatal(err)
+	}
+	small, err := png.Decode(bytes.NewReader(Scale(file.Bytes(), 100)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, _, alpha := small.At(0, 0).RGBA(); alpha != 0 || small.Bounds().Size() != image.Pt(100, 200) {
+		t.Errorf("the size is %v and the corner's alpha %d, want (100,200) and 0", small.Bounds().Size(), alpha)
+	}
+	for _, data := range [][]byte{file.Bytes(), []byte("no image")} {
+		if !bytes.Equal(Scale(data, 300), data) {
+			t.Errorf("%.8q was changed", data)
+		}
+	}
+}
