@@ -80,10 +80,12 @@ export function countDown(element, ms) {
   tick();
 }
 const announceAt = [120e3, 60e3, 20e3];
+// tick runs once a second, just after the first countdown's text has changed, and only while there is a countdown.
+let nextTick;
 function tick() {
   for (const [element, c] of countdowns) {
-    const ms = c.end - Date.now();
-    element.textContent = clock(ms);
+    const ms = c.end - Date.now(), text = clock(ms);
+    if (element.textContent !== text) element.textContent = text;
     element.classList.toggle('soon', ms < 60e3);
     const due = ms > 0 && announceAt.some(at => ms <= at && c.announced > at);
     if (due && element.dataset.announce) announce(`${element.dataset.announce} ${duration(ms)}`);
@@ -94,6 +96,9 @@ function tick() {
       element.dispatchEvent(new CustomEvent('expired', { bubbles: true, cancelable: true }));
     }
   }
+  clearTimeout(nextTick);
+  const [first] = countdowns.values();
+  if (first) nextTick = setTimeout(tick, (first.end - Date.now()) % 1000 + 10);
 }
 
 // activate starts the countdowns below root.
@@ -104,5 +109,4 @@ export function activate(root = document) {
 // Many visitors see the same countdown end: a random delay spreads their requests.
 document.addEventListener('expired', e => { if (!e.defaultPrevented) setTimeout(() => location.reload(), 1000 + Math.random() * 2000); });
 addEventListener('pageshow', e => { if (e.persisted) location.reload(); });
-setInterval(tick, 250);
 activate();
