@@ -275,8 +275,14 @@ func (s *proxiedSite) checkRush() {
 	if reached := s.reached("GET /e/{event}") - before; reached > 20 {
 		s.t.Errorf("%d of 200 requests for the event's page reached a frontend, want at most 20", reached)
 	}
+	for _, encoding := range []string{"gzip", "identity", "gzip", "identity"} {
+		_, h, _ := s.ask("GET", "/e/hall", "Accept-Encoding", encoding)
+		if got := h.Get("Content-Encoding"); (got == "gzip") != (encoding == "gzip") {
+			s.t.Errorf("a client that accepts %s got the page with the encoding %q", encoding, got)
+		}
+	}
 	if visit("", "_ga=1; hf_visitor=") {
-		s.t.Error("a visitor with a cookie of holdfast got the shared page")
+		s.t.Error("a visitor with a cookie of holdfast got a page that caches may store")
 	}
 }
 

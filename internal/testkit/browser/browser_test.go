@@ -100,6 +100,7 @@ type screen struct {
 	width, height int64
 	mobile, dark  bool
 	noScripts     bool
+	density       float64 // pixels for each point; 0 means 1
 }
 
 var (
@@ -182,7 +183,7 @@ func (v *tab) emulate() {
 		_, err := cdp.Call(ctx, tab, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
 			Width:             s.width,
 			Height:            s.height,
-			DeviceScaleFactor: 1,
+			DeviceScaleFactor: max(s.density, 1),
 			Mobile:            s.mobile,
 		})
 		if err == nil {

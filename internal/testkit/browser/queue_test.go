@@ -119,7 +119,7 @@ func TestPageSleepsUntilTheDraw(t *testing.T) {
 
 func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	v := visit(t, testShop(t, nil).URL, desktop)
-	v.open("/e/" + *event + "/queue")
+	v.open("/e/" + *event + "/draw") // the waiting room has the module only inside its bundle
 	v.eval("load the script",
 		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`)
 	v.until("the script is loaded", `!!window.m`)

@@ -278,6 +278,14 @@ func (s *Shop) run(ctx context.Context) {
 // PauseQueue stops admitting visitors from the waiting room until ResumeQueue is called.
 func (s *Shop) PauseQueue() { s.setPaused(true, holdfast.QueuePause) }
 
+// PutImage stores the image that the event's spec describes.
+func (s *Shop) PutImage(data []byte) {
+	s.tb.Helper()
+	if err := conn.Of(s.client).Send(s.tb.Context(), s.Event, &command.PutImage{Data: data}); err != nil {
+		s.tb.Fatal(err)
+	}
+}
+
 // ResumeQueue resumes admitting visitors from the waiting room.
 func (s *Shop) ResumeQueue() { s.setPaused(false, holdfast.QueueResume) }
 

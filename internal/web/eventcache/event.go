@@ -34,7 +34,8 @@ type Event struct {
 	HoldLatencies, CheckoutLatencies Latencies
 
 	// Pages and Documents cache the HTML and JSON responses that are the same for all visitors.
-	Pages, Documents httpcache.Cache
+	Pages     httpcache.SharedPages
+	Documents httpcache.Cache
 	// PersonalPages caches the pages that differ between visitors only in their CSRF token and nonce.
 	PersonalPages httpcache.Variants
 	// ArrivalSpike detects when many new visitors open the event's page at once. During such a spike, they all get the

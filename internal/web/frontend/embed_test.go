@@ -3,6 +3,7 @@ package frontend_test
 import (
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +28,9 @@ func framedBrowser(t *testing.T) *webtest.Browser {
 	return b
 }
 
+// framedScript matches framed.js as a file, or inline.
+var framedScript = regexp.MustCompile(`/static/framed-|classList.add\(.framed.\)`)
+
 func TestOnlyTheSitesOfAnEventMayFrameIt(t *testing.T) {
 	for want, sites := range map[string][]string{"'none'": nil, "*": {"https://a.test", eventspec.EmbedAnywhere},
 		"https://a.test https://*.b.test": {"https://a.test", "https://*.b.test"}} {
@@ -38,7 +42,7 @@ func TestOnlyTheSitesOfAnEventMayFrameIt(t *testing.T) {
 			a := b.Get(s, "/e/evening"+path).Want(200)
 			got := ancestorsOf(a)
 			if got != want ||
-				strings.Contains(string(a.Body), "/static/framed-") != (sites != nil) {
+				framedScript.Match(a.Body) != (sites != nil) {
 				t.Errorf("%q may be framed by %s, want %s", path, got, want)
 			}
 		}

@@ -53,12 +53,24 @@ func NewBody(plain []byte) *Body {
 
 // Encode returns the body, gzipped if the request accepts that, and sets the matching headers in h.
 func (b *Body) Encode(h http.Header, r *http.Request) []byte {
-	h.Set("Vary", "Accept-Encoding")
+	if chooseGzip(h, r) {
+		return b.gzipped()
+	}
+	return b.Plain
+}
+
+// chooseGzip reports whether the response to r is gzipped, and sets the matching headers in h.
+func chooseGzip(h http.Header, r *http.Request) bool {
+	vary := "Accept-Encoding"
+	if others := h.Get("Vary"); others != "" {
+		vary = others + ", " + vary // nginx 1.22 reads only one Vary header
+	}
+	h.Set("Vary", vary)
 	if !acceptsGzip(r.Header.Get("Accept-Encoding")) {
-		return b.Plain
+		return false
 	}
 	h.Set("Content-Encoding", "gzip")
-	return b.gzipped()
+	return true
 }
 
 // acceptsGzip reports whether an Accept-Encoding header names gzip and does not refuse it with q=0.

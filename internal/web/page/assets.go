@@ -35,6 +35,8 @@ type assets struct {
 	suffix string            // see Config.StaticSuffix
 	urls   map[string]string // hashed URL of each file, keyed by its plain name
 	served map[string]asset  // keyed by hashed name; one map is shared by all languages
+
+	inlineFiles map[string]*inlineFile // keyed by plain name
 }
 
 type asset struct {
@@ -62,8 +64,20 @@ var spacedOperators = regexp.MustCompile(` (=>|[=!]==|&&|\|\||\?\?|[-+<>]=) `)
 // left on the line.
 var needlessBreaks = regexp.MustCompile(`(?m)^\n|^([^/\n]*[{,;])\n`)
 
+// styleTokens matches a string of a style sheet, which is the first group, or else a comment or punctuation with the
+// white space that it does not need. A space before a colon can be part of a selector.
+var styleTokens = regexp.MustCompile(`("[^"]*"|'[^']*')|/\*(?s:.*?)\*/\s*|;?\s*(\})\s*|\s*([{;,])\s*|(:) `)
+
+// shrinkStyle strips comments and most white space from a style sheet.
+func shrinkStyle(sheet []byte) []byte { return styleTokens.ReplaceAll(sheet, []byte("$1$2$3$4")) }
+
+// bundledScript is served as one file with all that it imports, because every visitor of a waiting room loads it. It
+// has its own instance of live.js, so a page with it must load no other module.
+const bundledScript = "queue.js"
+
 func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
-	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served}
+	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served,
+		inlineFiles: map[string]*inlineFile{}}
 	files, err := fs.Glob(StaticFiles, "static/*")
 	if err != nil {
 		return nil, err
@@ -89,9 +103,17 @@ func (a *assets) add(name string, depth int) error {
 	if err != nil {
 		return err
 	}
-	mediaType := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(name)]
-	switch path.Ext(name) {
-	case ".js":
+	mediaType := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8"}[path.Ext(name)]
+	switch {
+	case name == bundledScript:
+		script, err := bundle(name, a.translatedScript)
+		if err != nil {
+			return err
+		}
+		raw = shrink([]byte(script))
+	case path.Ext(name) == ".css":
+		raw = shrinkStyle(raw)
+	case path.Ext(name) == ".js":
 		raw = shrink([]byte(a.locale.Script(string(raw))))
 		for _, m := range imports.FindAllSubmatch(raw, -1) {
 			if err := a.add(string(m[2]), depth+1); err != nil {
@@ -108,7 +130,15 @@ func (a *assets) add(name string, depth int) error {
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
 	a.urls[name] = staticPath + hashed
 	a.served[hashed] = asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
-	return nil
+	if tags, ok := inlineTags[name]; ok {
+		a.inlineFiles[name], err = newInlineFile(name, tags, raw)
+	}
+	return err
+}
+
+func (a *assets) translatedScript(name string) (string, error) {
+	source, err := StaticFiles.ReadFile("static/" + name)
+	return a.locale.Script(string(source)), err
 }
 
 // hashedName matches the name under which any build serves a file. Its groups are the parts of the plain name.
@@ -172,8 +202,8 @@ var offlineWorker = sync.OnceValue(func() []byte {
 
 var assetAction = regexp.MustCompile(`\{\{asset "([^"]+)"\}\}`)
 
-// inline replaces each {{asset "NAME"}} in the source of a template by the file's URL.
-func (a *assets) inline(source string) string {
+// insertURLs replaces each {{asset "NAME"}} in the source of a template by the file's URL.
+func (a *assets) insertURLs(source string) string {
 	return assetAction.ReplaceAllStringFunc(source, func(action string) string {
 		return a.urls[assetAction.FindStringSubmatch(action)[1]]
 	})

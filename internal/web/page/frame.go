@@ -35,6 +35,10 @@ type Frame struct {
 	Refresh int
 	// Timer is the buyer's time limit, which the header shows. It may be nil.
 	Timer *Timer
+	// SelfContained puts the style sheets and queue.js into the page, so that a visitor who arrives needs no further
+	// file to join the waiting room. Only the pages of an event, a show and the waiting room support it, and only
+	// without a Timer, whose script would run a second instance of live.js.
+	SelfContained bool
 }
 
 // Timer is the time that a buyer has left: to pay for their hold, or else to choose seats.
@@ -126,6 +130,28 @@ type EventHead struct {
 type Image struct {
 	URL           string
 	Width, Height int
+}
+
+// ImageWidths are the widths in pixels to which a frontend scales an image. URL with "&w=400" asks for one.
+var ImageWidths = []int{160, 400, 800}
+
+// ThumbnailURL returns the URL of the smallest copy.
+func (i *Image) ThumbnailURL() string {
+	if i.Width <= ImageWidths[0] {
+		return i.URL
+	}
+	return fmt.Sprintf("%s&w=%d", i.URL, ImageWidths[0])
+}
+
+// Srcset lists the smaller copies and the original, for the browser to choose from.
+func (i *Image) Srcset() template.Srcset {
+	var set []byte
+	for _, width := range ImageWidths {
+		if width < i.Width {
+			set = fmt.Appendf(set, "%s&w=%d %dw, ", i.URL, width, width)
+		}
+	}
+	return template.Srcset(fmt.Appendf(set, "%s %dw", i.URL, i.Width))
 }
 
 // Sale is the state of an event's sale when the page was rendered.

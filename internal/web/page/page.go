@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/page/compiled"
 )
@@ -38,6 +39,8 @@ type Pages struct {
 	locale   *locale.Locale
 	assets   map[*locale.Locale]*assets
 	pages    map[*locale.Locale]map[string]pageTemplate
+
+	brandSheets *cache.Cache[string, *inlineFile] // by brand.Look.StyleURL
 }
 
 // pageTemplate is a *compiled.Template, or its stricter form in a test.
@@ -71,6 +74,8 @@ func New(c Config) (*Pages, error) {
 		locale:   cmp.Or(c.Locale, locale.English),
 		assets:   parsed.assets,
 		pages:    parsed.pages,
+
+		brandSheets: new(cache.Cache[string, *inlineFile]),
 	}, nil
 }
 
@@ -101,7 +106,7 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]pageTemplate, error
 		if err != nil {
 			return nil, err
 		}
-		return t.Parse(a.inline(l.Template(string(source))))
+		return t.Parse(a.insertURLs(l.Template(string(source))))
 	}
 	shared, err := parse(template.New("").Funcs(funcs(l)), "frame")
 	for _, name := range []string{"parts", "timer", "tickets", "wishparts"} {
@@ -201,6 +206,5 @@ func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
 	}); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}
-	_, err := w.Write(b.Bytes())
-	return err
+	return splice(w, b.Bytes(), p.inlineFiles(f))
 }

@@ -16,16 +16,26 @@ type PolicyOptions struct {
 	Captcha []string // origins of the captcha provider, for scripts, frames and requests
 	// Ancestors are the origins that may embed the page in a frame; empty means none.
 	Ancestors []string
+	// Frame is that of the page, with its Locale and Theme. Only a page that is self-contained needs it.
+	Frame *Frame
 }
 
-// Policy returns the Content-Security-Policy of a page. It forbids inline scripts. Resources may come only from this
-// server, the payment provider and the captcha provider. Forms may be sent only to
-// this server and the payment sandbox.
+// Policy returns the Content-Security-Policy of a page. It forbids inline scripts and styles, except those of a
+// self-contained page, which it names by their hashes. Resources may come only from this server, the payment provider
+// and the captcha provider. Forms may be sent only to this server and the payment sandbox.
 func (p *Pages) Policy(opts PolicyOptions) string {
 	script := []string{"'self'"}
 	frame := opts.Captcha
 	if opts.Nonce != "" {
 		script = append(script, "'nonce-"+opts.Nonce+"'")
+	}
+	style := []string{"'self'"}
+	for _, file := range p.inlineFiles(opts.Frame) {
+		if file.isScript {
+			script = append(script, file.source)
+		} else {
+			style = append(style, file.source)
+		}
 	}
 	connect := []string{"'self'"}
 	image := []string{"'self'", "data:"}
@@ -54,7 +64,7 @@ func (p *Pages) Policy(opts PolicyOptions) string {
 		}
 	}
 	var b strings.Builder
-	b.WriteString("default-src 'none'; style-src 'self'; base-uri 'none'")
+	b.WriteString("default-src 'none'; style-src " + strings.Join(style, " ") + "; base-uri 'none'")
 	for _, d := range []struct {
 		name    string
 		sources []string

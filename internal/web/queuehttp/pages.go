@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -84,6 +85,8 @@ func (s *Service) queuePage(p *server.PageRequest) error {
 	if v.Screen == page.ScreenJoin || v.Screen == page.ScreenLeft {
 		v.Join = s.JoinFormView(p)
 	}
+	p.Frame.SelfContained = v.Screen == page.ScreenJoin
+	v.SelfContained = p.Frame.SelfContained
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.WaitingRoom(w, v) })
 }
 
@@ -315,3 +318,6 @@ func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
 	}
 	return form
 }
+
+// IsTokenCookie reports whether a cookie of this name has the queue token of some event.
+func IsTokenCookie(name string) bool { return strings.HasPrefix(name, cookieToken) }

@@ -16,6 +16,9 @@ const (
 	CookieTab     = "hf_tab"     // lets a new tab continue the purchase of a frame: see signin.TabPass
 )
 
+// CookiePrefix begins the name of every cookie that can change a page. Caches look for it: see deploy/proxies.
+const CookiePrefix = "hf_"
+
 // VisitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
 // of the sale.
 const VisitorLife = 30 * 24 * time.Hour

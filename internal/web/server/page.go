@@ -1,7 +1,6 @@
 package server
 
 import (
-	"bytes"
 	"crypto/rand"
 	"io"
 	"maps"
@@ -61,17 +60,30 @@ func (r *Request) NewPage() *PageRequest {
 	return p
 }
 
-// Render writes the page that render produces. If render fails, nothing is written.
+// Render writes the page that render produces. If render fails, nothing is written. The page may have secrets next to
+// text from the request, so only its inline files are compressed.
 func (p *PageRequest) Render(status int, render func(io.Writer) error) error {
-	var b bytes.Buffer
-	if err := render(&b); err != nil {
+	var text httpcache.Text
+	if err := render(&text); err != nil {
 		return err
 	}
 	if p.Policy.Pay.Provider != "" {
 		// A wallet opens a pop-up, which reports back through its opener.
 		p.Writer.Header().Set("Cross-Origin-Opener-Policy", "same-origin-allow-popups")
 	}
-	return p.html(status, httpcache.Response{Body: b.Bytes(), Policy: p.server.cfg.Pages.Policy(p.Policy)})
+	return p.send(status, text)
+}
+
+func (p *PageRequest) send(status int, text httpcache.Text) error {
+	body := text.Encode(p.Writer.Header(), p.Request.Request)
+	return p.html(status, httpcache.Response{Body: body, Policy: p.policy()})
+}
+
+// policy returns the page's Content-Security-Policy.
+func (p *PageRequest) policy() string {
+	options := p.Policy
+	options.Frame = &p.Frame
+	return p.server.cfg.Pages.Policy(options)
 }
 
 // Redirect sends the browser to another page of the event.
@@ -128,8 +140,13 @@ func SeatMapPage(next func(*PageRequest) error) Handler {
 
 // InTurn runs expensive work within the budget of the visitors of the event's organization.
 func (r *Request) InTurn(kind budget.Kind, f func() error) error {
+	return r.InTurnWithMemory(kind, 0, f)
+}
+
+// InTurnWithMemory is InTurn for work that needs memory in proportion to its input.
+func (r *Request) InTurnWithMemory(kind budget.Kind, memoryBytes int64, f func() error) error {
 	visitors := budget.Party{Organization: r.Event.Spec().Organization, Visitors: true}
-	return r.server.cfg.Budget.Do(r.Context(), visitors, kind, 0, f)
+	return r.server.cfg.Budget.Do(r.Context(), visitors, kind, memoryBytes, f)
 }
 
 // Form wraps the handler of a submitted HTML form, and checks the form's CSRF token before calling it.

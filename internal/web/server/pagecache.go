@@ -1,12 +1,12 @@
 package server
 
 import (
-	"bytes"
 	"crypto/rand"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
@@ -17,7 +17,25 @@ import (
 // after the event's name. The render callback gets a blank request without headers or cookies, so that no visitor's
 // data can leak to others.
 func (r *Request) SharedPage(subpath string, l *locale.Locale, render func(*PageRequest, io.Writer) error) error {
-	response, err := r.Event.Pages.Get(l.Tag+subpath, func() (httpcache.Response, error) {
+	return r.sharedPage(subpath, l, httpcache.ForOneSecond, render)
+}
+
+// SharedEventPage is SharedPage for the event's own page, whose URL also serves personal pages and all languages.
+func (r *Request) SharedEventPage(render func(*PageRequest, io.Writer) error) error {
+	// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see deploy/proxies.
+	r.Writer.Header().Set("Vary", "Cookie, Accept-Language")
+	control := httpcache.ForOneSecond
+	if strings.Contains(r.Header.Get("Cookie"), CookiePrefix) {
+		// A cookie may have chosen the language. A cache that ignores Vary must not give this page to others.
+		control = httpcache.Never
+	}
+	return r.sharedPage("", r.Language(), control, render)
+}
+
+func (r *Request) sharedPage(
+	subpath string, l *locale.Locale, control string, render func(*PageRequest, io.Writer) error,
+) error {
+	shared, err := r.Event.Pages.Get(l.Tag+subpath, func(text *httpcache.Text) (policy string, err error) {
 		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.Event.Ref.Name + subpath}}
 		blank := &Request{Request: get.WithContext(r.Context()), server: r.server, Event: r.Event, Date: r.Date}
 		p := &PageRequest{
@@ -34,15 +52,15 @@ func (r *Request) SharedPage(subpath string, l *locale.Locale, render func(*Page
 		}
 		p.Frame.Embeddable = len(p.Policy.Ancestors) > 0
 		p.applyBrand()
-		var b bytes.Buffer
-		err := render(p, &b)
-		return httpcache.Response{Body: b.Bytes(), Policy: r.server.cfg.Pages.Policy(p.Policy)}, err
+		err = render(p, text)
+		return p.policy(), err
 	})
 	if err != nil {
 		return err
 	}
-	httpcache.Share(r.Writer.Header(), httpcache.ForOneSecond)
-	return r.html(http.StatusOK, response)
+	body := shared.Encode(r.Writer.Header(), r.Request)
+	httpcache.Share(r.Writer.Header(), control)
+	return r.html(http.StatusOK, httpcache.Response{Body: body, Policy: shared.Policy})
 }
 
 // These stand for a visitor's CSRF token and nonce in a page that is rendered for many. They are random, so that no
@@ -58,27 +76,30 @@ func (p *PageRequest) RenderVariant(variant string, render func(io.Writer, page.
 	if p.Frame.Notice != nil || p.URL.RawQuery != "" {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
-	key := p.Method + p.URL.EscapedPath() + " " + p.Locale.Tag + " " + variant + p.timerVariant()
-	body, err := p.Event.PersonalPages.Get(p.server.cfg.Now(), key, func() ([]byte, error) {
-		var b bytes.Buffer
+	key := p.Method + p.URL.EscapedPath() + " " + p.Locale.Tag + " " + variant + p.frameVariant()
+	text, err := p.Event.PersonalPages.Get(p.server.cfg.Now(), key, func() (httpcache.Text, error) {
+		var text httpcache.Text
 		frame := p.Frame
 		frame.CSRF = CSRFPlaceholder
 		frame.Nonce = NoncePlaceholder
-		err := render(&b, frame)
-		return b.Bytes(), err
+		err := render(&text, frame)
+		return text.Isolate(CSRFPlaceholder).Isolate(NoncePlaceholder), err
 	})
 	if err != nil {
 		return err
 	}
-	body = bytes.ReplaceAll(body, []byte(CSRFPlaceholder), []byte(p.Frame.CSRF))
-	body = bytes.ReplaceAll(body, []byte(NoncePlaceholder), []byte(p.Frame.Nonce))
-	return p.html(http.StatusOK, httpcache.Response{Body: body, Policy: p.server.cfg.Pages.Policy(p.Policy)})
+	text = text.Replace(CSRFPlaceholder, p.Frame.CSRF)
+	text = text.Replace(NoncePlaceholder, p.Frame.Nonce)
+	return p.send(http.StatusOK, text)
 }
 
-// timerVariant names what the timer adds to a page: see RenderVariant.
-func (p *PageRequest) timerVariant() string {
-	if t := p.Frame.Timer; t != nil {
-		return fmt.Sprint(*t)
+// frameVariant names what the frame adds to a page: its timer, or the inline files, which must match the policy.
+func (p *PageRequest) frameVariant() string {
+	switch f := &p.Frame; {
+	case f.Timer != nil:
+		return fmt.Sprint(*f.Timer)
+	case f.SelfContained:
+		return fmt.Sprint(" inline ", f.Theme.StyleURL, f.Embeddable)
 	}
 	return ""
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
-	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -51,11 +51,8 @@ func (s *Service) eventPage(r *server.Request) error {
 	if e.IsPast() && e.Name == e.Spec.ShowName() && !r.URL.Query().Has("date") && s.redirectToShow(r, e.Name) {
 		return nil
 	}
-	if isNewcomer(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
-		// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see
-		// deploy/proxies.
-		r.Writer.Header().Set("Vary", "Cookie, Accept-Language")
-		return r.SharedPage("", r.Language(), s.writeEvent)
+	if mayShareEventPage(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
+		return r.SharedEventPage(s.writeEvent)
 	}
 	p := r.NewPage()
 	v := s.personalEventView(p)
@@ -69,14 +66,33 @@ func (s *Service) eventPage(r *server.Request) error {
 	return p.RenderVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsEmail, join.NeedsAccount, join.WalkIn), render)
 }
 
-// isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
-// must have none of this site's cookies, and the event must have a queue that can be joined without an email address or
-// an access code.
-func isNewcomer(r *server.Request) bool {
+// mayShareEventPage reports whether the request can be answered with the shared, cached copy of the event page. The
+// page must have nothing personal for the visitor, and the event must have a queue that can be joined without an email
+// address or an access code.
+func mayShareEventPage(r *server.Request) bool {
 	rules := &r.Event.Spec().Queue
-	query := r.URL.Query()
-	return rules.Enabled && rules.Identity != eventspec.ByLink && codecheck.Audience(r.Event) != eventspec.ForCodes &&
-		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(server.LanguageField) && !query.Has("back")
+	if !rules.Enabled || rules.Identity == eventspec.ByLink || codecheck.Audience(r.Event) == eventspec.ForCodes {
+		return false
+	}
+	if query := r.URL.Query(); query.Has(server.LanguageField) || query.Has("back") {
+		return false
+	}
+	return !slices.ContainsFunc(r.Cookies(), func(c *http.Cookie) bool { return mayChangeEventPage(c, r.Event) })
+}
+
+// mayChangeEventPage reports whether a cookie may add something personal to an event's page. Any of our cookies may,
+// unless it is listed here.
+func mayChangeEventPage(c *http.Cookie, event *eventcache.Event) bool {
+	switch name := c.Name; {
+	case name == server.CookieVisitor, name == server.CookieLanguage, strings.HasPrefix(name, server.CookieRejoins):
+		return false
+	case name == CookieHold:
+		hold, err := holdfast.ParseHoldID(c.Value)
+		return err == nil && hold.Event() == event.Ref.ID
+	case queuehttp.IsTokenCookie(name):
+		return name == queuehttp.TokenCookie(event.Room().Ref.ID)
+	}
+	return strings.HasPrefix(c.Name, server.CookiePrefix)
 }
 
 func (s *Service) writeEvent(p *server.PageRequest, w io.Writer) error {
@@ -84,7 +100,7 @@ func (s *Service) writeEvent(p *server.PageRequest, w io.Writer) error {
 	return s.cfg.Pages.Event(w, s.completeEventView(p, v, p.Frame))
 }
 
-// personalEventView returns the part of the event's page that depends on the visitor.
+// personalEventView returns the part of the event's page that depends on the visitor, and adapts the frame to it.
 func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 	v := page.EventView{HasQueue: p.View.Event.Spec.Queue.Enabled, NeedsCode: codecheck.NeedsCode(p)}
 	if q, ok := s.cfg.Queue.EntryEvenIfExpired(p); ok && v.HasQueue {
@@ -94,16 +110,20 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}
 	v.NoWaitlist = !s.mayJoinWaitlist(p, v.InQueue)
-	if p.View.Event.Offloaded { // it has no holds, and a node would load its file to say so
-		return v
+	if !p.View.Event.Offloaded { // otherwise it has no holds, and a node would load its file to say so
+		s.addOpenHold(p, &v)
 	}
+	p.Frame.SelfContained = v.HasQueue && !v.InQueue && v.Hold == nil
+	return v
+}
+
+func (s *Service) addOpenHold(p *server.PageRequest, v *page.EventView) {
 	if h, ok := s.OpenHold(p); ok {
 		v.Hold = present.Hold(p, h)
 		if v.Hold.PayByMs == 0 {
 			ShowTimer(p, h, queue.Status{})
 		}
 	}
-	return v
 }
 
 // completeEventView adds the frame, and what is the same for all visitors.
@@ -190,20 +210,4 @@ func (s *Service) calendarFile(r *server.Request) error {
 		return apierror.NotFound("calendar entry")
 	}
 	return r.Bytes(http.StatusOK, eventinfo.CalendarType, file)
-}
-
-func (s *Service) imageFile(r *server.Request) error {
-	image, hash, err := r.Event.Image(r.Context(), s.cfg.Client)
-	if err != nil {
-		return err
-	}
-	kind := http.DetectContentType(image)
-	// Never serve an upload that is not an image. This is a safeguard: uploads are validated too.
-	if !strings.HasPrefix(kind, "image/") {
-		return apierror.NotFound("image")
-	}
-	if spec := r.Event.Spec(); hash == spec.Details.Image.Hash && r.RequestURI == eventinfo.ImagePath(spec) {
-		httpcache.Share(r.Writer.Header(), httpcache.Forever)
-	}
-	return r.Bytes(http.StatusOK, kind, image)
 }

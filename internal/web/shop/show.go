@@ -33,6 +33,7 @@ func (s *Service) showPage(p *server.PageRequest) error {
 	v.PerBuyer = int(p.View.Event.Spec.HoldRules.SeatsPerBuyer)
 	if p.Event.SharesRoom() {
 		s.addWaitingRoom(p, &v)
+		p.Frame.SelfContained = !v.InQueue && p.Frame.Timer == nil
 	}
 	v.Frame = p.Frame
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Show(w, v) })

@@ -36,6 +36,7 @@ var escapers = sync.OnceValue(func() map[string]*escaper {
 		{before: `<a href="/`, after: `">`, byCharacter: true},
 		{before: `<a href="/?`, after: `">`, byCharacter: true},
 		{before: `<meta http-equiv="refresh" content="0;url=/`, after: `">`, byCharacter: true},
+		{before: `<img srcset="`, after: `">`},
 		{before: `<script>`, after: `</script>`},
 	} {
 		e.template = template.Must(template.New("").Parse(e.before + "{{.}}" + e.after))

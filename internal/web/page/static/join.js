@@ -1,10 +1,13 @@
-// Joins from a page that a CDN may have served, with one request to a frontend. queue.js then takes over.
+// Joins the waiting room with one request to a frontend, also from a page that a CDN has served. queue.js then takes over.
 import { $ } from './live.js';
 import { answer, insist, showBusy } from './challenge.js';
 
+// A form with one of these fields does more than join, and only the frontend knows which page follows.
+const needsPage = form => ['email', 'code', 'walk_in'].some(name => form.elements[name]);
+
 document.addEventListener('submit', async e => {
   const form = e.target;
-  if (form.id !== 'join' || form.elements.csrf.value !== 'shared') return;
+  if (form.id !== 'join' || needsPage(form)) return;
   e.preventDefault();
   showBusy($('button', form));
   const event = form.getAttribute('action').split('/')[2];

@@ -11,16 +11,27 @@ function announceChanges(before) {
   else if (now.length < before.length) announce(now[0]);
 }
 
+// replaceMain keeps the event's image, so that the browser does not load it again in another size.
+function replaceMain(main) {
+  const version = image => image?.getAttribute('src').match(/v=\w+/)?.[0];
+  const loaded = $('main img.image'), thumbnail = $('.crumb img', main), isSame = loaded && version(loaded) === version(thumbnail);
+  if (isSame) thumbnail.remove();
+  $('main').replaceWith(document.adoptNode(main));
+  if (isSame) $('.crumb').prepend(loaded);
+}
+
 // refresh loads this page again and replaces its content, without a flash and without stopping the sound.
 export async function refresh(url = location.href) {
   try {
     const r = await fetch(url, { headers: { Accept: 'text/html' } });
     if (r.status === 429 || r.status >= 500) return false;
-    const page = new DOMParser().parseFromString(await r.text(), 'text/html'), main = $('main', page);
+    // The parser checks inline styles against the current page's policy, which may not list them.
+    const html = (await r.text()).replace(/<style>[^]*?<\/style>/g, '');
+    const page = new DOMParser().parseFromString(html, 'text/html'), main = $('main', page);
     if (!main || r.redirected) return location.assign(r.url);
     const focused = $('main').contains(document.activeElement);
     const before = headlines();
-    $('main').replaceWith(document.adoptNode(main));
+    replaceMain(main);
     document.title = page.title;
     document.body.className = page.body.className;
     // A shared page has no CSRF token, so copy the current page's token into the new forms.
