@@ -256,5 +256,8 @@ func (crowd *Crowd) Record() Record {
 	r.Refused = maps.Clone(r.Refused)
 	r.Retried = maps.Clone(r.Retried)
 	r.QueueNumbers = len(crowd.queueNumbers)
+	if crowd.outOfConnections.Load() {
+		r.Strain = "it ran out of open files or ports"
+	}
 	return r
 }

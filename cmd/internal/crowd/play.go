@@ -80,11 +80,7 @@ func (crowd *Crowd) Queue(ctx context.Context, meanwhile func()) {
 }
 
 func (crowd *Crowd) recordStrain(meter *strainMeter) {
-	strain := meter.verdict()
-	if crowd.outOfConnections.Load() {
-		strain = "it ran out of open files or ports"
-	}
-	crowd.updateRecord(func(r *Record) { r.Strain = strain })
+	crowd.updateRecord(func(r *Record) { r.Strain = meter.verdict() })
 }
 
 // player is the state of Play.

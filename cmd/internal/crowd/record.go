@@ -55,7 +55,7 @@ type Record struct {
 	Traffic []Traffic // of a sample of the buyers; needs Config.Direct
 	// The buyers who come after the draw began to arrive at LateFrom. By LateUntil each had joined or left.
 	LateFrom, LateUntil time.Time
-	Strain              string // why the load generator could not keep up, or ""; set when all have left
+	Strain              string // why the load generator could not keep up, or ""; its CPU is judged at the end
 
 	outcomes [outcomeCount]int
 	acks     Latencies // the acknowledged writes

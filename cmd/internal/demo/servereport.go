@@ -36,11 +36,12 @@ type ServeReport struct {
 	ArrivalBytes    int64 `json:"arrival_bytes"`
 	ImageBytes      int64 `json:"image_bytes"`
 
-	IdleCores           float64 `json:"idle_cores"`
-	CPUPerArrivalMs     float64 `json:"cpu_ms_per_arrival"` // without IdleCores
-	BareCPUPerArrivalMs float64 `json:"bare_cpu_ms_per_arrival"`
-	WaitingCores        float64 `json:"waiting_cores"` // with IdleCores
-	PollsPerS           float64 `json:"polls_per_s"`
+	IdleCores            float64 `json:"idle_cores"`
+	CPUPerArrivalMs      float64 `json:"cpu_ms_per_arrival"` // without IdleCores
+	BareCPUPerArrivalMs  float64 `json:"bare_cpu_ms_per_arrival"`
+	CrowdCPUPerArrivalMs float64 `json:"crowd_cpu_ms_per_arrival"`
+	WaitingCores         float64 `json:"waiting_cores"` // with IdleCores
+	PollsPerS            float64 `json:"polls_per_s"`
 
 	Dials              int64 `json:"connections_begun"`
 	ConnectionsPeak    int64 `json:"connections_peak"`
@@ -116,6 +117,7 @@ func (r *ServeReport) figures() []serveFigure {
 	case scenarioArrival:
 		return append(all, []serveFigure{
 			{"cpu_ms_per_arrival", "CPU per arrival, ms", r.CPUPerArrivalMs},
+			{"crowd_cpu_ms_per_arrival", "CPU of the crowd per arrival, ms", r.CrowdCPUPerArrivalMs},
 			{"arrival_requests", "requests per arrival, without the image", float64(r.ArrivalRequests)},
 			{"arrival_bytes", "bytes per arrival, without the image", float64(r.ArrivalBytes)},
 			{"image_bytes", "bytes of the image", float64(r.ImageBytes)},

@@ -153,7 +153,9 @@ func (r *serveRun) queueUp(ctx context.Context) error {
 	stopWatching := r.watch(ctx)
 	r.profile(ctx, "arrival", r.duration)
 	cpu := startCPUMeter(r.serve.Process)
+	crowdBefore := localcluster.CPUTime(os.Getpid())
 	r.crowd.Queue(ctx, func() {
+		r.report.CrowdCPUPerArrivalMs = per(ms(localcluster.CPUTime(os.Getpid())-crowdBefore), r.visitors)
 		idleMs := r.report.IdleCores * ms(time.Since(cpu.began))
 		r.report.CPUPerArrivalMs = per(ms(cpu.used())-idleMs, r.visitors)
 		if r.scenario == scenarioWaiting {
