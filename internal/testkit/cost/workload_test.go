@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"flag"
 	"fmt"
+	"maps"
 	"runtime"
 	"testing"
 	"time"
@@ -28,10 +29,15 @@ var workloads = map[string]struct {
 	settings string // of the event
 	run      func(t *testing.T, s *frontendtest.Shop, count int)
 }{
-	"claim": {30_000, "", claim},
-	"join":  {1000, onSale, func(t *testing.T, s *frontendtest.Shop, count int) { join(t, s, count) }},
-	"order": {200, onSale, order},
+	"arrival": {500, onSale, arrival},
+	"waiting": {5000, onSale, waiting},
+	"claim":   {30_000, "", claim},
+	"join":    {1000, onSale, func(t *testing.T, s *frontendtest.Shop, count int) { join(t, s, count) }},
+	"order":   {200, onSale, order},
 }
+
+// ownCosts has the counts that only the running workload has.
+var ownCosts = costs{}
 
 const onSale = "queue: {ceiling: 4000}\ncheckout: {mode: test, account: acct_sandbox}\n"
 
@@ -63,11 +69,13 @@ sections:
 
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	writeJSON(t, *resultFile, costs{
+	total := costs{
 		"allocations":       float64(memory.Mallocs),
 		"commands":          float64(s.Cluster().Commands(s.Event.Shard)),
 		"provider_requests": float64(s.Provider.Counts().Requests),
-	})
+	}
+	maps.Copy(total, ownCosts)
+	writeJSON(t, *resultFile, total)
 }
 
 // claim holds and sells seats in batches, as "bench claims" does.
