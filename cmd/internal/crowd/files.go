@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,11 +18,14 @@ type pageContent struct {
 	files   []string // paths of style sheets, scripts and the icon
 	images  []string
 	soldOut bool
+	// postsForm is set for an event's page that names join.js without queue.js. Joining then leads to a separate page.
+	postsForm bool
 }
 
 func parsePage(text []byte) (page pageContent) {
 	page.soldOut = bytes.Contains(text, []byte(`id="action-h">Sold out<`))
 	page.files, page.images = visitor.FilesOf(text)
+	page.postsForm = slices.ContainsFunc(page.files, func(file string) bool { return strings.HasPrefix(file, "/static/join-") })
 	return page
 }
 

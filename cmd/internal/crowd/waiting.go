@@ -101,8 +101,7 @@ func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.Que
 	}
 	b.recordEntry(entry, due)
 
-	// A shared page replaces its content with the waiting room. A personalized one leads to a separate page.
-	if r.SharedFor > 0 {
+	if !page.postsForm { // the script replaces the page's content with the waiting room
 		r, err = b.load(ctx, b.Get, b.pagePath(sharedRoomSuffix))
 	} else if r, err = b.fetch(ctx, b.navigate, b.pagePath("/queue")); err == nil {
 		b.loadFiles(ctx, r.page().files)()

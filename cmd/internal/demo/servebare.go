@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -49,25 +50,23 @@ func BareServerCommand() *cobra.Command {
 }
 
 func bareHandler() http.Handler {
-	page := func(size int) http.HandlerFunc {
-		text := []byte(strings.Repeat("x", size))
-		return func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Content-Type", "text/html")
-			w.Header().Set("Cache-Control", "public, s-maxage=1")
-			_, _ = w.Write(text) // the visitor counts a failure
-		}
-	}
+	filler := bytes.Repeat([]byte("x"), barePageBytes)
 	var joined atomic.Int64
-	token := strings.Repeat("x", bareEntryBytes)
-	routes := http.NewServeMux()
-	routes.Handle("GET /e/{event}", page(barePageBytes))
-	routes.Handle("GET /e/{event}/queue/shared", page(bareRoomBytes))
-	routes.HandleFunc("POST /api/v1/events/{event}/queue", func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body)
-		w.Header().Set("Content-Type", "application/json")
-		fmt.Fprintf(w, `{"number":%d,"token":"%s"}`, joined.Add(1), token)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			_, _ = io.Copy(io.Discard, r.Body)
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprintf(w, `{"number":%d,"token":"%s"}`, joined.Add(1), filler[:bareEntryBytes])
+			return
+		}
+		page := filler
+		if strings.HasSuffix(r.URL.Path, "/queue/shared") {
+			page = filler[:bareRoomBytes]
+		}
+		w.Header().Set("Content-Type", "text/html")
+		w.Header().Set("Cache-Control", "public, s-maxage=1")
+		_, _ = w.Write(page) // the visitor counts a failure
 	})
-	return routes
 }
 
 // measureBareServer sends the crowd of the scenario "arrival" to a bare server, and returns its CPU time for each visitor.
