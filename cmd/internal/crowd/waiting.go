@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"math/rand/v2"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -76,18 +75,16 @@ func (b *buyer) enter(ctx context.Context, due time.Time) {
 }
 
 // takePlace makes a browser's requests from the event's page to the waiting room. The buyer does not wait for the image
-// before joining.
+// before joining, and the waiting room shows the same one.
 func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.QueueEntry, _ outcome) {
 	r, err := b.load(ctx, b.navigate, b.pagePath(""))
 	if err != nil {
 		return entry, b.outcomeOfError(err, joinRefused)
 	}
 	page := r.page()
-	awaitImages := func() {}
 	if !b.measuresTraffic() {
-		awaitImages = sync.OnceFunc(b.loadFiles(ctx, page.images))
+		defer b.loadFiles(ctx, page.images)()
 	}
-	defer awaitImages()
 	b.loadFiles(ctx, page.files)()
 	if page.soldOut {
 		return entry, soldOut
@@ -102,7 +99,7 @@ func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.Que
 	b.recordEntry(entry, due)
 
 	if !page.postsForm { // the script replaces the page's content with the waiting room
-		r, err = b.load(ctx, b.Get, b.pagePath(sharedRoomSuffix))
+		_, err = b.load(ctx, b.Get, b.pagePath(sharedRoomSuffix))
 	} else if r, err = b.fetch(ctx, b.navigate, b.pagePath("/queue")); err == nil {
 		b.loadFiles(ctx, r.page().files)()
 	}
@@ -113,8 +110,6 @@ func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.Que
 	if b.measuresTraffic() {
 		b.measureTraffic(ctx, page.images)
 	}
-	awaitImages()
-	b.loadFiles(ctx, r.page().images)()
 	return entry, ongoing
 }
 
