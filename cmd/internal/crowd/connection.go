@@ -51,6 +51,7 @@ func (crowd *Crowd) connectionOf(buyerNumber int) *connection {
 		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(1)},
 		TLSHandshakeTimeout: handshakeTimeout,
 		ForceAttemptHTTP2:   true,
+		HTTP2:               &http.HTTP2Config{MaxReadFrameSize: 16 << 10}, // as in Chromium
 		MaxConnsPerHost:     1,
 		DisableCompression:  true,
 	}
