@@ -1,9 +1,11 @@
 package demo
 
 import (
+	"context"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/testkit/audittest"
 )
 
@@ -66,6 +68,33 @@ func TestEachCheckCanFail(t *testing.T) {
 		report.checkDoor(&door)
 		if got, _, _ := strings.Cut(report.Failures(), " ("); got != want {
 			t.Errorf("the audit finds %q, want %q", got, want)
+		} else if want != "" {
+			seenToFail[want] = true
+		}
+	}
+
+	type serveResult struct {
+		ServeReport
+		told    rehearsal.Told
+		failure error
+		emails  int
+	}
+	for want, spoil := range map[string]func(*serveResult){
+		"":                                        func(*serveResult) {},
+		"every place is in the queue once":        func(r *serveResult) { r.told.QueueNumbers++ },
+		"the sale came to an end":                 func(r *serveResult) { r.failure = context.DeadlineExceeded },
+		"each order's email with a PDF arrived":   func(r *serveResult) { r.emails-- },
+		"every visitor got a place":               func(r *serveResult) { r.Placed-- },
+		"no visitor saw the browser's error page": func(r *serveResult) { r.ErrorPages++ },
+	} {
+		r := serveResult{ServeReport: ServeReport{Visitors: 9, Placed: 9}, told: rehearsal.Told{QueueNumbers: 9}, emails: 4}
+		r.Audit.Orders = 4
+		spoil(&r)
+		r.checkQueue(&r.told, 9)
+		r.checkSale(r.failure, r.emails)
+		r.checkVisitors()
+		if got, _, _ := strings.Cut(r.Audit.Failures(), " ("); got != want || r.OK != (want == "") {
+			t.Errorf("the audit finds %q, and OK is %t; want %q", got, r.OK, want)
 		} else if want != "" {
 			seenToFail[want] = true
 		}

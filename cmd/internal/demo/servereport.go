@@ -89,6 +89,30 @@ type ServeReport struct {
 	Ratios  map[string]float64 `json:"ratios,omitempty"` // this build's figures divided by those of Against
 }
 
+// checkQueue compares what visitors were told with the number of entries that the shard has.
+func (r *ServeReport) checkQueue(told *rehearsal.Told, entries int) {
+	r.Audit.Check("every place is in the queue once", told.DuplicateNumbers == 0 && told.QueueNumbers <= entries,
+		"visitors received %d of %d numbers, %d of them twice", told.QueueNumbers, entries, told.DuplicateNumbers)
+}
+
+// checkSale adds to the coordinator's audit. failure is why the coordinator has made none, or nil.
+func (r *ServeReport) checkSale(failure error, ticketEmails int) {
+	detail := "it was audited"
+	if failure != nil {
+		detail = failure.Error()
+	}
+	r.Audit.Check("the sale came to an end", failure == nil, "%s", detail)
+	r.Audit.Check("each order's email with a PDF arrived", ticketEmails == r.Audit.Orders, "%d for %d orders",
+		ticketEmails, r.Audit.Orders)
+}
+
+// checkVisitors adds the checks of every scenario, and gives the verdict.
+func (r *ServeReport) checkVisitors() {
+	r.Audit.Check("every visitor got a place", r.Placed == r.Visitors, "%d of %d", r.Placed, r.Visitors)
+	r.Audit.Check("no visitor saw the browser's error page", r.ErrorPages == 0, "it was shown %d times", r.ErrorPages)
+	r.OK = r.Audit.Failures() == ""
+}
+
 // A serveFigure is a row of the table.
 type serveFigure struct {
 	name  string // in JSON

@@ -164,10 +164,8 @@ func (r *serveRun) queueUp(ctx context.Context) error {
 	})
 	stopWatching()
 	record := r.crowd.Record()
-	q, err := r.client.Queue(ctx, r.event.EventRef)
-	r.report.Audit.Check("every place is in the queue once",
-		err == nil && record.DuplicateNumbers == 0 && record.QueueNumbers <= int(q.Joined),
-		"visitors received %d of %d numbers, %d of them twice", record.QueueNumbers, q.Joined, record.DuplicateNumbers)
+	q, _ := r.client.Queue(ctx, r.event.EventRef) // if it fails, the check finds no entries
+	r.report.checkQueue(&record.Told, int(q.Joined))
 	return nil
 }
 
@@ -254,14 +252,10 @@ func (r *serveRun) sell(ctx context.Context) error {
 	stopWatching()
 
 	r.report.Audit = result.Audit
-	if err != nil {
-		r.report.Audit.Check("the sale came to an end", false, "%v", err)
-	}
 	r.reportSale(coordinator, drawAt, cmp.Or(closedAt, time.Now()))
 	emails := r.ticketEmails.await(ctx, result.Audit.Orders)
 	r.report.Emails = r.serve.Email.Received.Load()
-	r.report.Audit.Check("each order's email with a PDF arrived", emails == result.Audit.Orders, "%d for %d orders",
-		emails, result.Audit.Orders)
+	r.report.checkSale(err, emails)
 	return nil
 }
 
@@ -321,7 +315,5 @@ func (r *serveRun) reportVisitors() {
 		o.ArrivalBytes = median.Bytes
 		o.ImageBytes = median.ImageBytes
 	}
-	o.Audit.Check("every visitor got a place", o.Placed == o.Visitors, "%d of %d", o.Placed, o.Visitors)
-	o.Audit.Check("no visitor saw the browser's error page", o.ErrorPages == 0, "it was shown %d times", o.ErrorPages)
-	o.OK = o.Audit.Failures() == ""
+	o.checkVisitors()
 }
