@@ -48,6 +48,20 @@ func ReduceGCFrequency() {
 	}
 }
 
+// ballastBytesMax is the most that AddBallast adds.
+const ballastBytesMax = 128 << 20
+
+// ballast is never read or written, so the operating system gives it no memory.
+var ballast []byte
+
+// AddBallast makes garbage collection of a small heap rarer, unless GOGC is set. Unlike ReduceGCFrequency, it costs a large
+// heap no more than a small one: at most a sixteenth of l.MemoryBytes. Call it once.
+func (l Limits) AddBallast() {
+	if os.Getenv("GOGC") == "" {
+		ballast = make([]byte, min(l.MemoryBytes/16, ballastBytesMax))
+	}
+}
+
 // Need describes the peak resource requirements of a process.
 type Need struct {
 	Files        int   // file descriptors, excluding client connections

@@ -72,8 +72,11 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, version, role, n
 		return err
 	}
 	m.limits.LimitHeap(m.log)
-	if role == "frontend" {
+	switch role {
+	case "frontend":
 		resources.ReduceGCFrequency()
+	case "serve": // it has a frontend's garbage, and a node's heap, which can be large
+		m.limits.AddBallast()
 	}
 	if !(m.traceRatio >= 0 && m.traceRatio <= 1) {
 		return console.Usage(cmd, "--trace-ratio is between 0 and 1, not %v", m.traceRatio)

@@ -134,8 +134,10 @@ func (c *Cache) reloadDraft(ctx context.Context, e *Event) {
 func (c *Cache) get(ctx context.Context, name string) (*Event, error) {
 	c.mu.RLock()
 	event := c.byName[name]
-	if id, err := holdfast.ParseEventID(name); err == nil && event == nil {
-		event = c.byID[id]
+	if event == nil {
+		if id, err := holdfast.ParseEventID(name); err == nil {
+			event = c.byID[id]
+		}
 	}
 	c.mu.RUnlock()
 	if event == nil {

@@ -48,6 +48,7 @@ func (s *Server) Patterns() (all []string) {
 func (s *Server) newHandler() http.Handler {
 	next := s.server.Handler(s.allRoutes())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		growStack(0)
 		if !s.handlers.enter() {
 			panic(http.ErrAbortHandler) // the server is shutting down: abort the request without a response
 		}
@@ -77,4 +78,14 @@ func handlerOf(h http.Handler) server.Handler {
 		h.ServeHTTP(r.Writer, r.Request)
 		return nil
 	}
+}
+
+// growStack gives a new goroutine the stack that a handler needs, in one step and while there is little to copy. HTTP/2
+// starts a goroutine for each request, whose stack would otherwise be doubled three times. The parameter and the result
+// keep the compiler from removing the array.
+//
+//go:noinline
+func growStack(index int) byte {
+	var frame [10 << 10]byte
+	return frame[index]
 }

@@ -59,6 +59,7 @@ func ConnOf(ctx context.Context) *Conn {
 // withQueuedHandshakes returns a copy of cfg that waits for the Gate before the expensive part of each handshake.
 func withQueuedHandshakes(cfg *tls.Config) *tls.Config {
 	queued := cfg.Clone()
+	queued.DynamicRecordSizingDisabled = true // each of the small first records would be a system call
 	queued.NextProtos = slices.Clone(cfg.NextProtos)
 	for _, protocol := range []string{"h2", "http/1.1"} {
 		if !slices.Contains(queued.NextProtos, protocol) {

@@ -104,6 +104,7 @@ func (a *assets) add(name string, depth int) error {
 		return err
 	}
 	mediaType := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8"}[path.Ext(name)]
+	source := raw
 	switch {
 	case name == bundledScript:
 		script, err := bundle(name, a.translatedScript)
@@ -131,6 +132,9 @@ func (a *assets) add(name string, depth int) error {
 	a.urls[name] = staticPath + hashed
 	a.served[hashed] = asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
 	if tags, ok := inlineTags[name]; ok {
+		if path.Ext(name) == ".css" {
+			raw = append(shrinkStyle(notInline.ReplaceAll(source, nil)), a.suffix...)
+		}
 		a.inlineFiles[name], err = newInlineFile(name, tags, raw)
 	}
 	return err

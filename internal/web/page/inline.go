@@ -35,6 +35,9 @@ var inlineTags = map[string][2]string{
 	"queue.js":  {`<script type="module">`, "</script>"},
 }
 
+// notInline matches the rules of a style sheet that neither a self-contained page nor the waiting room needs.
+var notInline = regexp.MustCompile(`(?s)/\* Not inline: \*/.*?/\* Inline again\. \*/`)
+
 // endsElement finds what would make a browser end an inline element too early or too late.
 var endsElement = regexp.MustCompile(`(?i)</style|</?script|<!--`)
 
