@@ -285,7 +285,7 @@ func (r *reading) reportLatency(c *query.Call, q query.LatencyReport) (none quer
 	return none, r.node.ReportLatency(c.Shard, c.Event, q.Frontend, admission.Report{HoldCount: int(q.Holds),
 		HoldLatency: roundUp(q.Hold), CheckoutCount: int(q.Checkouts), CheckoutLatency: roundUp(q.Checkout),
 		OrdersPerSecondMax: float64(q.OrdersPerMinute) / 60, FastestHold: roundUp(q.FastestHold),
-		CPUBusy: float64(min(q.CPUPercent, 100)) / 100, FirstAsleep: uint64(q.FirstAsleep)})
+		CPUBusy: float64(min(q.CPUPercent, 100)) / 100, Cores: int(q.Cores), FirstAsleep: uint64(q.FirstAsleep)})
 }
 
 // leaseWaitMax limits how long a worker waits for work to appear in the outbox, even if it allows more.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	_ "embed"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -26,14 +25,14 @@ var defaultCostsJSON []byte
 func Command(out *console.Console) *cobra.Command {
 	var s Sale
 	var ticketsPerDate, dates int
-	var costsFile string
+	var costsFiles []string
 	var noCDN bool
 	c := &cobra.Command{
 		Use:   "capacity FILE --visitors N",
-		Short: "Compute the nodes, frontends, CDN traffic and payment rate limit that a sale needs",
+		Short: "Compute whether one machine is enough for a sale, and the servers and rate limits that it needs",
 		Long: `Compute what the sale of an event file needs for a crowd. It needs no cluster. The costs of a visitor and an order
-were measured with "bench minute"; for your own machines, run that there and give its JSON to --measured. See
-docs/operating/scaling.md.`,
+were measured with "bench serve" and "bench minute"; for your own machines, run those there and give their JSON to
+--measured. See docs/operating/scaling.md.`,
 		Example: `  holdfast event capacity event.yaml --visitors 200000
   holdfast event capacity event.yaml --tickets 48000 --dates 50 --visitors 14000000 --sell-within 8h`,
 		Args: cobra.ExactArgs(1),
@@ -55,7 +54,7 @@ docs/operating/scaling.md.`,
 			if s.Tickets == 0 {
 				return console.Usage(cmd, "the file has no tickets")
 			}
-			costs, err := readCosts(costsFile)
+			costs, err := readCosts(costsFiles)
 			if err != nil {
 				return console.Usage(cmd, "--measured: %v", err)
 			}
@@ -80,7 +79,7 @@ docs/operating/scaling.md.`,
 		"requests per second that the payment provider allows now in all, a quarter of them for each endpoint")
 	f.IntVar(&s.Cores, "cores", 4, "cores of each machine")
 	f.BoolVar(&noCDN, "no-cdn", false, "frontends serve everything themselves")
-	f.StringVar(&costsFile, "measured", "", "file with the JSON that bench minute printed")
+	f.StringArrayVar(&costsFiles, "measured", nil, "file with the JSON that bench serve or bench minute printed; may be repeated")
 	return c
 }
 
@@ -106,18 +105,27 @@ func (s *Sale) check(ticketsPerDate, dates int) error {
 	return nil
 }
 
-// readCosts reads CPU costs from a file with the JSON output of "holdfast bench minute". If path is empty, it returns
-// the default costs.
-func readCosts(path string) (c Costs, err error) {
-	text := defaultCostsJSON
-	if path != "" {
-		if text, err = os.ReadFile(path); err != nil {
+// readCosts returns the default costs, changed by files with the JSON output of "bench minute" or "bench serve".
+func readCosts(paths []string) (c Costs, err error) {
+	if err := json.Unmarshal(defaultCostsJSON, &c); err != nil {
+		return c, err
+	}
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
 			return c, err
 		}
-	}
-	if json.Unmarshal(text, &c) != nil ||
-		min(c.VisitorMs, c.NodeOrderMs, c.OrderMs-c.NodeOrderMs, c.Bare.Request) <= 0 {
-		return c, errors.New(`the file does not have the CPU times of "holdfast bench minute -o json"`)
+		var measured Costs
+		isJSON := json.Unmarshal(text, &measured) == nil
+		switch {
+		case isJSON && measured.ArrivalMs > 0:
+			c.ArrivalMs = measured.ArrivalMs
+		case isJSON && min(measured.VisitorMs, measured.NodeOrderMs, measured.OrderMs-measured.NodeOrderMs) > 0:
+			measured.ArrivalMs = c.ArrivalMs
+			c = measured
+		default:
+			return c, fmt.Errorf(`the file %s has the CPU times of neither "holdfast bench minute -o json" nor "bench serve -o json"`, path)
+		}
 	}
 	return c, nil
 }

@@ -15,15 +15,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
-// Costs are measured CPU times in milliseconds. The JSON names match the output of "bench minute".
+// Costs are measured CPU times in milliseconds. The JSON names match the output of "bench minute" and "bench serve".
 type Costs struct {
-	// VisitorMs is the CPU time per visitor. The plan assumes that all of it is spent on the frontends.
+	// VisitorMs is the CPU time per visitor behind a CDN. The plan assumes that all of it is spent on the frontends.
 	VisitorMs   float64 `json:"product_cpu_ms_per_buyer"`
 	OrderMs     float64 `json:"product_cpu_ms_per_order"`
 	NodeOrderMs float64 `json:"node_cpu_ms_per_order"` // the three nodes' part of OrderMs
-	Bare        struct {
-		Request float64 `json:"http_request_cpu_ms"` // one HTTP request that does no work
-	} `json:"bare"`
+	// ArrivalMs takes the place of VisitorMs without a CDN: it includes the TLS handshake and the pages.
+	ArrivalMs float64 `json:"cpu_ms_per_arrival"`
 }
 
 // Sale describes the size of a ticket sale and the expected demand. All numbers must be positive.
@@ -47,6 +46,9 @@ type Plan struct {
 	JoinsPerS  float64 `json:"joins_per_s"`
 	OrdersPerS float64 `json:"orders_per_s"`
 
+	// OneMachineCores is how many cores a single "holdfast serve" with HTTPS and without a CDN needs for this sale.
+	OneMachineCores int `json:"one_machine_cores"`
+
 	Nodes     int `json:"nodes"`
 	Shards    int `json:"shards"`
 	Frontends int `json:"frontends"`
@@ -66,11 +68,12 @@ type Plan struct {
 }
 
 const (
-	cpuShare          = 0.5 // planned CPU utilization per machine; the rest is for bursts and TLS
+	cpuShare          = 0.5 // planned CPU utilization per machine; the rest is for bursts
 	paidShare         = 0.9 // share of the payments begun that become orders
 	orderShare        = 0.8 // share of admitted visitors who buy
 	leaderShare       = 0.5 // the leader's share of the nodes' CPU time per order
-	filesPerVisit     = 10  // shared pages, scripts and images that a new visitor loads
+	filesPerVisit     = 3   // shared responses that a new visitor loads: the event's page, its image and the waiting room
+	pollShare         = 0.7 // the CPU time of a poll on a new TLS connection, as a share of an arrival's
 	inFlightMin       = 2048
 	inFlightJoinShare = 0.5 // share of in-flight requests that may be requests to join the queue
 	endpointsPerTotal = payment.TotalLimitDefault / payment.EndpointLimitDefault
@@ -97,12 +100,15 @@ func New(s Sale, c Costs) Plan {
 	// Later, visitors far back in the queues use at most half of PollBudget, the allowed polls per second. Visitors near
 	// the front of each queue poll more often, which adds to that.
 	polls := max(p.PollBudget, p.PollBudget/2+s.Shows*queue.ExtraPollsPerSecondMax)
-	cacheablePerS := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
-	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
+	// Without a CDN the crowd costs most while it arrives, or while it learns of the draw.
+	directMs := c.ArrivalMs * max(p.JoinsPerS, pollShare*float64(s.Visitors)/learnOfDrawWithin.Seconds())
+	p.OneMachineCores = ceil((directMs + p.OrdersPerS*c.OrderMs) / 1000 / cpuShare)
+	frontendMs := p.OrdersPerS * (c.OrderMs - c.NodeOrderMs)
 	if s.CDN {
-		p.CDNRequestsPerS = ceil(cacheablePerS)
+		p.CDNRequestsPerS = ceil(min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit)
+		frontendMs += p.JoinsPerS * c.VisitorMs
 	} else {
-		frontendMs += cacheablePerS * c.Bare.Request
+		frontendMs += directMs
 	}
 	machineMs := float64(s.Cores) * 1000 * cpuShare
 	p.Frontends = ceil(frontendMs/machineMs) + 1 // add a spare, so that one frontend may fail
@@ -175,6 +181,13 @@ func (p *Plan) warn(format string, args ...any) {
 func (p Plan) Table(w io.Writer) {
 	row := func(name, format string, args ...any) { console.Row(w, name, fmt.Sprintf(format, args...)) }
 	row("load", "%.0f joins and %.1f orders per second, for %d tickets", p.JoinsPerS, p.OrdersPerS, p.Tickets)
+	if p.OneMachineCores <= p.Cores {
+		row("one machine", "is enough: holdfast serve with HTTPS needs %d of its %d cores. To survive its failure, you need:",
+			p.OneMachineCores, p.Cores)
+	} else {
+		row("one machine", "is not enough: holdfast serve with HTTPS would need %d cores, not %d. Instead you need:",
+			p.OneMachineCores, p.Cores)
+	}
 	row("nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
 	row("frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
 	row("settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}",

@@ -3,6 +3,8 @@ package capacity
 import (
 	"bytes"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,8 +16,7 @@ import (
 // tour returns a test sale of 2.4 million tickets to 14 million visitors. The costs are round numbers for easy
 // arithmetic.
 func tour() (Sale, Costs) {
-	c := Costs{VisitorMs: 0.3, OrderMs: 20, NodeOrderMs: 10}
-	c.Bare.Request = 0.05
+	c := Costs{VisitorMs: 0.3, OrderMs: 20, NodeOrderMs: 10, ArrivalMs: 2}
 	return Sale{Tickets: 48_000, Shows: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
 		SellWithin: 24_000 * time.Second, ShoppingTime: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
 		Queue: eventspec.QueueRules{Enabled: true, Ceiling: 2000, CallMs: 160_000}}, c
@@ -28,6 +29,7 @@ func TestPlanOfATour(t *testing.T) {
 		Tickets:                 2_400_000,
 		JoinsPerS:               20_000,
 		OrdersPerS:              40,
+		OneMachineCores:         329,
 		Nodes:                   3,
 		Shards:                  1,
 		Frontends:               5,
@@ -35,7 +37,7 @@ func TestPlanOfATour(t *testing.T) {
 		PollBudget:              116_667,
 		InFlight:                10_000,
 		Ceiling:                 240,
-		CDNRequestsPerS:         316_667,
+		CDNRequestsPerS:         176_667,
 		ProviderLimit:           200,
 		EndpointLimit:           50,
 		SaleWithCurrentLimitsMs: 47_128_130,
@@ -46,8 +48,8 @@ func TestPlanOfATour(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	s.CDN = false
-	if New(s, c).Frontends != 13 { // serving the CDN's 316,667 requests/s takes 15.8 more cores
-		t.Errorf("without a CDN: %+v, want New(s, c).Frontends = 13", New(s, c))
+	if New(s, c).Frontends != 83 { // the 116,667 polls/s after the draw take 163.3 cores
+		t.Errorf("without a CDN: %+v, want New(s, c).Frontends = 83", New(s, c))
 	}
 }
 
@@ -73,6 +75,8 @@ func TestPlanWarnsOfLimits(t *testing.T) {
 func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
 	for args, want := range map[string]string{
 		"--visitors 60000":                     "100 joins and 4.4 orders per second",
+		"--visitors 60000 --arrive-within 3m":  "is enough: holdfast serve with HTTPS needs 3 of its 4 cores",
+		"--visitors 60000 --arrive-within 1m":  "is not enough: holdfast serve with HTTPS would need 6 cores",
 		"":                                     "--visitors must be",
 		"--visitors 9 --tickets-per-order NaN": "--tickets-per-order must be",
 		"--visitors 9 --measured plan.go":      "--measured: the file",
@@ -85,6 +89,23 @@ func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
 		if err := c.Execute(); !strings.Contains(fmt.Sprint(err, &out), want) {
 			t.Errorf("%q: %v\n%s", args, err, &out)
 		}
+	}
+}
+
+func TestEachBenchmarkReplacesItsOwnCosts(t *testing.T) {
+	var paths []string
+	for i, text := range []string{
+		`{"cpu_ms_per_arrival": 7}`,
+		`{"product_cpu_ms_per_buyer": 1, "product_cpu_ms_per_order": 3, "node_cpu_ms_per_order": 2}`,
+	} {
+		paths = append(paths, filepath.Join(t.TempDir(), fmt.Sprint(i)))
+		if err := os.WriteFile(paths[i], []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := Costs{VisitorMs: 1, OrderMs: 3, NodeOrderMs: 2, ArrivalMs: 7}
+	if got, err := readCosts(paths); got != want || err != nil {
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
 

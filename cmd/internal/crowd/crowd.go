@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
 
 // Config describes how a crowd reaches the shop, and how its buyers pay. Frontends and Provider are required.
@@ -174,15 +175,28 @@ func newCrowd(cfg Config, brief rehearsal.Brief, dates ...view.Event) *Crowd {
 
 // arrive starts the given number of buyers, evenly spread over the time window. It returns once each has joined the
 // queue or left. The buyers then continue in the background; use wait to wait for them.
+//
+// With Config.Direct, a buyer starts only when this process has an idle core. Otherwise a saturated crowd would answer
+// all handshakes late, and spend its time on repeating them. The delay counts as latency.
 func (crowd *Crowd) arrive(ctx context.Context, buyers int, window time.Duration) {
 	var joining sync.WaitGroup
 	defer joining.Wait()
+	awaitCore := func() {}
+	if crowd.cfg.Direct {
+		probe, err := overload.NewProbe()
+		crowd.noteShortage(err)
+		if err == nil {
+			defer probe.Close()
+			awaitCore = probe.Yield
+		}
+	}
 	began := time.Now()
 	for i := range buyers {
 		due := began.Add(time.Duration(float64(window) * float64(i) / float64(buyers)))
 		if !timing.Sleep(ctx, time.Until(due)) {
 			return
 		}
+		awaitCore()
 		n := int64(crowd.brief.VisitorsBefore) + crowd.Live.Arrived.Add(1)
 		b := crowd.newBuyer(waiter{buyerNumber: int(n), random: *rand.NewPCG(crowd.brief.Plan.Seed, uint64(n))}, "")
 		crowd.visits.Add(1)

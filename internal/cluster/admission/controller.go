@@ -56,6 +56,11 @@ const (
 	increaseMax  = 300
 	fullRoomGain = 1.5
 
+	// On small machines, initialRate and increaseMax are at most about what the cores can sell to, and busyFloor leaves
+	// them nine tenths of their time for new visitors.
+	ratePerCore      = 50
+	busyFloorPerCore = 4
+
 	// The opening lasts for this share of a turn after the first call. By then every called page has polled: frontends
 	// report the positions of those that might not (Report.FirstAsleep).
 	openingShare = 3. / 8
@@ -120,6 +125,11 @@ func Resume(in Inputs, from Handover) *Controller {
 
 func (in *Inputs) withoutBatchWait(latency time.Duration) time.Duration {
 	return max(latency-in.BatchWait, latency/4)
+}
+
+// withinCores limits a rate to perCore for each core of the frontends, if their number is known.
+func (in *Inputs) withinCores(rate, perCore float64) float64 {
+	return LowerLimit(rate, perCore*float64(in.Cores))
 }
 
 // due counts the called visitors who have arrived or have had time to.
@@ -193,10 +203,13 @@ func (c *Controller) pace(in Inputs, elapsed time.Duration) (count int, limitedB
 		g = min(g, max(math.Pow((1-cpuBusy)/(1-cpuGoal), 0.25), busyGain))
 		// Idle CPU time can serve its share of the initial rate, on top of what is being served.
 		cpuRoom := 1 - cpuBusy/cpuGoal
-		floor = min(floor, max(c.throughput*min(g, 1)+initialRate*cpuRoom, busyFloor))
+		least := in.withinCores(busyFloor, busyFloorPerCore)
+		floor = min(floor, max(c.throughput*min(g, 1)+in.withinCores(initialRate, ratePerCore)*cpuRoom, least))
+		// A rush can leave no CPU time for minutes. Fast holds then show that the floor has fallen too far.
+		floor = max(floor, least*latencyRoom)
 		if latencyRoom > 0 && cpuRoom > 0 {
 			// The gain alone needs half a minute to get from a low throughput to a high one.
-			floor = max(floor, c.throughput+increaseMax*latencyRoom*cpuRoom)
+			floor = max(floor, c.throughput+in.withinCores(increaseMax, ratePerCore)*latencyRoom*cpuRoom)
 		}
 	}
 	c.Rate = max(c.throughput*g, floor)

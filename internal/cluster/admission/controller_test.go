@@ -46,6 +46,7 @@ func TestRateFollowsLatency(t *testing.T) {
 		"half-busy machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 0.5}, 1000, 2000, holdfast.LimitedByRampUp},
 		"nearly busy machines": {Report{HoldLatency: 3 * ms, CPUBusy: 0.8}, 150, 250, holdfast.LimitedByLatency},
 		"saturated machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 1}, busyFloor, busyFloor + 3, holdfast.LimitedByLatency},
+		"one saturated core":   {Report{HoldLatency: 3 * ms, CPUBusy: 1, Cores: 1}, 4, 5, holdfast.LimitedByLatency},
 		"saturated and slow":   {Report{HoldLatency: time.Second, CPUBusy: 1}, 1, 3, holdfast.LimitedByLatency},
 		"the provider's limit": {Report{OrdersPerSecondMax: 25}, 25, 28, holdfast.LimitedByProvider},
 	} {
@@ -178,6 +179,8 @@ func TestIdleMachinesWithFastHoldsSpeedUpQuickly(t *testing.T) {
 		least, most float64
 	}{
 		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3}, 245, 255},
+		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3, Cores: 1}, 80, 85},
+		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3, Cores: 64}, 245, 255},
 		{Report{HoldLatency: HoldGoal, CPUBusy: 0.3}, 50, 100}, // the nodes are at their limit
 		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.9}, 49, 51},
 	} {
@@ -191,6 +194,16 @@ func TestIdleMachinesWithFastHoldsSpeedUpQuickly(t *testing.T) {
 			t.Errorf("%+v: %.0f a second after 50; want controller.Rate >= %v, controller.Rate <= %v",
 				c.report, controller.Rate, c.least, c.most)
 		}
+	}
+}
+
+func TestASaleRecoversWhileARushSaturatesTheCores(t *testing.T) {
+	s := newShop(Report{HoldLatency: time.Second, CPUBusy: 1})
+	s.run(30)
+	s.in.HoldLatency = 5 * time.Millisecond
+	s.run(3)
+	if got := s.run(1); got < busyFloor {
+		t.Errorf("%d are called a second once holds are fast again, want at least %d", got, busyFloor)
 	}
 }
 

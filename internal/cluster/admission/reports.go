@@ -13,6 +13,7 @@ type Report struct {
 	HoldLatency, CheckoutLatency time.Duration // 90th percentiles; checkouts include the payment provider's time
 	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
 	CPUBusy                      float64       // how saturated the cores of its process were, 0 to 1; 0: not known
+	Cores                        int           // that its process may use; 0: not known
 	OrdersPerSecondMax           float64       // payments that may begin per second at the provider; 0: unknown
 	// FirstAsleep is the first position, counted from 1, whose page might poll too late if it were called now; 0: none.
 	FirstAsleep uint64
@@ -51,8 +52,8 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 }
 
 // Merged combines the frontends' recent latency reports for an event into one, and deletes expired reports. Latencies
-// are averaged, weighted by the number of requests. CPUBusy is the mean, FastestHold the highest value reported, and
-// the rate limit and FirstAsleep the lowest.
+// are averaged, weighted by the number of requests. CPUBusy is the mean, Cores the sum, FastestHold the highest value
+// reported, and the rate limit and FirstAsleep the lowest.
 func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Report) {
 	var holdSum, checkoutSum, machines float64
 	for from, report := range r.latest {
@@ -74,6 +75,7 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Repo
 				merged.CPUBusy = merged.CPUBusy + report.CPUBusy
 				machines = machines + 1
 			}
+			merged.Cores += report.Cores
 			merged.FastestHold = max(merged.FastestHold, report.FastestHold)
 			merged.OrdersPerSecondMax = LowerLimit(merged.OrdersPerSecondMax, report.OrdersPerSecondMax)
 		}

@@ -28,11 +28,11 @@ func TestReportsAreMergedAndExpire(t *testing.T) {
 
 func TestMeansLeaveOutWhatIsNotKnown(t *testing.T) {
 	var r Reports
-	r.Add(0, 1, "a", Report{CPUBusy: 0.25, CheckoutCount: 3, CheckoutLatency: 10})
-	r.Add(0, 1, "b", Report{CPUBusy: 0.75, CheckoutCount: 1, CheckoutLatency: 50})
+	r.Add(0, 1, "a", Report{CPUBusy: 0.25, Cores: 1, CheckoutCount: 3, CheckoutLatency: 10})
+	r.Add(0, 1, "b", Report{CPUBusy: 0.75, Cores: 2, CheckoutCount: 1, CheckoutLatency: 50})
 	r.Add(0, 1, "c", Report{})
-	if got := r.Merged(reportTTL, 1); got != (Report{CPUBusy: 0.5, CheckoutCount: 4, CheckoutLatency: 20}) {
-		t.Errorf("got %+v, want %+v", got, Report{CPUBusy: 0.5, CheckoutCount: 4, CheckoutLatency: 20})
+	if got := r.Merged(reportTTL, 1); got != (Report{CPUBusy: 0.5, Cores: 3, CheckoutCount: 4, CheckoutLatency: 20}) {
+		t.Errorf("got %+v, want %+v", got, Report{CPUBusy: 0.5, Cores: 3, CheckoutCount: 4, CheckoutLatency: 20})
 	}
 }
 

@@ -142,6 +142,7 @@ type LatencyReport struct {
 	FastestHold      time.Duration     // lowest latency of a successful hold so far; 0 if unknown
 	OrdersPerMinute  uint32            // order rate that the provider's rate limit allows; 0 if unknown
 	CPUPercent       uint8             `cbor:",omitzero"` // how saturated the cores of its process were; 0 if unknown
+	Cores            uint16            `cbor:",omitzero"` // that its process may use; 0 if unknown
 	// FirstAsleep is the first position, counted from 1, whose page might poll too late if it were called now; 0 if none.
 	FirstAsleep uint32 `cbor:",omitzero"`
 }

@@ -3,6 +3,7 @@ package eventcache
 import (
 	"context"
 	"math"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -94,6 +95,7 @@ func (c *Cache) ReportLatencies(
 		conn.Of(c.cfg.Client).SetBacklogged(c.backlogged.Load())
 		for _, r := range reports {
 			r.CPUPercent = cpuPercent
+			r.Cores = uint16(runtime.GOMAXPROCS(0))
 			r.Frontend = frontendName
 			r.OrdersPerMinute = r.shareOfLimit(paymentsPerSecond, movingQueues)
 			c.wg.Go(func() {

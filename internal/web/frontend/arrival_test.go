@@ -9,6 +9,7 @@ import (
 	"image"
 	"image/jpeg"
 	"io"
+	"net"
 	"net/http"
 	"regexp"
 	"strings"
@@ -173,5 +174,38 @@ func TestImageIsServedInAFewWidths(t *testing.T) {
 		if size.Width != want || isStored != (asked == want) {
 			t.Errorf("w=%d: %d pixels wide, want %d; caches may store it: %t", asked, size.Width, want, isStored)
 		}
+	}
+}
+
+func TestAConnectionIsReleasedUntilADistantPoll(t *testing.T) {
+	spec := webtest.QueuedSpec("evening")
+	spec.Queue.CallMs = 240_000
+	spec.Queue.DrawMs = time.Now().Add(time.Hour).UnixMilli()
+	s := webtest.NewCluster(t, spec).Serve()
+	token := webtest.NewBrowser(t).API(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).Want(200).Entry().Token
+	send := func(path, header string) net.Conn {
+		c, err := net.Dial("tcp", strings.TrimPrefix(s.URL, "http://"))
+		must(t, err)
+		t.Cleanup(func() { c.Close() })
+		fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: shop\r\n%s\r\n", path, header)
+		return c
+	}
+	endsWithin := func(c net.Conn, d time.Duration) bool {
+		must(t, c.SetReadDeadline(time.Now().Add(d)))
+		_, err := io.ReadAll(c)
+		return err == nil
+	}
+	onlooker := send("/api/v1/events/evening/queue", "")
+	waiters := map[string]net.Conn{}
+	for _, path := range []string{"/api/v1/events/evening/queue", "/e/evening/queue/shared?lang=en"} {
+		waiters[path] = send(path, "Authorization: Bearer "+token+"\r\n")
+	}
+	for path, c := range waiters {
+		if !endsWithin(c, 20*time.Second) {
+			t.Errorf("%s: the connection is kept, although the next poll is a minute away", path)
+		}
+	}
+	if endsWithin(onlooker, 200*time.Millisecond) {
+		t.Error("the connection of a visitor without a queue entry is released")
 	}
 }

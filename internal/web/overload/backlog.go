@@ -34,24 +34,19 @@ var (
 	handshakeLanes = [Buyer]lane{Arrival: arrivalHandshakes, Waiter: waiterHandshakes}
 )
 
-// A quota says how much of a lane one round releases for each core: min, and one more for each step that the oldest
-// has waited. A long wait thus takes time from the buyers, to which the waiting room reacts by calling fewer.
-type quota struct {
-	min, max int
-	step     time.Duration
-}
-
-// Requests have the larger quota, because each handshake leads to several, and begun work should end first.
-var (
-	requestQuota   = quota{min: 4, max: 64, step: 20 * time.Millisecond}
-	handshakeQuota = quota{min: 1, max: 16, step: time.Second}
-	quotas         = [laneCount]quota{
-		arrivalRequests:   requestQuota,
-		waiterRequests:    requestQuota,
-		arrivalHandshakes: handshakeQuota,
-		waiterHandshakes:  handshakeQuota,
-	}
+// A quota is how much of a lane one round releases for each core. A buyer's request takes several rounds, so they must be
+// short. Requests have the larger quota, because each handshake leads to several, and begun work should end first.
+const (
+	requestQuota   = 8
+	handshakeQuota = 1
 )
+
+var quotas = [laneCount]int{
+	arrivalRequests:   requestQuota,
+	waiterRequests:    requestQuota,
+	arrivalHandshakes: handshakeQuota,
+	waiterHandshakes:  handshakeQuota,
+}
 
 // backlog has the queued work. Work is queued only during a round, and rounds go on until all lanes are empty.
 type backlog struct {
@@ -59,6 +54,10 @@ type backlog struct {
 	begun   chan struct{} // tells run that a round has begun; nil unless run is running
 	inRound bool
 	lanes   [laneCount]list.List // of *queued
+
+	roundBegan      time.Time
+	roundHandshakes int // of new visitors, released in this round
+	returns         returnSchedule
 }
 
 type queued struct {
@@ -134,14 +133,20 @@ func (b *backlog) nextRound() bool {
 	cores := runtime.GOMAXPROCS(0)
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	now := time.Now()
+	if b.roundHandshakes > 0 {
+		b.returns.observe(b.roundHandshakes, now.Sub(b.roundBegan))
+	}
+	b.roundBegan = now
+	waitingHandshakes := b.lanes[arrivalHandshakes].Len()
 	b.inRound = false
-	for l, q := range quotas {
-		if oldest := b.lanes[l].Front(); oldest != nil {
-			steps := int(time.Since(oldest.Value.(*queued).since) / q.step)
-			b.release(lane(l), cores*min(q.min+steps, q.max))
+	for l, quota := range quotas {
+		if b.lanes[l].Len() > 0 {
+			b.release(lane(l), cores*quota)
 			b.inRound = true
 		}
 	}
+	b.roundHandshakes = waitingHandshakes - b.lanes[arrivalHandshakes].Len()
 	return b.inRound
 }
 
@@ -151,6 +156,18 @@ func (b *backlog) release(l lane, count int) {
 	for range min(count, waiting.Len()) {
 		close(waiting.Remove(waiting.Front()).(*queued).released)
 	}
+}
+
+// longestWait returns for how long the oldest work has been queued.
+func (b *backlog) longestWait() (wait time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for l := range laneCount {
+		if oldest := b.lanes[l].Front(); oldest != nil {
+			wait = max(wait, time.Since(oldest.Value.(*queued).since))
+		}
+	}
+	return wait
 }
 
 func (b *backlog) stop() {

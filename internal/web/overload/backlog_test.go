@@ -102,7 +102,7 @@ func TestARushDelaysArrivalsOnAnyCore(t *testing.T) {
 	for _, perSecond := range []int{200, 700, 1500} {
 		withRush(t, perSecond, func(t *testing.T, r *rush) {
 			capacity := int64(perSecond)
-			round := int64(requestQuota.max) * 1000 / capacity
+			round := requestQuota * 1000 / capacity
 			within(t, "served below the capacity", r.send(t.Context(), Arrival, perSecond/2, proxy), capacity/2-1, capacity/2)
 			for range 3 {
 				r.send(t.Context(), Arrival, perSecond*5/4, proxy)

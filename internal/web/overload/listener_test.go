@@ -298,7 +298,7 @@ func TestHandshakesAreQueuedByWhatTheirAddressHasProved(t *testing.T) {
 	time.Sleep(handshakeTimeout)
 	probe <- struct{}{}
 	<-returned
-	within(t, "queued after one round", int64(s.gate.WaitingHandshakes()), int64(arrivals-handshakeQuota.max), arrivals-2)
+	within(t, "queued after one round", int64(s.gate.WaitingHandshakes()), arrivals-handshakeQuota, arrivals-handshakeQuota)
 }
 
 func TestOneAddressHasPriorityForFewHandshakes(t *testing.T) {

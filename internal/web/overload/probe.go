@@ -69,6 +69,8 @@ const (
 	timerSlack = 2 * time.Millisecond
 	// serviceTime is about the time for which a frontend's goroutines run at once.
 	serviceTime = 500 * time.Microsecond
+	// queueWaitDivisor makes a wait of half a second in a queue count like a scheduler latency of 5 ms: a load of 0.9.
+	queueWaitDivisor = 100
 )
 
 // loadMeter samples the scheduler latency, but only while its result is read, so that an idle frontend stays idle.
@@ -80,10 +82,11 @@ type loadMeter struct {
 // Load returns how saturated this process's cores were in the last second, from 0 to 1. Call it once a second; the
 // first results after a pause are 0.
 //
-// It is the utilization at which a simple queue (M/M/1) has the measured latency.
+// It is the utilization at which a simple queue (M/M/1) has the measured latency. A long wait in the Gate's queues
+// counts as latency too, so that the waiting room calls fewer buyers, and leaves more time for those who wait.
 func (g *Gate) Load() float64 {
 	g.load.secondsLeft.Store(loadSeconds)
-	latency := float64(g.load.latency.Load())
+	latency := float64(g.load.latency.Load()) + float64(g.backlog.longestWait()/queueWaitDivisor)
 	return latency / (latency + float64(serviceTime))
 }
 

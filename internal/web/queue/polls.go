@@ -19,13 +19,13 @@ const (
 	PollIntervalMax = 290 * time.Second
 	// ExtraPollsPerSecondMax is for capacity planning. Visitors near the front of a queue always poll often (see
 	// pollStepMin), so a queue may exceed its configured polls per second by up to this number.
-	ExtraPollsPerSecondMax = 700
+	ExtraPollsPerSecondMax = 400
 
 	// idlePollsPerSecond is what a crowd sends while it can expect no news, until its interval reaches PollIntervalMax.
 	idlePollsPerSecond = 30
 	// pollStepMin is the lower limit for PollStep. It lets a queue start moving, even if few polls are allowed and its
 	// speed is unknown.
-	pollStepMin = 100
+	pollStepMin = 50
 	pollJitter  = 0.15 // the share by which an interval after the draw varies, up or down
 	// crowdGrowthMax limits the crowd that is expected at the draw, as a multiple of the present one.
 	crowdGrowthMax = 4
@@ -62,6 +62,9 @@ func (d *StatusDocument) SetPollIntervals(plan PollPlan) {
 	longest := plan.idleSeconds(waiting, stoppedSeconds)
 	if d.Paused || d.SaleState != holdfast.SaleOpen.String() {
 		shortest = stoppedSeconds / (1 + pollJitter)
+	}
+	if d.Screen == "sold_out" { // seats come back one at a time, and the grace is longer than this
+		shortest = max(shortest, min(plan.TurnLength.Seconds()/4, longest)/(1+pollJitter))
 	}
 	if d.SaleState == holdfast.SaleDraft.String() && plan.SaleAt.After(plan.Now) {
 		longest = plan.idleSeconds(waiting, plan.TurnLength.Seconds()/4)

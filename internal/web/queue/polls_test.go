@@ -99,3 +99,12 @@ func TestTheFrontSleepsUntilTheSaleOpens(t *testing.T) {
 		t.Errorf("100 s before the sale, the first visitor sleeps from %v to %v, want 70 to 100 s", from, to)
 	}
 }
+
+func TestTheFrontOfASoldOutQueueRestsWithinTheGrace(t *testing.T) {
+	d := drawnDocument(60_000)
+	d.Screen = "sold_out"
+	d.SetPollIntervals(PollPlan{Now: noon, Budget: 500, TurnLength: defaultTurn})
+	if from, to := d.NextPoll(500, 1), d.NextPoll(500, 0); from < 20*time.Second || to > Grace(defaultTurn) {
+		t.Errorf("the first visitor sleeps from %v to %v, want 20 s to the grace", from, to)
+	}
+}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -151,14 +152,15 @@ func TestPromisesDelayOnlyLargeCrowds(t *testing.T) {
 		"scheduled":              {pollingSale{crowd: 10_000, budget: 500, turn: defaultTurn, drawDue: 600}, 0},
 		"by command":             {pollingSale{crowd: 10_000, budget: 500, turn: defaultTurn}, 0},
 		"earlier than announced": {pollingSale{crowd: 1000, budget: 500, turn: defaultTurn, drawDue: 4000}, 0},
-		"a rehearsal":            {pollingSale{crowd: 2000, budget: 400, turn: short}, 0},
-		"the short benchmark":    {pollingSale{crowd: 40_000, budget: 5000, turn: short}, 0},
+		"a rehearsal":            {pollingSale{crowd: 2000, budget: 400, turn: short, rateMax: 80}, 0},
+		"the short benchmark":    {pollingSale{crowd: 40_000, budget: 5000, turn: short, rateMax: 80}, 0},
+		"faster than one core":   {pollingSale{crowd: 10_000, budget: 500, turn: defaultTurn, drawDue: 600, rateMax: 80}, 70},
 		"a turn of a second":     {pollingSale{crowd: 50, budget: 500, turn: time.Second}, 0},
 		"60,000 on one core":     {pollingSale{crowd: 60_000, budget: 500, turn: defaultTurn, drawDue: 600}, 77},
 	} {
 		c.drawAt = 600
 		c.saleAt = 600
-		c.rateMax = 80
+		c.rateMax = cmp.Or(c.rateMax, c.budget/12) // a core has a budget of 500, and sells to about 40 visitors a second
 		if got := c.run(rand.New(rand.NewPCG(1, 2))); got.heldSeconds != c.wantHeldSeconds {
 			t.Errorf("%s: calls were held back for %d s, want %d", name, got.heldSeconds, c.wantHeldSeconds)
 		}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"time"
 
@@ -42,10 +41,6 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 	}
 }
 
-// handshakeWaitLong is the wait for a handshake from which new visitors are asked to come back later. Otherwise the
-// wait would grow until browsers give up and show their error page.
-const handshakeWaitLong = 12 * time.Second
-
 // admit sets the request's class, and returns an error unless it may run. If it may, the caller must leave the gate.
 func (s *Server) admit(r *Request, limits Limits, handshakeWait time.Duration) error {
 	if wait, ok := s.perAddress[limits.rate].Take(r.Address); !ok {
@@ -57,10 +52,10 @@ func (s *Server) admit(r *Request, limits Limits, handshakeWait time.Duration) e
 		r.Conn().Prove(proven)
 		r.class = min(max(r.class, proven), limits.classMax)
 	}
-	if r.class == overload.Arrival && r.Method == http.MethodGet && handshakeWait >= handshakeWaitLong {
-		refusal := s.cfg.Gate.Refuse(r.class)
-		refusal.RetryAfter = handshakeWait + rand.N(2*handshakeWait)
-		return refusal
+	if r.class == overload.Arrival && r.Method == http.MethodGet {
+		if refusal := s.cfg.Gate.Postpone(handshakeWait); refusal != nil {
+			return refusal
+		}
 	}
 	return s.cfg.Gate.Enter(r.Context(), r.class, r.Address)
 }

@@ -1,0 +1,60 @@
+package overload
+
+import (
+	"testing"
+	"time"
+)
+
+// A handshake takes 15 ms here and the requests 10 ms, so the core serves 40 visitors a second, or sends 66 away.
+func TestARushBeyondTheCapacityDoesNotCollapse(t *testing.T) {
+	const perSecond, visitors = 58, 3480
+	withRush(t, 100, func(t *testing.T, r *rush) {
+		visit := func() {
+			for {
+				began := time.Now()
+				if !r.backlog.wait(t.Context(), arrivalHandshakes, handshakeWaitMax) {
+					t.Error("a handshake has waited until the browser shows its error page")
+					return
+				}
+				wait := time.Since(began)
+				r.core.run(15 * time.Millisecond)
+				refusal := r.Postpone(wait)
+				if refusal == nil {
+					r.request(t.Context(), Arrival, proxy)
+					return
+				}
+				time.Sleep(refusal.RetryAfter)
+			}
+		}
+		began := time.Now()
+		for range visitors {
+			r.visitors.Go(visit)
+			time.Sleep(time.Second / perSecond)
+		}
+		r.visitors.Wait()
+		within(t, "served", r.served[Arrival].Load(), visitors, visitors)
+		within(t, "sent away", int64(r.Shed(Arrival)), visitors/10, visitors)
+		within(t, "seconds until all are served", int64(time.Since(began).Seconds()), visitors/40, 170)
+	})
+}
+
+func TestReturnsAreSpacedUntilTheScheduleIsFull(t *testing.T) {
+	var s returnSchedule
+	s.observe(2, time.Second)
+	now := time.Now()
+	for want := returnMin; want <= returnMax; want += time.Second {
+		if got := s.book(now); got != want {
+			t.Fatalf("got a return after %v, want %v", got, want)
+		}
+	}
+	within(t, "seconds in a full schedule", int64(s.book(now).Seconds()), 120, 240)
+	within(t, "seconds after the rush", int64(s.book(now.Add(returnMax)).Seconds()), 45, 45)
+}
+
+func TestAStandingQueueCountsAsLoad(t *testing.T) {
+	withRush(t, 10_000, func(t *testing.T, r *rush) {
+		r.WaitingMax = 20_000
+		r.send(t.Context(), Arrival, 20_000, proxy)
+		within(t, "load", int64(100*r.Load()), 90, 100)
+	})
+}
