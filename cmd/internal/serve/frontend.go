@@ -145,7 +145,10 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 		MemoryBytes:  128 << 20,
 		Conns:        f.Limits.ConnsMax,
 		ConnsDefault: frontend.ConnsMaxDefault,
-		ConnBytes:    70 << 10,
+		ConnBytes:    32 << 10,
+	}
+	if f.TLS != nil {
+		need.ConnBytes = 70 << 10 // with HTTP/2
 	}
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err

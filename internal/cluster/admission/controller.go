@@ -56,9 +56,9 @@ const (
 	increaseMax  = 300
 	fullRoomGain = 1.5
 
-	// On small machines, initialRate and increaseMax are at most about what the cores can sell to, and busyFloor leaves
+	// On small machines, initialRate and increaseMax are at most half of what the cores can sell to, and busyFloor leaves
 	// them nine tenths of their time for new visitors.
-	ratePerCore      = 50
+	ratePerCore      = 20
 	busyFloorPerCore = 4
 
 	// The opening lasts for this share of a turn after the first call. By then every called page has polled: frontends
