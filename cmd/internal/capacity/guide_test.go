@@ -20,7 +20,7 @@ func TestScalingGuideHasTheFiguresThatTheCommandPrints(t *testing.T) {
 	if guide == nil {
 		t.Fatal("got no plans in the guide, want a command and then a table")
 	}
-	columns := regexp.MustCompile(`(?s)(\S+) orders per.*--shards (\d+)\nfrontends\s+(\d+).*at least (\d+) requests.*ceiling of at least (\d+)`)
+	columns := regexp.MustCompile(`(?s)(\S+) orders per.*--shards (\d+)\n\s+frontends\s+(\d+).*at least (\d+) requests.*ceiling of at least (\d+)`)
 	for row := range strings.Lines(strings.NewReplacer("`", "", ",", "").Replace(guide[2])) {
 		cells := strings.Split(row, "|")
 		flags := guide[1] + cells[2]

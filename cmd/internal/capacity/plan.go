@@ -180,20 +180,20 @@ func (p *Plan) warn(format string, args ...any) {
 // Table prints the plan with the settings that it recommends.
 func (p Plan) Table(w io.Writer) {
 	row := func(name, format string, args ...any) { console.Row(w, name, fmt.Sprintf(format, args...)) }
-	row("load", "%.0f joins and %.1f orders per second, for %d tickets", p.JoinsPerS, p.OrdersPerS, p.Tickets)
-	if p.OneMachineCores <= p.Cores {
-		row("one machine", "is enough: holdfast serve with HTTPS needs %d of its %d cores. To survive its failure, you need:",
-			p.OneMachineCores, p.Cores)
-	} else {
-		row("one machine", "is not enough: holdfast serve with HTTPS would need %d cores, not %d. Instead you need:",
-			p.OneMachineCores, p.Cores)
+	row("load", "%.0f joins and %.1f orders per second, for %d tickets", math.Ceil(p.JoinsPerS), p.OrdersPerS, p.Tickets)
+	verdict := "is enough"
+	if p.OneMachineCores > p.Cores {
+		verdict = "is not enough"
 	}
-	row("nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
-	row("frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
-	row("settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}",
+	row("one machine", "%s with --cores %d: holdfast serve with HTTPS and no CDN needs %d, at half load",
+		verdict, p.Cores, p.OneMachineCores)
+	row("a cluster", "survives a machine's failure, and needs:")
+	row("  nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
+	row("  frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
+	row("  settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}",
 		p.Frontends, p.InFlight, p.PollBudget)
 	if p.CDNRequestsPerS > 0 {
-		row("CDN", "%d requests per second; obey Cache-Control for JSON and HTML, down to 1 s; combine requests",
+		row("  CDN", "%d requests per second; obey Cache-Control for JSON and HTML, down to 1 s; combine requests",
 			p.CDNRequestsPerS)
 	}
 	row(

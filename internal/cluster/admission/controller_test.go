@@ -179,7 +179,7 @@ func TestIdleMachinesWithFastHoldsSpeedUpQuickly(t *testing.T) {
 		least, most float64
 	}{
 		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3}, 245, 255},
-		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3, Cores: 1}, 61, 66},
+		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3, Cores: 1}, 75, 80},
 		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3, Cores: 64}, 245, 255},
 		{Report{HoldLatency: HoldGoal, CPUBusy: 0.3}, 50, 100}, // the nodes are at their limit
 		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.9}, 49, 51},

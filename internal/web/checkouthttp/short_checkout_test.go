@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -117,7 +118,7 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	h := b.Hold(s, webtest.BestSeats(2))
 	webtest.Until(t, "the hold is reported", func() bool {
 		r := g.Shards.Latency(g.Event)
-		return r.HoldCount == 1 && r.HoldLatency > 0
+		return r.HoldCount == 1 && r.HoldLatency > 0 && r.Cores == runtime.GOMAXPROCS(0)
 	})
 	b.Checkout(s, h, webtest.AnnsDetails)
 	webtest.Until(t, "the checkout and the limit are reported", func() bool {

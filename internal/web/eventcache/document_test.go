@@ -21,7 +21,7 @@ func TestARestartedFrontendKnowsThatPagesSleepSinceBeforeTheDraw(t *testing.T) {
 		v := e.RoomSummary(now)
 		e.QueueDocument(&v, now, 500)
 		c := &Cache{cfg: Config{Now: func() time.Time { return now }}, byName: map[string]*Event{"evening": e}}
-		reports, _, _ := c.takeLatencies()
+		reports, _ := c.takeLatencies()
 		if len(reports) != 1 {
 			t.Fatalf("got the reports %+v, want one", reports)
 		}

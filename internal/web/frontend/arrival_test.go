@@ -79,7 +79,7 @@ func wantSelfContained(t *testing.T, a webtest.Response, html string, wantElemen
 
 // arrivalBytesMax limits the bodies of an arrival's three responses. With their headers, the requests and a TLS
 // handshake, an arrival then has at most 30 kB.
-const arrivalBytesMax = 22_500
+const arrivalBytesMax = 20_800
 
 func TestBytesOfAnArrival(t *testing.T) {
 	s := serveInARush(t, webtest.NewCluster(t, webtest.QueuedSpec("evening")))
@@ -181,7 +181,8 @@ func TestAConnectionIsReleasedUntilADistantPoll(t *testing.T) {
 	spec := webtest.QueuedSpec("evening")
 	spec.Queue.CallMs = 240_000
 	spec.Queue.DrawMs = time.Now().Add(time.Hour).UnixMilli()
-	s := webtest.NewCluster(t, spec).Serve()
+	g := webtest.NewCluster(t, spec)
+	s := g.Serve()
 	token := webtest.NewBrowser(t).API(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).Want(200).Entry().Token
 	send := func(path, header string) net.Conn {
 		c, err := net.Dial("tcp", strings.TrimPrefix(s.URL, "http://"))
@@ -198,7 +199,7 @@ func TestAConnectionIsReleasedUntilADistantPoll(t *testing.T) {
 	onlooker := send("/api/v1/events/evening/queue", "")
 	waiters := map[string]net.Conn{}
 	for _, path := range []string{"/api/v1/events/evening/queue", "/e/evening/queue/shared?lang=en"} {
-		waiters[path] = send(path, "Authorization: Bearer "+token+"\r\n")
+		waiters[path] = send(path, "Cookie: "+queuehttp.TokenCookie(g.Event.ID)+"="+token+"\r\n")
 	}
 	for path, c := range waiters {
 		if !endsWithin(c, 20*time.Second) {

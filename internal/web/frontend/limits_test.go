@@ -2,15 +2,20 @@ package frontend_test
 
 import (
 	"bufio"
+	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"net/url"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -99,6 +104,7 @@ func TestAHoldGivesPriorityAtALimitedRate(t *testing.T) {
 	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
 	s := g.Serve(withHundredInFlight)
 	other := g.Serve(withHundredInFlight)
+	g.Load(webtest.QueuedSpec("hot"))
 	buyer := webtest.NewBrowser(t)
 	hold := buyer.Hold(s, webtest.BestSeats(1))
 	buyer.API(other, "GET", "/api/v1/holds/"+hold.ID, nil).Want(200)
@@ -107,6 +113,7 @@ func TestAHoldGivesPriorityAtALimitedRate(t *testing.T) {
 	for _, frontend := range []*webtest.Frontend{s, other} {
 		occupy(t, frontend, 90)
 		buyer.Get(frontend, "/e/evening/checkout").Want(200)
+		buyer.Get(frontend, "/e/hot").Want(429)
 		looker.Get(frontend, "/e/evening/checkout").Want(429)
 		looker.RequestHold(frontend, webtest.BestSeats(1)).Want(429)
 	}
@@ -133,6 +140,54 @@ func TestAShedPageIsSmallAndRetriesByItself(t *testing.T) {
 		t.Errorf("the page loads %d files, want none", len(files))
 	}
 	joiner.Do("POST", s.URL+"/e/evening/queue", url.Values{}).Want(429)
+}
+
+// A heldProbe ends a round for each value that it receives.
+type heldProbe chan struct{}
+
+func (p heldProbe) Yield() { <-p }
+func (p heldProbe) Close() {}
+
+func TestAVisitorBehindManyHandshakesIsToldWhenToReturn(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	borrowed := httptest.NewTLSServer(nil)
+	defer borrowed.Close()
+	probe := make(heldProbe)
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(func(c *frontend.Config) {
+		c.TLS = &tls.Config{Certificates: borrowed.TLS.Certificates}
+		c.Limits.ConnsMax = 16
+		c.NewProbe = func() (overload.Probe, error) { return probe, nil }
+	})
+	var visitors sync.WaitGroup
+	defer visitors.Wait()
+	defer close(probe)
+	webtest.Until(t, "a round has begun", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+		defer cancel()
+		if s.Gate().Enter(ctx, overload.Waiter, netip.Addr{}) != nil {
+			return true
+		}
+		s.Gate().Leave(overload.Waiter, netip.Addr{})
+		return false
+	})
+	refreshes := make(chan string, 12)
+	for range cap(refreshes) {
+		visitors.Go(func() {
+			response, err := borrowed.Client().Get(strings.Replace(s.URL, "http:", "https:", 1) + "/e/evening")
+			if err != nil {
+				refreshes <- err.Error()
+				return
+			}
+			defer response.Body.Close()
+			refreshes <- response.Header.Get("Refresh")
+		})
+	}
+	webtest.Until(t, "all are queued", func() bool { return s.Gate().WaitingHandshakes() == cap(refreshes) })
+	time.Sleep(2 * time.Second) // a shorter wait is a burst
+	probe <- struct{}{}
+	if got := <-refreshes; got != "45" {
+		t.Errorf("the first visitor is told to return after %q seconds, want 45", got)
+	}
 }
 
 // An account leads to a queue entry, and is good for all events. So no token gets one sooner.

@@ -170,6 +170,17 @@ func (b *backlog) longestWait() (wait time.Duration) {
 	return wait
 }
 
+// standingWait tells a standing queue from a burst.
+const standingWait = 2 * time.Second
+
+// hasStanding reports whether a lane has a standing queue of at least that length.
+func (b *backlog) hasStanding(l lane, length int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	oldest := b.lanes[l].Front()
+	return oldest != nil && int64(b.lanes[l].Len()) >= length && time.Since(oldest.Value.(*queued).since) >= standingWait
+}
+
 func (b *backlog) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

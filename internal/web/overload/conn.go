@@ -83,13 +83,23 @@ func (c *Conn) awaitHandshake() error {
 	if class >= Buyer {
 		return nil
 	}
+	backlog := &l.cfg.Gate.backlog
+	l.mu.Lock()
+	c.endIdle()
+	l.mu.Unlock()
 	began := time.Now()
-	if !l.cfg.Gate.backlog.wait(l.ctx, handshakeLanes[class], handshakeWaitMax) {
+	isFull := class == Arrival && backlog.hasStanding(arrivalHandshakes, l.cfg.ConnsMax*7/8)
+	if isFull || !backlog.wait(l.ctx, handshakeLanes[class], handshakeWaitMax) {
 		l.refused.Add(1)
 		return errHandshakeShed
 	}
+	wait := time.Since(began)
+	if backlog.hasStanding(arrivalHandshakes, l.cfg.ConnsMax/2) { // room runs out before the browsers' patience
+		wait = max(wait, handshakeWaitLong)
+	}
 	l.mu.Lock()
-	c.handshakeWait = time.Since(began)
+	c.handshakeWait = wait
+	c.beginIdle(idleSilent)
 	l.mu.Unlock()
 	if timeout := c.server.ReadHeaderTimeout; timeout > 0 { // the wait was not the client's fault
 		return c.SetDeadline(time.Now().Add(timeout))
@@ -115,7 +125,7 @@ func (c *Conn) handshakeClass() Class {
 }
 
 // BeginRequest must be called for each request. For the connection's first one, it returns how long the handshake was
-// queued, and otherwise 0.
+// queued, and otherwise 0. While the queue takes half of the connections, every wait counts as long: see Gate.Postpone.
 func (c *Conn) BeginRequest() (handshakeWait time.Duration) {
 	if c == nil {
 		return 0
@@ -168,17 +178,26 @@ func (c *Conn) setState(_ net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c.endIdle()
-	if _, isOpen := l.conns[c]; state != http.StateIdle || c.isReleased || !isOpen {
+	switch {
+	case state == http.StateNew:
+		c.beginIdle(idleSilent)
+	case state != http.StateIdle:
+	case !c.hasHadRequest:
+		c.beginIdle(idleUnused)
+	case c.class < Buyer && c.from.IsValid():
+		c.beginIdle(idleVisitor)
+	default:
+		c.beginIdle(idlePriority)
+	}
+}
+
+// beginIdle puts a connection that is not idle on a list of idle ones. The caller must hold the listener's mutex.
+func (c *Conn) beginIdle(kind idleKind) {
+	l := c.listener
+	if _, isOpen := l.conns[c]; c.isReleased || !isOpen {
 		return
 	}
-	switch {
-	case !c.hasHadRequest:
-		c.idleKind = idleUnused
-	case c.class < Buyer && c.from.IsValid():
-		c.idleKind = idleVisitor
-	default:
-		c.idleKind = idlePriority
-	}
+	c.idleKind = kind
 	c.idleSince = time.Now()
 	c.idleElement = l.idle[c.idleKind].PushBack(c)
 	if c.hasHadRequest && !c.isNeeded {
@@ -218,6 +237,10 @@ func (c *Conn) release() {
 	c.isReleased = true
 	l.releasing++
 	l.released.Add(1)
+	if c.idleKind == idleSilent { // Shutdown would wait for it
+		l.wg.Go(func() { _ = c.Close() })
+		return
+	}
 	l.wg.Go(func() {
 		ended, cancel := context.WithCancel(context.Background())
 		cancel()

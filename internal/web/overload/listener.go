@@ -33,9 +33,10 @@ type ListenerConfig struct {
 
 // Listener serves HTTP on at most ConnsMax connections. It is safe for concurrent use.
 //
-// It refuses no connection for lack of room. Near the limit it releases idle connections, the least recently used
+// Near the limit it releases idle connections, the least recently used
 // first and those of buyers, staff and webhooks last, as nginx does. Browsers connect again when they need to. If no
-// connection is idle, new ones wait in the kernel's backlog.
+// connection is idle, new ones wait in the kernel's backlog. New visitors' queued handshakes leave an eighth of the
+// connections to others.
 //
 // One IP network keeps at most a quarter of the connections that are not busy. Beyond that it gets a few that end after
 // one answer, and only then are its connections refused.
@@ -66,7 +67,8 @@ type Listener struct {
 type idleKind int
 
 const (
-	idleUnused   idleKind = iota // has had no request
+	idleSilent   idleKind = iota // the client owes its part of the handshake, or the header of its first request
+	idleUnused                   // speaks HTTP/2, and has had no request
 	idleVisitor                  // of a class below Buyer
 	idlePriority                 // all others, and those of proxies
 	idleKindCount
@@ -160,7 +162,8 @@ func (l *Listener) makeRoom() bool {
 // nextToRelease returns an idle connection that must make room, or nil. The caller must hold l.mu.
 //
 // A quarter of the connections is kept available at the expense of visitors whose connections have settled, and a
-// sixteenth at the expense of any that has had an answer. Browsers do not repeat the first request of a connection.
+// sixteenth at the expense of any that has had an answer. Browsers do not repeat the first request of a connection, so
+// a silent one, which may be a phone on a slow network, goes only if it has settled and room is urgent.
 func (l *Listener) nextToRelease() *Conn {
 	available := l.cfg.ConnsMax - int64(len(l.conns)) + l.releasing
 	if available > l.cfg.ConnsMax/4 {
@@ -174,7 +177,13 @@ func (l *Listener) nextToRelease() *Conn {
 		}
 		c := oldest.Value.(*Conn)
 		hasSettled := time.Since(c.idleSince) >= settleTime
-		if hasSettled && kind != idlePriority || isUrgent && kind != idleUnused {
+		mustGo := [idleKindCount]bool{
+			idleSilent:   hasSettled && isUrgent,
+			idleUnused:   hasSettled,
+			idleVisitor:  hasSettled || isUrgent,
+			idlePriority: isUrgent,
+		}
+		if mustGo[kind] {
 			return c
 		}
 	}
@@ -211,7 +220,7 @@ func (l *Listener) add(c *Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	notBusy := l.cfg.ConnsMax - int64(len(l.conns)) - 1
-	for kind := range l.idle {
+	for kind := idleUnused; kind < idleKindCount; kind++ {
 		notBusy += int64(l.idle[kind].Len())
 	}
 	switch {
@@ -314,7 +323,7 @@ func (l *Listener) Open() int64 {
 }
 
 // Refused returns how many connections were closed without an answer to their request: their network had too many, or
-// their handshake waited too long.
+// their handshake waited too long or behind too many.
 func (l *Listener) Refused() uint64 { return l.refused.Load() }
 
 // Released returns how many idle connections were closed before their timeout.

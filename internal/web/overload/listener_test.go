@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -26,6 +27,8 @@ type site struct {
 	address     string
 	certificate tls.Certificate
 	page        string // the answer to /page
+
+	headerTimeout atomic.Int64 // 0: handshakeTimeout
 }
 
 const handshakeTimeout = time.Second
@@ -48,7 +51,8 @@ func newSite(t *testing.T, connsMax int64) *site {
 		Gate:           s.gate,
 		IsTrustedProxy: func(a netip.Addr) bool { return a == trustedProxy },
 		NewServer: func() *http.Server {
-			return &http.Server{Handler: s, ReadHeaderTimeout: handshakeTimeout, ErrorLog: log.New(io.Discard, "", 0)}
+			timeout := cmp.Or(time.Duration(s.headerTimeout.Load()), handshakeTimeout)
+			return &http.Server{Handler: s, ReadHeaderTimeout: timeout, ErrorLog: log.New(io.Discard, "", 0)}
 		},
 	})
 	s.Start(func(err error) {
@@ -218,6 +222,55 @@ func TestConnectionsWithoutRequestsMakeRoom(t *testing.T) {
 	s.browser(addressOf(1), true).get("/")
 	if took := time.Since(began); took < settleTime/2 {
 		t.Errorf("a connection was released after %v, when its first request could still be on its way", took)
+	}
+}
+
+func TestSilentSocketsMakeRoom(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 4)
+	s.headerTimeout.Store(int64(time.Hour))
+	for range 4 {
+		conn, err := net.Dial("tcp", s.address)
+		must(t, err)
+		defer conn.Close()
+	}
+	began := time.Now()
+	s.browser(addressOf(1), true).get("/")
+	if took := time.Since(began); took < settleTime/2 {
+		t.Errorf("a socket was closed after %v, when its handshake could still be on its way", took)
+	}
+}
+
+func TestQueuedHandshakesLeaveRoomForBuyers(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	s := newSite(t, 16)
+	buyer := s.browser(addressOf(1), true)
+	buyer.get("/buyer")
+	buyer.client.CloseIdleConnections()
+	probe := make(heldProbe)
+	var visitors sync.WaitGroup
+	defer visitors.Wait()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	defer close(probe)
+	visitors.Go(func() { s.gate.backlog.run(ctx, probe) })
+	until(t, "a round has begun", func() bool { return !s.gate.backlog.tryPass() })
+
+	waits := make(chan time.Duration, 14)
+	for n := range cap(waits) {
+		visitors.Go(func() { waits <- s.browser(addressOf(100+n), true).get("/") })
+	}
+	until(t, "the queue stands", func() bool { return s.gate.backlog.hasStanding(arrivalHandshakes, 14) })
+	for n := range 3 {
+		if _, err := s.browser(addressOf(200+n), true).client.Get("https://" + s.address); err == nil {
+			t.Error("a new visitor is served before the queue")
+		}
+	}
+	within(t, "refused", int64(s.Refused()), 3, 3)
+	buyer.get("/")
+	probe <- struct{}{}
+	if wait := <-waits; s.gate.Postpone(wait) == nil {
+		t.Errorf("a visitor is not sent away after %v, although the queue takes most connections", wait)
 	}
 }
 

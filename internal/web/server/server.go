@@ -62,17 +62,17 @@ type Server struct {
 	cfg           Config
 	metrics       *metrics
 	perAddress    [rateEnd]*overload.NetworkBuckets
-	holders       *overload.RecentSet[[32]byte] // the visitors who were seen with a hold
-	buyerRequests *overload.Buckets[[32]byte]   // those with the class Buyer, by Proof.Key
-	uploads       atomic.Int64                  // requests whose body is being read
-	overLimit     atomic.Uint64                 // requests refused by a per-IP or per-buyer limit
-	proxyWarning  sync.Once                     // warns once about a proxy that is not in Config.TrustedProxies
+	holders       *overload.RecentSet[holder] // the visitors who were seen with a hold
+	buyerRequests *overload.Buckets[[32]byte] // those with the class Buyer, by Proof.Key
+	uploads       atomic.Int64                // requests whose body is being read
+	overLimit     atomic.Uint64               // requests refused by a per-IP or per-buyer limit
+	proxyWarning  sync.Once                   // warns once about a proxy that is not in Config.TrustedProxies
 }
 
 // New returns a Server. It starts no goroutine.
 func New(cfg Config) *Server {
 	s := &Server{cfg: cfg, metrics: newMetrics(cfg.Registry)}
-	s.holders = overload.NewRecentSet[[32]byte](holderLife)
+	s.holders = overload.NewRecentSet[holder](holderLife)
 	s.buyerRequests = overload.NewBuckets[[32]byte](buyerRequestsPerSecond, buyerRequestsBurst)
 	for rate := VisitorRate; rate < rateEnd; rate++ {
 		s.perAddress[rate] = overload.NewNetworkBuckets(cfg.Rates[rate].PerSecond, cfg.Rates[rate].Burst)

@@ -34,6 +34,9 @@ export function announce(text) {
 // newKey makes an Idempotency-Key. crypto.randomUUID exists on https pages only.
 export const newKey = () => [...crypto.getRandomValues(new Uint8Array(16))].map(b => b.toString(16).padStart(2, '0')).join('');
 
+// readTimeout ends a GET on a dead connection, as after a change of network, so that polling goes on.
+export const readTimeout = () => AbortSignal.timeout?.(40000);
+
 // api sends a request and returns {ok, status, body}. Status 0 means that no response of a frontend arrived, so the
 // request may have taken effect. That includes a proxy's own 502, 503 or 504.
 export async function api(method, path, body, idempotencyKey) {
@@ -41,7 +44,7 @@ export async function api(method, path, body, idempotencyKey) {
   if (body) headers['Content-Type'] = 'application/json';
   if (idempotencyKey) headers['Idempotency-Key'] = idempotencyKey;
   try {
-    const r = await fetch(path, { method, headers, body: body && JSON.stringify(body) });
+    const r = await fetch(path, { method, headers, body: body && JSON.stringify(body), signal: method === 'GET' ? readTimeout() : null });
     const parsed = (r.headers.get('Content-Type') || '').includes('json') ? await r.json() : {};
     return { ok: r.ok, status: r.status >= 500 && !parsed.error?.code ? 0 : r.status, body: parsed };
   } catch {
