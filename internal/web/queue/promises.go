@@ -53,6 +53,9 @@ func (p *Promises) Record(now time.Time, d *StatusDocument) {
 		joined:       d.Joined,
 		step:         float64(d.PollStep) / (1 + pollJitter),
 	}
+	if d.Seed == "" { // all positions wake alike, so its step must not slow down a later document of the same second
+		made.step = math.MaxUint32
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.commitment != d.Commitment {

@@ -181,3 +181,20 @@ func TestPromisesAreLimitedAndEndWithTheirQueue(t *testing.T) {
 		t.Errorf("in the next phase's queue, position %d is asleep, want none", position)
 	}
 }
+
+func TestTheSecondOfTheDrawDoesNotSlowTheQueue(t *testing.T) {
+	plan := PollPlan{Now: noon, Budget: 5000, TurnLength: defaultTurn}
+	before := StatusDocument{Joined: 40_000}
+	before.SetPollIntervals(plan)
+	after := drawnDocument(40_000)
+	after.SetPollIntervals(plan)
+	var both, alone Promises
+	both.Record(noon, &before)
+	both.Record(noon, &after)
+	alone.Record(noon, &after)
+	deadline := noon.Add(Grace(defaultTurn))
+	got, _ := both.FirstAsleep(deadline)
+	if want, _ := alone.FirstAsleep(deadline); got < want-holdfast.QueuePosition(after.CalledUpTo) {
+		t.Errorf("pages sleep from position %d on, want about %d", got, want)
+	}
+}
