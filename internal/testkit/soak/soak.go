@@ -3,9 +3,12 @@
 package soak
 
 import (
+	"cmp"
 	"os"
 	"runtime/debug"
+	"strconv"
 	"testing"
+	"time"
 )
 
 // The packages with long tests import this one. Their heaps are small, and by default they would spend a seventh of their
@@ -26,6 +29,23 @@ func Pick[T any](short, long T) T {
 	}
 	return short
 }
+
+// Seed returns the number that a test adds to its seeds. It is 0 in a short run, which is therefore always the same. In a
+// long run it is HOLDFAST_SOAK_SEED, or else today's date followed by six zeros, so that each night plays new seeds.
+// It panics if the variable is not a number.
+func Seed() uint64 {
+	if !Enabled() {
+		return 0
+	}
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("HOLDFAST_SOAK_SEED"), seedOfToday), 10, 64)
+	if err != nil {
+		panic("HOLDFAST_SOAK_SEED: " + err.Error())
+	}
+	return seed
+}
+
+// seedOfToday is computed at the start, because a test in virtual time has another date.
+var seedOfToday = time.Now().UTC().Format("20060102") + "000000"
 
 // Only skips the test unless this is a long run.
 func Only(t testing.TB) {
