@@ -98,7 +98,7 @@ func (a *agent) queue(ctx context.Context) {
 			return status.HeldSeats+status.AvailableSeats > 0 && time.Since(polledAt) > a.sale.scale(waitlistPoll) ||
 				*entry.Position < status.CalledUpTo && status.AvailableSeats > 0
 		}
-		return status.Screen == "sold_out"
+		return status.Screen == queue.ScreenSoldOut
 	}
 	for done := false; !done && a.sale.awaitStatus(ctx, isNews); polledAt = time.Now() {
 		if err := keep(a.QueueEntry(ctx)); err != nil {
@@ -138,7 +138,7 @@ func (a *agent) joinWaitlist(ctx context.Context) error {
 func (a *agent) isSoldOut() bool {
 	a.sale.mu.Lock()
 	defer a.sale.mu.Unlock()
-	return a.sale.status.Screen == "sold_out"
+	return a.sale.status.Screen == queue.ScreenSoldOut
 }
 
 // hold asks for the best seats. If there are none, the agent joins the waitlist, as the page suggests.

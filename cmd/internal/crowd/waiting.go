@@ -50,7 +50,7 @@ type screen struct {
 func newScreen(page, sale string, paused, leaderless bool) screen {
 	return screen{
 		crc32.ChecksumIEEE([]byte(page + " " + sale)),
-		page == "sold_out" || page == "sale_over",
+		page == queue.ScreenSoldOut || page == queue.ScreenSaleOver,
 		paused,
 		leaderless,
 	}

@@ -12,7 +12,7 @@ import (
 // second they may send in total. The event remembers how long the document lets them sleep.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
 	d := queue.StatusDocument{
-		Screen:         "before_draw",
+		Screen:         queue.ScreenBeforeDraw,
 		SaleState:      v.Sale.String(),
 		Leaderless:     v.Leaderless,
 		AvailableSeats: v.estimate(v.AvailableTickets()),
@@ -37,7 +37,7 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		d.JoinLogHash = hex.EncodeToString(q.Chain[:])
 		d.Message = q.Message
 		if !q.DrawnAt.IsZero() {
-			d.Screen = "waiting"
+			d.Screen = queue.ScreenWaiting
 			d.Seed = hex.EncodeToString(q.Seed[:])
 			d.DeferredEntries = q.DeferredEntries
 			d.Crowded = q.Crowded
@@ -45,9 +45,9 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		}
 	}
 	if v.SaleEnded() {
-		d.Screen = "sale_over"
+		d.Screen = queue.ScreenSaleOver
 	} else if v.SoldOut() {
-		d.Screen = "sold_out"
+		d.Screen = queue.ScreenSoldOut
 	}
 	if v.Queue == nil {
 		d.SetPollIntervals(v.pollPlan(now, pollBudget))

@@ -24,7 +24,7 @@ type Conn struct {
 	usage    *NetworkUsage // counts it
 
 	// The listener's mutex guards the fields below.
-	handshakeWait time.Duration // in the Gate's queue
+	handshake     Handshake
 	hasHadRequest bool
 	class         Class // the highest that a request has proved
 	isNeeded      bool  // false if the next request is far away
@@ -34,6 +34,13 @@ type Conn struct {
 	idleKind    idleKind
 	idleSince   time.Time
 	releaser    *time.Timer // runs while it is idle and not needed
+}
+
+// Handshake describes the Gate's queue as a TLS handshake met it. It is zero for one that was not queued.
+type Handshake struct {
+	Wait time.Duration
+	// IsCrowded says that queued handshakes took half of the connections, so room runs out before browsers give up.
+	IsCrowded bool
 }
 
 const (
@@ -93,12 +100,9 @@ func (c *Conn) awaitHandshake() error {
 		l.refused.Add(1)
 		return errHandshakeShed
 	}
-	wait := time.Since(began)
-	if backlog.hasStanding(arrivalHandshakes, l.cfg.ConnsMax/2) { // room runs out before the browsers' patience
-		wait = max(wait, handshakeWaitLong)
-	}
+	handshake := Handshake{Wait: time.Since(began), IsCrowded: backlog.hasStanding(arrivalHandshakes, l.cfg.ConnsMax/2)}
 	l.mu.Lock()
-	c.handshakeWait = wait
+	c.handshake = handshake
 	c.beginIdle(idleSilent)
 	l.mu.Unlock()
 	if timeout := c.server.ReadHeaderTimeout; timeout > 0 { // the wait was not the client's fault
@@ -124,20 +128,20 @@ func (c *Conn) handshakeClass() Class {
 	return Arrival
 }
 
-// BeginRequest must be called for each request. For the connection's first one, it returns how long the handshake was
-// queued, and otherwise 0. While the queue takes half of the connections, every wait counts as long: see Gate.Postpone.
-func (c *Conn) BeginRequest() (handshakeWait time.Duration) {
+// BeginRequest must be called for each request. For the connection's first one, it returns the handshake, and
+// otherwise the zero Handshake.
+func (c *Conn) BeginRequest() Handshake {
 	if c == nil {
-		return 0
+		return Handshake{}
 	}
 	c.listener.mu.Lock()
 	defer c.listener.mu.Unlock()
 	if c.hasHadRequest {
-		return 0
+		return Handshake{}
 	}
 	c.hasHadRequest = true
 	c.isNeeded = true
-	return c.handshakeWait
+	return c.handshake
 }
 
 // Prove records that a request on the connection has proved a class. From Buyer on, the connection is released last. The

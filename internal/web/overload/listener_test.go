@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log"
@@ -71,7 +72,8 @@ func newSite(t *testing.T, connsMax int64) *site {
 
 func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	conn := ConnOf(r.Context())
-	w.Header().Set("Handshake-Wait", conn.BeginRequest().String())
+	handshake, _ := json.Marshal(conn.BeginRequest())
+	w.Header().Set("Handshake", string(handshake))
 	for step := range strings.SplitSeq(r.URL.Path, "/") {
 		switch step {
 		case "buyer":
@@ -128,16 +130,18 @@ func (c *watchedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// get returns how long the handshake was queued.
-func (b *browser) get(path string) time.Duration {
+// get returns the handshake that the request has met.
+func (b *browser) get(path string) (handshake Handshake) {
 	response, err := b.client.Get("https://" + b.address + path)
 	if err != nil {
 		b.t.Error(err)
-		return 0
+		return handshake
 	}
 	defer response.Body.Close()
-	wait, _ := time.ParseDuration(response.Header.Get("Handshake-Wait"))
-	return wait
+	if err := json.Unmarshal([]byte(response.Header.Get("Handshake")), &handshake); err != nil {
+		b.t.Error(err)
+	}
+	return handshake
 }
 
 func until(t *testing.T, what string, done func() bool) {
@@ -256,9 +260,9 @@ func TestQueuedHandshakesLeaveRoomForBuyers(t *testing.T) {
 	visitors.Go(func() { s.gate.backlog.run(ctx, probe) })
 	until(t, "a round has begun", func() bool { return !s.gate.backlog.tryPass() })
 
-	waits := make(chan time.Duration, 14)
-	for n := range cap(waits) {
-		visitors.Go(func() { waits <- s.browser(addressOf(100+n), true).get("/") })
+	handshakes := make(chan Handshake, 14)
+	for n := range cap(handshakes) {
+		visitors.Go(func() { handshakes <- s.browser(addressOf(100+n), true).get("/") })
 	}
 	until(t, "the queue stands", func() bool { return s.gate.backlog.hasStanding(arrivalHandshakes, 14) })
 	for n := range 3 {
@@ -269,8 +273,8 @@ func TestQueuedHandshakesLeaveRoomForBuyers(t *testing.T) {
 	within(t, "refused", int64(s.Refused()), 3, 3)
 	buyer.get("/")
 	probe <- struct{}{}
-	if wait := <-waits; s.gate.Postpone(wait) == nil {
-		t.Errorf("a visitor is not sent away after %v, although the queue takes most connections", wait)
+	if first := <-handshakes; s.gate.Postpone(first) == nil {
+		t.Errorf("a visitor is not sent away after %v, although the queue takes most connections", first.Wait)
 	}
 }
 
@@ -333,7 +337,7 @@ func TestHandshakesAreQueuedByWhatTheirAddressHasProved(t *testing.T) {
 	const arrivals = 40
 	for n := range arrivals {
 		visitors.Go(func() {
-			if wait := s.browser(addressOf(100+n), true).get("/"); wait < handshakeTimeout {
+			if wait := s.browser(addressOf(100+n), true).get("/").Wait; wait < handshakeTimeout {
 				t.Errorf("the handshake was queued for %v, want longer than its timeout", wait)
 			}
 		})

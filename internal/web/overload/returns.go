@@ -52,9 +52,10 @@ func (s *returnSchedule) book(now time.Time) time.Duration {
 	return after
 }
 
-// Postpone returns an error with the time to return if a new visitor's handshake has waited too long, and otherwise nil.
-func (g *Gate) Postpone(handshakeWait time.Duration) *holdfast.Error {
-	if handshakeWait < handshakeWaitLong {
+// Postpone returns an error with the time to return if a new visitor's handshake has waited too long or in a crowded
+// queue, and otherwise nil.
+func (g *Gate) Postpone(handshake Handshake) *holdfast.Error {
+	if handshake.Wait < handshakeWaitLong && !handshake.IsCrowded {
 		return nil
 	}
 	refusal := g.Refuse(Arrival)

@@ -18,7 +18,7 @@ func TestARushBeyondTheCapacityDoesNotCollapse(t *testing.T) {
 				}
 				wait := time.Since(began)
 				r.core.run(15 * time.Millisecond)
-				refusal := r.Postpone(wait)
+				refusal := r.Postpone(Handshake{Wait: wait})
 				if refusal == nil {
 					r.request(t.Context(), Arrival, proxy)
 					return

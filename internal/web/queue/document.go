@@ -8,6 +8,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
+// The values of StatusDocument.Screen, which are those of a queue entry that is not called.
+const (
+	ScreenBeforeDraw = "before_draw"
+	ScreenWaiting    = "waiting"
+	ScreenSaleOver   = "sale_over"
+	ScreenSoldOut    = "sold_out"
+)
+
 // StatusDocument is the public state of a queue, as the JSON document that waiting browsers poll. It is the same for
 // all visitors, so a CDN can serve it. Each browser computes its own position, wait and next poll time from it (see
 // Outlook), and contacts a frontend only when its turn has come. internal/web/page/static/outlook.js has the same formulas

@@ -63,7 +63,7 @@ func (d *StatusDocument) SetPollIntervals(plan PollPlan) {
 	if d.Paused || d.SaleState != holdfast.SaleOpen.String() {
 		shortest = stoppedSeconds / (1 + pollJitter)
 	}
-	if d.Screen == "sold_out" { // seats come back one at a time, and the grace is longer than this
+	if d.Screen == ScreenSoldOut { // seats come back one at a time, and the grace is longer than this
 		shortest = max(shortest, min(plan.TurnLength.Seconds()/4, longest)/(1+pollJitter))
 	}
 	if d.SaleState == holdfast.SaleDraft.String() && plan.SaleAt.After(plan.Now) {

@@ -19,7 +19,7 @@ import (
 func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, from *http.Request) {
 		r := s.NewRequest(w, from)
-		handshakeWait := r.Conn().BeginRequest()
+		handshake := r.Conn().BeginRequest()
 		if !limits.handlerReads && r.ContentLength != 0 {
 			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
@@ -30,7 +30,7 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 			}
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
-		if err := s.admit(r, limits, handshakeWait); err != nil {
+		if err := s.admit(r, limits, handshake); err != nil {
 			s.shed(r, err)
 			return
 		}
@@ -42,7 +42,7 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 }
 
 // admit sets the request's class, and returns an error unless it may run. If it may, the caller must leave the gate.
-func (s *Server) admit(r *Request, limits Limits, handshakeWait time.Duration) error {
+func (s *Server) admit(r *Request, limits Limits, handshake overload.Handshake) error {
 	if wait, ok := s.perAddress[limits.rate].Take(r.Address); !ok {
 		return r.LimitExceeded(wait, "too_many_requests", "too many requests from your address; nothing was changed")
 	}
@@ -53,7 +53,7 @@ func (s *Server) admit(r *Request, limits Limits, handshakeWait time.Duration) e
 		r.class = min(max(r.class, proven), limits.classMax)
 	}
 	if r.class == overload.Arrival && r.Method == http.MethodGet {
-		if refusal := s.cfg.Gate.Postpone(handshakeWait); refusal != nil {
+		if refusal := s.cfg.Gate.Postpone(handshake); refusal != nil {
 			return refusal
 		}
 	}
