@@ -174,10 +174,9 @@ func (p *proposer) classifyRaftError(err error) error {
 func (p *proposer) backOff(dueToTransfer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now := p.clock.Monotonic()
-	p.backOffUntil = now + p.tickInterval/4
+	p.backOffUntil = time.Now().Add(p.tickInterval / 4)
 	if dueToTransfer && p.transferRefusalsSince == 0 {
-		p.transferRefusalsSince = max(now, 1) // at least 1, because 0 means "no refusals"
+		p.transferRefusalsSince = max(p.clock.Monotonic(), 1) // at least 1, because 0 means "no refusals"
 	}
 }
 

@@ -50,11 +50,11 @@ func (p *proposer) untilNextEntry() time.Duration {
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
 	switch {
-	case p.leading && p.backOffUntil > now: // Raft has just refused an entry
-		return p.backOffUntil - now
+	case p.leading && time.Now().Before(p.backOffUntil): // Raft has just refused an entry
+		return time.Until(p.backOffUntil)
 	case !p.serving:
 		return time.Hour // nothing is due; p.wake interrupts the sleep
-	case p.queue.len() > 0 && p.mayPropose(now):
+	case p.queue.len() > 0 && p.mayPropose():
 		return time.Until(p.lingerUntil)
 	}
 	until := time.Hour
@@ -76,11 +76,11 @@ func (p *proposer) scheduledChangeDue() bool {
 }
 
 // mayPropose reports whether a new entry may be proposed now. The caller must hold p.mu.
-func (p *proposer) mayPropose(now time.Duration) bool {
+func (p *proposer) mayPropose() bool {
 	suspended := p.pausedForTransfer || p.pausedForDiskStall
 	pipelineFull := len(p.inFlight) >= p.limits.inFlightMax
 	awaitingBarrier := p.barrierProposed && !p.serving
-	backingOff := p.backOffUntil > now // Raft has just refused an entry
+	backingOff := time.Now().Before(p.backOffUntil) // Raft has just refused an entry
 	return p.leading && !suspended && !pipelineFull && !awaitingBarrier && !backingOff
 }
 
@@ -102,7 +102,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
-	if !p.mayPropose(now) {
+	if !p.mayPropose() {
 		return nil, nil
 	}
 	// A new leader first proposes an empty entry as a barrier. Once that entry is applied, all entries of earlier terms

@@ -295,24 +295,41 @@ func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
 }
 
 func TestStuckTransferIsDetected(t *testing.T) {
-	b := newProposerFixture(t).serve()
-	refusing := func() {
-		t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		b := newProposerFixture(t).serve()
+		refusing := func() {
+			t.Helper()
+			b.offer(1)
+			b.failIfInFlight(b.pack(1)[0], raft.ErrLeadershipTransferInProgress)
+			time.Sleep(time.Second)
+			b.pack(0) // a refused batch is not proposed again
+		}
+		refusing()
+		b.clock.now += time.Second
+		refusing()
+		if got := b.transferStuckFor(); got != time.Second {
+			t.Errorf("the transfer is stuck for %v, want 1 s", got)
+		}
+		b.setLeading(false) // the transfer ends when this node loses leadership
+		b.clock.now += time.Hour
+		if got := b.transferStuckFor(); got != 0 {
+			t.Errorf("on a follower the transfer is stuck for %v, want %v", got, 0)
+		}
+	})
+}
+
+// The clock of client/clienttest stands still until a test moves it.
+func TestBackoffEndsWhileTheClockStandsStill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newProposerFixture(t).serve()
 		b.offer(1)
-		b.failIfInFlight(b.pack(1)[0], raft.ErrLeadershipTransferInProgress)
-		b.pack(0) // a refused batch is not proposed again
-	}
-	refusing()
-	b.clock.now += time.Second
-	refusing()
-	if got := b.transferStuckFor(); got != time.Second {
-		t.Errorf("the transfer is stuck for %v, want 1 s", got)
-	}
-	b.setLeading(false) // the transfer ends when this node loses leadership
-	b.clock.now += time.Hour
-	if got := b.transferStuckFor(); got != 0 {
-		t.Errorf("on a follower the transfer is stuck for %v, want %v", got, 0)
-	}
+		b.failIfInFlight(b.pack(1)[0], raft.ErrNotLeader)
+		b.setLeading(false)
+		b.setLeading(true)
+		b.pack(0)
+		time.Sleep(b.untilNextEntry())
+		b.pack(1)
+	})
 }
 
 func TestPackingPausesDuringTransfer(t *testing.T) {

@@ -96,7 +96,7 @@ type proposer struct {
 	dedupUsage       tableUsage // how full the deduplication table is
 
 	transferRefusalsSince time.Duration // Clock.Monotonic when a leadership transfer made Raft refuse entries, or 0
-	backOffUntil          time.Duration // Clock.Monotonic until which to wait after Raft has refused an entry
+	backOffUntil          time.Time     // the end of the wait after Raft has refused an entry; in real time, like Raft
 	noneInFlight          chan struct{} // returned by pause; closed when the last entry in flight has finished
 
 	wake        chan struct{} // capacity 1: makes packEntries check again whether it can pack an entry
