@@ -74,9 +74,9 @@ func TestClientAdoptsEarlierClockAfterRestore(t *testing.T) {
 	_, event, c := evening(t)
 	ahead := holdfast.Clock((24 * time.Hour).Microseconds())
 	hold(t, c, event, anna, 1)
-	c.SawClock(event.Shard, ahead)
+	conn.Of(c).ObserveClock(event.Shard, ahead)
 	hold(t, c, event, bert, 2)
-	c.SawClock(event.Shard, ahead)
+	conn.Of(c).ObserveClock(event.Shard, ahead)
 	results, err := conn.Of(c).SubmitBatch(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v, want results[0].Outcome = %v", results, err, holdfast.OK)

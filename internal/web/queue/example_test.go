@@ -8,15 +8,14 @@ import (
 	"log"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
-	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // concert is the event used in the examples: eight seats at 25.00 and standing room for 100 people at 10.00.
@@ -33,9 +32,9 @@ var concert = eventspec.Spec{
 // together are added in one JoinBatch command, which stores only the root of a Merkle tree of their keys. Later, a visitor
 // shows the key and its Merkle proof to prove that they joined.
 func Example() {
-	cluster := clienttest.New(clienttest.Config{})
+	cluster := testcluster.Start(testcluster.Config{}, func(err error) { log.Fatal(err) })
 	defer cluster.Close()
-	c := cluster.Client(identity.Operator)
+	c := cluster.Client()
 	ctx := context.Background()
 
 	// A queue with a schedule opens, stops taking lottery entries and runs its lottery automatically. This one has no
@@ -66,7 +65,9 @@ func Example() {
 		entries[i].Path = draw.Path(leaves, i)
 	}
 
-	cluster.DrawQueue(event)
+	if err := conn.Of(c).Send(ctx, event, &command.Draw{}); err != nil {
+		log.Fatal(err)
+	}
 	record, err := c.DrawRecord(ctx, event)
 	if err != nil {
 		log.Fatal(err)
@@ -92,22 +93,22 @@ func Example() {
 
 // A visitor who joins the queue again, even through another client, keeps their first queue entry.
 func ExampleJoinOnce() {
-	cluster := clienttest.New(clienttest.Config{})
+	cluster := testcluster.Start(testcluster.Config{}, func(err error) { log.Fatal(err) })
 	spec := concert
 	ctx := context.Background()
 	defer cluster.Close()
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := cluster.LoadEvent(spec)
-	if err := queue.Open(ctx, cluster.Client(identity.Operator), event); err != nil {
+	if err := queue.Open(ctx, cluster.Client(), event); err != nil {
 		log.Fatal(err)
 	}
 
 	ada := sha256.Sum256([]byte("ada's secret"))
 	bob := sha256.Sum256([]byte("bob's secret"))
-	if _, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, queue.Joiner{Key: ada}); err != nil {
+	if _, err := queue.JoinOnce(ctx, cluster.Client(), event, queue.Joiner{Key: ada}); err != nil {
 		log.Fatal(err)
 	}
-	entries, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, queue.Joiner{Key: bob}, queue.Joiner{Key: ada})
+	entries, err := queue.JoinOnce(ctx, cluster.Client(), event, queue.Joiner{Key: bob}, queue.Joiner{Key: ada})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package conn_test
+package client_test
 
 import (
 	"fmt"
