@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check format test e2e soak race fuzz browser screenshots images demo bench proto release clean
+.PHONY: help check format quick test e2e soak race fuzz browser screenshots images demo bench proto release clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -9,6 +9,13 @@ check: ## everything that CI runs
 
 format: ## gofmt
 	.ci/format
+
+# The settings of .ci/run: the tests build faster, and both use the same compiled packages.
+quick test: export CGO_ENABLED = 0
+quick test: export GOFLAGS := $(shell go env GOFLAGS) -gcflags=all=-dwarf=false -vet=off
+
+quick: ## the shard's rules, the reference model and the checks of the source: two minutes
+	go test ./fsm/... ./internal/testkit/refmodel ./internal/testkit/tidy
 
 test: ## the tests, each in its short form
 	go test ./...
