@@ -38,7 +38,7 @@ import (
 // For a long run, use: go test ./node -run PowerCut -power-cuts 1000 -timeout 1h
 var (
 	powerCuts  = flag.Int("power-cuts", soak.Pick(6, 100), "number of power failures under a node's stores")
-	powerFirst = flag.Uint64("power-seed", 1,
+	powerFirst = flag.Uint64("power-seed", soak.Seed()+1,
 		"seed for the moments of the power failures and for the data that survives")
 )
 

@@ -11,9 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
-var shows = flag.Int("ballot.shows", 200, "how many random shows the shard and the verifier allocate")
+var shows = flag.Int("ballot.shows", soak.Pick(200, 2000), "how many random shows the shard and the verifier allocate")
 
 var awardKinds = []string{
 	"no seats", "side by side", "split", "a later section", "any section", "standing instead of seats", "standing tickets",
@@ -25,7 +26,8 @@ var awardKinds = []string{
 func TestShardAndVerifierAgree(t *testing.T) {
 	reached := map[string]int{}
 	ran := 0
-	for seed := range *shows {
+	for n := range *shows {
+		seed := int(soak.Seed()) + n
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			ran++
 			newShow(t, seed, reached).run()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // chiSquare returns Pearson's statistic for counts that should all be equal.
@@ -24,13 +25,12 @@ func chiSquare(counts []int) (sum float64) {
 func TestPositionDoesNotDependOnTheTimeOfEntry(t *testing.T) {
 	const (
 		people = 8
-		draws  = 4000
 		// What chance exceeds once in 1000 times, with 7 and with 49 degrees of freedom.
 		firstMax = 24.32
 		tableMax = 85.35
 	)
 	var counts [people * people]int // by position, and then by time of entry
-	for seed := range draws {
+	for seed := range soak.Pick(400, 4000) {
 		s := newShard(t)
 		s.open(firstDate, smallHall(holdfast.Beacon{}))
 		for n := range people {

@@ -48,8 +48,7 @@ func eachScenario(t *testing.T, check func(t *testing.T, r Report)) {
 		t.Run(sc.Name, func(t *testing.T) {
 			t.Parallel()
 			check(t, reportOf[sc.Name]())
-			for range soak.Pick(0, 2) {
-				sc.Seed++
+			for _, sc.Seed = range soak.Seeds(0, 2) {
 				check(t, Run(sc))
 			}
 		})

@@ -75,9 +75,9 @@ func (s *offlineScan) want() string {
 
 func TestOfflineVerdictsEqualOnlineVerdicts(t *testing.T) {
 	var shifts []shift
-	for seed := range soak.Pick(9, 540) {
+	for _, seed := range soak.Seeds(9, 540) {
 		testcluster.InBubble(t, func(t *testing.T) {
-			shifts = append(shifts, newDoorRun(t, seed).play()...)
+			shifts = append(shifts, newDoorRun(t, int(seed)).play()...)
 		})
 	}
 	var scans []offlineScan

@@ -44,6 +44,15 @@ func Seed() uint64 {
 	return seed
 }
 
+// Seeds returns the seeds that a test plays: short of them, or long in a long run, counted from Seed.
+func Seeds(short, long uint64) []uint64 {
+	var seeds []uint64
+	for n := range Pick(short, long) {
+		seeds = append(seeds, Seed()+n)
+	}
+	return seeds
+}
+
 // seedOfToday is computed at the start, because a test in virtual time has another date.
 var seedOfToday = time.Now().UTC().Format("20060102") + "000000"
 

@@ -71,15 +71,15 @@ var historySteps = []historyStep{
 var salesChannels = []string{"online", "cash", "online", "invoice", "card", "online", "complimentary"}
 
 func TestEverythingAgreesAboutAnOrder(t *testing.T) {
-	seeds := soak.Pick(2*len(salesChannels), 400)
+	seeds := soak.Seeds(2*uint64(len(salesChannels)), 400)
 	var mu sync.Mutex
 	played := map[string]int{}
 	ran := 0
 	t.Run("histories", func(t *testing.T) {
-		for seed := range seeds {
+		for _, seed := range seeds {
 			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 				t.Parallel()
-				steps := playHistory(t, seed)
+				steps := playHistory(t, int(seed))
 				mu.Lock()
 				defer mu.Unlock()
 				ran++
@@ -90,7 +90,7 @@ func TestEverythingAgreesAboutAnOrder(t *testing.T) {
 		}
 	})
 	for _, step := range historySteps {
-		if ran == seeds && played[step.name] == 0 {
+		if ran == len(seeds) && played[step.name] == 0 {
 			t.Errorf("no history has played the step %q: %v", step.name, played)
 		}
 	}

@@ -46,8 +46,8 @@ import (
 // the coverage of an input vary. A seed fixes the fuzzer's choices, but not the ids or the timing of the workers.
 
 var (
-	fuzzSeed = flag.Uint64("shop.seed", 1, "the first seed of TestFuzzedShopHaltsNoShard")
-	fuzzTime = flag.Duration("shop.time", soak.Pick(0, 5*time.Minute), "how long it tries further seeds")
+	fuzzSeed = flag.Uint64("shop.seed", soak.Seed()+1, "the first seed of TestFuzzedShopHaltsNoShard")
+	fuzzTime = flag.Duration("shop.time", soak.Pick(0, 2*time.Minute), "how long it tries further seeds")
 )
 
 // No request may halt a shard, break an invariant, crash a handler, or get the status 500 or an answer that

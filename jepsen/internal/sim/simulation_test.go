@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	seedFlag  = flag.Uint64("seed", 1, "the first seed to play")
+	seedFlag  = flag.Uint64("seed", soak.Seed()+1, "the first seed to play")
 	seedsFlag = flag.Uint64("seeds", soak.Pick[uint64](1, 2), "number of seeds of each kind")
 	loadFlag  = flag.Duration("load", soak.Pick(15*time.Second, 2*time.Minute),
 		"how long each seed's load lasts, in virtual time")
