@@ -107,7 +107,7 @@ func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id stri
 		return d, err
 	}
 	d = organization.Delivery{Message: id, Event: s.Event, Order: n.Order, Topic: n.Reason, Tickets: n.Tickets,
-		RefundMinor: n.Amount.AmountMinor, EventName: s.EventName, OrderCode: s.Code.String(),
+		RefundMinor: n.Amount.AmountMinor, Refund: n.Refund, EventName: s.EventName, OrderCode: s.Code.String(),
 		AtMs: time.Now().UnixMilli(), Delivered: err == nil, Result: status}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
@@ -144,7 +144,7 @@ func (w *Webhooks) Resend(ctx context.Context, name, webhook, message string) (n
 		}
 		old := e.Deliveries[at]
 		n := ordersummary.Notification{Event: holdfast.EventRef{ID: old.Event}, Order: old.Order, Reason: old.Topic,
-			Tickets: old.Tickets, Amount: holdfast.Money{AmountMinor: old.RefundMinor}}
+			Tickets: old.Tickets, Amount: holdfast.Money{AmountMinor: old.RefundMinor}, Refund: old.Refund}
 		s, err := w.cfg.Orders.Summary(ctx, n.Event, n.Order)
 		if err != nil {
 			return none, err

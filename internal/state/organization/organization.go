@@ -174,6 +174,7 @@ type Delivery struct {
 	Topic       holdfast.NotificationReason `cbor:"4,keyasint,omitzero"`
 	Tickets     []holdfast.TicketNumber     `cbor:"5,keyasint,omitempty"`
 	RefundMinor int64                       `cbor:"6,keyasint,omitzero"`
+	Refund      uint16                      `cbor:"13,keyasint,omitzero"`
 	// EventName and OrderCode are for people.
 	EventName string `cbor:"7,keyasint,omitzero"`
 	OrderCode string `cbor:"8,keyasint,omitzero"`
