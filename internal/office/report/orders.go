@@ -257,7 +257,8 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		var tiers []string
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			if t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketExchanged {
+			hasEnded := t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketExchanged
+			if hasEnded || t.SeatReturned {
 				continue
 			}
 			seats = append(seats, t.Seat)
