@@ -76,12 +76,17 @@ func addSales(sums [][]any, row []any) [][]any {
 	i := slices.IndexFunc(sums, func(sum []any) bool {
 		return sum[by] == row[by] && sum[name] == row[name] && sum[currency] == row[currency]
 	})
-	if i < 0 { // keep the rows of one grouping together
+	if i < 0 { // keep the rows of one grouping together, and days in their order
 		at := len(sums)
 		for j, sum := range sums {
-			if sum[by] == row[by] {
-				at = j + 1
+			if sum[by] != row[by] {
+				continue
 			}
+			if row[by] == "day" && sum[name].(string) > row[name].(string) {
+				at = j
+				break
+			}
+			at = j + 1
 		}
 		return slices.Insert(sums, at, append([]any{"all", nil}, row[by:]...))
 	}
