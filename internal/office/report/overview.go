@@ -98,7 +98,11 @@ func addBreakdowns(o *organizer.Overview, s *view.Sales) {
 		}
 	}
 	for i, g := range s.PriceTypes {
-		types = append(types, organizer.BreakdownRow{Group: g, Available: o.Available, MoneyOnly: i == len(s.Event.Spec.Prices.Types)})
+		row := organizer.BreakdownRow{Group: g, Available: o.Available}
+		if i == len(s.Event.Spec.Prices.Types) { // the add-ons
+			row = organizer.BreakdownRow{Group: g, MoneyOnly: true}
+		}
+		types = append(types, row)
 	}
 	for _, g := range otherGroups(s) {
 		tiers = append(tiers, organizer.BreakdownRow{Group: g, MoneyOnly: true})
