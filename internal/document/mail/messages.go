@@ -272,6 +272,8 @@ func compose(
 func (data *messageData) isOutdated(reason holdfast.NotificationReason) bool {
 	hasEnded := data.State == holdfast.OrderCancelled || data.State == holdfast.OrderRefunded || data.State == holdfast.OrderExchanged
 	switch reason {
+	case holdfast.NotificationPaid:
+		return data.State == holdfast.OrderUnpaid || data.State == holdfast.OrderCancelled
 	case holdfast.NotificationInvoicePaid:
 		return data.InvoiceOpen || data.State == holdfast.OrderCancelled
 	case holdfast.NotificationInvoicePartPaid:
