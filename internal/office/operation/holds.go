@@ -143,12 +143,7 @@ func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer
 		request.Selections = []client.Selection{client.SeatIndexes(in.SeatIndexes)}
 	}
 	request.Selections = append(request.Selections, Selections(&in.Selection)...)
-	h, err := c.Client.StaffHold(c, request)
-	if err != nil {
-		return out, err
-	}
-	h.Amount = h.Total() // what the customer pays
-	return c.showHold(h, nil)
+	return c.showHold(c.Client.StaffHold(c, request))
 }
 
 // showHold returns the JSON form of the hold that a call has returned, or that call's error.
@@ -169,7 +164,7 @@ func (c *Call) showHold(h holdfast.Hold, err error) (organizer.Hold, error) {
 		Buyer:          h.Buyer.String(),
 		State:          h.State.String(),
 		Seats:          seats,
-		Amount:         h.Amount,
+		Amount:         h.Total(), // what the customer pays
 		RemainingMs:    h.Remaining.Milliseconds(),
 		Attempt:        h.Attempt,
 		Extended:       h.Extended,
