@@ -66,6 +66,11 @@ func init() {
 			}
 			d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
 			o.ReturnUntil = to.RefundUntil
+			for i := range o.Tickets { // the shard allows returns only after the change
+				if !o.ReturnUntil.IsZero() && o.SaleKind == holdfast.SoldByPayment {
+					o.Tickets[i].Actions |= holdfast.MayReturn
+				}
+			}
 		})
 	})
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
