@@ -79,8 +79,10 @@ func describeEntrant(e *holdfast.Entrant, address email.Address) organizer.Entra
 		State:    e.State.String(),
 		Tickets:  int(e.Wish.Count),
 		Position: e.Position,
-		Date:     e.Date.Name,
 		Group:    groupID(&e.Traits, holdfast.Mailbox),
+	}
+	if e.Offer != (holdfast.HoldID{}) {
+		out.Date = e.Date.Name
 	}
 	for _, kind := range e.Wish.Tickets {
 		out.Tickets += int(kind.Count)
