@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -94,6 +95,9 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 			return err
 		}
 		title := letter.Brand.Text(l, cmp.Or(event.Spec.Title, event.Name))
+		if when := eventinfo.When(&event.Spec, l); when != "" { // the dates of a show have the same title
+			title += " · " + when
+		}
 		for _, path := range paths[:min(len(paths), foundLinksMax-len(links))] {
 			links = append(links, brand.Link{Text: title, URL: s.cfg.PublicURL + path})
 		}
