@@ -382,8 +382,10 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 
 // wording returns the names for a table of a file's changes. A date is called by its start before the change.
 func (req *request) wording(file *eventfile.File) eventform.Wording {
-	w := eventform.Wording{TimeZone: file.Spec.TimeZone.Name, Dates: map[string]string{}, Account: req.accountByID}
+	w := eventform.Wording{TimeZone: file.Spec.TimeZone.Name, Dates: map[string]string{}, Zones: map[string]string{},
+		Account: req.accountByID}
 	for _, date := range file.Dates {
+		w.Zones[date.Name] = date.TimeZone
 		w.Dates[date.Name] = locale.English.Date(timezone.In(date.Starts.UnixMs, cmp.Or(date.TimeZone, w.TimeZone)))
 	}
 	for _, date := range req.Dates {

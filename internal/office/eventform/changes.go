@@ -19,6 +19,7 @@ import (
 type Wording struct {
 	TimeZone string              // of the venue
 	Dates    map[string]string   // what to call each date of a show, by its name
+	Zones    map[string]string   // the time zone of each date that has its own, by the date's name
 	Account  func(string) string // what to call a payment account, by its id; may be nil
 }
 
@@ -57,6 +58,8 @@ func (w Wording) row(c organizer.Difference, names map[string]organizer.Differen
 			return organizer.Difference{Field: Label(w.nameDate(entry)), After: "Removed or renamed"}
 		}
 	}
+	date, _, _ := strings.Cut(strings.TrimPrefix(c.Field, "dates["), "]")
+	w.TimeZone = cmp.Or(w.Zones[date], w.TimeZone)
 	entry := entryOf(c.Field)
 	name, isAdded := names[entry]
 	x := settingAt(w.nameDate(c.Field))

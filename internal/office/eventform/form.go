@@ -102,7 +102,7 @@ func (f *Form) fill(file object) *Form {
 		for _, r := range f.rowsOf(g) {
 			f.saved[r.name] = "row"
 			for _, field := range r.fields {
-				value := field.kind.show(r.values.at(f.path(field)), file.text("venue.time_zone"))
+				value := field.kind.show(r.values.at(f.path(field)), zoneOf(r.values, file))
 				if field.get != nil {
 					value = field.get(f, r.entry)
 				}
@@ -112,6 +112,11 @@ func (f *Form) fill(file object) *Form {
 		}
 	}
 	return f
+}
+
+// zoneOf returns the time zone of an entry of a file. A date may have its own.
+func zoneOf(entry, file object) string {
+	return cmp.Or(entry.text(timeZone.key), file.text(timeZone.key))
 }
 
 // Spec returns the event as it is written, without what was removed during the sale. It is nil for a new event.

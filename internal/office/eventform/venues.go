@@ -56,7 +56,8 @@ func venuesOfDate(f *Form) []Option {
 		if key := [2]string{date.text("venue.name"), date.text("venue.plan")}; !listed[key] {
 			listed[key] = true
 			place := strings.Trim(date.text("venue.city")+", "+key[0], ", ")
-			all = append(all, Option{Value: venueOfPrefix + date.text("name"), Text: "Same as " + date.text("starts") + ": " + place})
+			starts := strings.Replace(dateTime.show(date.text("starts"), zoneOf(date, f.stored)), "T", " ", 1)
+			all = append(all, Option{Value: venueOfPrefix + date.text("name"), Text: "Same as " + starts + ": " + place})
 		}
 	}
 	return append(all, f.savedVenueOptions()...)
