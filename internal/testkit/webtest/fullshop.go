@@ -46,22 +46,35 @@ organization: acme
 venue: {name: Hall, time_zone: UTC}
 currency: eur
 exchanges: {enabled: true}
-add_ons: [{name: Parking, price: "8.00", stock: 50, per_order: 4}]
+add_ons: [{name: Programme, price: "3.50", stock: 40, per_order: 3}, {name: Parking, price: "8.00", stock: 50, per_order: 4}]
 `
 
-// The shows of a FullShop. In both, Good costs 30 and Best 50.
+// The shows of a FullShop. Good costs 30 everywhere, so that some exchanges cost nothing, and Best 50, but 56 on the
+// second date. Sections are in another order than their tiers. The second date has another venue, time zone and seating
+// plan. Only it has the first tier, so every other tier, section and add-on has another number there.
 const (
 	TwoDatesFile = shopRules + `name: gala
-dates: [{starts: 2091-05-02 20:00, name: first}, {starts: 2091-05-03 20:00, name: second}]
-tiers: [{name: Good, price: "30.00"}, {name: Best, price: "50.00"}]
+dates:
+  - {starts: 2091-05-02 20:00, name: first}
+  - starts: 2091-05-03 18:30
+    name: second
+    venue: {name: Barn, city: Leeds, time_zone: Europe/London, plan: Barn}
+    prices: {Best: "56.00"}
+tiers: [{name: Box, price: "75.00"}, {name: Good, price: "30.00"}, {name: Best, price: "50.00"}]
 sections: [{name: Stalls, tier: Best, rows: "A-C x 20"}, {name: Good, tier: Good, capacity: 60}]
+plans:
+  - name: Barn
+    sections:
+      - {name: Good, tier: Good, capacity: 52}
+      - {name: Box, tier: Box, rows: "A x 8"}
+      - {name: Stalls, tier: Best, rows: "A-D x 16"}
 `
 	FestivalFile = shopRules + `name: first
 days:
-  - {name: Friday, starts: 2091-09-07 14:00, ends: 2091-09-08 02:00, capacity: 80}
-  - {name: Saturday, starts: 2091-09-08 12:00, ends: 2091-09-09 02:00, capacity: 80}
+  - {name: Friday, starts: 2091-09-07 14:00, ends: 2091-09-08 02:00, capacity: 70}
+  - {name: Saturday, starts: 2091-09-08 12:00, ends: 2091-09-09 01:00, capacity: 80}
 tiers: [{name: Good, price: "30.00", days: [Saturday]}, {name: Best, price: "50.00"}]
-sections: [{name: Best, tier: Best, capacity: 60}, {name: Good, tier: Good, capacity: 60}]
+sections: [{name: Best, tier: Best, capacity: 55}, {name: Good, tier: Good, capacity: 60}]
 `
 	WithoutFees = "checkout: {mode: test, account: acct_sandbox, invoices: true}\n"
 	WithFees    = `checkout: {mode: test, account: acct_sandbox, invoices: true, tax: {percent: 19, included: true},

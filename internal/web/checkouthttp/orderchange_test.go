@@ -235,7 +235,7 @@ func TestABuyerChangesAnOrderWithoutJavaScript(t *testing.T) {
 	b.Get(edge, choice).WantText("Parking", `value="section:Best"`).WantNoText(" checked")
 	b.Form(edge, choice, choice, url.Values{"ticket": {"2"}}).WantRedirect(choice + "&date=first")
 
-	review := b.Form(edge, choice, choice, url.Values{"ticket": {"2"}, "target": {"section:Best"}, "add-on-2": {"1"}}).
+	review := b.Form(edge, choice, choice, url.Values{"ticket": {"2"}, "target": {"section:Best"}, "add-on-3": {"1"}}).
 		Header.Get("Location")
 	b.Get(edge, review).WantText("€58.00", "€28.00", "Continue to payment")
 	b.Form(edge, review, review, url.Values{"difference": {"2800"}}).WantRedirect(review)

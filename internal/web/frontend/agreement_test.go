@@ -211,7 +211,11 @@ func (h *history) exchangeAtCounter(o *holdfast.Order) error {
 
 func (h *history) sellAddOn(o *holdfast.Order) error {
 	return h.changeAtCounter(organizer.ChangeRequest{OrderAction: h.Action(o.ID.String()), By: "cash",
-		Selection: organizer.Selection{AddOns: map[string]int{"Parking": 1}}})
+		Selection: organizer.Selection{AddOns: h.anyAddOn()}})
+}
+
+func (h *history) anyAddOn() map[string]int {
+	return map[string]int{oneOf(h.random, "Parking", "Programme"): 1}
 }
 
 func (h *history) changeAtCounter(in organizer.ChangeRequest) error {
@@ -237,7 +241,7 @@ func (h *history) exchangeOnline(o *holdfast.Order) error {
 }
 
 func (h *history) buyAddOn(o *holdfast.Order) error {
-	return h.changeOnline(o, checkouthttp.ChangeRequest{AddOns: map[string]int{"Parking": 1}})
+	return h.changeOnline(o, checkouthttp.ChangeRequest{AddOns: h.anyAddOn()})
 }
 
 func (h *history) changeOnline(o *holdfast.Order, in checkouthttp.ChangeRequest) error {

@@ -72,7 +72,7 @@ func TestACalendarHasTheDatesOfValidTickets(t *testing.T) {
 	webtest.StaffCall(s, organizer.Refund, organizer.RefundRequest{OrderAction: s.Action(second), All: true})
 	c.wantAfterEmails(s, "0502T20")
 	exchanged := webtest.StaffCall(s, organizer.ChangeDate, organizer.DateChange{OrderAction: s.Action(first), Date: "second"})
-	c.wantAfterEmails(s, "0503T20")
+	c.wantAfterEmails(s, "0503T17")
 	webtest.StaffCall(s, organizer.Refund, organizer.RefundRequest{OrderAction: s.Action(exchanged.Order), All: true})
 	c.wantAfterEmails(s)
 }
@@ -130,7 +130,7 @@ func TestSearchEnginesAreToldWhatCanBeBought(t *testing.T) {
 }
 
 func TestExactStockIsHiddenUnlessTheOrganizerShowsIt(t *testing.T) {
-	file := strings.NewReplacer("capacity: 60", "capacity: 760", "capacity: 80", "capacity: 760").Replace(webtest.FestivalFile) + webtest.WithoutFees
+	file := regexp.MustCompile(`capacity: \d+`).ReplaceAllString(webtest.FestivalFile, "capacity: 760") + webtest.WithoutFees
 	s := webtest.NewFullShop(t, file)
 	s.Buy(webtest.NewBrowser(t), 3, "ann@example.org")
 	webtest.Until(t, "the sale is known", func() bool { return s.CachedEvent().Summary(time.Now()).Stock.Sold == 3 })
@@ -142,8 +142,8 @@ func TestExactStockIsHiddenUnlessTheOrganizerShowsIt(t *testing.T) {
 		}
 	}
 	states := b.Get(s.Frontend, "/api/v1/events/first/seats").Find(`"states":"(\d+)"`)
-	if got := strings.Count(states, "0"); got != 3*8 {
-		t.Errorf("%d units are shown as available, want 8 of each ticket type and of the add-on", got)
+	if got := strings.Count(states, "0"); got != 4*8 {
+		t.Errorf("%d units are shown as available, want 8 of each ticket type and of each add-on", got)
 	}
 	s.Apply(file + "show_stock: true")
 	for _, path := range []string{"/e/first", "/api/v1/events/first"} {
@@ -162,8 +162,8 @@ func TestTheListsTotalIsWhatTheCheckoutAsks(t *testing.T) {
 		fields string
 		minor  int64 // with 1.50 for each ticket, and 2.00 for the order
 	}{
-		{"tickets-0=1&tickets-0-1=2&tickets-1=1&tickets-1-1=0&add-on-2=2", 124_00},
-		{"tickets-0=2&tickets-0-1=1&tickets-1=0&tickets-1-1=0&add-on-2=0", 101_50},
+		{"tickets-0=1&tickets-0-1=2&tickets-1=1&tickets-1-1=0&add-on-3=2", 124_00},
+		{"tickets-0=2&tickets-0-1=1&tickets-1=0&tickets-1-1=0&add-on-3=0", 101_50},
 	} {
 		b.Get(s.Frontend, "/e/first/total?"+c.fields).WantText(webtest.Euros(c.minor))
 		form, err := url.ParseQuery(c.fields)
@@ -175,7 +175,7 @@ func TestTheListsTotalIsWhatTheCheckoutAsks(t *testing.T) {
 }
 
 func TestAnExchangeOffersDatesWithTheirCitiesAndPrices(t *testing.T) {
-	file := strings.Replace(webtest.TwoDatesFile, "name: second", "name: second, venue: {name: Barn, city: Leeds}, prices: {Good: 42}", 1)
+	file := strings.Replace(webtest.TwoDatesFile, `{Best: "56.00"}`, "{Good: 42}", 1)
 	s := webtest.NewFullShop(t, file+webtest.WithoutFees)
 	b := webtest.NewBrowser(t)
 	b.Get(s.Frontend, "/o/"+s.Buy(b, 1, "ann@example.org")+"/change").WantText("Hall · from €30.00", "Leeds, Barn · from €42.00")
