@@ -7,12 +7,19 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
 // This file has the calendar of the year. Everything is planned first, and then played in the order of time.
 
-// concurrency is how many tasks run at once. Their commands share log entries.
-const concurrency = 256
+// concurrency returns how many tasks run at once. Their commands share log entries.
+func (b *builder) concurrency() int {
+	if b.Sequential {
+		return 1
+	}
+	return 256
+}
 
 type task = func(context.Context) error
 
@@ -25,10 +32,18 @@ type agenda struct {
 
 func (a *agenda) now() time.Time { return time.Unix(a.current.Load(), 0) }
 
-// day returns a time of day at the venues, this many days after Config.Now.
+// day returns a time of day at Theatre, this many days after Config.Now.
 func (b *builder) day(days, hour, minute int) time.Time {
-	year, month, day := b.Now.In(b.zone).Date()
-	return time.Date(year, month, day+days, hour, minute, 0, 0, b.zone)
+	now := inZone(b.Now, theatreZone)
+	year, month, day := now.Date()
+	return time.Date(year, month, day+days, hour, minute, 0, 0, now.Location())
+}
+
+func inZone(t time.Time, zone string) time.Time { return timezone.In(t.UnixMilli(), zone) }
+
+// onClocksOf returns the instant at which the clocks of a zone show what those of t's zone show at t.
+func onClocksOf(zone string, t time.Time) time.Time {
+	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), 0, 0, inZone(t, zone).Location())
 }
 
 // officeHour returns the time of a day at which its sales happen. It is the same for all events, so that a large company
@@ -39,6 +54,9 @@ func (b *builder) officeHour(days int) time.Time { return b.day(days, 9, days*da
 func (b *builder) plan(at time.Time, about any, do task) {
 	a := &b.agenda
 	unix := min(at.Unix(), b.Now.Unix())
+	if b.Sequential {
+		about = nil
+	}
 	if a.tasks == nil {
 		a.tasks = map[int64]map[any][]task{}
 	}
@@ -60,7 +78,7 @@ func (b *builder) play(ctx context.Context) error {
 		if err := b.SetClock(at); err != nil {
 			return err
 		}
-		if err := each(ctx, slices.Collect(maps.Values(a.tasks[unix])), inOrder); err != nil {
+		if err := each(ctx, b.concurrency(), slices.Collect(maps.Values(a.tasks[unix])), inOrder); err != nil {
 			return err
 		}
 		if err := b.settle(ctx); err != nil {
@@ -81,8 +99,8 @@ func inOrder(ctx context.Context, tasks []task) error {
 	return nil
 }
 
-// each calls do for all items concurrently, and returns the first error.
-func each[T any](ctx context.Context, items []T, do func(context.Context, T) error) error {
+// each calls do for all items, at most concurrency at once, and returns the first error.
+func each[T any](ctx context.Context, concurrency int, items []T, do func(context.Context, T) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var next atomic.Int64

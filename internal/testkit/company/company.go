@@ -7,6 +7,9 @@
 //
 // Every company has the same ten events (Company names them), with the same orders. A larger one adds events that are
 // over, or still to come. The seed and Config.Now decide all names, dates, seats and amounts; ids and codes are random.
+//
+// The company is irregular on purpose: it has two of everything, no two are alike, and what happens to one of them
+// happens to the second. Code that takes the wrong date, tier, ticket or organization then gives a wrong answer.
 package company
 
 import (
@@ -18,7 +21,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
@@ -44,7 +46,7 @@ type Size struct {
 	Seed   uint64
 }
 
-// Config says where a company is made. Only Size, Frontend, Identity, Sandbox and Progress may be zero.
+// Config says where a company is made. Size, Frontend, Identity, Sandbox and the last two may be zero.
 type Config struct {
 	Size
 	// Operator is a client of an empty cluster, whose wall clock is not later than Founded(Now). No frontend may run its
@@ -62,6 +64,9 @@ type Config struct {
 	// SetClock moves the nodes' wall clock forward, and returns when every shard has applied an entry with that time.
 	SetClock func(time.Time) error
 	Progress func(month time.Time) // is called when the clock reaches another month
+	// Sequential sends one command at a time. That is slow on disks, but the seed then also decides the ids of events,
+	// the numbers of receipts and the order of every list.
+	Sequential bool
 }
 
 // Founded returns when the year that ends at now begins.
@@ -77,7 +82,7 @@ type Company struct {
 	Finished   *Event    // a few days ago, with guests checked in
 	Tonight    *Event    // its first guests are inside
 	Cancelled  *Event    // all its orders are refunded
-	Show       [2]*Event // two coming dates; tickets of the first were exchanged for the second
+	Show       [2]*Event // two coming dates in two countries; an order of the first was exchanged for the second
 	Everything *Event    // on sale, postponed, with every feature of an event file and an order of every Fate but Exchanged
 	Queued     *Event    // its waiting room is open, before the draw
 	SoldOut    *Event
@@ -106,6 +111,7 @@ type Order struct {
 	tickets int
 	amount  holdfast.Money
 	payment string
+	number  int // among its event's orders, from 0
 }
 
 // Order returns the event's first order with this fate, or nil.
@@ -122,7 +128,6 @@ func (e *Event) Order(fate Fate) *Order {
 type builder struct {
 	Config
 	*Company
-	zone       *time.Location
 	vault      *person.Vault
 	operations *operation.Service
 	agenda     agenda
@@ -140,11 +145,7 @@ func Build(ctx context.Context, cfg Config) (*Company, error) {
 	if err := cfg.Size.check(); err != nil {
 		return nil, err
 	}
-	zone, err := timezone.Load(timeZone)
-	if err != nil {
-		return nil, err
-	}
-	b := &builder{Config: cfg, Company: &Company{Regulars: regulars()}, zone: zone}
+	b := &builder{Config: cfg, Company: &Company{Regulars: regulars()}}
 	b.vault = person.NewVault(person.NewMasterKeys(cfg.Secrets.Set), person.StoreOf(cfg.Frontend))
 	b.operations = operation.New(operation.Config{
 		DataClient:  cfg.Frontend,

@@ -32,10 +32,13 @@ type show struct {
 	dates        []*Event
 	random       *rand.Rand
 	file         organizer.EventFile
-	seated       int // how many orders of each date get seats; further ones get standing tickets
+	seated       int // how many orders of each date may get seats; further ones get standing tickets
+	// overrides has what a date's entry in the file says besides its name and times.
+	overrides map[*Event]string
 }
 
-// newShow adds the dates of a show to the company. Without a title it makes one up.
+// newShow adds the dates of a show to the company. They start at these times of day on the organization's clocks.
+// Without a title it makes one up.
 func (b *builder) newShow(o *Organization, title string, starts ...time.Time) *show {
 	number := len(b.Company.Events)
 	s := &show{organization: o, title: title, name: slug(title), seated: OrdersDefault}
@@ -45,7 +48,7 @@ func (b *builder) newShow(o *Organization, title string, starts ...time.Time) *s
 		s.name = fmt.Sprint(slug(s.title), "-", number)
 	}
 	for _, at := range starts {
-		e := &Event{EventRef: client.Named(s.name), Organization: o, Starts: at}
+		e := &Event{EventRef: client.Named(s.name), Organization: o, Starts: onClocksOf(o.zone, at)}
 		if len(starts) > 1 {
 			e.Name += at.Format("-2006-01-02")
 		}
@@ -73,7 +76,7 @@ func (b *builder) planTenEvents() {
 	b.planSales(s, b.Finished, b.regularOrders(s, settledFates...), -36, -24, -12, -6)
 	b.planEvening(s, -4, 90)
 
-	starts := b.Now.In(b.zone).Add(2 * time.Hour).Truncate(30 * time.Minute)
+	starts := inZone(b.Now, theatreZone).Add(2 * time.Hour).Truncate(30 * time.Minute)
 	if starts.Before(evening(0)) {
 		starts = evening(0)
 	}
@@ -91,12 +94,7 @@ func (b *builder) planTenEvents() {
 		organizer.Cancellation{EventAction: organizer.EventAction{Event: s.name}, Confirm: true,
 			Text: "The pier needs repairs after the storm. We are very sorry."}))
 
-	s = b.newShow(theatre, "Storm Warning", evening(6), evening(7))
-	b.Show = [2]*Event(s.dates)
-	b.announce(s, -30, b.standardFile(s, OrdersDefault))
-	b.planSales(s, b.Show[0], b.regularOrders(s, Paid, Exchanged, Cash), recently...)
-	b.planSales(s, b.Show[1], b.regularOrders(s, Paid, Card), recently...)
-
+	b.planShow(recently)
 	b.planEverything(recently)
 
 	s = b.newShow(theatre, "New Year's Gala", evening(75))
@@ -230,7 +228,7 @@ func (b *builder) admit(ctx context.Context, e *Event, percent int) error {
 			}
 		}
 	}
-	return each(ctx, scans, func(ctx context.Context, scan task) error { return scan(ctx) })
+	return each(ctx, b.concurrency(), scans, func(ctx context.Context, scan task) error { return scan(ctx) })
 }
 
 // planOffload plans the offload of a show whose last date is on this day, unless that is too recent. An offload takes

@@ -31,7 +31,7 @@ description: %q
 performers: [%q]
 venue: {name: %q, address: %q, time_zone: %s}
 contact: {name: %[8]q, email: %[9]s}
-currency: eur
+currency: %[11]s
 transfers: {enabled: true}
 exchanges: {enabled: true}
 checkout:
@@ -39,7 +39,7 @@ checkout:
   account: %[10]s
   invoices: true
 `, s.name, s.title, pick(s.random, descriptions), randomPerson(s.random).Name, pick(s.random, o.venues), o.address,
-		timeZone, o.Title, o.mail("tickets"), b.Account)
+		o.zone, o.Title, o.mail("tickets"), b.Account, *o.defaults.Currency)
 	for _, line := range checkout {
 		fmt.Fprintf(&text, "  %s\n", line)
 	}
@@ -53,7 +53,7 @@ checkout:
 	} else {
 		fmt.Fprintln(&text, "dates:")
 		for _, e := range s.dates {
-			fmt.Fprintf(&text, "  - {name: %s, %s}\n", e.Name, times(e, ", "))
+			fmt.Fprintf(&text, "  - {name: %s, %s, %s}\n", e.Name, times(e, ", "), s.overrides[e])
 		}
 	}
 	if s.dates[0].Starts.After(b.Now) {
@@ -64,15 +64,49 @@ checkout:
 }
 
 // standardFile returns the file of a show in a small venue, with room for this many orders on each date. Its gallery
-// stays empty, for tickets that staff exchange.
+// stays empty, for tickets that staff exchange. No section has the number of its tier.
 func (b *builder) standardFile(s *show, orders int) string {
 	price := 18 + 2*s.random.IntN(15)
-	return b.describe(s) + fmt.Sprintf(`tiers: [{name: Stalls, price: %d}, {name: Gallery, price: %d}, {name: Standing, price: 12}]
+	return b.describe(s) + fmt.Sprintf(`tiers: [{name: Standing, price: 12}, {name: Stalls, price: %d}, {name: Gallery, price: %d}]
 sections:
   - {name: Stalls, tier: Stalls, rows: A-F x 14}
   - {name: Gallery, tier: Gallery, rows: A x 10}
   - {name: Standing, tier: Standing, capacity: %d}
-`, price, price-4, max(10, (orders-s.seated)*ticketsMax))
+`, price, price-4, 30+max(0, orders-s.seated)*ticketsMax)
+}
+
+// planShow plans Company.Show, whose orders are sold on these days. Only the second date has the first tier, so every
+// other tier, section and add-on has another number there.
+func (b *builder) planShow(days []int) {
+	s := b.newShow(b.Organizations[0], "Storm Warning", b.day(6, 19, 30), b.day(7, 15, 0))
+	b.Show = [2]*Event(s.dates)
+	const zone = "Europe/Helsinki"
+	b.Show[1].Starts = onClocksOf(zone, b.Show[1].Starts)
+	s.overrides = map[*Event]string{b.Show[1]: `prices: {Stalls: "36.50", Standing: 14}, venue: {name: Cable Hall, ` +
+		`city: Helsinki, address: "Satamakatu 9, 00160 Helsinki, Finland", time_zone: ` + zone + `, plan: Cable Hall}`}
+	b.announce(s, -30, b.describe(s)+`price_types: [{name: Adult}, {name: Student}]
+tiers:
+  - {name: Boxes, price: 48}
+  - {name: Gallery, price: 21, prices: {Student: 13}}
+  - {name: Standing, price: 11}
+  - {name: Stalls, price: 32, prices: {Student: 19}}
+sections:
+  - {name: Stalls, tier: Stalls, rows: A-F x 14}
+  - {name: Gallery, tier: Gallery, rows: A x 10}
+  - {name: Standing, tier: Standing, capacity: 30}
+plans:
+  - name: Cable Hall
+    sections:
+      - {name: Standing, tier: Standing, capacity: 45}
+      - {name: Boxes, tier: Boxes, rows: A-B x 3}
+      - {name: Gallery, tier: Gallery, rows: A x 12}
+      - {name: Stalls, tier: Stalls, rows: A-E x 16}
+add_ons:
+  - {name: Programme, price: 3, stock: 70}
+  - {name: Parking, price: "6.50", stock: 20, per_order: 2}
+`)
+	b.planSales(s, b.Show[0], b.regularOrders(s, Paid, Exchanged, Cash), days...)
+	b.planSales(s, b.Show[1], b.regularOrders(s, Paid, Card, PartlyRefunded), days...)
 }
 
 // Codes that work at Company.Everything.
@@ -87,7 +121,8 @@ func (b *builder) planEverything(days []int) {
 	b.Everything = s.dates[0]
 	s.seated = math.MaxInt
 	at := func(day int) string { return local(b.day(day, 10, 0)) }
-	b.announce(s, -50, b.describe(s, "promos: [{code: "+PromoCode+", percent: 10}]")+fmt.Sprintf(`embed: ["https://www.harbour-theatre.example"]
+	const promos = "promos: [{code: NEWSLETTER, amount: 5, uses: 30}, {code: " + PromoCode + ", percent: 10}]"
+	b.announce(s, -50, b.describe(s, promos)+fmt.Sprintf(`embed: ["https://www.harbour-theatre.example"]
 rules: {seats_per_hold: 6, seats_per_buyer: 12, no_orphans: true}
 waitlist: {offer: 1h}
 show_stock: true
@@ -95,12 +130,12 @@ resale: {enabled: true, until_hours_before: 2}
 accessible: {release: section}
 price_types: [{name: Adult}, {name: Child, per_order: 4}, {name: Member, needs_code: true}]
 tiers:
+  - {name: Standing, price: 15}
   - name: Stalls
     price: 59
     prices: {Child: 29, Member: 45}
     steps: [{name: Early bird, price: 49, prices: {Child: 25, Member: 40}, until: %s}]
   - {name: Gallery, price: 34, prices: {Child: 17, Member: 28}}
-  - {name: Standing, price: 15}
 shapes:
   - {text: Stage, points: [[300, -60], [700, 20]]}
   - {text: Standing, points: [[300, 560], [700, 620]]}
@@ -115,6 +150,7 @@ sections:
   - {name: Gallery, tier: Gallery, at: [500, 450], rows: A-B x 20}
   - {name: Standing, tier: Standing, capacity: 40}
 allocations:
+  - {name: press, seats: [{section: Gallery, rows: B, seats: 1-3}]}
   - {name: sponsor, owner: Harbour Bank, release: %s, seats: [{section: Stalls, rows: J}]}
 phases:
   - {name: Members' presale, opens: %s, closes: %s, audience: codes, seats_per_order: 4, waiting_room: true}
@@ -131,8 +167,11 @@ questions:
 
 	owner := b.as(s.organization, holdfast.RoleOwner)
 	event := organizer.EventAction{Event: s.name}
-	b.plan(b.officeHour(-50), s, call(owner, organizer.PutCodes, organizer.CodesRequest{
-		EventRef: organizer.EventRef{Event: s.name}, Codes: []string{AccessCode, "MEMBER-1357"}, PriceType: "Member"}))
+	ref := organizer.EventRef{Event: s.name}
+	b.plan(b.officeHour(-50), s, call(owner, organizer.PutCodes,
+		organizer.CodesRequest{EventRef: ref, Codes: []string{"BANK-9753"}, Allocation: "sponsor", Uses: new(uint32(5))}))
+	b.plan(b.officeHour(-50), s, call(owner, organizer.PutCodes,
+		organizer.CodesRequest{EventRef: ref, Codes: []string{"MEMBER-1357", AccessCode}, PriceType: "Member"}))
 	b.plan(b.officeHour(-50), s,
 		call(owner, organizer.BlockSeats, organizer.SeatsRequest{EventAction: event, Seats: []string{"Gallery/B/20"}}))
 	b.planSales(s, b.Everything, b.regularOrders(s, append(settledFates, openFates...)...), days...)

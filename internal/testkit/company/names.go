@@ -60,9 +60,9 @@ func randomPerson(random *rand.Rand) person.Person {
 }
 
 func regulars() (all []person.Person) {
-	for _, name := range regularNames {
+	for i, name := range regularNames {
 		address := email.MustParse(strings.ReplaceAll(slug(name), "-", ".") + "@example.net")
-		all = append(all, person.Person{Name: name, Email: address})
+		all = append(all, person.Person{Name: name, Email: address, Language: []string{"", "en", "de"}[i%3]})
 	}
 	return all
 }

@@ -21,27 +21,27 @@ import (
 // Fate says how an order was sold, and what became of it. Unless it says otherwise, the order was paid online.
 type Fate string
 
-// The fates. What happens to one ticket happens to the first.
+// The fates. Their orders have three tickets, and what happens to one ticket happens to the second.
 const (
 	Paid             Fate = "paid"
 	Cash             Fate = "cash" // at the box office, like the next five
 	Card             Fate = "card"
 	Complimentary    Fate = "complimentary"
 	InvoiceOpen      Fate = "invoice open"
-	InvoicePaid      Fate = "invoice paid"
+	InvoicePaid      Fate = "invoice paid" // a part in cash, and the rest by bank transfer
 	InvoiceCancelled Fate = "invoice cancelled"
-	WithAddOns       Fate = "with add-ons" // and a child's ticket and a promotion code; its email has bounced
-	Unpaid           Fate = "unpaid"       // the capture has failed
-	PartlyRefunded   Fate = "partly refunded"
+	WithAddOns       Fate = "with add-ons"    // one refunded; a child's ticket, a promotion code, a bounced email
+	Unpaid           Fate = "unpaid"          // the capture has failed
+	PartlyRefunded   Fate = "partly refunded" // a ticket online, and an amount in cash
 	Refunded         Fate = "refunded"
 	RefundFailed     Fate = "refund failed"
 	Disputed         Fate = "disputed"
 	ChargedBack      Fate = "charged back"
 	TransferPending  Fate = "transfer pending" // to a friend, who has not answered
-	Transferred      Fate = "transferred"
-	Returned         Fate = "returned" // for resale
+	Transferred      Fate = "transferred"      // two tickets, to two friends
+	Returned         Fate = "returned"         // for resale
 	Reseated         Fate = "reseated"
-	Exchanged        Fate = "exchanged" // for another date
+	Exchanged        Fate = "exchanged" // for another date, with its add-ons
 )
 
 var (
@@ -58,7 +58,11 @@ var (
 		InvoicePaid: "invoice", InvoiceCancelled: "invoice"}
 )
 
-const ticketsMax = 4 // of one order
+// The tickets of one order.
+const (
+	ticketsMax     = 4
+	ticketsOfAFate = 3
+)
 
 // regularOrders returns one order for each regular. The first have these fates, and the others are Paid.
 func (b *builder) regularOrders(s *show, fates ...Fate) (orders []*Order) {
@@ -66,7 +70,7 @@ func (b *builder) regularOrders(s *show, fates ...Fate) (orders []*Order) {
 		o := &Order{Buyer: buyer, Fate: Paid, tickets: 1 + s.random.IntN(ticketsMax)}
 		if i < len(fates) {
 			o.Fate = fates[i]
-			o.tickets = 2
+			o.tickets = ticketsOfAFate
 		}
 		orders = append(orders, o)
 	}
@@ -79,7 +83,7 @@ func randomOrders(random *rand.Rand, count int) (orders []*Order) {
 		o := &Order{Buyer: randomPerson(random), Fate: Paid, tickets: 1 + random.IntN(ticketsMax)}
 		if random.IntN(10) == 0 {
 			o.Fate = pick(random, []Fate{Cash, Cash, Card, InvoicePaid, Complimentary, PartlyRefunded, Refunded, Transferred})
-			o.tickets = 2
+			o.tickets = ticketsOfAFate
 		}
 		orders = append(orders, o)
 	}
@@ -90,7 +94,9 @@ func randomOrders(random *rand.Rand, count int) (orders []*Order) {
 func (b *builder) planSales(s *show, e *Event, orders []*Order, days ...int) {
 	e.Orders = orders
 	for i, o := range orders {
+		o.number = i
 		day := days[i*len(days)/len(orders)]
+		seated := i < s.seated && (o.Fate != Paid || i%3 != 2)
 		about := func(step func(context.Context) error) task {
 			return func(ctx context.Context) error {
 				if err := step(ctx); err != nil {
@@ -103,7 +109,7 @@ func (b *builder) planSales(s *show, e *Event, orders []*Order, days ...int) {
 		if boxOfficeMethods[o.Fate] != "" {
 			sell = b.sellAtBoxOffice
 		}
-		b.plan(b.officeHour(day), s, about(func(ctx context.Context) error { return sell(ctx, e, o, i < s.seated) }))
+		b.plan(b.officeHour(day), s, about(func(ctx context.Context) error { return sell(ctx, e, o, seated) }))
 		if o.Fate != Paid {
 			b.plan(b.officeHour(day+1), s, about(func(ctx context.Context) error { return b.meetFate(ctx, s, e, o) }))
 		}
@@ -137,8 +143,9 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 	if seated {
 		wanted.Selections[0] = client.Best{Count: o.tickets, Section: "Stalls", AllowSplit: true}
 	}
-	if o.Fate == WithAddOns {
-		wanted.Selections = append(wanted.Selections, client.AddOn{Name: "Parking", Count: 1})
+	if o.Fate == WithAddOns || o.Fate == Exchanged {
+		wanted.Selections = append(wanted.Selections,
+			client.AddOn{Name: "Parking", Count: 1}, client.AddOn{Name: "Programme", Count: 2})
 	}
 	hold, err := b.Frontend.Hold(ctx, wanted)
 	if err != nil {
@@ -148,12 +155,16 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 	request := client.PaymentRequest{Event: e.EventRef, Buyer: wanted.Buyer, Hold: hold.ID, Attempt: 1, Amount: hold.Total(),
 		CaptureMethod: holdfast.CaptureAutomatic, EmailHash: b.vault.EmailHash(e.Organization.Name, o.Buyer.Email)}
 	buyer := o.Buyer
+	var card holdfast.Traits
 	if e == b.Everything {
-		// Its buyers share an office's network, so that the review has a group.
-		request.Traits[holdfast.Network] = traits.Hasher(b.vault.AccountKey).Network(e.ID, netip.MustParseAddr("192.0.2.1"))
+		// Its buyers share cards and the networks of two offices, so that the review has groups.
+		hasher := traits.Hasher(b.vault.AccountKey)
+		office := []string{"198.51.100.1", "192.0.2.1", "192.0.2.1"}[o.number%3]
+		request.Traits[holdfast.Network] = hasher.Network(e.ID, netip.MustParseAddr(office))
+		card[holdfast.Card] = hasher.Card(o.card())
 		buyer.Answers, _ = person.NewAnswers([]person.Answer{
-			{Question: "guest", Seat: hold.Seats[0], Value: buyer.Name},
-			{Question: "heard", Seat: person.WholeOrder, Value: "Friends"},
+			{Question: "guest", Seat: hold.Seats[o.tickets/2], Value: "Guest of " + buyer.Name},
+			{Question: "heard", Seat: person.WholeOrder, Value: []string{"Poster", "Newspaper"}[o.number%2]},
 			{Question: "terms", Seat: person.WholeOrder, Value: person.Yes},
 		})
 	}
@@ -161,7 +172,7 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 	case Unpaid:
 		request.CaptureMethod = holdfast.CaptureManual
 	case WithAddOns:
-		if err := b.bringChildAndCode(ctx, &request, hold.Seats[0]); err != nil {
+		if err := b.bringChildAndCode(ctx, &request, hold.Seats[1]); err != nil {
 			return err
 		}
 	}
@@ -178,7 +189,7 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 		return err
 	}
 	_, err = b.Frontend.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: hold.ID, SaleKind: holdfast.SoldByPayment,
-		Attempt: 1, Amount: o.amount, Payment: o.payment, Mode: holdfast.ModeTest, Account: b.Account})
+		Attempt: 1, Amount: o.amount, Payment: o.payment, Mode: holdfast.ModeTest, Account: b.Account, Traits: card})
 	return err
 }
 
@@ -199,16 +210,29 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 	order := organizer.OrderAction{Event: e.Name, Order: o.ID.String()}
 	cashier := b.as(e.Organization, holdfast.RoleBoxOffice)
 	support := b.as(e.Organization, holdfast.RoleSupport)
-	first := client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: 1}}
+	ticket := func(number holdfast.TicketNumber) client.TicketRequest {
+		return client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: number}}
+	}
+	refundSecond := call(support, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"2"}})
 	switch o.Fate {
 	case WithAddOns:
+		programme := organizer.RefundRequest{OrderAction: order, Seats: []string{"Programme"}}
+		if err := call(support, organizer.Refund, programme)(ctx); err != nil {
+			return err
+		}
 		return conn.Of(b.Frontend).Send(ctx, e.EventRef, &command.ReportBounce{Order: o.ID, Reason: holdfast.NotificationPaid})
 	case InvoicePaid:
-		return call(cashier, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order})(ctx)
+		part := organizer.InvoicePayment{OrderAction: order, By: "cash", AmountMinor: new(int64(15_00))}
+		rest := organizer.InvoicePayment{OrderAction: order, Reference: "SEPA 0047"}
+		return inOrder(ctx, []task{call(cashier, organizer.RecordPayment, part), call(cashier, organizer.RecordPayment,
+			rest)})
 	case InvoiceCancelled:
 		return call(cashier, organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: order})(ctx)
-	case PartlyRefunded, RefundFailed:
-		return call(support, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"1"}})(ctx)
+	case PartlyRefunded:
+		goodwill := organizer.RefundRequest{OrderAction: order, By: "cash", AmountMinor: new(int64(2_40))}
+		return inOrder(ctx, []task{refundSecond, call(cashier, organizer.Refund, goodwill)})
+	case RefundFailed:
+		return refundSecond(ctx)
 	case Refunded:
 		return call(support, organizer.Refund, organizer.RefundRequest{OrderAction: order, All: true})(ctx)
 	case Disputed, ChargedBack:
@@ -216,16 +240,21 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 			return err
 		}
 		return b.dispute(ctx, e, o, holdfast.DisputeLost)
-	case TransferPending, Transferred:
-		return b.transferTicket(ctx, e, first, randomPerson(s.random), o.Fate == Transferred)
+	case TransferPending:
+		return b.transferTicket(ctx, e, ticket(2), randomPerson(s.random), false)
+	case Transferred:
+		if err := b.transferTicket(ctx, e, ticket(3), randomPerson(s.random), true); err != nil {
+			return err
+		}
+		return b.transferTicket(ctx, e, ticket(2), randomPerson(s.random), true)
 	case Returned:
-		return b.Frontend.ReturnTicket(ctx, first)
+		return b.Frontend.ReturnTicket(ctx, ticket(2))
 	case Reseated:
 		return call(cashier, organizer.Reseat,
-			organizer.ReseatRequest{OrderAction: order, Tickets: []string{"1"}, To: []string{"Gallery/A/1"}})(ctx)
+			organizer.ReseatRequest{OrderAction: order, Tickets: []string{"2"}, To: []string{"Gallery/A/1"}})(ctx)
 	case Exchanged:
 		return call(support, organizer.ChangeDate, organizer.DateChange{OrderAction: order, Date: s.dates[1].Name,
-			Seats: []string{"Gallery/A/1", "Gallery/A/2"}})(ctx)
+			Seats: []string{"Gallery/A/1", "Gallery/A/2", "Boxes/B/2"}})(ctx)
 	}
 	return nil
 }

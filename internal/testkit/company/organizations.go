@@ -21,7 +21,7 @@ const (
 	Club     = "lantern-club"
 )
 
-const timeZone = "Europe/Berlin"
+const theatreZone = "Europe/Berlin"
 
 // Roles lists all roles of staff. Do not modify it.
 var Roles = organizer.AllStaff
@@ -31,9 +31,10 @@ type Organization struct {
 	Name  string
 	Title string
 
-	colour, address string
-	venues          []string
-	taxPercent      int
+	colour, address, zone string
+	venues                []string
+	defaults              organizer.DefaultsUpdate // what its events start with, besides the seller's name and address
+	german                []organizer.Translation
 }
 
 // Staff returns the person who has this role, such as box-office@harbour-theatre.example.
@@ -58,37 +59,75 @@ func call[In, Out any](c organizer.Caller, op organizer.Operation[In, Out], in I
 	}
 }
 
+// organizations returns Theatre, Promoter and Club. Only Promoter has terms, so that a test can buy from the others
+// without answering a question.
+func organizations() []*Organization {
+	return []*Organization{{
+		Name: Theatre, Title: "Harbour Theatre", colour: "#1f5f8b",
+		address: "Theaterplatz 1, 24103 Kiel, Germany", zone: theatreZone,
+		venues: []string{"Harbour Theatre", "Studio", "Old Boathouse"},
+		defaults: organizer.DefaultsUpdate{
+			Currency: new("eur"), SellerTaxID: new("DE123456789"), SellerPayTo: new("IBAN DE02 1203 0000 0000 2020 51"),
+			TaxPercent: new("7"), TaxPercentFees: new("19"), TaxPercentAddOns: new("16"), TaxIncluded: new(true),
+			FeeName: new("Booking fee"), FeePerSeat: new("1.00"), FeePerOrder: new("0.70"),
+		},
+		german: []organizer.Translation{{Original: "Stalls", Text: "Parkett"}, {Original: "Child", Text: "Kind"}},
+	}, {
+		Name: Promoter, Title: "Northern Nights", colour: "#6b3fa0",
+		address: "12 Quayside, Newcastle NE1 3DX, United Kingdom", zone: "Europe/London",
+		venues: []string{"Dock 4", "St. Anne's Church"},
+		defaults: organizer.DefaultsUpdate{
+			Currency: new("gbp"), SellerTaxID: new("GB987654321"), TaxPercent: new("20"), TaxIncluded: new(true),
+			FeeName: new("Service charge"), FeePercent: new("7.5"), KeepFees: new(true),
+			Terms: new("I accept the terms of Northern Nights"), TermsURL: new("https://" + Promoter + ".example/terms"),
+		},
+		german: []organizer.Translation{{Original: "Stalls", Text: "Saal"}, {Original: "Standing", Text: "Stehplatz"}},
+	}, {
+		Name: Club, Title: "Lantern Club", colour: "#b3472a",
+		address: "8 Mill Street, Austin, TX 78701, USA", zone: "America/Chicago",
+		venues: []string{"The Lantern"},
+		defaults: organizer.DefaultsUpdate{
+			Currency: new("usd"), SellerTaxID: new("32-0123456"), TaxPercent: new("8.25"), TaxIncluded: new(false),
+			FeeName: new("Handling"), FeePerOrder: new("2.25"),
+		},
+		german: []organizer.Translation{{Original: "Standing", Text: "Innenraum"}},
+	}}
+}
+
 func (b *builder) planOrganizations() {
-	b.Organizations = []*Organization{
-		{Name: Theatre, Title: "Harbour Theatre", colour: "#1f5f8b", address: "Theaterplatz 1, 24103 Kiel, Germany",
-			venues: []string{"Harbour Theatre", "Studio", "Old Boathouse"}, taxPercent: 7},
-		{Name: Promoter, Title: "Northern Nights", colour: "#6b3fa0", address: "Hafenstraße 12, 20359 Hamburg, Germany",
-			venues: []string{"Dock 4", "St. Anne's Church"}, taxPercent: 7},
-		{Name: Club, Title: "Lantern Club", colour: "#b3472a", address: "Mühlenweg 8, 23552 Lübeck, Germany",
-			venues: []string{"The Lantern"}, taxPercent: 19},
-	}
+	b.Organizations = organizations()
 	for _, o := range b.Organizations {
 		b.plan(Founded(b.Now), o, func(ctx context.Context) error { return b.found(ctx, o) })
 	}
 
 	theatre := b.Organizations[0]
 	owner := b.as(theatre, holdfast.RoleOwner)
-	b.plan(b.officeHour(-90), theatre,
-		call(owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "website", Role: holdfast.RoleViewer}))
+	barn := organizer.VenueRef{Venue: "barn"}
 	studio := organizer.VenueRef{Venue: "studio"}
-	b.plan(b.officeHour(-91), theatre,
-		call(owner, organizer.SaveVenue, organizer.VenueDetails{VenueRef: studio, Name: "Harbour Theatre Studio", TimeZone: timeZone}))
-	b.plan(b.officeHour(-90), theatre, call(owner, organizer.SaveSeatingPlan, organizer.SeatingPlanFile{
-		SeatingPlanRef: organizer.SeatingPlanRef{VenueRef: studio, Plan: "Seated"},
-		Data:           []byte(`{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-C x 8}]}`),
-	}))
-	// No name server knows the domain .invalid, so nothing is ever delivered.
-	b.plan(b.officeHour(-90), theatre,
-		call(owner, organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://crm." + Theatre + ".invalid/orders"}))
-	b.plan(b.officeHour(-90), theatre, call(owner, organizer.UpdateTranslations, organizer.TranslationsUpdate{
-		Language: "de",
-		Items:    []organizer.Translation{{Original: "Stalls", Text: "Parkett"}, {Original: "Child", Text: "Kind"}},
-	}))
+	savePlan := func(name, file string) task {
+		return call(owner, organizer.SaveSeatingPlan, organizer.SeatingPlanFile{
+			SeatingPlanRef: organizer.SeatingPlanRef{VenueRef: studio, Plan: name}, Data: []byte(file)})
+	}
+	for _, do := range []task{
+		call(owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "accounts", Role: holdfast.RoleAuditor}),
+		call(owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "website", Role: holdfast.RoleViewer}),
+		call(owner, organizer.SaveVenue,
+			organizer.VenueDetails{VenueRef: barn, Name: "The Barn", City: "Turku", TimeZone: "Europe/Helsinki"}),
+		call(owner, organizer.SaveVenue,
+			organizer.VenueDetails{VenueRef: studio, Name: "Harbour Theatre Studio", TimeZone: theatreZone}),
+		savePlan("Cabaret", `{tiers: [Bar, Tables], sections: [{name: Tables, tier: Tables, rows: A-B x 4},
+			{name: Bar, tier: Bar, capacity: 15}]}`),
+		savePlan("Seated", `{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-C x 8}]}`),
+		// No name server knows the domain .invalid, so nothing is ever delivered.
+		call(owner, organizer.CreateWebhook,
+			organizer.WebhookSettings{URL: "https://books." + Theatre + ".invalid/refunds", Topics: []string{"refunded"}}),
+		call(owner, organizer.CreateWebhook,
+			organizer.WebhookSettings{URL: "https://crm." + Theatre + ".invalid/orders"}),
+	} {
+		b.plan(b.officeHour(-90), theatre, do)
+	}
+	b.plan(b.officeHour(-20), theatre, call(owner, organizer.Invite,
+		organizer.InvitationRequest{Email: theatre.mail("steward"), Role: holdfast.RoleCheckIn, Days: 3}))
 	b.plan(b.officeHour(-1), theatre, call(owner, organizer.Invite,
 		organizer.InvitationRequest{Email: theatre.mail("trainee"), Role: holdfast.RoleBoxOffice}))
 }
@@ -109,11 +148,10 @@ func (b *builder) found(ctx context.Context, o *Organization) error {
 		}
 	}
 	owner := b.as(o, holdfast.RoleOwner)
-	if err := call(owner, organizer.UpdateDefaults, o.defaults())(ctx); err != nil {
-		return err
-	}
+	o.defaults.SellerName = new(o.Title + " Ltd")
+	o.defaults.SellerAddress = &o.address
 	street, _, _ := strings.Cut(o.address, ",")
-	return call(owner, organizer.UpdateProfile, organizer.ProfileUpdate{
+	profile := organizer.ProfileUpdate{
 		Name:      &o.Title,
 		Colour:    &o.colour,
 		Email:     new(o.mail("tickets")),
@@ -121,26 +159,10 @@ func (b *builder) found(ctx context.Context, o *Organization) error {
 		OrderNote: new("The doors open 45 minutes before the start."),
 		Signature: new("See you soon, your " + o.Title),
 		Footer:    new(o.Title + ", " + street),
-	})(ctx)
-}
-
-// defaults returns what the organization's events start with. Only Promoter has terms, so that a test can buy from the
-// others without answering a question.
-func (o *Organization) defaults() organizer.DefaultsUpdate {
-	d := organizer.DefaultsUpdate{
-		SellerName:     new(o.Title + " GmbH"),
-		SellerAddress:  &o.address,
-		SellerTaxID:    new("DE123456789"),
-		TaxPercent:     new(fmt.Sprint(o.taxPercent)),
-		TaxPercentFees: new("19"),
-		TaxIncluded:    new(true),
-		Currency:       new("eur"),
-		FeeName:        new("Booking fee"),
-		FeePerSeat:     new("1.00"),
 	}
-	if o.Name == Promoter {
-		d.Terms = new("I accept the terms of " + o.Title)
-		d.TermsURL = new("https://" + o.Name + ".example/terms")
-	}
-	return d
+	return inOrder(ctx, []task{
+		call(owner, organizer.UpdateDefaults, o.defaults),
+		call(owner, organizer.UpdateProfile, profile),
+		call(owner, organizer.UpdateTranslations, organizer.TranslationsUpdate{Language: "de", Items: o.german}),
+	})
 }

@@ -27,6 +27,9 @@ func (b *builder) connectSandbox() (err error) {
 	return err
 }
 
+// card returns the test card that pays an order. Some orders of an event share one.
+func (o *Order) card() string { return visitor.NumberedCard(visitor.CardAccepted, uint64(o.number%7)) }
+
 // charge returns the provider's id of a payment that has succeeded.
 func (b *builder) charge(ctx context.Context, o *Order, r *client.PaymentRequest) (string, error) {
 	if o.Fate == Unpaid || o.Fate == RefundFailed {
@@ -48,7 +51,7 @@ func (b *builder) charge(ctx context.Context, o *Order, r *client.PaymentRequest
 	if err != nil {
 		return "", err
 	}
-	return string(p.Ref), b.act(string(p.Ref), sandbox.ActConfirm, sandbox.ActArguments{Method: visitor.CardAccepted})
+	return string(p.Ref), b.act(string(p.Ref), sandbox.ActConfirm, sandbox.ActArguments{Method: o.card()})
 }
 
 func (b *builder) act(ref string, act sandbox.Act, arguments sandbox.ActArguments) error {
@@ -94,7 +97,7 @@ func (b *builder) settle(ctx context.Context) (err error) {
 		if len(pending) == 0 {
 			return nil
 		}
-		if err := each(ctx, pending, b.execute); err != nil {
+		if err := each(ctx, b.concurrency(), pending, b.execute); err != nil {
 			return err
 		}
 	}

@@ -314,7 +314,8 @@ func (w *walker) take(s step) *page {
 			deadEnd.FindString(p.text), p.text)
 	}
 	if word := programmersWord.FindString(p.text); word != "" && !forProgrammers.MatchString(p.url.Path) {
-		w.Errorf("%s: %s says %q", w.name, p.url.Path, word)
+		at := strings.Index(p.text, word)
+		w.Errorf("%s: %s says %q after %q", w.name, p.url.Path, word, p.text[max(0, at-80):at])
 	}
 	return p
 }
