@@ -27,18 +27,9 @@ func TestCompanyHasAYearBehindIt(t *testing.T) {
 		t.Errorf("%d events, want %d, of which %s is offloaded", len(s.Events), size.Events, s.Offloaded.Name)
 	}
 
-	for fate, want := range map[company.Fate]string{company.Paid: "paid", company.InvoiceOpen: "invoice_open",
-		company.InvoiceCancelled: "cancelled", company.Unpaid: "unpaid", company.Refunded: "refunded",
-		company.RefundFailed: "refund_failed", company.Disputed: "disputed"} {
-		o, err := organizer.GetOrder.Call(t.Context(), owner,
-			organizer.OrderRef{Event: s.Everything.Name, Order: s.Everything.Order(fate).ID.String()})
-		if err != nil || o.Status != want || o.Name != s.Everything.Order(fate).Buyer.Name {
-			t.Errorf("an order that is %s has the status %q and the buyer %q, want %q: %v", fate, o.Status, o.Name, want, err)
-		}
-	}
-
 	checkEveryState(t, s, owner)
 	checkEveryFeature(t, s)
+	checkCompanyIsIrregular(t, s, owner)
 
 	totalsOf := func(month time.Time) int {
 		ledger, err := organizer.GetLedger.Call(t.Context(), owner, organizer.LedgerRequest{Period: month.Format("2006-01")})
@@ -48,10 +39,6 @@ func TestCompanyHasAYearBehindIt(t *testing.T) {
 	if sale := s.Offloaded.Starts.AddDate(0, 0, -14); totalsOf(sale) == 0 || totalsOf(s.QuietMonth) != 0 {
 		t.Errorf("the ledger has %d totals in %v, and %d in the quiet month; want totalsOf(sale) != 0, totalsOf(s.QuietMonth) = 0",
 			totalsOf(sale), sale, totalsOf(s.QuietMonth))
-	}
-	attendance, err := organizer.GetAttendance.Call(t.Context(), owner, organizer.EventRef{Event: s.Finished.Name})
-	if err != nil || attendance.Arrived == 0 || attendance.Arrived == attendance.Tickets {
-		t.Errorf("%d of %d guests came, want most: %v", attendance.Arrived, attendance.Tickets, err)
 	}
 
 	first := story(s)

@@ -1,5 +1,6 @@
 // Package companytest serves a small company (package company) for a test: a cluster in memory, with certificates, and
-// real frontends on loopback. Its own test opens every page and calls every operation in every role.
+// real frontends on loopback. Its own tests open every page, call every operation in every role, and compare a
+// transcript of all answers, emails and webhooks with testdata.
 package companytest
 
 import (
@@ -18,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/cluster/ca"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
@@ -53,10 +55,19 @@ type Site struct {
 	tb              testing.TB
 	ca              *ca.CA
 	paymentFrontend *identity.Identity
+	fromSandbox     http.Handler // gets the sandbox's webhooks, if a test adds an endpoint with sandboxSecret
 }
+
+var sandboxSecret = payment.NewSecret("whsec_company")
 
 // New makes a company of this size.
 func New(tb testing.TB, size company.Size) *Site {
+	tb.Helper()
+	return newSite(tb, size, false)
+}
+
+// newSite makes a company. One for the transcript has no sockets, and the same ids of events in every run.
+func newSite(tb testing.TB, size company.Size, forTranscript bool) *Site {
 	tb.Helper()
 	s := &Site{tb: tb, Secrets: clustersecret.New(secretfile.Secret{1}), Mailbox: &mail.Mailbox{}}
 	tb.Cleanup(func() {
@@ -69,13 +80,14 @@ func New(tb testing.TB, size company.Size) *Site {
 	s.must(err)
 	now := time.Now()
 	s.Cluster = testcluster.New(tb,
-		testcluster.Config{Identity: s.Identity(identity.Member), Loopback: true, Wall: company.Founded(now)})
+		testcluster.Config{Identity: s.Identity(identity.Member), Loopback: !forTranscript, Wall: company.Founded(now)})
 	s.Operator = s.client(s.Identity(identity.Operator))
 	s.paymentFrontend = s.Identity(identity.Payment)
 	s.Vault = s.vault(s.Operator)
 	const limit = 100_000
-	s.Sandbox, err = sandbox.New(
-		sandbox.Config{Account: Account, ReadsPerSecond: limit, WritesPerSecond: limit, TotalPerSecond: limit})
+	webhooks := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.fromSandbox.ServeHTTP(w, r) })
+	s.Sandbox, err = sandbox.New(sandbox.Config{Account: Account, Transport: sandbox.HandlerTransport(webhooks),
+		ReadsPerSecond: limit, WritesPerSecond: limit, TotalPerSecond: limit})
 	s.must(err)
 	tb.Cleanup(func() { s.Sandbox.Close() })
 
@@ -92,6 +104,7 @@ func New(tb testing.TB, size company.Size) *Site {
 			s.Cluster.SetWall(to)
 			return nil
 		},
+		Sequential: forTranscript,
 	})
 	s.must(err)
 	return s
@@ -131,7 +144,8 @@ func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
 	s.tb.Helper()
 	c := s.client(s.paymentFrontend)
 	secret, publishable := s.Sandbox.Keys()
-	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://127.0.0.1", Transport: s.Sandbox.Transport()})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://127.0.0.1", Transport: s.Sandbox.Transport(),
+		WebhookSecrets: []payment.Secret{sandboxSecret}})
 	s.must(err)
 	worker, err := paymentworker.New(s.tb.Context(),
 		paymentworker.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1,
@@ -173,12 +187,14 @@ func (f *Frontend) Edge() *Frontend {
 }
 
 func (s *Site) serve(cfg frontend.Config, provider checkout.ProviderInfo) *Frontend {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	s.must(err)
-	f := &Frontend{URL: "http://" + listener.Addr().String(), site: s, provider: provider}
-	cfg.Name = listener.Addr().String()
-	cfg.Listener = listener
-	cfg.PublicURL = f.URL
+	var err error
+	if cfg.Listener == nil {
+		cfg.Listener, err = net.Listen("tcp", "127.0.0.1:0")
+		s.must(err)
+		cfg.PublicURL = "http://" + cfg.Listener.Addr().String()
+	}
+	f := &Frontend{URL: cfg.PublicURL, site: s, provider: provider}
+	cfg.Name = cfg.Listener.Addr().String()
 	cfg.Secret = s.Secrets
 	cfg.Limits.SessionPerSecond = 1000 // a test clicks faster than a person
 	cfg.Limits.SessionBurst = 1000
