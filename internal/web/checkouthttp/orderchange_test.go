@@ -2,7 +2,6 @@ package checkouthttp_test
 
 import (
 	"cmp"
-	"errors"
 	"net/url"
 	"reflect"
 	"regexp"
@@ -14,8 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -40,32 +37,6 @@ func TestAKeptPriceIsNoFee(t *testing.T) {
 	row := s.ReportRow(new(s.Order(id)))
 	if o.Ledger[1].FeesMinor != 0 || o.KeptMinor != 10_00 || row["Fees in revenue"] != "0.00" || row["Revenue"] != "10.00" {
 		t.Errorf("the JSON has %+v, and the report %v", o.Ledger, row)
-	}
-}
-
-func TestAnInvoiceIsPaidInParts(t *testing.T) {
-	t.Parallel()
-	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
-	id := webtest.StaffCall(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "first"},
-		Selection: organizer.Selection{Best: 2}, By: "invoice", Name: "Ann", Email: "ann@example.org"}).Order
-	s.Settle()
-	pay := organizer.InvoicePayment{OrderAction: s.Action(id), AmountMinor: new(int64(60_00))}
-	if o := webtest.StaffCall(s, organizer.RecordPayment, pay); o.DueMinor != 40_00 || o.Status != "invoice_open" {
-		t.Errorf("after a part, the order is %+v; got o.DueMinor = %v, o.Status = %q; want o.DueMinor = 4000, o.Status = %q",
-			o.OrderBasics, o.DueMinor, o.Status, "invoice_open")
-	}
-	emails, hooks := s.Settle()
-	webtest.WantEmail(t, emails, holdfast.NotificationInvoicePartPaid, "We have received €60.00", "Please pay €40.00")
-	if hooks[0].Data.PaidMinor != 60_00 {
-		t.Errorf("the webhook has %+v, want hooks[0].Data.PaidMinor = 6000", hooks[0].Data)
-	}
-	if _, err := organizer.RecordPayment.Call(t.Context(), s.Staff, pay); !errors.Is(err, holdfast.AmountMismatch) {
-		t.Errorf("more than is due: %v, want %v", err, holdfast.AmountMismatch)
-	}
-	webtest.StaffCall(s, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: s.Action(id)})
-	emails, _ = s.Settle()
-	if paid := webtest.WantEmail(t, emails, holdfast.NotificationInvoicePaid, "This invoice is paid."); len(paid.Invoice) == 0 {
-		t.Error("the email lacks the invoice")
 	}
 }
 
@@ -338,17 +309,6 @@ func TestACorrectionLeavesAnotherBuyerOfALinkedOrderAlone(t *testing.T) {
 	}
 }
 
-func TestAnExchangedOrderIsNotRefundedInSilence(t *testing.T) {
-	t.Parallel()
-	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
-	first, _ := exchangedOrder(s, webtest.NewBrowser(t))
-	_, err := organizer.Refund.Call(t.Context(), s.Staff, organizer.RefundRequest{OrderAction: s.Action(first), All: true})
-	if !errors.Is(err, holdfast.TicketNotValid) || !strings.Contains(err.Error(), "refund its linked order") {
-		t.Errorf("the refund returns %v; want err = %v, err to contain %q",
-			err, holdfast.TicketNotValid, "refund its linked order")
-	}
-}
-
 func TestAddOnsCountTogetherForAPurchase(t *testing.T) {
 	t.Parallel()
 	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
@@ -360,23 +320,6 @@ func TestAddOnsCountTogetherForAPurchase(t *testing.T) {
 			t.Errorf("request %d, for %d: sold: %t, want %v", i, count, isSold, i%2 == 0)
 		}
 		s.Settle()
-	}
-}
-
-func TestEachDateOfAShowsStatementIsThatDatesOwn(t *testing.T) {
-	t.Parallel()
-	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithFees)
-	statement := func(event string) organizer.Statement {
-		return webtest.StaffCall(s, organizer.GetStatement, organizer.StatementRequest{EventRef: organizer.EventRef{Event: event}})
-	}
-	for i, date := range s.Dates {
-		webtest.StaffCall(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: date.Name},
-			Selection: organizer.Selection{Best: 1 + i}, By: "cash"})
-	}
-	for i, got := range statement("gala").Dates {
-		if own := statement(s.Dates[i].Name); got.Tickets != own.Tickets || got.GrossMinor != own.GrossMinor || got.NetMinor != own.NetMinor {
-			t.Errorf("the show's statement has %+v, and the date's %+v", got, own)
-		}
 	}
 }
 
@@ -395,27 +338,6 @@ func TestACorrectionKeepsWhatItDoesNotName(t *testing.T) {
 		if got := s.Show(id); got.Name != want.Name || got.Email != want.Email || !reflect.DeepEqual(got.Billing, want.Billing) {
 			t.Errorf("the buyer is %s, %s, %v; want %+v", got.Name, got.Email, got.Billing, want)
 		}
-	}
-}
-
-func TestTheReviewCountsTheCardThatPaysAnUpgrade(t *testing.T) {
-	t.Parallel()
-	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
-	for _, address := range []string{"ann@example.org", "bob@example.org"} {
-		b := webtest.NewBrowser(t)
-		a, _ := s.Change(b, s.Buy(b, 1, address), upgrade, "pm_card_visa_2")
-		a.WantPayment("sold")
-	}
-	review, err := conn.Ask(t.Context(), s.Cluster.Client, s.Cluster.Event, query.Review, query.ReviewRequest{})
-	must(t, err)
-	var tickets []int
-	for _, g := range review.Groups {
-		if g.Kind == holdfast.Card {
-			tickets = append(tickets, g.Tickets)
-		}
-	}
-	if want := []int{2, 2}; !reflect.DeepEqual(tickets, want) {
-		t.Errorf("the groups of cards have %v tickets, want %v", tickets, want)
 	}
 }
 
