@@ -49,12 +49,15 @@ type historyStep struct {
 
 var errSkipped = errors.New("the step does not fit the order")
 
-const refundHooks = " refund_granted refunded refund_failed"
+const (
+	refundHooks    = " refund_granted refunded refund_failed"
+	payInvoiceStep = "pay a part of the invoice"
+)
 
 var historySteps = []historyStep{
 	{"refund a ticket", (*history).refundTicket, "refunded", refundHooks},
 	{"goodwill", (*history).refundAmount, "refunded", refundHooks},
-	{"pay a part of the invoice", (*history).payInvoice, "invoice_part_paid invoice_paid", "? invoice_part_paid invoice_paid"},
+	{payInvoiceStep, (*history).payInvoice, "invoice_part_paid invoice_paid", "? invoice_part_paid invoice_paid"},
 	{"correct the payment method", (*history).correctPayment, "", "payment_corrected"},
 	{"pay out", (*history).payOut, "refunded", "refunded"},
 	{"staff exchange", (*history).exchangeAtCounter, "exchanged refunded", "exchanged" + refundHooks},
@@ -114,6 +117,9 @@ func playHistory(t *testing.T, seed int) (played []string) {
 		step := oneOf(random, historySteps...)
 		if tries == 0 { // each step gets its turn on a fresh order
 			step = historySteps[(seed+7)%len(historySteps)]
+		}
+		if tries == 1 && h.Order(h.orders[0]).InvoiceOpen { // few histories have an invoice
+			step = historySteps[slices.IndexFunc(historySteps, func(s historyStep) bool { return s.name == payInvoiceStep })]
 		}
 		err := step.play(h, new(h.Order(oneOf(random, h.orders...))))
 		if err != nil {
