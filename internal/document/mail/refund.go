@@ -40,7 +40,7 @@ func (v *messageView) addRefund(data *messageData) {
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	v.addRefundNotes(data, data.refundsOfMessage())
 	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 && !data.InvoiceOpen {
-		add(tr.Text("Part of your payment is not refunded: fees, or the difference if a returned ticket was resold for less."))
+		add(tr.Text("Part of your payment is not refunded, for example fees, or the difference if a returned ticket was resold for less."))
 	}
 	if data.InvoiceOpen {
 		add(tr.Text("Your invoice has been reduced. Please pay only the new total."))
