@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check format quick test e2e soak race fuzz browser screenshots images demo bench proto release clean
+.PHONY: help check format quick test e2e mutate soak race fuzz browser screenshots images demo bench proto release clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -11,8 +11,8 @@ format: ## gofmt
 	.ci/format
 
 # The settings of .ci/run: the tests build faster, and both use the same compiled packages.
-quick test: export CGO_ENABLED = 0
-quick test: export GOFLAGS := $(shell go env GOFLAGS) -gcflags=all=-dwarf=false -vet=off
+quick test mutate: export CGO_ENABLED = 0
+quick test mutate: export GOFLAGS := $(shell go env GOFLAGS) -gcflags=all=-dwarf=false -vet=off
 
 quick: ## the shard's rules, the reference model and the checks of the source: two minutes
 	go test ./fsm/... ./internal/testkit/refmodel ./internal/testkit/tidy
@@ -22,6 +22,10 @@ test: ## the tests, each in its short form
 
 e2e: ## the tests with real processes
 	.ci/e2e
+
+mutate: ## bugs in the changed lines that no test notices; or: make mutate BASE=HEAD~3 FILES=fsm FLAGS="-n 40"
+	@go build -o .tools/mutate ./internal/testkit/mutate
+	@.tools/mutate $(if $(BASE),-base '$(BASE)') $(if $(ONLY),-only '$(ONLY)') $(FLAGS) $(FILES)
 
 soak: ## the long runs: more seeds, larger sizes, more faults; some of them: make soak PARTS="fuzz faults"
 	.ci/soak $(PARTS)

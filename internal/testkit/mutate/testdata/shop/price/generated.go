@@ -1,0 +1,5 @@
+// Code generated for the test. DO NOT EDIT.
+
+package price
+
+func IsSenior(age int) bool { return age >= 65 }

@@ -1,0 +1,5 @@
+package retry
+
+import "testing"
+
+func TestDrain(*testing.T) { Drain(3) }
