@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/overlay"
@@ -109,22 +110,31 @@ func (b *build) addSpread(possible []*mutant, count int, seed uint64) {
 			continue
 		}
 		for _, m := range rest {
-			sameFile := m.source == next.source
-			sameLine := sameFile && m.line == next.line
-			for _, same := range []bool{sameFile, m.function == next.function, sameLine, m.operator == next.operator} {
-				if same {
-					crowding[m]++
-				}
-			}
+			crowding[m] += likeness(m, next)
 		}
 	}
+}
+
+func likeness(a, b *mutant) (points int) {
+	if a.source == b.source {
+		points += 2
+	}
+	if a.function == b.function {
+		points++
+	}
+	if a.source == b.source && a.line == b.line {
+		points++
+	}
+	if a.operator == b.operator {
+		points++
+	}
+	return points
 }
 
 // add adds a mutant if its package still compiles with it. Otherwise it changes nothing.
 func (b *build) add(m *mutant) error {
 	m.id = len(b.mutants) + 1
-	inFile := slices.DeleteFunc(slices.Clone(b.mutants), func(other *mutant) bool { return other.source != m.source })
-	code, ok := m.source.rewrite(append(inFile, m), b.probePath)
+	code, ok := m.source.rewrite(append(b.mutantsIn(m.source), m), b.probePath)
 	if !ok {
 		return errors.New("it overlaps another mutant")
 	}
@@ -135,5 +145,51 @@ func (b *build) add(m *mutant) error {
 	}
 	b.files = files
 	b.mutants = append(b.mutants, m)
+	return nil
+}
+
+func (b *build) mutantsIn(s *source) []*mutant {
+	return slices.DeleteFunc(slices.Clone(b.mutants), func(m *mutant) bool { return m.source != s })
+}
+
+// compile writes the overlay to work, compiles the mutated packages, and returns the overlay's path. The compiler can
+// refuse what the type checker has accepted. Then the mutant nearest to its error is left out.
+func (b *build) compile(root, work string, out io.Writer) (string, error) {
+	for {
+		overlayPath, err := overlay.Write(work, b.files)
+		if err != nil {
+			return "", err
+		}
+		args := []string{"-export", "-overlay", overlayPath, b.probePath}
+		for _, m := range b.mutants {
+			args = append(args, m.source.pkg.Types.Path())
+		}
+		if _, err = overlay.List(root, args...); err == nil {
+			return overlayPath, nil
+		}
+		culprit := b.nearestTo(err.Error())
+		if culprit == nil {
+			return "", err
+		}
+		fmt.Fprintf(out, "%s is left out, because it does not compile: %.400q\n", culprit.name, err)
+		b.mutants = slices.DeleteFunc(b.mutants, func(m *mutant) bool { return m == culprit })
+		if s := culprit.source; len(b.mutantsIn(s)) == 0 {
+			delete(b.files, s.Path)
+		} else {
+			b.files[s.Path], _ = s.rewrite(b.mutantsIn(s), b.probePath)
+		}
+	}
+}
+
+// nearestTo returns the mutant that is nearest to a position in the compiler's output, or nil.
+func (b *build) nearestTo(output string) *mutant {
+	for _, m := range b.mutants {
+		inFile := regexp.MustCompile(regexp.QuoteMeta(m.source.name) + `:(\d+)`)
+		if position := inFile.FindStringSubmatch(output); position != nil {
+			line, _ := strconv.Atoi(position[1])
+			distance := func(m *mutant) int { return max(m.line-line, line-m.line) }
+			return slices.MinFunc(b.mutantsIn(m.source), func(x, y *mutant) int { return distance(x) - distance(y) })
+		}
+	}
 	return nil
 }

@@ -105,8 +105,16 @@ func run(ctx context.Context, cfg config, out io.Writer) (survivors int, err err
 		return 0, nil
 	}
 
-	t := newTrial(cfg, build.mutants, findPrograms(cfg.root, packages), out)
-	err = t.run(ctx, build.files)
+	work, err := os.MkdirTemp("", "mutate")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(work)
+	t, err := newTrial(cfg, build, findPrograms(cfg.root, packages), work, out)
+	if err != nil {
+		return 0, err
+	}
+	err = t.run(ctx)
 	t.report(time.Since(began))
 	return len(t.living()), err
 }

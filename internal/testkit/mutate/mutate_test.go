@@ -3,11 +3,13 @@
 package main
 
 import (
+	"go/ast"
 	"io"
 	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,6 +33,21 @@ func mutate(t *testing.T, cfg config) (survivors int, output string) {
 		t.Fatalf("%v\n%s", err, &out)
 	}
 	return survivors, out.String()
+}
+
+// choose does what run does before it compiles.
+func choose(t *testing.T, cfg config) (config, *build, []*program) {
+	t.Helper()
+	var err error
+	cfg.root, err = filepath.Abs(cfg.root)
+	must(t, err)
+	packages, err := overlay.List(cfg.root, "./...")
+	must(t, err)
+	lines, err := selectLines(cfg, t.Output())
+	must(t, err)
+	b, err := chooseMutants(cfg, packages, lines, t.Output())
+	must(t, err)
+	return cfg, b, findPrograms(cfg.root, packages)
 }
 
 func TestOperators(t *testing.T) {
@@ -57,6 +74,18 @@ func TestAnEndlessLoopIsKilledAndNoFurtherProgramIsBuilt(t *testing.T) {
 	survivors, output := mutate(t, cfg)
 	if survivors != 0 || !strings.Contains(output, "by retry.TestDrain") || strings.Contains(output, "model") {
 		t.Errorf("want a kill by TestDrain, and no build of package model; got:\n%s", output)
+	}
+}
+
+func TestAMutantThatTheCompilerRefusesIsLeftOut(t *testing.T) {
+	cfg, b, _ := choose(t, shop("price"))
+	want := inSourceOrder(b.mutants)
+	broken := want[0] // the only one on its line
+	broken.schema = func(int, func(ast.Node) string) string { return "undeclared" }
+	b.files[broken.source.Path], _ = broken.source.rewrite(b.mutants, b.probePath)
+	_, err := b.compile(cfg.root, t.TempDir(), t.Output())
+	if err != nil || !slices.Equal(inSourceOrder(b.mutants), want[1:]) {
+		t.Errorf("got %d mutants and %v, want all %d but %s", len(b.mutants), err, len(want), broken.name)
 	}
 }
 
@@ -124,22 +153,12 @@ func TestTheDefaultBaseAndItsChangedLines(t *testing.T) {
 // With hundreds of mutants of real code switched off, its tests pass, including those that count allocations.
 func TestSwitchesChangeNothing(t *testing.T) {
 	soak.Only(t)
-	root, err := filepath.Abs("../../..")
-	must(t, err)
-	packages, err := overlay.List(root, "./...")
-	must(t, err)
-	for _, dir := range []string{"internal/state/seating", "internal/protocol/command", "client/eventfile"} {
-		cfg := config{root: root, count: 300, seed: 1, budget: time.Hour}
-		lines, err := allLines(root, []string{dir})
+	t.Setenv("HOLDFAST_SOAK", "") // the short form of their tests
+	for _, dir := range []string{"internal/state/seating", "internal/protocol/command", "client/eventfile", "fsm/draw"} {
+		cfg, b, programs := choose(t, config{root: "../../..", files: []string{dir}, count: 200, seed: 1, budget: time.Hour})
+		trial, err := newTrial(cfg, b, programs, t.TempDir(), t.Output())
 		must(t, err)
-		b, err := chooseMutants(cfg, packages, lines, t.Output())
-		must(t, err)
-		trial := newTrial(cfg, b.mutants, findPrograms(root, packages), t.Output())
-		trial.work = t.TempDir()
-		overlayPath, err := overlay.Write(trial.work, b.files)
-		must(t, err)
-		t.Setenv("HOLDFAST_SOAK", "")
-		trial.record(t.Context(), nearest(trial.programs, b.mutants), overlayPath)
+		trial.record(t.Context(), programs[slices.IndexFunc(programs, func(p *program) bool { return p.name == dir })])
 		if trial.err != nil || len(trial.ignored) > 0 || len(trial.pending) == 0 {
 			t.Errorf("%s: error %v, %d attempts, failed tests: %s",
 				dir, trial.err, len(trial.pending), listTests(trial.ignored, 20))

@@ -200,7 +200,7 @@ func (f *finder) useOther(operator string, e ast.Expr, name *ast.Ident, other st
 		text:     other,
 		switched: spanOf(e),
 		schema: func(id int, code func(ast.Node) string) string {
-			return fmt.Sprintf("(*_probe.Pick(%d, &%s, &%s, %s))", id, code(e), f.textWith(e, name, other), compare)
+			return fmt.Sprintf("(*_probe.Address(%d, &%s, &%s, %s))", id, code(e), f.textWith(e, name, other), compare)
 		},
 	})
 }

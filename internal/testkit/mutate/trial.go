@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/mutate/probe"
-	"github.com/holdfast-db/holdfast/internal/testkit/overlay"
 )
 
 // A trial runs tests against mutants until all are killed, all tests have run, or the budget is spent.
@@ -32,6 +31,7 @@ type trial struct {
 	programs []*program
 	out      io.Writer
 	work     string // a temporary folder
+	overlay  string // the value for the go command's flag
 
 	mu      sync.Mutex
 	fates   map[*mutant]*fate
@@ -61,12 +61,17 @@ type fate struct {
 	ignored []*test     // it may differ in them, but they fail without it
 }
 
-func newTrial(cfg config, mutants []*mutant, programs []*program, out io.Writer) *trial {
-	t := &trial{cfg: cfg, mutants: mutants, programs: programs, out: out, fates: map[*mutant]*fate{}}
-	for _, m := range mutants {
+// newTrial compiles the mutated packages. The trial keeps its files in work.
+func newTrial(cfg config, b *build, programs []*program, work string, out io.Writer) (t *trial, err error) {
+	t = &trial{cfg: cfg, programs: programs, work: work, out: out, fates: map[*mutant]*fate{}}
+	if t.overlay, err = b.compile(cfg.root, work, out); err != nil {
+		return nil, err
+	}
+	t.mutants = b.mutants
+	for _, m := range t.mutants {
 		t.fates[m] = &fate{}
 	}
-	return t
+	return t, nil
 }
 
 func (t *trial) living() []*mutant {
@@ -75,19 +80,11 @@ func (t *trial) living() []*mutant {
 
 // run alternates between recording a program and running attempts, and gives both about the same time. Otherwise a
 // survivor that differs in every test would take the whole budget, or a hundred far programs would.
-func (t *trial) run(ctx context.Context, files map[string][]byte) (err error) {
+func (t *trial) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.budget)
 	defer cancel()
 	recording, cancel := context.WithTimeout(ctx, t.cfg.budget*9/10) // a record is useless without time for attempts
 	defer cancel()
-	if t.work, err = os.MkdirTemp("", "mutate"); err != nil {
-		return err
-	}
-	defer os.RemoveAll(t.work)
-	overlayPath, err := overlay.Write(t.work, files)
-	if err != nil {
-		return err
-	}
 	waiting := slices.Clone(t.programs)
 	for recording.Err() == nil && t.err == nil {
 		p := nearest(waiting, t.living())
@@ -96,7 +93,7 @@ func (t *trial) run(ctx context.Context, files map[string][]byte) (err error) {
 		}
 		waiting = slices.DeleteFunc(waiting, func(other *program) bool { return other == p })
 		began := time.Now()
-		t.record(recording, p, overlayPath)
+		t.record(recording, p)
 		t.attemptFor(ctx, max(time.Since(began), t.cfg.budget/50))
 	}
 	t.attemptFor(ctx, t.cfg.budget)
@@ -104,10 +101,10 @@ func (t *trial) run(ctx context.Context, files map[string][]byte) (err error) {
 }
 
 // record builds a program, and runs each of its tests with all mutants switched off.
-func (t *trial) record(ctx context.Context, p *program, overlayPath string) {
+func (t *trial) record(ctx context.Context, p *program) {
 	fmt.Fprintf(t.out, "%s: building, %d alive\n", p.name, len(t.living()))
 	began := time.Now()
-	names, err := p.build(ctx, overlayPath, filepath.Join(t.work, fmt.Sprintf("%d.test", slices.Index(t.programs, p))))
+	names, err := p.build(ctx, t.overlay, filepath.Join(t.work, fmt.Sprintf("%d.test", slices.Index(t.programs, p))))
 	if ctx.Err() != nil {
 		return
 	}

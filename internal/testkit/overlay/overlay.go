@@ -15,7 +15,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 )
 
 // A Loader type-checks packages of one module from their source, and takes what they import from the build cache. So
@@ -197,7 +196,10 @@ func (l *Loader) compile(importPaths []string) error {
 func Write(dir string, files map[string][]byte) (string, error) {
 	replace := map[string]string{}
 	for path, source := range files {
-		stored := filepath.Join(dir, strconv.Itoa(len(replace))+"-"+filepath.Base(path))
+		stored := filepath.Join(dir, path) // so that the compiler's errors end in the file's own path
+		if err := os.MkdirAll(filepath.Dir(stored), 0o700); err != nil {
+			return "", err
+		}
 		if err := os.WriteFile(stored, source, 0o600); err != nil {
 			return "", err
 		}

@@ -61,11 +61,19 @@ func CompareLengths(a, b int, areNil bool) Level {
 	return Compare(a == b)
 }
 
-// Pick returns mutated if the mutant is switched on, and otherwise original. If it were inlined, the compiler would
-// read v in `return v, store(Pick(…, &v, …))` before the store, unlike in the original.
+// Pick returns mutated if the mutant is switched on, and otherwise original.
+func Pick[T any](id int, original, mutated T, compare func() Level) T {
+	if On(id, compare) {
+		return mutated
+	}
+	return original
+}
+
+// Address is Pick for addresses. If it were inlined, `return v, store(Address(…, &v, …))` could read v before the
+// store, unlike the original.
 //
 //go:noinline
-func Pick[T any](id int, original, mutated T, compare func() Level) T {
+func Address[T any](id int, original, mutated *T, compare func() Level) *T {
 	if On(id, compare) {
 		return mutated
 	}

@@ -71,6 +71,9 @@ func IsAtLeast(a, b float64) bool { return a >= b }
 
 func Distance(a, b float64) float64 { return math.Dim(a, b) }
 
+// Bytes has two arrays to mix up.
+func Bytes(hash, other [4]byte) []byte { return hash[:] }
+
 type flag bool
 
 // Both has mutants that do not compile with their switches.
