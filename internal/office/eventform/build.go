@@ -150,7 +150,9 @@ func (f *Form) redraw(file eventfile.File) (eventfile.File, error) {
 		return file, nil
 	}
 	described := file.Describe()
-	plan := eventfile.DescribePlan(new(next.Plan()), next.Tiers)
+	seats := next.Plan()
+	seats.Allocations = nil // they have the indexes of the old order; described has them by label
+	plan := eventfile.DescribePlan(&seats, next.Tiers)
 	described.Sections = plan.Sections
 	described.Shapes = plan.Shapes
 	for i := range described.Tiers {
