@@ -289,18 +289,16 @@ func ShortName(typed string) string {
 	return strings.TrimSuffix(name[:min(len(name), bytesMax)], "-")
 }
 
-// priceColumns returns a price for each price type that the form has, saved or not.
+// priceColumns returns a price for each price type that the form has, saved or not. The first type keeps its column while
+// it is being removed, so that no other column changes its meaning: see promoteFirstType.
 func priceColumns(f *Form) []field {
 	all := []field{{key: "price", label: "Price", kind: price, width: 2, standIn: "0"}}
-	ids := slices.DeleteFunc(slices.Clone(f.rows["price_types"]), func(id string) bool {
-		return f.typed[rowName("price_types", id)+removeKey] != ""
-	})
-	for i, id := range ids[:min(len(ids), eventspec.PriceTypesMax)] {
+	for i, id := range f.rows["price_types"] {
 		row := rowName("price_types", id)
 		label := cmp.Or(f.typed[row+".name"], "New price type")
 		if i == 0 {
 			all[0].label = label
-		} else {
+		} else if f.typed[row+removeKey] == "" && len(all) <= eventspec.PriceTypesMax {
 			all = append(all, field{key: typePrices + id, label: label, kind: price, width: 2, example: "Same"})
 		}
 	}
