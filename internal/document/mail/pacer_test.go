@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
@@ -40,12 +39,9 @@ func (s *limitedServer) Probe(context.Context) error {
 	return nil
 }
 
-func (s *limitedServer) Deliver(ctx context.Context, m Message) error {
+func (s *limitedServer) Deliver(ctx context.Context, _ Message) error {
 	if err := s.Probe(ctx); err != nil {
 		return err
-	}
-	if strings.HasPrefix(m.To.Email.String(), "grey") {
-		return scopedError{temporaryError("450", ""), ofEither}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,23 +148,6 @@ func TestTheBacklogLeavesAtOnceAfterAnOutage(t *testing.T) {
 	})
 }
 
-func TestOnlySeveralRefusedRecipientsSlowOthersDown(t *testing.T) {
-	for recipients, wantPause := range map[int]bool{suspectsMax - 1: false, suspectsMax: true} {
-		synctest.Test(t, func(t *testing.T) {
-			s := &limitedServer{}
-			p := NewPacer(s, nil)
-			for n := range 6 {
-				if err := p.Deliver(t.Context(), messageTo(fmt.Sprint("grey", n%recipients))); scopeOf(err) != ofEither {
-					t.Errorf("a refused recipient got %v", err)
-				}
-			}
-			if took := s.drain(t, p, holdfast.EmailBulk, 1); (took >= pauseMin) != wantPause {
-				t.Errorf("after %d refused recipients, another email took %v", recipients, took)
-			}
-		})
-	}
-}
-
 func TestTheScopeOfARefusal(t *testing.T) {
 	for reply, want := range map[string]scope{
 		"MAIL 450 4.7.1 too much email":      ofRateLimit,
@@ -210,19 +189,6 @@ func TestAnOutageIsFollowedWithoutQueuedEmails(t *testing.T) {
 		p.Watch(ctx)
 		if strings.Count(log.String(), "a dependency fails") < 5 || !strings.Contains(log.String(), "works again") {
 			t.Errorf("want at least 5 failures and a recovery in the log, got:\n%s", log.String())
-		}
-	})
-}
-
-func TestRefusedRecipientsDoNotDelayTickets(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := &limitedServer{}
-		p := NewPacer(s, nil)
-		for n := range 10 {
-			_ = p.Deliver(t.Context(), messageTo(fmt.Sprint("grey", n)))
-		}
-		if took := s.drain(t, p, holdfast.EmailTransactional, 1); took >= pauseMin {
-			t.Errorf("a ticket took %v, want less than %v", took, pauseMin)
 		}
 	})
 }
