@@ -11,9 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // year stands in for the shards and for the provider, so that 70,000 runs of the real reconciler take seconds.
@@ -23,6 +26,7 @@ type year struct {
 	payments []payment.Payment // oldest first; the Ref is pi_ and the index
 	events   []yearEvent       // by id minus 1
 	reads    map[int64]int     // by day
+	pageSize int
 }
 
 type yearEvent struct {
@@ -53,8 +57,8 @@ func (y *year) List(_ context.Context, period payment.TimeRange, after payment.C
 	for _, p := range slices.Backward(y.payments[:end]) {
 		if p.Created.Before(period.From) {
 			break
-		} else if len(page.Payments) == 100 {
-			page.Next = payment.Cursor(page.Payments[99].Ref)
+		} else if len(page.Payments) == y.pageSize {
+			page.Next = payment.Cursor(page.Payments[y.pageSize-1].Ref)
 			break
 		}
 		page.Payments = append(page.Payments, p)
@@ -90,6 +94,25 @@ func (y *year) Orders(context.Context, holdfast.EventRef, ...client.ReadOption) 
 
 func (y *year) ReportRefunds(context.Context, client.RefundReport) error { return nil }
 
+// workerOn returns a worker that does not run, and whose provider and shards are a fake.
+func workerOn(t rapid.TB, fake interface {
+	payment.Provider
+	Cluster
+	books
+}) *Worker {
+	w, err := New(context.Background(), Config{Client: &client.Client{}, Provider: fake, Name: "w", Account: "acct"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.books = fake
+	w.executor.Cluster = fake
+	w.executor.FindPaidOrder = nil
+	w.limiter.accountID = func() string { return "" } // so it asks no cluster
+	w.identityByShard.set(1, holdfast.ClusterIdentity{Cluster: "main"})
+	w.executor.Owns = func(context.Context, holdfast.EventRef) (bool, error) { return true, nil }
+	return w
+}
+
 // sell adds an event with some paid orders. It leaves the memory after six hours.
 func (y *year) sell(orders int) {
 	e := yearEvent{offloadedAt: time.Now().Add(6 * time.Hour)}
@@ -112,23 +135,14 @@ func (y *year) sell(orders int) {
 func TestAYearStaysWithinTheAllowanceOfReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
-			events     = 5000
 			ordersEach = 5
 			runsPerDay = int(day / ReconcileEveryDefault)
 			busyRuns   = 365 * runsPerDay
 		)
-		y := &year{reads: map[int64]int{}}
-		w, err := New(t.Context(), Config{Client: &client.Client{}, Provider: y, Name: "w", Account: "acct"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer w.Close()
-		w.books = y
-		w.executor.Cluster = y
-		w.limiter.accountID = func() string { return "" } // so it asks no cluster
-		w.identityByShard.set(1, holdfast.ClusterIdentity{Cluster: "main"})
-		w.executor.Owns = func(context.Context, holdfast.EventRef) (bool, error) { return true, nil }
-		r := newReconciler(w)
+		events := soak.Pick(1000, 5000)
+		y := &year{reads: map[int64]int{}, pageSize: events / 50} // both forms have as many pages
+		r := newReconciler(workerOn(t, y))
+		defer r.Close()
 
 		sold := map[int64]int{}
 		firstDay := today()

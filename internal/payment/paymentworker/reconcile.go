@@ -61,7 +61,7 @@ const (
 
 // Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
 func (w *Worker) Reconcile(ctx context.Context, event holdfast.EventRef, options ReconcileOptions) (Report, error) {
-	event, err := w.cfg.Client.Locate(ctx, event)
+	event, err := w.books.Locate(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
@@ -79,6 +79,7 @@ func (w *Worker) Reconcile(ctx context.Context, event holdfast.EventRef, options
 
 // books is the part of the client with which reconciliation reads the shards.
 type books interface {
+	Locate(context.Context, holdfast.EventRef) (holdfast.EventRef, error)
 	FindEvents(context.Context, holdfast.EventFilter, ...client.ReadOption) ([]holdfast.EventSummary, error)
 	Payments(context.Context, holdfast.EventRef, ...client.ReadOption) (holdfast.EventPayments, error)
 	Orders(context.Context, holdfast.EventRef, ...client.ReadOption) iter.Seq2[holdfast.Order, error]
