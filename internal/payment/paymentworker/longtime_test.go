@@ -83,7 +83,7 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 // worker starts after the provider has forgotten the idempotency key. It must not repeat the operation, even if the
 // cluster's clock is hours ahead.
 func TestLostResponseIsNotRepeated(t *testing.T) {
-	for _, ahead := range []time.Duration{0, 10 * time.Hour} {
+	for _, ahead := range soak.Pick([]time.Duration{10 * time.Hour}, []time.Duration{0, 10 * time.Hour}) {
 		for _, step := range []string{"after capture", "after void", "after refund"} {
 			t.Run(step+" "+ahead.String(), func(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {

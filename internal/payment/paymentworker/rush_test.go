@@ -29,6 +29,7 @@ const (
 // More visitors wait than the provider's limits allow. The admission controller calls them, and they pay through two
 // frontends, each with its worker. The shop must come close to the limits, and no buyer who pays may lose the seats.
 func TestRushUsesTheProvidersLimits(t *testing.T) {
+	soak.Only(t)
 	ordinary := payment.RateLimits{}.WithDefaults()
 	testMode := payment.RateLimits{TotalPerSecond: payment.TotalLimitTestMode}.WithDefaults()
 	for name, c := range map[string]struct {
@@ -40,9 +41,6 @@ func TestRushUsesTheProvidersLimits(t *testing.T) {
 		"limits that are too high": {testMode, payment.RateLimits{TotalPerSecond: 40}, 0.75},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.real != ordinary {
-				soak.Only(t)
-			}
 			bank := sandbox.Config{ReadsPerSecond: c.real.ReadsPerSecond, WritesPerSecond: c.real.WritesPerSecond,
 				TotalPerSecond: c.real.TotalPerSecond,
 				Latency:        sandbox.Latency{Base: 100 * time.Millisecond, Mean: 100 * time.Millisecond},
