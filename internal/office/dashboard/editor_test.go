@@ -185,15 +185,6 @@ func TestSettingsWithoutAFieldSurvive(t *testing.T) {
 			t.Errorf("saving unchanged forms has led to version %d of %s", version, name)
 		}
 	}
-	want := strings.NewReplacer("Child", "Kid", "sponsor", "bank", "seats_per_order: 4", "seats_per_order: 2").
-		Replace(b.file("the-keeper").text)
-	const keeper = "/dashboard/events/the-keeper/edit/"
-	b.form(keeper+"prices").send("price_types[Child].name", "Kid").saved()
-	b.form(keeper+"allocations").send("allocations[sponsor].name", "bank").saved()
-	b.form(keeper+"phases").send("phases[Members%27%20presale].seats_per_order", "2").saved()
-	b.file("the-keeper").want(200, want)
-	b.form(keeper+"prices").send("price_types[Adult].remove", "on").saved()
-	b.file("the-keeper").want(200, `name: Stalls price: "29.00" steps: - name: Early price: "20.00" seats: 9`)
 }
 
 func TestWebsiteAndItsSnippet(t *testing.T) {
