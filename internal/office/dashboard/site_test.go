@@ -81,6 +81,14 @@ func (r *record) String() string {
 }
 
 func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newSiteAt(t, listener, changes...)
+}
+
+func newSiteAt(t *testing.T, listener net.Listener, changes ...func(*eventspec.Spec)) *site {
 	spec := eventspec.Spec{Name: "gala", Title: "Winter Gala", Organization: "acme", Currency: "eur",
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", AllowInvoices: true},
 		Tiers:        []eventspec.Tier{{Name: "stalls", PriceMinor: 25_00}},
@@ -99,9 +107,8 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test", "acct_sandbox"}}))
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	s.must(err)
 	s.url = "http://" + listener.Addr().String()
+	var err error
 	s.server, err = frontend.New(frontend.Config{Name: "f1", Client: s.client, Listener: listener, Secret: s.secrets,
 		PublicURL: s.url, Persons: s.vault, Email: &s.emails, Webhooks: webhook.Config{AllowPrivate: true},
 		Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),

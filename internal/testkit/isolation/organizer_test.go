@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
-	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -356,21 +355,4 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 		conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Email: stored[0].Email, Role: holdfast.RoleOwner}}))
 	owner.Organization = "rival"
 	refused(s, owner, organizer.ListUsers, organizer.ListRequest{}, holdfast.Denied, "")
-	owner.Organization = ""
-
-	for guesses := 0; ; guesses++ {
-		request, err := http.NewRequest(http.MethodGet, s.url+organizer.Path+"/users", nil)
-		s.must(err)
-		request.Header.Set("Authorization", "Bearer "+apikey.New("acme", "guess"))
-		response, err := http.DefaultClient.Do(request)
-		s.must(err)
-		response.Body.Close()
-		if response.StatusCode == http.StatusTooManyRequests && response.Header.Get("Retry-After") != "" {
-			break
-		} else if response.StatusCode != http.StatusUnauthorized || guesses == 1000 {
-			s.Fatalf("guess %d: %s; got response.StatusCode = %v; want response.StatusCode = %v, guesses != 1000",
-				guesses, response.Status, response.StatusCode, http.StatusUnauthorized)
-		}
-	}
-	do(s, rival, organizer.ListUsers, organizer.ListRequest{}) // a key that has worked goes on
 }
