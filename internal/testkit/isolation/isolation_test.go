@@ -52,7 +52,7 @@ func TestTenantsAreApart(t *testing.T) {
 	for _, name := range []string{"acme", "rival"} {
 		w.must(
 			admin.Of(w.client).PutOrganization(t.Context(), holdfast.Organization{Name: name, PaymentAccounts: []string{"acct_" + name},
-				Quotas: holdfast.Quotas{Images: 100}}),
+				Quotas: holdfast.Quotas{Images: 200}}),
 		)
 	}
 	tr := &trial{world: w, victim: w.tenant("acme"), eve: w.user("eve", "rival", holdfast.RoleOwner),
@@ -92,6 +92,8 @@ func TestTenantsAreApart(t *testing.T) {
 	tr.state = tr.stateSeenBy(owner)
 	tr.tryRoutes(own)
 	unchanged("a route")
+	tr.tryNamesInOperations()
+	unchanged("a name in a request")
 }
 
 // stateSeenBy returns all that the victim's owner can read.
@@ -425,7 +427,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 	}
 
 	// send sends a request that names the event of one tenant, and the other objects of another, in its path and its form.
-	send := func(session, pattern string, eventOf, objectsOf *tenant) (status int, body []byte) {
+	// form replaces fields of the form, and is the query too.
+	send := func(session, pattern string, eventOf, objectsOf *tenant, form ...url.Values) (status int, body []byte) {
 		values := url.Values{
 			"event":        {eventOf.spec.Name},
 			"organization": {objectsOf.spec.Organization},
@@ -464,6 +467,10 @@ func (tr *trial) tryRoutes(own *tenant) {
 			}
 			return values.Get(name)
 		})
+		for _, fields := range form {
+			maps.Copy(values, fields)
+			path += "?" + fields.Encode()
+		}
 		ctx, cancel := context.WithCancel(tr.Context())
 		defer cancel()
 		csrf := sha256.Sum256([]byte("csrf " + session))
@@ -491,9 +498,9 @@ func (tr *trial) tryRoutes(own *tenant) {
 		return response.StatusCode, body
 	}
 	// try waits out the rate limit of staff, whose answer says nothing about tenants.
-	try := func(session, pattern string, eventOf, objectsOf *tenant) (status int, body []byte) {
+	try := func(session, pattern string, eventOf, objectsOf *tenant, form ...url.Values) (status int, body []byte) {
 		for range 20 {
-			status, body = send(session, pattern, eventOf, objectsOf)
+			status, body = send(session, pattern, eventOf, objectsOf, form...)
 			if status != http.StatusTooManyRequests {
 				break
 			}
@@ -568,5 +575,19 @@ func (tr *trial) tryRoutes(own *tenant) {
 		if want, _ := try(max, pattern, own, nobody); ofObject && got != want {
 			tr.Errorf("%s answers %d for acme's objects, and %d for none", pattern, got, want)
 		}
+	}
+	for i, pattern := range server.Patterns() {
+		if !strings.Contains(pattern, " /dashboard/") || strings.Contains(pattern, "/api/") {
+			continue
+		}
+		name := fmt.Sprint("owner-", i) // each has a rate limit of their own
+		tr.hire(name, "rival", holdfast.RoleOwner)
+		session := signIn(name)
+		if strings.HasPrefix(pattern, "POST /dashboard/events/{event}") { // it may change the event for good
+			own = tr.tenant("rival")
+		}
+		tr.tryNamesInForm(pattern, own, func(form url.Values) (int, []byte) {
+			return try(session, pattern, own, own, form)
+		})
 	}
 }

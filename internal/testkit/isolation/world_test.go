@@ -72,10 +72,15 @@ func (w *world) program(role identity.Role) caller {
 	return caller{string(role), w.Context(), c}
 }
 
-// user gives a person a role, and returns a caller with a token for that organization.
-func (w *world) user(name, organization string, role holdfast.UserRole) caller {
+func (w *world) hire(name, organization string, role holdfast.UserRole) holdfast.User {
 	u := holdfast.User{Organization: organization, Email: name + "@example.org", Role: role}
 	w.must(conn.Of(w.client).SubmitToDirectory(w.Context(), &command.PutUser{User: u}))
+	return u
+}
+
+// user gives a person a role, and returns a caller with a token for that organization.
+func (w *world) user(name, organization string, role holdfast.UserRole) caller {
+	u := w.hire(name, organization, role)
 	token, _, err := w.frontend.SignUser(u)
 	w.must(err)
 	c := w.program(identity.Payment)
@@ -153,7 +158,7 @@ func (w *world) imaginary(organization string) *tenant {
 	name := fmt.Sprintf("%s-%d", organization, w.events)
 	t := &tenant{
 		buyer:     holdfast.BuyerID{1, byte(w.events)},
-		code:      eventspec.AccessCodeOf(name),
+		code:      eventspec.AccessCodeOf("code-" + name),
 		promo:     eventspec.PromoOf(name),
 		person:    person.Person{Name: "Buyer of " + name, Email: email.MustParse("buyer@" + name + ".example")},
 		invited:   email.MustParse("guest@" + name + ".example").AccessCode(),
@@ -262,6 +267,10 @@ func (w *world) tenant(name string) *tenant {
 		User: holdfast.User{Organization: name, Email: "invited@" + name + ".example", Role: holdfast.RoleViewer}})
 	do(&command.PutVenue{Organization: name, Slug: "barn", Venue: eventspec.Venue{Name: "Barn of " + name}, TimeZone: "UTC"})
 	do(&command.PutSeatingPlan{Organization: name, Slug: "barn", Plan: organization.NewSavedPlan("Seated", &t.spec)})
+	do(&command.PutVenue{Organization: name, Slug: t.names()["venue"],
+		Venue: eventspec.Venue{Name: "Barn of " + name}, TimeZone: "UTC"})
+	do(&command.PutSeatingPlan{Organization: name, Slug: t.names()["venue"],
+		Plan: organization.NewSavedPlan(t.names()["plan"], &t.spec)})
 	do(&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 		Webhook: organization.Webhook{ID: "wh_" + name, URL: "https://hooks." + name + ".invalid"}})
 	do(&command.PutPaymentAccount{Keys: organization.EncryptedSecret{1}, Account: organization.PaymentAccount{
