@@ -210,8 +210,8 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot uint32, c *command.EnterB
 	}
 	w := &c.Wish
 	count := uint32(w.TicketCount())
-	isFull := slot == 0 && b.entries.Len() >= m.limit(holdfast.BallotEntriesMax) ||
-		len(b.sections)+b.newSections(w) > holdfast.BallotSectionsMax ||
+	isFull := slot == 0 && b.entries.Len() >= m.state.limits.BallotEntriesMax ||
+		len(b.sections)+b.newSections(w) > m.state.limits.BallotSectionsMax ||
 		b.entries.Len() == 0 && len(e.ballots) >= ballotsPerEventMax
 	switch {
 	case !m.isPossibleWish(e, b, w):
@@ -541,6 +541,8 @@ func (m *Machine) usesBallot(e *event) bool {
 }
 
 // hasBusyBallot reports whether the event stores a ballot that still has work to do, or is too large for an export.
-func (e *event) hasBusyBallot() bool {
-	return slices.ContainsFunc(e.ballots, func(b *ballot) bool { return !b.isFinished() || b.entries.Len() > migrationRecordsMax })
+func (m *Machine) hasBusyBallot(e *event) bool {
+	return slices.ContainsFunc(e.ballots, func(b *ballot) bool {
+		return !b.isFinished() || b.entries.Len() > m.state.limits.MigrationRecordsMax
+	})
 }

@@ -90,7 +90,7 @@ func (m *Machine) continueBallots() {
 	case b.state == holdfast.BallotDrawing:
 		m.continueDraw(b)
 	default:
-		m.continueOffers(b, ballotStepsMax)
+		m.continueOffers(b, m.state.limits.BallotStepsMax)
 		m.emailLosers(b)
 		m.continueReminders(b)
 	}
@@ -138,7 +138,7 @@ func (m *Machine) continueSeal(b *ballot) {
 		dates[i] = date.inPhaseAt(b.lastEntryMs()) // if the seal is late, a date can be in its next phase
 	}
 	steps := 0
-	for len(b.seatingPlans) < len(dates) && steps < ballotStepsMax {
+	for len(b.seatingPlans) < len(dates) && steps < m.state.limits.BallotStepsMax {
 		date := dates[len(b.seatingPlans)]
 		seatingPlan := &event{spec: date.spec, termsVersion: date.termsVersion}
 		seatingPlan.units = date.units.Sealed(date.spec.EndedTiers(b.lastEntryMs()))
@@ -151,7 +151,8 @@ func (m *Machine) continueSeal(b *ballot) {
 	}
 	lines := newEntryLines(b)
 	banSteps := m.banSteps(dates[0])
-	for len(b.seatingPlans) == len(dates) && int(b.next.seal) < b.entries.Slots() && steps < ballotStepsMax {
+	hasPlans := len(b.seatingPlans) == len(dates)
+	for hasPlans && int(b.next.seal) < b.entries.Slots() && steps < m.state.limits.BallotStepsMax {
 		b.next.seal++
 		steps += entrySteps
 		if slot := b.next.seal; b.entries.Has(slot) {
@@ -260,7 +261,7 @@ func (m *Machine) continueDraw(b *ballot) {
 	}
 	seed := b.seed()
 	count := uint32(b.order.Len())
-	for b.next.draw < count && search.steps < ballotStepsMax {
+	for b.next.draw < count && search.steps < m.state.limits.BallotStepsMax {
 		search.steps += entrySteps
 		if !b.shuffleStep(&seed) {
 			continue
@@ -288,7 +289,7 @@ func (m *Machine) continueDraw(b *ballot) {
 
 // mayEmailLosers reports whether entries without seats are still to be told so, and the outbox has room for their emails.
 func (m *Machine) mayEmailLosers(b *ballot) bool {
-	return int(b.next.mail) < b.emailsEnd() && m.event(b.host).lostEmailCount < lostEmailsMax
+	return int(b.next.mail) < b.emailsEnd() && m.event(b.host).lostEmailCount < m.state.limits.LostEmailsMax
 }
 
 // emailsEnd returns where ballotCursors.email ends, or 0 while the ballot has no result. An abandoned ballot has no order, so its
@@ -312,7 +313,7 @@ func (m *Machine) countLostEmail(effect *effectRecord, change int) {
 
 // emailLosers tells the next entries that are still waiting that they have won no seats.
 func (m *Machine) emailLosers(b *ballot) {
-	for steps := 0; m.mayEmailLosers(b) && steps < ballotStepsMax; steps += entrySteps {
+	for steps := 0; m.mayEmailLosers(b) && steps < m.state.limits.BallotStepsMax; steps += entrySteps {
 		slot := b.next.mail + 1
 		if b.state == holdfast.BallotDecided {
 			slot = *b.order.At(b.next.mail)
@@ -336,7 +337,7 @@ func (b *ballot) isReminding() bool {
 
 // continueReminders emails the next entrants whose seats are held and not paid, at the pace of the offers' emails.
 func (m *Machine) continueReminders(b *ballot) {
-	for steps := 0; b.isReminding() && steps < ballotStepsMax; b.next.remind++ {
+	for steps := 0; b.isReminding() && steps < m.state.limits.BallotStepsMax; b.next.remind++ {
 		steps += entrySteps
 		if entry := b.entries.At(*b.order.At(b.next.remind)); m.unpaidOfferOf(entry) != 0 {
 			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotReminder, Offer: entry.ID,
@@ -348,7 +349,7 @@ func (m *Machine) continueReminders(b *ballot) {
 
 // eraseEntrants deletes the next addresses of a ballot that has ended. Frontends then destroy their keys.
 func (m *Machine) eraseEntrants(b *ballot) {
-	for steps := 0; !b.isFinished() && steps < ballotStepsMax; steps += 2 * entrySteps {
+	for steps := 0; !b.isFinished() && steps < m.state.limits.BallotStepsMax; steps += 2 * entrySteps {
 		b.next.erase++
 		if b.entries.Has(b.next.erase) {
 			b.erasePerson(b.next.erase)

@@ -129,7 +129,7 @@ func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	_, isStored := e.Review.searchDecision(c.Group())
-	if !isStored && c.Decision != holdfast.Undecided && len(e.Review.Decisions) >= m.limit(holdfast.DecisionsMax) {
+	if !isStored && c.Decision != holdfast.Undecided && len(e.Review.Decisions) >= m.state.limits.DecisionsMax {
 		return holdfast.DecisionsFull
 	}
 	m.dropDecision(e, c.Group())

@@ -153,7 +153,7 @@ func answerReview(sv *StateView, c *query.Call, q query.ReviewRequest) (holdfast
 	byScore := func(a, b holdfast.ReviewedGroup) int { return cmp.Or(b.Score-a.Score, a.Group.Compare(b.Group)) }
 	slices.SortFunc(undecided, byScore)
 	slices.SortFunc(decided, byScore)
-	review.Groups = slices.Concat(undecided[:min(len(undecided), holdfast.ReviewGroupsMax)], decided)
+	review.Groups = slices.Concat(undecided[:min(len(undecided), s.limits.ReviewGroupsMax)], decided)
 	if !q.Group.Trait.IsZero() {
 		s.addMembers(e, &review)
 	}
@@ -233,7 +233,7 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 				g.RefundMinor += s.planRefund(s.holds.At(o.Hold).Order, tickets, 0, false).owed
 			}
 		}
-		if len(review.Members) < holdfast.ReviewMembersMax {
+		if len(review.Members) < s.limits.ReviewMembersMax {
 			review.Members = append(review.Members, member)
 		}
 	})

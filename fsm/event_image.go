@@ -29,7 +29,7 @@ const imagesInMemoryFactor = 8
 
 // hasRoomForImage reports whether the shard takes a new image. That of a reloaded event needs no room.
 func (m *Machine) hasRoomForImage() bool {
-	return m.imagesInUse() < m.imagesMax() && m.state.images.Len() < imagesInMemoryFactor*m.imagesMax()
+	return m.imagesInUse() < m.state.limits.ImagesMax && m.state.images.Len() < imagesInMemoryFactor*m.state.limits.ImagesMax
 }
 
 // imagesInUse counts the different images of the events that are not finished.

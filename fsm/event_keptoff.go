@@ -158,9 +158,9 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 			}
 		}
 	}
-	if len(names)+len(e.KeptOff.RemovedBlocks) > keptOffMax {
+	if most := m.state.limits.KeptOffMax; len(names)+len(e.KeptOff.RemovedBlocks) > most {
 		return e.refuse(c,
-			invalid("seats", "at most %d seats can be allocated like this: add them to the event file", keptOffMax))
+			invalid("seats", "at most %d seats can be allocated like this: add them to the event file", most))
 	}
 	// keepAllocated numbers the seats in the same way, and so writes the same spans when the old file is applied.
 	fresh := e.spec.FreshLayout()

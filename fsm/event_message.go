@@ -52,7 +52,7 @@ func (m *Machine) emailHoldersOfEvent(e *event, c *command.EmailHolders) holdfas
 		return e.refuse(c, conflict("event", "the event is cancelled, so there are no ticket holders"))
 	case len(e.orders) == 0:
 		return e.refuse(c, conflict("event", "the event has no orders, so there are no ticket holders"))
-	case len(all) >= holdfast.MessagesPerEventMax:
+	case len(all) >= m.state.limits.MessagesPerEventMax:
 		return e.refuse(c, conflict("event", "its holders have had %d emails, which is the limit for one date", len(all)))
 	case len(recent) >= holdfast.MessagesPerDayMax:
 		const hourMs = 3_600_000
@@ -106,7 +106,7 @@ func (m *Machine) emailMessage(e *event, order uint32) {
 		}
 	}
 	for address, friend := range m.state.holdersOf(m.state.orders.At(order)) {
-		if e.emailed[address] || len(e.Notices.Emailed) >= emailedBytesMax {
+		if e.emailed[address] || len(e.Notices.Emailed) >= m.state.limits.EmailedBytesMax {
 			continue
 		}
 		e.emailed[address] = true

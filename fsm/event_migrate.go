@@ -59,7 +59,8 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 	records := 0
 	for _, date := range dates {
 		records += int(date.holdCount) + len(date.orders)
-		if date.saleState == holdfast.SaleOpen || records > migrationRecordsMax || m.hasRefundEffects(date) || date.hasBusyBallot() {
+		if date.saleState == holdfast.SaleOpen || records > m.state.limits.MigrationRecordsMax ||
+			m.hasRefundEffects(date) || m.hasBusyBallot(date) {
 			return holdfast.EventNotMigratable
 		}
 	}
@@ -167,7 +168,7 @@ func (m *Machine) receivePart(migration migrations.Migration, c *command.Migrate
 
 // importEvent checks the received event and adds it to the shard.
 func (m *Machine) importEvent(migration migrations.Migration) holdfast.Outcome {
-	from, err := Restore(Config{Shard: m.shard}, bytes.NewReader(migration.Data))
+	from, err := Restore(Config{Shard: m.shard, Limits: m.state.limits}, bytes.NewReader(migration.Data))
 	switch {
 	case err != nil,
 		!m.isExportOf(migration, from),
@@ -207,8 +208,8 @@ func (m *Machine) isExportOf(migration migrations.Migration, from *Machine) bool
 
 // canImport reports whether the shard has room for the events, images and migrations of an export.
 func (m *Machine) canImport(from *Machine) bool {
-	return m.CanImportEvent() && len(m.state.events)+len(from.state.events) <= m.limit(holdfast.EventsInMemoryMax) &&
-		m.state.images.Len()+from.state.images.Len() <= imagesInMemoryFactor*m.imagesMax() &&
+	return m.CanImportEvent() && len(m.state.events)+len(from.state.events) <= m.state.limits.EventsInMemoryMax &&
+		m.state.images.Len()+from.state.images.Len() <= imagesInMemoryFactor*m.state.limits.ImagesMax &&
 		len(m.state.migrations)+len(from.state.migrations) <= migrations.Max
 }
 
@@ -289,7 +290,7 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 
 // CanImportEvent reports whether the shard has room for one more event and one more image.
 func (m *Machine) CanImportEvent() bool {
-	return len(m.state.events) < m.limit(holdfast.EventsInMemoryMax) && m.hasRoomForImage()
+	return len(m.state.events) < m.state.limits.EventsInMemoryMax && m.hasRoomForImage()
 }
 
 // Migrations returns the latest migration of each event that has migrated to or from this shard.
@@ -351,6 +352,7 @@ func (m *Machine) refuseIfMigrated(cmd []byte) (refused bool) {
 // withoutEvents returns a new state with only those shard-wide fields of s that an export needs.
 func (s *state) withoutEvents() state {
 	return state{
+		limits:          s.limits,
 		index:           s.index,
 		clock:           s.clock,
 		wallMs:          s.wallMs,

@@ -75,7 +75,7 @@ func migrate(from, to *shard) holdfast.Outcome {
 }
 
 func (s *shard) restoredCopy() *Machine {
-	m, err := Restore(Config{Shard: s.m.shard}, bytes.NewReader(snapshot(s, s.m)))
+	m, err := Restore(Config{Shard: s.m.shard, Limits: s.m.state.limits}, bytes.NewReader(snapshot(s, s.m)))
 	if err != nil {
 		s.Fatal(err)
 	}

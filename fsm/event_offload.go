@@ -163,7 +163,8 @@ func (e *event) isFinished() bool {
 // mustStayInMemory reports whether a finished event is too large for an export, or has pending work: a hold, an effect,
 // a deadline of an unpaid order, or an open dispute. It takes time in proportion to the event's orders.
 func (m *Machine) mustStayInMemory(e *event) bool {
-	if e.holdCount > 0 || len(e.orders) > migrationRecordsMax || e.orderSweeps.running() || !e.effects.Empty() || e.hasBusyBallot() {
+	if e.holdCount > 0 || len(e.orders) > m.state.limits.MigrationRecordsMax ||
+		e.orderSweeps.running() || !e.effects.Empty() || m.hasBusyBallot(e) {
 		return true
 	}
 	for _, o := range m.state.ordersOf(e) {
@@ -207,7 +208,7 @@ func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
 		}
 	}
 	crowded := len(finished) > finishedInMemory || units > finishedUnitsInMemory ||
-		m.state.images.Len()-m.imagesInUse() > m.imagesMax()
+		m.state.images.Len()-m.imagesInUse() > m.state.limits.ImagesMax
 	if crowded {
 		afterMs = min(afterMs, crowdedStayMs)
 	}
@@ -294,6 +295,7 @@ func (c *ColdEvent) Open(shard holdfast.ShardID, export []byte) (*Machine, error
 
 // SharedView has the parts of a shard's state that reads of an offloaded event show, but that its export lacks.
 type SharedView struct {
+	limits             *holdfast.ShardLimits
 	wallMs             int64
 	restoreEpoch       holdfast.RestoreEpoch
 	pausedAfterRestore bool
@@ -304,6 +306,7 @@ type SharedView struct {
 // SharedView returns a value that later entries do not change.
 func (m *Machine) SharedView() SharedView {
 	return SharedView{
+		m.state.limits,
 		m.state.wallMs,
 		m.state.restoreEpoch,
 		m.state.pausedAfterRestore,
@@ -315,6 +318,7 @@ func (m *Machine) SharedView() SharedView {
 // ShareView brings a machine from ColdEvent.Open up to date with its shard.
 func (m *Machine) ShareView(v SharedView) {
 	s := &m.state
+	s.limits = v.limits
 	s.wallMs = v.wallMs
 	s.restoreEpoch = v.restoreEpoch
 	s.pausedAfterRestore = v.pausedAfterRestore

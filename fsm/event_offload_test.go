@@ -36,7 +36,9 @@ func (s *shard) reload(id holdfast.EventID) {
 }
 
 func TestOffloadedEventMakesRoomAndReturnsToAFullShard(t *testing.T) {
-	s := &shard{TB: t, m: New(Config{Shard: 3, TablesMax: 2})}
+	limits := DefaultLimits()
+	limits.EventsInMemoryMax = 2
+	s := &shard{TB: t, m: New(Config{Shard: 3, Limits: limits})}
 	s.entry(1000)
 	s.must(holdfast.OK, putSmall(1))
 	s.must(holdfast.OK, putSmall(2))

@@ -274,9 +274,9 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 				"reseat or refund them first, or keep these seats").naming(u.removal.Taken)
 		}
 	}
-	if len(u.keptOff.allocated)+len(e.KeptOff.RemovedBlocks)+len(u.removal.LostBlocks) > keptOffMax {
+	if len(u.keptOff.allocated)+len(e.KeptOff.RemovedBlocks)+len(u.removal.LostBlocks) > m.state.limits.KeptOffMax {
 		return conflict("sections", "the event can remember only %d seats that are kept off sale: "+
-			"unblock the seats before you remove them", keptOffMax)
+			"unblock the seats before you remove them", m.state.limits.KeptOffMax)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
 		slices.ContainsFunc(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) >= e.units.Len() }):
 		return holdfast.SelectionInvalid
-	case m.state.accessCodes.Len(e.index)+len(slices.DeleteFunc(slices.Clone(c.Codes), exists)) > m.limit(holdfast.CodesPerEventMax),
+	case m.state.accessCodes.Len(e.index)+len(slices.DeleteFunc(slices.Clone(c.Codes), exists)) > m.state.limits.CodesPerEventMax,
 		!m.state.accessCodes.Put(e.index, c.CodeTerms, c.Codes):
 		return holdfast.CodesFull
 	}

@@ -1,11 +1,8 @@
 package fsm
 
 import (
-	"cmp"
-
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/internal/images"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/changelog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -14,18 +11,10 @@ import (
 
 // Config has the settings of a machine. They must be the same on every replica of the shard.
 type Config struct {
-	Shard       holdfast.ShardID // the shard's number, which is reported in command results
-	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
-	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events in memory, and the most
-	// access codes, join batches, waitlist entries and scans of unknown tickets of an event. The shard stores one
-	// image fewer, and four times as many scans of an event. Use 2 or more.
-	TablesMax int
+	Shard holdfast.ShardID // the shard's number, which is reported in command results
+	// Limits is nil, except in tests. They lower some of DefaultLimits, and do not change them afterwards.
+	Limits *holdfast.ShardLimits
 }
-
-// limit returns the size of a table that normally has room for n records.
-func (m *Machine) limit(n int) int { return cmp.Or(m.tablesMax, n) }
-
-func (m *Machine) imagesMax() int { return m.limit(images.Max+1) - 1 }
 
 // OutcomesMaxDefault is the default size of the deduplication table. The Go client's command ids expire after 30 s, so
 // this size allows a sustained 260,000 commands a second, and short peaks above that. While the table is full, the
@@ -35,7 +24,6 @@ const OutcomesMaxDefault = 8_000_000
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
 // another goroutine.
 type Machine struct {
-	tablesMax int // see Config
 	shard     holdfast.ShardID
 	offloaded bool // the machine has only an offloaded event: see ColdEvent.Open
 

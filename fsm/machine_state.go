@@ -26,6 +26,8 @@ import (
 // Its tables are copy-on-write, so snapshots and long reads do not block Apply. Machine's indexes and timers are
 // derived from it.
 type state struct {
+	limits *holdfast.ShardLimits // from Config, not from the snapshot
+
 	index  uint64         // log index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
@@ -187,7 +189,7 @@ type orderRecord struct {
 	Receipt  uint32 // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
 	Person   uint32 // slot in state.persons of the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
-	Cashier  uint16            // who sold the order: see event.cashierNumber
+	Cashier  uint16            // who sold the order: see state.cashierNumber
 	Kind     holdfast.SaleKind // how it was paid
 	RefBytes uint8             // length of Ref
 	State    holdfast.OrderState

@@ -361,7 +361,9 @@ func TestFloodOfKeysStopsNoSale(t *testing.T) {
 }
 
 func TestFullDedupTableRefusesCommands(t *testing.T) {
-	s := &shard{TB: t, m: New(Config{OutcomesMax: 2})}
+	limits := DefaultLimits()
+	limits.OutcomesMax = 2
+	s := &shard{TB: t, m: New(Config{Limits: limits})}
 	put := &command.PutEvent{Spec: hall()}
 	s.must(holdfast.OK, put)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})

@@ -9,17 +9,17 @@ func (m *Machine) Usage() []holdfast.Usage {
 	}
 	shard := m.shard.String()
 	all := []holdfast.Usage{
-		usage("events_in_memory", shard, len(m.state.events), m.limit(holdfast.EventsInMemoryMax)),
-		usage("images", shard, m.imagesInUse(), m.imagesMax()),
-		usage("images_in_memory", shard, m.state.images.Len(), imagesInMemoryFactor*m.imagesMax()),
+		usage("events_in_memory", shard, len(m.state.events), m.state.limits.EventsInMemoryMax),
+		usage("images", shard, m.imagesInUse(), m.state.limits.ImagesMax),
+		usage("images_in_memory", shard, m.state.images.Len(), imagesInMemoryFactor*m.state.limits.ImagesMax),
 	}
 	for _, e := range m.state.events {
 		if e.isFinished() {
 			continue
 		}
 		for _, u := range []holdfast.Usage{
-			usage("access_codes", e.spec.Name, m.state.accessCodes.Len(e.index), m.limit(holdfast.CodesPerEventMax)),
-			usage("waitlist", e.spec.Name, len(e.waitlist), m.limit(holdfast.WaitlistMax)),
+			usage("access_codes", e.spec.Name, m.state.accessCodes.Len(e.index), m.state.limits.CodesPerEventMax),
+			usage("waitlist", e.spec.Name, len(e.waitlist), m.state.limits.WaitlistMax),
 		} {
 			if u.IsNotable() {
 				all = append(all, u)
@@ -27,7 +27,7 @@ func (m *Machine) Usage() []holdfast.Usage {
 		}
 	}
 	for _, b := range m.ballots {
-		u := usage("ballot_entries", m.event(b.host).spec.Name, b.entries.Len(), m.limit(holdfast.BallotEntriesMax))
+		u := usage("ballot_entries", m.event(b.host).spec.Name, b.entries.Len(), m.state.limits.BallotEntriesMax)
 		if b.state == holdfast.BallotOpen && u.IsNotable() {
 			all = append(all, u)
 		}

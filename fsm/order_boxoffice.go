@@ -160,9 +160,9 @@ var complimentary = eventspec.Promo{Bps: eventspec.BpsMax}
 const cashiersMax = 1000
 
 // cashierNumber returns the number under which the event's orders name an author, from 1, or 0 for none.
-func (e *event) cashierNumber(author string) uint16 {
+func (s *state) cashierNumber(e *event, author string) uint16 {
 	i := slices.Index(e.Cashiers, author)
-	if i < 0 && author != "" && len(e.Cashiers) < cashiersMax {
+	if i < 0 && author != "" && len(e.Cashiers) < s.limits.CashiersMax {
 		i = len(e.Cashiers)
 		e.Cashiers = append(slices.Clip(e.Cashiers), strings.Clone(author))
 	}

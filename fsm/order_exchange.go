@@ -153,7 +153,7 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 			return holdfast.TicketUsed
 		}
 	}
-	if tickets&s.transferred(&details) != 0 || len(s.linksOf(o)) >= holdfast.LinksPerOrderMax {
+	if tickets&s.transferred(&details) != 0 || len(s.linksOf(o)) >= s.limits.LinksPerOrderMax {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK
@@ -407,7 +407,7 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	o := m.state.orders.At(r.order)
 	from := m.state.eventOf(o)
 	if r.tickets != 0 && (!from.spec.Exchanges.IsOpen(from.spec, m.state.wallMs) || !e.spec.Exchanges.Enabled) ||
-		m.state.detailsOf(o).ChangeHolds >= holdfast.ChangeHoldsMax || m.findBuyer(e, buyer) != 0 {
+		int(m.state.detailsOf(o).ChangeHolds) >= m.state.limits.ChangeHoldsMax || m.findBuyer(e, buyer) != 0 {
 		return r, holdfast.ChangeNotAllowed
 	}
 	if r.tickets != 0 && asksMoreOfBuyers(&e.spec.Queue, &from.spec.Queue) {
@@ -583,7 +583,7 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	details.TicketVersion = old.TicketVersion // whoever has lost the purchase to a new address does not get it back
 	var cashier uint16
 	if plan.byStaff {
-		cashier = e.cashierNumber(m.author)
+		cashier = m.state.cashierNumber(e, m.author)
 	}
 	if plan.tickets != 0 {
 		m.endExchangedTickets(plan)

@@ -19,7 +19,7 @@ type historyRecord struct {
 	Tickets           ticketSet
 	From, To          holdfast.SeatIndex
 	Older             uint32 // slot in state.history of the order's previous record; 0: none
-	Author            uint16 // see event.cashierNumber
+	Author            uint16 // see state.cashierNumber
 	Kind              holdfast.HistoryKind
 	Detail            uint8 // a LedgerEntryKind for HistoryBooked, and otherwise a NotificationReason
 }
@@ -40,7 +40,7 @@ func (m *Machine) addHistory(order uint32, x historyRecord) {
 	}
 	o := s.orders.At(order)
 	x.AtMs = s.wallMs
-	x.Author = s.events[s.holds.At(o.Hold).Event].cashierNumber(m.auditedAuthor)
+	x.Author = s.cashierNumber(s.eventOf(o), m.auditedAuthor)
 	details := s.orderDetails.Edit(o.Details)
 	s.appendHistory(details, x)
 	if details.HistoryCount > holdfast.HistoryMax {

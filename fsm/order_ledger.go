@@ -294,7 +294,7 @@ func (s *state) appendEntry(details *orderDetails, entry entryRecord) {
 
 // isLedgerFull reports whether an order's ledger has holdfast.LedgerEntriesMax entries, including the first sale.
 func (s *state) isLedgerFull(o *orderRecord) bool {
-	return s.detailsOf(o).EntryCount+1 >= holdfast.LedgerEntriesMax
+	return int(s.detailsOf(o).EntryCount)+1 >= s.limits.LedgerEntriesMax
 }
 
 // entriesOf returns the entry records of an order, oldest first.

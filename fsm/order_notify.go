@@ -160,7 +160,7 @@ const subscribersMax = holdfast.OrganizationsMax + 1
 // subscribe notes that an organization, or the operator, has a webhook.
 func (m *Machine) subscribe(c *command.Subscribe) holdfast.Outcome {
 	all := m.state.subscribers
-	if len(all) == subscribersMax { // only invented names get here: serve everyone
+	if len(all) == m.state.limits.SubscribersMax { // only invented names get here: serve everyone
 		m.state.subscribers = []string{""}
 	} else if at, found := slices.BinarySearch(all, c.Organization); !found {
 		m.state.subscribers = slices.Insert(slices.Clip(all), at, c.Organization)

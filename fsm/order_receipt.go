@@ -127,7 +127,7 @@ func (s *state) nextReceipt(e *event) uint32 {
 	if next.Epoch != last.Epoch {
 		next.SeriesAfter = next.First - 1
 	}
-	if len(all) == 0 || len(all) < letterheadsMax && (next.Epoch != last.Epoch || !next.showsSame(*last)) {
+	if len(all) == 0 || len(all) < s.limits.LetterheadsMax && (next.Epoch != last.Epoch || !next.showsSame(*last)) {
 		e.Receipts.Letterheads = append(slices.Clip(all), next)
 	}
 	e.letterheadVersion = e.version

@@ -68,12 +68,12 @@ func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, 
 // orderSweepMayContinue reports whether more buyers can be notified of a change of the event now.
 // This work pauses while the event has too many due effects in the outbox. It never pauses for an event without a
 // payment provider, because there may be no worker that executes such an event's effects.
-func (e *event) orderSweepMayContinue() bool {
+func (m *Machine) orderSweepMayContinue(e *event) bool {
 	backlog := e.dueEffectCount
 	if e.orderSweeps.refunding() { // refunds must not wait for a slow email server
 		backlog -= e.dueEmailCount
 	}
-	return e.orderSweeps.running() && (backlog < orderSweepBacklogMax || !e.paymentRules.Enabled())
+	return e.orderSweeps.running() && (backlog < m.state.limits.OrderSweepBacklogMax || !e.paymentRules.Enabled())
 }
 
 // continueOrderSweeps processes the next batch of orders of all running sweeps.
@@ -84,10 +84,13 @@ func (m *Machine) continueOrderSweeps() {
 	m.orderSweepRunning = false
 	changed := 0
 	scanned := 0
+	hasBudget := func() bool {
+		return changed < m.state.limits.OrderSweepChangesMax && scanned < m.state.limits.OrderSweepScansMax
+	}
 	for _, e := range m.state.events {
 		for i, reason := range sweepReasons {
 			a := &e.orderSweeps[i]
-			for ; a.running() && e.orderSweepMayContinue() && changed < orderSweepChangesMax && scanned < orderSweepScansMax; a.next++ {
+			for ; a.running() && m.orderSweepMayContinue(e) && hasBudget(); a.next++ {
 				scanned++
 				if m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next, reason) {
 					changed++

@@ -15,7 +15,7 @@ import (
 // says all that it would.
 type manualPayment struct {
 	AtMs, AmountMinor int64
-	Cashier           uint16 // see event.cashierNumber
+	Cashier           uint16 // see state.cashierNumber
 	Corrects          uint16
 	Method            holdfast.PaymentMethod
 	Reference         reference
@@ -121,7 +121,7 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 	switch currency, _ := m.event(c.Event).spec.Currency.Rule(); {
 	case paid > due, paid < due && paid%currency.ChargeStep != 0:
 		return holdfast.AmountMismatch
-	case paid < due && len(m.state.paymentsFor(o, new(m.state.detailsOf(o)))) >= holdfast.PaymentsPerOrderMax:
+	case paid < due && len(m.state.paymentsFor(o, new(m.state.detailsOf(o)))) >= m.state.limits.PaymentsPerOrderMax:
 		return holdfast.LedgerFull
 	}
 	m.addManualPayment(order, manualPayment{AmountMinor: paid, Method: cmp.Or(c.Method, holdfast.ByBankTransfer),
@@ -139,7 +139,7 @@ func (m *Machine) addManualPayment(order uint32, p manualPayment) {
 	o := m.state.orders.At(order)
 	e := m.state.eventOf(o)
 	p.AtMs = m.state.wallMs
-	p.Cashier = e.cashierNumber(m.author)
+	p.Cashier = m.state.cashierNumber(e, m.author)
 	indexCashReport(&m.state.orderIndex, e, o.Kind, p.AtMs)
 	m.state.manualPayments.Append(&m.editDetails(order).Payments, p)
 	m.updateAttention(order)
@@ -164,7 +164,7 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 	switch {
 	case wrong.Method == c.Method:
 		return holdfast.OK
-	case len(all)+2 > holdfast.PaymentsPerOrderMax:
+	case len(all)+2 > m.state.limits.PaymentsPerOrderMax:
 		return holdfast.LedgerFull
 	}
 	m.addManualPayment(order, manualPayment{AmountMinor: -wrong.AmountMinor, Method: wrong.Method, Corrects: c.Payment})

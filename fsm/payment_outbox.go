@@ -197,7 +197,7 @@ func accountGroup(account string) uint32 { return uint32(container.Hash(0, []byt
 // dead-lettered for an operator to handle.
 func (m *Machine) retryLater(slot uint32, code string) {
 	m.recordTry(slot, code)
-	if m.state.effects.At(slot).Tries >= effectTriesMax {
+	if int(m.state.effects.At(slot).Tries) >= m.state.limits.EffectTriesMax {
 		m.giveUp(slot)
 		return
 	}

@@ -222,7 +222,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
 	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, EmailHash: c.EmailHash}
 	if c.SaleKind.ByStaff() {
-		o.Cashier = e.cashierNumber(m.author)
+		o.Cashier = m.state.cashierNumber(e, m.author)
 		details.Invoiced = c.InvoiceOpen && details.Quote.TotalMinor > 0
 	} else {
 		details.Traits = m.traitsOfBuyer(e, h.ID, c.Traits)

@@ -84,8 +84,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		batch.Root = draw.Root(newVisitors)
 		networks = networksOf(c, newVisitors)
 	}
-	if q.batches.Len() >= m.limit(holdfast.JoinBatchesMax) ||
-		q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
+	if q.batches.Len() >= m.state.limits.JoinBatchesMax ||
+		q.listedJoins.Len()+len(newVisitors) > m.state.limits.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if e.audience == eventspec.ForCodes && len(c.Codes) == 0 {
@@ -94,7 +94,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 
 	q.listedJoins.Add(batch.Base, newVisitors, networks)
 	for i, network := range networks {
-		q.networks.addEntry(network, batch.Base+holdfast.QueueNumber(i))
+		q.networks.addEntry(network, batch.Base+holdfast.QueueNumber(i), m.state.limits.QueueNetworksMax)
 	}
 	for i, code := range codes {
 		q.listedJoins.SetCode(newVisitors[i], code)

@@ -41,9 +41,9 @@ func (t *networkTable) freeze(pin *container.Pin) networkTable {
 func (t *networkTable) count() uint32 { return uint32(t.records.Len()) }
 
 // addEntry counts a new entry. It ignores one without a network, and one of a new network while the table is full.
-func (t *networkTable) addEntry(network holdfast.Trait, number holdfast.QueueNumber) {
+func (t *networkTable) addEntry(network holdfast.Trait, number holdfast.QueueNumber, networksMax int) {
 	index, isKnown := t.indexOf[network]
-	if network.IsZero() || !isKnown && t.count() == holdfast.QueueNetworksMax {
+	if network.IsZero() || !isKnown && t.records.Len() == networksMax {
 		return
 	}
 	if !isKnown {

@@ -181,7 +181,8 @@ func (m *Machine) setAccount(c *command.SetAccount) holdfast.Outcome {
 	case c.Connected:
 		s.disconnected = slices.Concat(s.disconnected[:at], s.disconnected[at+1:])
 	default:
-		s.disconnected = slices.Concat(s.disconnected[max(len(s.disconnected)+1-disconnectedMax, 0):], []string{c.Account})
+		forgotten := max(len(s.disconnected)+1-s.limits.DisconnectedMax, 0)
+		s.disconnected = slices.Concat(s.disconnected[forgotten:], []string{c.Account})
 	}
 	var refunds []holdfast.EffectID
 	for _, e := range s.events {

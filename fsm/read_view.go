@@ -59,7 +59,7 @@ func (m *Machine) HasTimers() bool {
 		m.state.commandOutcomes.Len() > 0 ||
 		m.coolDownsEndAt > m.state.clock || slices.ContainsFunc(m.ballots, m.hasWork) ||
 		slices.ContainsFunc(m.state.events, func(e *event) bool {
-			return m.hasOpenTurns(e) || e.orderSweepMayContinue()
+			return m.hasOpenTurns(e) || m.orderSweepMayContinue(e)
 		})
 }
 

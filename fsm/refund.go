@@ -256,7 +256,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 		// that the shard requested and that is still pending, so wait for that refund's result.
 		return holdfast.RefundPending
 	case difference > 0 && p.Order != 0 && m.state.isLedgerFull(m.state.orders.At(p.Order)),
-		difference != 0 && len(m.state.refundsFrom(p)) >= refundsReportableMax:
+		difference != 0 && len(m.state.refundsFrom(p)) >= m.state.limits.RefundsReportableMax:
 		return holdfast.LedgerFull
 	}
 

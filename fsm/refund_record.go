@@ -29,7 +29,7 @@ type refundRecord struct {
 	Tickets     ticketSet // of Order
 	Effect      uint32    // slot in state.effects while the stage is refundSent
 	Number      uint16
-	Cashier     uint16 // who has paid it out: see event.cashierNumber
+	Cashier     uint16 // who has paid it out: see state.cashierNumber
 	Method      holdfast.PaymentMethod
 	Stage       refundStage
 	Reference   reference
@@ -181,7 +181,7 @@ func (m *Machine) markRefundPaid(payment uint32, r *refundRecord) {
 	r.PaidMs = m.state.wallMs
 	if r.Method.IsManual() {
 		e, kind := m.cashReportOf(payment, m.orderSlot(r.Order))
-		r.Cashier = e.cashierNumber(m.author)
+		r.Cashier = m.state.cashierNumber(e, m.author)
 		indexCashReport(&m.state.orderIndex, e, kind, r.PaidMs)
 	}
 	m.storeRefund(payment, r)

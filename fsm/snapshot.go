@@ -344,12 +344,12 @@ func (s *state) validDeadline(h *holdRecord) bool {
 
 // New returns an empty machine, which expects the first entry of the shard's log.
 func New(cfg Config) *Machine {
-	outcomesMax := cmp.Or(cfg.OutcomesMax, OutcomesMaxDefault)
+	limits := cmp.Or(cfg.Limits, DefaultLimits())
 	return &Machine{
-		tablesMax: cfg.TablesMax,
-		shard:     cfg.Shard,
+		shard: cfg.Shard,
 		state: state{
-			commandOutcomes: dedup.NewTable(outcomesMax),
+			limits:          limits,
+			commandOutcomes: dedup.NewTable(limits.OutcomesMax),
 			eventRecords:    newEventRecords(),
 			endedHolds:      dedup.NewEndedHolds(),
 			orderIndex:      orderindex.New(),

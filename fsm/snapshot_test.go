@@ -197,7 +197,9 @@ func TestRestoredMachineContinuesIdentically(t *testing.T) {
 }
 
 func TestRestoreOfAnEmptyMachine(t *testing.T) {
-	b := snapshot(t, New(Config{Shard: 3, OutcomesMax: 77}))
+	limits := DefaultLimits()
+	limits.OutcomesMax = 77
+	b := snapshot(t, New(Config{Shard: 3, Limits: limits}))
 	m := restored(t, b)
 	if !bytes.Equal(snapshot(t, m), b) {
 		t.Error("the restored machine writes another snapshot")

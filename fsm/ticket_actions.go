@@ -13,7 +13,7 @@ import (
 func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *ticketRecord) bool {
 	e := s.eventOf(o)
 	return e.spec.Resale.IsOpen(e.spec, s.wallMs) && e.saleState != holdfast.SaleClosed &&
-		t.Returns < holdfast.ReturnsPerTicketMax && !s.transferred(details).has(index) && s.refundsOnline(o)
+		int(t.Returns) < s.limits.ReturnsPerTicketMax && !s.transferred(details).has(index) && s.refundsOnline(o)
 }
 
 // returnableTickets returns the tickets that the buyer can return now because of a postponement.
@@ -52,13 +52,13 @@ func (s *state) addActionsToView(order uint32, details *orderDetails, v *holdfas
 		allow(holdfast.MayWithdrawResale, details.ForResale.has(index) && !e.isCalledOff())
 		allow(holdfast.MayReturn, returnable.has(index) && !refundsWait)
 		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&
-			details.ChangeHolds < holdfast.ChangeHoldsMax)
+			int(details.ChangeHolds) < s.limits.ChangeHoldsMax)
 		allow(holdfast.StaffMayExchange, isExchangeable)
 		allow(holdfast.StaffMayReseat, (open&^details.ForResale).has(index) && !t.AddOn && !e.isCalledOff())
 		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
 	}
 	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&
-		details.ChangeHolds < holdfast.ChangeHoldsMax && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
+		int(details.ChangeHolds) < s.limits.ChangeHoldsMax && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
 		s.checkExchange(o, 0) == holdfast.OK
 	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(e.spec))
 	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(e.spec))

@@ -24,7 +24,7 @@ type scanRecord struct {
 	Ticket           holdfast.TicketRef
 	Previous         uint32 // slot of the ticket's scan that arrived before this one; derived
 	OfTicket         uint32 // slot in state.tickets, or 0 unless Known; derived
-	Author           uint16 // see event.cashierNumber
+	Author           uint16 // see state.cashierNumber
 	Verdict          holdfast.Verdict
 	Known            bool // the event had the ticket, so the scan is in that ticket's list
 	Out              bool
@@ -186,7 +186,7 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 	ofTicket := 0
 	x.Known = ticket != 0
-	if !x.Known && e.unknownScans >= m.limit(holdfast.UnknownScansMax) {
+	if !x.Known && e.unknownScans >= m.state.limits.UnknownScansMax {
 		return holdfast.OK
 	}
 	if x.Known {
@@ -198,12 +198,12 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	if !x.counts() {
 		share = 2
 	}
-	if ofTicket >= holdfast.ScansPerTicketMax/share ||
-		e.scans.Len() >= m.scansMax()/share && (ofTicket > 0 || !x.counts()) {
+	if ofTicket >= m.state.limits.ScansPerTicketMax/share ||
+		e.scans.Len() >= m.state.limits.ScansPerEventMax/share && (ofTicket > 0 || !x.counts()) {
 		return holdfast.ScansFull
 	}
 
-	x.Author = e.cashierNumber(m.author)
+	x.Author = m.state.cashierNumber(e, m.author)
 	slot := e.scans.Add(x)
 	m.linkScan(e, slot, ticket)
 	if late && !x.Out && !x.Earlier {
@@ -211,8 +211,6 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 	return holdfast.OK
 }
-
-func (m *Machine) scansMax() int { return cmp.Or(4*m.tablesMax, holdfast.ScansPerEventMax) }
 
 // verdictOf returns the verdict for a scan at a time, and the slot of its ticket or 0.
 func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Verdict, uint32) {
@@ -451,7 +449,7 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 		if surplus {
 			a.Conflicts++
 		}
-		if _, known := doors[v.Door]; !known && len(doors) >= holdfast.DoorsMax-1 {
+		if _, known := doors[v.Door]; !known && len(doors) >= s.limits.DoorsMax-1 {
 			v.Door = ""
 		}
 		d := doors[v.Door]

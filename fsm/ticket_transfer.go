@@ -196,7 +196,7 @@ func (m *Machine) startTransfer(c *command.StartTransfer) holdfast.Outcome {
 			return holdfast.TransferAlreadyPending
 		}
 	}
-	if started >= holdfast.TransfersPerTicketMax {
+	if started >= m.state.limits.TransfersPerTicketMax {
 		return holdfast.TransferLimit
 	}
 

@@ -96,7 +96,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.WaitlistNotNeeded
 	case picked == holdfast.SearchDeferred:
 		return picked
-	case b.WaitlistSlot == 0 && len(e.waitlist) >= m.limit(holdfast.WaitlistMax):
+	case b.WaitlistSlot == 0 && len(e.waitlist) >= m.state.limits.WaitlistMax:
 		return holdfast.WaitlistFull
 	case picked == holdfast.SearchTooLong: // the entry would end every pass through the waitlist
 		return picked

@@ -26,7 +26,7 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
 		!e.hasUnits(c.Seats):
 		return holdfast.SelectionInvalid
-	case len(e.codes)+len(unknown) > m.limits.codes:
+	case len(e.codes)+len(unknown) > m.limits.CodesPerEventMax:
 		return holdfast.CodesFull
 	}
 	for _, code := range c.Codes {

@@ -24,6 +24,8 @@ type modelBallot struct {
 	lines []*modelEntrant
 	gaps  []int
 
+	sections []string // all that an entry has ever named
+
 	sealedDates  []*modelEvent
 	seatingPlans []*modelEvent // a copy of each of the sealedDates
 	digest       [32]byte      // the model does not write the record, so the test sets this
@@ -158,7 +160,7 @@ func (m *model) enterBallot(e *modelEvent, c *command.EnterBallot) holdfast.Outc
 		return holdfast.SelectionInvalid
 	case number != holdfast.OK:
 		return number
-	case len(others) >= m.limits.ballotEntries:
+	case len(others) >= m.limits.BallotEntriesMax, len(b.sectionsWith(&wish)) > m.limits.BallotSectionsMax:
 		return holdfast.BallotFull
 	case wish.Wheelchairs > cmp.Or(e.spec.Accessible.SpacesPerOrder, 2):
 		return holdfast.WheelchairLimit
@@ -181,9 +183,19 @@ func (m *model) enterBallot(e *modelEvent, c *command.EnterBallot) holdfast.Outc
 		x = &modelEntrant{id: c.Entry, buyer: c.Buyer, person: c.Person, traits: traits}
 		b.add(x)
 	}
+	b.sections = b.sectionsWith(&wish)
 	x.wish = wish
 	x.code = c.Code
 	return holdfast.OK
+}
+
+func (b *modelBallot) sectionsWith(wish *holdfast.BallotWish) []string {
+	names := slices.Concat(b.sections, wish.Sections)
+	for _, tickets := range wish.Tickets {
+		names = append(names, tickets.Section)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func (b *modelBallot) add(x *modelEntrant) {

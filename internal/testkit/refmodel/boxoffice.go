@@ -138,7 +138,7 @@ func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.
 		message.reason = holdfast.NotificationInvoicePaid
 	case message.amount > h.order.invoiceDue(), message.amount%currency.ChargeStep != 0:
 		return holdfast.AmountMismatch
-	case len(h.order.payments) >= holdfast.PaymentsPerOrderMax:
+	case len(h.order.payments) >= m.limits.PaymentsPerOrderMax:
 		return holdfast.LedgerFull
 	}
 	m.addPayment(h.order, holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByBankTransfer), AmountMinor: message.amount,
@@ -160,7 +160,7 @@ func (m *model) correctPayment(e *modelEvent, c *command.CorrectPayment) holdfas
 		return holdfast.PaymentFixed
 	case o.payments[at].Method == c.Method:
 		return holdfast.OK
-	case len(o.payments) > holdfast.PaymentsPerOrderMax-2:
+	case len(o.payments) > m.limits.PaymentsPerOrderMax-2:
 		return holdfast.LedgerFull
 	}
 	wrong := o.payments[at]

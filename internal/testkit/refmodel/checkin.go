@@ -91,7 +91,7 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 	}
 	if !repeated {
 		unknown := filter(e.scans, func(other *modelScan) bool { return other.ticket == nil })
-		if s.ticket == nil && len(unknown) >= m.limits.unknownScans {
+		if s.ticket == nil && len(unknown) >= m.limits.UnknownScansMax {
 			return holdfast.OK
 		}
 		if !m.hasRoomFor(e, s) {
@@ -200,9 +200,9 @@ func (m *model) unrecordedScan(e *modelEvent, c *command.Scan) *holdfast.Scan {
 func (m *model) hasRoomFor(e *modelEvent, s *modelScan) bool {
 	ofTicket := len(filter(e.scans, func(other *modelScan) bool { return s.ticket != nil && other.ticket == s.ticket }))
 	if !s.counts() {
-		return ofTicket < holdfast.ScansPerTicketMax/2 && len(e.scans) < m.limits.scans/2
+		return ofTicket < m.limits.ScansPerTicketMax/2 && len(e.scans) < m.limits.ScansPerEventMax/2
 	}
-	return ofTicket == 0 || ofTicket < holdfast.ScansPerTicketMax && len(e.scans) < m.limits.scans
+	return ofTicket == 0 || ofTicket < m.limits.ScansPerTicketMax && len(e.scans) < m.limits.ScansPerEventMax
 }
 
 func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *modelTicket) {

@@ -34,7 +34,9 @@ func decide(kind holdfast.TraitKind, number byte, decision holdfast.Decision) *c
 
 // directedLimits lets one person buy under several names, and staff ban them.
 func directedLimits(t *dice, reached reachedPairs) {
-	d := newDriver(t, fsm.Config{TablesMax: 3}, reached)
+	limits := fsm.DefaultLimits()
+	limits.DecisionsMax = 3
+	d := newDriver(t, fsm.Config{Limits: limits}, reached)
 	const ok = holdfast.OK
 	d.expect(t, ok, 1, &command.PutEvent{Spec: standingSpec(6)})
 	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})

@@ -79,7 +79,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case len(c.Spec.Removed) > 0:
 		return holdfast.EventConflict
-	case len(m.events) >= m.limits.events:
+	case len(m.events) >= m.limits.EventsInMemoryMax:
 		return holdfast.EventsFull
 	}
 	e := &modelEvent{
@@ -144,7 +144,7 @@ func (m *model) hasRoomForImage() bool {
 			inUse[hash] = true
 		}
 	}
-	return len(inUse) < m.limits.images && len(m.images) < 8*m.limits.images
+	return len(inUse) < m.limits.ImagesMax && len(m.images) < 8*m.limits.ImagesMax
 }
 
 func (m *model) dropUnusedImages() {

@@ -48,10 +48,10 @@ type ballotRunResult struct {
 }
 
 func ballotRun(t *dice) ballotRunResult {
-	d := newDriver(t, fsm.Config{TablesMax: one(t, "size", 0, 0, 0, 0, 0, 3)}, reachedPairs{})
+	d := newDriver(t, fsm.Config{Limits: drawLimits(t)}, reachedPairs{})
 	d.hasShows = often(t, "shows", 2, 3)
 	d.ballotPhases = drawBallotPhases(t)
-	for len(d.events) < 3 {
+	for len(d.events) < min(3, d.model.limits.EventsInMemoryMax) {
 		d.setUpEvent(t)
 	}
 	needsFlood := soak.Enabled() && often(t, "a flood", 1, 8) // it makes a run ten times as long
@@ -399,7 +399,9 @@ func (d *driver) enterEveryone(t *dice, wish holdfast.BallotWish) {
 // directedFullBallot has one entrant more than a ballot takes.
 func directedFullBallot(t *dice, reached reachedPairs) {
 	const entriesMax = 3
-	d := newDriver(t, fsm.Config{TablesMax: entriesMax}, reached)
+	limits := fsm.DefaultLimits()
+	limits.BallotEntriesMax = entriesMax
+	d := newDriver(t, fsm.Config{Limits: limits}, reached)
 	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
 	d.expect(t, holdfast.OK, 1, &command.PutEvent{Spec: eventspec.Spec{Name: "gala", Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "std"}},

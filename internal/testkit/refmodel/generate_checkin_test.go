@@ -50,7 +50,11 @@ func (d *driver) undoScan(t *dice, h command.Header, e *modelEvent) command.Comm
 
 // directedScans fills an event's table of scans.
 func directedScans(t *dice, reached reachedPairs) {
-	d := newDriver(t, fsm.Config{TablesMax: 2}, reached)
+	limits := fsm.DefaultLimits()
+	limits.UnknownScansMax = 3
+	limits.ScansPerEventMax = 8
+	limits.DoorsMax = 2
+	d := newDriver(t, fsm.Config{Limits: limits}, reached)
 	d.send(t, &command.PutEvent{Header: d.header(1), Spec: eventspec.Spec{Name: "gala", Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "free"}},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}}}})

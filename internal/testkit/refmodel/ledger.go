@@ -204,7 +204,9 @@ func (m *model) nextReceipt(e *modelEvent) string {
 	return fmt.Sprintf("%s-%06d", series, e.receipts)
 }
 
-func (o *modelOrder) ledgerIsFull() bool { return len(o.entries) >= holdfast.LedgerEntriesMax }
+func (o *modelOrder) ledgerIsFull() bool {
+	return len(o.entries) >= o.event.shard.limits.LedgerEntriesMax
+}
 
 // bookFor adds an entry to the ledger of the payment's order, if it has one.
 func (m *model) bookFor(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) {

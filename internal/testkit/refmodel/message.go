@@ -17,7 +17,7 @@ func (m *model) emailHolders(e *modelEvent, c *command.EmailHolders) holdfast.Ou
 	switch {
 	case len(today) > 0 && today[len(today)-1].subject == c.Subject && today[len(today)-1].text == c.Text:
 		return holdfast.OK
-	case e.isCancelled(), len(e.orders) == 0, len(e.messages) == 20, len(today) == 3,
+	case e.isCancelled(), len(e.orders) == 0, len(e.messages) == m.limits.MessagesPerEventMax, len(today) == 3,
 		e.toTell[holdfast.NotificationMessage] > 0:
 		return holdfast.EventConflict
 	case !c.Confirm:

@@ -57,12 +57,18 @@ func (m *model) migrateEvent(e *modelEvent, c *command.MigrateEvent) holdfast.Ou
 	return holdfast.EventChanged
 }
 
+func (m *model) isTooLargeToExport(e *modelEvent) bool {
+	isTooLarge := func(b *modelBallot) bool { return len(b.entries()) > m.limits.MigrationRecordsMax }
+	return len(m.holdsIn(e)) > m.limits.MigrationRecordsMax || slices.ContainsFunc(e.ballots, isTooLarge)
+}
+
 // export does not know shows with several dates, which migrate together. Package fsm tests those.
 func (m *model) export(e *modelEvent, c *command.MigrateEvent) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund), e.keepsEntrants():
+	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund), e.keepsEntrants(),
+		m.isTooLargeToExport(e):
 		return holdfast.EventNotMigratable
 	case m.suspended:
 		return holdfast.PaymentsPaused
@@ -116,7 +122,7 @@ func (m *model) unpack(p *parcel, c *command.MigrateEvent) holdfast.Outcome {
 	switch {
 	case m.sharesIDs(p):
 		return holdfast.EventConflict
-	case len(m.events) >= m.limits.events, !m.hasRoomForImage():
+	case len(m.events) >= m.limits.EventsInMemoryMax, !m.hasRoomForImage():
 		return holdfast.EventsFull
 	}
 	m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To}
@@ -239,7 +245,7 @@ func (m *model) refuseMigrated(c command.Command, contents string) (r command.Re
 		r.Outcome = holdfast.CommandExpired
 	case id.ValidUntil() > m.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
-	case !known && len(m.dedupTable) >= m.limits.outcomes:
+	case !known && len(m.dedupTable) >= m.limits.OutcomesMax:
 		r.Outcome = holdfast.DedupTableFull
 	default:
 		r.Outcome = holdfast.EventMigrated

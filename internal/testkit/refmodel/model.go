@@ -23,7 +23,7 @@ import (
 // finishEntry.
 type model struct {
 	shard          holdfast.ShardID
-	limits         modelLimits
+	limits         *holdfast.ShardLimits
 	noAlternatives bool // refusals suggest no other seats, which saves time
 
 	index         uint64         // index of the current log entry
@@ -34,7 +34,7 @@ type model struct {
 	epoch        holdfast.RestoreEpoch
 	sendsEmail   bool            // a worker has reported on one
 	subscribers  map[string]bool // organizations with webhooks; "" is the operator
-	disconnected map[string]bool // payment accounts
+	disconnected []string        // payment accounts, the latest last
 	suspended    bool            // after a restore, until it is reconciled
 
 	events     map[holdfast.EventID]*modelEvent
@@ -59,9 +59,6 @@ type model struct {
 	exports    map[string]*parcel               // exported events, by their bytes
 }
 
-// modelLimits has the sizes of the shard's tables.
-type modelLimits struct{ outcomes, events, images, codes, joinBatches, waitlist, ballotEntries, scans, unknownScans, decisions int }
-
 // modelOutcome is one record of the deduplication table.
 type modelOutcome struct {
 	encoded string
@@ -82,7 +79,7 @@ type modelRequest struct {
 	outcome holdfast.Outcome
 }
 
-func newModel(shard holdfast.ShardID, limits modelLimits) *model {
+func newModel(shard holdfast.ShardID, limits *holdfast.ShardLimits) *model {
 	return &model{
 		shard: shard, limits: limits,
 		events: map[holdfast.EventID]*modelEvent{}, migrations: map[holdfast.EventID]modelMigration{},
@@ -90,7 +87,7 @@ func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
-		cold: map[holdfast.EventID]*modelCold{}, subscribers: map[string]bool{}, disconnected: map[string]bool{},
+		cold: map[holdfast.EventID]*modelCold{}, subscribers: map[string]bool{},
 	}
 }
 
@@ -170,7 +167,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		r = command.Result{Outcome: before.outcome, Repeated: true}
 	case specVersion != 0 && e != nil && specVersion != e.version:
 		return command.Result{Outcome: holdfast.EventChanged}
-	case len(m.dedupTable) >= m.limits.outcomes:
+	case len(m.dedupTable) >= m.limits.OutcomesMax:
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
 		r.Outcome = m.execute(c)

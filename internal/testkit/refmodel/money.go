@@ -295,7 +295,7 @@ func (m *model) giveUp(x *modelEffect) {
 }
 
 func (m *model) lacksAccount(e *modelEvent) bool {
-	return e.takesPayments() && m.disconnected[e.spec.PaymentRules.Account]
+	return e.takesPayments() && slices.Contains(m.disconnected, e.spec.PaymentRules.Account)
 }
 
 // failIfDisconnected fails a refund that no worker could send.
@@ -307,10 +307,16 @@ func (m *model) failIfDisconnected(x *modelEffect) {
 }
 
 func (m *model) setAccount(_ *modelEvent, c *command.SetAccount) holdfast.Outcome {
-	if m.disconnected[c.Account] != c.Connected {
+	if slices.Contains(m.disconnected, c.Account) != c.Connected {
 		return holdfast.OK
 	}
-	m.disconnected[c.Account] = !c.Connected
+	m.disconnected = without(m.disconnected, c.Account)
+	if !c.Connected {
+		m.disconnected = append(m.disconnected, c.Account)
+	}
+	if len(m.disconnected) > m.limits.DisconnectedMax {
+		m.disconnected = m.disconnected[1:]
+	}
 	usesIt := func(e *modelEvent) bool { return e.takesPayments() && e.spec.PaymentRules.Account == c.Account }
 	for _, e := range filter(m.arrived, usesIt) {
 		e.revision++

@@ -56,7 +56,7 @@ func (m *model) goesOn(e *modelEvent) bool {
 		hasBuyersToTell = hasBuyersToTell || orders > 0
 	}
 	switch {
-	case !e.isFinished(), len(e.effects) > 0, hasBuyersToTell, e.keepsEntrants(),
+	case !e.isFinished(), len(e.effects) > 0, hasBuyersToTell, e.keepsEntrants(), m.isTooLargeToExport(e),
 		slices.ContainsFunc(m.holdsIn(e), waits), slices.ContainsFunc(e.payments, disputed):
 		return true
 	}

@@ -51,7 +51,8 @@ func (h *modelHold) mayGiveUp(tickets []*modelTicket) holdfast.Outcome {
 			return outcome
 		}
 	}
-	if len(o.linked) == holdfast.LinksPerOrderMax || slices.ContainsFunc(tickets, func(t *modelTicket) bool { return !t.Holder.IsZero() }) {
+	if len(o.linked) == h.event.shard.limits.LinksPerOrderMax ||
+		slices.ContainsFunc(tickets, func(t *modelTicket) bool { return !t.Holder.IsZero() }) {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK
@@ -194,7 +195,7 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 	}
 	from := change.from
 	if len(change.tickets) > 0 && !(m.allows(from.event, from.event.spec.Exchanges) && e.spec.Exchanges.Enabled) ||
-		from.order.changeHolds == holdfast.ChangeHoldsMax {
+		from.order.changeHolds == m.limits.ChangeHoldsMax {
 		return holdfast.ChangeNotAllowed
 	}
 	switch wanted, passed := e.spec.Queue, from.event.spec.Queue; {

@@ -15,7 +15,6 @@ const (
 	dayMs       = 86_400_000
 	keepEndedMs = 4 * dayMs  // how long ended payments and undeliverable messages are kept
 	pollForMs   = 30 * dayMs // how long a bank may take
-	triesMax    = 60
 )
 
 // modelEffect is a task for a worker.
@@ -157,7 +156,7 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 	default:
 		x.tries = x.tries + 1
 		x.code = c.ErrorCode
-		m.tryAgain(x, time.Second<<min(x.tries-1, 20), x.tries >= triesMax)
+		m.tryAgain(x, time.Second<<min(x.tries-1, 20), x.tries >= m.limits.EffectTriesMax)
 	}
 	if isRefund(x) {
 		if e.effect(x.id) != nil {
@@ -310,6 +309,10 @@ func (m *model) callWebhook(h *modelHold, message modelEffect) {
 }
 
 func (m *model) subscribe(_ *modelEvent, c *command.Subscribe) holdfast.Outcome {
+	if len(m.subscribers) == m.limits.SubscribersMax {
+		m.subscribers = map[string]bool{"": true}
+		return holdfast.OK
+	}
 	m.subscribers[c.Organization] = true
 	return holdfast.OK
 }

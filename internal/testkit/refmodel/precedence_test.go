@@ -470,7 +470,9 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 		})
 	}
 	t.Run("deduplication table", func(t *testing.T) {
-		s := newTranscript(t, fsm.Config{OutcomesMax: 1})
+		limits := fsm.DefaultLimits()
+		limits.OutcomesMax = 1
+		s := newTranscript(t, fsm.Config{Limits: limits})
 		s.mustApply("used = hash-state")
 		for _, r := range []precedenceStep{
 			{holdfast.CommandReused, "used = evt_2 hold ann A1", ""},

@@ -112,19 +112,12 @@ const (
 )
 
 func randomRun(t *dice) reachedPairs {
-	var cfg fsm.Config
-	switch word(t, "limits", "normal normal normal normal normal small small small outcomes") {
-	case "small":
-		cfg.TablesMax = between(t, "size", 2, 3)
-	case "outcomes": // a command that is refused because the deduplication table is full must have no effect
-		cfg.OutcomesMax = 150
-	}
-	d := newDriver(t, cfg, reachedPairs{})
+	d := newDriver(t, fsm.Config{Limits: drawLimits(t)}, reachedPairs{})
 	// In a third of the runs, the events with odd ids are the dates of one show. The others have a show of the same
 	// name, in another organization.
 	events := 2
 	d.hasShows = often(t, "shows", 1, 3)
-	if d.hasShows && cfg.TablesMax == 0 {
+	if d.hasShows && d.model.limits.EventsInMemoryMax > 2 {
 		events = 3
 	}
 	for len(d.events) < events {
@@ -458,7 +451,7 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 			return &command.ReportRefunds{Header: d.header(e.id), Payment: p.ref, RecordedMinor: p.refundedByProvider(),
 				Refunded: e.money(p.refundedByProvider() + 1)}
 		}
-		d.do(t, 0, holdfast.LedgerEntriesMax, more)
+		d.do(t, 0, d.model.limits.LedgerEntriesMax, more)
 		d.send(t, &command.Refund{
 			Header:    d.header(e.id),
 			Order:     p.hold.Order(),
@@ -469,7 +462,7 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 		return
 	}
 	x := d.effectOf(t, e, func(x *modelEffect) bool { return !x.dead })
-	d.do(t, 0, 61, func() command.Command {
+	d.do(t, 0, d.model.limits.EffectTriesMax+1, func() command.Command {
 		return &command.AckEffect{
 			Header: d.header(e.id),
 			Effect: x.id,

@@ -211,10 +211,14 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 		b.root = draw.Root(leavesOf(e.id, b.listed))
 		m.keysByRoot[b.root] = b.listed
 	}
+	listed := len(b.listed)
+	for _, earlier := range q.joinBatches {
+		listed += len(earlier.listed)
+	}
 	switch {
 	case b.count == 0:
 		return holdfast.OK
-	case len(q.joinBatches) >= m.limits.joinBatches:
+	case len(q.joinBatches) >= m.limits.JoinBatchesMax, listed > m.limits.ListedJoinsMax:
 		return holdfast.QueueFull
 	case e.audience() == eventspec.ForCodes && len(c.Codes) == 0:
 		return holdfast.CodeRequired

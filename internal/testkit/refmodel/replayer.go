@@ -16,10 +16,9 @@ type Replayer struct {
 }
 
 // NewReplayer returns a Replayer for a new event: its version is 1, its seats are available and its sale is open.
-func NewReplayer(spec eventspec.Spec) *Replayer {
+func NewReplayer(spec eventspec.Spec, limits *holdfast.ShardLimits) *Replayer {
 	const id = 1
-	m := newModel(0, modelLimits{events: 1, scans: holdfast.ScansPerEventMax,
-		unknownScans: holdfast.UnknownScansMax})
+	m := newModel(0, limits)
 	m.noAlternatives = true
 	m.putEvent(nil, &command.PutEvent{Header: command.Header{Event: id}, Spec: spec})
 	m.changeSale(m.events[id], holdfast.SaleOpen)

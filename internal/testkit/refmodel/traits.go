@@ -153,7 +153,7 @@ func (h *modelHold) traitsAtSale(p *modelPayment, c *command.Sell) (traits holdf
 }
 
 func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outcome {
-	if c.Decision != holdfast.Undecided && e.decisions[c.Group()] == 0 && len(e.decisions) >= m.limits.decisions {
+	if c.Decision != holdfast.Undecided && e.decisions[c.Group()] == 0 && len(e.decisions) >= m.limits.DecisionsMax {
 		return holdfast.DecisionsFull
 	}
 	dates := append([]*modelEvent{e}, e.otherDates()...)
@@ -214,11 +214,13 @@ func weightOf(entries map[holdfast.Trait]uint32, network holdfast.Trait) uint32 
 	return draw.NetworkWeight(entries[network], uint32(len(entries)))
 }
 
-// entriesByNetwork counts the queue's entries.
-func (q *modelQueue) entriesByNetwork() map[holdfast.Trait]uint32 {
+// entriesByNetwork counts the queue's entries. Networks beyond the limit are not counted.
+func (m *model) entriesByNetwork(q *modelQueue) map[holdfast.Trait]uint32 {
 	entries := map[holdfast.Trait]uint32{}
 	for _, network := range without(q.networks, holdfast.Trait{}) {
-		entries[network]++
+		if entries[network] > 0 || len(entries) < m.limits.QueueNetworksMax {
+			entries[network]++
+		}
 	}
 	return entries
 }
@@ -226,7 +228,7 @@ func (q *modelQueue) entriesByNetwork() map[holdfast.Trait]uint32 {
 // weighQueue fixes the weights of the draw.
 func (m *model) weighQueue(e *modelEvent) {
 	q := e.queue
-	entries := q.entriesByNetwork()
+	entries := m.entriesByNetwork(q)
 	for _, network := range slices.SortedFunc(maps.Keys(entries), holdfast.Trait.Compare) {
 		isBanned := m.isBanned(e, holdfast.Traits{holdfast.Network: network})
 		weight := weightOf(entries, network)
@@ -247,7 +249,7 @@ func (m *model) weighQueue(e *modelEvent) {
 // givesWay reports whether an entry that is called for the first time goes to the back instead.
 func (e *modelEvent) givesWay(position holdfast.QueuePosition, network holdfast.Trait) bool {
 	q := e.queue
-	entries := q.entriesByNetwork()
+	entries := e.shard.entriesByNetwork(q)
 	behind := q.networks[min(max(int(position)+1, int(q.cohortSize)), len(q.networks)):]
 	othersWait := slices.ContainsFunc(behind, func(other holdfast.Trait) bool { return !other.IsZero() && other != network })
 	hasHadItsShare := entries[network] > 0 && q.turns[network] >= weightOf(entries, network)

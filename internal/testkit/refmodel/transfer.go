@@ -76,7 +76,7 @@ func (m *model) startTransfer(e *modelEvent, c *command.StartTransfer) holdfast.
 		return h.mayChangeHands(t)
 	case slices.ContainsFunc(h.order.transfersOf(t), m.isPendingTransfer):
 		return holdfast.TransferAlreadyPending
-	case len(h.order.transfersOf(t)) == holdfast.TransfersPerTicketMax:
+	case len(h.order.transfersOf(t)) == m.limits.TransfersPerTicketMax:
 		return holdfast.TransferLimit
 	}
 	h.endTransfer(t)
@@ -246,7 +246,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 
 func (m *model) mayResell(h *modelHold, t *modelTicket) bool {
 	return m.allows(h.event, h.event.spec.Resale) && h.event.sale != holdfast.SaleClosed && h.refundsOnline() &&
-		t.Holder.IsZero() && t.returns < holdfast.ReturnsPerTicketMax
+		t.Holder.IsZero() && t.returns < m.limits.ReturnsPerTicketMax
 }
 
 // publicCouldBuy reports whether a buyer without a code could get the ticket's seat, if it were available.

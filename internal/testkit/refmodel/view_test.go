@@ -16,19 +16,7 @@ import (
 
 // modelFor returns the model of an empty machine with the given configuration.
 func modelFor(cfg fsm.Config) *model {
-	return newModel(cfg.Shard, modelLimits{
-		decisions:    cmp.Or(cfg.TablesMax, holdfast.DecisionsMax),
-		outcomes:     cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
-		events:       cmp.Or(cfg.TablesMax, holdfast.EventsInMemoryMax),
-		images:       cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
-		codes:        cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
-		unknownScans: cmp.Or(cfg.TablesMax, holdfast.UnknownScansMax),
-		scans:        cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
-		joinBatches:  cmp.Or(cfg.TablesMax, holdfast.JoinBatchesMax),
-		waitlist:     cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
-
-		ballotEntries: cmp.Or(cfg.TablesMax, holdfast.BallotEntriesMax),
-	})
+	return newModel(cfg.Shard, cmp.Or(cfg.Limits, fsm.DefaultLimits()))
 }
 
 // hasTimers reports whether any timer is running on the hold clock, such as the expiry of a hold.
@@ -171,7 +159,7 @@ func (m *model) stats() fsm.Stats {
 		Events:          len(m.events),
 		Payments:        len(m.allPayments()),
 		DedupEntries:    len(m.dedupTable),
-		DedupEntriesMax: m.limits.outcomes,
+		DedupEntriesMax: m.limits.OutcomesMax,
 	}
 	for _, e := range m.arrived {
 		s.Orders += len(e.orders)
@@ -383,7 +371,7 @@ func (m *model) addActions(h *modelHold, v *holdfast.Order) {
 	e := h.event
 	o := h.order
 	goesOn := !e.over && !e.isCancelled()
-	mayHold := o.changeHolds < holdfast.ChangeHoldsMax
+	mayHold := o.changeHolds < m.limits.ChangeHoldsMax
 	for i, t := range o.tickets {
 		isOpen := slices.Contains(o.openTickets(), t)
 		isUsable := h.mayChangeHands(t) == holdfast.OK

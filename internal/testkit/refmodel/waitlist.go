@@ -173,7 +173,7 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 		return number
 	case e.pickAll(e.newSeatRequest(e.allocationFor(w.allocation(e), holdfast.AccessCode{}), w.selection(e), nil), nil).outcome == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
-	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.waitlist:
+	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.WaitlistMax:
 		return holdfast.WaitlistFull
 	}
 	return 0

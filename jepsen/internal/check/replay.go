@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/refmodel"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -35,7 +36,7 @@ func Replay(h *history.History) (found []Violation) {
 	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int {
 		return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index)
 	})
-	event := refmodel.NewReplayer(specOf(h))
+	event := refmodel.NewReplayer(specOf(h), fsm.DefaultLimits())
 	for _, o := range ordered {
 		for ; len(fullReads) > 0 && fullReads[0].LogPosition.Index < indexOf(o); fullReads = fullReads[1:] {
 			found = append(found, replayFullRead(event, &fullReads[0])...)

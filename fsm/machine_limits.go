@@ -1,0 +1,54 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/images"
+)
+
+// DefaultLimits returns the limits of production. Rules read them from state.limits. Only the readers of snapshots, and
+// Machine.Check, use the constants themselves.
+func DefaultLimits() *holdfast.ShardLimits {
+	return &holdfast.ShardLimits{
+		OutcomesMax:       OutcomesMaxDefault,
+		EventsInMemoryMax: holdfast.EventsInMemoryMax,
+		ImagesMax:         images.Max,
+		SubscribersMax:    subscribersMax,
+		DisconnectedMax:   disconnectedMax,
+
+		CodesPerEventMax:    holdfast.CodesPerEventMax,
+		JoinBatchesMax:      holdfast.JoinBatchesMax,
+		ListedJoinsMax:      holdfast.ListedJoinsMax,
+		QueueNetworksMax:    holdfast.QueueNetworksMax,
+		WaitlistMax:         holdfast.WaitlistMax,
+		BallotEntriesMax:    holdfast.BallotEntriesMax,
+		BallotSectionsMax:   holdfast.BallotSectionsMax,
+		ScansPerEventMax:    holdfast.ScansPerEventMax,
+		UnknownScansMax:     holdfast.UnknownScansMax,
+		DoorsMax:            holdfast.DoorsMax,
+		DecisionsMax:        holdfast.DecisionsMax,
+		ReviewGroupsMax:     holdfast.ReviewGroupsMax,
+		ReviewMembersMax:    holdfast.ReviewMembersMax,
+		MessagesPerEventMax: holdfast.MessagesPerEventMax,
+		EmailedBytesMax:     emailedBytesMax,
+		KeptOffMax:          keptOffMax,
+		CashiersMax:         cashiersMax,
+		LetterheadsMax:      letterheadsMax,
+		MigrationRecordsMax: migrationRecordsMax,
+
+		LedgerEntriesMax:      holdfast.LedgerEntriesMax,
+		PaymentsPerOrderMax:   holdfast.PaymentsPerOrderMax,
+		RefundsReportableMax:  refundsReportableMax,
+		LinksPerOrderMax:      holdfast.LinksPerOrderMax,
+		ChangeHoldsMax:        holdfast.ChangeHoldsMax,
+		ScansPerTicketMax:     holdfast.ScansPerTicketMax,
+		TransfersPerTicketMax: holdfast.TransfersPerTicketMax,
+		ReturnsPerTicketMax:   holdfast.ReturnsPerTicketMax,
+		EffectTriesMax:        effectTriesMax,
+
+		OrderSweepChangesMax: orderSweepChangesMax,
+		OrderSweepScansMax:   orderSweepScansMax,
+		OrderSweepBacklogMax: orderSweepBacklogMax,
+		BallotStepsMax:       ballotStepsMax,
+		LostEmailsMax:        lostEmailsMax,
+	}
+}
