@@ -56,6 +56,14 @@ func Of(kind command.Kind, seed uint64) command.Command {
 	panic(fmt.Sprintf("commandtest: found no valid %s; add values for its fields to fill: %v", kind, err))
 }
 
+// Random returns a pointer to a random value of a type, such as the request of a read. It may be invalid.
+func Random(typ reflect.Type, seed uint64) any {
+	random := rand.New(rand.NewPCG(seed, 0))
+	pointer := reflect.New(typ)
+	fill(pointer.Elem(), random, oneOf(random, 0.2, 0.7))
+	return pointer.Interface()
+}
+
 // showOf returns a show with one date, which overrides all that a date can.
 func showOf(s eventspec.Spec) eventspec.Show {
 	d := &s.Details
@@ -110,7 +118,9 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for _, field := range v.Fields() {
-			fill(field, random, empty)
+			if field.CanSet() {
+				fill(field, random, empty)
+			}
 		}
 	case reflect.Slice:
 		n := oneOf(random, 1, 1, 2, 3, 64)
@@ -126,11 +136,14 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 				fill(v.Index(i), random, empty)
 			}
 		}
+	case reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fill(v.Elem(), random, empty)
 	case reflect.String:
 		v.SetString(oneOf(random, "a", "a@example.org", "Grüße 1", strings.Repeat("x", 64)))
 	case reflect.Bool:
 		v.SetBool(true)
-	case reflect.Int64:
+	case reflect.Int, reflect.Int32, reflect.Int64:
 		v.SetInt(int64(number(random)))
 	default:
 		v.SetUint(number(random))
