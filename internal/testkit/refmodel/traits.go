@@ -251,7 +251,7 @@ func (e *modelEvent) givesWay(position holdfast.QueuePosition, network holdfast.
 	q := e.queue
 	entries := e.shard.entriesByNetwork(q)
 	behind := q.networks[min(max(int(position)+1, int(q.cohortSize)), len(q.networks)):]
-	othersWait := slices.ContainsFunc(behind, func(other holdfast.Trait) bool { return !other.IsZero() && other != network })
+	othersWait := slices.ContainsFunc(behind, func(other holdfast.Trait) bool { return entries[other] > 0 && other != network })
 	hasHadItsShare := entries[network] > 0 && q.turns[network] >= weightOf(entries, network)
 	return !e.queueSpec().Unweighted && uint32(position) >= q.cohortSize-q.deferred && othersWait && hasHadItsShare
 }
