@@ -2,8 +2,10 @@ package ticket_test
 
 import (
 	"bytes"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -106,6 +108,11 @@ func TestReplaceSigningKey(t *testing.T) {
 	}
 	if _, err := ticket.NewVerifier(old.Public()[:31]); err == nil {
 		t.Error("an incomplete key was accepted")
+	}
+	for keys, isAccepted := range map[int]bool{64: true, 65: false} {
+		if _, err := ticket.NewVerifier(slices.Repeat([]ed25519.PublicKey{old.Public()}, keys)...); (err == nil) != isAccepted {
+			t.Errorf("%d keys: %v", keys, err)
+		}
 	}
 	if _, err := ticketcode.NewSigner([]byte("short")); err == nil {
 		t.Error("a short seed was accepted")

@@ -138,6 +138,8 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 func TestInvalidWebhooksAreRejected(t *testing.T) {
 	body := fixture(t, "payment_intent.succeeded")
 	edit := func(old, new string) []byte { return []byte(strings.Replace(string(body), old, new, 1)) }
+	largest := edit("{", "{"+strings.Repeat(" ", webhookBytesMax-len(body)))
+	tooLarge := edit("{", "{"+strings.Repeat(" ", webhookBytesMax-len(body)+1))
 	now := time.Now()
 	for name, c := range map[string]struct {
 		body   []byte
@@ -146,6 +148,8 @@ func TestInvalidWebhooksAreRejected(t *testing.T) {
 		want   payment.ErrorKind
 	}{
 		"no signature":          {body, "", nil, payment.Forged},
+		"the largest body":      {largest, signed(largest, webhookSecret, now), nil, 0},
+		"one byte more":         {tooLarge, signed(tooLarge, webhookSecret, now), nil, payment.Forged},
 		"another secret":        {body, signed(body, "whsec_other", now), nil, payment.Forged},
 		"another body":          {edit("12500", "1"), signed(body, webhookSecret, now), nil, payment.Forged},
 		"replayed":              {body, signed(body, webhookSecret, now.Add(-6*time.Minute)), nil, payment.Forged},

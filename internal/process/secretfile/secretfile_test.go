@@ -39,6 +39,16 @@ func TestParse(t *testing.T) {
 	}
 }
 
+func TestParseTakesExactlyTheLimit(t *testing.T) {
+	text := ""
+	for n := range byte(secretsMax + 1) {
+		text += line(n+1) + "\n"
+		if _, err := Parse([]byte(text)); (err == nil) != (n < secretsMax) {
+			t.Errorf("%d secrets: %v", n+1, err)
+		}
+	}
+}
+
 // A new secret is not used for signing until it has had time to reach all frontends.
 func TestNewestSecretWaits(t *testing.T) {
 	now := time.Now()
