@@ -103,7 +103,7 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 	}
 
 	e.saleState = holdfast.SaleClosed
-	e.topicRecords = topicRecords{Refusals: e.Refusals}
+	e.topicRecords = topicRecords{Refusals: e.Refusals, Cashiers: e.Cashiers} // its scans stay, and name their authors
 	m.state.touchRecord(e)
 	e.show = nil
 	e.overrides = nil
