@@ -101,7 +101,7 @@ func (m *Machine) emptyHouse(e *event) {
 	for slot := range uint32(e.scans.Slots()) {
 		x := e.scans.Edit(slot + 1)
 		x.Earlier = true
-		if x.GivenUp {
+		if x.OfTicket != 0 {
 			m.noteResale(e, m.state.tickets.At(x.OfTicket).Seat)
 		}
 	}
