@@ -92,7 +92,8 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 		}, "ann"},
 		"other money, whose email failed four days ago": {func(s *shard, r command.Result, _ holdfast.EffectID) {
 			endEmail(s, r, holdfast.EffectFailed)
-			s.wait(retentionMs + 1000)
+			s.m.FastForward(retentionMs*1000, s.m.WallMs())
+			s.pass(0, s.m.WallMs()+1000)
 		}, ""},
 		"other money, and erased": {func(s *shard, r command.Result, _ holdfast.EffectID) {
 			s.must(holdfast.OK, unmatched(r, 1))

@@ -65,7 +65,9 @@ func migrate(from, to *shard) holdfast.Outcome {
 	}
 	step(from, command.MigrateEvent{Step: command.MigrationExport})
 	offset := 0
-	for part := range slices.Chunk(from.m.Migrations().Of(theEvent).Data, 4000) {
+	data := from.m.Migrations().Of(theEvent).Data
+	partBytes := min(max(len(data)/3, 4000), command.MigrationPartBytesMax) // each step costs three snapshots
+	for part := range slices.Chunk(data, partBytes) {
 		step(to, command.MigrateEvent{Step: command.MigrationReceive, Offset: uint32(offset), Data: part})
 		offset += len(part)
 	}
