@@ -29,6 +29,7 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 	case len(e.codes)+len(unknown) > m.limits.CodesPerEventMax:
 		return holdfast.CodesFull
 	}
+	e.codeList = append(e.codeList, unknown...)
 	for _, code := range c.Codes {
 		terms := c.CodeTerms
 		if c.Revoked {

@@ -50,6 +50,7 @@ type modelEntrant struct {
 	wish   holdfast.BallotWish
 	code   holdfast.AccessCode
 	person []byte
+	mail   holdfast.EmailHash
 	traits holdfast.Traits
 	crowd  holdfast.Trait // its network at the seal, if that is crowded
 
@@ -180,7 +181,7 @@ func (m *model) enterBallot(e *modelEvent, c *command.EnterBallot) holdfast.Outc
 		return outcome
 	}
 	if x == nil {
-		x = &modelEntrant{id: c.Entry, buyer: c.Buyer, person: c.Person, traits: traits}
+		x = &modelEntrant{id: c.Entry, buyer: c.Buyer, person: c.Person, mail: c.EmailHash, traits: traits}
 		b.add(x)
 	}
 	b.sections = b.sectionsWith(&wish)

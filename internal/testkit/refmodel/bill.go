@@ -25,6 +25,9 @@ func rounded(a, b, c int64) int64 {
 	if c == 0 {
 		return 0
 	}
+	if 0 <= min(a, b, c) && max(a, b, c) < 1<<30 { // nothing overflows, and fractions are slow
+		return (2*a*b + c) / (2 * c)
+	}
 	exact := new(big.Rat).Mul(big.NewRat(a, c), big.NewRat(b, 1))
 	exact.Add(exact, big.NewRat(1, 2))
 	return new(big.Int).Div(exact.Num(), exact.Denom()).Int64()
@@ -63,6 +66,15 @@ func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
 		discount = min(promo.AmountMinor, h.seatsPrice()) + rounded(h.seatsPrice(), int64(promo.Bps), 10_000) // one of them is 0
 	}
 	return h.billBy(h.event.spec.PaymentRules, discount)
+}
+
+// billWithoutFees is bill for a sale at which staff leave out the fees.
+func (h *modelHold) billWithoutFees(code holdfast.PromoCode) modelBill {
+	rules := h.event.spec.PaymentRules
+	rules.FeePerUnitMinor = 0
+	rules.FeePerOrderMinor = 0
+	rules.FeeBps = 0
+	return h.billBy(rules, h.bill(code).discount)
 }
 
 func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBill {

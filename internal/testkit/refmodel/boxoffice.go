@@ -11,21 +11,43 @@ import (
 // This file has the rules of the box office: see docs/organizers/box-office.md.
 
 func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome {
+	next, outcome := m.planStaffHold(e, c)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	deadline := max(next.deadline, m.clock.Add(ms(e.rules().HoldTTLMs)))
+	if next.change != nil {
+		defer m.beginChange(next)
+	}
+	if c.Hold.IsZero() {
+		m.addHold(next, deadline)
+		return holdfast.OK
+	}
+	h := m.holds[c.Hold]
+	e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Available)
+	*h = *next
+	e.setUnits(h.units, h, holdfast.Held)
+	m.setDeadline(h, deadline)
+	return holdfast.OK
+}
+
+// planStaffHold returns the hold as the command would leave it, or why that is refused. It changes nothing.
+func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, holdfast.Outcome) {
 	badType := func(t holdfast.PriceTypeIndex) bool {
 		return int(t) >= e.priceTypeCount() || t > 0 && e.spec.Prices.Types[t].Removed
 	}
 	switch count := ticketsRequested(c.Selections); {
 	case e.over, e.isCancelled(), e.isDeleted(), e.sale == holdfast.SaleClosed && e.spec.EndMs() == 0:
-		return holdfast.EventClosed
+		return nil, holdfast.EventClosed
 	case !e.isVisible() && e.sale == holdfast.SaleClosed:
-		return holdfast.EventClosed
+		return nil, holdfast.EventClosed
 	case !e.isVisible():
-		return holdfast.EventNotOpen
+		return nil, holdfast.EventNotOpen
 	case e.sale == holdfast.SalePaused, m.suspended:
-		return holdfast.EventPaused
+		return nil, holdfast.EventPaused
 	case !e.validSelections(c.Allocation, c.Selections), count == 0 && !c.Change.IsSet(), selectsNothing(c.Selections), len(c.Types) > count,
 		slices.ContainsFunc(c.Types, badType):
-		return holdfast.SelectionInvalid
+		return nil, holdfast.SelectionInvalid
 	}
 	h := e.newHold(holdfast.HoldID(c.ID), holdfast.BuyerID(c.ID))
 	outcome := holdfast.OK
@@ -35,7 +57,7 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 		h, outcome = m.swappableHold(e, c.Hold, holdfast.BuyerID(c.Hold))
 	}
 	if outcome != holdfast.OK {
-		return outcome
+		return nil, outcome
 	}
 	req := e.staffRequest(c, h.units)
 	req.replaced = h.change.seatsOn(e)
@@ -43,7 +65,7 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 	req.selections, addOns = splitSelections(c.Selections)
 	pick := e.pickAll(req, addOns)
 	if pick.outcome != holdfast.OK {
-		return pick.outcome
+		return nil, pick.outcome
 	}
 	next := h.clone()
 	next.units = pick.units
@@ -57,22 +79,10 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 		}
 	}
 	m.price(next, h)
-	deadline := max(h.deadline, m.clock.Add(ms(e.rules().HoldTTLMs)))
 	if next.change != nil {
-		if _, outcome := m.priceChange(next, false); outcome != holdfast.OK {
-			return outcome
-		}
-		defer m.beginChange(next)
+		_, outcome = m.priceChange(next, false)
 	}
-	if c.Hold.IsZero() {
-		m.addHold(next, deadline)
-		return holdfast.OK
-	}
-	e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Available)
-	*h = *next
-	e.setUnits(h.units, h, holdfast.Held)
-	m.setDeadline(h, deadline)
-	return holdfast.OK
+	return next, outcome
 }
 
 func (e *modelEvent) staffRequest(c *command.StaffHold, own []holdfast.SeatIndex) seatRequest {
@@ -100,6 +110,9 @@ func (m *model) fillStaffHold(e *modelEvent, c *command.StaffHold, r *command.Re
 // saleBill returns the totals of a sale without the provider.
 func (h *modelHold) saleBill(c *command.Sell) modelBill {
 	b := h.bill(c.Promo)
+	if c.WithoutFees {
+		b = h.billWithoutFees(c.Promo)
+	}
 	if c.SaleKind == holdfast.SoldComplimentary {
 		return modelBill{price: b.price, discount: b.price, addOns: b.addOns, addOnsDiscount: b.addOns,
 			ticketBps: b.ticketBps, addOnBps: b.addOnBps, feeBps: b.feeBps, taxIncluded: b.taxIncluded}
@@ -142,7 +155,7 @@ func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.
 		return holdfast.LedgerFull
 	}
 	m.addPayment(h.order, holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByBankTransfer), AmountMinor: message.amount,
-		Reference: c.Reference})
+		Reference: c.Reference, Author: m.author})
 	m.notifyBuyer(h, message)
 	return holdfast.OK
 }
@@ -165,10 +178,11 @@ func (m *model) correctPayment(e *modelEvent, c *command.CorrectPayment) holdfas
 	}
 	wrong := o.payments[at]
 	o.payments[at].Reversed = true
-	m.addPayment(o, holdfast.OrderPayment{Method: wrong.Method, AmountMinor: -wrong.AmountMinor, Corrects: c.Payment})
+	m.addPayment(o, holdfast.OrderPayment{Method: wrong.Method, AmountMinor: -wrong.AmountMinor, Corrects: c.Payment,
+		Author: m.author})
 	if c.Method != 0 {
 		m.addPayment(o, holdfast.OrderPayment{Method: c.Method, AmountMinor: wrong.AmountMinor, Corrects: c.Payment,
-			Reference: wrong.Reference})
+			Reference: wrong.Reference, Author: m.author})
 	}
 	m.callWebhook(h, modelEffect{reason: holdfast.NotificationPaymentCorrected, amount: wrong.AmountMinor})
 	return holdfast.OK
@@ -181,6 +195,8 @@ func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.
 	}
 	if outcome == holdfast.OK {
 		due := h.order.worth()
+		h.order.writeOffs = append(h.order.writeOffs, modelWriteOff{m.wallMs, h.order.invoiceDue()})
+		m.rememberBooking(h, holdfast.LedgerInvoiceCancelled, h.order.openTickets(), h.order.invoiceDue())
 		m.grant(h, h.funds(), nil, modelPayout{})
 		m.cancelUnpaid(h)
 		h.order.kept = nil

@@ -70,7 +70,8 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 			atMs = c.OfflineMs
 		}
 		s = &modelScan{
-			Scan: holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(atMs)},
+			Scan: holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(atMs),
+				Author: m.author},
 		}
 		s.Verdict, s.ticket = e.verdict(c, atMs)
 		s.Earlier = atMs < e.emptiedMs

@@ -12,13 +12,20 @@ import (
 
 // daysOf returns the days on each of which a unit's ticket enters.
 func (e *modelEvent) daysOf(u holdfast.SeatIndex) (days holdfast.DaySet) {
-	tier := e.spec.Tiers[e.units[u].tier]
-	for day := range e.spec.DayEnds() {
+	tier := &e.spec.Tiers[e.units[u].tier]
+	for day := range e.dayCount() {
 		if tier.Days.Has(day) || tier.Days == 0 && !tier.AddOn {
 			days = days.With(day)
 		}
 	}
 	return days
+}
+
+func (e *modelEvent) dayCount() int {
+	if len(e.spec.Days) > 1 { // DayEnds allocates, and this is the inner loop of checkDays
+		return len(e.spec.Days)
+	}
+	return len(e.spec.DayEnds())
 }
 
 func (e *modelEvent) dayAt(ms int64) int {

@@ -92,14 +92,8 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 
 // planUpdate returns the change that a command makes, or why it is refused. It is nil if nothing would change.
 func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _ holdfast.Outcome) {
-	anew := m.isUnused(e) && len(e.spec.Removed) == 0
-	next := c.Spec.Clone()
-	valid := len(next.Removed) == 0
-	next.Status = e.spec.Status
-	next.Postponed = e.spec.Postponed
-	if valid && !anew {
-		next = merged(e.spec.Clone(), next)
-	}
+	valid := len(c.Spec.Removed) == 0
+	next, anew := m.specAfter(e, &c.Spec)
 	allocated, toBlock := e.keepAllocated(&next)
 	codes, lostCodes := e.codesAfter(&next, anew)
 	switch {
@@ -127,6 +121,19 @@ func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _
 		e.tellBuyers(notices...)
 		m.specChanged(e)
 	}, holdfast.OK
+}
+
+// specAfter returns what the event would store of a written description, apart from the seats that Allocate has moved.
+// anew is true if its seats would be numbered from scratch.
+func (m *model) specAfter(e *modelEvent, written *eventspec.Spec) (next eventspec.Spec, anew bool) {
+	anew = m.isUnused(e) && len(e.spec.Removed) == 0
+	next = written.Clone()
+	next.Status = e.spec.Status
+	next.Postponed = e.spec.Postponed
+	if len(written.Removed) == 0 && !anew {
+		next = merged(e.spec.Clone(), next)
+	}
+	return next, anew
 }
 
 // merged returns the written description with all sections, rows, tiers and price types at their stored units.

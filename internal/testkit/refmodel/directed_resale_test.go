@@ -3,6 +3,7 @@ package refmodel
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -99,4 +100,35 @@ func TestAPromoCodeGivesAwayNoMoreThanItsTicketCosts(t *testing.T) {
 		s.do(ok, 1, &command.Sell{Hold: next, SaleKind: holdfast.SoldWithoutCharge, Amount: s.money(0), Promo: promo})
 		must(s.t, "the refund", s.order(seller).Ledger.Owed, want)
 	}
+}
+
+// A returned ticket that turns out to have been used is not refunded when its seat sells. A postponement ends that use.
+func TestAPostponementRefundsAUsedReturnWhoseSeatIsSold(t *testing.T) {
+	dice := newDice(t, 0)
+	d := newDriver(dice, fsm.Config{}, reachedPairs{})
+	const ok = holdfast.OK
+	spec := standingSpec(1)
+	spec.Tiers[0].PriceMinor = 0
+	spec.Resale.Enabled = true
+	spec.Details.Starts.UnixMs = dice.wallMs + 3_600_000
+	d.expect(dice, ok, 1, &command.PutEvent{Spec: spec})
+	d.expect(dice, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+	buy := func(buyer holdfast.BuyerID) *modelHold {
+		id := d.expect(dice, ok, 1, &command.Hold{Buyer: buyer, Selections: placesOf(0, 1)})
+		d.expect(dice, ok, 1, &command.Sell{Hold: id, SaleKind: holdfast.SoldWithoutCharge,
+			Amount: d.events[0].money(0)})
+		return d.model.holds[id]
+	}
+	seller := buy(people[0])
+	leftMs := dice.wallMs + 500
+	dice.wallMs += 1000
+	d.expect(dice, ok, 1, &command.ReturnTicket{Order: seller.id.Order(), Ticket: 1})
+	dice.wallMs += 1000
+	d.expect(dice, ok, 1, &command.Scan{Scan: holdfast.ScanID{1}, Door: "North", Out: true, OfflineMs: leftMs,
+		Ticket: holdfast.TicketRef{Order: seller.shortCode(), Number: 1}})
+	buy(people[1])
+	must(dice, "refunded before the postponement", seller.order.tickets[0].Refunded, false)
+	d.expect(dice, ok, 1, &command.PostponeEvent{Starts: eventspec.LocalTime{UnixMs: dice.wallMs + dayMs},
+		Confirm: true})
+	must(dice, "refunded after it", seller.order.tickets[0].Refunded, true)
 }

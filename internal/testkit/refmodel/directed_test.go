@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -104,7 +105,7 @@ func directedRun(t *dice, reached reachedPairs) {
 		send(2, ok, &command.ReportUnmatchedPayment{Hold: hold, Attempt: 1, Amount: price, Captured: true,
 			Payment: refOf(hold, 1), Mode: holdfast.ModeTest, Account: "north"})
 	}
-	must(t, "orders from late payments", d.events[1].orders, []*modelHold{d.model.holds[late[1]]})
+	must(t, "orders from late payments", slices.Equal(d.events[1].orders, []*modelHold{d.model.holds[late[1]]}), true)
 
 	// A buyer whose hold has expired cannot claim the offer that was made of it.
 	send(1, holdfast.BuyerCoolingDown, &command.ClaimOffer{Hold: offer, Buyer: people[1]})
@@ -209,4 +210,87 @@ func directedRun(t *dice, reached reachedPairs) {
 		return x.kind == holdfast.EffectVoid && x.payment.hold == paying
 	})
 	send(4, holdfast.PaymentUnknown, &command.AckEffect{Effect: void.id, Result: holdfast.EffectDone, Amount: price})
+}
+
+// directedRefusals meets, with every kind of command, the refusals that come before its rule. Random runs would need
+// many seeds for that, because they switch kinds off.
+func directedRefusals(t *dice, reached reachedPairs) {
+	begin := func(cfg fsm.Config) (*driver, *modelEvent) {
+		d := newDriver(t, cfg, reached)
+		must(t, "creation", d.send(t, d.newEvent(t)), holdfast.OK)
+		return d, d.events[0]
+	}
+	sendEachKind := func(d *driver, e *modelEvent, id func() holdfast.CommandID) {
+		for _, g := range generators {
+			d.apply(t, 0, 3, func() command.Command { // a generator may choose another kind
+				c := g.draw(d, t, d.header(e.id), e)
+				*c.Head() = command.Header{ID: id(), Event: e.id}
+				return c
+			})
+		}
+		d.verify(t)
+	}
+	limits := fsm.DefaultLimits()
+	limits.OutcomesMax = 1
+	d, e := begin(fsm.Config{Limits: limits})
+	newID := func() holdfast.CommandID { return d.header(0).ID }
+	sendEachKind(d, e, newID)
+	sendEachKind(d, e, func() holdfast.CommandID { return d.past[0].Head().ID })
+	sendEachKind(d, e, func() holdfast.CommandID { return d.id(0) })
+	sendEachKind(d, e, func() holdfast.CommandID { return d.id(1 << 57) })
+
+	d, e = begin(fsm.Config{})
+	d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SaleClosed})
+	d.continueMigration(t, e)
+	sendEachKind(d, e, newID)
+}
+
+// directedLateRefusals meets the refusals that need several steps: of swaps, payments, refunds and queues.
+func directedLateRefusals(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	const ok = holdfast.OK
+	spec := standingSpec(3)
+	spec.HoldRules.SeatsPerBuyer = 0
+	spec.Phases = []eventspec.Phase{{Name: "all", Opens: eventspec.LocalTime{UnixMs: t.wallMs - 1000}},
+		{Name: "fans", Opens: eventspec.LocalTime{UnixMs: t.wallMs + 1000}, Audience: eventspec.ForCodes}}
+	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
+	held := d.expect(t, ok, 1, &command.Hold{Buyer: people[0], Selections: placesOf(0, 1)})
+	d.expect(t, ok, 1, &command.Hold{Buyer: people[1], Selections: placesOf(0, 1)})
+	d.expect(t, holdfast.NotEnough, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: placesOf(0, 3)})
+	d.expect(t, holdfast.SoldOut, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: placesOf(0, 4)})
+	attempt := command.BeginPayment{Buyer: people[0], Hold: held, Attempt: 1, Amount: d.events[0].money(1000)}
+	d.expect(t, ok, 1, new(attempt))
+	d.expect(t, ok, 1, &command.CancelPayment{Buyer: people[0], Hold: held})
+	d.expect(t, holdfast.AttemptOver, 1, new(attempt))
+	t.wallMs += 1200
+	d.expect(t, holdfast.CodeRequired, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: placesOf(0, 2)})
+	otherShow := eventspec.Show{Spec: standingSpec(3), Dates: []eventspec.Date{{Name: "gala"}}}
+	otherShow.Spec.Details.Show = "other"
+	d.expect(t, holdfast.EventConflict, 1, &command.PutShow{Show: otherShow, Events: []command.DateEvent{{Event: 1}}})
+
+	spec = standingSpec(40)
+	spec.Name = "queued"
+	spec.Queue = eventspec.QueueRules{Enabled: true}
+	d.expect(t, ok, 2, &command.PutEvent{Spec: spec})
+	e := d.events[1]
+	for range 4 {
+		d.keepSelling(t, e)
+	}
+	d.do(t, 500_000, 3, func() command.Command { return d.advanceQueue(t, d.header(e.id), e) })
+	d.expect(t, ok, 2, &command.SetQueue{Change: holdfast.QueueCeiling, Value: 1})
+	d.do(t, 0, 30, func() command.Command { return d.startSession(t, d.header(e.id), e) })
+	d.expect(t, ok, 2, &command.SetQueue{Change: holdfast.QueueClose})
+	d.commands(t, e, "queue", 100)
+
+	s := newChangeScene(t, reached)
+	order := s.buy(daySection, 1, holdfast.Traits{})
+	released := s.hold(ok, 2, order, placesOf(daySection, 1), 1)
+	s.free(ok, s.hold(ok, 2, order, placesOf(daySection, 1), 1))
+	s.do(holdfast.HoldReleased, 2, &command.PutPerson{Hold: released, Ciphertext: []byte{1}})
+	s.do(holdfast.TicketNotValid, 1, &command.Refund{Order: order.Order(), Reason: holdfast.RefundBuyer})
+	refunded := s.buy(daySection, 1, holdfast.Traits{}).Order()
+	s.do(ok, 1, &command.SetAccount{Account: "acct"})
+	s.do(ok, 1, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer})
+	s.do(holdfast.RefundOwed, 1, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer,
+		Method: holdfast.InCash})
 }

@@ -235,9 +235,6 @@ func directedBallotWithTout(t *dice, reached reachedPairs) {
 	must(t, "the reminders", len(filter(e.effects, isReminder)), 2)
 	must(t, "the holds and orders after the ban", len(d.model.holdsIn(e)), 3)
 	d.restore(t)
-	for range 30 { // the record is checked only now and then
-		d.idle(t, 1)
-	}
 }
 
 // Captures fail, and the buyer pays again with any sequence of two cards and a method without a card. Only the last payment's

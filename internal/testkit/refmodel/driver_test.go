@@ -31,14 +31,16 @@ type driver struct {
 	serial       uint64                                // makes command ids unique
 	written      map[holdfast.EventID][]eventspec.Spec // the descriptions that each event has accepted
 	offers       int                                   // makes the ids of emailed offers unique
+	switchedOff  map[command.Kind]bool                 // see switchOffCommands
 	out          command.Output
 
 	coldExports map[[32]byte]exportPair // by the hash of the first
 
-	watched map[holdfast.EventID]*mirror
-	reached reachedPairs
-	seen    map[string]bool // what has happened in ballots, and what compareIndexes has met
-	trace   []tracedCommand
+	watched  map[holdfast.EventID]*mirror
+	reached  reachedPairs
+	seen     map[string]bool      // what has happened in ballots, and what the twins of reads have met
+	verified map[*modelQueue]bool // the record of its draw
+	trace    []tracedCommand
 }
 
 // shard is one model and three machines. The machines differ in ways that must not matter.
@@ -51,9 +53,10 @@ type shard struct {
 	singly      *fsm.Machine // gets each command in its own entry
 	singlyIndex uint64
 
-	past      []command.Command // all commands so far, from which retries are picked
-	lastKeyed command.Command   // the last command with an idempotency key
-	views     []savedView       // views of silent, kept to check that later entries do not change them
+	past      []command.Command  // all commands so far, from which retries are picked
+	named     []holdfast.EventID // by the commands since the last call of verify
+	lastKeyed command.Command    // the last command with an idempotency key
+	views     []savedView        // views of silent, kept to check that later entries do not change them
 }
 
 // savedView is a read-only view of a machine's state, with the hash that it had when it was created.
@@ -80,6 +83,7 @@ func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 	d := &driver{
 		watched:     map[holdfast.EventID]*mirror{},
 		reached:     reached,
+		verified:    map[*modelQueue]bool{},
 		seen:        map[string]bool{},
 		coldExports: map[[32]byte]exportPair{},
 		written:     map[holdfast.EventID][]eventspec.Spec{},
@@ -155,6 +159,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	wallMs := t.wallMs - one[int64](t, "the leader's clock is behind", 0, 0, 0, 100)
 	d.model.beginEntry(d.model.index+uint64(between(t, "index", 1, 2)), stepMicros, wallMs)
 	var cmds []command.Command
+	var authors []string
 	var want []command.Result
 	// A pass over an event's orders, a ballot's step and the deletion of visitors run when the entry ends,
 	// which is after each command for the machine d.singly.
@@ -163,14 +168,16 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 		if c == nil {
 			break
 		}
+		d.model.author = one(t.aside(), "author", staff...)
 		r := d.decide(t, c)
 		cmds = append(cmds, c)
+		authors = append(authors, d.model.author)
 		want = append(want, r)
 	}
 	d.model.finishEntry()
 	d.past = append(d.past, cmds...)
 
-	entry := d.pack(stepMicros, wallMs, cmds...)
+	entry := pack(stepMicros, wallMs, cmds, authors)
 	d.compare(t, cmds, d.applyTo(t, d.answering, d.model.index, entry), want)
 	for i, c := range cmds {
 		if got, want := choicesAfter(d.answering, d.model, c, want[i].Outcome); !slices.Equal(got, want) {
@@ -186,7 +193,8 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	var got []command.Result
 	for i := range max(len(cmds), 1) {
 		d.singlyIndex++
-		entry := d.pack(stepMicros, wallMs, d.forSingly(cmds[min(i, len(cmds)):min(i+1, len(cmds))])...)
+		end := min(i+1, len(cmds))
+		entry := pack(stepMicros, wallMs, d.forSingly(cmds[i:end]), authors[i:end])
 		got = append(got, d.applyTo(t, d.singly, d.singlyIndex, entry)...)
 		stepMicros = 0
 	}
@@ -220,6 +228,7 @@ func (d *driver) decide(t *dice, c command.Command) command.Result {
 	r.Alternatives = slices.Clone(r.Alternatives)
 	d.checkAlternatives(t, c, r)
 	d.trace = append(d.trace, tracedCommand{d.model.shard, d.model.index, c, r})
+	d.named = append(d.named, c.Head().Event)
 	d.reached[pair{command.KindOfCommand(c), r.Outcome.String()}]++
 	if e := d.model.events[c.Head().Event]; e != nil && !slices.Contains(d.events, e) {
 		d.events = append(d.events, e)
@@ -308,6 +317,7 @@ func (d *driver) verify(t *dice) {
 		}
 		d.observe(t, m)
 	}
+	d.named = nil
 }
 
 // verifyReplica checks that the replica has the same state, and that its earlier views have not changed.
@@ -337,7 +347,7 @@ func (d *driver) restore(t *dice) {
 	d.answering = restart(t.T, d.cfg, d.answering)
 	d.model.hashRequested = false // snapshots do not record that the last entry asked for a state hash
 	d.verify(t)
-	d.compareIndexes(t)
+	d.compareAllReports(t)
 }
 
 // restart returns a machine restored from a snapshot of m, and checks that both have the same state hash.
@@ -381,12 +391,22 @@ func (d *driver) checkAlternatives(t *dice, c command.Command, r command.Result)
 	}
 }
 
-func (d *driver) pack(step uint32, wall int64, cmds ...command.Command) []byte {
+// staff are the authors of commands. A buyer's command has none.
+var staff = []string{"", "operator/ann", "operator/bob"}
+
+// pack returns a log entry. Each command has the author at its index.
+func pack(step uint32, wall int64, cmds []command.Command, authors []string) []byte {
 	b := command.BeginLogEntry(nil)
-	for _, c := range cmds {
+	var ranges []command.AuthorRange
+	last := ""
+	for i, c := range cmds {
 		b = command.Append(b, c)
+		if authors[i] != last {
+			last = authors[i]
+			ranges = append(ranges, command.AuthorRange{FirstCommand: uint32(i), Author: authors[i]})
+		}
 	}
-	return command.FinishLogEntry(b, step, wall, len(cmds))
+	return command.FinishLogEntry(command.AppendAuthors(b, ranges), step, wall, len(cmds))
 }
 
 // applyTo applies an entry and decodes the results.

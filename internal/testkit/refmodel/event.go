@@ -26,6 +26,7 @@ type modelEvent struct {
 	sale           holdfast.SaleState
 	receipts       int // in the series of receiptEpoch
 	receiptEpoch   holdfast.RestoreEpoch
+	documents      []modelDocument // receipts and credit notes, in the order of their numbers
 	units          []modelUnit
 	rows           [][]*modelRow // by section and row
 
@@ -36,6 +37,7 @@ type modelEvent struct {
 	payments      []*modelPayment
 	effects       []*modelEffect
 	persons       map[holdfast.HoldID][]byte
+	dropOuts      []modelDropOut
 	scans         []*modelScan // in the order of arrival
 	emptiedMs     int64        // when a postponement last sent the guests home
 
@@ -45,12 +47,14 @@ type modelEvent struct {
 	phase    int                        // index of the phase that is open, or else of the next one
 	soldAs   []holdfast.AllocationIndex // cached result of model.computeSoldAs
 	codes    map[holdfast.AccessCode]holdfast.CodeTerms
+	codeList []holdfast.AccessCode // in the order of creation
 
 	over          bool
 	saleAtEnd     holdfast.SaleState
 	postponements []modelPostponement
 	messages      []modelMessage
 	decisions     map[holdfast.Group]holdfast.Decision
+	decidedMs     map[holdfast.Group]int64
 	toTell        map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
 	allocated     map[seatName]string                 // the seats that Allocate has put into an allocation
 	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them
@@ -92,6 +96,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		persons:       map[holdfast.HoldID][]byte{},
 		codes:         map[holdfast.AccessCode]holdfast.CodeTerms{},
 		decisions:     map[holdfast.Group]holdfast.Decision{},
+		decidedMs:     map[holdfast.Group]int64{},
 		toTell:        map[holdfast.NotificationReason]int{},
 		allocated:     map[seatName]string{},
 		removedBlocks: map[seatName]int{},

@@ -1,8 +1,10 @@
 package refmodel
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,14 +20,20 @@ import (
 // playBallots makes random runs whose events have ballots.
 func playBallots(t *testing.T, reached reachedPairs) {
 	seen := map[string]bool{}
-	add := func(result ballotRunResult) {
+	add := func(result runResult) {
 		reached.add(result.reached)
 		for what, isReached := range result.seen {
 			seen[what] = seen[what] || isReached
 		}
 	}
-	missing := func() []string { return filter(ballotMilestones, func(what string) bool { return !seen[what] }) }
-	runs := soak.Pick(16, 3000)
+	needsABallot := func(pair string) bool {
+		return strings.Contains(pair, "ballot") || strings.Contains(pair, "sealed")
+	}
+	missing := func() []string {
+		milestones := filter(ballotMilestones, func(what string) bool { return !seen[what] })
+		return append(milestones, filter(reached.missing(), needsABallot)...)
+	}
+	runs := soak.Pick(16, 180)
 	results, isComplete := playSeeds(t, runs, ballotRun)
 	for _, result := range results {
 		add(result)
@@ -33,24 +41,20 @@ func playBallots(t *testing.T, reached reachedPairs) {
 	if !isComplete {
 		return
 	}
-	// A change to a generator changes all runs, so that a rare milestone may need more of them.
-	for seed := runs; seed < runs+50 && len(missing()) > 0 && !t.Failed(); seed++ {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { add(ballotRun(newDice(t, seed))) })
-	}
+	playUntilAllIsReached(t, rareBallotSeeds, runs, missing, func(t *dice) { add(ballotRun(t)) })
 	if len(missing()) > 0 {
 		t.Errorf("no run has reached %q", missing())
 	}
 }
 
-type ballotRunResult struct {
-	reached reachedPairs
-	seen    map[string]bool // by ballotMilestones
-}
+// rareBallotSeeds are like rareSeeds, for what needs a ballot.
+var rareBallotSeeds = []int{17, 18, 23}
 
-func ballotRun(t *dice) ballotRunResult {
+func ballotRun(t *dice) runResult {
 	d := newDriver(t, fsm.Config{Limits: drawLimits(t)}, reachedPairs{})
 	d.hasShows = often(t, "shows", 2, 3)
 	d.ballotPhases = drawBallotPhases(t)
+	d.switchOffCommands(t)
 	for len(d.events) < min(3, d.model.limits.EventsInMemoryMax) {
 		d.setUpEvent(t)
 	}
@@ -69,7 +73,7 @@ func ballotRun(t *dice) ballotRunResult {
 		}
 	}
 	d.endRun(t)
-	return ballotRunResult{d.reached, d.seen}
+	return runResult{d.reached, d.seen}
 }
 
 // flood sends enough entries of new buyers to make a network crowded, unless the first is refused. It reports whether it did.
@@ -170,6 +174,10 @@ func (d *driver) helpBallot(t *dice, e *modelEvent) {
 		d.purchases(t, e)
 	case b == nil || b.state == holdfast.BallotOpen:
 		d.commands(t, e, "ballot", 12)
+		if b != nil && len(b.entries()) > 2 && often(t, "ban an entrant", 1, 10) {
+			mailbox := cmp.Or(one(t, "entrant", b.entries()...).traits[holdfast.Mailbox], traitOf(holdfast.Mailbox, 1))
+			d.send(t, &command.DecideGroup{Header: d.header(e.id), Trait: mailbox, Decision: holdfast.Banned})
+		}
 	case often(t, "restore", 1, 5):
 		d.restore(t)
 	case often(t, "a restore from a backup", 1, 12):
@@ -194,7 +202,8 @@ func (d *driver) enterBallot(t *dice, h command.Header, e *modelEvent) command.C
 	d.offers++
 	c := &command.EnterBallot{Header: h, Buyer: drawBuyer(t), Wish: d.ballotWish(t, e), Code: drawCode(t, e),
 		Entry:  holdfast.NewBallotEntryID(h.Event, time.UnixMilli(transcriptStart), [6]byte{0xBA, byte(d.offers >> 8), byte(d.offers)}),
-		Person: []byte(fmt.Sprint("entrant ", d.offers)), EmailHash: holdfast.EmailHash{1}, Traits: drawTraits(t)}
+		Person: []byte(fmt.Sprint("entrant ", d.offers)), EmailHash: one(t, "address", addresses[:2]...),
+		Traits: drawTraits(t)}
 	if often(t, "an own mailbox", 7, 8) {
 		c.Traits[holdfast.Mailbox] = holdfast.Trait(c.Buyer[:])
 	}
@@ -291,16 +300,25 @@ func directedBallot(t *dice, reached reachedPairs) {
 		d.expect(t, ok, holdfast.EventID(i+1), &command.PutEvent{Spec: spec})
 	}
 	held := d.expect(t, ok, 1, &command.Hold{Buyer: people[0], Selections: places})
+	sold := d.expect(t, ok, 2, &command.StaffHold{Selections: places})
+	d.expect(t, ok, 2, &command.Sell{Hold: sold, SaleKind: holdfast.SoldComplimentary, Amount: d.events[1].money(0)})
 	t.wallMs = in(1500).UnixMs
 	d.enterEveryone(t, holdfast.BallotWish{Count: 4, OrAnyDate: true})
 	t.wallMs = in(3500).UnixMs
 	d.expect(t, holdfast.SeatingPlanSealed, 1, &command.Hold{Buyer: people[1], Selections: places})
 	d.expect(t, holdfast.SeatingPlanSealed, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: places})
+	d.expect(t, holdfast.SeatingPlanSealed, 1,
+		&command.HoldChange{Change: command.OrderChange{Order: sold.Order()}, Selections: places})
+	d.expect(t, holdfast.SeatingPlanSealed, 2,
+		&command.ReseatOrder{Order: sold.Order(), From: []holdfast.SeatIndex{0}, To: []holdfast.SeatIndex{1}})
+	d.expect(t, ok, 2, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}})
+	d.expect(t, holdfast.SeatingPlanSealed, 2, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}})
 	d.expect(t, holdfast.BallotNotOpen, 1, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
 	later := func(at eventspec.LocalTime) eventspec.LocalTime {
 		return eventspec.LocalTime{UnixMs: at.UnixMs + dayMs}
 	}
-	postpone := &command.PostponeEvent{Starts: later(spec.Details.Starts), Ends: later(spec.Details.Ends)}
+	postpone := &command.PostponeEvent{Starts: later(spec.Details.Starts), Ends: later(spec.Details.Ends),
+		Confirm: true}
 	for _, day := range spec.Days {
 		postpone.Days = append(postpone.Days, command.DayTimes{Starts: later(day.Starts), Ends: later(day.Ends)})
 	}
@@ -314,7 +332,7 @@ func directedBallot(t *dice, reached reachedPairs) {
 
 	// The ballot stays with its first date, in and out of memory.
 	for _, e := range d.events {
-		d.expect(t, ok, e.id, &command.CancelEvent{})
+		d.expect(t, ok, e.id, &command.CancelEvent{Confirm: true})
 	}
 	d.idle(t, 1)
 	for _, x := range d.model.allEffects() {

@@ -1,18 +1,24 @@
 package refmodel
 
 import (
+	"testing"
+
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
+func drawDoor(t *dice) string {
+	return word(t, "door", "North North North South South South East West Gate")
+}
+
 func (d *driver) scan(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, isOrder)
 	c := &command.Scan{
 		Header: h,
 		Scan:   holdfast.ScanID(h.ID),
-		Door:   word(t, "door", "North South"),
+		Door:   drawDoor(t),
 		Ticket: holdfast.TicketRef{
 			Order:  held.shortCode(),
 			Number: one[holdfast.TicketNumber](t, "number", 1, 1, 1, 2, 3),
@@ -97,4 +103,18 @@ func directedHouseSeat(t *dice, reached reachedPairs) {
 		Ticket: holdfast.TicketRef{Order: d.model.holds[unpaid.Hold()].shortCode(), Number: 1}})
 	must(t, "cancel", d.send(t, &command.CancelInvoice{Header: d.header(1), Order: unpaid}), holdfast.TicketUsed)
 	must(t, "insist", d.send(t, &command.CancelInvoice{Header: d.header(1), Order: unpaid, EvenIfUsed: true}), holdfast.OK)
+}
+
+func TestADeletedDraftKeepsTheAuthorsOfItsScans(t *testing.T) {
+	dice := newDice(t, 0)
+	d := newDriver(dice, fsm.Config{}, reachedPairs{})
+	spec := drawSpec(dice, 1)
+	spec.Status = eventspec.StatusDraft
+	d.expect(dice, holdfast.OK, 1, &command.PutEvent{Spec: spec})
+	for number := range byte(8) {
+		d.expect(dice, holdfast.OK, 1, &command.Scan{Scan: holdfast.ScanID{1, number}, Door: "North",
+			Ticket: holdfast.TicketRef{Order: 1, Number: 1}})
+	}
+	d.expect(dice, holdfast.OK, 1, &command.DeleteEvent{})
+	d.restore(dice)
 }

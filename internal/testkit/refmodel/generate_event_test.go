@@ -16,21 +16,42 @@ import (
 // compete for seats, and their timeouts are short so that holds expire. The wall clock advances by a few seconds in a
 // run, so scheduled times are close together.
 
-// drawSpec returns an event that has most features at once.
+// The events have the same names for their tiers, add-ons and price types, but each in another order.
+var (
+	tierNames      = []string{"stalls", "circle", "box"}
+	addOnNames     = []string{"parking", "programme", "dinner"}
+	priceTypeNames = []string{"adult", "child", "student"}
+	timeZones      = []string{"Europe/London", "Asia/Kolkata", "America/St_Johns"}
+)
+
+// nameAt returns the name for a place in a list. The event's first tier says with which of the names its lists begin.
+// So an edit finds the same name for the same place, which the model needs.
+func nameAt(s *eventspec.Spec, names []string, place int) string {
+	if place >= len(names) {
+		return fmt.Sprint(place)
+	}
+	return names[(max(slices.Index(tierNames, s.Tiers[0].Name), 0)+place)%len(names)]
+}
+
+// drawSpec returns an event that has most features at once. Events with odd ids belong to one organization and the
+// others to a second. irregular_test.go lists in what two events differ.
 func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 	s := eventspec.Spec{
 		Name:            fmt.Sprint("gala-", uint32(id)),
 		Organization:    []string{"north", "south"}[id%2],
-		Title:           "Gala",
-		Currency:        "eur",
+		Title:           fmt.Sprint("Gala ", uint32(id)),
+		Currency:        []holdfast.Currency{one[holdfast.Currency](t, "currency", "gbp", "jpy"), "eur"}[id%2],
+		TimeZone:        eventspec.TimeZone{Name: timeZones[id%3]},
+		Seller:          drawSeller(t),
+		Tiers:           []eventspec.Tier{{Name: tierNames[id%3], PriceMinor: drawPrice(t)}},
 		HoldRules:       drawRules(t),
 		WaitlistOfferMs: one[uint32](t, "offer", 0, 2000),
 		Transfers:       drawHandover(t),
 		Resale:          drawHandover(t),
 		Exchanges:       drawHandover(t),
 	}
-	for i := range between(t, "tiers", 2, 3) {
-		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})
+	for range between(t, "more tiers", 1, 2) {
+		addTier(t, &s)
 	}
 	for range between(t, "sections", 2, 3) {
 		addSection(t, &s)
@@ -45,9 +66,15 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 	}
 	s.Prices.Steps = drawSteps(t, &s)
 	drawPhases(t, &s)
-	for i := range one(t, "add_ons", 0, 1, 2, 2) {
-		stock := between[uint32](t, "stock", 1, 4)
-		s.AddAddOn(fmt.Sprint("add-on ", i), drawPrice(t), stock, one[uint8](t, "per order", 2, 3))
+	for i := range one(t, "add_ons", 0, 1, 2, 2, 3) {
+		stock := between[uint32](t, "stock", 1, 8)
+		s.AddAddOn(nameAt(&s, addOnNames, i), drawPrice(t), stock, one[uint8](t, "per order", 2, 3))
+	}
+	if often(t, "tickets after the add-ons", 1, 3) {
+		addTier(t, &s)
+		s.Sections = append(s.Sections, eventspec.Section{Name: t.newName(),
+			Capacity: between[uint32](t, "places", 1, 5),
+			Tier:     eventspec.TierOf(holdfast.TierIndex(len(s.Tiers) - 1))})
 	}
 	if often(t, "payment rules", 4, 5) {
 		s.PaymentRules = drawPaymentRules(t, s.Organization)
@@ -63,13 +90,24 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 // drawDetails gives the event an image and a date.
 func drawDetails(t *dice, s *eventspec.Spec) {
 	s.Details.Image = eventspec.Image{Hash: sha256.Sum256(drawImage(t)), Width: 1, Height: 1}
-	s.TimeZone.Name = "UTC"
 	s.Details.Venue.Name = one(t, "venue", "Hall", "Hall", "Tent", "")
 	s.Details.Performers = one(t, "performers", []string{"Ann"}, []string{"Ann", "Bob"})
 	if !s.Details.Starts.IsSet() || often(t, "another date", 1, 4) {
 		s.Details.Starts.UnixMs = t.wallMs + one[int64](t, "starts", 1500, 3_600_000, 3_600_000, 90*dayMs)
 	}
 	s.Details.Ends.UnixMs = s.Details.Starts.UnixMs + one[int64](t, "ends", 300, 600)
+}
+
+func drawSeller(t *dice) eventspec.Seller {
+	return eventspec.Seller{Name: one(t, "seller", "", "Gala Ltd"), Address: t.newName(), TaxID: t.newName(),
+		PayTo: t.newName(), InvoiceDays: one[uint8](t, "days to pay", 0, 3, 40)}
+}
+
+func addTier(t *dice, s *eventspec.Spec) {
+	s.Tiers = append(s.Tiers, eventspec.Tier{Name: nameAt(s, tierNames, len(s.Tiers)), PriceMinor: drawPrice(t)})
+	for i := 1; i < len(s.Prices.Types); i++ {
+		s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, drawPrice(t))
+	}
 }
 
 func drawImage(t *dice) []byte { return []byte{between[byte](t, "image", 1, 3)} }
@@ -84,12 +122,16 @@ var (
 
 var ownRates = []eventspec.OwnRate{{}, {Set: true}, {Set: true, Bps: 1925}, {Set: true, Bps: 2100}}
 
+// modeOf has the accounts that are not in test mode.
+var modeOf = map[string]holdfast.PaymentMode{"north": holdfast.ModeLive}
+
 func drawPaymentRules(t *dice, account string) eventspec.PaymentRules {
 	uses := func() uint32 { return one[uint32](t, "uses", 0, 1, 2) }
 	return eventspec.PaymentRules{
-		Mode: holdfast.ModeTest, Account: account,
-		FeePerUnitMinor:     one[int64](t, "fee per ticket", 0, 151),
-		FeePerOrderMinor:    one[int64](t, "fee per order", 0, 299),
+		Mode: cmp.Or(modeOf[account], holdfast.ModeTest), Account: account,
+		FeeName:             one(t, "name of the fees", "", "Booking fee", "Levy"),
+		FeePerUnitMinor:     one[int64](t, "fee per ticket", 0, 0, 85, 151),
+		FeePerOrderMinor:    one[int64](t, "fee per order", 0, 0, 120, 299),
 		FeeBps:              one[uint16](t, "fee", 0, 333),
 		KeepFees:            often(t, "keep fees", 1, 2),
 		TaxBps:              one[uint16](t, "tax", 0, 700, 1925),
@@ -185,23 +227,24 @@ func (d *driver) putEvent(t *dice, h command.Header, e *modelEvent) command.Comm
 	if len(d.events) < eventsPerRunMax && often(t, "new event", 1, 8) {
 		return d.newEvent(t)
 	}
-	written := d.written[e.id] // the organizer edits the latest file, or now and then an older one
+	return &command.PutEvent{Header: h, ExpectedVersion: d.version(t, e), Spec: d.editedSpec(t, e),
+		Confirm: often(t, "confirm", 3, 4)}
+}
+
+// editedSpec returns the organizer's latest file with one change, or now and then an older one.
+func (d *driver) editedSpec(t *dice, e *modelEvent) eventspec.Spec {
+	written := d.written[e.id]
 	file := one(t, "file", written[len(written)-1], written[len(written)-1], one(t, "older", written...))
-	c := &command.PutEvent{
-		Header:          h,
-		ExpectedVersion: d.version(t, e),
-		Spec:            file.Clone(),
-		Confirm:         often(t, "confirm", 3, 4),
-	}
+	spec := file.Clone()
 	if !e.isDeleted() {
-		c.Spec.Details.Starts = e.spec.Details.Starts
-		c.Spec.Details.Ends = e.spec.Details.Ends
+		spec.Details.Starts = e.spec.Details.Starts
+		spec.Details.Ends = e.spec.Details.Ends
 	}
-	d.change(t, e, &c.Spec)
-	if c.Spec.Validate() != nil {
-		c.Spec = file
+	d.change(t, e, &spec)
+	if spec.Validate() != nil {
+		return file
 	}
-	return c
+	return spec
 }
 
 // version returns the version of the event's spec, or now and then another.
@@ -224,7 +267,7 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 		t,
 		"change",
 		`same title price price types steps rules rules allocations allocations tier section size size
-		queue phases fees account details remove remove remove fewer-types not`,
+		queue phases fees account details seller seller zone remove remove remove fewer-types not`,
 	) {
 	case "title":
 		s.Title = one(t, "title", "", "Gala", "Great gala")
@@ -240,10 +283,7 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 			fitPhases(s, phases)
 		}
 	case "tier":
-		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(len(s.Tiers)), PriceMinor: drawPrice(t)})
-		for i := 1; i < len(s.Prices.Types); i++ {
-			s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, drawPrice(t))
-		}
+		addTier(t, s)
 	case "types":
 		addPriceType(t, s)
 	case "steps":
@@ -276,6 +316,10 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 		s.PaymentRules = one(t, "account", eventspec.PaymentRules{}, drawPaymentRules(t, "other"))
 	case "details":
 		drawDetails(t, s)
+	case "seller":
+		s.Seller = drawSeller(t)
+	case "zone":
+		s.TimeZone.Name = one(t, "time zone", timeZones...)
 	case "remove":
 		switch {
 		case s.IsAddOn(holdfast.SectionIndex(at)), len(section.Rows) > 0 && len(section.Rows[0].Runs) > 0:
@@ -322,7 +366,7 @@ func fitPhases(s *eventspec.Spec, phases []eventspec.Phase) {
 }
 
 func addPriceType(t *dice, s *eventspec.Spec) {
-	p := eventspec.PriceType{Name: fmt.Sprint(len(s.Prices.Types))}
+	p := eventspec.PriceType{Name: nameAt(s, priceTypeNames, len(s.Prices.Types))}
 	if len(s.Prices.Types) > 0 {
 		p.PerOrderMax = one[uint8](t, "per order", 0, 1, 2)
 		p.NeedsCode = often(t, "needs a code", 1, 3)

@@ -30,6 +30,8 @@ func lowerings(l *holdfast.ShardLimits) []lowering {
 		{&l.UnknownScansMax, 1, 4, 2},
 		{&l.DoorsMax, 1, 3, 1},
 		{&l.DecisionsMax, 1, 3, 2},
+		{&l.ReviewGroupsMax, 1, 6, 3},
+		{&l.ReviewMembersMax, 1, 4, 3},
 		{&l.MessagesPerEventMax, 1, 2, 2},
 		{&l.MigrationRecordsMax, 1, 8, 4},
 		{&l.LedgerEntriesMax, 2, 6, 2},

@@ -102,11 +102,11 @@ func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command 
 		return c
 	}
 	c.Payment = d.drawRef(t, &modelPayment{hold: held.id, attempt: c.Attempt, ref: c.Payment})
-	switch word(t, "wrong", "attempt mode account no no no no no no no no no") {
+	switch word(t, "wrong", "attempt mode mode account account no no no no no no no no no") {
 	case "attempt":
 		c.Attempt++
 	case "mode":
-		c.Mode = holdfast.ModeLive
+		c.Mode = without([]holdfast.PaymentMode{holdfast.ModeTest, holdfast.ModeLive}, c.Mode)[0]
 	case "account":
 		c.Account = "other"
 	}
@@ -139,6 +139,10 @@ func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.
 		c.EmailHash = drawEmail(t)
 	}
 	c.Amount = e.money(held.due(c.Promo))
+	if kind.ByStaff() && !isOrder(held) && often(t, "without fees", 1, 4) {
+		c.WithoutFees = true
+		c.Amount = e.money(held.billWithoutFees(c.Promo).totals().Total())
+	}
 	if p := held.attemptInProgress(); p != nil {
 		c.Amount.AmountMinor = p.total
 		if kind == holdfast.SoldByPayment {
@@ -174,6 +178,8 @@ func (d *driver) nextStep(t *dice, held *modelHold) command.Command {
 		}
 	case !mayPay(held):
 		return nil
+	case held.event.persons[held.id] == nil && often(t, "the buyer's name", 1, 4):
+		return &command.PutPerson{Header: h, Hold: held.id, Ciphertext: drawPerson(t)}
 	case p != nil && p.state != holdfast.PaymentBegun, isOpen(held) && often(t, "online", 4, 5):
 		return d.nextAttempt(t, h, held)
 	}
@@ -287,7 +293,9 @@ func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Com
 }
 
 func (d *driver) reportBounce(t *dice, h command.Header, e *modelEvent) command.Command {
-	return &command.ReportBounce{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Round: between[uint16](t, "round", 0, 1)}
+	return &command.ReportBounce{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(),
+		Round:  between[uint16](t, "round", 0, 1),
+		Reason: one(t, "about", holdfast.NotificationPaid, holdfast.NotificationRefunded)}
 }
 
 func (d *driver) retryEffect(t *dice, h command.Header, e *modelEvent) command.Command {

@@ -23,10 +23,20 @@ type dice struct {
 	*rand.Rand
 	names  int   // how many sections and rows have been named
 	wallMs int64 // the time of day in the run
+
+	other *rand.Rand // see aside
 }
 
 func newDice(t *testing.T, seed int) *dice {
-	return &dice{t, rand.New(rand.NewPCG(uint64(seed), 0)), 0, transcriptStart}
+	return &dice{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 0)), other: rand.New(rand.NewPCG(uint64(seed), 1)),
+		wallMs: transcriptStart}
+}
+
+// aside returns dice for choices on which no outcome depends, such as what to read. A change in those changes no run.
+func (t *dice) aside() *dice {
+	aside := *t
+	aside.Rand = t.other
+	return &aside
 }
 
 func below(t *dice, _ string, n int) int { return t.IntN(n) }
@@ -149,6 +159,26 @@ var generators = []generator{
 	{command.KindFor[command.HashState](), "event", 1, (*driver).hashState},
 }
 
+// switchOffCommands leaves a random part of the kinds of commands out of a run. The others then come more often, so
+// that rare ones meet, and nothing undoes their work. This is swarm testing (Groce et al., ISSTA 2012). Steps that name
+// their commands, such as purchases, still send them.
+func (d *driver) switchOffCommands(t *dice) {
+	d.switchedOff = map[command.Kind]bool{}
+	quarters := one(t, "quarters that are off", 0, 1, 2, 2, 3)
+	for _, kind := range shardKinds() {
+		d.switchedOff[kind] = often(t, "off", quarters, 4)
+	}
+}
+
+// generatorsOf returns the generators of a topic that are switched on, or all if none is.
+func (d *driver) generatorsOf(topic string) []generator {
+	all := filter(generators, func(g generator) bool { return g.topic == topic })
+	if on := filter(all, func(g generator) bool { return !d.switchedOff[g.kind] }); len(on) > 0 {
+		return on
+	}
+	return all
+}
+
 // command generates a command about a topic. It is usually new, but sometimes a retry.
 func (d *driver) command(t *dice, e *modelEvent, topic string) command.Command {
 	switch {
@@ -157,8 +187,9 @@ func (d *driver) command(t *dice, e *modelEvent, topic string) command.Command {
 	case d.lastKeyed != nil && often(t, "repeat a request", 1, 20):
 		return withID(d.lastKeyed, d.id(one(t, "valid until", 0, d.model.clock.Add(time.Second))))
 	}
+	candidates := d.generatorsOf(topic)
 	for {
-		if g := one(t, "kind", generators...); g.topic == topic && often(t, "weight", g.weight, 8) {
+		if g := one(t, "kind", candidates...); often(t, "weight", g.weight, 8) {
 			return d.generate(t, g, e)
 		}
 	}

@@ -33,6 +33,12 @@ type modelHold struct {
 	order     *modelOrder         // nil until it is sold
 }
 
+// modelDropOut is a hold that has ended without an order.
+type modelDropOut struct {
+	reason       holdfast.Outcome
+	paymentBegun bool
+}
+
 // newHold returns a hold without units, which the shard does not have yet.
 func (e *modelEvent) newHold(id holdfast.HoldID, buyer holdfast.BuyerID) *modelHold {
 	return &modelHold{
@@ -261,6 +267,7 @@ func (m *model) expireHolds() {
 			case holdfast.HoldClosing:
 				m.endGracePeriod(h)
 			case holdfast.HoldSold:
+				m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryCancelled})
 				m.cancelUnpaid(h)
 			}
 		}
@@ -325,6 +332,7 @@ func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
 	m.dropUnneededPerson(h.event, h.id)
 	h.event.holdsOf[h.buyer] = slices.DeleteFunc(h.event.holdsOf[h.buyer], func(x *modelHold) bool { return x == h })
 	m.endReasons[h.id] = endReason
+	h.event.dropOuts = append(h.event.dropOuts, modelDropOut{endReason, h.attempt > 0})
 	m.holdEnded(h, endReason)
 }
 

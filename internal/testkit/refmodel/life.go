@@ -230,6 +230,7 @@ func (m *model) deleteEvent(e *modelEvent, _ *command.DeleteEvent) holdfast.Outc
 	}
 	m.touchRecord(e)
 	e.overrides = nil
+	clear(e.decisions)
 	next := e.spec.Deleted()
 	e.codes, _ = e.codesAfter(&next, true)
 	e.sale = holdfast.SaleClosed
@@ -252,10 +253,11 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 	is := next.Details
 	changes := func(was, is string) bool { return was != "" && was != is }
 	if changes(was.Venue.Name, is.Venue.Name) || changes(was.Venue.Address, is.Venue.Address) ||
-		changes(old.TimeZone.Name, next.TimeZone.Name) {
+		changes(was.Venue.City, is.Venue.City) {
 		notices = append(notices, holdfast.NotificationVenueChanged)
 	}
 	if was.Doors.IsSet() && was.Doors != is.Doors || was.Ends.IsSet() && was.Ends != is.Ends ||
+		changes(old.TimeZone.Name, next.TimeZone.Name) ||
 		slices.ContainsFunc(was.Performers, func(name string) bool { return !slices.Contains(is.Performers, name) }) {
 		notices = append(notices, holdfast.NotificationEventChanged)
 	}

@@ -10,6 +10,7 @@ import (
 type modelMessage struct {
 	subject, text string
 	atMs          int64
+	recipients    int
 }
 
 func (m *model) emailHolders(e *modelEvent, c *command.EmailHolders) holdfast.Outcome {
@@ -23,7 +24,7 @@ func (m *model) emailHolders(e *modelEvent, c *command.EmailHolders) holdfast.Ou
 	case !c.Confirm:
 		return holdfast.ConfirmationRequired
 	}
-	e.messages = append(e.messages, modelMessage{c.Subject, c.Text, m.wallMs})
+	e.messages = append(e.messages, modelMessage{subject: c.Subject, text: c.Text, atMs: m.wallMs})
 	e.tellBuyers(holdfast.NotificationMessage)
 	return holdfast.OK
 }
@@ -47,5 +48,8 @@ func (m *model) sweepMessage(e *modelEvent) {
 				m.tellFriend(h, x, reason)
 			}
 		}
+	}
+	if e.toTell[reason] > 0 {
+		e.messages[len(e.messages)-1].recipients = len(emailed) - 1
 	}
 }

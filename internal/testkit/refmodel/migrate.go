@@ -2,10 +2,12 @@ package refmodel
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
 // This file has the rules for migrating an event to another shard: see docs/decisions/0056-migrating-events.md.
@@ -24,6 +26,7 @@ type parcel struct {
 	holds      []*modelHold
 	requests   map[modelKey]modelRequest
 	image      []byte
+	audit      []*auditlog.Record // only of a migration
 	clock      holdfast.Clock
 	wallMs     int64
 	epoch      holdfast.RestoreEpoch
@@ -74,6 +77,8 @@ func (m *model) export(e *modelEvent, c *command.MigrateEvent) holdfast.Outcome 
 		return holdfast.PaymentsPaused
 	}
 	e.parcel = m.pack(e)
+	e.parcel.audit = m.audit[e.id]
+	delete(m.audit, e.id)
 	m.migrations[e.id] = modelMigration{number: c.MigrationNumber, to: c.To, parcel: e.parcel}
 	return holdfast.OK
 }
@@ -126,6 +131,8 @@ func (m *model) unpack(p *parcel, c *command.MigrateEvent) holdfast.Outcome {
 		return holdfast.EventsFull
 	}
 	m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To}
+	m.audit[c.Event] = append(m.audit[c.Event], p.audit...)
+	slices.SortStableFunc(m.audit[c.Event], func(a, b *auditlog.Record) int { return cmp.Compare(a.WallMs, b.WallMs) })
 	m.adopt(p)
 	return holdfast.OK
 }
@@ -150,6 +157,7 @@ func (m *model) adopt(p *parcel) {
 		if p.epoch != m.epoch { // it may have been done since the backup
 			if x.payment == nil && !x.dead {
 				x.deadlineMs = p.wallMs
+				(&model{wallMs: p.wallMs}).rememberEmail(x, holdfast.HistoryEmailFailed) // as of the export
 			}
 			if x.emailsBuyer() && !x.dead {
 				x.order.order.emailFailed = x.order.hasAddress()

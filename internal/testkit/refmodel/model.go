@@ -1,7 +1,6 @@
 // Package refmodel is the reference model of a shard's state machine. It predicts the exact result of each command, but
 // uses plain maps, slices and loops where the real state machine (package fsm, "the machine") uses counters, bitmaps
 // and timers. It follows the rules in docs/ and in the comments on the commands, and shares no code with package fsm.
-// It leaves out the audit log and the dashboard's figures.
 //
 // The tests of this package apply transcripts and random commands to both the machine and the model, and compare them.
 // The fault harness checks recorded histories with a Replayer. Start with rules.go, which has the rule for each kind of
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
 // model is the state of one shard. A log entry is applied by calling beginEntry, then decide for each command, then
@@ -30,6 +30,10 @@ type model struct {
 	clock         holdfast.Clock // the hold clock, by which holds expire
 	wallMs        int64          // the latest wall clock time in the log, in Unix milliseconds
 	hashRequested bool           // the current entry has a HashState command
+
+	author        string // who has sent the current command; empty for a buyer
+	auditedAuthor string // the same while a command of the audit log runs, and otherwise empty
+	audit         map[holdfast.EventID][]*auditlog.Record
 
 	epoch        holdfast.RestoreEpoch
 	sendsEmail   bool            // a worker has reported on one
@@ -88,6 +92,7 @@ func newModel(shard holdfast.ShardID, limits *holdfast.ShardLimits) *model {
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
 		cold: map[holdfast.EventID]*modelCold{}, subscribers: map[string]bool{},
+		audit: map[holdfast.EventID][]*auditlog.Record{},
 	}
 }
 
@@ -170,7 +175,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 	case len(m.dedupTable) >= m.limits.OutcomesMax:
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
-		r.Outcome = m.execute(c)
+		r.Outcome = m.executeAudited(c)
 		r.Effect = m.newEffect
 		// Defer the offers to the waitlist, because the command's result must show the state before those offers.
 		defer m.updateDays()

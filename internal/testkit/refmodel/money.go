@@ -199,6 +199,9 @@ func (m *model) paidOut(r *modelRefund, method holdfast.PaymentMethod, reference
 	setState([]*modelRefund{r}, holdfast.RefundIsPaid, nil)
 	r.Method = method
 	r.Reference = reference
+	if method.IsManual() {
+		r.Author = m.author
+	}
 	r.PaidAt = holdfast.WallTime(m.wallMs)
 }
 
@@ -260,6 +263,13 @@ func (m *model) latest(refunds []*modelRefund, amount int64) []*modelRefund {
 
 func (m *model) tellOfRefund(r *modelRefund, reason holdfast.NotificationReason, emails bool) {
 	message := modelEffect{reason: reason, amount: r.AmountMinor, tickets: r.Tickets, refund: r.Number}
+	if reason == holdfast.NotificationRefunded {
+		entry := holdfast.HistoryEntry{Kind: holdfast.HistoryRefundPaid}
+		if !emails { // it was made at the provider
+			entry = holdfast.HistoryEntry{Kind: holdfast.HistoryBooked, Ledger: holdfast.LedgerProviderRefund}
+		}
+		m.rememberMessage(r.order, entry, &message)
+	}
 	if emails && r.order != nil {
 		m.notifyBuyer(r.order, message)
 	} else {

@@ -1,29 +1,61 @@
 package refmodel
 
 import (
+	"bytes"
 	"fmt"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/draw"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file reads the whole visible state of a machine, and compares it with what view_test.go computes from the model.
+// This file compares the whole visible state of a machine with the model. reads_test.go lists the reads.
 
 // must fails the test if the machine's value differs from the model's.
 func must[T any](t *dice, what string, got, want T) {
-	t.Helper()
-	if !reflect.DeepEqual(got, want) {
-		if text := difference(got, want); text != "" {
-			t.Fatalf("%s:\n%sof %.1500s", what, text, fmt.Sprintf("%+v", want))
-		}
+	if !isSame(&got, &want) {
+		t.Helper()
+		t.Fatalf("%s:\n%.3000sof %.1500s", what, difference(got, want), fmt.Sprintf("%+v", want))
 	}
+}
+
+// isSame reports whether two values are deeply equal. An empty slice or map equals nil.
+func isSame[T any](a, b *T) bool { return equal(reflect.ValueOf(a).Elem(), reflect.ValueOf(b).Elem()) }
+
+// equal is several times as fast as reflect.DeepEqual, which looks out for cycles.
+func equal(a, b reflect.Value) bool {
+	switch a.Kind() {
+	case reflect.Struct:
+		for i := range a.NumField() {
+			if !equal(a.Field(i), b.Field(i)) {
+				return false
+			}
+		}
+		return true
+	case reflect.Slice, reflect.Array:
+		if a.Len() != b.Len() {
+			return false
+		}
+		if a.Len() > 0 && a.Index(0).Kind() == reflect.Uint8 && a.CanAddr() {
+			return bytes.Equal(a.Bytes(), b.Bytes())
+		}
+		for i := range a.Len() {
+			if !equal(a.Index(i), b.Index(i)) {
+				return false
+			}
+		}
+		return true
+	case reflect.Pointer, reflect.Interface:
+		if a.IsNil() || b.IsNil() {
+			return a.IsNil() == b.IsNil()
+		}
+		return a.Elem().Type() == b.Elem().Type() && equal(a.Elem(), b.Elem())
+	case reflect.Map:
+		return a.Len()+b.Len() == 0 || reflect.DeepEqual(a.Interface(), b.Interface())
+	}
+	return a.Equal(b)
 }
 
 // difference lists the fields in which two values differ. An empty slice equals nil.
@@ -33,11 +65,7 @@ func difference(got, want any) string {
 
 func differenceAt(path string, got, want reflect.Value) (text string) {
 	switch kind := got.Kind(); {
-	case !got.CanInterface():
-		if got.Equal(want) {
-			return ""
-		}
-	case reflect.DeepEqual(got.Interface(), want.Interface()):
+	case equal(got, want):
 		return ""
 	case kind == reflect.Struct && got.Type() != reflect.TypeFor[time.Time]():
 		for i := range got.NumField() {
@@ -52,12 +80,23 @@ func differenceAt(path string, got, want reflect.Value) (text string) {
 	case kind == reflect.Pointer && !got.IsNil() && !want.IsNil():
 		return differenceAt(path, got.Elem(), want.Elem())
 	}
+	if got.Kind() == reflect.Slice { // of two lengths
+		at := 0
+		for at < min(got.Len(), want.Len()) && equal(got.Index(at), want.Index(at)) {
+			at++
+		}
+		path += fmt.Sprintf("[%d:]", at)
+		got = got.Slice(at, got.Len())
+		want = want.Slice(at, want.Len())
+	}
 	return fmt.Sprintf("%s: machine %+v, model %+v\n", path, got, want)
 }
 
+// observe compares a machine with the model after an entry.
 func (d *driver) observe(t *dice, m *fsm.Machine) {
 	model := d.model
-	stateView := m.StateView()
+	r := d.newReader(t, m)
+	stateView := r.view
 	defer stateView.Release()
 	if m != d.singly {
 		must(t, "index", []uint64{m.Index(), stateView.Index()}, []uint64{model.index, model.index})
@@ -69,17 +108,22 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 	epoch, suspended := m.RestoreEpoch()
 	must(t, "restore epoch", []any{epoch, suspended}, []any{model.epoch, model.suspended})
 
-	events := m.Events()
-	must(t, "events", len(events), len(model.events))
-	for i, id := range model.eventIDs() {
-		d.observeEvent(t, m, stateView, model.events[id], events[i])
-		d.observeQueue(t, m, model.events[id])
-		d.observeBallots(t, m, stateView, model.events[id])
-		d.observeHolds(t, m, stateView, model.events[id])
-		d.observePayments(t, m, model.events[id])
+	for _, e := range model.arrived {
+		// A command seldom changes another show, and a wrong change is still there some entries later.
+		if len(d.named) > 0 && !d.hasNamedShowOf(e) && often(r.dice, "later", 3, 4) {
+			continue
+		}
+		for _, row := range allReads {
+			if compare := stateTwins[row]; compare != nil {
+				compare(r, e)
+			}
+		}
+	}
+	if m == d.answering {
+		r.compareReports(reportEvery)
 	}
 	for _, e := range d.events {
-		_, here := m.Event(e.id)
+		here := m.Spec(e.id) != nil
 		to, migrated := m.MigratedTo(e.id)
 		wantTo, wantMigrated := model.migratedTo(e.id)
 		must(t, "where "+e.id.String()+" is", []any{here, to, migrated},
@@ -102,106 +146,11 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 	must(t, "stats", m.Stats(), model.stats())
 }
 
-func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView, e *modelEvent, got view.Event) {
-	states, revision, _ := stateView.Seats(e.id)
-	if m == d.singly { // a queue's changes count once per entry, and this machine has had more entries
-		got.Revision = e.revision
-		revision = e.revision
-		d.checkNumbers(t, e, got)
-	}
-	got.GrowthSteps = nil // see checkNumbers
-	// The model does not compute what is only shown.
-	got.FullPrices = nil
-	got.MoreTicketsAt = time.Time{}
-	want := d.viewOf(e)
-	if len(e.spec.Removed) > 0 { // nor from which allocation's count removed places are taken
-		got.Allocations = nil
-		want.Allocations = nil
-	}
-	if dates := e.room().roomDates(); len(dates) > 1 || dates[0] != e {
-		for _, date := range dates {
-			want.QueueDates = append(want.QueueDates, date.id)
-		}
-	}
-	if e.limitsDays() {
-		observeDays(t, e, &got, &want)
-	} else if len(e.spec.Days) == 0 {
-		must(t, "available", got.Available.Total.Tickets, want.Total.Available)
-	}
-	got.Available = eventspec.Availability{}
-	got.AvailableByAllocation = nil
-	must(t, "event", got, want)
-	must(t, "revision", revision, e.revision)
-	must(t, "seats", states, e.states())
-	for rank, w := range e.waitlist {
-		visitor, _ := m.Visitor(e.id, w.buyer)
-		if !visitor.Waitlisted || int(visitor.WaitlistRank) != rank {
-			t.Fatalf("%s has the rank %d on the waitlist of %s, but is %+v", w.buyer, rank, e.id, visitor)
-		}
-	}
-	must(t, "image", m.Image(e.id), d.model.images[e.spec.Details.Image.Hash])
-	codes := slices.Collect(stateView.Codes(e.id, query.Range{}))
-	must(t, "codes", len(codes), len(e.codes))
-	for _, code := range codes {
-		must(t, "code", code, d.model.codeView(e, code.Code))
-	}
-}
-
-func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView, e *modelEvent) {
-	for _, h := range d.model.holdsIn(e) {
-		got, _ := m.Hold(h.id)
-		got.Prices = nil
-		if isOrder(h) {
-			got.Tickets = nil
-			got.OrderFee = holdfast.Amounts{}
-		}
-		must(t, "hold", got, d.model.holdView(h))
-		if _, sold := m.Order(h.id.Order()); sold != isOrder(h) {
-			t.Fatalf("%s is %s, and has an order: %t", h.id, h.state, sold)
-		}
-		if mayPay(h) {
-			promo := drawPromo(t)
-			quote, outcome := m.Quote(e.id, h.id, promo)
-			wantQuote, wantOutcome := d.model.quoteView(h, promo)
-			if isOrder(h) {
-				quote.Tickets = nil
-				quote.OrderFee = holdfast.Amounts{}
-				quote.LineItems = nil
-			}
-			must(t, "outcome of a quote", outcome, wantOutcome)
-			must(t, "quote", quote, wantQuote)
-		}
-	}
-	var scans []holdfast.Scan
-	for request, more := (query.ScansRequest{Limit: 3}), true; more; more = request.Before != 0 {
-		page := stateView.Scans(e.id, request, func() {})
-		scans = append(scans, page.Scans...)
-		request.Before = page.Next
-	}
-	must(t, "scans", len(scans), len(e.scans))
-	for i, s := range e.scans {
-		must(t, "scan", &scans[len(scans)-1-i], e.scanView(s.ID))
-	}
-	orders := slices.Collect(stateView.Orders(e.id))
-	must(t, "orders", len(orders), len(e.orders))
-	for i, got := range orders {
-		got.Code = 0 // Check verifies that it is unique
-		for j := range got.Links {
-			got.Links[j].Code = 0
-		}
-		must(t, "order", got, d.model.orderView(e.orders[i]))
-	}
-}
-
-func (d *driver) observePayments(t *dice, m *fsm.Machine, e *modelEvent) {
-	for _, p := range e.payments {
-		got, _ := m.Attempt(p.hold, p.attempt)
-		if p.ref != "" {
-			got, _ = m.Payment(p.ref)
-		}
-		must(t, "payment", got, paymentView(p))
-	}
-	must(t, "ledger", m.Ledger(e.id), ledgerView(e))
+// hasNamedShowOf reports whether a command has named a date of the event's show since the last comparison.
+func (d *driver) hasNamedShowOf(e *modelEvent) bool {
+	return slices.ContainsFunc(d.model.datesOf(e), func(date *modelEvent) bool {
+		return slices.Contains(d.named, date.id)
+	})
 }
 
 func (d *driver) observeOutbox(t *dice, m *fsm.Machine) {
@@ -241,141 +190,5 @@ func (d *driver) observeOutbox(t *dice, m *fsm.Machine) {
 			wantDue(func(visit func(holdfast.Effect) bool) { m.DuePayments(a, 1<<30, visit) },
 				func(x *modelEffect) bool { return accountOf(x) == a })
 		}
-	}
-}
-
-// checkNumbers checks that a client can compute the correct seat indexes from the event's description and the list of
-// seats that were added later.
-func (d *driver) checkNumbers(t *dice, e *modelEvent, view view.Event) {
-	layout, err := eventspec.NewLayout(&view.Spec, view.GrowthSteps)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for u, at := range e.units {
-		p, ok := layout.SeatLocation(holdfast.SeatIndex(u))
-		back, there := layout.Unit(p)
-		if !ok || !there || back != holdfast.SeatIndex(u) ||
-			p != (eventspec.SeatLocation{Section: holdfast.SectionIndex(at.section), Row: at.row, Seat: uint32(at.position)}) {
-			t.Fatalf("unit %d of %s is at %+v; the layout has it at %+v, which is unit %d", u, e.id, at, p, back)
-		}
-	}
-	if p, ok := layout.SeatLocation(holdfast.SeatIndex(len(e.units))); ok {
-		t.Fatalf("%s has %d units, but the layout has another at %+v", e.id, len(e.units), p)
-	}
-}
-
-func (d *driver) viewOf(e *modelEvent) view.Event {
-	shown := func(of func(holdfast.SeatIndex) bool) holdfast.Counts { // removed seats are blocked, and are not shown
-		counts := e.counts(of)
-		for _, r := range e.spec.Removed {
-			if of(e.row(int(r.Section), int(r.Row))[0]) {
-				counts.Blocked -= int(r.Units)
-			}
-		}
-		return counts
-	}
-	v := view.Event{
-		Over:      e.over,
-		EventRef:  e.ref(),
-		Sale:      e.sale,
-		Suspended: d.model.suspended, AccountDisconnected: d.model.lacksAccount(e),
-		Version:  e.version,
-		Revision: e.revision,
-		Spec:     e.spec,
-		Dates:    d.model.datesView(e), FirstDate: e.firstDate,
-		Total: shown(func(u holdfast.SeatIndex) bool { return !e.isAddOn(u) }),
-	}
-	if e.queueSpec().Enabled {
-		v.Queue = new(d.model.queueView(e).QueueSummary)
-	}
-	v.Waitlisted = len(e.waitlist)
-	for i := range holdfast.TierIndex(len(e.spec.Tiers)) {
-		for k := range holdfast.PriceTypeIndex(e.priceTypeCount()) {
-			v.Prices = append(v.Prices, d.model.priceNow(e, i, k, e.takenIn(i)))
-		}
-		v.Tiers = append(v.Tiers, shown(func(u holdfast.SeatIndex) bool { return e.units[u].tier == i }))
-	}
-	for i := range e.spec.Sections {
-		v.Sections = append(v.Sections, shown(func(u holdfast.SeatIndex) bool { return e.units[u].section == i }))
-	}
-	for i := range 1 + len(e.spec.Allocations) {
-		v.Allocations = append(v.Allocations,
-			e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isAddOn(u) }))
-	}
-	for _, h := range d.model.holds {
-		switch {
-		case h.event != e:
-		case h.state == holdfast.HoldSold:
-			v.Orders++
-		default:
-			v.Holds++
-		}
-	}
-	return v
-}
-
-// observeQueue compares everything that a machine reports about an event's queue with the model.
-func (d *driver) observeQueue(t *dice, m *fsm.Machine, e *modelEvent) {
-	got, ok := m.Queue(e.id)
-	if ok != e.queueSpec().Enabled {
-		t.Fatalf("%s has a queue: %t", e.id, ok)
-	}
-	if !ok {
-		return
-	}
-	must(t, "queue", got, d.model.queueView(e))
-	if e.queue == nil {
-		return
-	}
-	for _, queued := range m.EventsWithQueue() {
-		if queued.ID == e.id && (queued.Totals != fsm.QueueTotals(e.queue.totals) ||
-			queued.CalledRecently != d.model.recentlyCalled(e)) {
-			t.Fatalf("the leader's view of the queue of %s is %+v; the model has %+v", e.id, queued, e.queue.totals)
-		}
-	}
-	sum := uint32(0)
-	for _, n := range got.Counts {
-		sum += n
-	}
-	if sum != got.Joined {
-		t.Fatalf("%s issued %d queue entries, but the counts by state add up to %d", e.id, got.Joined, sum)
-	}
-	for _, batch := range e.queue.joinBatches[max(len(e.queue.joinBatches)-3, 0):] { // proofs are slow to make
-		p := d.model.proofOf(e, batch, below(t, "entry", int(batch.count)))
-		entry, ok := m.QueueEntry(e.id, &p)
-		if want := d.model.queueEntryView(e, &p); !ok || entry != want {
-			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.QueueNumber, e.id, ok, entry, want)
-		}
-		v := e.queue.visitors[p.Key.Buyer()]
-		visitor, ok := m.Visitor(e.id, p.Key.Buyer())
-		if ok != (v != nil || d.model.usesWaitlist(e, p.Key.Buyer())) ||
-			v != nil &&
-				(visitor.State != entry.State || visitor.Units != int(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlisted != (e.waitlistRank(p.Key.Buyer()) >= 0) ||
-					!v.away && len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
-			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.QueueNumber, e.id, ok, visitor)
-		}
-	}
-	if often(t, "record", 1, 8) { // signatures are slow to verify
-		d.observeRecord(t, m, e)
-	}
-}
-
-// observeRecord checks that the public record of a queue's draw passes verification, and that the draw's secret is not
-// published early.
-func (d *driver) observeRecord(t *dice, m *fsm.Machine, e *modelEvent) {
-	view := m.StateView()
-	defer view.Release()
-	r, ok := view.DrawRecord(e.id)
-	if !ok || r.Drawn != e.queue.drawn {
-		t.Fatalf("%s has a draw record: %t, %+v", e.id, ok, r)
-	}
-	if !r.Drawn {
-		if r.Secret != (draw.RevealedSecret{}) || r.Seed != [32]byte{} {
-			t.Fatalf("%s publishes its secret before the draw", e.id)
-		}
-		return
-	}
-	if err := draw.Verify(r); err != nil {
-		t.Fatalf("the draw record of %s: %v", e.id, err)
 	}
 }

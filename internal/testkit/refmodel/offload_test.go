@@ -34,9 +34,13 @@ func (d *driver) learnColdExports(t *dice) {
 		for _, v := range m.Check() {
 			t.Fatalf("the offloaded %s: %s", id, v)
 		}
-		view := m.StateView()
-		d.observeHolds(t, m, view, cold.parcel.event)
-		view.Release()
+		m.ShareView(d.answering.SharedView()) // as a node does
+		r := d.newReader(t, m)
+		for _, compare := range []eventTwin{(*reader).compareOrders, (*reader).compareScans, (*reader).compareReceipts,
+			(*reader).compareStatement, (*reader).compareCashReport, (*reader).compareOrdersOfAddress} {
+			compare(r, cold.parcel.event)
+		}
+		r.view.Release()
 	}
 }
 

@@ -23,7 +23,10 @@ type modelOrder struct {
 	traits      holdfast.Traits
 	corrections uint16 // of the email address
 	soldMs      int64
+	cashier     string
 	invoiced    bool // sold with an open invoice
+	writeOffs   []modelWriteOff
+	history     []holdfast.HistoryEntry // without the sale and the scans
 
 	linked      []*modelHold // the other orders of its purchase
 	origin      *modelChange // that has made it, or nil
@@ -48,6 +51,9 @@ type modelOrder struct {
 	emailRound  uint16
 	emailFailed bool
 }
+
+// modelWriteOff is a part of an open invoice that the buyer no longer has to pay.
+type modelWriteOff struct{ atMs, amount int64 }
 
 type modelTicket struct {
 	holdfast.Ticket       // without its Status
@@ -112,7 +118,8 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	}
 	method := map[holdfast.SaleKind]holdfast.PaymentMethod{holdfast.SoldForCash: holdfast.InCash, holdfast.SoldByCard: holdfast.ByCard}[o.kind]
 	if due > 0 && !o.invoiced && (o.kind != holdfast.SoldByPayment || !e.takesPayments()) {
-		m.addPayment(o, holdfast.OrderPayment{Method: cmp.Or(method, holdfast.External), AmountMinor: due})
+		m.addPayment(o, holdfast.OrderPayment{Method: cmp.Or(method, holdfast.External), AmountMinor: due,
+			Author: o.cashier})
 	}
 	e.orders = append(e.orders, h)
 	if o.kind == holdfast.SoldByPayment {
@@ -149,6 +156,7 @@ func (m *model) captureFailed(p *modelPayment) {
 	o.state = holdfast.OrderUnpaid
 	o.kept = nil
 	m.book(o, holdfast.LedgerCaptureFailed, p.total)
+	m.rememberBooking(h, holdfast.LedgerCaptureFailed, o.openTickets(), p.total)
 	if len(o.openTickets()) == 0 {
 		o.state = holdfast.OrderRefunded
 		if p.promo == h.usesPromo {
@@ -174,6 +182,7 @@ func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 		o.setAddress(cmp.Or(p.mail, o.mail))
 	}
 	m.book(o, holdfast.LedgerSale, p.total)
+	m.rememberBooking(h, holdfast.LedgerSale, o.openTickets(), o.remaining)
 }
 
 // cancelUnpaid ends an order whose buyer has not paid again in time.
@@ -228,16 +237,9 @@ func (m *model) reportBounce(e *modelEvent, c *command.ReportBounce) holdfast.Ou
 	if h == nil {
 		return holdfast.OrderUnknown
 	}
-	if c.Round == h.order.emailRound {
-		h.order.emailFailed = h.hasAddress()
-	}
-	return holdfast.OK
-}
-
-// giveOutTickets changes only the order's history, which the model does not have.
-func (m *model) giveOutTickets(e *modelEvent, c *command.GiveOutTickets) holdfast.Outcome {
-	if m.findOrder(e, c.Order) == nil {
-		return holdfast.OrderUnknown
+	if c.Round == h.order.emailRound && h.hasAddress() && !h.order.emailFailed {
+		h.order.emailFailed = true
+		m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryEmailBounced, Email: c.Reason})
 	}
 	return holdfast.OK
 }
@@ -275,14 +277,16 @@ func (m *model) changeAddress(h *modelHold, mail holdfast.EmailHash) {
 	if o.pending != nil {
 		m.endHold(o.pending, holdfast.HoldReleased)
 	}
+	var own []*modelTicket
 	if h.hasAddress() {
 		o.corrections++
-		own := filter(o.tickets, func(t *modelTicket) bool { return t.Holder.IsZero() })
+		own = filter(o.tickets, func(t *modelTicket) bool { return t.Holder.IsZero() })
 		for _, t := range own {
 			t.Version++
 		}
 		h.endTransfers(own)
 	}
+	m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryAddressChanged, Tickets: numbersOf(own)})
 	m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
 	o.setAddress(mail)
 }
@@ -310,6 +314,7 @@ func (m *model) emailAgain(h *modelHold) {
 		reason = holdfast.NotificationCancelled
 	}
 	o.nextEmailRound()
+	m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryEmailRequested})
 	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
 }
 
@@ -346,8 +351,10 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	}
 	e.setUnits(c.To, h, holdfast.Held) // watchers see a seat held before they see it sold
 	e.setUnits(c.To, h, holdfast.Sold)
-	for i, t := range tickets {
-		if t.Seat != c.To[i] {
+	for _, t := range h.order.tickets {
+		if i := slices.Index(tickets, t); i >= 0 && t.Seat != c.To[i] {
+			m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryReseated,
+				Tickets: []holdfast.TicketNumber{t.Number}, From: t.Seat, To: c.To[i]})
 			t.Seat = c.To[i]
 			t.reseated = true
 			t.Version = t.Version + 1

@@ -282,6 +282,7 @@ func (m *model) sellChange(h *modelHold, c *command.Sell) holdfast.Outcome {
 	p.traits[holdfast.Card] = c.Traits[holdfast.Card]
 	outcome = m.completePaidChange(h, p)
 	if outcome != holdfast.OK {
+		p.refusal = outcome
 		m.cancelAttempt(h)
 	}
 	return outcome
@@ -351,6 +352,9 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	funds := firstOf(from.funds(), price.moves, how)
 	o := &modelOrder{kind: kind, mail: old.mail, traits: traits, linked: append(slices.Clone(old.linked), from), origin: c,
 		corrections: old.corrections}
+	if c.byStaff {
+		o.cashier = m.author
+	}
 	if len(c.tickets) > 0 {
 		m.exchangeTickets(c, price)
 		if price.difference() <= 0 {
@@ -387,6 +391,10 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 		m.ticketsIssued(h)
 		return
 	}
+	m.remember(from, holdfast.HistoryEntry{Kind: holdfast.HistoryExchanged, Tickets: numbersOf(c.tickets),
+		AmountMinor: price.moves})
+	m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryReplaces, Tickets: numbersOf(o.tickets),
+		AmountMinor: price.moves})
 	m.callWebhook(from, modelEffect{reason: holdfast.NotificationExchanged, tickets: numbersOf(c.tickets), amount: price.moves})
 	m.notify(h, modelEffect{reason: holdfast.NotificationExchanged})
 	if back := -price.difference(); back > 0 {

@@ -92,6 +92,7 @@ func dropEffect(x *modelEffect) {
 func (m *model) deadLetter(x *modelEffect) {
 	if x.payment == nil && !x.dead {
 		x.deadlineMs = m.wallMs
+		m.rememberEmail(x, holdfast.HistoryEmailFailed)
 	}
 	x.dead = true
 }
@@ -182,11 +183,13 @@ func (m *model) effectDone(x *modelEffect) {
 	p := x.payment
 	switch x.kind {
 	case holdfast.EffectReceipt:
+		m.rememberEmail(x, holdfast.HistoryEmailSent)
 		m.offerEmailed(x)
 		m.emailEnded(x)
 	case holdfast.EffectCapture:
 		m.captured(p, x.amount)
 		m.orderPaid(p.order)
+		m.remember(p.order, holdfast.HistoryEntry{Kind: holdfast.HistoryCaptured, AmountMinor: x.amount})
 		m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationCaptured})
 		m.payOut(p)
 	case holdfast.EffectVoid:
@@ -301,6 +304,9 @@ func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
 
 // callWebhook tells only the organizer of a change, if the shard knows of a webhook. h may be nil.
 func (m *model) callWebhook(h *modelHold, message modelEffect) {
+	if entry, isListed := historyOfTopic[message.reason]; isListed {
+		m.rememberMessage(h, entry, &message)
+	}
 	if h != nil && (m.subscribers[""] || m.subscribers[h.event.spec.Organization]) {
 		message.order = h
 		message.kind = holdfast.EffectNotify

@@ -22,6 +22,7 @@ type modelPayment struct {
 	ref       string // the provider's id, once it is known
 	state     holdfast.PaymentState
 	capture   holdfast.CaptureMethod
+	refusal   holdfast.Outcome // why the shard has voided it, or 0
 	disputes  []*modelDispute
 	epoch     holdfast.RestoreEpoch
 
@@ -373,6 +374,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	}
 	if outcome := m.checkPersonOf(h, traits); outcome != holdfast.OK {
 		if online && p != nil {
+			p.refusal = outcome
 			m.cancelAttempt(h)
 		}
 		return outcome
@@ -389,8 +391,12 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, mail: p.mail, traits: traits}, p.bill)
 	default:
 		h.usesPromo = c.Promo
-		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.EmailHash,
-			traits: traits, invoiced: c.InvoiceOpen}, h.saleBill(c))
+		o := &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.EmailHash, traits: traits,
+			invoiced: c.InvoiceOpen}
+		if c.SaleKind.ByStaff() {
+			o.cashier = m.author
+		}
+		m.makeOrder(h, o, h.saleBill(c))
 	}
 	m.ticketsIssued(h)
 	return holdfast.OK
@@ -424,6 +430,9 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 	inPayment := h.state != holdfast.HoldHeld
 	promo, promoKnown := e.promo(c.Promo)
 	total := h.due(c.Promo)
+	if c.WithoutFees && h.order == nil {
+		total = h.billWithoutFees(c.Promo).totals().Total()
+	}
 	if p != nil {
 		total = p.total
 	}
@@ -510,7 +519,9 @@ func (m *model) reportUnmatchedPayment(e *modelEvent, c *command.ReportUnmatched
 	switch {
 	case p.hasMoney():
 	case c.Captured:
-		p.traits[holdfast.Card] = c.Card
+		if p.wanted != nil {
+			p.traits[holdfast.Card] = c.Card
+		}
 		m.capturedWithoutOrder(p, c.Amount.AmountMinor)
 	case p.state != holdfast.PaymentVoidPending:
 		m.void(p)

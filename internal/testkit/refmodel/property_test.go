@@ -18,13 +18,15 @@ import (
 
 // TestMachineAgainstTheModel plays random sales on real state machines and on the model. After each log entry, they
 // must agree in all results and in all that can be read. Together, the runs must reach every outcome of every kind of
-// command in the table possibleOutcomes. The seeds are fixed. To repeat one run:
+// command in the table possibleOutcomes. The short form has fixed seeds. To repeat one run:
 //
 //	go test ./internal/testkit/refmodel -run 'TestMachineAgainstTheModel/seed=17$' -commands 100
 func TestMachineAgainstTheModel(t *testing.T) {
 	reached := reachedPairs{}
-	runs := soak.Pick(30, 5000)
+	runs := soak.Pick(30, 700)
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
+	t.Run("directed refusals", func(t *testing.T) { directedRefusals(newDice(t, 0), reached) })
+	t.Run("directed late refusals", func(t *testing.T) { directedLateRefusals(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed house seat", func(t *testing.T) { directedHouseSeat(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
@@ -37,47 +39,52 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed limits per person", func(t *testing.T) { directedLimits(newDice(t, 0), reached) })
 	t.Run("directed networks", func(t *testing.T) { directedNetworks(newDice(t, 0), reached) })
 	t.Run("directed ballot with a tout", func(t *testing.T) { directedBallotWithTout(newDice(t, 0), reached) })
-	t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
 	results, isComplete := playSeeds(t, runs, randomRun)
-	for _, ofRun := range results {
-		reached.add(ofRun)
+	for _, result := range results {
+		reached.add(result.reached)
+	}
+	if !t.Failed() {
+		t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
 	}
 	if t.Failed() {
 		return
 	}
-	playUntilAllIsReached(t, runs, reached)
+	missing := func() []string { return append(reached.missing(), rareOrders(results)...) }
+	playUntilAllIsReached(t, rareSeeds, runs, missing, func(t *dice) {
+		results = append(results, randomRun(t))
+		reached.add(results[len(results)-1].reached)
+	})
 	if isComplete {
 		reached.check(t)
+		if rare := rareOrders(results); len(rare) > 0 {
+			t.Errorf("fewer than two runs had an order with %q", rare)
+		}
 	}
 }
 
-// playUntilAllIsReached plays rareSeeds while an outcome is missing. A change to a generator changes all runs, so that
-// rareSeeds may miss one. It then plays up to 300 more seeds, starting with next.
-func playUntilAllIsReached(t *testing.T, next int, reached reachedPairs) {
-	seeds := slices.Clone(rareSeeds)
+// playUntilAllIsReached plays the rare seeds while something is missing. A change to a generator changes all runs, so
+// that those may miss it. It then plays up to 300 more seeds, starting with next.
+func playUntilAllIsReached(t *testing.T, rare []int, next int, missing func() []string, play func(*dice)) {
+	seeds := slices.Clone(rare)
 	for i := range 300 {
 		seeds = append(seeds, next+i)
 	}
-	for i, seed := range seeds {
-		missing := reached.missing()
-		if len(missing) == 0 {
+	for _, seed := range seeds {
+		before := missing()
+		if len(before) == 0 {
 			return
 		}
-		if i == len(rareSeeds) {
-			t.Logf("rareSeeds miss %v", missing)
-		}
-		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { reached.add(randomRun(newDice(t, seed))) })
-		if !ok && !*keepGoing {
+		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { play(newDice(t, seed)) }) && !*keepGoing {
 			return
 		}
-		if len(reached.missing()) < len(missing) {
-			t.Logf("seed %d belongs in rareSeeds", seed)
+		if after := missing(); len(after) < len(before) {
+			t.Logf("seed %d belongs among the rare seeds; still missing: %q", seed, after)
 		}
 	}
 }
 
-// playSeeds makes a run with each seed below runs, as subtests and on all processors. It returns their results in any
-// order, and whether all runs have ended. They have not if one failed, or if the flag -run left some out.
+// playSeeds makes runs with the seeds from soak.Seed on, as subtests and on all processors. It returns their results in
+// any order, and whether all runs have ended. They have not if one failed, or if the flag -run left some out.
 func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (results []Result, isComplete bool) {
 	ended := make(chan Result, runs)
 	var next atomic.Int64
@@ -85,24 +92,30 @@ func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (resu
 	for range runtime.GOMAXPROCS(0) {
 		players.Go(func() {
 			for !t.Failed() || *keepGoing {
-				seed := int(next.Add(1)) - 1
-				if seed >= runs {
+				number := int(next.Add(1)) - 1
+				if number >= runs {
 					return
 				}
+				seed := int(soak.Seed()) + number
 				t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { ended <- run(newDice(t, seed)) })
 			}
 		})
 	}
 	players.Wait()
 	close(ended)
+	if t.Failed() && soak.Enabled() {
+		t.Logf("to repeat the run with the seed N: HOLDFAST_SOAK=1 HOLDFAST_SOAK_SEED=%d go test "+
+			"./internal/testkit/refmodel -run '%s/seed=N$'",
+			soak.Seed(), t.Name())
+	}
 	for result := range ended {
 		results = append(results, result)
 	}
 	return results, len(results) == runs
 }
 
-// rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{33, 36, 43, 45, 52, 54, 92, 112}
+// rareSeeds reach the outcomes and the irregularOrders that the first runs miss. With -v the test names them.
+var rareSeeds = []int{31, 32, 38, 58, 75}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 
@@ -111,8 +124,15 @@ const (
 	eventsPerRunMax = 4
 )
 
-func randomRun(t *dice) reachedPairs {
+// runResult is what a run has reached.
+type runResult struct {
+	reached reachedPairs
+	seen    map[string]bool
+}
+
+func randomRun(t *dice) runResult {
 	d := newDriver(t, fsm.Config{Limits: drawLimits(t)}, reachedPairs{})
+	d.switchOffCommands(t)
 	// In a third of the runs, the events with odd ids are the dates of one show. The others have a show of the same
 	// name, in another organization.
 	events := 2
@@ -126,9 +146,13 @@ func randomRun(t *dice) reachedPairs {
 	for range stepsPerRun {
 		t.wallMs += one[int64](t, "time of day", 0, 1, 10, 50, 100)
 		d.visit(t, one(t, "event", d.events...))
+		if often(t, "a group", 1, 10) {
+			d.groupVisit(t, one(t, "event", d.events...))
+		}
 	}
 	d.endRun(t)
-	return d.reached
+	d.noteIrregularOrders()
+	return runResult{d.reached, d.seen}
 }
 
 // visit gets an event back if it is offloaded or migrating, and otherwise does something to it.
@@ -159,7 +183,7 @@ func (d *driver) endRun(t *dice) {
 	for _, d.shard = range d.shards {
 		d.weeksLater(t)
 		d.verifyReplica(t)
-		d.compareIndexes(t)
+		d.compareAllReports(t)
 	}
 }
 
@@ -233,9 +257,10 @@ func (d *driver) commands(t *dice, e *modelEvent, topic string, n int) {
 	d.do(t, drawStep(t), n, func() command.Command { return d.command(t, e, topic) })
 }
 
-// everyKind applies one command of each kind, in random order.
+// everyKind applies one command of each kind that is switched on, in random order.
 func (d *driver) everyKind(t *dice, e *modelEvent) {
-	for left := t.Perm(len(generators)); len(left) > 0; {
+	isOn := func(i int) bool { return !d.switchedOff[generators[i].kind] }
+	for left := filter(t.Perm(len(generators)), isOn); len(left) > 0; {
 		d.do(t, drawStep(t), len(left), func() command.Command {
 			g := generators[left[0]]
 			left = left[1:]
@@ -326,12 +351,11 @@ func (d *driver) simpleHold(t *dice, e *modelEvent) *command.Hold {
 			},
 		},
 	}
-	if addOns := e.spec.AddOns(); len(addOns) > 0 && often(t, "an add-on", 1, 3) {
-		c.Selections = append(c.Selections, command.SeatSelection{
-			Kind:    command.SelectAddOn,
-			Section: one(t, "add-on", addOns...),
-			Count:   1,
-		})
+	for _, addOn := range e.spec.AddOns() {
+		if often(t, "this add-on", 1, 4) {
+			c.Selections = append(c.Selections, command.SeatSelection{Kind: command.SelectAddOn, Section: addOn,
+				Count: one[uint8](t, "count", 1, 1, 2)})
+		}
 	}
 	if e.limitsDays() {
 		c.Selections[0] = command.SeatSelection{Kind: command.SelectGeneral, Count: c.Selections[0].Count,

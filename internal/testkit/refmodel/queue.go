@@ -57,11 +57,19 @@ type modelQueue struct {
 	joinedWith                       map[holdfast.QueueKey]holdfast.AccessCode // in a phase for codes, the code of each entry
 	lastAdvance                      command.AdvanceQueue
 	totals                           modelTotals
-	changed                          bool // the current log entry has changed the queue
+	samples                          []modelSample // one for each entry that has changed the queue
+	changed                          bool          // the current log entry has changed the queue
 }
 
 // modelTotals holds a waiting room's cumulative counters. It mirrors fsm.QueueTotals, which documents the fields.
 type modelTotals struct{ Arrived, Payments uint64 }
+
+// modelSample is the length of a queue at one time.
+type modelSample struct {
+	atMs             int64
+	tail, calledUpTo holdfast.QueuePosition
+	arrived          uint64
+}
 
 // modelJoinBatch is a group of visitors who joined with one JoinBatch command.
 type modelJoinBatch struct {
@@ -443,7 +451,9 @@ func (e *modelEvent) checkQueueDrawn() holdfast.Outcome {
 // announceQueue tells watchers if the queue has changed. They are told once for a log entry.
 func (e *modelEvent) announceQueue() {
 	if e.queue != nil && e.queue.changed {
-		e.queue.changed = false
+		q := e.queue
+		q.changed = false
+		q.samples = append(q.samples, modelSample{e.shard.wallMs, q.tail, q.calledUpTo, q.totals.Arrived})
 		e.revision++
 	}
 }

@@ -11,48 +11,58 @@ import (
 // This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
 func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
+	terms, outcome := m.planRefund(e, c)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	h := m.findOrder(e, c.Order)
+	toBlock := filter(h.order.tickets, func(t *modelTicket) bool {
+		return slices.Contains(terms.tickets, t) && !t.SeatReturned && (t.Inside || !c.ReturnSeats)
+	})
+	m.refundBy(h, terms)
+	for _, t := range toBlock {
+		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
+	}
+	return holdfast.OK
+}
+
+// planRefund returns the terms of a refund, or why it is refused. It changes nothing.
+func (m *model) planRefund(e *modelEvent, c *command.Refund) (refundTerms, holdfast.Outcome) {
 	h := m.findOrder(e, c.Order)
 	amount := c.Amount.AmountMinor
 	currency, _ := e.spec.Currency.Rule()
 	switch {
 	case amount > 0 && (c.Amount.Currency != e.spec.Currency || amount%currency.ChargeStep != 0):
-		return holdfast.AmountMismatch
+		return refundTerms{}, holdfast.AmountMismatch
 	case h == nil:
-		return holdfast.OrderUnknown
+		return refundTerms{}, holdfast.OrderUnknown
 	}
 	tickets, ok := h.order.ticketsNamedBy(c)
 	o := h.order
 	switch {
 	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || c.IsManual()),
 		c.IsManual() && (o.state == holdfast.OrderCapturing || o.invoiceDue() > 0 && len(h.funds()) == 0):
-		return holdfast.OrderNotPaid
+		return refundTerms{}, holdfast.OrderNotPaid
 	case h.refundsWait():
-		return holdfast.OrderDisputed
+		return refundTerms{}, holdfast.OrderDisputed
 	case !ok:
-		return holdfast.SeatNotInOrder
+		return refundTerms{}, holdfast.SeatNotInOrder
 	case amount > o.worth():
-		return holdfast.RefundTooLarge
+		return refundTerms{}, holdfast.RefundTooLarge
 	case amount > 0 && len(tickets) == 0 && o.ledgerIsFull():
-		return holdfast.LedgerFull
+		return refundTerms{}, holdfast.LedgerFull
 	case c.IsManual() && amount == 0 && !slices.ContainsFunc(tickets, func(t *modelTicket) bool {
 		return slices.Contains(o.openTickets(), t)
 	}) && slices.ContainsFunc(o.refunds, func(r *modelRefund) bool { return r.view().State.CanBePaidOut() }):
-		return holdfast.RefundOwed
+		return refundTerms{}, holdfast.RefundOwed
 	case o.state == holdfast.OrderExchanged && amount == 0 && len(c.Seats) == 0:
-		return holdfast.TicketNotValid
+		return refundTerms{}, holdfast.TicketNotValid
 	case slices.ContainsFunc(tickets, (*modelTicket).isUsed) && !c.EvenIfUsed:
-		return holdfast.TicketUsed
+		return refundTerms{}, holdfast.TicketUsed
 	}
-	toBlock := filter(o.tickets, func(t *modelTicket) bool {
-		return slices.Contains(tickets, t) && !t.SeatReturned && (t.Inside || !c.ReturnSeats)
-	})
-	m.refundBy(h, refundTerms{tickets: tickets, amount: amount, most: math.MaxInt64, returnsSeats: true, tells: true,
-		keepFees: c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees,
-		how:      modelPayout{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}})
-	for _, t := range toBlock {
-		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
-	}
-	return holdfast.OK
+	how := modelPayout{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
+	return refundTerms{tickets: tickets, amount: amount, most: math.MaxInt64, returnsSeats: true, tells: true,
+		keepFees: c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees, how: how}, holdfast.OK
 }
 
 // ticketsNamedBy returns the tickets that a refund is about.
@@ -94,6 +104,9 @@ func (m *model) refundBy(h *modelHold, terms refundTerms) {
 	due := o.invoiceDue()
 	isPaid := o.state != holdfast.OrderUnpaid
 	gets := m.lowerByRefund(h, terms)
+	if unpaid := min(gets, due); unpaid > 0 {
+		o.writeOffs = append(o.writeOffs, modelWriteOff{m.wallMs, unpaid})
+	}
 	refunds := m.grant(h, firstOf(funds, max(gets-due, 0), terms.how), tickets, terms.how)
 	granted := modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets}
 	if len(refunds) > 0 {
@@ -314,9 +327,11 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 	case steps == 0:
 	case c.State == holdfast.DisputeInquiry:
 		m.bookFor(p, holdfast.LedgerDisputeInquiry, d.AmountMinor)
+		m.rememberDispute(p, holdfast.LedgerDisputeInquiry, d.AmountMinor)
 		m.tellOfDispute(p, holdfast.NotificationInquiry, false)
 	case c.State == holdfast.DisputeOpened:
 		m.bookFor(p, holdfast.LedgerDisputeOpened, d.AmountMinor)
+		m.rememberDispute(p, holdfast.LedgerDisputeOpened, d.AmountMinor)
 		m.tellOfDispute(p, holdfast.NotificationDisputed, true)
 	case c.State == holdfast.DisputeLost:
 		p.ledger.ChargedBack += d.AmountMinor
@@ -326,15 +341,19 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 			d.linked += amount
 			h.order.creditOf(p.order).chargedBack += amount
 		}
+		m.rememberDispute(p, holdfast.LedgerChargeback, d.AmountMinor)
 		m.tellOfDispute(p, holdfast.NotificationDisputeLost, true)
 	default:
 		if was.State == holdfast.DisputeLost {
 			m.reverseChargeback(p, was)
+			m.rememberDispute(p, holdfast.LedgerChargebackReversed, was.AmountMinor)
 		} else {
 			m.bookFor(p, holdfast.LedgerDisputeWon, d.AmountMinor)
+			m.rememberDispute(p, holdfast.LedgerDisputeWon, d.AmountMinor)
 		}
 		m.tellOfDispute(p, holdfast.NotificationDisputeWon, wasSuspended && !p.suspends())
 		if p.suspends() {
+			m.rememberDispute(p, holdfast.LedgerDisputeOpened, 0)
 			m.tellOfDispute(p, holdfast.NotificationDisputed, false)
 		}
 	}

@@ -140,7 +140,7 @@ func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
 		}
 		changes = append(changes, func() { date.overrides = overrides })
 		if change != nil {
-			changes = append(changes, change)
+			changes = append(changes, func() { m.addToAudit(put, m.settingBefore(put), holdfast.OK) }, change)
 		}
 	}
 	switch {

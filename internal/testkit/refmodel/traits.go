@@ -162,6 +162,7 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 	}
 	if c.Decision != holdfast.Undecided {
 		e.decisions[c.Group()] = c.Decision
+		e.decidedMs[c.Group()] = m.wallMs
 	}
 	for _, date := range dates {
 		for _, w := range filter(date.waitlist, func(w *modelWaiter) bool { return m.isBanned(e, w.traits) }) {

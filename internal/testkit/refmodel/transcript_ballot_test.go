@@ -2,7 +2,6 @@ package refmodel
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -89,7 +88,7 @@ func (s *transcript) parseEntry(h command.Header, args []string) *command.EnterB
 func (s *transcript) showBallot() string {
 	e := s.model.events[1]
 	b := s.model.ballotOrEmpty(e, e.spec.BallotPhaseAt(s.wallMs))
-	v := ask(s.t, s.machine, e.id, query.Ballot, query.BallotRequest{})[0]
+	v := ask(readerOf(s.t, s.machine), e.id, query.Ballot, query.BallotRequest{})
 	if text := difference(v, b.view(v.Phase)); text != "" {
 		s.t.Errorf("the ballot:\n%s", text)
 	}
@@ -108,16 +107,14 @@ func (s *transcript) showBallot() string {
 		lines = append(lines, s.showBallotEntry(b, x))
 	}
 	if b.sealedMs != 0 {
-		view := s.machine.StateView()
-		defer view.Release()
-		b.checkRecord(s.t, slices.Concat(ask(s.t, view, e.id, query.BallotRecord, query.BallotRequest{})...), nil)
+		b.checkRecord(s.t, ask(readerOf(s.t, s.machine), e.id, query.BallotRecord, query.BallotRequest{}), nil)
 	}
 	return "  " + strings.Join(lines, "\n  ") + "\n"
 }
 
 // showBallotEntry formats an entry as the machine has it, and gives its offer a label.
 func (s *transcript) showBallotEntry(b *modelBallot, x *modelEntrant) string {
-	v := ask(s.t, s.machine, 1, query.BallotEntry, query.BallotEntryRequest{Entry: x.id})[0].Entry
+	v := ask(readerOf(s.t, s.machine), 1, query.BallotEntry, query.BallotEntryRequest{Entry: x.id}).Entry
 	v.Receipt = ""
 	if text := difference(v, s.model.entrantView(b, x)); text != "" {
 		s.t.Errorf("the entry %s:\n%s", x.id, text)

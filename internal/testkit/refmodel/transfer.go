@@ -221,7 +221,8 @@ func (m *model) tellHolders(h *modelHold, tickets []*modelTicket, reason holdfas
 	}
 }
 
-func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Outcome {
+// checkReturn returns the outcome of a return. It changes nothing.
+func (m *model) checkReturn(e *modelEvent, c *command.ReturnTicket) holdfast.Outcome {
 	h, t, outcome := m.ticketNumbered(e, c.Order, c.Ticket)
 	switch {
 	case t == nil || h.awaitsResale(t):
@@ -236,6 +237,14 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 		return holdfast.ReturnTooEarly
 	case !m.publicCouldBuy(h, t):
 		return holdfast.ReturnUnsellable
+	}
+	return holdfast.OK
+}
+
+func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Outcome {
+	h, t, _ := m.ticketNumbered(e, c.Order, c.Ticket)
+	if outcome := m.checkReturn(e, c); outcome != holdfast.OK || h.awaitsResale(t) {
+		return outcome
 	}
 	h.endTransfer(t)
 	t.returns++

@@ -186,90 +186,13 @@ func ticketViews(tickets []*modelTicket) (views []holdfast.Ticket) {
 	return views
 }
 
-// holdView leaves out the prices of a sold hold: orderView has them.
-func (m *model) holdView(h *modelHold) holdfast.Hold {
-	v := holdfast.Hold{
-		ID:        h.id,
-		Event:     h.event.ref(),
-		Buyer:     h.buyer,
-		State:     h.state,
-		Seats:     h.units,
-		Amount:    h.amount(),
-		Deadline:  h.deadline,
-		Remaining: m.clock.Until(h.deadline),
-		Attempt:   h.attempt,
-		Extended:  h.extended,
-	}
-	if h.order != nil {
-		return v
-	}
-	bill := h.bill(holdfast.PromoCode{})
-	if p := h.attemptInProgress(); p != nil {
-		bill = p.bill
-	}
-	if h.change != nil {
-		price, _ := m.priceChange(h, false)
-		bill = price.bill
-	}
-	tickets, orderFee := bill.split(h)
-	v.Tickets = ticketViews(tickets)
-	v.OrderFee = orderFee
-	return v
-}
-
-// quoteView has only the total for an unpaid order.
-func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
-	e := h.event
-	total := h.due(code)
-	bill := h.bill(code)
-	if h.change != nil {
-		price, outcome := m.priceBuyersChange(h)
-		if code != (holdfast.PromoCode{}) {
-			outcome = holdfast.PromoUnknown
-		}
-		if outcome != holdfast.OK {
-			return holdfast.Quote{}, outcome
-		}
-		total = max(price.difference(), 0)
-		bill = price.bill
-	}
-	v := holdfast.Quote{
-		Total:   e.money(total),
-		Attempt: h.attempt,
-		Mode:    e.spec.PaymentRules.Mode,
-		Account: e.spec.PaymentRules.Account,
-	}
-	switch promo, known := e.promo(code); {
-	case !known:
-		return holdfast.Quote{}, holdfast.PromoUnknown
-	case h.order == nil && m.promoUsedUp(h, promo):
-		return holdfast.Quote{}, holdfast.PromoUsedUp
-	case m.suspended && total > 0:
-		v.Refused = holdfast.PaymentsPaused
-	case e.tooSmall(total) && h.change == nil:
-		v.Refused = holdfast.AmountTooSmall
-	}
-	if p := h.attemptInProgress(); p != nil {
-		v.CaptureMethod = p.capture
-	}
-	if h.order == nil {
-		tickets, orderFee := bill.split(h)
-		v.Tickets = ticketViews(tickets)
-		v.OrderFee = orderFee
-		v.LineItems = bill.totals().LineItems()
-	}
-	if h.change != nil {
-		v.LineItems = holdfast.Amounts{PriceMinor: total}.LineItems()
-	}
-	return v, holdfast.OK
-}
-
-// orderView leaves out the codes of orders.
 func (m *model) orderView(h *modelHold) holdfast.Order {
 	o := h.order
 	p := h.order.payment
 	v := holdfast.Order{
 		ID:             h.id.Order(),
+		Code:           h.shortCode(),
+		Cashier:        o.cashier,
 		Event:          h.event.ref(),
 		Buyer:          h.buyer,
 		Seats:          h.units,
@@ -401,7 +324,7 @@ func (m *model) addActions(h *modelHold, v *holdfast.Order) {
 func linksView(h *modelHold) (links []holdfast.OrderLink) {
 	for _, other := range h.order.linked {
 		link := holdfast.OrderLink{Relation: holdfast.Relative, Event: other.event.id, Order: other.id.Order(),
-			At: holdfast.WallTime(max(h.order.soldMs, other.order.soldMs))}
+			Code: other.shortCode(), At: holdfast.WallTime(max(h.order.soldMs, other.order.soldMs))}
 		if c := h.order.origin; c != nil && c.from == other {
 			link.Relation = holdfast.Origin
 			link.Tickets = numbersOf(c.tickets)
@@ -436,9 +359,9 @@ func paymentView(p *modelPayment) holdfast.Payment {
 }
 
 func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
+	total := reflect.ValueOf(&sum).Elem()
 	for _, p := range e.payments {
-		part := reflect.ValueOf(paymentView(p).Ledger)
-		total := reflect.ValueOf(&sum).Elem()
+		part := reflect.ValueOf(p.books())
 		for i := range part.NumField() {
 			total.Field(i).SetInt(total.Field(i).Int() + part.Field(i).Int())
 		}

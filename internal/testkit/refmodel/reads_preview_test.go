@@ -1,0 +1,186 @@
+package refmodel
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file has the twins of the reads that say what a command would do. The generators of the commands make the
+// requests.
+
+// previewsPerEvent is how many requests a twin makes each time, because many are refused.
+const previewsPerEvent = 4
+
+// scratchCopy returns a copy of an order and its event, in which lowerByRefund may book.
+func (h *modelHold) scratchCopy(terms *refundTerms) *modelHold {
+	scratch := h.clone()
+	scratch.event = new(*h.event)
+	scratch.event.documents = nil
+	o := new(*h.order)
+	o.event = scratch.event
+	o.kept = maps.Clone(o.kept)
+	o.entries = slices.Clone(o.entries)
+	o.tickets = mapped(o.tickets, func(t *modelTicket) *modelTicket { return new(*t) })
+	terms.tickets = mapped(terms.tickets, func(t *modelTicket) *modelTicket { return o.tickets[t.Number-1] })
+	scratch.order = o
+	return scratch
+}
+
+// refundView returns what a refund would do. It changes nothing.
+func (m *model) refundView(h *modelHold, terms refundTerms) holdfast.RefundPreview {
+	numbersWhere := func(matches func(*modelTicket) bool) []holdfast.TicketNumber {
+		return numbersOf(filter(terms.tickets, matches))
+	}
+	v := holdfast.RefundPreview{Tickets: numbersOf(terms.tickets), Currency: h.event.spec.Currency,
+		Used:        numbersWhere((*modelTicket).isUsed),
+		Inside:      numbersWhere(func(t *modelTicket) bool { return t.Inside }),
+		Transferred: numbersWhere(func(t *modelTicket) bool { return !t.Holder.IsZero() })}
+	if len(terms.tickets) == 0 && terms.amount == 0 {
+		return v
+	}
+	after := h.scratchCopy(&terms)
+	gets := m.lowerByRefund(after, terms)
+	if added := after.order.entries[len(h.order.entries):]; len(added) > 0 {
+		v.Entry = added[0]
+		// It has no document yet, so neither a number nor the rounding of a document's tax.
+		v.Entry.Receipt = ""
+		v.Entry.Parts = filter(v.Entry.Parts, func(p holdfast.LedgerPart) bool {
+			return p.Kind != holdfast.PartRounding
+		})
+	}
+	v.KeptMinor = max(after.order.kept.sum()-h.order.kept.sum(), 0)
+	v.Payouts = m.payoutsOf(firstOf(h.funds(), max(gets-h.order.invoiceDue(), 0), terms.how), terms.how)
+	return v
+}
+
+// fullRefundView is refundView for what the shard refunds by itself.
+func (m *model) fullRefundView(h *modelHold, tickets []*modelTicket) holdfast.RefundPreview {
+	return m.refundView(h, refundTerms{tickets: tickets, most: math.MaxInt64})
+}
+
+// payoutsOf says how funds would go back. Neighbours that look the same are joined.
+func (m *model) payoutsOf(funds []modelFund, how modelPayout) (payouts []holdfast.Payout) {
+	for _, f := range funds {
+		payer := f.payer.order
+		next := holdfast.Payout{Method: payer.method(), AmountMinor: f.amount, State: holdfast.RefundIsPaid}
+		switch {
+		case how.byStaff && next.Method.IsManual():
+			next.Method = cmp.Or(how.method, next.Method)
+		case how.manual:
+			next.Method = cmp.Or(how.method, holdfast.ByBankTransfer)
+		case payer.payment == nil:
+			next.State = holdfast.RefundIsDue
+		case m.lacksAccount(payer.event), payer.payment.isChargedBack():
+			next.State = holdfast.RefundHasFailed
+		default:
+			next.State = holdfast.RefundIsPending
+		}
+		if n := len(payouts); n > 0 && payouts[n-1].Method == next.Method && payouts[n-1].State == next.State {
+			payouts[n-1].AmountMinor += next.AmountMinor
+		} else {
+			payouts = append(payouts, next)
+		}
+	}
+	return payouts
+}
+
+// hasAllDates reports whether no date of the event's show is offloaded. Otherwise the money of an order may be out of
+// reach.
+func (r *reader) hasAllDates(e *modelEvent) bool { return len(r.model.coldDatesOf(e)) == 0 }
+
+func (r *reader) compareRefundPreview(e *modelEvent) {
+	if len(e.orders) == 0 || !r.hasAllDates(e) {
+		return
+	}
+	for range previewsPerEvent {
+		c := r.d.refund(r.dice, command.Header{}, e).(*command.Refund)
+		insisting := *c
+		insisting.EvenIfUsed = true // a preview lists the used tickets, and does not refuse them
+		terms, outcome := r.model.planRefund(e, &insisting)
+		want := holdfast.RefundPreview{Refused: outcome}
+		if outcome == holdfast.OK {
+			want = r.model.refundView(r.model.findOrder(e, c.Order), terms)
+		}
+		wantAnswer(r, e.id, query.RefundPreview, *c, want)
+	}
+}
+
+func (r *reader) compareReturnPreview(e *modelEvent) {
+	for range previewsPerEvent {
+		c := r.d.returnTicket(r.dice, command.Header{}, e).(*command.ReturnTicket)
+		wantAnswer(r, e.id, query.ReturnPreview, *c, r.model.checkReturn(e, c))
+	}
+}
+
+// changeView returns what the change of a hold would cost. Only staff can waive the difference, or name a method.
+func (m *model) changeView(h *modelHold, waive bool, method holdfast.PaymentMethod) holdfast.ChangeQuote {
+	c := h.change
+	v := holdfast.ChangeQuote{Order: c.from.id.Order(), Tickets: numbersOf(c.tickets), Currency: h.event.spec.Currency}
+	price, outcome := m.priceChange(h, waive)
+	if outcome != holdfast.OK {
+		v.Refused = outcome
+		return v
+	}
+	v.Seats = h.units
+	v.NewMinor = price.full
+	v.OldMinor = price.old
+	v.DifferenceMinor = price.difference()
+	how := modelPayout{byStaff: c.byStaff, manual: method != 0, method: method}
+	funds := firstOf(c.from.funds(), price.moves, how)
+	v.Payouts = m.payoutsOf(firstOf(funds, max(-price.difference(), 0), how), how)
+	return v
+}
+
+func (r *reader) compareChangePreview(e *modelEvent) {
+	if len(e.units) == 0 || len(r.model.ordersInShow(e)) == 0 || !r.hasAllDates(e) {
+		return
+	}
+	for range previewsPerEvent {
+		q := query.ChangeRequest{Hold: *r.d.staffChange(r.dice, command.Header{}, e).(*command.StaffHold),
+			Waive: often(r.dice, "waive", 1, 3), Method: between(r.dice, "method", 0, holdfast.ByBankTransfer)}
+		got := r.machine.PreviewChange(e.id, &q)
+		if h, outcome := r.model.planStaffHold(e, &q.Hold); outcome != holdfast.OK {
+			must(r.dice, "refusal of a change", got.Refused, outcome)
+		} else {
+			must(r.dice, "preview of a change", got, r.model.changeView(h, q.Waive, q.Method))
+		}
+	}
+}
+
+func (r *reader) compareAffected(e *modelEvent) {
+	var want holdfast.Affected
+	orders := filter(e.orders, hasTickets)
+	holders := map[holdfast.EmailHash]bool{}
+	for _, h := range orders {
+		o := h.order
+		want.Entered += int64(count(o.openTickets(), (*modelTicket).isUsed))
+		for _, t := range filter(o.openTickets(), func(t *modelTicket) bool { return !h.awaitsResale(t) }) {
+			if x := o.transfer(t.Holder); x != nil && e.persons[x.ID.Hold()] != nil {
+				holders[x.EmailHash] = true
+			} else if x == nil && e.persons[h.id] != nil {
+				holders[o.mail] = true
+			}
+		}
+		for _, payout := range r.model.fullRefundView(h, o.openTickets()).Payouts {
+			if payout.State == holdfast.RefundIsDue {
+				want.ManualMinor += payout.AmountMinor
+			} else {
+				want.RefundMinor += payout.AmountMinor
+			}
+		}
+	}
+	delete(holders, holdfast.EmailHash{})
+	want.Orders = int64(len(orders))
+	want.Emails = int64(count(orders, (*modelHold).hasAddress))
+	want.Holders = int64(len(holders))
+	if len(orders) > 0 {
+		want.Example = cmp.Or(first(orders, (*modelHold).hasAddress), orders[len(orders)-1]).id.Order()
+	}
+	wantAnswer(r, e.id, query.Affected, query.None{}, want)
+}
