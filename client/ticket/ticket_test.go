@@ -110,7 +110,8 @@ func TestReplaceSigningKey(t *testing.T) {
 		t.Error("an incomplete key was accepted")
 	}
 	for keys, isAccepted := range map[int]bool{64: true, 65: false} {
-		if _, err := ticket.NewVerifier(slices.Repeat([]ed25519.PublicKey{old.Public()}, keys)...); (err == nil) != isAccepted {
+		_, err := ticket.NewVerifier(slices.Repeat([]ed25519.PublicKey{old.Public()}, keys)...)
+		if (err == nil) != isAccepted {
 			t.Errorf("%d keys: %v", keys, err)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // openLimits is the number of limits that still lack a test. Lower it with each one that is reached, and never raise it.
-const openLimits = 244
+const openLimits = 222
 
 // checkLimits compares the record with the names of the limits in the source.
 func checkLimits(declared []string, record limits.Record, wantOpen int) (violations []string) {
@@ -37,7 +37,8 @@ func checkLimits(declared []string, record limits.Record, wantOpen int) (violati
 	}
 	switch open := record.Count(limits.Open); {
 	case open > wantOpen:
-		report("%d limits in %s are open, at most %d may be: make a test reach the new ones", open, limits.RecordFile, wantOpen)
+		report("%d limits in %s are open, at most %d may be: make a test reach the new ones",
+			open, limits.RecordFile, wantOpen)
 	case open < wantOpen:
 		report("only %d limits are still open: lower openLimits", open)
 	}
