@@ -17,6 +17,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -242,6 +243,31 @@ func TestSilentSocketsMakeRoom(t *testing.T) {
 	s.browser(addressOf(1), true).get("/")
 	if took := time.Since(began); took < settleTime/2 {
 		t.Errorf("a socket was closed after %v, when its handshake could still be on its way", took)
+	}
+}
+
+func TestWhenEachKindOfIdleConnectionMakesRoom(t *testing.T) {
+	const connsMax = 64
+	// The most available connections at which one is released, before and after it has settled. -1 means never.
+	for kind, want := range [idleKindCount][2]int{
+		idleSilent:   {-1, 4},
+		idleUnused:   {-1, 16},
+		idleVisitor:  {4, 16},
+		idlePriority: {4, 4},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got [2]int
+			for i, idleFor := range []time.Duration{settleTime - 1, settleTime} {
+				l := NewListener(ListenerConfig{ConnsMax: connsMax})
+				l.idle[kind].PushBack(&Conn{idleSince: time.Now().Add(-idleFor)})
+				for got[i] = connsMax; got[i] >= 0 && l.nextToRelease() == nil; got[i]-- {
+					l.conns[&Conn{}] = struct{}{}
+				}
+			}
+			if got != want {
+				t.Errorf("kind %d is released with %v available, want %v", kind, got, want)
+			}
+		})
 	}
 }
 

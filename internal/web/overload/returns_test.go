@@ -2,6 +2,7 @@ package overload
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -49,6 +50,23 @@ func TestReturnsAreSpacedUntilTheScheduleIsFull(t *testing.T) {
 	}
 	within(t, "seconds in a full schedule", int64(s.book(now).Seconds()), 120, 240)
 	within(t, "seconds after the rush", int64(s.book(now.Add(returnMax)).Seconds()), 45, 45)
+}
+
+func TestABurstIsNoStandingQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b backlog
+		for range 3 {
+			b.lanes[arrivalHandshakes].PushBack(&queued{since: time.Now()})
+		}
+		for _, wait := range []time.Duration{0, standingWait - 1, 1} {
+			time.Sleep(wait)
+			for length := range int64(5) {
+				if got, want := b.hasStanding(arrivalHandshakes, length), wait == 1 && length <= 3; got != want {
+					t.Errorf("after %v more, %d stand: %t, want %t", wait, length, got, want)
+				}
+			}
+		}
+	})
 }
 
 func TestAStandingQueueCountsAsLoad(t *testing.T) {
