@@ -173,7 +173,7 @@ type pacedEmail struct {
 	inOutage bool // its turn began in an outage
 	composed bool
 
-	// The email's goroutine writes these, and then waits for reply or ends.
+	// The email's goroutine announces these, and then waits for reply or ends.
 	asks   string // "probe", "compose", "deliver", "nothing" at the end, or empty while it waits for a turn
 	result error
 	reply  chan error
@@ -186,12 +186,14 @@ type pacerWorld struct {
 	metrics            *prometheus.Registry
 	model              serverModel
 	waiting, connected []*pacedEmail
-	changed            chan struct{} // an email has written its field asks
+	announcements      chan func() // each updates an email; only the test's goroutine calls them
+	ended              <-chan struct{}
 	emails             int
 }
 
 func newPacerWorld(t *rapid.T) *pacerWorld {
-	w := &pacerWorld{T: t, metrics: prometheus.NewRegistry(), changed: make(chan struct{}, 1)}
+	w := &pacerWorld{T: t, metrics: prometheus.NewRegistry(), announcements: make(chan func())}
+	w.ended = t.Context().Done()
 	w.model = serverModel{refused: map[string]bool{}, connections: 64}
 	monitor := dependency.NewMonitor(slog.New(slog.DiscardHandler))
 	w.metrics.MustRegister(monitor.Collectors()...)
@@ -206,7 +208,7 @@ func (w *pacerWorld) Deliver(ctx context.Context, _ Message) error { return w.as
 
 func (w *pacerWorld) ask(ctx context.Context, what string) error {
 	e := ctx.Value(emailKey{}).(*pacedEmail)
-	w.announce(e, what)
+	w.announce(e, what, nil)
 	select {
 	case err := <-e.reply:
 		return err
@@ -215,11 +217,27 @@ func (w *pacerWorld) ask(ctx context.Context, what string) error {
 	}
 }
 
-func (w *pacerWorld) announce(e *pacedEmail, what string) {
-	e.asks = what
+func (w *pacerWorld) announce(e *pacedEmail, what string, result error) {
+	update := func() {
+		e.asks = what
+		e.result = result
+	}
 	select {
-	case w.changed <- struct{}{}:
-	default:
+	case w.announcements <- update:
+	case <-w.ended:
+	}
+}
+
+// settle takes announcements until every email waits for a reply or for time to pass.
+func (w *pacerWorld) settle() {
+	for {
+		synctest.Wait()
+		select {
+		case update := <-w.announcements:
+			update()
+		default:
+			return
+		}
 	}
 }
 
@@ -234,10 +252,10 @@ func (w *pacerWorld) queue(priority holdfast.EmailPriority, to string) {
 	ctx, cancel := context.WithCancel(context.WithValue(w.Context(), emailKey{}, e))
 	e.cancel = cancel
 	go func() {
-		e.result = w.pacer.send(ctx, priority, func() (*Message, error) {
+		result := w.pacer.send(ctx, priority, func() (*Message, error) {
 			return new(messageTo(to)), w.ask(ctx, "compose")
 		})
-		w.announce(e, "nothing")
+		w.announce(e, "nothing", result)
 	}()
 	w.waiting = append(w.waiting, e)
 	w.compare()
@@ -252,7 +270,8 @@ func (w *pacerWorld) wait(d time.Duration) {
 		}
 		select {
 		case <-time.After(next):
-		case <-w.changed:
+		case update := <-w.announcements:
+			update()
 		}
 		w.compare()
 	}
@@ -316,12 +335,12 @@ func (w *pacerWorld) reply(e *pacedEmail, to string, result error) {
 	} else {
 		e.reply <- result
 	}
-	synctest.Wait()
+	w.settle()
 }
 
 // compare checks that each waiting email has begun its turn, has been postponed or still waits, as the model says.
 func (w *pacerWorld) compare() {
-	synctest.Wait()
+	w.settle()
 	m := &w.model
 	now := time.Now()
 	var left []*pacedEmail
