@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"net/netip"
@@ -45,6 +46,30 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 }
 
 // As the load grows, requests of low priority are refused first, and are told to wait longer before they retry.
+func TestLimitersAdmitExactlyTheirLimit(t *testing.T) {
+	// A network gets a quarter of what it leaves available, and at least its minimum.
+	for capacity, want := range map[int64]int64{200: 40, 20: requestsPerNetworkMin} {
+		g := &Gate{Capacity: capacity}
+		admitted := int64(0)
+		for g.Enter(t.Context(), Buyer, addressOf(1)) == nil {
+			admitted++
+		}
+		within(t, "requests of one network", admitted, want, want)
+	}
+
+	s := &ServiceLimiter{CallsMax: 3, Timeout: time.Hour, ErrBusy: errors.New("busy")}
+	calls := int64(0)
+	var nested func(context.Context) error
+	nested = func(ctx context.Context) error {
+		calls++
+		return s.Do(ctx, nested)
+	}
+	if err := s.Do(t.Context(), nested); err != s.ErrBusy {
+		t.Errorf("the call beyond the limit gets %v, want %v", err, s.ErrBusy)
+	}
+	within(t, "concurrent calls of a service", calls, 3, 3)
+}
+
 func TestGateShedsClassesInOrder(t *testing.T) {
 	g := &Gate{Capacity: 100}
 	admitted := map[Class]int{}

@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 func TestARushBeyondTheCapacityDoesNotCollapse(t *testing.T) {
 	const perSecond, visitors = 58, 3480
 	withRush(t, 100, func(t *testing.T, r *rush) {
+		var spaced atomic.Int64
 		visit := func() {
 			for {
 				began := time.Now()
@@ -24,6 +26,9 @@ func TestARushBeyondTheCapacityDoesNotCollapse(t *testing.T) {
 					r.request(t.Context(), Arrival, proxy)
 					return
 				}
+				if refusal.RetryAfter > returnMin {
+					spaced.Add(1)
+				}
 				time.Sleep(refusal.RetryAfter)
 			}
 		}
@@ -35,6 +40,7 @@ func TestARushBeyondTheCapacityDoesNotCollapse(t *testing.T) {
 		r.visitors.Wait()
 		within(t, "served", r.served[Arrival].Load(), visitors, visitors)
 		within(t, "sent away", int64(r.Shed(Arrival)), visitors/10, visitors)
+		within(t, "returns that wait for an earlier one", spaced.Load(), int64(r.Shed(Arrival))/2, visitors)
 		within(t, "seconds until all are served", int64(time.Since(began).Seconds()), visitors/40, 170)
 	})
 }
