@@ -36,7 +36,8 @@ func Compare[T Number](site string, rule Rule, a, b T) float64 {
 	value := a
 	bound := b
 	if rule.BoundIsFirst {
-		value, bound = bound, value
+		value = b
+		bound = a
 	}
 	if rule.AtBound && value == bound || rule.AboveBound && value > bound {
 		note(site, float64(bound))
