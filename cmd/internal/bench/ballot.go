@@ -39,6 +39,8 @@ const (
 	// The ballot is open this many times as long as the trial predicts, because the nodes get slower as they fill up.
 	entryTimeFactor = 2
 	entryTimeExtra  = 2 * time.Second
+	// ballotTries is how often a ballot with a predicted time is run before the command gives up.
+	ballotTries = 5
 )
 
 func ballotCommand(out *console.Console) *cobra.Command {
@@ -48,7 +50,8 @@ func ballotCommand(out *console.Console) *cobra.Command {
 		Short: "Measure a ballot, from the first entry to the verified record",
 		Long: `Measure a ballot for a stadium on three nodes that sync every entry to disk. Entrants with varied wishes enter through the
 client library, each with an encrypted address whose key is stored on the nodes. The close cannot be moved later, so a
-small trial on another cluster first finds out how long they need. This program signs the beacon's round itself.
+small trial on another cluster first finds out how long they need. If the ballot still closes too soon, it starts again
+with twice the time. This program signs the beacon's round itself.
 
 sealed_ms runs from the close until the digest is public, and decided_ms from sending the round until an entry shows its
 result. Through both, another event on the same shard gets 200 holds a second, each timed from when it was due.
@@ -130,17 +133,36 @@ func benchBallot(ctx context.Context, out *console.Console, f ballotFlags) (err 
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(f.dir)) }()
+	tries := 1
 	if f.entryTime == 0 {
+		tries = ballotTries
 		if f.entryTime, err = f.predictEntryTime(ctx, out); err != nil {
 			return fmt.Errorf("the trial: %w", err)
 		}
 	}
-	run := &ballotRun{ballotFlags: f, out: out}
-	run.report = ballotReport{Entries: f.entries, Seats: f.seats, Cores: runtime.NumCPU()}
-	if err := run.onCluster(ctx, "ballot", run.measure); err != nil {
+	var run *ballotRun
+	err = retryWithMoreTime(tries, f.entryTime, func(entryTime time.Duration) error {
+		run = &ballotRun{ballotFlags: f, out: out}
+		run.entryTime = entryTime
+		run.report = ballotReport{Entries: f.entries, Seats: f.seats, Cores: runtime.NumCPU()}
+		return run.onCluster(ctx, fmt.Sprint("ballot-", entryTime.Milliseconds()), run.measure)
+	})
+	if err != nil {
 		return err
 	}
 	return out.PrintCheck(run.report, run.report.Problem == "", "%s", run.report.Problem)
+}
+
+// retryWithMoreTime runs a ballot, and doubles its entry time while it closes too soon. A trial cannot predict what else
+// the machine will do.
+func retryWithMoreTime(tries int, entryTime time.Duration, run func(time.Duration) error) (err error) {
+	for range tries {
+		if err = run(entryTime); !errors.Is(err, holdfast.BallotNotOpen) {
+			break
+		}
+		entryTime *= 2
+	}
+	return err
 }
 
 // predictEntryTime fills a small ballot. It has a cluster of its own, so that it leaves nothing in the measured heaps.

@@ -121,7 +121,8 @@ func (r *ballotRun) measure(ctx context.Context) error {
 	}
 	closesAt := time.UnixMilli(r.event.Spec.Phases[0].Ballot.Closes.UnixMs)
 	if time.Now().After(closesAt) {
-		return errors.New("the ballot closed before the receipts were read; give it a longer --entry-time")
+		return fmt.Errorf("the ballot closed before the receipts were read; give it a longer --entry-time: %w",
+			holdfast.BallotNotOpen)
 	}
 	r.out.Progress("%.0f entries a second; waiting %v for the close",
 		r.report.EntriesPerSecond, time.Until(closesAt).Round(time.Second))
