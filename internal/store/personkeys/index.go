@@ -23,6 +23,8 @@ type keyIndex struct {
 	read func(segment uint32) ([]holdfast.PersonKey, error)
 	seed uint64
 
+	keysMax, erasedMax int // tests lower them
+
 	mu       sync.Mutex                    // never held during read
 	segments container.Index               // has a cell for each key: its segment, under the hash of its hold
 	keyCount map[uint32]int                // by segment; an empty one has no entry
@@ -52,7 +54,8 @@ const (
 	cachedSegmentsMax = 4
 
 	// keysMax limits the number of encryption keys, and erasedMax the number of holds whose keys have been erased. A
-	// key takes about 12 bytes of memory and 96 bytes of disk, an erasure about 30 bytes of memory.
+	// key takes about 12 bytes of memory and 96 bytes of disk, an erasure about 30 bytes of memory. Concurrent
+	// requests can exceed them slightly, and so can records that another node has acknowledged.
 	keysMax   = 1 << 24
 	erasedMax = 1 << 23
 	// keysPerHoldMax limits the number of encryption keys per hold, and thus how many times a buyer can change their
@@ -62,7 +65,8 @@ const (
 
 func newKeyIndex() *keyIndex {
 	return &keyIndex{seed: rand.Uint64(), keyCount: map[uint32]int{}, ofEvent: map[holdfast.EventID][]uint32{},
-		last: &segmentKeys{}, erased: map[holdfast.HoldID]struct{}{}, recent: newRecentChanges()}
+		last: &segmentKeys{}, erased: map[holdfast.HoldID]struct{}{}, recent: newRecentChanges(),
+		keysMax: keysMax, erasedMax: erasedMax}
 }
 
 // The digests type holds one checksum for each hash bucket of keys. Members compare them to find differences.
@@ -203,7 +207,7 @@ func (x *keyIndex) get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte
 		return keys[i].PersonKey, keyPresent
 	case len(keys) >= keysPerHoldMax:
 		return k, holdFull
-	case x.segments.Len() >= keysMax:
+	case x.segments.Len() >= x.keysMax:
 		return k, indexFull
 	}
 	return k, keyUnknown
@@ -214,6 +218,19 @@ func (x *keyIndex) isErased(hold holdfast.HoldID) bool {
 	defer x.mu.Unlock()
 	_, gone := x.erased[hold]
 	return gone
+}
+
+// hasRoomToErase reports whether erasing these holds adds no erasure beyond erasedMax.
+func (x *keyIndex) hasRoomToErase(holds []holdfast.HoldID) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	added := map[holdfast.HoldID]bool{}
+	for _, hold := range holds {
+		if _, erased := x.erased[hold]; !erased {
+			added[hold] = true
+		}
+	}
+	return len(added) == 0 || len(x.erased)+len(added) <= x.erasedMax
 }
 
 // add stores a new encryption key. The caller must have checked that it is not stored. Segments must not decrease from

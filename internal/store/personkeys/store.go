@@ -145,11 +145,12 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			pending[k.Hold]++
 		}
 		for j := range req.mergeKeys {
-			// Accept a key replicated from another node even if its hold already has the maximum number of keys.
+			// Accept a key replicated from another node even if its hold or this node has the maximum number of keys.
 			// Otherwise the nodes would never end up with the same keys.
-			if status := s.index.status(&req.mergeKeys[j]); status == keyUnknown || status == holdFull {
+			switch s.index.status(&req.mergeKeys[j]) {
+			case keyUnknown, holdFull, indexFull:
 				newKeys = append(newKeys, req.mergeKeys[j])
-			} else if status == keyUnreadable {
+			case keyUnreadable:
 				failure = errUnreadable
 			}
 		}
@@ -185,7 +186,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 		return &holdfast.Error{
 			Kind: holdfast.Overloaded,
 			Message: fmt.Sprintf(
-				"this node stores the maximum of %d keys to personal data: erase buyers of past events", keysMax),
+				"this node stores the maximum of %d keys to personal data: erase buyers of past events", s.index.keysMax),
 		}
 	case s.IsDiskLow() && k.Hold.IsBallotEntry(): // buyers who have seats must still be able to pay
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}
@@ -239,12 +240,6 @@ func (s *Store) eraseAll(batch []changeRequest) error {
 	}
 	if len(holds) == 0 {
 		return nil
-	}
-	if n := s.index.summary().Erased + len(holds); n > erasedMax {
-		return &holdfast.Error{
-			Kind:    holdfast.Overloaded,
-			Message: fmt.Sprintf("%d holds are erased, which is the maximum that can be recorded", n-len(holds)),
-		}
 	}
 	if err := s.files.addErased(holds); err != nil {
 		return s.diskFailed(err)
@@ -325,6 +320,12 @@ func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	}
 	if slices.ContainsFunc(holds, holdfast.HoldID.IsZero) {
 		return invalid("holds", "one of the hold ids is empty")
+	}
+	if !s.index.hasRoomToErase(holds) {
+		return &holdfast.Error{
+			Kind:    holdfast.Overloaded,
+			Message: fmt.Sprintf("this node can record at most %d erased holds; nothing was erased", s.index.erasedMax),
+		}
 	}
 	return s.submit(ctx, changeRequest{erase: holds})
 }
