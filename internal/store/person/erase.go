@@ -236,7 +236,7 @@ func withoutStored(ctx context.Context, c *client.Client, event holdfast.EventRe
 
 const (
 	sweepEvery       = 10 * time.Minute
-	holdsPerSweepMax = 1000 // holds checked per event in one sweep, and erased in one call
+	holdsPerSweepMax = 1000 // holds checked per event in one sweep
 	// An offloaded event gets no more holds, so the sweeps of its first hour are enough. A sweeper that has just started,
 	// or has failed since, looks back further.
 	sweepOffloadedFor = time.Hour
@@ -277,8 +277,8 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	for _, event := range slices.Concat(events, offloaded) {
 		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
 		failures = append(failures, err)
-		for some := range slices.Chunk(abandoned, holdsPerSweepMax) {
-			if _, err := StoreOf(s.Client).ErasePersons(ctx, some); err != nil {
+		for some := range slices.Chunk(abandoned, ErasuresPerCallMax) {
+			if err := s.erase(ctx, some); err != nil {
 				failures = append(failures, err)
 				break
 			}
@@ -289,4 +289,16 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 		s.sweptAtMs.Store(began.UnixMilli())
 	}
 	return erased, err
+}
+
+// erase fails unless at least one node has confirmed the erasure. The others learn of it from that node.
+func (s *Sweeper) erase(ctx context.Context, holds []holdfast.HoldID) error {
+	erasure, err := StoreOf(s.Client).ErasePersons(ctx, holds)
+	for _, member := range erasure.Members {
+		if member.Err == nil {
+			return nil
+		}
+		err = errors.Join(err, member.Err)
+	}
+	return err
 }
