@@ -220,7 +220,7 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		anyDate = a.plan.existing[len(a.plan.existing)-1]
 	}
 	version := a.plan.recordVersion
-	for _, part := range show.Split(command.ShowBytesMax) {
+	for _, part := range a.plan.split(&show) {
 		if version == 0 && len(part.Dates) == 0 {
 			break // all dates are past, and there is no record to change
 		}
@@ -252,6 +252,30 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		}
 	}
 	return nil
+}
+
+// split divides a show among commands. The shard also counts the seats that this edit or an earlier one has removed,
+// which the show itself does not know.
+func (p *FilePlan) split(show *eventspec.Show) (parts []eventspec.Show) {
+	for _, part := range show.Split(command.ShowBytesMax) {
+		first := 0
+		units := 0
+		for i, d := range part.Dates {
+			step := p.step(d.Name)
+			stored := step.Current.Spec.Units()
+			if step.IsNew() {
+				stored = step.Next.Units()
+			}
+			if units+stored > eventspec.ShowUnitsMax {
+				parts = append(parts, part.Only(part.Dates[first:i]))
+				first = i
+				units = 0
+			}
+			units += stored
+		}
+		parts = append(parts, part.Only(part.Dates[first:]))
+	}
+	return parts
 }
 
 func (a *application) createDates(ctx context.Context, show *eventspec.Show) error {
