@@ -158,7 +158,7 @@ func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error)
 			err)
 	}
 	if info.Size() > bytesMax {
-		return nil, fmt.Errorf("%s has %d KiB, at most %d", name, info.Size()>>10, bytesMax>>10)
+		return nil, fmt.Errorf("%s has %d KiB, at most %d", name, (info.Size()+1023)>>10, bytesMax>>10)
 	}
 	return fs.ReadFile(f.sources.Folder, name)
 }

@@ -72,7 +72,7 @@ func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
 		{"image: page.png", "x.yaml:7: image: page.png is not a JPEG, PNG or WebP image"},
 		{"image: cut.png", "x.yaml:7: image: cut.png is not"},
 		{"image: wide.png", "x.yaml:7: image: wide.png has 6001 × 1 pixels, at most 6000"},
-		{"image: large.jpg", "x.yaml:7: image: large.jpg has 512 KiB, at most 512"},
+		{"image: large.jpg", "x.yaml:7: image: large.jpg has 513 KiB, at most 512"},
 		{"image: none.jpg", "file does not exist"},
 		{"image: ../page.png", "the name is relative to the event file"},
 		{"image: {sha256: abc, width: 1, height: 1}", `x.yaml:7: image: "abc" is not a SHA-256`},

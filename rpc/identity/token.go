@@ -199,7 +199,7 @@ const chainLengthMax = 5
 func certsOf(t *jwt.Token) (certs []*x509.Certificate, err error) {
 	chain, _ := t.Header["x5c"].([]any)
 	if len(chain) == 0 || len(chain) > chainLengthMax {
-		return nil, errors.New("the token has no certificate")
+		return nil, fmt.Errorf("the token has %d certificates, but needs 1 to %d", len(chain), chainLengthMax)
 	}
 	for _, one := range chain {
 		text, _ := one.(string)
