@@ -230,7 +230,9 @@ func unpackShard(ctx context.Context, from Location, m Manifest, f File, key age
 	}
 	d := newDownload(ctx, from, m, f)
 	plain, err := age.Decrypt(d, key)
-	if err != nil {
+	if errors.Is(err, holdfast.Unavailable) { // the download has failed, which says nothing about the key
+		return errors.Join(err, d.close())
+	} else if err != nil {
 		return errors.Join(invalid("key", "%v", err), d.close())
 	}
 	if err := errors.Join(extract(plain, dir), d.finish()); err != nil {
