@@ -40,6 +40,27 @@ func TestShardKeepsExactlyAsManyAsALimitAllows(t *testing.T) {
 				return len(slices.DeleteFunc(slices.Collect(view.Orders(theEvent)), isUnnamed))
 			},
 		},
+		"access codes": {
+			func(l *holdfast.ShardLimits) { l.CodesPerEventMax = limit },
+			func(s *shard, n byte) { s.entry(0, &command.PutCodes{Codes: []holdfast.AccessCode{{n}}}) },
+			func(s *shard) int { return s.m.state.accessCodes.Len(0) },
+		},
+		"doors": {
+			func(l *holdfast.ShardLimits) { l.DoorsMax = limit },
+			func(s *shard, n byte) {
+				order := s.paidOrder(fmt.Sprint("pi_", n), holdfast.SeatIndex(n))
+				s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(order, 1), Door: fmt.Sprint("Door ", n)})
+			},
+			func(s *shard) int {
+				attendance, _ := s.attendance()
+				entered := 0
+				for _, door := range attendance.Doors {
+					entered += door.In
+				}
+				equal(s, "the entries at all doors", entered, attendance.Arrived)
+				return len(attendance.Doors)
+			},
+		},
 		"letterheads": {
 			func(l *holdfast.ShardLimits) { l.LetterheadsMax = limit },
 			func(s *shard, n byte) {

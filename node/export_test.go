@@ -87,3 +87,10 @@ func (n *Node) SetVersionMax(v uint8) { n.clusterVersionMax = v }
 func (n *Node) HoldColdFiles(shard holdfast.ShardID) (resume func()) {
 	return n.shards()[shard].currentGroup().cold.files.HoldWrites()
 }
+
+const (
+	CaughtUpLagMax      = caughtUpLagMax
+	DirectoryTimeAgeMax = directoryTimeAgeMax
+	FrontendNameMax     = frontendNameMax
+	OffloadHoldsMax     = offloadHoldsMax
+)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -75,4 +76,47 @@ func TestWatcherBehindTheFeedIsNotified(t *testing.T) {
 	default:
 		t.Error("the watcher was not notified")
 	}
+}
+
+func TestNodeTakesExactlyWhatTheLimitsAllow(t *testing.T) {
+	queued := func(priority bool) func(int) bool {
+		return func(n int) bool {
+			q := batchQueue{totalBytes: n - 60}
+			return q.hasRoom(&Batch{Commands: make([]byte, 60), Count: 1, Priority: priority})
+		}
+	}
+	for name, c := range map[string]struct {
+		limit   int
+		accepts func(n int) bool
+	}{
+		"queued bytes with a payment": {queueBytesMax, queued(true)},
+		"queued bytes with a hold":    {queueBytesMax * 3 / 4, queued(false)},
+		"orders per second": {ordersPerSecondMax, func(n int) bool {
+			cfg := Config{Name: "n1", Dir: "/data", RaftAddress: "127.0.0.1:7000", OrdersPerSecond: float64(n)}
+			return cfg.withDefaults().check() == nil
+		}},
+		"commands since the last snapshot": {snapshotCommandsMax - 1, func(n int) bool {
+			s := snapshotSchedule{entriesMax: snapshotEntriesMax, due: make(chan struct{}, 1)}
+			s.recordEntry(7, 1)
+			s.snapshotWritten(1, 1, s.appliedCounts())
+			s.recordEntry(n, 1)
+			return len(s.due) == 0
+		}},
+	} {
+		for n := c.limit; n <= c.limit+1; n++ {
+			if accepted := c.accepts(n); accepted != (n <= c.limit) {
+				t.Errorf("%d %s are accepted: %t; the limit is %d", n, name, accepted, c.limit)
+			}
+		}
+	}
+}
+
+func TestReloadsBeyondTheLimitDoNotBlockTheShard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tasks := newColdTasks(nil)
+		err := tasks.entryApplied(1, fsm.ColdChanges{Wanted: make([]holdfast.EventID, reloadsMax+1)})
+		if err != nil || len(tasks.wanted) != reloadsMax {
+			t.Errorf("%d reloads wait, want %d: %v", len(tasks.wanted), reloadsMax, err)
+		}
+	})
 }

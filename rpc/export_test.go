@@ -7,3 +7,9 @@ var (
 	RoutesMessage      = routesMessage
 	StatusMessage      = statusMessage
 )
+
+const (
+	KeysPerCallMax = keysPerCallMax
+	LeaseWaitMax   = leaseWaitMax
+	TunnelsMax     = tunnelsMax
+)

@@ -4,12 +4,16 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 func TestPanicInHandlerFailsOnlyItsCall(t *testing.T) {
@@ -90,4 +94,44 @@ func TestConnectionLimit(t *testing.T) {
 func bareServer() *Server {
 	calls := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "calls"}, []string{"method", "code"})
 	return &Server{log: slog.New(slog.DiscardHandler), calls: calls}
+}
+
+// floodingStream is a client that sends empty batches without end, and reads an answer only when the test takes it.
+type floodingStream struct {
+	grpc.ServerStream
+	ctx     context.Context
+	sent    atomic.Uint64
+	answers chan *api.BatchResult
+}
+
+func (s *floodingStream) Context() context.Context { return s.ctx }
+
+func (s *floodingStream) Recv() (*api.Batch, error) {
+	return &api.Batch{Number: s.sent.Add(1)}, s.ctx.Err()
+}
+
+func (s *floodingStream) Send(r *api.BatchResult) error {
+	select {
+	case s.answers <- r:
+	case <-s.ctx.Done():
+	}
+	return s.ctx.Err()
+}
+
+func TestUnansweredBatchesAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := bareServer()
+		s.closing = t.Context()
+		stream := &floodingStream{ctx: t.Context(), answers: make(chan *api.BatchResult)}
+		go (&claims{Server: s}).Stream(stream)
+		for answered := range uint64(2 * unansweredBatchesMax) {
+			synctest.Wait()
+			if read := stream.sent.Load(); read != answered+unansweredBatchesMax+1 { // the last one waits for room
+				t.Fatalf("%d batches were read after %d answers", read, answered)
+			}
+			if got := (<-stream.answers).GetNumber(); got != answered+1 {
+				t.Fatalf("answer %d is for batch %d", answered+1, got)
+			}
+		}
+	})
 }

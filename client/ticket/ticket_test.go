@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -227,5 +228,17 @@ func TestListKnowsDaysAndEntrances(t *testing.T) {
 		if got := list.Scan(code, ticket.Door{Name: c.door, At: friday.Add(c.hours * time.Hour)}); got != c.want {
 			t.Errorf("scan %d: %s, want %s", i, got, c.want)
 		}
+	}
+}
+
+func TestLongestCodeIsWithinTheLimit(t *testing.T) {
+	want := ticketcode.Ticket(example)
+	want.Version = math.MaxUint32
+	code := signer(t, 1).Code(want)
+	if got, ok := ticketcode.Parse("  " + code + "\r\n"); !ok || got.Ticket != want {
+		t.Errorf("the longest code, with a scanner's spaces, is read as %+v", got.Ticket)
+	}
+	if _, ok := ticketcode.Parse(code + "AA"); ok {
+		t.Error("a longer text is a code")
 	}
 }

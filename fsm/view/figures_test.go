@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func TestSeriesKeepsEachSaleInItsInterval(t *testing.T) {
@@ -23,4 +25,17 @@ func TestSeriesKeepsEachSaleInItsInterval(t *testing.T) {
 			t.Fatalf("%+v, want %v", s, want)
 		}
 	})
+}
+
+func TestProblemCountsAllOrdersAndNamesALimitedNumber(t *testing.T) {
+	var p Problem
+	var all []string
+	for n := 1; n <= 6; n++ {
+		order := holdfast.HoldID{byte(n)}.Order()
+		all = append(all, order.String())
+		p.Add(order)
+		if p.Count != n || !slices.Equal(p.Orders, all[:min(n, 5)]) {
+			t.Errorf("after %d orders: %+v, want the first five", n, p)
+		}
+	}
 }

@@ -24,3 +24,21 @@ func TestChangesOfOneCodeDoNotFillTheTable(t *testing.T) {
 		t.Errorf("the code of another event is %+v; want got.Phase = 2, got.UsesMax = 0", got)
 	}
 }
+
+func TestTermsAreLimited(t *testing.T) {
+	table := &Table{terms: make([]holdfast.CodeTerms, termsMax-1, termsMax)}
+	other := &Table{terms: make([]holdfast.CodeTerms, 1)}
+	put := func(uses uint32, code int) bool {
+		return table.Put(7, holdfast.CodeTerms{UsesMax: uses}, []holdfast.AccessCode{codeNo(code)})
+	}
+	if !table.HasRoomFor(1) || !table.CanAddAll(other) || !put(1, 1) {
+		t.Error("there is no room for the last terms")
+	}
+	table.terms = make([]holdfast.CodeTerms, termsMax) // Put has dropped those that no code uses
+	if table.HasRoomFor(1) || table.CanAddAll(other) || put(2, 2) {
+		t.Error("there is room beyond the limit")
+	}
+	if !put(0, 3) || table.Len(7) != 2 {
+		t.Errorf("%d codes after another one with the last terms, want 2", table.Len(7))
+	}
+}

@@ -224,3 +224,20 @@ func TestOneBusySecondCountsByHalf(t *testing.T) {
 		t.Errorf("after it has passed: got %v, want %v", got, want)
 	}
 }
+
+// One slow measurement after a stall of the leader must not count for the whole stall.
+func TestWeightOfOneStepIsLimited(t *testing.T) {
+	rateAfter := func(elapsed time.Duration) float64 {
+		s := newShop(Report{HoldLatency: 2 * HoldGoal})
+		s.run(3)
+		s.Step(s.in, 0) // so that the next step sees no progress
+		s.Step(s.in, elapsed)
+		return s.Rate
+	}
+	const limit = stepSecondsMax * time.Second
+	below := rateAfter(limit - time.Millisecond)
+	atLimit := rateAfter(limit)
+	if beyond := rateAfter(time.Minute); below <= atLimit || beyond != atLimit {
+		t.Errorf("the rate is %v below the limit, %v at it and %v beyond it", below, atLimit, beyond)
+	}
+}

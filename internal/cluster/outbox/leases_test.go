@@ -1,11 +1,15 @@
 package outbox
 
 import (
+	"encoding/binary"
 	"fmt"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -78,5 +82,51 @@ func TestOutdatedQueryChangesNothing(t *testing.T) {
 	}
 	if len(l.workers) != workersMax {
 		t.Errorf("%d workers are remembered, want %v", len(l.workers), workersMax)
+	}
+}
+
+// Captures in test mode come before the only live one of their account.
+func TestSearchForEffectsIsLimited(t *testing.T) {
+	m := fsm.New(fsm.Config{Shard: 1})
+	apply := func(event holdfast.EventID, c command.Command) (r command.Result) {
+		var random [10]byte
+		binary.BigEndian.PutUint64(random[2:], m.Index()+1)
+		*c.Head() = command.Header{Event: event, ID: holdfast.NewCommandID(10_000_000, random)}
+		out := command.Output{WantResults: true}
+		m.Apply(m.Index()+1, command.FinishLogEntry(command.Append(command.BeginLogEntry(nil), c), 1, 1000, 1), &out)
+		if _, err := command.DecodeResult(out.Results, &r); err != nil || r.Outcome != holdfast.OK {
+			t.Fatalf("%T: %s, %v", c, r.Outcome, err)
+		}
+		return r
+	}
+	sell := func(event holdfast.EventID, mode holdfast.PaymentMode, orders uint32) {
+		apply(event, &command.PutEvent{Spec: eventspec.Spec{Name: fmt.Sprintf("gala-%d", event), Currency: "eur",
+			Tiers:        []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
+			Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: orders}},
+			PaymentRules: eventspec.PaymentRules{Mode: mode, Account: "acct"}}})
+		apply(event, &command.SetSale{State: holdfast.SaleOpen})
+		one := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}
+		for i := range orders {
+			buyer := holdfast.BuyerID{1, byte(i), byte(i >> 8)}
+			r := apply(event, &command.Hold{Buyer: buyer, Selections: one})
+			apply(event, &command.BeginPayment{Buyer: buyer, Hold: r.Hold, Attempt: 1, Amount: r.Amount})
+			apply(event, &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: r.Amount,
+				Payment: fmt.Sprint("pi_", m.Index()), Mode: mode, Account: "acct"})
+		}
+	}
+	var l Leases
+	lease := func(mode holdfast.PaymentMode) []holdfast.Effect {
+		return l.LeaseDueEffects(m, 0, query.LeaseRequest{Worker: "w", Account: "acct", Mode: mode, Max: 1,
+			Kinds: []holdfast.EffectKind{holdfast.EffectCapture}})
+	}
+	sell(1, holdfast.ModeTest, searchMax)
+	sell(2, holdfast.ModeLive, 1)
+	if got := lease(holdfast.ModeLive); len(got) != 0 {
+		t.Errorf("the search went beyond its limit: %+v", got)
+	}
+	first := lease(holdfast.ModeTest)[0]
+	apply(1, &command.AckEffect{Effect: first.ID, Result: holdfast.EffectDone, Amount: first.Amount})
+	if got := lease(holdfast.ModeLive); len(got) != 1 {
+		t.Errorf("%d captures are found at the limit, want 1", len(got))
 	}
 }

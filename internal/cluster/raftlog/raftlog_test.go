@@ -58,3 +58,18 @@ func TestRaftLogsThroughSlog(t *testing.T) {
 		t.Errorf("the name is %q, want %q", name, "b")
 	}
 }
+
+func TestRememberedMessagesAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for peers, want := range map[int]int{repeatsMax: 1, repeatsMax + 1: 2} {
+			var out bytes.Buffer
+			log := New(slog.New(slog.NewTextHandler(&out, nil)))
+			for i := range peers + 1 {
+				log.Error("failed to heartbeat to", "peer", i%peers)
+			}
+			if got := strings.Count(out.String(), "peer=0"); got != want {
+				t.Errorf("the first of %d peers is logged %d times, want %d", peers, got, want)
+			}
+		}
+	})
+}

@@ -154,3 +154,34 @@ func TestPeerWithAnotherAddressIsIgnored(t *testing.T) {
 		}
 	})
 }
+
+func TestPeersAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := meet(t, memcluster.NewNetwork(1), "n1")[0]
+		var addresses []string
+		for i := range transport.PeersMax + 1 {
+			addresses = append(addresses, fmt.Sprintf("other%d:7000", i))
+		}
+		self := func() transport.PeerInfo { return *n.hello.Load() }
+		peers := transport.NewPeers(self, addresses, n.mux, n.clock, timing, slog.New(slog.DiscardHandler))
+		defer closeAll(t, peers)
+		if others := len(peers.All()) - 1; others != transport.PeersMax {
+			t.Errorf("%d peers are known, want %d", others, transport.PeersMax)
+		}
+	})
+}
+
+func TestConnectionsOfAllPeersAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := memcluster.NewNetwork(1)
+		meet(t, network, "n1")[0].mux.LeaveRoomFor(1)
+		caller := meet(t, network, "n2")[0]
+		for i, want := range []bool{true, false} {
+			asker := caller.mux.PeerInfoClient("n1:7000")
+			defer asker.Close()
+			if _, _, _, err := asker.Fetch(caller.clock); (err == nil) != want {
+				t.Errorf("connection %d with room for one: %v", i+1, err)
+			}
+		}
+	})
+}

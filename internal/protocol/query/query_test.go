@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -156,5 +157,17 @@ func BenchmarkAnswers(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestDaysOfARequestAreLimited(t *testing.T) {
+	for _, q := range []DaysRequest{{Count: DaysMax}, {Count: DaysByShowMax, ByShow: true}} {
+		if err := q.Validate(); err != nil {
+			t.Errorf("%+v: %v", q, err)
+		}
+		q.Count++
+		if err := q.Validate(); !errors.Is(err, holdfast.Invalid) {
+			t.Errorf("%+v: %v, want %v", q, err, holdfast.Invalid)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -64,5 +65,63 @@ func TestTablesTakeExactlyTheirLimit(t *testing.T) {
 			d.expect(holdfast.OK, operator, c.put(c.limit-1))
 			d.expect(c.refusal, operator, c.put(c.limit))
 		})
+	}
+}
+
+// These tables are too expensive to fill with commands.
+func TestLargeTablesTakeExactlyTheirLimit(t *testing.T) {
+	owner := func(n int) holdfast.Organization { return holdfast.Organization{Name: fmt.Sprintf("org-%05d", n)} }
+	session := func(n int) organization.Session {
+		return organization.Session{Email: fmt.Sprintf("%05d@example.org", n), ID: [16]byte{1}, UntilMs: 1 << 50}
+	}
+	for name, c := range map[string]struct {
+		limit int
+		fill  func(m *Machine, n int)
+		put   func(m *Machine, n int) holdfast.Outcome
+	}{
+		"organizations": {holdfast.OrganizationsMax,
+			func(m *Machine, n int) { m.organizations = append(m.organizations, owner(n)) },
+			func(m *Machine, n int) holdfast.Outcome { return m.putOrganization(owner(n)) }},
+		"ended sessions": {endedSessionsMax,
+			func(m *Machine, n int) { m.endedSessions = append(m.endedSessions, session(n)) },
+			func(m *Machine, n int) holdfast.Outcome { return m.endSession(session(n)) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := driver{t: t, m: New(Config{Shards: 1})}
+			for n := 1; n < c.limit; n++ {
+				c.fill(d.m, n)
+			}
+			got := []holdfast.Outcome{c.put(d.m, c.limit), c.put(d.m, c.limit+1), c.put(d.m, 1)}
+			if want := []holdfast.Outcome{holdfast.OK, holdfast.UsersFull, holdfast.OK}; !slices.Equal(got, want) {
+				t.Errorf("the last, one more, and a repeat: %v, want %v", got, want)
+			}
+			d.restored()
+		})
+	}
+}
+
+func TestBytesOfSeatingPlansAreLimited(t *testing.T) {
+	seats := spec("plan", 10)
+	plan := organization.NewSavedPlan("Plan", &seats)
+	for name, leaveRoom := range map[string]func(m *Machine, bytes int){
+		"of an organization": func(m *Machine, bytes int) { m.records[0].PlansBytes = organization.PlansBytesMax - bytes },
+		"of the cluster":     func(m *Machine, bytes int) { m.recordsBytes = AllRecordsBytesMax - bytes },
+	} {
+		d := driver{t: t, m: New(Config{Shards: 1})}
+		d.expect(holdfast.OK, operator, putVenue(0))
+		put := func(p organization.SavedPlan, want holdfast.Outcome, wantPlans int) {
+			t.Helper()
+			got := d.m.putSeatingPlan(&command.PutSeatingPlan{Organization: "acme", Slug: "venue-0", Plan: p})
+			if plans := len(d.m.records[0].Venues[0].Plans); got != want || plans != wantPlans {
+				t.Errorf("%s: %s and %d plans, want %s and %d", name, got, plans, want, wantPlans)
+			}
+		}
+		leaveRoom(d.m, plansBytes(plan)-1)
+		put(plan, holdfast.OrganizationFull, 0)
+		leaveRoom(d.m, plansBytes(plan))
+		put(plan, holdfast.OK, 1)
+		put(plan, holdfast.OK, 1)
+		put(organization.SavedPlan{Name: plan.Name}, holdfast.OK, 0) // a deletion makes room
+		put(plan, holdfast.OK, 1)
 	}
 }

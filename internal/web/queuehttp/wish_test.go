@@ -120,6 +120,11 @@ func TestWishesWithoutJavaScript(t *testing.T) {
 		WantRedirect("/e/evening/checkout")
 	late.Get(s, "/e/evening/checkout").WantText("Parkett", "€200.00")
 
+	tooMany := strings.Repeat("1.0.0.5000.0_", holdfast.WishChoicesMax+1)
+	listed := undecided.Get(s, "/e/evening/seats?choices="+tooMany)
+	if n := strings.Count(string(listed.Body), `name="wish"`); n != holdfast.WishChoicesMax {
+		t.Errorf("the page has %d choices, want %d", n, holdfast.WishChoicesMax)
+	}
 	undecided.Get(s, "/e/evening/seats?choices=2.0.0.1.0.99_2.0.0.1.0.-1_x_2").
 		Want(http.StatusOK).
 		WantNoText(`name="wish"`)
