@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/internal/images"
 	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
@@ -538,12 +539,12 @@ type effectRecord struct {
 	Event       uint16 // index in state.events
 	Kind        holdfast.EffectKind
 	State       holdfast.EffectState
-	Reason      holdfast.NotificationReason // what an email or webhook is about
-	BlocksSeats bool                        // whether seats stay unavailable to other buyers until this effect is done
-	CodeBytes   uint8                       // length of Code
-	Message     uint8                       // for NotificationMessage, the number of the event's message
-	Refund      uint16                      // the number of the refund that a message is about, or 0
-	Code        [errorCodeBytesMax]byte     // error code of the last try
+	Reason      holdfast.NotificationReason     // what an email or webhook is about
+	BlocksSeats bool                            // whether seats stay unavailable to other buyers until this effect is done
+	CodeBytes   uint8                           // length of Code
+	Message     uint8                           // for NotificationMessage, the number of the event's message
+	Refund      uint16                          // the number of the refund that a message is about, or 0
+	Code        [command.ErrorCodeBytesMax]byte // error code of the last try
 
 	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For an email to a friend of the buyer, it is
 	// the id of their transfer, and for one to an entrant of a ballot, that of their entry. For
@@ -552,8 +553,6 @@ type effectRecord struct {
 }
 
 const (
-	errorCodeBytesMax = 32
-
 	// captureWithinMs is the capture deadline, counted from the sale, if the authorisation's expiry is unknown. Most
 	// authorisations last seven days, so a deadline of six days leaves an operator one day to intervene.
 	captureWithinMs = 6 * 86_400_000
@@ -572,7 +571,7 @@ const (
 func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }
 
 func (x *effectRecord) setCode(code string) {
-	x.Code = [errorCodeBytesMax]byte{}
+	x.Code = [command.ErrorCodeBytesMax]byte{}
 	x.CodeBytes = uint8(copy(x.Code[:], code))
 }
 

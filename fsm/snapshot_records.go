@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
@@ -345,7 +346,7 @@ func (x *effectRecord) read(f *frame.Reader) {
 	}
 	x.BlocksSeats = f.Bool()
 	x.CodeBytes = f.U8()
-	if x.CodeBytes > errorCodeBytesMax {
+	if x.CodeBytes > command.ErrorCodeBytesMax {
 		f.Fail("an effect with an error code of %d bytes", x.CodeBytes)
 		x.CodeBytes = 0
 	}

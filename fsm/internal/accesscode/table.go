@@ -123,16 +123,10 @@ func (t *Table) Len(event uint16) int {
 }
 
 // Put creates access codes with the given terms of use, or changes the terms of codes that already exist. If the table
-// has no room for the codes or the terms, Put returns false and changes nothing.
+// has no room for the terms, Put returns false and changes nothing.
 func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.AccessCode) bool {
-	added := 0
-	for _, code := range codes {
-		if t.Find(event, code) == 0 {
-			added++
-		}
-	}
 	reuseTerms := len(t.terms) > 0 && sameTerms(&t.terms[len(t.terms)-1], &terms)
-	if t.Len(event)+added > holdfast.CodesPerEventMax || !reuseTerms && len(t.terms) == termsMax {
+	if !reuseTerms && len(t.terms) == termsMax {
 		return false
 	}
 

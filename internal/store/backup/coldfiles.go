@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -28,11 +29,7 @@ import (
 // This file backs up the files of offloaded events. They never change, so each is stored once, and backups share it.
 // Events that are offloaded after a backup need no copy: a replay of their log entries makes their files again.
 
-const (
-	coldDir = "cold/"
-	// coldListBytesMax limits a coldList. One for the most events that a cluster can have needs half of this.
-	coldListBytesMax = 256 << 20
-)
+const coldDir = "cold/"
 
 func coldListPath(name string) string { return backupsDir + name + "/cold.json" }
 
@@ -55,7 +52,7 @@ func (f coldFile) download(ctx context.Context, from Location) *download {
 
 // readColdList returns an empty list if the backup has none.
 func readColdList(ctx context.Context, from Location, name string) (list coldList, err error) {
-	content, err := readAll(ctx, from, coldListPath(name), coldListBytesMax)
+	content, err := readAll(ctx, from, coldListPath(name), math.MaxInt64)
 	if errors.Is(err, fs.ErrNotExist) {
 		return list, nil
 	} else if err != nil {
