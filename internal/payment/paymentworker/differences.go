@@ -75,7 +75,7 @@ type Difference struct {
 
 	shardCapturedMinor int64            // captured amount according to the shard
 	atProvider         *payment.Payment // as it was last read; nil if the provider does not have it, or was not asked
-	repairFailed       bool             // the repair has ended with an error, and may work next time
+	needsRecheck       bool             // it was not checked a second time, or its repair has ended with an error
 }
 
 func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.Payment) Difference {

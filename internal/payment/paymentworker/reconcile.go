@@ -56,7 +56,7 @@ const (
 	recheckDelay    = 3 * time.Second // wait before a difference is checked again
 	listedPagesMax  = 1 << 16         // limit on the pages of one listing
 	readTriesMax    = 30              // for one page or payment
-	rechecksMax     = 10_000          // limit on rechecks; further differences are reported as first found
+	rechecksMax     = 10_000          // further differences are reported as first found, and not yet repaired
 )
 
 // Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
@@ -120,7 +120,7 @@ func (w *Worker) reconcile(
 	}
 	var suspected []Difference
 	for _, d := range records.compare(listed, event.ID, known, &r) {
-		if slices.ContainsFunc(known, func(old Difference) bool { return !old.repairFailed && old.isSame(&d) }) {
+		if slices.ContainsFunc(known, func(old Difference) bool { return !old.needsRecheck && old.isSame(&d) }) {
 			r.Differences = append(r.Differences, d)
 		} else {
 			suspected = append(suspected, d)
@@ -366,7 +366,9 @@ func (w *Worker) recheck(
 	}
 	for i, d := range suspected {
 		if i >= rechecksMax {
-			return append(found, suspected[i:]...), nil
+			d.needsRecheck = true
+			found = append(found, d)
+			continue
 		}
 		if d.Kind == OrderWithoutPayment {
 			if slices.ContainsFunc(records.ordersWithoutPayment, func(o holdfast.Order) bool {
@@ -418,7 +420,7 @@ func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Di
 		d := &found[i]
 		hasRefundToAccept := d.Kind == RefundNotRecorded || d.mayBePartlyRefunded()
 		chosen := options.Repair && slices.Contains(repairable, d.Kind) || options.AcceptRefunds && hasRefundToAccept
-		if d.atProvider == nil || !chosen {
+		if d.atProvider == nil || d.needsRecheck || !chosen {
 			continue
 		}
 		var err error
@@ -430,7 +432,7 @@ func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Di
 			_, err = w.executor.reportPayment(ctx, attemptOf(event, p), p)
 		}
 		if err != nil {
-			d.repairFailed = true
+			d.needsRecheck = true
 			w.log.Warn("a difference could not be repaired", "payment", string(d.Payment), "kind", string(d.Kind),
 				"error", err)
 			continue

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -162,7 +163,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		cfg.CrashPoint = func(ctx context.Context, _ string) error { return ctx.Err() }
 	}
 	w := &Worker{cfg: cfg, log: cfg.Logger, accountLock: make(chan struct{}, 1),
-		name: cfg.Name[:min(len(cfg.Name), nameBytesMax)] + "/" + rand.Text()}
+		name: strings.ToValidUTF8(cfg.Name[:min(len(cfg.Name), nameBytesMax)], "") + "/" + rand.Text()}
 	w.log = cmp.Or(w.log, slog.New(slog.DiscardHandler))
 	w.stats = cmp.Or(cfg.Stats, &Stats{})
 	w.books = cfg.Client
