@@ -86,6 +86,17 @@ func TestMoreReadsAllowFewerPayments(t *testing.T) {
 	}
 }
 
+func TestAFloodOfReadsCountsAsThreeForEachPayment(t *testing.T) {
+	for _, reads := range []uint32{8, 12} {
+		b := payment.NewRateBudget(payment.RateLimits{})
+		for range 600 {
+			b.Refill(time.Second)
+			b.Grant(payment.Permits{fetch: reads, create: 1})
+		}
+		wantBetween(t, "payments a minute", uint32(60*b.PaymentsPerSecond()), 470, 480)
+	}
+}
+
 func TestReturnedPermitsAreGrantedAgain(t *testing.T) {
 	b := payment.NewRateBudget(payment.RateLimits{})
 	b.Refill(time.Second)

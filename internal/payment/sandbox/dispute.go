@@ -26,14 +26,14 @@ func FirstDispute(payment string) holdfast.DisputeID {
 func (s *Server) openDispute(in *intent, amount int64, inquiry bool) *apiError {
 	c := s.data.chargeOf(in)
 	all := s.data.disputesOf[in.ID]
-	if in.Status != succeeded || c == nil || len(all) == disputesPerPaymentMax {
+	if in.Status != succeeded || c == nil {
 		return unexpectedState(in, "disputed")
 	}
 	if len(all) > 0 && all[len(all)-1].isInquiry() && !inquiry {
 		s.setDispute(all[len(all)-1], "needs_response", true, "charge.dispute.updated")
 		return nil
 	}
-	if len(all) > 0 && amount == 0 {
+	if len(all) > 0 && amount == 0 || len(all) == disputesPerPaymentMax {
 		return unexpectedState(in, "disputed")
 	}
 	c.Disputed = true

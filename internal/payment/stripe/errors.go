@@ -51,7 +51,7 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 		Code:        string(stripeErr.Code),
 		DeclineCode: string(stripeErr.DeclineCode),
 		RequestID:   stripeErr.RequestID,
-		Message:     stripeErr.Msg[:min(len(stripeErr.Msg), messageBytesMax)],
+		Message:     strings.ToValidUTF8(stripeErr.Msg[:min(len(stripeErr.Msg), messageBytesMax)], ""),
 	}
 	classified := apiError{Error: e, replayed: isReplay(stripeErr.LastResponse)}
 	switch e.Kind {
