@@ -76,6 +76,11 @@ func (m *Mailer) AllowSearch(address email.Address) (wait time.Duration, ok bool
 	return m.perMailbox.Take(emailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)})
 }
 
+// CancelSearch gives back what AllowSearch has counted, for a search that does not take place.
+func (m *Mailer) CancelSearch(address email.Address) {
+	m.perMailbox.Credit(emailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)}, 1)
+}
+
 // AllowInvitation is AllowTo for the invitations of one organization.
 func (m *Mailer) AllowInvitation(organization string, address email.Address) (wait time.Duration, ok bool) {
 	return m.perMailbox.Take(emailKey{topic: invitation, to: m.mailboxOf(address), organization: organization})

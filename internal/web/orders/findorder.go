@@ -43,6 +43,7 @@ func (s *Service) requestOrderLinks(address email.Address, l *locale.Locale) err
 	case s.orderSearches <- orderSearch{address, l}:
 		return nil
 	default:
+		s.cfg.Mailer.CancelSearch(address)
 		return &holdfast.Error{
 			Kind:       holdfast.Overloaded,
 			Subcode:    "too_many_searches",
@@ -80,7 +81,7 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 	l := search.locale
 	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), search.locale)
 	for _, e := range events { // the newest first, in case there are too many
-		if len(links) == foundLinksMax {
+		if len(links) > foundLinksMax {
 			break
 		}
 		if !eventspec.ReachesOutside(e.Organization) { // the letter is about several events, so the mailer cannot tell
@@ -98,7 +99,7 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 		if when := eventinfo.When(&event.Spec, l); when != "" { // the dates of a show have the same title
 			title += " · " + when
 		}
-		for _, path := range paths[:min(len(paths), foundLinksMax-len(links))] {
+		for _, path := range paths {
 			links = append(links, brand.Link{Text: title, URL: s.cfg.PublicURL + path})
 		}
 	}
@@ -107,6 +108,11 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 	}
 	letter.Subject = l.Text("Your orders")
 	letter.Buttons = links
+	if len(links) > foundLinksMax {
+		letter.Buttons = links[:foundLinksMax]
+		letter.Note = l.Text(
+			"You have more orders than this email can list. If you need another one, contact the organizer.")
+	}
 	letter.Paragraphs = []string{l.Text("You asked for your orders. These links are valid for one hour:")}
 	return s.cfg.Mailer.Deliver(ctx, search.address, letter)
 }
@@ -118,14 +124,14 @@ func (s *Service) pathsToOrders(ctx context.Context, event holdfast.EventRef, co
 ) {
 	until := s.cfg.Now().Add(FoundLinkLife)
 	for order, err := range s.cfg.Client.OrdersOf(ctx, event, contact, client.AllowStale()) {
-		if err != nil || len(paths) >= foundLinksMax {
+		if err != nil || len(paths) > foundLinksMax {
 			return paths, err
 		}
 		token := s.cfg.Secret.OrderTokenUntil(event.ID, order.ID, order.TicketVersion, until)
 		paths = append(paths, clustersecret.OrderPagePath(order.ID, token))
 	}
 	for order, err := range s.cfg.Client.OrdersHeldBy(ctx, event, contact, client.AllowStale()) {
-		if err != nil || len(paths) >= foundLinksMax {
+		if err != nil || len(paths) > foundLinksMax {
 			return paths, err
 		}
 		for _, t := range order.Transfers {
