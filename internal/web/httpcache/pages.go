@@ -55,7 +55,8 @@ func (v *Variants) Get(now time.Time, key string, render func() (Text, error)) (
 		return render()
 	}
 	v.mu.Lock()
-	if now.Sub(v.builtAt).Abs() > pageMaxAge || len(v.pages) >= variantsMax {
+	lacksRoom := len(v.pages) >= variantsMax && v.pages[key] == nil
+	if now.Sub(v.builtAt).Abs() > pageMaxAge || lacksRoom {
 		v.pages = map[string]func() (Text, error){}
 		v.builtAt = now
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// wishTicketsMax limits the numbers that the form for a wish offers.
+// wishTicketsMax limits the numbers that the form for a wish offers, unless the saved wish has a higher one.
 const wishTicketsMax = 10
 
 // WishForm returns the form for a wish that can name these dates. It has the values of saved, or the defaults if that is nil.
@@ -40,9 +40,12 @@ func WishForm(p *server.PageRequest, dates []*eventcache.Event, saved *seatwish.
 		f.OrAnyDate = saved.OrAnyDate
 		f.PreferredDates = [3]string{}
 		copy(f.PreferredDates[:], saved.Dates)
+		highest := max(f.TicketsMax, saved.Count)
 		for _, kind := range saved.Tickets {
 			f.Counts[holdfast.SectionIndex(kind.Section)] = kind.Count
+			highest = max(highest, kind.Count)
 		}
+		f.TicketsMax = min(highest, SeatsPerHold(p))
 		f.Saved = true
 		f.Count = saved.Count
 		f.Wheelchairs = saved.Wheelchairs

@@ -27,6 +27,8 @@ func TestEachLimitOfAWishIsExact(t *testing.T) {
 		{seatwish.Wish{Count: 1, Sections: []int{0}}, seatwish.Wish{Count: 1, Sections: []int{-1}}, "no section"},
 		{seatwish.Wish{Count: 1, Sections: []int{lastSection}}, seatwish.Wish{Count: 1, Sections: []int{lastSection + 1}},
 			"no section"},
+		{seatwish.Wish{Count: 1, Dates: strings.Fields("a b c d e f g")},
+			seatwish.Wish{Count: 1, Dates: strings.Fields("a b c d e f g h")}, "at most 7 dates"},
 	} {
 		if _, err := c.good.Selections(); err != nil {
 			t.Errorf("%+v: %v", c.good, err)

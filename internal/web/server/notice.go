@@ -2,6 +2,7 @@ package server
 
 import (
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -17,7 +18,8 @@ const (
 
 // SetNotice shows a text on the next page that the browser loads.
 func (r *Request) SetNotice(kind page.NoticeKind, text string) {
-	b := append([]byte{byte(kind)}, text[:min(len(text), noticeMax)]...)
+	text = strings.ToValidUTF8(text[:min(len(text), noticeMax)], "")
+	b := append([]byte{byte(kind)}, text...)
 	r.SetCookie(CookieNotice, r.server.cfg.Secret.SignCookie("notice", b), noticeLife)
 }
 

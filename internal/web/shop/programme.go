@@ -28,7 +28,7 @@ const (
 	listedDatesMax = 3 // on the card of a show; the page of each date has them all
 	// A programme with at most this many events needs no search and no months.
 	plainProgrammeMax = 6
-	searchBytesMax    = 200
+	searchBytesMax    = 300 // the search field takes 100 UTF-16 units, each of up to three bytes
 )
 
 // programmePage serves / and /organizers/ORGANIZATION.
