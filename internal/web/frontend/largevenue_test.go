@@ -28,3 +28,18 @@ func TestOnlyThePagesOfALargeVenueAskTheBudget(t *testing.T) {
 		t.Errorf("the budget has refused %d pages, want 2", refused)
 	}
 }
+
+func TestAVenueWithManyRowsIsLarge(t *testing.T) {
+	for parts, want := range map[int]uint64{20_000: 0, 20_001: 1} {
+		spec := webtest.PairSpec("evening")
+		for i := range parts - spec.Parts() {
+			row := eventspec.Row{Label: fmt.Sprint("R", i), First: 1, Seats: 1}
+			spec.Sections[0].Rows = append(spec.Sections[0].Rows, row)
+		}
+		s := webtest.NewCluster(t, spec).Serve(func(c *frontend.Config) { c.Limits.WorkMemoryMiB = 1 })
+		webtest.NewBrowser(t).Get(s, "/e/evening/waitlist")
+		if refused := s.Budget().Stats(budget.SeatingPlan).Refused; refused != want {
+			t.Errorf("%d parts: the budget has refused %d pages, want %d", parts, refused, want)
+		}
+	}
+}

@@ -23,3 +23,13 @@ func TestPollBudgetFollowsTheCoresWithoutAProxy(t *testing.T) {
 		}
 	}
 }
+
+func TestThePollBudgetGrowsWithTheCoresUpToItsDefault(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	for cores, want := range map[int]int{9: 4500, 10: 5000, 11: 5000} {
+		runtime.GOMAXPROCS(cores)
+		if got := (Config{TLS: &tls.Config{}}).withDefaults().Limits.PollsPerSecond; got != want {
+			t.Errorf("%d cores: %d polls a second, want %d", cores, got, want)
+		}
+	}
+}
