@@ -65,9 +65,12 @@ type Settings struct {
 }
 
 const (
-	webhookSecretsMax = 4
-	secretBytesMax    = 255
-	verifyTimeout     = 10 * time.Second
+	// Together and encrypted, the longest keys fit into the 1,024 bytes of command.PutPaymentAccount.Keys.
+	secretBytesMax        = 255
+	webhookSecretsMax     = 4
+	webhookSecretBytesMax = 128
+
+	verifyTimeout = 10 * time.Second
 )
 
 func invalid(field, format string, args ...any) error {
@@ -195,13 +198,15 @@ func (s *Store) Check(in Settings) (*stripe.Client, error) {
 		return len(text) > secretBytesMax || len(strings.Fields(text)) != 1
 	}
 	isNoWebhookSecret := func(secret payment.Secret) bool {
-		return isMalformed(secret) || !strings.HasPrefix(secret.Reveal(), "whsec_")
+		text := secret.Reveal()
+		return isMalformed(secret) || len(text) > webhookSecretBytesMax || !strings.HasPrefix(text, "whsec_")
 	}
 	switch {
 	case isMalformed(in.SecretKey):
 		return nil, invalid("secret_key", "enter one secret or restricted key")
-	case len(in.WebhookSecrets) == 0, len(in.WebhookSecrets) > webhookSecretsMax,
-		slices.ContainsFunc(in.WebhookSecrets, isNoWebhookSecret):
+	case len(in.WebhookSecrets) > webhookSecretsMax:
+		return nil, invalid("webhook_secrets", "enter at most %d signing secrets", webhookSecretsMax)
+	case len(in.WebhookSecrets) == 0, slices.ContainsFunc(in.WebhookSecrets, isNoWebhookSecret):
 		return nil, invalid("webhook_secrets", "enter the webhook's signing secret, which begins with whsec_")
 	case err != nil:
 		return nil, invalid("methods", "%s", message(err))

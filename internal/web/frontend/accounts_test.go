@@ -432,3 +432,31 @@ func TestAChangeOfAnySettingOfAnAccountIsNoticed(t *testing.T) {
 		expect(field.Name, in, false)
 	}
 }
+
+func TestTheLongestKeysOfAnAccountCanBeStored(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{})
+	padded := func(prefix string, length int) string { return prefix + strings.Repeat("x", length-len(prefix)) }
+	for _, c := range []struct {
+		key            string
+		secrets, bytes int
+		want           string
+	}{
+		{w.acme.keys.SecretKey, 4, 128, "<nil>"},
+		{w.acme.keys.SecretKey, 5, 40, "webhook_secrets: enter at most 4"},
+		{w.acme.keys.SecretKey, 1, 129, "webhook_secrets: enter the webhook's signing secret"},
+		{w.acme.keys.SecretKey, 4, 255, "webhook_secrets: enter the webhook's signing secret"},
+		{padded("sk_test_", 255), 1, 40, "secret_key: Stripe does not accept"},
+		{padded("sk_test_", 256), 1, 40, "secret_key: enter one"},
+	} {
+		keys := w.acme.keys
+		keys.SecretKey = c.key
+		keys.WebhookSecrets = nil
+		for i := range c.secrets {
+			keys.WebhookSecrets = append(keys.WebhookSecrets, padded(fmt.Sprint("whsec_", i), c.bytes))
+		}
+		_, err := organizer.ConnectPaymentAccount.Call(t.Context(), w.acme.owner, keys)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("a key of %d bytes and %d secrets of %d: %v, want %s", len(c.key), c.secrets, c.bytes, err, c.want)
+		}
+	}
+}
