@@ -62,8 +62,11 @@ func Check(code string) error {
 		charsMin = 6
 		bytesMax = 128
 	)
-	if utf8.RuneCountInString(eventspec.PlainCode(code)) < charsMin || len(code) > bytesMax {
-		return fmt.Errorf("a code has %d to %d characters, not counting spaces and dashes", charsMin, bytesMax)
+	if utf8.RuneCountInString(eventspec.PlainCode(code)) < charsMin {
+		return fmt.Errorf("a code has at least %d characters, not counting spaces and dashes", charsMin)
+	}
+	if len(code) > bytesMax {
+		return fmt.Errorf("a code has at most %d bytes, spaces and dashes included", bytesMax)
 	}
 	return nil
 }
