@@ -251,12 +251,24 @@ func (f *Form) mayBeAnotherEntry(g group, r row, ids []string, loaded map[string
 
 // readRows adds the posted rows that are not stored to the stored ones.
 func (f *Form) readRows(list string, ids []string) {
-	most := len(f.rows[list]) + newRowsMax
 	for _, id := range ids {
-		if list != "" && len(f.rows[list]) < most && !slices.Contains(f.rows[list], id) {
-			f.rows[list] = append(f.rows[list], id)
+		if list == "" || slices.Contains(f.rows[list], id) {
+			continue
+		}
+		if !f.addRow(list, id) {
+			return
 		}
 	}
+}
+
+// addRow adds a row that is not stored. If the list has too many of those, it fails the form and returns false.
+func (f *Form) addRow(list, id string) bool {
+	if len(f.rows[list]) >= len(f.stored.list(list))+newRowsMax {
+		f.Fail("", fmt.Sprintf("add at most %d entries to a list at a time: save these, and then add more", newRowsMax))
+		return false
+	}
+	f.rows[list] = append(f.rows[list], id)
+	return true
 }
 
 func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (changed bool) {
@@ -316,7 +328,9 @@ func (f *Form) Add(list string) {
 			for slices.Contains(f.rows[list], newRow+strconv.Itoa(n)) {
 				n++
 			}
-			f.rows[list] = append(f.rows[list], newRow+strconv.Itoa(n))
+			if !f.addRow(list, newRow+strconv.Itoa(n)) {
+				return
+			}
 			f.focus = rowName(list, newRow+strconv.Itoa(n))
 			f.typed[f.focus+".name"] = name
 			if list == "tiers" && f.stored.get("days") != nil {
