@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 )
 
@@ -141,10 +142,7 @@ func (req *request) saleHasBegun(form *eventform.Form) (bool, error) {
 
 // block blocks or unblocks the marked seats on each chosen date, and reports whether it has done so on all.
 func (e *editor) block(req *request) bool {
-	const (
-		seatsMax     = 10_000
-		seatsPerCall = 500
-	)
+	const seatsMax = 10_000
 	if len(e.Marked) > seatsMax {
 		e.Fail("", fmt.Sprintf("select at most %s seats at a time, or keep them back in an allocation", count(seatsMax)))
 		return false
@@ -171,7 +169,7 @@ func (e *editor) block(req *request) bool {
 	}
 	for _, date := range dates {
 		label := eventinfo.WhenAndWhere(&date.Event.Spec, locale.English)
-		for some := range slices.Chunk(names, seatsPerCall) {
+		for some := range slices.Chunk(names, seatsPerCall(op.Row, names)) {
 			request := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: date.Event.Name}, Seats: some}
 			if _, err := op.Call(req.Context(), req.caller(), request); err != nil {
 				e.Fail("", fmt.Sprintf("%s: %s. Other seats or dates may have changed: check the map", label, req.explain(err).Message))
@@ -182,10 +180,24 @@ func (e *editor) block(req *request) bool {
 	}
 	const namedMax = 4 // the notice travels in a cookie
 	if len(done) > namedMax {
-		done = append(done[:namedMax], fmt.Sprint(len(done)-namedMax, " more dates"))
+		more := fmt.Sprint(len(done)-namedMax, " more dates")
+		if len(done) == namedMax+1 {
+			more = "1 more date"
+		}
+		done = append(done[:namedMax], more)
 	}
 	e.done = fmt.Sprintf("%s: %s on %s.", verb, seatCount(len(names)), strings.Join(done, "; "))
 	return true
+}
+
+// seatsPerCall returns how many of the seats' names to send in one request, whose size is limited.
+func seatsPerCall(row *organizer.Row, names []string) int {
+	const bytesPerByte = 3 // JSON at most doubles a name, which leaves room for the rest of the request
+	seats := 500
+	for _, name := range names {
+		seats = min(seats, int(operation.BodyBytesMax(row))/(bytesPerByte*len(name)+len(`"",`)))
+	}
+	return seats
 }
 
 // canBlockOn reports whether buyers have none of the marked seats on any of the dates. Each date takes a command of its own.

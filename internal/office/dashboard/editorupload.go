@@ -80,6 +80,16 @@ func (req *request) receive() (free func(), err error) {
 	return nil, apierror.Invalid("form", "the upload was incomplete; nothing was changed: go back, and send it again")
 }
 
+var errFormSize = apierror.New(http.StatusRequestEntityTooLarge, "too_large",
+	fmt.Sprintf("the form has more than %d KB; nothing was changed: go back, and shorten it", FormBytesMax>>10))
+
+// isFormTooLarge parses a form that is no upload. One that is too large has no values, so it would seem to have expired.
+func (req *request) isFormTooLarge() bool {
+	err := errors.Join(req.ParseForm(), req.ParseMultipartForm(FormBytesMax))
+	_, isTooLarge := errors.AsType[*http.MaxBytesError](err)
+	return isTooLarge
+}
+
 // uploaded returns the files of an input.
 func (req *request) uploaded(input string) []*multipart.FileHeader {
 	if req.MultipartForm == nil {

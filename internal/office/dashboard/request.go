@@ -81,6 +81,8 @@ func (req *request) serve(route route) error {
 			return err
 		}
 		defer free()
+	} else if req.Method == http.MethodPost && req.isFormTooLarge() {
+		return errFormSize
 	}
 	if req.Method == http.MethodPost && !req.hasCSRF() {
 		return errCSRF
@@ -160,9 +162,11 @@ func (req *request) refusal(err error) notice {
 func (req *request) redirect(path string, n notice) error { return req.redirectTo(req.Base()+path, n) }
 
 func (req *request) redirectTo(address string, n notice) error {
-	// Truncate the text: an error may quote long user input, and the notice must fit in a 4 KiB cookie.
+	// An error may quote long user input, and the notice must fit in a 4 KiB cookie. Its end says what was changed.
 	const textBytesMax = 400
-	n.Text = n.Text[:min(len(n.Text), textBytesMax)]
+	if len(n.Text) > textBytesMax {
+		n.Text = strings.ToValidUTF8(n.Text[:textBytesMax/2]+"…"+n.Text[len(n.Text)-textBytesMax/2:], "")
+	}
 	body, _ := json.Marshal(n) // marshalling a string and a bool cannot fail
 	req.setCookie(cookieNotice, req.d.sign(cookieNotice, body), time.Minute)
 	http.Redirect(req.w, req.Request, address, http.StatusSeeOther)

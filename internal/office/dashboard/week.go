@@ -117,7 +117,7 @@ func (d *Dashboard) weekPage(req *request) error {
 // get to their pages while one shard has none.
 func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, err error) {
 	w.User = user
-	if dates, _, err = req.listDates(user, req.comingEvents(weekDatesMax)); err != nil {
+	if dates, err = req.listWeekDates(user); err != nil {
 		return w, nil, err
 	}
 	var past []listedDate
@@ -159,6 +159,28 @@ func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, er
 		}
 	}
 	return w, dates, nil
+}
+
+// listWeekDates returns the first dates that have not ended. Those of an earlier night are not shown, so they do not count
+// towards weekDatesMax.
+func (req *request) listWeekDates(user holdfast.User) (dates []listedDate, _ error) {
+	now := req.d.Staff.Now()
+	filter := req.comingEvents(weekDatesMax)
+	for shown := 0; shown < weekDatesMax; {
+		filter.Limit = weekDatesMax - shown
+		page, next, err := req.listDates(user, filter)
+		dates = append(dates, page...)
+		if err != nil || next == "" {
+			return dates, err
+		}
+		for _, date := range page {
+			if !date.isOfEarlierNight(now) {
+				shown++
+			}
+		}
+		filter.Cursor = next
+	}
+	return dates, nil
 }
 
 // morningAfter returns when the night ends that follows the day of t.
