@@ -191,10 +191,10 @@ func (e *Entrants) Await(ctx context.Context, state holdfast.BallotState) (holdf
 		switch {
 		case err != nil:
 			return b, err
+		case b.State >= state && b.State != holdfast.BallotAbandoned:
+			return b, nil
 		case b.State == holdfast.BallotAbandoned || time.Since(b.ClosesAt) > waitMax:
 			return b, fmt.Errorf("the ballot is %s, and not %s", b.State, state)
-		case b.State >= state:
-			return b, nil
 		case !timing.Sleep(ctx, max(pollInterval, time.Until(b.ClosesAt))):
 			return b, context.Cause(ctx)
 		}

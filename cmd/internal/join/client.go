@@ -196,6 +196,10 @@ func post(ctx context.Context, over *http.Transport, address, path string, reque
 		}
 		return answer, refuse(kind, "%s", strings.TrimSpace(string(text)))
 	}
-	err = json.NewDecoder(io.LimitReader(res.Body, responseBytesMax)).Decode(&answer)
+	err = json.NewDecoder(http.MaxBytesReader(nil, res.Body, responseBytesMax)).Decode(&answer)
+	if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
+		return answer, refuse(holdfast.Invalid, "%s has sent more than %d MiB: check the files that its settings name",
+			address, responseBytesMax>>20)
+	}
 	return answer, err
 }
