@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -87,6 +88,65 @@ func TestOnlyTheFirstErrorsAreListed(t *testing.T) {
 		_, err := Parse("event.yaml", []byte(text))
 		if listed := strings.Count(fmt.Sprint(err), "no such field"); listed != min(n, errorsMax) {
 			t.Errorf("%d of %d errors are listed, want %d", listed, n, min(n, errorsMax))
+		}
+	}
+}
+
+func TestRangesExpandToALimitedNumberOfLabels(t *testing.T) {
+	for _, text := range []string{"1-%d", "1-9, 10-%d"} {
+		labels, err := expandLabels(fmt.Sprintf(text, labelsMax))
+		must(t, err)
+		if _, err := expandLabels(fmt.Sprintf(text, labelsMax+1)); err == nil {
+			t.Errorf("%s expands to one label more than the limit", text)
+		}
+		n, written := leadingLabelRange(append(labels, strconv.Itoa(labelsMax+1)))
+		if n != labelsMax || written != fmt.Sprint("1-", labelsMax) {
+			t.Errorf("%d labels are written as %s, want the longest range that can be read", n, written)
+		}
+	}
+}
+
+func TestTheDatesOfAShowHaveALimitedNumberOfSeats(t *testing.T) {
+	const dates = 128
+	parse := func(seats int) error {
+		_, err := Parse("event.yaml", fmt.Appendf(nil, `{name: gala, currency: eur, venue: {time_zone: Europe/Berlin},
+  tiers: [{name: all, price: 10}], sections: [{name: Floor, tier: all, capacity: %d}], dates: %s}`,
+			seats, listOf(dates, "{starts: @ 20:00}")))
+		return err
+	}
+	must(t, parse(showUnitsMax/dates))
+	want := fmt.Sprint("seats across all dates, at most ", showUnitsMax)
+	if err := parse(showUnitsMax/dates + 1); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("one more seat on each date: %v, want %q", err, want)
+	}
+}
+
+func TestThePlansOfAShowAreCountedTogether(t *testing.T) {
+	oneSeat := eventspec.SeatingPlan{Sections: []eventspec.Section{{Capacity: 1}}}
+	for name, fill := range map[string]func(*reader){
+		"seats": func(f *reader) { f.planUnits = showUnitsMax - 1 },
+		"rows":  func(f *reader) { f.planParts = showPartsMax - 1 },
+	} {
+		f, _ := readPlanFile("plan.yaml", []byte("tiers: [all]\nsections: [{name: Floor, tier: all, capacity: 1}]"),
+			[]eventspec.Tier{{Name: "all"}})
+		fill(f)
+		if !f.countSeats(&oneSeat, "plans[0]") || len(f.errs) > 0 {
+			t.Errorf("the last of the %s is refused: %v", name, f.errs)
+		}
+		if f.countSeats(&oneSeat, "plans[1]") || !strings.Contains(fmt.Sprint(f.errs), "plans[1]") {
+			t.Errorf("too many %s: %v, want an error at plans[1]", name, f.errs)
+		}
+	}
+}
+
+// The files have only zeros, so the parser refuses at once the one that it gets.
+func TestAPlanThatIsTooLargeIsNotRead(t *testing.T) {
+	const file = "{name: gala, currency: eur, tiers: [{name: all, price: 10}], venue: {plan: plan.yaml}}"
+	zeros := make([]byte, PlanBytesMax+1)
+	for _, size := range []int{PlanBytesMax, PlanBytesMax + 1} {
+		_, err := ParseIn(fstest.MapFS{"plan.yaml": {Data: zeros[:size]}}, "event.yaml", []byte(file))
+		if strings.Contains(fmt.Sprint(err), "KiB, at most 32768") != (size > PlanBytesMax) {
+			t.Errorf("a plan of %d bytes: %.300v", size, err)
 		}
 	}
 }

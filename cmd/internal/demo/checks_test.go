@@ -30,7 +30,7 @@ func TestEachCheckCanFail(t *testing.T) {
 		r.Capacity = 10
 		r.Sold = 10
 		r.StateHashEqual = true
-		r.Faults = []faultReport{{WriteGapMs: 500}}
+		r.Faults = []faultReport{{WriteGapMs: writeGapMax.Milliseconds()}}
 		r.OrdersPerS = 100
 		r.Ballot = &ballotReport{Verified: true, Winners: 4}
 		r.Crawler = &crawlReport{Events: 3, Pages: 3}

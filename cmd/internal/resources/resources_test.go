@@ -31,3 +31,14 @@ func TestFit(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBallastGrowsWithTheMemoryUpToALimit(t *testing.T) {
+	t.Setenv("GOGC", "")
+	defer func() { ballast = nil }()
+	for memoryBytes, want := range map[int64]int{16 << 20: 1 << 20, 16 * (ballastBytesMax + 1): ballastBytesMax} {
+		Limits{MemoryBytes: memoryBytes}.AddBallast()
+		if len(ballast) != want {
+			t.Errorf("%d bytes of memory get a ballast of %d, want %d", memoryBytes, len(ballast), want)
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 )
 
 // openLimits is the number of limits that still lack a test. Lower it with each one that is reached, and never raise it.
-const openLimits = 210
+const openLimits = 205
 
 // checkLimits compares the record with the names of the limits in the source.
 func checkLimits(declared []string, record limits.Record, wantOpen int) (violations []string) {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/jsonsize"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -156,4 +157,27 @@ func TestClientsThatDoNotReadKeepOneAnswerInMemory(t *testing.T) {
 			t.Errorf("a heartbeat meanwhile: %v", err)
 		}
 	})
+}
+
+func TestMessagesCanHaveExactlyWhatTheLimitsAllow(t *testing.T) {
+	withValues := func(n int) (body string) {
+		for count := 1; jsonsize.Values([]byte(body)) < n; count++ {
+			body = `{"Name": "one", "More": ` + listOf("0", count) + "}"
+		}
+		return body
+	}
+	for action, c := range map[string]struct {
+		limit int
+		body  func(n int) string
+	}{
+		"join":     {rehearsal.MessageValuesMax, withValues},
+		"progress": {rehearsal.MessageValuesMax, withValues},
+		"results":  {rehearsal.DeliveryBytesMax, func(n int) string { return "{}" + strings.Repeat(" ", n-2) }},
+	} {
+		for _, n := range []int{c.limit, c.limit + 1} {
+			if err := newHost(t, 10, 100).post(action, c.body(n)); (err != nil) != (n > c.limit) {
+				t.Errorf("%s of size %d, with a limit of %d: %v", action, n, c.limit, err)
+			}
+		}
+	}
 }
