@@ -68,35 +68,49 @@ func TestTablesTakeExactlyTheirLimit(t *testing.T) {
 	}
 }
 
-// These tables are too expensive to fill with commands.
-func TestLargeTablesTakeExactlyTheirLimit(t *testing.T) {
+// This table is too expensive to fill with commands.
+func TestOrganizationsTakeExactlyTheirLimit(t *testing.T) {
+	const limit = holdfast.OrganizationsMax
 	owner := func(n int) holdfast.Organization { return holdfast.Organization{Name: fmt.Sprintf("org-%05d", n)} }
-	session := func(n int) organization.Session {
-		return organization.Session{Email: fmt.Sprintf("%05d@example.org", n), ID: [16]byte{1}, UntilMs: 1 << 50}
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	for n := 1; n < limit; n++ {
+		d.m.organizations = append(d.m.organizations, owner(n))
 	}
-	for name, c := range map[string]struct {
-		limit int
-		fill  func(m *Machine, n int)
-		put   func(m *Machine, n int) holdfast.Outcome
-	}{
-		"organizations": {holdfast.OrganizationsMax,
-			func(m *Machine, n int) { m.organizations = append(m.organizations, owner(n)) },
-			func(m *Machine, n int) holdfast.Outcome { return m.putOrganization(owner(n)) }},
-		"ended sessions": {endedSessionsMax,
-			func(m *Machine, n int) { m.endedSessions = append(m.endedSessions, session(n)) },
-			func(m *Machine, n int) holdfast.Outcome { return m.endSession(session(n)) }},
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := driver{t: t, m: New(Config{Shards: 1})}
-			for n := 1; n < c.limit; n++ {
-				c.fill(d.m, n)
-			}
-			got := []holdfast.Outcome{c.put(d.m, c.limit), c.put(d.m, c.limit+1), c.put(d.m, 1)}
-			if want := []holdfast.Outcome{holdfast.OK, holdfast.UsersFull, holdfast.OK}; !slices.Equal(got, want) {
-				t.Errorf("the last, one more, and a repeat: %v, want %v", got, want)
-			}
-			d.restored()
-		})
+	var got []holdfast.Outcome
+	for _, n := range []int{limit, limit + 1, 1} {
+		got = append(got, d.m.putOrganization(owner(n)))
+	}
+	if want := []holdfast.Outcome{holdfast.OK, holdfast.UsersFull, holdfast.OK}; !slices.Equal(got, want) {
+		t.Errorf("the last, one more, and a repeat: %v, want %v", got, want)
+	}
+	d.restored()
+}
+
+// Another organization has filled the table, with many sign-outs of its people or with many people whom it has removed.
+func TestStaffCanSignOutWhenTheTableIsFull(t *testing.T) {
+	for perPerson, wantRevived := range map[int]int{endedPerPersonMax: 0, 1: 2} {
+		d := driver{t: t, m: New(Config{Shards: 1})}
+		session := func(person, n int) organization.Session {
+			return organization.Session{Email: fmt.Sprintf("%05d@example.org", person), ID: [16]byte{1}, UntilMs: 1<<50 + int64(n)}
+		}
+		for n := range endedSessionsMax {
+			d.m.endedSessions = append(d.m.endedSessions, session(n/perPerson, n))
+		}
+		before := d.m.endedSessions
+		staff := []organization.Session{before[0], session(99_998, 0), session(99_999, 0)}
+		for _, s := range staff {
+			d.m.putUser(holdfast.User{Organization: "acme", Email: s.Email, Role: holdfast.RoleViewer}, "")
+			d.m.endSession(s)
+		}
+		d.m = d.restored()
+		if valid := slices.DeleteFunc(staff, d.m.hasEnded); len(valid) > 0 {
+			t.Errorf("%d entries for each person: the sessions %v have not ended", perPerson, valid)
+		}
+		revived := slices.DeleteFunc(slices.Clone(before), d.m.hasEnded)
+		if !slices.Equal(revived, before[1:1+wantRevived]) {
+			t.Errorf("%d entries for each person: %v are dropped, want the %d oldest of people without a role",
+				perPerson, revived, wantRevived)
+		}
 	}
 }
 

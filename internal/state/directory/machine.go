@@ -181,7 +181,8 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 		m.noteKeyUse(c)
 		return command.Result{Outcome: holdfast.OK}
 	case *command.EndSession:
-		return command.Result{Outcome: m.endSession(c.Session)}
+		m.endSession(c.Session)
+		return command.Result{Outcome: holdfast.OK}
 	case *command.PutProfile:
 		return command.Result{Outcome: m.putProfile(c)}
 	case *command.PutTranslations:

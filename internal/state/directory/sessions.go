@@ -18,7 +18,7 @@ const (
 	// endedPerPersonMax limits the entries of one person. Beyond it, the oldest sessions end together, also those of
 	// which the person has not signed out.
 	endedPerPersonMax = 16
-	// endedSessionsMax limits the entries of all persons.
+	// endedSessionsMax limits the entries of all persons. It must be more than the persons who can have a role.
 	endedSessionsMax = 2 * holdfast.UsersMax
 )
 
@@ -47,32 +47,64 @@ func (m *Machine) hasEnded(s organization.Session) bool {
 // clockSkewMaxMs is how long an entry outlasts its session, because a frontend's clock may be behind.
 const clockSkewMaxMs = 10 * 60 * 1000
 
-func (m *Machine) endSession(s organization.Session) holdfast.Outcome {
+func (m *Machine) endSession(s organization.Session) {
 	if m.hasEnded(s) {
-		return holdfast.OK
+		return
 	}
 	all := slices.DeleteFunc(slices.Clone(m.endedSessions), // copy, because views still read the old slice
 		func(ended organization.Session) bool { return ended.UntilMs < m.wallMs-clockSkewMaxMs })
 	at, _ := slices.BinarySearchFunc(all, s, compareSessions)
 	all = slices.Insert(all, at, s)
-	own, from := endedOf(all, s.Email)
-	if len(own) > endedPerPersonMax {
-		merged := organization.Session{Email: s.Email, UntilMs: own[1].UntilMs}
-		covered := 0
-		for covered < len(own) && own[covered].UntilMs <= merged.UntilMs {
-			covered++
-		}
-		all = slices.Replace(all, from, from+covered, merged)
+	if own, _ := endedOf(all, s.Email); len(own) > endedPerPersonMax {
+		all = mergeOldest(all, s.Email)
 	}
 	if len(all) > endedSessionsMax {
-		return holdfast.UsersFull
+		all = m.shrinkEnded(all)
 	}
 	m.endedSessions = all
-	return holdfast.OK
+}
+
+// mergeOldest replaces the two oldest entries of a person with one for all sessions up to then.
+func mergeOldest(all []organization.Session, mail string) []organization.Session {
+	own, from := endedOf(all, mail)
+	merged := organization.Session{Email: mail, UntilMs: own[1].UntilMs}
+	covered := 0
+	for covered < len(own) && own[covered].UntilMs <= merged.UntilMs {
+		covered++
+	}
+	return slices.Replace(all, from, from+covered, merged)
+}
+
+// shrinkEnded makes room in a full table, so that one organization cannot keep the staff of others from signing out. It
+// merges entries of the person who has the most. If each has only one, then most have no role, and the oldest of those
+// entries goes.
+func (m *Machine) shrinkEnded(all []organization.Session) []organization.Session {
+	busiest := ""
+	most := 1
+	for i, s := range all {
+		if i >= most && all[i-most].Email == s.Email {
+			busiest = s.Email
+			most++
+		}
+	}
+	if most > 1 {
+		return mergeOldest(all, busiest)
+	}
+	hasRole := map[string]bool{}
+	for _, u := range m.users {
+		hasRole[u.Email] = true
+	}
+	oldest := -1
+	for i, s := range all {
+		if !hasRole[s.Email] && (oldest < 0 || s.UntilMs < all[oldest].UntilMs) {
+			oldest = i
+		}
+	}
+	return slices.Delete(all, oldest, oldest+1)
 }
 
 // endSessionsWithoutRole ends all sign-ins so far of a person who has lost their last role, so that a new invitation does
-// not bring them back. If the table is full, they stay useless for as long as the person has no role.
+// not bring them back. If a full table drops the entry, they stay useless for as long as the person has no role.
 func (m *Machine) endSessionsWithoutRole(mail string) {
 	hasRole := slices.ContainsFunc(m.users, func(u organization.Member) bool { return u.Email == mail })
 	if !hasRole && organization.IsPerson(mail) {
