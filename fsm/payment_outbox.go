@@ -169,7 +169,8 @@ func (m *Machine) activateDelayedEffects() {
 func (s *state) effectPriority(effect *effectRecord) container.Priority {
 	priority := container.Priority{ID: uint64(effect.ID), Group: messagesGroup}
 	if effect.Payment != 0 {
-		priority.Group = accountGroup(s.events[effect.Event].paymentRules.Account)
+		rules := &s.events[effect.Event].paymentRules
+		priority.Group = accountGroup(holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode})
 	}
 	switch {
 	case effect.Kind == holdfast.EffectCheckStatus:
@@ -190,8 +191,11 @@ func (s *state) effectPriority(effect *effectRecord) container.Priority {
 
 const messagesGroup = 0
 
-// accountGroup returns the group of a payment account's effects. Two accounts may share one, which only costs time.
-func accountGroup(account string) uint32 { return uint32(container.Hash(0, []byte(account))) | 1 }
+// accountGroup returns the group of a payment account's effects. Its test mode has another group, because it has other
+// workers. Two accounts may share one, which only costs time.
+func accountGroup(account holdfast.PaymentAccount) uint32 {
+	return uint32(container.Hash(uint64(account.Mode), []byte(account.Name))) | 1
+}
 
 // retryLater schedules a retry of a failed effect. After effectTriesMax tries it gives up, and marks the effect as
 // dead-lettered for an operator to handle.

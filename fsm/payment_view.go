@@ -92,7 +92,7 @@ func (m *Machine) quoteOfChange(e *event, h *holdRecord, code holdfast.PromoCode
 // run, most urgent first. It stops if visit returns false. Tasks that a worker is already executing are included, so the
 // caller must skip them. Its cost does not depend on how many effects of other accounts are waiting.
 func (m *Machine) DuePayments(account holdfast.PaymentAccount, max int, visit func(holdfast.Effect) bool) {
-	group := accountGroup(account.Name)
+	group := accountGroup(account)
 	m.dueEffects.From(container.Priority{Group: group}, func(slot uint32) bool {
 		effect := m.state.effects.At(slot)
 		rules := &m.state.events[effect.Event].paymentRules

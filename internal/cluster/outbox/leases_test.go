@@ -85,7 +85,7 @@ func TestOutdatedQueryChangesNothing(t *testing.T) {
 	}
 }
 
-// Captures in test mode come before the only live one of their account.
+// An account has gone live, and no worker is left for its captures in test mode. They must not hide the live ones.
 func TestSearchForEffectsIsLimited(t *testing.T) {
 	m := fsm.New(fsm.Config{Shard: 1})
 	apply := func(event holdfast.EventID, c command.Command) (r command.Result) {
@@ -119,14 +119,17 @@ func TestSearchForEffectsIsLimited(t *testing.T) {
 		return l.LeaseDueEffects(m, 0, query.LeaseRequest{Worker: "w", Account: "acct", Mode: mode, Max: 1,
 			Kinds: []holdfast.EffectKind{holdfast.EffectCapture}})
 	}
-	sell(1, holdfast.ModeTest, searchMax)
+	sell(1, holdfast.ModeTest, searchMax+1)
 	sell(2, holdfast.ModeLive, 1)
-	if got := lease(holdfast.ModeLive); len(got) != 0 {
-		t.Errorf("the search went beyond its limit: %+v", got)
-	}
-	first := lease(holdfast.ModeTest)[0]
-	apply(1, &command.AckEffect{Effect: first.ID, Result: holdfast.EffectDone, Amount: first.Amount})
 	if got := lease(holdfast.ModeLive); len(got) != 1 {
-		t.Errorf("%d captures are found at the limit, want 1", len(got))
+		t.Errorf("%d live captures are found, want 1", len(got))
+	}
+	examined := 0
+	m.DuePayments(holdfast.PaymentAccount{Name: "acct", Mode: holdfast.ModeTest}, searchMax, func(holdfast.Effect) bool {
+		examined++
+		return true
+	})
+	if examined != searchMax {
+		t.Errorf("the search has examined %d captures, want %d", examined, searchMax)
 	}
 }
