@@ -11,7 +11,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -29,7 +28,11 @@ import (
 // This file backs up the files of offloaded events. They never change, so each is stored once, and backups share it.
 // Events that are offloaded after a backup need no copy: a replay of their log entries makes their files again.
 
-const coldDir = "cold/"
+const (
+	coldDir = "cold/"
+	// coldListBytesMax limits a coldList. It has room for several hundred thousand offloaded events.
+	coldListBytesMax = 256 << 20
+)
 
 func coldListPath(name string) string { return backupsDir + name + "/cold.json" }
 
@@ -52,7 +55,7 @@ func (f coldFile) download(ctx context.Context, from Location) *download {
 
 // readColdList returns an empty list if the backup has none.
 func readColdList(ctx context.Context, from Location, name string) (list coldList, err error) {
-	content, err := readAll(ctx, from, coldListPath(name), math.MaxInt64)
+	content, err := readAll(ctx, from, coldListPath(name), coldListBytesMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return list, nil
 	} else if err != nil {
@@ -156,6 +159,10 @@ func (b *coldCopier) finish(ctx context.Context) error {
 	content, err := json.MarshalIndent(b.list, "", "  ")
 	if err != nil {
 		return err
+	}
+	if len(content) > coldListBytesMax { // a restore would call it damaged
+		return fmt.Errorf("the list of %d offloaded events has more than %d MiB, so no backup was made",
+			len(b.list.Files), coldListBytesMax>>20)
 	}
 	if err := b.to.Put(ctx, coldListPath(b.name), bytes.NewReader(content)); err != nil {
 		return unavailable(err)
