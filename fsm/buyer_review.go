@@ -65,12 +65,15 @@ func (s *state) otherCardsInShow(e *event) map[holdfast.OrderID][]holdfast.Trait
 	return others
 }
 
-// eachReviewItem calls visit for the orders of all dates of a show, and then for the other items.
+// eachReviewItem calls visit for the orders of all dates of a show, and then for the other items. The sequence decides
+// a group's example, its listed members, and where a person counts, so it is the same for every date e.
 func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
+	dates := s.showOf(e)
+	slices.SortFunc(dates, func(a, b *event) int { return cmp.Compare(a.id, b.id) })
 	var item reviewItem
 	otherCards := s.otherCardsInShow(e)
 	people := map[holdfast.Trait]bool{}
-	for _, date := range s.showOf(e) {
+	for _, date := range dates {
 		for _, o := range s.ordersOf(date) {
 			item = reviewItem{traits: *s.traitsOf(o), id: s.holds.At(o.Hold).ID, date: date, order: o}
 			if item.traits == noTraits {
@@ -88,7 +91,7 @@ func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 			visit(&item)
 		}
 	}
-	for _, date := range s.showOf(e) {
+	for _, date := range dates {
 		for _, p := range s.paymentsOf(date) {
 			if p.Refusal != 0 {
 				item = reviewItem{traits: p.Traits, refusals: 1}

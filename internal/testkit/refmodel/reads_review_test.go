@@ -32,8 +32,10 @@ func (s suspect) person() holdfast.Trait {
 	return cmp.Or(s.traits[holdfast.Card], s.traits[holdfast.Mailbox])
 }
 
+// suspectsOf returns the same for each date of a show.
 func suspectsOf(e *modelEvent) (all []suspect) {
-	dates := append([]*modelEvent{e}, e.otherDates()...)
+	dates := e.shard.datesOf(e)
+	slices.SortFunc(dates, func(a, b *modelEvent) int { return cmp.Compare(a.id, b.id) })
 	for _, date := range dates {
 		for _, h := range filter(date.orders, func(h *modelHold) bool { return h.order.traits != holdfast.Traits{} }) {
 			all = append(all, suspect{id: h.id, date: date, order: h, traits: h.order.traits,
