@@ -102,6 +102,9 @@ func (s *Spec) validateAddOns() error {
 			return invalid(fmt.Sprintf("sections[%d].tier", i), "section %q has the tier of an add-on", sec.Name)
 		}
 	}
+	if !slices.ContainsFunc(s.Sections, func(sec Section) bool { return !addOn(sec.Tier) }) {
+		return invalid("tiers", "add-ons are sold only with tickets, so the event needs a ticket type or seats")
+	}
 	for i, a := range s.Allocations {
 		if slices.ContainsFunc(a.Spans, func(sp Span) bool { return s.IsAddOn(sp.Section) }) {
 			return invalid(fmt.Sprintf("allocations[%d]", i), "add-ons cannot be in an allocation")

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	eventNames = []string{"theatre", "festival", "tour", "bare"}
+	eventNames = []string{"theatre", "festival", "tour", "bare", "club"}
 	steps      = append(slices.Clone(eventform.Steps), eventform.Website)
 )
 

@@ -196,9 +196,6 @@ func (m *fileModel) savePrices() {
 		}
 	}
 	delete(m.file, "price_steps")
-	if m.file["tiers"] == nil { // an event with add-ons is valid with an empty list
-		m.file["tiers"] = []any{}
-	}
 }
 
 func (m *fileModel) saveQuestions() {

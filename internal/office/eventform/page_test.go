@@ -428,6 +428,9 @@ func (p *page) meantFacts() (facts, error) {
 	}
 	want := factsOf(append(kept, file.Events()...))
 	for _, event := range file.Events() {
+		if event.Capacity() == 0 {
+			return nil, fmt.Errorf("%s has no tickets", event.Name)
+		}
 		if len(file.Dates) == 0 || slices.Contains(datesOnOwnPlan(file), event.Name) {
 			err = cmp.Or(err, want.setQuantities(event.Name, entries(m.file, "allocations")))
 		}
