@@ -75,8 +75,8 @@ func (s *Server) Drain(ctx context.Context) error {
 	return s.listener.Shutdown(ctx)
 }
 
-// closeTimeout is how long Close waits for running handlers. They normally return at once, because their context is
-// cancelled.
+// closeTimeout is how long Close waits for running handlers, and then for their connections. Handlers normally return
+// at once, because their context is cancelled.
 const closeTimeout = 10 * time.Second
 
 // Close stops the server and waits for its goroutines. Visitors in the middle of joining a queue are told to retry.
@@ -90,5 +90,10 @@ func (s *Server) Close() error {
 	}
 	s.wg.Wait()
 	s.office.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	if s.listener.Wait(ctx) != nil {
+		return errors.Join(err, errors.New("the goroutines of some closed connections are still running"))
+	}
 	return err
 }

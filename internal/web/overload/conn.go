@@ -184,7 +184,10 @@ func (c *Conn) setState(_ net.Conn, state http.ConnState) {
 	c.endIdle()
 	switch {
 	case state == http.StateNew:
+		l.serving.Add(1)
 		c.beginIdle(idleSilent)
+	case state == http.StateClosed, state == http.StateHijacked:
+		l.serving.Done()
 	case state != http.StateIdle:
 	case !c.hasHadRequest:
 		c.beginIdle(idleUnused)

@@ -49,6 +49,8 @@ type Listener struct {
 	closed chan struct{}  // signals that a connection has closed; capacity 1
 	wg     sync.WaitGroup // has Serve, and the goroutines that release or refuse a connection
 
+	serving sync.WaitGroup // has the goroutine that net/http runs for each connection
+
 	mu        sync.Mutex // guards the fields below, and those of each Conn
 	conns     map[*Conn]struct{}
 	idle      [idleKindCount]list.List // of *Conn, the longest idle first
@@ -313,6 +315,22 @@ func (l *Listener) Close() error {
 	}
 	l.wg.Wait()
 	return err
+}
+
+// Wait waits until the goroutines of all connections have ended, or returns ctx's error. Call it after Close. They can
+// outlast their handlers: net/http sleeps for half a second after it has left a large body unread.
+func (l *Listener) Wait(ctx context.Context) error {
+	ended := make(chan struct{})
+	go func() {
+		l.serving.Wait()
+		close(ended)
+	}()
+	select {
+	case <-ended:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // Open returns the number of open connections.

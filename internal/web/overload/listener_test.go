@@ -31,6 +31,7 @@ type site struct {
 	page        string // the answer to /page
 
 	headerTimeout atomic.Int64 // 0: handshakeTimeout
+	stall         sync.Mutex   // /stalled waits for it
 }
 
 const handshakeTimeout = time.Second
@@ -64,6 +65,9 @@ func newSite(t *testing.T, connsMax int64) *site {
 	})
 	t.Cleanup(func() {
 		must(t, s.Close())
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		must(t, s.Wait(ctx))
 		if s.Open() != 0 || s.releasing != 0 || len(s.kept.used)+len(s.singleUse.used) != 0 {
 			t.Errorf("still counted: %d open, %d releasing, %v, %v", s.Open(), s.releasing, s.kept.used, s.singleUse.used)
 		}
@@ -87,6 +91,9 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			conn.ExpectNextRequest(nextRequestMax)
 		case "slow":
 			time.Sleep(200 * time.Millisecond)
+		case "stalled":
+			s.stall.Lock()
+			defer s.stall.Unlock()
 		case "page":
 			fmt.Fprint(w, s.page)
 		}
@@ -408,4 +415,22 @@ func TestShutdownAnswersTheRequestsInFlight(t *testing.T) {
 		within(t, "open", s.Open(), 0, 0)
 		visitors.Wait()
 	})
+}
+
+// The cleanup of every site checks that Wait returns in the end.
+func TestWaitLastsAsLongAsTheGoroutineOfAClosedConnection(t *testing.T) {
+	s := newSite(t, 100)
+	s.stall.Lock()
+	defer s.stall.Unlock()
+	b := s.browser(addressOf(1), false)
+	var visitors sync.WaitGroup
+	visitors.Go(func() { _, _ = b.client.Get("https://" + s.address + "/buyer/stalled") })
+	until(t, "the request is in flight", func() bool { return s.priorityAddresses.Has(addressOf(1)) })
+	must(t, s.Close())
+	visitors.Wait()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+	defer cancel()
+	if err := s.Wait(ctx); err != context.DeadlineExceeded {
+		t.Errorf("got %v, want %v", err, context.DeadlineExceeded)
+	}
 }
