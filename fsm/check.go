@@ -19,6 +19,7 @@ func (m *Machine) Check() []Violation {
 	c.checkScans()
 	c.checkTransfers()
 	c.checkEvents()
+	c.checkImages()
 	c.checkByEvent()
 	c.checkEntitlements()
 	c.checkShows()

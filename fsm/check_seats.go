@@ -214,6 +214,15 @@ func (c *checker) checkOrders() {
 		paid, c.orderByProviderPaymentID.Len())
 }
 
+// checkImages checks that an event of its organization names each stored image.
+func (c *checker) checkImages() {
+	unused := c.state.images
+	for _, e := range c.state.events {
+		unused.Remove(imageKey(e.spec))
+	}
+	c.require(unused.Len() == 0, RuleEvent, "%d images belong to no event of their organization", unused.Len())
+}
+
 // checkEvents checks that each event's rules and counters agree with its spec and its holds.
 func (c *checker) checkEvents() {
 	holds := make([]uint32, len(c.state.events))

@@ -92,7 +92,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	if !slices.Equal(e.dayEnds, spec.DayEnds()) || !slices.EqualFunc(old.Tiers, spec.Tiers, sameDays) && len(e.dayEnds) > 0 {
 		e.Life.ScansUnderOtherDays = uint32(e.scans.Slots())
 	}
-	m.removeUnusedImage(old.Details.Image.Hash)
+	m.removeUnusedImage(imageKey(old))
 	e.setRules()
 	m.changeTerms(e)
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))

@@ -4,9 +4,16 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/images"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
+
+// imageKey returns the key of the image that a spec names. The image may not have been uploaded.
+func imageKey(spec *eventspec.Spec) images.Key {
+	return images.Key{Organization: spec.Organization, Hash: spec.Details.Image.Hash}
+}
 
 // putImage stores an event's image. The image's hash must match the hash in the event's spec.
 func (m *Machine) putImage(c *command.PutImage) holdfast.Outcome {
@@ -19,7 +26,7 @@ func (m *Machine) putImage(c *command.PutImage) holdfast.Outcome {
 	case m.Image(e.id) == nil && !m.hasRoomForImage():
 		return holdfast.ImagesFull
 	}
-	m.state.images.Put(c.Data)
+	m.state.images.Put(e.spec.Organization, c.Data)
 	return holdfast.OK
 }
 
@@ -34,19 +41,19 @@ func (m *Machine) hasRoomForImage() bool {
 
 // imagesInUse counts the different images of the events that are not finished.
 func (m *Machine) imagesInUse() int {
-	inUse := map[[32]byte]bool{}
+	inUse := map[images.Key]bool{}
 	for _, e := range m.state.events {
-		if hash := e.spec.Details.Image.Hash; !e.isFinished() && m.state.images.Get(hash) != nil {
-			inUse[hash] = true
+		if key := imageKey(e.spec); !e.isFinished() && m.state.images.Get(key) != nil {
+			inUse[key] = true
 		}
 	}
 	return len(inUse)
 }
 
 // removeUnusedImage deletes an image unless an event still uses it.
-func (m *Machine) removeUnusedImage(hash [32]byte) {
-	if m.state.images.Get(hash) != nil &&
-		!slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Image.Hash == hash }) {
-		m.state.images.Remove(hash)
+func (m *Machine) removeUnusedImage(key images.Key) {
+	if m.state.images.Get(key) != nil &&
+		!slices.ContainsFunc(m.state.events, func(e *event) bool { return imageKey(e.spec) == key }) {
+		m.state.images.Remove(key)
 	}
 }

@@ -59,6 +59,41 @@ func TestEventsShareAnImage(t *testing.T) {
 	}
 }
 
+func TestOrganizationsShareNoImage(t *testing.T) {
+	s := newShard(t)
+	poster := []byte("poster")
+	describe := func(id holdfast.EventID, organization string, version uint32, image []byte) {
+		spec := withImage(organization+"-gala", image)
+		spec.Organization = organization
+		s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: id}, ExpectedVersion: version, Spec: spec})
+	}
+	wantImages := func(when, want string) {
+		t.Helper()
+		for _, m := range []*Machine{s.m, restored(t, snapshot(t, s.m))} {
+			equal(t, "the images "+when, fmt.Sprintf("%q %q %d", m.Image(1), m.Image(2), m.state.images.Len()), want)
+		}
+	}
+	describe(1, "rival", 0, poster)
+	describe(2, "acme", 0, poster)
+	s.must(holdfast.OK, &command.PutImage{Header: command.Header{Event: 2}, Data: poster})
+	wantImages("after one upload", `"" "poster" 1`)
+
+	s.finish(2)
+	s.offload(2)
+	wantImages("after the offload", `"" "" 0`)
+	s.reload(2)
+	wantImages("after the reload", `"" "poster" 1`)
+
+	s.must(holdfast.OK, &command.PutImage{Header: command.Header{Event: 1}, Data: poster})
+	wantImages("after both uploads", `"poster" "poster" 2`)
+	describe(1, "rival", 1, []byte("another"))
+	wantImages("after a change", `"" "poster" 1`)
+
+	damaged := restored(t, snapshot(t, s.m))
+	damaged.state.images.Put("rival", poster)
+	equal(t, "violations with an image that no event names", len(damaged.Check()), 1)
+}
+
 func TestImagesAreLimited(t *testing.T) {
 	s := newShard(t)
 	for i := range images.Max + 1 {

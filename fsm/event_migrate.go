@@ -402,8 +402,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 		for i, p := range e.Life.Postponements {
 			e.Life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
 		}
-		if image := from.images.Get(e.spec.Details.Image.Hash); image != nil {
-			s.images.Put(image)
+		if image := from.images.Get(imageKey(e.spec)); image != nil {
+			s.images.Put(e.spec.Organization, image)
 		}
 	}
 	s.accessCodes.CopyEvents(&from.accessCodes, c.events)

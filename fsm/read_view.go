@@ -32,7 +32,7 @@ func (m *Machine) Index() uint64 { return m.state.index }
 // Image returns the content of an event's image; nil if none is stored. The caller must not modify it.
 func (m *Machine) Image(id holdfast.EventID) []byte {
 	if e := m.event(id); e != nil {
-		return m.state.images.Get(e.spec.Details.Image.Hash)
+		return m.state.images.Get(imageKey(e.spec))
 	}
 	return nil
 }

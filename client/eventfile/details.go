@@ -54,7 +54,7 @@ type Contact struct {
 // Image is either the name of a file, or the hash and size of an image that is already in the cluster.
 type Image struct {
 	File string `yaml:"-"` // relative to the folder of the event file
-	// Hash of a stored image.
+	// Hash of an image that the organization has uploaded.
 	SHA256 string `yaml:"sha256,omitempty"`
 	// Its width in pixels.
 	Width uint16 `yaml:"width,omitempty" max:"imageSideMax"`

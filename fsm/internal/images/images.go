@@ -1,14 +1,16 @@
-// Package images stores the images of a shard's events, without duplicates. An event's spec contains only the hash
-// of its image, because specs are read often and should stay small.
+// Package images stores the images of a shard's events, once for each organization. An event's spec contains only the
+// hash of its image, because specs are read often and should stay small.
 package images
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"maps"
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
@@ -16,56 +18,68 @@ import (
 // Max is how many distinct images the unfinished events of a shard can have. Together they take at most 64 MiB.
 const Max = 128
 
-// Store holds images keyed by the SHA-256 of their content. Changes to a Store do not affect copies of it.
+// Key identifies an image. Each organization has its own copy: a hash is no secret, so it must neither give access to
+// another organization's image nor show that one exists.
+type Key struct {
+	Organization string
+	Hash         [32]byte // SHA-256 of the content
+}
+
+func (k Key) compare(other Key) int {
+	return cmp.Or(cmp.Compare(k.Organization, other.Organization), bytes.Compare(k.Hash[:], other.Hash[:]))
+}
+
+// Store holds images. Changes to a Store do not affect copies of it.
 type Store struct {
-	byHash map[[32]byte][]byte // copy-on-write: each change replaces the whole map
+	byKey map[Key][]byte // copy-on-write: each change replaces the whole map
 }
 
 // Len returns the number of images.
-func (s *Store) Len() int { return len(s.byHash) }
+func (s *Store) Len() int { return len(s.byKey) }
 
 // Get returns an image, or nil. The caller must not modify it.
-func (s *Store) Get(hash [32]byte) []byte { return s.byHash[hash] }
+func (s *Store) Get(key Key) []byte { return s.byKey[key] }
 
-// Put stores a copy of an image.
-func (s *Store) Put(data []byte) {
-	hash := sha256.Sum256(data)
-	if s.byHash[hash] != nil {
+// Put stores a copy of an organization's image.
+func (s *Store) Put(organization string, data []byte) {
+	key := Key{Organization: organization, Hash: sha256.Sum256(data)}
+	if s.byKey[key] != nil {
 		return
 	}
-	s.byHash = maps.Clone(s.byHash)
-	if s.byHash == nil {
-		s.byHash = map[[32]byte][]byte{}
+	s.byKey = maps.Clone(s.byKey)
+	if s.byKey == nil {
+		s.byKey = map[Key][]byte{}
 	}
-	s.byHash[hash] = bytes.Clone(data)
+	s.byKey[key] = bytes.Clone(data)
 }
 
 // Remove deletes an image.
-func (s *Store) Remove(hash [32]byte) {
-	if s.byHash[hash] != nil {
-		s.byHash = maps.Clone(s.byHash)
-		delete(s.byHash, hash)
+func (s *Store) Remove(key Key) {
+	if s.byKey[key] != nil {
+		s.byKey = maps.Clone(s.byKey)
+		delete(s.byKey, key)
 	}
 }
 
-// Write writes the images to a snapshot, ordered by hash.
+// Write writes the images to a snapshot, ordered by key.
 func (s *Store) Write(f *frame.Writer) {
-	f.U32(uint32(len(s.byHash)))
-	hashes := slices.SortedFunc(maps.Keys(s.byHash), func(a, b [32]byte) int { return bytes.Compare(a[:], b[:]) })
-	for _, hash := range hashes {
+	f.U32(uint32(len(s.byKey)))
+	for _, key := range slices.SortedFunc(maps.Keys(s.byKey), Key.compare) {
+		f.Text(key.Organization)
 		f.Record()
-		f.U32(uint32(len(s.byHash[hash])))
-		f.Long(s.byHash[hash])
+		f.U32(uint32(len(s.byKey[key])))
+		f.Long(s.byKey[key])
 	}
 }
 
 // Read decodes the snapshot data produced by Write.
 func (s *Store) Read(f *frame.Reader) {
 	for range f.Count("images", math.MaxUint16) {
+		organization := f.Text(holdfast.NameBytesMax)
 		data := f.Long(f.Count("bytes of an image", command.ImageBytesMax))
 		if f.Failed() {
 			return
 		}
-		s.Put(data)
+		s.Put(organization, data)
 	}
 }

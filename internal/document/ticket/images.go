@@ -63,7 +63,8 @@ func (p *Printer) banner(set Set) *pdf.Image {
 		}
 		return file, err
 	}
-	return p.image("image "+string(described.Hash[:]), read, func(img image.Image) *pdf.Image {
+	key := "image " + set.Spec.Organization + " " + string(described.Hash[:]) // any event can name any hash
+	return p.image(key, read, func(img image.Image) *pdf.Image {
 		all := img.Bounds()
 		size := image.Pt(min(all.Dx(), all.Dy()*cardWidth/bannerHeight), min(all.Dy(), all.Dx()*bannerHeight/cardWidth+1))
 		middle := image.Rectangle{Max: size}.Add(all.Min).Add(all.Size().Sub(size).Div(2))

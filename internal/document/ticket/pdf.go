@@ -35,7 +35,7 @@ type Printer struct {
 
 	incomplete  atomic.Uint64
 	limitImages sync.Once
-	images      cache.Cache[string, *pdf.Image] // by the hash of their file; nil if it cannot be decoded
+	images      cache.Cache[string, *pdf.Image] // by organization and hash; nil if it cannot be decoded
 }
 
 // Incomplete returns the number of PDFs so far in which a character is drawn as a box.

@@ -210,6 +210,10 @@ func TestLogoAndImageArePreparedOnceAndAreNotNeeded(t *testing.T) {
 	if got := images(new(ticket.Printer), ticket.A4); got != 1 {
 		t.Errorf("%d images without the image, want 1", got)
 	}
+	set.Spec.Organization = "rival"
+	if got := images(&printer, ticket.A4); got != 1 {
+		t.Errorf("%d images for another organization that names the image's hash, want only the logo", got)
+	}
 }
 
 func TestOtherProgramsReadThePDF(t *testing.T) {

@@ -118,7 +118,7 @@ func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Opti
 	return applied, putImage(ctx, c, applied.EventRef, f.Image)
 }
 
-// putImage uploads an event's image, unless that is nil or its shard has it.
+// putImage uploads an event's image, unless that is nil or the event has it.
 func putImage(ctx context.Context, c *client.Client, event holdfast.EventRef, data []byte) error {
 	if data == nil {
 		return nil

@@ -94,14 +94,11 @@ func MakeCopy(ctx context.Context, c *client.Client, original *view.Event, key, 
 			name = fmt.Sprint(name, "-", i+1)
 			show = CopyName(key)
 		}
-		created, err := eventplan.Put(ctx, c, copyOf(&date.Spec, name, show, account, plan.Prequeue))
-		if err == nil {
-			err = copyImage(ctx, c, &date, created.EventRef)
-		}
+		created, err := createCopy(ctx, c, date.EventRef, copyOf(&date.Spec, name, show, account, plan.Prequeue))
 		if err != nil {
 			return nil, err
 		}
-		copies = append(copies, view.Event{EventRef: created.EventRef})
+		copies = append(copies, view.Event{EventRef: created})
 	}
 	for i := range copies {
 		if err := queue.Open(ctx, c, copies[i].EventRef); err != nil {
@@ -135,17 +132,21 @@ func datesToCopy(ctx context.Context, c *client.Client, original *view.Event) ([
 	return dates, err
 }
 
-func copyImage(ctx context.Context, c *client.Client, from *view.Event, to holdfast.EventRef) error {
-	if from.Spec.Details.Image == (eventspec.Image{}) {
-		return nil
-	}
-	data, err := c.Image(ctx, from.EventRef)
-	if errors.Is(err, holdfast.NotFound) { // it was never uploaded
-		return nil
+// createCopy creates the copy of one date, with its image. The copies of all organizations belong to one, so a copy
+// must not name an image that its original lacks: it could get that of another organization's rehearsal.
+func createCopy(ctx context.Context, c *client.Client, original holdfast.EventRef, spec eventspec.Spec) (
+	holdfast.EventRef, error) {
+	image, err := c.Image(ctx, original)
+	if errors.Is(err, holdfast.NotFound) {
+		spec.Details.Image = eventspec.Image{}
 	} else if err != nil {
-		return err
+		return holdfast.EventRef{}, err
 	}
-	return conn.Of(c).Send(ctx, to, &command.PutImage{Data: data})
+	created, err := eventplan.Put(ctx, c, spec)
+	if err == nil && len(image) > 0 {
+		err = conn.Of(c).Send(ctx, created.EventRef, &command.PutImage{Data: image})
+	}
+	return created.EventRef, err
 }
 
 // erasuresPerCall is how many holds' keys one request erases.

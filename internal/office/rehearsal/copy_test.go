@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"crypto/sha256"
 	"errors"
 	"reflect"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -132,6 +134,32 @@ dates: [{starts: 2090-06-01 20:00}, {starts: 2090-06-02 20:00}, {starts: 2090-06
 				t.Errorf("the copies have %v seats, want %v", got, test.want)
 			}
 		})
+	}
+}
+
+func TestACopyNamesOnlyAnImageThatItsOriginalHas(t *testing.T) {
+	ctx := t.Context()
+	cluster := testcluster.New(t, testcluster.Config{})
+	c := cluster.Client()
+	file, err := eventfile.Parse("event.yaml",
+		[]byte("{name: gala, currency: eur, tiers: [{name: all, price: 9, quantity: 5}]}"))
+	must(t, err)
+	poster := []byte("poster")
+	file.Spec.Details.Image = eventspec.Image{Hash: sha256.Sum256(poster), Width: 16, Height: 9}
+	original, err := c.Event(ctx, cluster.LoadEvent(file.Spec))
+	must(t, err)
+
+	copies, err := MakeCopy(ctx, c, &original, "before", "acct_test", &Plan{})
+	must(t, err)
+	if got := copies[0].Spec.Details.Image; got != (eventspec.Image{}) {
+		t.Errorf("before the upload the copy names the image %x, want none", got.Hash)
+	}
+
+	must(t, conn.Of(c).Send(ctx, original.EventRef, &command.PutImage{Data: poster}))
+	copies, err = MakeCopy(ctx, c, &original, "after", "acct_test", &Plan{})
+	must(t, err)
+	if got, err := c.Image(ctx, copies[0].EventRef); !slices.Equal(got, poster) {
+		t.Errorf("after the upload the copy has the image %q, %v, want %q", got, err, poster)
 	}
 }
 

@@ -211,7 +211,7 @@ func (c *Allocate) Validate() error {
 		validSeats(c.Seats, 1, AllocateSeatsMax))
 }
 
-// PutImage stores the image whose hash is in the event's Details.Image. Events with the same image share one copy.
+// PutImage stores the image whose hash is in the event's Details.Image. An organization's events share one copy.
 type PutImage struct {
 	Header `cbor:"-"`
 	// Data: the image file, 1 to ImageBytesMax bytes.

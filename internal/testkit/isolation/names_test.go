@@ -240,6 +240,7 @@ func setText(field reflect.Value, text string) {
 const (
 	organizationField = "organization: <organization>"
 	savedPlanField    = "venue: {saved: <venue>, plan: <plan>}"
+	imageField        = "image: {sha256: '<image>', width: 1, height: 1}"
 )
 
 // fileFields are the parts of an event file that can name something outside it. The names of events and shows are not
@@ -254,7 +255,7 @@ var fileFields = []string{
 	"dates: [{starts: 2041-05-02 21:00, venue: {saved: <venue>, plan: <plan>}}]",
 	"checkout: {mode: test, account: <account>}",
 	"checkout: {mode: test, account: <own account>}",
-	"image: {sha256: '<image>', width: 1, height: 1}",
+	imageField,
 }
 
 // eventFile returns a file with some of fileFields. Of two with the same key, the last counts.
@@ -300,6 +301,16 @@ func (tr *trial) tryNamesInFiles(owner organizer.Caller, own *tenant) {
 			})
 		}
 	}
+	tr.wantUnknown("the image of a new event", func(names map[string]string) (status, body string) {
+		tr.events++
+		name := fmt.Sprint("new-", tr.events)
+		spec, err := json.Marshal(tr.eventFile(name, names, imageField))
+		tr.must(err)
+		_, err = organizer.CreateEvent.Call(tr.Context(), owner, organizer.EventFile{Spec: spec})
+		tr.must(err)
+		status, body = tr.call(owner, organizer.GetImage.Row, &organizer.EventRef{Event: name})
+		return status, strings.ReplaceAll(body, name, "{new event}")
+	})
 	for format, plan := range map[string]string{
 		"csv":  "section,row,seat,tier\n%s,A,1,%s\n",
 		"yaml": "{tiers: [%[2]s], sections: [{name: %[1]s, tier: %[2]s, capacity: 5}]}",

@@ -129,33 +129,42 @@ func (m *model) specChanged(e *modelEvent) {
 	m.updateTurnClocks(e)
 }
 
+// imageName is the same for events that share an image. Those of two organizations never do.
+type imageName struct {
+	organization string
+	hash         [32]byte
+}
+
+func (e *modelEvent) imageName() imageName {
+	return imageName{e.spec.Organization, e.spec.Details.Image.Hash}
+}
+
 func (m *model) putImage(e *modelEvent, c *command.PutImage) holdfast.Outcome {
-	hash := sha256.Sum256(c.Data)
 	switch {
-	case hash != e.spec.Details.Image.Hash:
+	case sha256.Sum256(c.Data) != e.spec.Details.Image.Hash:
 		return holdfast.EventChanged
-	case m.images[hash] == nil && !m.hasRoomForImage():
+	case m.images[e.imageName()] == nil && !m.hasRoomForImage():
 		return holdfast.ImagesFull
 	}
-	m.images[hash] = c.Data
+	m.images[e.imageName()] = c.Data
 	return holdfast.OK
 }
 
 // hasRoomForImage leaves the images of finished events out, until there are eight times as many as the limit.
 func (m *model) hasRoomForImage() bool {
-	inUse := map[[32]byte]bool{}
+	inUse := map[imageName]bool{}
 	for _, e := range m.events {
-		if hash := e.spec.Details.Image.Hash; m.images[hash] != nil && !e.isFinished() {
-			inUse[hash] = true
+		if m.images[e.imageName()] != nil && !e.isFinished() {
+			inUse[e.imageName()] = true
 		}
 	}
 	return len(inUse) < m.limits.ImagesMax && len(m.images) < 8*m.limits.ImagesMax
 }
 
 func (m *model) dropUnusedImages() {
-	for hash := range m.images {
-		if !slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return e.spec.Details.Image.Hash == hash }) {
-			delete(m.images, hash)
+	for name := range m.images {
+		if !slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return e.imageName() == name }) {
+			delete(m.images, name)
 		}
 	}
 }

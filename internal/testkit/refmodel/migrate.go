@@ -89,7 +89,7 @@ func (m *model) pack(e *modelEvent) *parcel {
 		other.announceQueue()
 	}
 	p := &parcel{event: e, holds: m.holdsIn(e), requests: map[modelKey]modelRequest{},
-		image: m.images[e.spec.Details.Image.Hash], clock: m.clock, wallMs: m.wallMs, epoch: m.epoch,
+		image: m.images[e.imageName()], clock: m.clock, wallMs: m.wallMs, epoch: m.epoch,
 		lastEffect: m.lastEffect}
 	for _, h := range p.holds {
 		delete(m.holds, h.id)
@@ -176,7 +176,7 @@ func (m *model) adopt(p *parcel) {
 		}
 	}
 	if p.image != nil {
-		m.images[e.spec.Details.Image.Hash] = p.image
+		m.images[e.imageName()] = p.image
 	}
 	m.addEvent(e)
 	for _, each := range append([]*modelEvent{e}, m.arrived...) { // the wall clock may have advanced

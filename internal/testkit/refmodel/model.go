@@ -46,7 +46,7 @@ type model struct {
 	offersDue  []*modelEvent // events that may have seats for their waitlists
 	migrations map[holdfast.EventID]modelMigration
 	cold       map[holdfast.EventID]*modelCold // offloaded events
-	images     map[[32]byte][]byte
+	images     map[imageName][]byte
 
 	holds            map[holdfast.HoldID]*modelHold       // open holds and orders
 	earliestDeadline holdfast.Clock                       // no hold has an earlier deadline
@@ -87,7 +87,7 @@ func newModel(shard holdfast.ShardID, limits *holdfast.ShardLimits) *model {
 	return &model{
 		shard: shard, limits: limits,
 		events: map[holdfast.EventID]*modelEvent{}, migrations: map[holdfast.EventID]modelMigration{},
-		images: map[[32]byte][]byte{}, holds: map[holdfast.HoldID]*modelHold{},
+		images: map[imageName][]byte{}, holds: map[holdfast.HoldID]*modelHold{},
 		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},

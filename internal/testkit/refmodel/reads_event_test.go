@@ -166,7 +166,7 @@ func (r *reader) compareSeats(e *modelEvent) {
 }
 
 func (r *reader) compareImage(e *modelEvent) {
-	if image := r.model.images[e.spec.Details.Image.Hash]; image != nil {
+	if image := r.model.images[e.imageName()]; image != nil {
 		wantAnswer(r, e.id, query.Image, query.None{}, image)
 	} else {
 		wantError(r, e.id, query.Image, query.None{}, holdfast.NotFound)
