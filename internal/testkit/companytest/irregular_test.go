@@ -34,6 +34,27 @@ func TestTheShowsOfWebtestAreIrregular(t *testing.T) {
 		func(s eventspec.Section) any { return s.Capacity })
 }
 
+func TestTheSingleEventOfWebtestIsIrregular(t *testing.T) {
+	e := webtest.PricedSpec()
+	var rows []eventspec.Row
+	for _, section := range e.Sections {
+		rows = append(rows, section.Rows...)
+	}
+	wantUnlike(t, "the lengths of rows", rows, func(r eventspec.Row) any { return r.Seats })
+	wantUnlike(t, "the first seats of rows", rows, func(r eventspec.Row) any { return r.First })
+	wantUnlike(t, "the sizes of sections", e.Sections,
+		func(s eventspec.Section) any { return (&eventspec.Spec{Sections: []eventspec.Section{s}}).Units() })
+	wantUnlike(t, "the prices", e.Tiers, func(tier eventspec.Tier) any { return tier.PriceMinor })
+	wantUnlike(t, "the sections of allocations", e.Allocations,
+		func(a eventspec.Allocation) any { return a.Spans[0].Section })
+
+	rules := e.PaymentRules
+	itself := func(value any) any { return value }
+	wantUnlike(t, "zero and the fees", []any{0, rules.FeePerUnitMinor, rules.FeePerOrderMinor}, itself)
+	wantUnlike(t, "zero and the tax rates", []any{0, rules.TaxBps, rules.FeeTax.Bps}, itself)
+	wantUnlike(t, "the kinds of promotions", rules.Promos, func(p eventspec.Promo) any { return p.Bps > 0 })
+}
+
 // wantUnlike fails unless there are at least two things, and no two have the same value.
 func wantUnlike[T any](t *testing.T, what string, things []T, valueOf func(T) any) {
 	t.Helper()

@@ -7,24 +7,31 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// VenueSpec is an event with two tiers, two sections with rows, and one for general admission.
+// VenueSpec is an event in which no two tiers, sections, rows or allocations are alike. Its 53 seats are, by index:
+//
+//	 0-19  Parkett, for 50.00; 18 and 19 are kept for friends
+//	20-25  Balcony, free
+//	26-48  Floor, free, general admission
+//	49-52  Box, for 73.30; 49 is kept for the press
 func VenueSpec(name string) eventspec.Spec {
 	return eventspec.Spec{
 		Name:     name,
 		Title:    "An evening",
 		Currency: "eur",
-		Tiers:    []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
+		Tiers:    []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B"}, {Name: "C", PriceMinor: 7330}},
 		Sections: []eventspec.Section{
 			{
 				Name: "Parkett",
 				Tier: eventspec.TierOf(0),
-				Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}, {Label: "2", First: 1, Seats: 10}},
+				Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 11}, {Label: "3", First: 21, Seats: 9}},
 			},
 			{Name: "Balcony", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6}}},
-			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 20},
+			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 23},
+			{Name: "Box", Tier: eventspec.TierOf(2), Rows: []eventspec.Row{{Label: "K", First: 2, Seats: 4}}},
 		},
 		Allocations: []eventspec.Allocation{
-			{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}},
+			{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 7, Last: 8}}},
+			{Name: "press", Spans: []eventspec.Span{{Section: 3}}},
 		},
 	}
 }
@@ -92,14 +99,23 @@ func FloorSpec(capacity uint32) eventspec.Spec {
 	return spec
 }
 
+// PricedSpec is VenueSpec with payments. The fees are 1.50 for a seat and 0.85 for an order, and include another rate
+// of tax than the tickets do.
 func PricedSpec() eventspec.Spec {
 	spec := VenueSpec("evening")
 	spec.PaymentRules = eventspec.PaymentRules{
 		Mode:              holdfast.ModeTest,
 		Account:           "acct_sandbox",
 		FeePerUnitMinor:   150,
+		FeePerOrderMinor:  85,
+		TaxBps:            700,
+		FeeTax:            eventspec.OwnRate{Set: true, Bps: 1900},
+		TaxIncluded:       true,
 		MinimumTotalMinor: 50,
-		Promos:            []eventspec.Promo{{Code: eventspec.PromoOf("FRIENDS"), Bps: 1000}},
+		Promos: []eventspec.Promo{ // ordered by hash
+			{Code: eventspec.PromoOf("AUTUMN"), AmountMinor: 345, UsesMax: 3},
+			{Code: eventspec.PromoOf("FRIENDS"), Bps: 1000},
+		},
 	}
 	return spec
 }

@@ -20,7 +20,7 @@ import (
 // TestEveryWayToPayLittle covers very small totals. A total of 0 needs no payment. A total below the provider's minimum
 // is refused before a payment begins, so the buyer can continue at once. The minimum itself is paid as usual.
 func TestEveryWayToPayLittle(t *testing.T) {
-	spec := webtest.PricedSpec() // a seat costs 50.00 plus 1.50 in fees
+	spec := webtest.PricedSpec() // a seat costs 50.00
 	spec.PaymentRules.MinimumTotalMinor = 0
 	code := func(name string, bps uint16, off int64) eventspec.Promo {
 		return eventspec.Promo{Code: eventspec.PromoOf(name), Bps: bps, AmountMinor: off}
@@ -31,6 +31,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 		code("VOUCHER", 0, 9000),
 	}
 	spec.PaymentRules.FeePerUnitMinor = 0
+	spec.PaymentRules.FeePerOrderMinor = 0
 	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951),
 		code("CENT", 0, 4999), code("ALMOST", 9999, 0))
 	slices.SortFunc(spec.PaymentRules.Promos, func(a, b eventspec.Promo) int {

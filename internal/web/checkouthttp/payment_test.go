@@ -32,7 +32,7 @@ func TestSeatsArePaidFor(t *testing.T) {
 	b.RequestCheckout(one, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "NONE"}).
 		WantError(400, "promo_unknown")
 	c := b.Checkout(one, h, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: "friends"})
-	if c.Attempt != 1 || c.ClientSecret == "" || c.Provider != "sandbox" || c.Quote.Total.AmountMinor != 9000+300 ||
+	if c.Attempt != 1 || c.ClientSecret == "" || c.Provider != "sandbox" || c.Quote.Total.AmountMinor != 9000+385 ||
 		!c.TestMode ||
 		c.RemainingMs <= 0 {
 		t.Fatalf("begun: %+v", c)
@@ -187,7 +187,7 @@ func TestPayingWithoutJavaScript(t *testing.T) {
 		fields := url.Values{"email": {"a@example.org"}, "name": {"Ann"}, "promo": {promo}, "action": {action}}
 		return b.Form(s, at, at, fields)
 	}
-	submit("promo", "FRIENDS").WantText("93.00")
+	submit("promo", "FRIENDS").WantText("93.85")
 	submit("pay", "NONE").Want(200).WantText("promo code is not valid")
 	submit("pay", "").WantRedirect(at)
 	secret := b.Get(s, at).Want(200).WantText(`action="http://bank/`).Find(webtest.ClientSecretField)

@@ -57,9 +57,9 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 	b.API(s, "PATCH", "/api/v1/holds/"+holdfast.HoldID{}.String(), webtest.BestSeats(1)).Want(404)
 	var e shop.EventResponse
 	b.API(s, "GET", "/api/v1/events/evening", nil).Into(&e)
-	if e.Available != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" ||
+	if e.Available != 50 || e.Total != 53 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" ||
 		*e.Tiers[0].Available != 18 ||
-		*e.Sections[2].Available != 20 ||
+		*e.Sections[2].Available != 23 ||
 		e.IdentityStrength == "" {
 		t.Errorf("%+v", e)
 	}

@@ -174,9 +174,9 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 		}
 	}
 	preview := webtest.Call(s, organizer.PreviewGroupCancellation, organizer.GroupCancellation{GroupRef: group, Appeal: "Call us."})
-	if !strings.Contains(preview.Change, "4 orders with 32 tickets, and refunds €1,648.00") || !strings.Contains(preview.Text, "Call us.") {
+	if !strings.Contains(preview.Change, "4 orders with 32 tickets, and refunds €1,651.40") || !strings.Contains(preview.Text, "Call us.") {
 		t.Errorf("the preview: %+v; want preview.Change to contain %q, preview.Text to contain %q",
-			preview, "4 orders with 32 tickets, and refunds €1,648.00", "Call us.")
+			preview, "4 orders with 32 tickets, and refunds €1,651.40", "Call us.")
 	}
 	unconfirmed := organizer.GroupDecision{Group: first.Group, Decision: "cancelled", Appeal: "Call us."}
 	unconfirmed.Event = event.Event
@@ -191,7 +191,7 @@ func TestStaffCancelAGroupAndItGetsNoSeatsBack(t *testing.T) {
 		for _, p := range money.Payments() {
 			refunded += p.RefundedMinor
 		}
-		return refunded == 164_800 && webtest.Call(s, organizer.GetReview, event).Tickets == 10
+		return refunded == 165_140 && webtest.Call(s, organizer.GetReview, event).Tickets == 10
 	})
 	buy(2, "new@tout.example", "pm_card_visa_30", "buyer_banned")
 	buy(2, "new@gmail.com", "pm_card_visa_0", "buyer_banned")

@@ -204,7 +204,7 @@ func (c *crawler) prepare(money *webtest.Bank, steps string) (start string) {
 		case "pause":
 			must(c.t, conn.Of(g.Client).Send(ctx, g.Event, &command.SetSale{State: holdfast.SalePaused}))
 		case "sell-out":
-			for seat := range holdfast.SeatIndex(46) {
+			for seat := range holdfast.SeatIndex(53) {
 				_ = conn.Of(g.Client).Send(ctx, g.Event, &command.Block{Seats: []holdfast.SeatIndex{seat}})
 			}
 		case "close":

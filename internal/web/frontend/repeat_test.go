@@ -63,7 +63,7 @@ func (unpaidPayments) GetOrCreate(context.Context, checkout.Attempt) (checkout.F
 
 func newRepeatWorld(t *testing.T) *repeatWorld {
 	spec := webtest.PricedSpec()
-	spec.Prices.Types = []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", TierMinor: []int64{3000, 0}}}
+	spec.Prices.Types = []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", TierMinor: []int64{3000, 0, 4100}}}
 	g := webtest.NewCluster(t, spec)
 	many := func(c *frontend.Config) {
 		c.Limits = frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,

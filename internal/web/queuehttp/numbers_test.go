@@ -66,7 +66,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	}
 }
 
-// The countdown and seat counts shown to a buyer must be correct. The event has 46 seats, of which 20 cost 50.00; 2 of
+// The countdown and seat counts shown to a buyer must be correct. The event has 53 seats, of which 20 cost 50.00; 2 of
 // those are not on public sale. The test holds three seats for 5 minutes, then advances the clock by 61 seconds.
 func TestHoldTimeAndSeatCounts(t *testing.T) {
 	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
@@ -93,8 +93,9 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 		b.API(s, "GET", "/api/v1/events/evening", nil).Want(200).Into(&e)
 		return e.Held > 0
 	})
-	if e.Total != 46 || e.Available != 41 || e.Held != 3 || *e.Sold != 0 || *e.Tiers[0].Available != 15 || *e.Tiers[1].Available != 26 {
-		t.Errorf("46 units, 3 held, 2 restricted: %+v", e)
+	if e.Total != 53 || e.Available != 47 || e.Held != 3 || *e.Sold != 0 ||
+		*e.Tiers[0].Available != 15 || *e.Tiers[1].Available != 29 || *e.Tiers[2].Available != 3 {
+		t.Errorf("53 units, 3 held, 3 restricted: %+v", e)
 	}
 	b.Get(s, "/e/evening/checkout").Want(200).WantText("€150.00", ">3:5")
 }

@@ -98,14 +98,14 @@ func TestAVisitorChoosesAmongTheDates(t *testing.T) {
 		t.Errorf("the show's address leads to %q, want %q", to, "/e/kiel/dates")
 	}
 	stranger.Get(f, "/e/kiel/dates").
-		WantText("One waiting room for all dates", "Hall of rostock", "44 available").
+		WantText("One waiting room for all dates", "Hall of rostock", "50 available").
 		WantNoText("/seats")
 
 	ann := s.admitted(1)[0]
 	ann.Form(f, "/e/kiel/dates", "/e/kiel/queue", nil).WantRedirect("/e/kiel/dates")
 	ann.Get(f, "/e/kiel/dates").WantText("choose a date", `href="/e/hamburg/seats"`)
 	ann.Form(f, "/e/hamburg/seats", "/e/hamburg/hold", url.Values{"count": {"3"}}).WantRedirect("/e/hamburg/checkout")
-	webtest.Until(t, "the list counts the hold", func() bool { return stranger.Get(f, "/e/kiel/dates").Has("41 available") })
+	webtest.Until(t, "the list counts the hold", func() bool { return stranger.Get(f, "/e/kiel/dates").Has("47 available") })
 
 	ann.Get(f, "/e/rostock/seats").WantRedirect("/e/rostock/dates")
 	ann.Get(f, "/e/rostock/dates").WantText("Your seats are reserved", `href="/e/hamburg/checkout"`)

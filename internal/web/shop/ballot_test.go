@@ -68,7 +68,7 @@ func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 	s.Submit(b, "action=buy").WantRedirect("/e/evening/checkout")
 	s.Page(b, "/checkout").WantText("Reserved for you until", "Decline the tickets").WantNoText("Change seats", `id="timer"`)
 	pay := func() {
-		fields := url.Values{"email": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}, "add-on-3": {"1"}}
+		fields := url.Values{"email": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}, "add-on-4": {"1"}}
 		b.Form(s.Frontend, "/e/evening/checkout", "/e/evening/checkout", fields)
 	}
 	pay() // it shows the total with the parking

@@ -132,7 +132,7 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing tickets.
 	webtest.Until(t, "the seats are known", func() bool {
 		f := available()
-		return f[0] == queue.TierStock{PriceMinor: 5000, Available: 18} && f[1] == queue.TierStock{PriceMinor: 0, Available: 26}
+		return f[0] == queue.TierStock{PriceMinor: 5000, Available: 18} && f[1] == queue.TierStock{PriceMinor: 0, Available: 29}
 	})
 	var all []holdfast.SeatIndex
 	for seat := range holdfast.SeatIndex(18) {
