@@ -35,7 +35,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 	p.Order = 0
 	m.requireBalance(payment)
 	value := m.state.valueOf(m.state.orders.At(order))
-	m.book(order, m.state.newEntry(holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
+	m.book(order, m.state.newEntry(order, holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
 	failed := changeCaptureFailed.of(value.open, p.Quote.TotalMinor)
 	details := m.editDetails(order)
 	details.Kept = taxedSums{}

@@ -205,13 +205,17 @@ func (v *orderValue) takeKept(minor int64) int64 {
 	return minor
 }
 
-// newEntry returns the ledger entry that leads from one value of an order to another.
-func (s *state) newEntry(kind holdfast.LedgerEntryKind, minor int64, before, after *orderValue) entryRecord {
-	return entryRecord{
+// newEntry returns the ledger entry that leads from one value of an order to another. It has all its amounts, so a
+// preview can show it. Its rounding depends on the ledger so far, so it is valid only as the order's next entry.
+func (s *state) newEntry(order uint32, kind holdfast.LedgerEntryKind, minor int64,
+	before, after *orderValue) entryRecord {
+	entry := entryRecord{
 		AtMs: s.wallMs, Kind: kind, AmountMinor: minor,
 		Tickets: before.open ^ after.open, OrderFee: (before.open == 0) != (after.open == 0),
 		Kept: after.kept.minus(before.kept), Credit: before.credit().minus(after.credit()),
 	}
+	s.roundTax(s.orders.At(order), &entry)
+	return entry
 }
 
 // setValue stores an order's new value.
@@ -234,7 +238,6 @@ func (m *Machine) book(order uint32, entry entryRecord) {
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
 	if m.state.movesMoney(o, &details.Quote, &entry) {
 		entry.Receipt = m.state.nextReceipt(e)
-		m.state.roundTax(o, details, &entry)
 	}
 	m.state.appendEntry(details, entry)
 	m.state.indexEntry(&m.state.orderIndex, e, o, &details.Quote, &entry)
@@ -260,18 +263,19 @@ func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) t
 // currency, as BR-S-09 of EN 16931 demands. A ticket's share of its order's tax can miss that in yen, but not in euros.
 // Where it can, it takes back what earlier credit notes have rounded, so that an order which is refunded bit by bit
 // usually ends with no tax.
-func (s *state) roundTax(o *orderRecord, details *orderDetails, entry *entryRecord) {
+func (s *state) roundTax(o *orderRecord, entry *entryRecord) {
 	currency, _ := s.events[s.holds.At(o.Hold).Event].spec.Currency.Rule()
 	if entry.Kind == holdfast.LedgerSale || currency.Decimals > 0 {
 		return
 	}
+	details := s.detailsOf(o)
 	q := &details.Quote
 	for c, sum := range s.sumsOf(o, q, entry) {
 		if sum == (taxedSum{}) {
 			continue
 		}
 		tax := sum.TaxMinor
-		for _, earlier := range s.entriesOf(details) {
+		for _, earlier := range s.entriesOf(&details) {
 			tax -= int64(earlier.Rounding[c])
 		}
 		tax = q.Rates.FittingTax(eventspec.TaxClass(c), sum.Minor, tax)

@@ -176,7 +176,7 @@ func (m *Machine) restoreValue(order uint32, minor, remainingMinor, bookedMinor 
 	kept = kept.part(min(minor-restored, kept.minor()), &after.quote, feesFirst)
 	after.kept = after.kept.plus(kept)
 	m.setValue(order, &after)
-	m.book(order, m.state.newEntry(holdfast.LedgerChargebackReversed, bookedMinor, &before, &after))
+	m.book(order, m.state.newEntry(order, holdfast.LedgerChargebackReversed, bookedMinor, &before, &after))
 	return restored + kept.minor()
 }
 

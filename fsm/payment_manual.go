@@ -189,7 +189,8 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 		return holdfast.TicketUsed
 	}
 	refunds := m.state.planPayouts(m.state.fundsOf(&o), payoutChoice{})
-	entry := m.state.newEntry(holdfast.LedgerInvoiceCancelled, value.remaining+value.kept.minor(), &value, &orderValue{})
+	worth := value.remaining + value.kept.minor()
+	entry := m.state.newEntry(order, holdfast.LedgerInvoiceCancelled, worth, &value, &orderValue{})
 	entry.UnpaidMinor = due
 	m.book(order, entry)
 	m.setValue(order, &orderValue{})

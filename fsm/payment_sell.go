@@ -182,7 +182,7 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	value := m.state.valueOf(o)
-	m.book(order, m.state.newEntry(holdfast.LedgerSale, value.remaining, &orderValue{}, &value))
+	m.book(order, m.state.newEntry(order, holdfast.LedgerSale, value.remaining, &orderValue{}, &value))
 	m.attachPaymentToOrder(order, payment)
 	m.record(order, changePaidAgain.of(value.open, value.remaining))
 }

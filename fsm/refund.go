@@ -135,7 +135,7 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	}
 	plan.kept = kept.minor()
 	after.kept = after.kept.plus(kept)
-	plan.entry = s.newEntry(holdfast.LedgerRefund, plan.owed, &before, after)
+	plan.entry = s.newEntry(order, holdfast.LedgerRefund, plan.owed, &before, after)
 	return plan
 }
 
@@ -346,7 +346,7 @@ func (m *Machine) lowerValue(order uint32, kind holdfast.LedgerEntryKind, minor,
 	fromRemaining := after.takeRemaining(minor)
 	after.takeKept(minor - fromRemaining)
 	m.setValue(order, &after)
-	m.book(order, m.state.newEntry(kind, bookedMinor, &before, &after))
+	m.book(order, m.state.newEntry(order, kind, bookedMinor, &before, &after))
 	return fromRemaining
 }
 

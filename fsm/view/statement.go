@@ -93,11 +93,7 @@ func (s *Statement) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, pa
 	case holdfast.LedgerSale:
 		s.addSale(o, part, +1, spec)
 	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled:
-		if part.Kind == holdfast.PartTicket || part.Kind == holdfast.PartOrderFee {
-			s.addSale(o, part, -1, spec)
-		} else { // it takes back what a refund has booked
-			s.RefundsMinor += amounts.Total()
-		}
+		s.addSale(o, part, -1, spec)
 	case holdfast.LedgerChargeback, holdfast.LedgerChargebackReversed:
 		s.ChargebacksMinor += amounts.Total()
 	case holdfast.LedgerExchange:
@@ -116,9 +112,14 @@ func (s *Statement) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, pa
 // addSale adds a part of a sale, or with the count -1 one that takes a sale back.
 func (s *Statement) addSale(o *holdfast.Order, part holdfast.LedgerPart, count int, spec *eventspec.Spec) {
 	amounts := part.Amounts
+	if part.Kind != holdfast.PartTicket && part.Kind != holdfast.PartOrderFee {
+		// A refund has booked this first. A failed payment takes it back, and the next payment books it again.
+		s.RefundsMinor += amounts.Total()
+		return
+	}
 	s.FeesAddedMinor += amounts.FeesMinor
 	s.TaxAddedMinor += amounts.TaxMinor
-	if part.Kind != holdfast.PartTicket {
+	if part.Kind == holdfast.PartOrderFee {
 		s.DiscountsMinor += amounts.DiscountMinor
 		return
 	}

@@ -78,18 +78,6 @@ func (o *modelOrder) bookedSum(kinds ...holdfast.LedgerEntryKind) (sum holdfast.
 	return sum
 }
 
-// creditAtSale returns the goodwill by which an order cost less when it was paid again. That counts as a discount.
-func (o *modelOrder) creditAtSale() (sum holdfast.Amounts) {
-	for _, entry := range o.entries {
-		for _, part := range entry.Parts {
-			if entry.Kind == holdfast.LedgerSale && part.Kind == holdfast.PartCredit {
-				sum = sum.Plus(part.Amounts)
-			}
-		}
-	}
-	return sum
-}
-
 // netFees returns the fees in what a paid order is worth, without their tax.
 func (o *modelOrder) netFees() (fees int64) {
 	var left byRate
@@ -131,11 +119,6 @@ func (r *reader) compareStatement(e *modelEvent) {
 			s.TaxAddedMinor += o.orderFee.TaxMinor
 			s.GrossSalesMinor += o.orderFee.Total()
 		}
-		credit := o.creditAtSale()
-		s.DiscountsMinor += credit.DiscountMinor
-		s.FeesAddedMinor += credit.FeesMinor
-		s.TaxAddedMinor += credit.TaxMinor
-		s.GrossSalesMinor += credit.Total()
 		if o.state != holdfast.OrderUnpaid && o.state != holdfast.OrderCancelled {
 			s.GrossMinor += o.worth()
 			s.BookingFeesMinor -= o.netFees()

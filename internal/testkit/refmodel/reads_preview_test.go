@@ -48,11 +48,7 @@ func (m *model) refundView(h *modelHold, terms refundTerms) holdfast.RefundPrevi
 	gets := m.lowerByRefund(after, terms)
 	if added := after.order.entries[len(h.order.entries):]; len(added) > 0 {
 		v.Entry = added[0]
-		// It has no document yet, so neither a number nor the rounding of a document's tax.
-		v.Entry.Receipt = ""
-		v.Entry.Parts = filter(v.Entry.Parts, func(p holdfast.LedgerPart) bool {
-			return p.Kind != holdfast.PartRounding
-		})
+		v.Entry.Receipt = "" // it has no document yet
 	}
 	v.KeptMinor = max(after.order.kept.sum()-h.order.kept.sum(), 0)
 	v.Payouts = m.payoutsOf(firstOf(h.funds(), max(gets-h.order.invoiceDue(), 0), terms.how), terms.how)
@@ -99,16 +95,19 @@ func (r *reader) compareRefundPreview(e *modelEvent) {
 		return
 	}
 	for range previewsPerEvent {
-		c := r.d.refund(r.dice, command.Header{}, e).(*command.Refund)
-		insisting := *c
-		insisting.EvenIfUsed = true // a preview lists the used tickets, and does not refuse them
-		terms, outcome := r.model.planRefund(e, &insisting)
-		want := holdfast.RefundPreview{Refused: outcome}
-		if outcome == holdfast.OK {
-			want = r.model.refundView(r.model.findOrder(e, c.Order), terms)
-		}
-		wantAnswer(r, e.id, query.RefundPreview, *c, want)
+		r.comparePreviewOfRefund(e, r.d.refund(r.dice, command.Header{}, e).(*command.Refund))
 	}
+}
+
+func (r *reader) comparePreviewOfRefund(e *modelEvent, c *command.Refund) {
+	insisting := *c
+	insisting.EvenIfUsed = true // a preview lists the used tickets, and does not refuse them
+	terms, outcome := r.model.planRefund(e, &insisting)
+	want := holdfast.RefundPreview{Refused: outcome}
+	if outcome == holdfast.OK {
+		want = r.model.refundView(r.model.findOrder(e, c.Order), terms)
+	}
+	wantAnswer(r, e.id, query.RefundPreview, *c, want)
 }
 
 func (r *reader) compareReturnPreview(e *modelEvent) {
