@@ -354,7 +354,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	}
 	var entries []eventinfo.CalendarEntry
 	switch {
-	case isNew, reason == holdfast.NotificationExchanged:
+	case isNew, reason == holdfast.NotificationExchanged, v.restoresTicket(reason):
 		entries = eventinfo.CalendarEntries(visit)
 	case isCancellation, reason == holdfast.NotificationPostponed, reason == holdfast.NotificationVenueChanged,
 		reason == holdfast.NotificationEventChanged:
@@ -362,6 +362,13 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	}
 	message.Calendar = eventinfo.Calendar(append(entries, data.withdrawn...), site, time.Now(), tr)
 	return message, nil
+}
+
+// restoresTicket reports whether the email says that its reader can attend after all. An earlier email may have
+// withdrawn the calendar entry.
+func (v *messageView) restoresTicket(reason holdfast.NotificationReason) bool {
+	restores := reason == holdfast.NotificationDisputeWon || reason == holdfast.NotificationReturnWithdrawn
+	return restores && slices.ContainsFunc(v.tickets, func(t ordersummary.Ticket) bool { return t.Valid() && !t.AddOn })
 }
 
 // addReservations describes the reader's tickets to email programs.
