@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file gives an event a new date, and decides which orders can be returned because of that.
@@ -26,31 +27,50 @@ type postponement struct {
 	UntilMs   int64    // deadline for returns; 0: there are none
 }
 
-// postponeEvent gives the event a new date, or corrects the latest postponement if the start stays.
-func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Outcome {
-	old := e.spec
-	next := *e.spec
-	now := m.state.wallMs
+// A postponementPlan says what a command changes. The command and its preview both use it.
+type postponementPlan struct {
+	next          eventspec.Spec // with the new times
+	corrects      bool           // the start stays
+	emptiesHouse  bool           // see emptyHouse
+	postponements []postponement // those that matter afterwards; the command's own is the last
+}
+
+func (m *Machine) planPostponement(e *event, c *command.PostponeEvent, nowMs int64) (plan postponementPlan) {
+	plan.next = *e.spec
+	next := &plan.next
 	next.Details.Doors = c.Doors
 	next.Details.Starts = c.Starts
 	next.Details.Ends = c.Ends
-	next.Days = c.ApplyTo(old.Days)
+	next.Days = c.ApplyTo(e.spec.Days)
 	next.ResolveTimes()
-	m.keepPastTimes(e, &next)
+	m.keepPastTimes(e, next)
 	next.Postponed.RefundUntilMs = c.RefundUntilMs
-	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: now, UntilMs: c.RefundUntilMs}
-	corrects := next.Details.Starts.UnixMs == old.Details.Starts.UnixMs
-	if n := len(e.Life.Postponements); corrects && n > 0 {
+	plan.corrects = next.Details.Starts.UnixMs == e.spec.Details.Starts.UnixMs
+	plan.emptiesHouse = !plan.corrects && cmp.Or(c.Doors.UnixMs, c.Starts.UnixMs)-nowMs > delayMsMax
+	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: nowMs, UntilMs: c.RefundUntilMs}
+	if n := len(e.Life.Postponements); plan.corrects && n > 0 {
 		latest.OrdersEnd = e.Life.Postponements[n-1].OrdersEnd
 		latest.AtMs = e.Life.Postponements[n-1].AtMs
 	} else {
-		next.Postponed.FromMs = old.Details.Starts.UnixMs
-		next.Postponed.FirstMs = cmp.Or(old.Postponed.FirstMs, old.Postponed.FromMs)
+		next.Postponed.FromMs = e.spec.Details.Starts.UnixMs
+		next.Postponed.FirstMs = cmp.Or(e.spec.Postponed.FirstMs, e.spec.Postponed.FromMs)
 	}
 	// The new postponement covers the orders of all earlier ones, so only those with a later deadline still matter.
 	earlier := slices.DeleteFunc(slices.Clone(e.Life.Postponements), func(p postponement) bool {
-		return p.UntilMs <= max(now, latest.UntilMs)
+		return p.UntilMs <= max(nowMs, latest.UntilMs)
 	})
+	plan.postponements = append(earlier, latest)
+	return plan
+}
+
+// postponeEvent gives the event a new date, or corrects the latest postponement if the start stays.
+func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Outcome {
+	old := e.spec
+	now := m.state.wallMs
+	plan := m.planPostponement(e, c, now)
+	next := plan.next
+	earlier := plan.postponements[:len(plan.postponements)-1]
+	latest := plan.postponements[len(earlier)]
 	switch {
 	case old.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("starts", "the event is a draft: change the date in its file instead"))
@@ -77,15 +97,15 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "starts", Text: "they are for another date"}}))
 	}
 
-	if corrects {
+	if plan.corrects {
 		m.notifyOf(e, e.impactsOf(&next))
 	}
-	if !corrects || next.Postponed != old.Postponed {
+	if !plan.corrects || next.Postponed != old.Postponed {
 		e.Notices.PostponementText = c.Text
 		m.startOrderSweep(e, holdfast.NotificationPostponed, latest.OrdersEnd)
 	}
-	e.Life.Postponements = append(earlier, latest)
-	if !corrects && cmp.Or(c.Doors.UnixMs, c.Starts.UnixMs)-now > delayMsMax {
+	e.Life.Postponements = plan.postponements
+	if plan.emptiesHouse {
 		m.emptyHouse(e)
 	}
 	m.setSpec(e, &next)
@@ -94,14 +114,42 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	return holdfast.OK
 }
 
+// answerPostponementPreview does not check whether the shard would accept the postponement.
+func answerPostponementPreview(m *Machine, c *query.Call, q query.PostponementRequest) (query.Returns, error) {
+	e, slot, outcome := m.findOrder(c.Event, q.Order)
+	if outcome != holdfast.OK {
+		return query.Returns{}, query.NotFound("order", q.Order)
+	}
+	s := &m.state
+	order := s.holds.At(slot).Order
+	o := s.orders.At(order)
+	nowMs := max(s.wallMs, q.NowMs)
+	plan := m.planPostponement(e, &q.Postponement, nowMs)
+	untilMs := s.returnUntilMsAfter(plan.postponements, plan.next.Details.Starts.UnixMs, order)
+	var used ticketSet
+	if !plan.emptiesHouse {
+		used, _ = s.usedTickets(o)
+	}
+	returns := query.Returns{UntilMs: untilMs}
+	if nowMs < untilMs && !s.refundsWait(o) {
+		returns.Tickets = s.returnableInTime(o, used).numbers()
+	}
+	return returns, nil
+}
+
 // returnUntilMs returns until when the buyer may return the order because of a postponement, or 0 if no postponement
 // allows it. The time may have passed.
-func (s *state) returnUntilMs(e *event, order uint32) (untilMs int64) {
+func (s *state) returnUntilMs(e *event, order uint32) int64 {
+	return s.returnUntilMsAfter(e.Life.Postponements, e.spec.Details.Starts.UnixMs, order)
+}
+
+// returnUntilMsAfter is returnUntilMs for an event with these postponements and this start.
+func (s *state) returnUntilMsAfter(postponements []postponement, startsMs int64, order uint32) (untilMs int64) {
 	payment := s.orders.At(order).Payment
-	for _, p := range e.Life.Postponements {
+	for _, p := range postponements {
 		if order < p.OrdersEnd || payment != 0 && s.payments.At(payment).StartedMs < p.AtMs {
 			untilMs = max(untilMs, p.UntilMs)
 		}
 	}
-	return min(untilMs, e.spec.Details.Starts.UnixMs)
+	return min(untilMs, startsMs)
 }

@@ -131,6 +131,7 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 		Tier:         1,
 		Refunded:     true,
 		SeatReturned: true,
+		Ended:        true,
 		Status:       holdfast.TicketRefunded,
 		Amounts:      holdfast.Amounts{PriceMinor: 1000, FeesMinor: 300},
 	})

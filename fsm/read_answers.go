@@ -91,6 +91,7 @@ var machineAnswers = query.Table(
 		q.Event = c.Event
 		return m.PreviewRefund(&q), nil
 	}),
+	query.Answer(query.PostponementPreview, answerPostponementPreview),
 	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),

@@ -79,9 +79,11 @@ func (s *state) openTickets(o *orderRecord) ticketSet {
 	if o.Details == 0 {
 		return s.allTickets(o)
 	}
-	details := s.orderDetails.At(o.Details)
-	return s.allTickets(o) &^ details.Refunded &^ (details.Returned &^ details.ForResale)
+	return s.allTickets(o) &^ s.orderDetails.At(o.Details).endedTickets()
 }
+
+// endedTickets returns the tickets that are not open.
+func (d *orderDetails) endedTickets() ticketSet { return d.Refunded | (d.Returned &^ d.ForResale) }
 
 // billLines returns what each unit of a hold costs if the hold is sold for q. Quotes and sales both use it. The result
 // reuses buffer.
@@ -222,6 +224,7 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 	v.Version = t.Version
 	v.Refunded = details.Refunded.has(index)
 	v.SeatReturned = details.Returned.has(index)
+	v.Ended = details.endedTickets().has(index)
 	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v, s.wallMs)
 	s.addHolderToView(details, index, &v)
 	return v

@@ -19,10 +19,18 @@ func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *t
 // returnableTickets returns the tickets that the buyer can return now because of a postponement.
 func (s *state) returnableTickets(order uint32) ticketSet {
 	o := s.orders.At(order)
-	if s.wallMs >= s.returnUntilMs(s.eventOf(o), order) || !s.refundsOnline(o) {
+	if s.wallMs >= s.returnUntilMs(s.eventOf(o), order) {
 		return 0
 	}
 	used, _ := s.usedTickets(o)
+	return s.returnableInTime(o, used)
+}
+
+// returnableInTime is returnableTickets before the deadline, if these tickets count as used.
+func (s *state) returnableInTime(o *orderRecord, used ticketSet) ticketSet {
+	if !s.refundsOnline(o) {
+		return 0
+	}
 	return s.openTickets(o) &^ s.transferred(new(s.detailsOf(o))) &^ used
 }
 

@@ -53,6 +53,10 @@ func init() {
 				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
 				Change:     command.OrderChange{Order: filled[holdfast.OrderID](f), Tickets: []holdfast.TicketNumber{2}}}
 		},
+		reflect.TypeFor[command.PostponeEvent](): func(f *filler) any {
+			return command.PostponeEvent{Starts: eventspec.LocalTime{UnixMs: 1e12 + int64(f.next())},
+				RefundUntilMs: int64(f.next())}
+		},
 		reflect.TypeFor[holdfast.RefundReason](): oneOf(holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		reflect.TypeFor[holdfast.DisputeState](): oneOf(holdfast.DisputeOpened, holdfast.DisputeWon,
 			holdfast.DisputeLost),

@@ -103,6 +103,7 @@ var notTraced = []exempt{
 	field(func(v *holdfast.Ticket) any { return &v.Days }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.DaysEntered }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Actions }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Ended }, notInBill),
 }
 
 const notInBill = "a result has only the tickets of a bill; reads carry this field"

@@ -210,7 +210,7 @@ func possible(r *command.Result) {
 	if isRepeatedByTheClient(r.Outcome) {
 		r.Outcome = holdfast.EventUnknown
 	}
-	for i := range r.Tickets { // those of a bill have been at no door, and with no friend
+	for i := range r.Tickets { // those of a bill are open, and have been at no door and with no friend
 		b := &r.Tickets[i]
 		b.Door = ""
 		b.ScannedAt = time.Time{}
@@ -218,6 +218,7 @@ func possible(r *command.Result) {
 		b.Holder = holdfast.TransferID{}
 		b.TransferredVersion = 0
 		b.Actions = 0
+		b.Ended = false
 		b.Days = 0
 		b.DaysEntered = 0
 	}

@@ -27,6 +27,9 @@ type Ticket struct {
 	Version      uint32 `cbor:",omitzero"`
 	Refunded     bool   `cbor:",omitzero"` // also true if Status is TicketEventCancelled and the refund is recorded
 	SeatReturned bool   `cbor:",omitzero"` // Seat went back on sale, and may belong to another order now
+	// Ended is true if the ticket is gone for good: refunded, exchanged, or cancelled with its order. A ticket that is
+	// suspended, or waits for its resale, has not ended.
+	Ended bool `cbor:",omitzero"`
 
 	// Days has the days on each of which the ticket enters once, and DaysEntered those on which it has. Both are empty if
 	// it enters once in all.

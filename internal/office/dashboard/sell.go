@@ -521,7 +521,7 @@ func (d *Dashboard) cashReportPage(req *request) error {
 	return req.render("cashreport", map[string]any{"Day": cashReport.Day, "Cashiers": cashiers})
 }
 
-// HasEntered reports whether a ticket of the order that is not refunded has entered.
+// HasEntered reports whether a ticket of the order that has not ended has entered.
 func (o orderView) HasEntered() bool {
-	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Refunded })
+	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Ended })
 }

@@ -53,8 +53,9 @@ func init() {
 		for _, day := range days {
 			change += fmt.Sprintf(" “%s” starts on %s.", day.Name, eventinfo.Date(day.Starts.UnixMs, &c.Event.Spec, locale.English))
 		}
-		change += saleAfterPostponement(c.Event.Spec, to.command(c.Event, false), c.now())
-		return c.announcement(holdfast.NotificationPostponed, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
+		cmd := to.command(c.Event, false)
+		change += saleAfterPostponement(c.Event.Spec, cmd, c.now())
+		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Days = days
 			d := &s.Details
 			if to.Starts.UnixMilli() != d.Starts.UnixMs {
@@ -65,32 +66,50 @@ func init() {
 				UnixMs: holdfast.WallMs(to.Starts),
 			}
 			d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
-			o.ReturnUntil = to.RefundUntil
-			for i := range o.Tickets { // the shard allows returns only after the change
-				if !o.ReturnUntil.IsZero() && o.SaleKind == holdfast.SoldByPayment {
-					o.Tickets[i].Actions |= holdfast.MayReturn
-				}
-			}
-		})
+			return c.setReturnsAfter(cmd, o)
+		}
+		return c.announcement(holdfast.NotificationPostponed, change, in.Text, pretend)
 	})
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
 		venue := c.newVenue(in)
 		change := "New venue: " + eventinfo.Place(venue) + "."
-		return c.announcement(holdfast.NotificationVenueChanged, change, "",
-			func(s *eventspec.Spec, _ *holdfast.Order) { s.Details.Venue = venue })
+		pretend := func(s *eventspec.Spec, _ *holdfast.Order) error {
+			s.Details.Venue = venue
+			return nil
+		}
+		return c.announcement(holdfast.NotificationVenueChanged, change, "", pretend)
 	})
 	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
 		const change = "The sale closes permanently, and every order is refunded, including fees."
-		return c.announcement(holdfast.NotificationEventCancelled, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
+		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Status = eventspec.StatusCancelled
 			o.Ledger.Owed = o.Ledger.Owed + o.RemainingMinor
 			for i, t := range o.Tickets {
-				if !t.Refunded {
+				if !t.Ended {
 					o.Tickets[i].Status = holdfast.TicketEventCancelled
 				}
 			}
-		})
+			return nil
+		}
+		return c.announcement(holdfast.NotificationEventCancelled, change, in.Text, pretend)
 	})
+}
+
+// setReturnsAfter asks the shard what the buyer could return after a postponement, and writes that into o.
+func (c *Call) setReturnsAfter(postponement *command.PostponeEvent, o *holdfast.Order) error {
+	returns, err := conn.Ask(c, c.Client, c.Event.EventRef, query.PostponementPreview,
+		query.PostponementRequest{Order: o.ID, Postponement: *postponement, NowMs: c.now().UnixMilli()})
+	if err != nil {
+		return err
+	}
+	o.ReturnUntil = holdfast.WallTime(returns.UntilMs)
+	for i := range o.Tickets {
+		o.Tickets[i].Actions &^= holdfast.MayReturn
+	}
+	for _, number := range returns.Tickets {
+		o.Tickets[number-1].Actions |= holdfast.MayReturn
+	}
+	return nil
 }
 
 func (c *Call) newVenue(in *organizer.VenueChange) eventspec.Venue {
@@ -104,7 +123,7 @@ func (c *Call) newVenue(in *organizer.VenueChange) eventspec.Venue {
 // announcement asks the shard whom a change would concern, and writes the email for one of them. pretend makes the change
 // in copies of the event and of that order. typed are the organizer's own words.
 func (c *Call) announcement(reason holdfast.NotificationReason, change, typed string,
-	pretend func(*eventspec.Spec, *holdfast.Order)) (out organizer.Announcement, _ error) {
+	pretend func(*eventspec.Spec, *holdfast.Order) error) (out organizer.Announcement, _ error) {
 	text, err := ownWords(typed)
 	if err != nil {
 		return out, err
@@ -123,7 +142,9 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change, typed st
 		return out, err
 	}
 	spec := c.Event.Spec
-	pretend(&spec, &o)
+	if err := pretend(&spec, &o); err != nil {
+		return out, err
+	}
 	err = c.previewEmail(&out, o, spec, reason, mail.Words{Text: text})
 	return out, err
 }

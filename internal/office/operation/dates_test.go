@@ -148,3 +148,15 @@ func TestACancelledDateCountsTheRefundOfATicketThatWasExchangedForIt(t *testing.
 		t.Errorf("June has paid back %d, want 2000", got)
 	}
 }
+
+func TestThePreviewOfACancellationLeavesAnExchangedTicketExchanged(t *testing.T) {
+	s := newShopWithTwoDates(t)
+	may := organizer.EventAction{Event: "may"}
+	sold := do(s, organizer.Sell, organizer.SellRequest{EventAction: may, Selection: organizer.Selection{Best: 3},
+		By: "cash", Name: "Ann", Email: "ann@example.org"})
+	do(s, organizer.ChangeOrder, organizer.ChangeRequest{Date: "june", Tickets: []string{"2"},
+		OrderAction: organizer.OrderAction{Event: "may", Order: sold.Code}, Selection: organizer.Selection{Best: 1}})
+	text := do(s, organizer.PreviewCancellation, organizer.Cancellation{EventAction: may}).Text
+	s.equal("cancelled tickets", strings.Count(text, "(cancelled)"), "2")
+	s.equal("exchanged tickets", strings.Count(text, "(exchanged)"), "1")
+}

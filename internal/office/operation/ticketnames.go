@@ -11,16 +11,14 @@ import (
 
 // This file finds the tickets of an order that a request names, by their seats or their numbers.
 
-// seatsNamed converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast
+// seatsNamed converts seat names to the seats of open tickets in order o. A seat is named in any form that holdfast
 // prints. Standing tickets and add-ons such as parking have no numbers. For those, the name of the section or add-on
 // selects any such unit in the order, but is refused if that would choose between price types.
 func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]holdfast.SeatIndex, error) {
 	layout := c.Event.Layout
 	var untyped []holdfast.Ticket // chosen by a name without a price type
 	seats, err := c.findSeats(field, names, func(unit holdfast.SeatIndex, priceType string) bool {
-		i := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool {
-			return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketExchanged
-		})
+		i := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Ended })
 		if i >= 0 && priceType == "" {
 			untyped = append(untyped, o.Tickets[i])
 		}
@@ -32,7 +30,7 @@ func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]ho
 	for _, chosen := range untyped {
 		place := layout.Label(chosen.Seat)
 		for _, t := range o.Tickets {
-			if !t.Refunded && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) &&
+			if !t.Ended && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) &&
 				layout.Label(t.Seat) == place {
 				return nil, invalidOrder(field, "%q fits both %q and %q; give one of these names", place,
 					place+" ("+layout.PriceType(chosen.Type)+")", place+" ("+layout.PriceType(t.Type)+")")
@@ -53,7 +51,7 @@ func seatsOfTickets(o *holdfast.Order, names []string) (seats []holdfast.SeatInd
 		case t.Status == holdfast.TicketExchanged:
 			return nil, invalidOrder("ticket",
 				"ticket %s was exchanged: use its new order; nothing was changed", name)
-		case t.Refunded, t.SeatReturned && t.Status != holdfast.TicketReturned:
+		case t.Ended:
 			return nil, invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}
 		seats = append(seats, t.Seat)

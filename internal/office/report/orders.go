@@ -257,8 +257,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		var tiers []string
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			hasEnded := t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketExchanged
-			if hasEnded || t.SeatReturned {
+			if t.Ended || t.SeatReturned {
 				continue
 			}
 			seats = append(seats, t.Seat)

@@ -74,6 +74,9 @@ var (
 	ReturnPreview = define[command.ReturnTicket, holdfast.Outcome]("return_preview", programs, 0)
 )
 
+// PostponementPreview says what the buyer of one order could return after a postponement.
+var PostponementPreview = define[PostponementRequest, Returns]("postponement_preview", role.Operator|role.Owner, 0)
+
 // The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.
 var (
 	Ledger        = define[PeriodRequest, Part[LedgerPart]]("ledger", accountants, OfOrganization|FromView|NeverStale)

@@ -376,3 +376,19 @@ type ChangeRequest struct {
 func (q *ChangeRequest) Validate() error {
 	return cmp.Or(q.Hold.Validate(), (&command.ChangeOrder{Method: q.Method}).Validate())
 }
+
+// PostponementRequest names an order, and a postponement of its event that is not made yet.
+type PostponementRequest struct {
+	Order        holdfast.OrderID
+	Postponement command.PostponeEvent
+	NowMs        int64 // counts if it is later than the shard's wall clock, which stands still while the shard is idle
+}
+
+// Validate checks the request as the command would be.
+func (q *PostponementRequest) Validate() error { return q.Postponement.Validate() }
+
+// Returns says what the buyer of an order can return because of a postponement.
+type Returns struct {
+	Tickets []holdfast.TicketNumber `cbor:",omitempty"` // those with holdfast.MayReturn
+	UntilMs int64                   `cbor:",omitzero"`  // holdfast.Order.ReturnUntil, in Unix milliseconds
+}

@@ -279,6 +279,8 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 	case *query.ChangeRequest:
 		q.Hold = command.StaffHold{Change: command.OrderChange{Order: t.order, Tickets: []holdfast.TicketNumber{1}},
 			Selections: []command.SeatSelection{{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
+	case *query.PostponementRequest:
+		q.Postponement.Starts.UnixMs = 1
 	case *holdfast.EventFilter:
 		q.After = 0 // a cursor, which would skip the tenant's only event
 	case *query.VenueRequest:

@@ -154,13 +154,17 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 // returnUntilMs returns until when the order can be returned because of a postponement, or 0.
 func (h *modelHold) returnUntilMs() (until int64) {
 	e := h.event
-	payment := h.order.payment
 	for _, p := range e.postponements {
-		if slices.Index(e.orders, h) < p.orders || payment != nil && payment.startedMs < p.atMs {
+		if h.isBoughtBefore(p) {
 			until = max(until, p.untilMs)
 		}
 	}
 	return min(until, e.spec.Details.Starts.UnixMs)
+}
+
+func (h *modelHold) isBoughtBefore(p modelPostponement) bool {
+	payment := h.order.payment
+	return slices.Index(h.event.orders, h) < p.orders || payment != nil && payment.startedMs < p.atMs
 }
 
 func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outcome {

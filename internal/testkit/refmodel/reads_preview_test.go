@@ -117,6 +117,49 @@ func (r *reader) compareReturnPreview(e *modelEvent) {
 	}
 }
 
+// returnsAfter returns what the buyer could return if the event were postponed at nowMs.
+func (h *modelHold) returnsAfter(c *command.PostponeEvent, nowMs int64) (v query.Returns) {
+	e := h.event
+	startsMs := c.Starts.UnixMs
+	if days := c.ApplyTo(e.spec.Days); len(days) > 0 {
+		startsMs = days[0].Starts.UnixMs
+	}
+	sameStart := startsMs == e.spec.Details.Starts.UnixMs
+	if n := len(e.postponements); !sameStart || n == 0 || h.isBoughtBefore(e.postponements[n-1]) {
+		v.UntilMs = c.RefundUntilMs
+	}
+	for _, p := range filter(e.postponements, h.isBoughtBefore) {
+		if p.untilMs > nowMs {
+			v.UntilMs = max(v.UntilMs, p.untilMs)
+		}
+	}
+	v.UntilMs = min(v.UntilMs, startsMs)
+	if nowMs >= v.UntilMs || !h.refundsOnline() || h.refundsWait() {
+		return v
+	}
+	guestsGoHome := !sameStart && cmp.Or(c.Doors.UnixMs, c.Starts.UnixMs) > nowMs+dayMs/4
+	v.Tickets = numbersOf(filter(h.order.openTickets(), func(t *modelTicket) bool {
+		return t.Holder.IsZero() && (guestsGoHome || !t.isUsed())
+	}))
+	return v
+}
+
+func (r *reader) comparePostponementPreview(e *modelEvent) {
+	if !r.hasAllDates(e) {
+		return
+	}
+	for _, id := range r.someOrders(e) {
+		c := r.d.postponeEvent(r.dice, command.Header{}, e).(*command.PostponeEvent)
+		q := query.PostponementRequest{Order: id, Postponement: *c,
+			NowMs: r.model.wallMs + one[int64](r.dice, "the caller's clock", -500, 0, 500, dayMs*3/4)}
+		if h := r.model.findOrder(e, id); h != nil {
+			wantAnswer(r, e.id, query.PostponementPreview, q, h.returnsAfter(c, max(q.NowMs, r.model.wallMs)))
+		} else {
+			wantError(r, e.id, query.PostponementPreview, q, holdfast.NotFound)
+		}
+	}
+}
+
 // changeView returns what the change of a hold would cost. Only staff can waive the difference, or name a method.
 func (m *model) changeView(h *modelHold, waive bool, method holdfast.PaymentMethod) holdfast.ChangeQuote {
 	c := h.change

@@ -65,6 +65,8 @@ var reportTwins = map[*query.Row]eventTwin{
 	query.WishChoices.Row:   (*reader).compareWishChoices,
 	query.Affected.Row:      (*reader).compareAffected,
 
+	query.PostponementPreview.Row: (*reader).comparePostponementPreview,
+
 	query.Statement.Row:     (*reader).compareStatement,
 	query.Sales.Row:         (*reader).compareSales,
 	query.CashReport.Row:    (*reader).compareCashReport,

@@ -222,6 +222,7 @@ func (m *model) orderView(h *modelHold) holdfast.Order {
 	}
 	for i, t := range o.tickets {
 		v.Tickets[i].Status = h.statusOf(t)
+		v.Tickets[i].Ended = !slices.Contains(o.openTickets(), t)
 	}
 	for _, x := range o.transfers {
 		v.Transfers = append(v.Transfers, *x)

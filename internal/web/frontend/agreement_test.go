@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +14,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -37,6 +40,8 @@ type history struct {
 	latest map[string]organizer.Order // from the newest webhook of each order
 	steps  int
 	isOver bool // a date is cancelled
+
+	calendar map[string]bool // by UID: whether the buyer's calendar shows the entry, after all emails so far
 }
 
 // A historyStep does something to an order. It returns a refusal, or errSkipped, if it has changed nothing.
@@ -68,6 +73,8 @@ var historySteps = []historyStep{
 	{"disconnect, refund, reconnect", (*history).refundWithoutAccount, "refunded refund_failed", refundHooks + " refund_retried"},
 	{"dispute", (*history).dispute, "disputed dispute_won dispute_lost refunded",
 		"disputed dispute_won dispute_lost" + refundHooks},
+	{"a chargeback is reversed", (*history).reverseChargeback, "dispute_won refunded", "dispute_won" + refundHooks},
+	{"postpone twice", (*history).postponeTwice, "", "?"},
 	{"cancel the date", (*history).cancelDate, "event_cancelled refunded cancelled", "? event_cancelled cancelled" + refundHooks},
 }
 
@@ -103,6 +110,7 @@ func playHistory(t *testing.T, seed int) (played []string) {
 	random := rand.New(rand.NewPCG(uint64(seed), 67))
 	file := []string{webtest.TwoDatesFile, webtest.FestivalFile}[seed%2] + []string{webtest.WithFees, webtest.WithFees, webtest.WithoutFees}[seed%3]
 	h := &history{FullShop: webtest.NewFullShop(t, file), random: random, latest: map[string]organizer.Order{}}
+	h.calendar = map[string]bool{}
 	if channel := salesChannels[seed%len(salesChannels)]; channel == "online" {
 		h.buyer = webtest.NewBrowser(t)
 		h.orders = []string{h.Buy(h.buyer, 3, "ann@example.org")}
@@ -286,8 +294,12 @@ func (h *history) refundWithoutAccount(o *holdfast.Order) error {
 	return nil
 }
 
-// dispute opens a dispute, compares everything while it is open, and has the bank decide.
 func (h *history) dispute(o *holdfast.Order) error {
+	return h.disputeUntil(o, oneOf(h.random, sandbox.ActWinDispute, sandbox.ActWinDispute, sandbox.ActLoseDispute))
+}
+
+// disputeUntil opens a dispute, compares everything while it is open, and has the bank decide.
+func (h *history) disputeUntil(o *holdfast.Order, decision sandbox.Act) error {
 	if o.Ledger.Captured == o.Ledger.Refunded || h.hasFailedRefund() || slices.ContainsFunc(o.Entries, func(e holdfast.LedgerEntry) bool {
 		return e.Kind == holdfast.LedgerDisputeOpened
 	}) {
@@ -297,8 +309,50 @@ func (h *history) dispute(o *holdfast.Order) error {
 	for _, id := range h.orders {
 		h.compareOrder(new(h.Order(id)))
 	}
-	h.AtBank(o.ID.String(), oneOf(h.random, sandbox.ActWinDispute, sandbox.ActWinDispute, sandbox.ActLoseDispute))
+	h.AtBank(o.ID.String(), decision)
 	return nil
+}
+
+func (h *history) reverseChargeback(o *holdfast.Order) error {
+	if err := h.disputeUntil(o, sandbox.ActLoseDispute); err != nil {
+		return err
+	}
+	h.compareMessages(historyStep{name: "the chargeback", emails: "disputed dispute_lost refunded",
+		hooks: "dispute_lost disputed" + refundHooks})
+	h.AtBank(o.ID.String(), sandbox.ActWinDispute)
+	return nil
+}
+
+var returnParagraph = regexp.MustCompile(`(?s)If you cannot attend.*?\n\n`)
+
+// postponeTwice allows returns only the first time. Each preview must say about returns what the email then says.
+func (h *history) postponeTwice(o *holdfast.Order) error {
+	if h.isOver || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
+		return errSkipped
+	}
+	for _, refundUntil := range []string{"", organizer.NoReturns} {
+		starts := holdfast.WallTime(h.specOf(o).Details.Starts.UnixMs).AddDate(0, 0, 7)
+		in := organizer.Postponement{EventAction: organizer.EventAction{Event: o.Event.ID.String()},
+			Starts: starts.Format(time.RFC3339), RefundUntil: refundUntil, Confirm: true}
+		preview := webtest.StaffCall(h.FullShop, organizer.PreviewPostponement, in).Text
+		webtest.StaffCall(h.FullShop, organizer.PostponeEvent, in)
+		want := ""
+		for _, email := range h.compareMessages(historyStep{name: "postpone", emails: "postponed", hooks: "postponed"}) {
+			if strings.Contains(preview, h.Order(email.Hold.Order().String()).Code.String()) {
+				want = returnParagraph.FindString(email.Message.Text)
+			}
+		}
+		if got := returnParagraph.FindString(preview); got != want || want == "" {
+			h.T.Errorf("the preview of a postponement says %q, and the email %q", got, want)
+		}
+	}
+	return nil
+}
+
+func (h *history) specOf(o *holdfast.Order) *eventspec.Spec {
+	event, err := h.Cluster.Client.Event(h.T.Context(), o.Event)
+	must(h.T, err)
+	return &event.Spec
 }
 
 func (h *history) cancelDate(o *holdfast.Order) error {
@@ -316,8 +370,8 @@ func (h *history) cancelDate(o *holdfast.Order) error {
 	return nil
 }
 
-// compareMessages waits for the emails and webhooks of a step, and checks what they say.
-func (h *history) compareMessages(step historyStep) {
+// compareMessages waits for the emails and webhooks of a step, checks what they say, and returns the emails.
+func (h *history) compareMessages(step historyStep) []webtest.SentEmail {
 	t := h.T
 	emails, hooks := h.Settle()
 	allowed := strings.Fields(step.hooks)
@@ -355,6 +409,25 @@ func (h *history) compareMessages(step historyStep) {
 		if o.InvoiceOpen && !strings.Contains(text, "Please pay "+webtest.Euros(o.Balance.DueMinor)) {
 			t.Errorf("%s: %d is due, and the email says:\n%s", step.name, o.Balance.DueMinor, text)
 		}
+		for _, entry := range calendarEntry.FindAllStringSubmatch(string(email.Calendar), -1) {
+			h.calendar[entry[1]] = !strings.Contains(entry[0], "STATUS:CANCELLED")
+		}
+	}
+	return emails
+}
+
+var calendarEntry = regexp.MustCompile(`(?s)UID:(.*?)@.*?END:VEVENT`)
+
+// compareCalendar checks that the buyer's calendar shows each day for which the order has a valid ticket.
+func (h *history) compareCalendar(o *holdfast.Order) {
+	spec := h.specOf(o)
+	for _, t := range o.Tickets {
+		for _, entry := range eventinfo.CalendarEntries(eventinfo.OnDays(spec, t.Days)) {
+			if t.Valid() && !t.AddOn && !h.calendar[entry.UID()] {
+				h.T.Errorf("ticket %d of %s is valid for %s, and the calendar has %v",
+					t.Number, o.Code, entry.UID(), h.calendar)
+			}
+		}
 	}
 }
 
@@ -381,6 +454,7 @@ func (h *history) compareAll() {
 	for _, id := range h.orders {
 		o := h.Order(id)
 		h.compareOrder(&o)
+		h.compareCalendar(&o)
 		if sent := h.latest[id]; sent.Balance != o.Balance || sent.Status != o.Status.String() {
 			t.Errorf("the last webhook of %s has %s %+v, want %s %+v", o.Code, sent.Status, sent.Balance, o.Status, o.Balance)
 		}
@@ -499,7 +573,13 @@ func (h *history) compareOrder(o *holdfast.Order) {
 func (h *history) compareReport(o *holdfast.Order) {
 	b := o.Balance
 	row := h.ReportRow(o)
-	want := map[string]any{"state": o.Status.String()}
+	tickets := 0
+	for _, t := range o.Tickets {
+		if !t.AddOn && (t.Valid() || t.Status == holdfast.TicketDisputed) {
+			tickets++
+		}
+	}
+	want := map[string]any{"state": o.Status.String(), "tickets": strconv.Itoa(tickets)}
 	if len(o.Payments) > 0 && o.SaleKind != holdfast.SoldByInvoice {
 		want["sold_by"] = map[holdfast.PaymentMethod]string{holdfast.InCash: "cash", holdfast.ByCard: "card",
 			holdfast.ByBankTransfer: "invoice", holdfast.Online: "payment"}[o.Payments[len(o.Payments)-1].Method]
