@@ -21,7 +21,7 @@ func TestStandingTicketsAreToldApartByPriceType(t *testing.T) {
 	for i := range o.Tickets {
 		o.Tickets[i].Seat = holdfast.SeatIndex(4 + i)
 	}
-	o.Tickets[0].Refunded = true
+	o.Tickets[0].Ended = true
 	o.Tickets[2].Type = 1
 	for name, want := range map[string]string{
 		"floor":             `fits both "Floor (adult)" and "Floor (child)"`,
