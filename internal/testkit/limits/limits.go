@@ -78,7 +78,6 @@ type Status string
 const (
 	Reached Status = "reached" // the limit took effect in the short form of a package's tests
 	Excused Status = "excused" // no test can reach the limit, or the probes cannot see it
-	Open    Status = "open"    // a test is missing
 )
 
 // ReadRecord reads RecordFile. The working directory must be that of the module.
@@ -93,7 +92,7 @@ func ReadRecord() (Record, error) {
 		status, detail, _ := strings.Cut(rest, " ")
 		entry := Entry{Status(status), detail}
 		if _, isRepeated := record[name]; isRepeated || !entry.isValid() {
-			return nil, fmt.Errorf("%s: %q: want each limit once, as `reached FOLDER`, `excused REASON` or `open`",
+			return nil, fmt.Errorf("%s: %q: want each limit once, as `reached FOLDER` or `excused REASON`",
 				RecordFile, line)
 		}
 		record[name] = entry
@@ -102,27 +101,14 @@ func ReadRecord() (Record, error) {
 }
 
 func (e Entry) isValid() bool {
-	if e.Detail == "" {
-		return e.Status == Open
-	}
-	return e.Status == Reached || e.Status == Excused
+	return e.Detail != "" && (e.Status == Reached || e.Status == Excused)
 }
 
 // Write replaces RecordFile.
 func (r Record) Write() error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(r)) {
-		fmt.Fprintln(&text, strings.TrimSpace(fmt.Sprint(name, " ", r[name].Status, " ", r[name].Detail)))
+		fmt.Fprintln(&text, name, r[name].Status, r[name].Detail)
 	}
 	return os.WriteFile(RecordFile, []byte(text.String()), 0o644)
-}
-
-// Count returns the number of limits with a status.
-func (r Record) Count(status Status) (count int) {
-	for _, entry := range r {
-		if entry.Status == status {
-			count++
-		}
-	}
-	return count
 }

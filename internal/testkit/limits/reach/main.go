@@ -198,7 +198,7 @@ func (f *flow) identify(s site, bound float64, callers []string) []string {
 // reached, if isComplete says that all of them have run.
 func update(record limits.Record, reached map[string][]string, ran []string, isComplete bool) (lost error) {
 	for _, limit := range slices.Sorted(maps.Keys(reached)) {
-		entry, isRecorded := record[limit]
+		entry := record[limit]
 		folders := reached[limit]
 		isRefuted := isComplete && slices.Contains(ran, entry.Detail) && !slices.Contains(folders, entry.Detail)
 		switch {
@@ -207,9 +207,7 @@ func update(record limits.Record, reached map[string][]string, ran []string, isC
 			record[limit] = limits.Entry{Status: limits.Reached, Detail: nearest(limit, folders)}
 		case isRefuted:
 			lost = errors.Join(lost, fmt.Errorf("the tests of %s no longer reach %s", entry.Detail, limit))
-			fallthrough
-		case !isRecorded:
-			record[limit] = limits.Entry{Status: limits.Open}
+			delete(record, limit)
 		}
 	}
 	return lost
