@@ -85,7 +85,8 @@ func TestOfflineVerdictsEqualOnlineVerdicts(t *testing.T) {
 		scans = append(scans, s.Scans...)
 	}
 	for verdict := range VerdictTexts {
-		if !slices.ContainsFunc(scans, func(s offlineScan) bool { return s.online == verdict.String() }) {
+		isReached := slices.ContainsFunc(scans, func(s offlineScan) bool { return s.online == verdict.String() })
+		if !isReached && !testing.Short() {
 			t.Errorf("no scan got the verdict %s", verdict)
 		}
 	}

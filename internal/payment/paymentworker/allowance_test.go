@@ -133,6 +133,9 @@ func (y *year) sell(orders int) {
 // half of Stripe's allowance of reads. A refund that is made at the provider, of a payment from five months ago, is found in
 // a busy month and in a quiet one.
 func TestAYearStaysWithinTheAllowanceOfReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("repeats the runs of the reconciler's other tests, so the race detector would see nothing new")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			ordersEach = 5

@@ -44,10 +44,19 @@ func Seed() uint64 {
 	return seed
 }
 
-// Seeds returns the seeds that a test plays: short of them, or long in a long run, counted from Seed.
+// Sample returns how many of its random runs a test makes: all, or a third with -short. The race detector runs with -short.
+// It needs each path once, and the same runs have been made without it. Call it from a test, after the flags are parsed.
+func Sample[N int | uint64](runs N) N {
+	if testing.Short() {
+		return (runs + 2) / 3
+	}
+	return runs
+}
+
+// Seeds returns the seeds that a test plays: a Sample of short of them, or of long in a long run, counted from Seed.
 func Seeds(short, long uint64) []uint64 {
 	var seeds []uint64
-	for n := range Pick(short, long) {
+	for n := range Sample(Pick(short, long)) {
 		seeds = append(seeds, Seed()+n)
 	}
 	return seeds

@@ -22,7 +22,7 @@ func Check(t *testing.T, sequences, stepsMean int, play func(*rapid.T)) {
 	t.Helper()
 	for name, value := range map[string]any{
 		"rapid.seed":       1 + soak.Seed(), // rapid takes 0 as a request for a random seed
-		"rapid.checks":     sequences,
+		"rapid.checks":     soak.Sample(sequences),
 		"rapid.steps":      stepsMean,
 		"rapid.shrinktime": "5s",
 		"rapid.nofailfile": true,

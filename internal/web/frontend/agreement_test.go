@@ -99,8 +99,9 @@ func TestEverythingAgreesAboutAnOrder(t *testing.T) {
 			})
 		}
 	})
+	hasPlayedAll := ran == len(seeds) && !testing.Short()
 	for _, step := range historySteps {
-		if ran == len(seeds) && played[step.name] == 0 {
+		if hasPlayedAll && played[step.name] == 0 {
 			t.Errorf("no history has played the step %q: %v", step.name, played)
 		}
 	}
