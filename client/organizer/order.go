@@ -153,6 +153,7 @@ type Ticket struct {
 type OrderTicket struct {
 	Ticket
 	Refunded    bool `json:"refunded,omitempty"`
+	Ended       bool `json:"ended,omitempty"`       // refunded, exchanged, or cancelled with its order
 	Transferred bool `json:"transferred,omitempty"` // a friend of the buyer holds it
 	// HolderName and HolderEmail are those of that friend. Webhooks, searches and paged lists lack them.
 	HolderName  string  `json:"holder_name,omitempty"`

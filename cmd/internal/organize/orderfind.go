@@ -170,13 +170,13 @@ func drawOrders(w io.Writer, orders []organizer.Order) {
 	console.Row(w, "ORDER", "STATE", "AMOUNT", "SEATS", "SOLD AT", "CODE", "PAYMENT", "NAME")
 	for _, o := range orders {
 		state := strings.ReplaceAll(o.Status, "_", " ")
-		unrefunded := 0
+		open := 0
 		for _, t := range o.Tickets {
-			if !t.Refunded {
-				unrefunded++
+			if !t.Ended {
+				open++
 			}
 		}
-		console.Row(w, o.Order, state, console.Money(o.Amount), unrefunded, o.SoldAt, o.Code, o.Payment, o.Name)
+		console.Row(w, o.Order, state, console.Money(o.Amount), open, o.SoldAt, o.Code, o.Payment, o.Name)
 	}
 }
 

@@ -70,6 +70,7 @@ func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Pers
 		all[i] = organizer.OrderTicket{
 			Ticket:      Ticket(o, t, spec, layout),
 			Refunded:    t.Refunded,
+			Ended:       t.Ended,
 			Transferred: !t.Holder.IsZero(),
 			HolderName:  holders[t.Holder].Name,
 			HolderEmail: holders[t.Holder].Email.String(),

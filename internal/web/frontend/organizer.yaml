@@ -3229,6 +3229,7 @@ components:
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
         refunded: {type: boolean}
+        ended: {type: boolean, description: 'refunded, exchanged, or cancelled with its order'}
         transferred: {type: boolean, description: a friend of the buyer holds it}
         holder_name: {type: string, description: 'holder_name and holder_email are those of that friend. Webhooks, searches and paged lists lack them.'}
         holder_email: {type: string}

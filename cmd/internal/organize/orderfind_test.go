@@ -1,0 +1,18 @@
+package organize
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+)
+
+func TestAListOfOrdersCountsNoSeatThatWasRefundedOrExchanged(t *testing.T) {
+	tickets := []organizer.OrderTicket{{}, {Ended: true}, {Ended: true, Refunded: true}, {Transferred: true}}
+	var out strings.Builder
+	drawOrders(&out, []organizer.Order{{Tickets: tickets}})
+	_, row, _ := strings.Cut(out.String(), "\n")
+	if seats := strings.Split(row, "\t")[3]; seats != "2" {
+		t.Errorf("%s seats, want 2:\n%s", seats, &out)
+	}
+}
