@@ -133,8 +133,11 @@ type seatMap struct {
 }
 
 // take applies a message from a watch to the seat map. It checks that every seat then has the expected state for the
-// message's revision of the event.
+// message's revision of the event, and that the message has the state of the sale.
 func (m *seatMap) take(c holdfast.Changes) {
+	if c.Sale != holdfast.SaleOpen || c.Queue != nil {
+		m.event.t.Errorf("revision %d has the sale %v and the queue %v, want open and none", c.Revision, c.Sale, c.Queue)
+	}
 	if c.Revision < m.revision {
 		m.event.t.Errorf("the watcher was sent revision %d after %d", c.Revision, m.revision)
 	}
@@ -237,7 +240,7 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 			for {
 				changes, err, _ := next()
 				must(t, err)
-				if changes.Full || len(changes.Seats) > 0 {
+				if changes.Full || len(changes.Seats) > 0 || from > e.last() {
 					return changes
 				}
 			}
@@ -259,5 +262,6 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 		check(before+1, true)
 		check(installed+1, false)
 		check(installed+2, false)
+		check(e.last()+1, false) // nothing was missed, so the first message is a heartbeat
 	})
 }
