@@ -3,6 +3,7 @@ package eventfile
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
@@ -18,6 +19,11 @@ dates:
   - {starts: 2027-03-12 19:30, name: premiere, allocations: [{name: Press, seats: [{section: Stalls, rows: B}]}]}
   - {starts: 2027-03-13 19:30, doors: 2027-03-13 19:00}
   - {starts: 2027-03-14 15:00, venue: {name: Park}}
+  - doors: 2027-03-20 18:15
+    starts: 2027-03-20 19:00
+    ends: 2027-03-20 22:10
+    venue: {name: Pier, time_zone: America/New_York}
+  - {starts: 2027-03-29 20:00, ends: 2027-03-29 23:05}
 `
 
 func TestAShowsFileHasAnEventForEachDate(t *testing.T) {
@@ -28,12 +34,17 @@ func TestAShowsFileHasAnEventForEachDate(t *testing.T) {
 	dates := f.Events()
 	var got []string
 	for _, s := range dates {
-		got = append(got,
-			s.Name+" "+s.ShowName()+" "+s.Details.Venue.Name+" "+strings.Repeat("+", len(s.Allocations[0].Spans)))
+		got = append(got, strings.Join([]string{s.Name, s.ShowName(), s.Details.Venue.Name,
+			strings.Repeat("+", len(s.Allocations[0].Spans)), s.TimeZone.Name,
+			inUTC(s.Details.Doors), inUTC(s.Details.Starts), inUTC(s.Details.Ends)}, " "))
 	}
-	want := "premiere hamlet Hall ++, hamlet-2027-03-13-1930 hamlet Hall +, hamlet-2027-03-14-1500 hamlet Park +"
-	if strings.Join(got, ", ") != want {
-		t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)
+	want := `premiere hamlet Hall ++ Europe/Berlin - 03-12T18:30 -
+hamlet-2027-03-13-1930 hamlet Hall + Europe/Berlin 03-13T18:00 03-13T18:30 -
+hamlet-2027-03-14-1500 hamlet Park + Europe/Berlin - 03-14T14:00 -
+hamlet-2027-03-20-1900 hamlet Pier + America/New_York 03-20T22:15 03-20T23:00 03-21T02:10
+hamlet-2027-03-29-2000 hamlet Hall + Europe/Berlin - 03-29T18:00 03-29T21:05`
+	if strings.Join(got, "\n") != want {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), want)
 	}
 
 	text, err := new(FileOf(f.Show())).Format()
@@ -43,6 +54,13 @@ func TestAShowsFileHasAnEventForEachDate(t *testing.T) {
 	if f, err = Parse("export", text); err != nil || !eventspec.Equal(f.Events(), dates) {
 		t.Errorf("the export describes other events (%v):\n%s", err, text)
 	}
+}
+
+func inUTC(at eventspec.LocalTime) string {
+	if !at.IsSet() {
+		return "-"
+	}
+	return time.UnixMilli(at.UnixMs).UTC().Format("01-02T15:04")
 }
 
 func TestMistakesOfDatesAreAtTheirFields(t *testing.T) {
