@@ -129,7 +129,12 @@ func TestDamagedManifestHarmsNoOtherBackup(t *testing.T) {
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
-	old := []string{"backups/20200101T000000Z/manifest.json", "backups/20200101T000000Z/shard-0.age"}
+	old := []string{
+		"backups/20200101T000000Z/manifest.json",
+		"backups/20200101T000000Z/shard-0.age",
+		"cold/20190101T000000Z/shared.age", // stored by an earlier backup, which is deleted
+		"cold/20200101T000000Z/own.age",
+	}
 	for _, name := range old {
 		must(t, to.Put(t.Context(), name, strings.NewReader("")))
 	}
@@ -143,8 +148,12 @@ func TestDamagedManifestHarmsNoOtherBackup(t *testing.T) {
 	if found, err := list(t, to).Find("", time.Time{}); err != nil || found.Name != m.Name {
 		t.Errorf("the latest backup: %s, %v, want %q", found.Name, err, m.Name)
 	}
-	if left, err := to.List(t.Context(), "backups/2020"); !slices.Equal(left, old) {
-		t.Errorf("left of the damaged backup: %q, %v, want %q", left, err, old)
+	left, err := to.List(t.Context(), "")
+	must(t, err)
+	for _, name := range old {
+		if !slices.Contains(left, name) {
+			t.Errorf("%s is deleted, although the damaged backup may need it", name)
+		}
 	}
 }
 
