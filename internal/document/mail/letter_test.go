@@ -87,6 +87,31 @@ func TestRefundEmailNamesWhatWasRefunded(t *testing.T) {
 	}
 }
 
+// An email waits for the provider or the bank, so the order may have another refund by then.
+func TestRefundEmailSaysWhetherItsOwnRefundKeptMoney(t *testing.T) {
+	const priceMinor = 4950
+	for _, amounts := range [][]int64{{priceMinor, 3000}, {3000, priceMinor}} {
+		s := newShop(t, anna)
+		for i, minor := range amounts {
+			must(t, conn.Of(s.client).Send(t.Context(), s.cause.Event, &command.Refund{Order: s.cause.Order,
+				Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(2 + i)},
+				Amount: holdfast.Money{AmountMinor: minor, Currency: "eur"}}))
+		}
+		receipts, box := s.keep(t)
+		for i, minor := range amounts {
+			s.cause.Effect++
+			s.cause.Reason = holdfast.NotificationRefunded
+			s.cause.Tickets = []holdfast.TicketNumber{holdfast.TicketNumber(1 + i)}
+			s.cause.Amount = holdfast.Money{AmountMinor: minor, Currency: "eur"}
+			must(t, receipts.Send(t.Context(), s.cause))
+			got := strings.Contains(box.Messages()[0].Text, "Part of your payment is not refunded")
+			if want := minor < priceMinor; got != want {
+				t.Errorf("refund %d of %v: the email says that money is kept: %t, want %t", i+1, amounts, got, want)
+			}
+		}
+	}
+}
+
 func TestALongTitleDoesNotStopAnEmail(t *testing.T) {
 	message, err := mail.Letter{Subject: strings.Repeat("ü", 300)}.To(anna)
 	must(t, err)

@@ -39,7 +39,7 @@ func (v *messageView) addRefund(data *messageData) {
 	}
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	v.addRefundNotes(data, data.refundsOfMessage())
-	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 && !data.InvoiceOpen {
+	if refundKeptMoney(data.Entries, data.about) && !data.InvoiceOpen {
 		add(tr.Text("Part of your payment is not refunded, for example fees, or the difference if a returned ticket was resold for less."))
 	}
 	if data.InvoiceOpen {
@@ -115,10 +115,14 @@ func refundedFor(entries []holdfast.LedgerEntry, ticket holdfast.TicketNumber) i
 	return 0
 }
 
-// latestRefundKeptMoney reports whether the organizer has kept a part of the tickets of an order's latest refund.
-func latestRefundKeptMoney(entries []holdfast.LedgerEntry) bool {
+// refundKeptMoney reports whether the organizer has kept a part of the money when it refunded these tickets. The order
+// may have later refunds by the time that the email is sent.
+func refundKeptMoney(entries []holdfast.LedgerEntry, tickets []holdfast.TicketNumber) bool {
+	isOfTickets := func(part holdfast.LedgerPart) bool {
+		return part.Kind == holdfast.PartTicket && slices.Contains(tickets, part.Ticket)
+	}
 	for _, entry := range slices.Backward(entries) {
-		if entry.Kind == holdfast.LedgerRefund {
+		if entry.Kind == holdfast.LedgerRefund && slices.ContainsFunc(entry.Parts, isOfTickets) {
 			return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
 				return (part.Kind == holdfast.PartKeptFees || part.Kind == holdfast.PartKeptPrice) && part.Amounts.Total() > 0
 			})
