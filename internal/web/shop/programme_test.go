@@ -3,9 +3,11 @@ package shop_test
 import (
 	"encoding/json"
 	"fmt"
+	"html"
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,6 +28,21 @@ func listed(a webtest.Response) (names []string) {
 		names = append(names, string(m[1]))
 	}
 	return names
+}
+
+// navigation returns the targets of a programme's links to months and pages, in their order. A star marks the current one.
+func navigation(a webtest.Response) (targets []string) {
+	link := regexp.MustCompile(`<a [^>]*href="([^"]*)"( aria-current)?`)
+	for _, nav := range regexp.MustCompile(`(?s)<nav [^>]*"(?:Months|Pages)".*?</nav>`).FindAllString(string(a.Body), -1) {
+		for _, m := range link.FindAllStringSubmatch(nav, -1) {
+			target := html.UnescapeString(m[1])
+			if m[2] != "" {
+				target += "*"
+			}
+			targets = append(targets, target)
+		}
+	}
+	return targets
 }
 
 func TestProgramme(t *testing.T) {
@@ -86,7 +103,19 @@ func TestProgramme(t *testing.T) {
 		}
 	}
 	b.Get(s, "/").WantText(`href="/?page=2"`, `href="/organizers/opera"`, fmt.Sprintf("June %d", year)).WantNoText("newcomer")
-	b.Get(s, "/?q=may").WantText(`href="/?page=2&amp;q=may"`)
+	// A link changes one part of the filter and keeps the others. Only a change of month goes back to the first page.
+	inYear := strings.NewReplacer("YEAR", fmt.Sprint(year)).Replace
+	for path, want := range map[string]string{
+		"/?q=may":                      "/?q=may* /?month=YEAR-05&q=may /?page=2&q=may",
+		"/?q=m&month=YEAR-06":          "/?q=m /?month=YEAR-05&q=m /?month=YEAR-06&q=m* /?month=YEAR-07&q=m",
+		"/?q=may&month=YEAR-05":        "/?q=may /?month=YEAR-05&q=may* /?month=YEAR-05&page=2&q=may",
+		"/?q=may&month=YEAR-05&page=9": "/?q=may /?month=YEAR-05&q=may* /?month=YEAR-05&q=may",
+		"/organizers/opera?q=ada+flu":  "/organizers/opera?q=ada+flu* /organizers/opera?month=YEAR-07&q=ada+flu",
+	} {
+		if got := strings.Join(navigation(b.Get(s, inYear(path))), " "); got != inYear(want) {
+			t.Errorf("%s links to %s, want %s", inYear(path), got, inYear(want))
+		}
+	}
 	b.Get(s, "/organizers/opera").WantText("2 more dates")
 	b.Get(s, "/organizers/newcomer").Want(http.StatusNotFound)
 	for _, query := range []string{"page=0", "page=x", "month=May"} {
