@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"image"
 	"image/png"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -285,11 +286,22 @@ func (g guest) buy(event, selection, card string) string {
 	return g.pay(g.api("POST /events/"+event+"/holds", "%s", selection).Hold().ID, "", card)
 }
 
-// submit sends the form of a page.
+// transfer gives a ticket to a friend, who accepts it.
+func (g guest) transfer(order string, ticket int, friend guest) {
+	g.Helper()
+	g.api(fmt.Sprintf("POST %s/tickets/%d/transfer", order, ticket), `{"email": %q}`, friend.email)
+	friend.api("POST "+order+"/accept"+g.emailed(friend.email, `/accept(\S+)`), `{"name": %q}`, friend.name)
+}
+
+// submit sends the form of a page, which must succeed.
 func (g guest) submit(page, action string, fields url.Values) {
 	g.Helper()
 	g.unwritten(func() { fields.Set("csrf", g.browser.Do("GET", siteURL+page, nil).Find(webtest.CSRFField)) })
-	g.step(g.name+" sends a form", func() { g.browser.Send(webtest.NewFormRequest(g, siteURL+action, fields)) })
+	g.step(g.name+" sends a form", func() {
+		if a := g.browser.Send(webtest.NewFormRequest(g, siteURL+action, fields)); a.Status >= http.StatusBadRequest {
+			g.Errorf("POST %s: got %d, want success", action, a.Status)
+		}
+	})
 }
 
 // staffView returns the order that has a path in the API for buyers.
@@ -352,8 +364,16 @@ func (t *transcript) buyOnline() {
 	carla.api("GET /orders/"+webtest.Below(link, "/tickets"), "")
 	carla.browser.Header.Set("Authorization", "Visitor "+strings.Repeat("c", 64))
 	carla.api("POST /orders/"+webtest.Below(link, "/verification"), `{"email": %q}`, carla.email)
+	carla.browser.Header.Del("Authorization")
 	bruno.api("POST "+order+"/tickets/3/return", "")
 	bruno.api("DELETE "+order+"/tickets/3/return", "")
+
+	// Carla then holds two tickets of his order, and Ada has one beside her own orders.
+	t.unwritten(func() {
+		bruno.transfer(order, 1, ada)
+		bruno.transfer(order, 3, carla)
+	})
+	carla.submit("/find", "/find", url.Values{"email": {carla.email}})
 	call(t.support, organizer.RecallTicket, organizer.RecallRequest{OrderAction: t.staffView(order), Ticket: 2})
 	ada.submit("/find", "/find", url.Values{"email": {ada.email}})
 
@@ -636,6 +656,34 @@ func (t *transcript) drawBallots(kim, lea guest, closes time.Time) {
 	call(t.promoter, organizer.Refund, organizer.RefundRequest{OrderAction: t.staffView(order), Tickets: []string{"2"}})
 }
 
+// playFestival gives each ticket of an order another fate on the first day: unused, refunded in part, refunded in full
+// after it has entered, and inside.
+func (t *transcript) playFestival() {
+	festival := on("lantern-days")
+	var order organizer.OrderAction
+	t.unwritten(func() {
+		order = actionOn(call(t.club, organizer.Sell, organizer.SellRequest{EventAction: festival, By: "cash",
+			Selection: organizer.Selection{General: 4, Section: "Weekend"}, Name: "Mei Sato", Email: "mei@example.net"}))
+	})
+	for _, ticket := range []string{order.Order + "-3", order.Order + "-4"} {
+		call(t.club, organizer.ScanTicket, organizer.ScanRequest{EventAction: festival, Ticket: ticket, Door: "Bridge"})
+	}
+	call(t.club, organizer.Refund,
+		organizer.RefundRequest{OrderAction: order, Tickets: []string{"2"}, AmountMinor: minor(7700)})
+	used := organizer.RefundRequest{OrderAction: order, Tickets: []string{"3"}, Reason: "organizer"}
+	refused(t.club, organizer.Refund, used)
+	used.EvenIfUsed = true
+	call(t.club, organizer.Refund, used)
+
+	call(t.club, organizer.GetDoorList, ref(festival.Event))
+	call(t.club, organizer.GetAttendance, ref(festival.Event))
+	call(t.club, organizer.GetOverview, ref(festival.Event))
+	for _, report := range []string{"sales", "orders", "tickets", "guests"} {
+		call(t.club, organizer.GetReport,
+			organizer.ReportRequest{EventRef: ref(festival.Event), Report: report, Format: "csv"})
+	}
+}
+
 func (t *transcript) closeTheDay() {
 	tonight := on(t.Tonight.Name)
 	guests := call(t.door, organizer.FindGuests,
@@ -653,9 +701,7 @@ func (t *transcript) closeTheDay() {
 	call(t.door, organizer.ListScans, organizer.ScansRequest{EventRef: ref(tonight.Event), Limit: 5})
 	call(t.door, organizer.GetAttendance, ref(tonight.Event))
 	call(t.owner, organizer.CloseSale, tonight)
-	call(t.club, organizer.GetDoorList, ref("lantern-days"))
-	call(t.club, organizer.GetAttendance, ref("lantern-days"))
-	call(t.club, organizer.GetOverview, ref("lantern-days"))
+	t.playFestival()
 
 	today := storyBegins.Format(time.DateOnly)
 	call(t.cashier, organizer.GetCashReport, organizer.CashReportRequest{Day: today})
