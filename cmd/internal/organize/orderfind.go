@@ -172,7 +172,7 @@ func drawOrders(w io.Writer, orders []organizer.Order) {
 		state := strings.ReplaceAll(o.Status, "_", " ")
 		open := 0
 		for _, t := range o.Tickets {
-			if !t.Ended {
+			if !t.Ended && !t.Seat.AddOn {
 				open++
 			}
 		}

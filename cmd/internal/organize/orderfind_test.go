@@ -7,8 +7,10 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 )
 
-func TestAListOfOrdersCountsNoSeatThatWasRefundedOrExchanged(t *testing.T) {
-	tickets := []organizer.OrderTicket{{}, {Ended: true}, {Ended: true, Refunded: true}, {Transferred: true}}
+func TestAListOfOrdersCountsOnlyTheSeatsThatTheyStillHave(t *testing.T) {
+	parking := organizer.OrderTicket{}
+	parking.Seat.AddOn = true
+	tickets := []organizer.OrderTicket{{}, parking, {Ended: true}, {Ended: true, Refunded: true}, {Transferred: true}}
 	var out strings.Builder
 	drawOrders(&out, []organizer.Order{{Tickets: tickets}})
 	_, row, _ := strings.Cut(out.String(), "\n")
