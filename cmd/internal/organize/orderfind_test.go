@@ -12,9 +12,10 @@ func TestAListOfOrdersCountsOnlyTheSeatsThatTheyStillHave(t *testing.T) {
 	parking.Seat.AddOn = true
 	tickets := []organizer.OrderTicket{{}, parking, {Ended: true}, {Ended: true, Refunded: true}, {Transferred: true}}
 	var out strings.Builder
-	drawOrders(&out, []organizer.Order{{Tickets: tickets}})
+	basics := organizer.OrderBasics{Order: "ord_1", Status: "partly_paid", SoldAt: "noon", Code: "K7M"}
+	drawOrders(&out, []organizer.Order{{OrderBasics: basics, Tickets: tickets, Payment: "pi_1", Name: "Ann"}})
 	_, row, _ := strings.Cut(out.String(), "\n")
-	if seats := strings.Split(row, "\t")[3]; seats != "2" {
-		t.Errorf("%s seats, want 2:\n%s", seats, &out)
+	if !strings.HasPrefix(row, "ord_1\tpartly paid\t") || !strings.HasSuffix(row, "\t2\tnoon\tK7M\tpi_1\tAnn\n") {
+		t.Errorf("got %q, want the order with 2 seats", row)
 	}
 }

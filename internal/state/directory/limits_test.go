@@ -93,11 +93,13 @@ func TestStaffCanSignOutWhenTheTableIsFull(t *testing.T) {
 		session := func(person, n int) organization.Session {
 			return organization.Session{Email: fmt.Sprintf("%05d@example.org", person), ID: [16]byte{1}, UntilMs: 1<<50 + int64(n)}
 		}
+		const oldest = 7 * endedPerPersonMax // its index
 		for n := range endedSessionsMax {
-			d.m.endedSessions = append(d.m.endedSessions, session(n/perPerson, n))
+			ends := (n + endedSessionsMax - oldest) % endedSessionsMax
+			d.m.endedSessions = append(d.m.endedSessions, session(n/perPerson, ends))
 		}
 		before := d.m.endedSessions
-		staff := []organization.Session{before[0], session(99_998, 0), session(99_999, 0)}
+		staff := []organization.Session{before[oldest], session(99_998, 0), session(99_999, 0)}
 		for _, s := range staff {
 			d.m.putUser(holdfast.User{Organization: "acme", Email: s.Email, Role: holdfast.RoleViewer}, "")
 			d.m.endSession(s)
@@ -107,7 +109,7 @@ func TestStaffCanSignOutWhenTheTableIsFull(t *testing.T) {
 			t.Errorf("%d entries for each person: the sessions %v have not ended", perPerson, valid)
 		}
 		revived := slices.DeleteFunc(slices.Clone(before), d.m.hasEnded)
-		if !slices.Equal(revived, before[1:1+wantRevived]) {
+		if !slices.Equal(revived, before[oldest+1:][:wantRevived]) {
 			t.Errorf("%d entries for each person: %v are dropped, want the %d oldest of people without a role",
 				perPerson, revived, wantRevived)
 		}
