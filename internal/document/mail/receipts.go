@@ -144,7 +144,8 @@ func (r *Receipts) bounceToken(n ordersummary.Notification, data *messageData) s
 func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
 	order, _ := data.Source()
-	if slices.Contains(reasonsWithInvoice, n.Reason) && receipt.IsInvoice(order.SaleKind, to) {
+	attachesInvoice := slices.Contains(reasonsWithInvoice, n.Reason) && receipt.IsInvoice(order.SaleKind, to)
+	if attachesInvoice || order.InvoiceOpen { // every email that shows the order says what is due
 		if data.documents, err = r.cfg.Orders.Receipts(ctx, n.Event, n.Order); err != nil {
 			return message, false, err
 		}
@@ -156,7 +157,7 @@ func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notificat
 	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
 		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to}, l)
 	}
-	if err == nil && len(data.documents) > 0 {
+	if err == nil && attachesInvoice && len(data.documents) > 0 {
 		var file receipt.File
 		file, err = r.cfg.Printer.Receipts(data.documents, "", to, l)
 		message.Invoice = file.Content
