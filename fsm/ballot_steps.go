@@ -194,7 +194,8 @@ func (m *Machine) sealedEvents(b *ballot) (dates []*event) {
 // inPhaseAt returns the event with the rules of the phase that it had at a time. The result must not be changed or kept.
 func (e *event) inPhaseAt(ms int64) *event {
 	phase := e.spec.PhaseAt(ms)
-	if phase == e.phaseIndex {
+	hasSameAllocations := slices.Equal(e.spec.AllocationsAt(ms), e.units.SoldAs())
+	if phase == e.phaseIndex && hasSameAllocations {
 		return e
 	}
 	then := *e

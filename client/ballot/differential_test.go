@@ -48,6 +48,13 @@ func TestShardAndVerifierAgree(t *testing.T) {
 	t.Log(reached)
 }
 
+// These shows release an allocation when their ballot closes. Their winners get seats under the terms before that.
+func TestAllocationIsReleasedAtTheClose(t *testing.T) {
+	for _, seed := range []int{20270102001139, 20270102001582} {
+		newShow(t, seed, map[string]int{}).run()
+	}
+}
+
 // A show is one random ballot.
 type show struct {
 	*shard
