@@ -47,29 +47,20 @@ type asset struct {
 // imports matches the import statements of our scripts, in the two forms that they use.
 var imports = regexp.MustCompile(`(from|import) '\./([a-z]+\.js)'`)
 
-var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?| // [^'"` + "`" + `\n]*$`)
-
-// shrink strips indentation, comments and some spaces and line breaks from a script. This is safe because our scripts have no multi-line strings,
-// and a comment after code is stripped only if it has no quote, which might end a string.
-func shrink(script []byte) []byte {
-	script = commentsAndIndents.ReplaceAll(script, nil)
-	script = needlessBreaks.ReplaceAll(script, []byte("$1"))
-	return spacedOperators.ReplaceAll(script, []byte("$1"))
+// codeLines returns a script or a style sheet without its indentation, empty lines and lines of comment, which would
+// add 3 kB to each arrival. It changes nothing within a line. No string of the source may span lines.
+func codeLines(source string) string {
+	var code strings.Builder
+	for line := range strings.Lines(source) {
+		line = strings.TrimLeft(line, " ")
+		_, afterComment, _ := strings.Cut(line, "*/")
+		isComment := strings.HasPrefix(line, "//") || strings.HasPrefix(line, "/*") && afterComment == "\n"
+		if !isComment && line != "\n" {
+			code.WriteString(line)
+		}
+	}
+	return code.String()
 }
-
-// spacedOperators finds the spaces around operators that no text for buyers contains.
-var spacedOperators = regexp.MustCompile(` (=>|[=!]==|&&|\|\||\?\?|[-+<>]=) `)
-
-// needlessBreaks finds empty lines, and the line break after an opening brace, a comma or a semicolon where no comment is
-// left on the line.
-var needlessBreaks = regexp.MustCompile(`(?m)^\n|^([^/\n]*[{,;])\n`)
-
-// styleTokens matches a string of a style sheet, which is the first group, or else a comment or punctuation with the
-// white space that it does not need. A space before a colon can be part of a selector.
-var styleTokens = regexp.MustCompile(`("[^"]*"|'[^']*')|/\*(?s:.*?)\*/\s*|;?\s*(\})\s*|\s*([{;,])\s*|(:) `)
-
-// shrinkStyle strips comments and most white space from a style sheet.
-func shrinkStyle(sheet []byte) []byte { return styleTokens.ReplaceAll(sheet, []byte("$1$2$3$4")) }
 
 // bundledScript is served as one file with all that it imports, because every visitor of a waiting room loads it. It
 // has its own instance of live.js, so a page with it must load no other module.
@@ -104,18 +95,18 @@ func (a *assets) add(name string, depth int) error {
 		return err
 	}
 	mediaType := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8"}[path.Ext(name)]
-	source := raw
+	source := string(raw)
 	switch {
 	case name == bundledScript:
 		script, err := bundle(name, a.translatedScript)
 		if err != nil {
 			return err
 		}
-		raw = shrink([]byte(script))
+		raw = []byte(codeLines(script))
 	case path.Ext(name) == ".css":
-		raw = shrinkStyle(raw)
+		raw = []byte(codeLines(source))
 	case path.Ext(name) == ".js":
-		raw = shrink([]byte(a.locale.Script(string(raw))))
+		raw = []byte(codeLines(a.locale.Script(source)))
 		for _, m := range imports.FindAllSubmatch(raw, -1) {
 			if err := a.add(string(m[2]), depth+1); err != nil {
 				return err
@@ -133,7 +124,7 @@ func (a *assets) add(name string, depth int) error {
 	a.served[hashed] = asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
 	if tags, ok := inlineTags[name]; ok {
 		if path.Ext(name) == ".css" {
-			raw = append(shrinkStyle(notInline.ReplaceAll(source, nil)), a.suffix...)
+			raw = []byte(codeLines(notInline.ReplaceAllString(source, "")) + a.suffix)
 		}
 		a.inlineFiles[name], err = newInlineFile(name, tags, raw)
 	}
@@ -201,7 +192,7 @@ func (p *Pages) OfflineWorker() []byte { return offlineWorker() }
 
 var offlineWorker = sync.OnceValue(func() []byte {
 	script, _ := StaticFiles.ReadFile("static/offline.js") // it is compiled in
-	return shrink(script)
+	return []byte(codeLines(string(script)))
 })
 
 var assetAction = regexp.MustCompile(`\{\{asset "([^"]+)"\}\}`)

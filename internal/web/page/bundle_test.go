@@ -47,10 +47,3 @@ func TestBundleRefusesWhatItDoesNotUnderstand(t *testing.T) {
 		}
 	}
 }
-
-func TestShrinkStyleKeepsStringsAndSelectors(t *testing.T) {
-	got := shrinkStyle([]byte("/* It's a note. */\n.a :is(b, c) {\n  content: \"; /* , \"; margin: 0 calc(1px + 2px);\n}\n"))
-	if want := `.a :is(b,c){content:"; /* , ";margin:0 calc(1px + 2px)}`; string(got) != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}

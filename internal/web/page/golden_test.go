@@ -2,6 +2,7 @@ package page_test
 
 import (
 	"bytes"
+	"compress/gzip"
 	"flag"
 	"os"
 	"path/filepath"
@@ -73,6 +74,29 @@ func TestPagesInEveryState(t *testing.T) {
 			t.Errorf("%s belongs to no sample: delete it", file)
 		}
 	}
+}
+
+// pageBytesMax is the budget for the HTML of a sample, with gzip. TestBytesOfAnArrival in package frontend has that of
+// a self-contained page.
+const pageBytesMax = 5_000
+
+func TestCompressedSizeOfPages(t *testing.T) {
+	w := gzip.NewWriter(nil)
+	largest := 0
+	for _, l := range locale.All {
+		p := pages(t, page.Config{Locale: l})
+		for _, state := range sample.All() {
+			var compressed bytes.Buffer
+			w.Reset(&compressed)
+			_, _ = w.Write([]byte(render(t, p, state))) // writing to a buffer cannot fail
+			_ = w.Close()
+			largest = max(largest, compressed.Len())
+			if compressed.Len() > pageBytesMax {
+				t.Errorf("%s, %s: %d bytes, want at most %d", l.Tag, state.Name, compressed.Len(), pageBytesMax)
+			}
+		}
+	}
+	t.Logf("the largest page has %d bytes", largest)
 }
 
 func firstDifference(want, got string) string {

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"iter"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -152,36 +150,6 @@ func TestContrast(t *testing.T) {
 	}
 }
 
-// scriptBytesMax limits the size of the scripts that one page loads, as they are served, uncompressed.
-const scriptBytesMax = 48_000
-
-func TestScriptSize(t *testing.T) {
-	files, err := fs.Glob(StaticFiles, "static/*.js")
-	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
-	}
-	for _, file := range files {
-		// A page loads its own script, the timer's, the one for frames, and what those import.
-		total := 0
-		loaded := []string{"static/timer.js", "static/framed.js", file}
-		for i := 0; i < len(loaded); i++ {
-			raw, err := fs.ReadFile(StaticFiles, loaded[i])
-			if err != nil {
-				t.Fatal(err)
-			}
-			total += len(shrink(raw))
-			for _, m := range imports.FindAllSubmatch(raw, -1) {
-				if name := "static/" + string(m[2]); !slices.Contains(loaded, name) {
-					loaded = append(loaded, name)
-				}
-			}
-		}
-		if total >= scriptBytesMax {
-			t.Errorf("a page with %s loads %d bytes of scripts, the budget is %d", file, total, scriptBytesMax)
-		}
-	}
-}
-
 func fetch(t *testing.T, p *Pages, path, encoding string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, path, nil)
@@ -260,13 +228,12 @@ func TestFileOfAnotherBuild(t *testing.T) {
 // TestScriptImportsResolve checks that every file imported by a served script can be fetched.
 func TestScriptImportsResolve(t *testing.T) {
 	p := newPages(t, Config{})
-	imported := regexp.MustCompile(`(?:from|import) '\./([^']+)'`)
 	found := 0
 	for name, url := range allAssets(p) {
 		if !strings.HasSuffix(name, ".js") {
 			continue
 		}
-		for _, m := range imported.FindAllStringSubmatch(fetch(t, p, url, "").Body.String(), -1) {
+		for _, m := range servedImport.FindAllStringSubmatch(fetch(t, p, url, "").Body.String(), -1) {
 			found++
 			if code := fetch(t, p, staticPath+m[1], "").Code; code != 200 {
 				t.Errorf("%s imports %s: %d, want 200", name, m[1], code)
