@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // occupy keeps requests in flight until the test ends.
@@ -133,6 +134,7 @@ func TestAShedPageIsSmallAndRetriesByItself(t *testing.T) {
 	joiner.Get(s, "/e/evening/queue")
 	occupy(t, s, 70)
 	a := webtest.NewBrowser(t).Get(s, "/e/evening?lang=de").Want(429).WantText("stark besucht")
+	a.WantText("Lassen Sie diese Seite offen").WantNoText("noch einmal")
 	if a.Header.Get("Refresh") != "5" || a.Header.Get("Set-Cookie") != "" || len(a.Body) > 1000 {
 		t.Errorf("got %d bytes with %v; want at most 1,000, a refresh after 5 s, and no cookie", len(a.Body), a.Header)
 	}
@@ -140,6 +142,17 @@ func TestAShedPageIsSmallAndRetriesByItself(t *testing.T) {
 		t.Errorf("the page loads %d files, want none", len(files))
 	}
 	joiner.Do("POST", s.URL+"/e/evening/queue", url.Values{}).Want(429)
+}
+
+func TestAShedPageSaysWhenTheVisitorsNetworkIsTheCause(t *testing.T) {
+	s := webtest.NewCluster(t, webtest.QueuedSpec("evening")).Serve(func(c *frontend.Config) {
+		for i := range c.Rates() {
+			c.Rates()[i] = server.RateLimit{PerSecond: 0.001, Burst: 1}
+		}
+	})
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/e/evening")
+	b.Get(s, "/e/evening").Want(429).WantText("from your network", "Keep this page open").WantNoText("try again")
 }
 
 // A heldProbe ends a round for each value that it receives.

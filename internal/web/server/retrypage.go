@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/holdfast-db/holdfast/internal/web/errortext"
 )
 
 // This file answers a request that was shed. That must cost less than serving it, so the page is small, loads no other
@@ -45,8 +43,13 @@ func (s *Server) shed(r *Request, refusal error) {
 	h.Set("Refresh", h.Get("Retry-After"))
 	h.Set("Content-Security-Policy", retryPolicy+cmp.Or(strings.Join(r.errorAncestors(), " "), "'none'"))
 	l := r.Language()
+	// The error's own text asks the visitor to try again, but this page does that for them.
+	reason := l.Text("The shop is very busy.")
+	if body.Subcode == "too_many_requests" {
+		reason = l.Text("The shop is very busy with visitors from your network.")
+	}
 	text := fmt.Appendf(nil, retryPage, l.Tag, html.EscapeString(l.Text(errorTitles[status])), body.Code,
-		html.EscapeString(errortext.Of(l, status, body.Code, body.Subcode)),
+		html.EscapeString(reason),
 		html.EscapeString(l.Text("Keep this page open; it will continue automatically.")))
 	_ = r.Bytes(status, "text/html; charset=utf-8", text) // never fails
 }
