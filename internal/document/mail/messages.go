@@ -492,11 +492,16 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	case holdfast.NotificationPostponed:
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
 			date(data.Spec.Postponed.FromMs)))
-		if order, _ := data.Source(); order.AllowsAny(holdfast.MayReturn, time.Now()) {
+		order, _ := data.Source()
+		switch {
+		case !order.AllowsAny(holdfast.MayReturn, time.Now()):
+			add(tr.Text("If you cannot attend, please contact the organizer."))
+		case ordersummary.HasPaidForTickets(data.Balance):
 			add(tr.Text("If you cannot attend, you can return your tickets for a full refund until {time}.", "time",
 				date(data.ReturnUntil.UnixMilli())))
-		} else {
-			add(tr.Text("If you cannot attend, please contact the organizer."))
+		default:
+			add(tr.Text("If you cannot attend, you can return your tickets until {time}.", "time",
+				date(data.ReturnUntil.UnixMilli())))
 		}
 	case holdfast.NotificationEventCancelled:
 		if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {

@@ -292,3 +292,7 @@ func (n Notification) Hash(purpose string, size int) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:size])
 }
+
+// HasPaidForTickets reports whether the buyer would get money for returning the order's tickets. That is not so for a
+// free order, or for an invoice of which nothing is paid.
+func HasPaidForTickets(b holdfast.Balance) bool { return b.TotalMinor-b.KeptMinor > b.DueMinor }

@@ -85,6 +85,7 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 		v.PayAgainRemainingMs = h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = s.returnForm(p, link)
+	v.ReturnRefunds = ordersummary.HasPaidForTickets(order.Balance)
 	if v.Return != "" && !s.mayChange(p.Request, link) {
 		v.CannotVerify = !s.canEmailTickets()
 		if !v.CannotVerify {

@@ -458,6 +458,7 @@ type OrderView struct {
 	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
+	ReturnRefunds       bool // the buyer gets money for a return
 	// PayAgain is the target of the form that starts a new payment for an unpaid order. PayAgainRemainingMs is how long
 	// the buyer can still use it.
 	PayAgain            *Link
