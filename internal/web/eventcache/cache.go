@@ -202,24 +202,29 @@ func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 	ctx, cancel := context.WithTimeout(c.ctx, readTimeout)
 	defer cancel()
 	event, err := c.cfg.Client.Event(ctx, ref, client.AllowStale())
+	var watched *Event
 	if err == nil && c.isRarelyVisited(&event) {
 		l.event = Snapshot(event, c.cfg.Now())
 		c.cfg.Prepare(l.event)
+	} else if err == nil {
+		watched = c.watch(event)
+		watched.awaitSeats(ctx)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.loading, ref.Name)
-	if l.event != nil {
+	l.err = err
+	if watched == nil {
 		return
 	}
-	if err == nil && len(c.byName) >= c.cfg.EventsMax {
-		err = c.evictOldest()
+	if len(c.byName) >= c.cfg.EventsMax {
+		l.err = c.evictOldest()
 	}
-	if err != nil {
-		l.err = err
+	if l.err != nil {
+		watched.cancel()
 		return
 	}
-	l.event = c.watch(event)
+	l.event = watched
 	c.byName[event.Name] = l.event
 	c.byID[event.ID] = l.event
 }

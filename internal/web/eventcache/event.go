@@ -108,6 +108,8 @@ const (
 	leaderCheckInterval = 100 * time.Millisecond
 	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every node.
 	watchRetryPause = time.Second
+	// seatsTimeout is how long the first requests for an event wait for its seat states.
+	seatsTimeout = 500 * time.Millisecond
 	// staleMax is how long a node may go without hearing from its leader. After that, the frontend treats the node's
 	// updates as out of date.
 	staleMax = 1200 * time.Millisecond
@@ -181,6 +183,26 @@ func (e *Event) followChanges(ctx context.Context, c *client.Client, now func() 
 			e.apply(changes, now())
 		}
 		timing.Sleep(ctx, watchRetryPause)
+	}
+}
+
+// awaitSeats waits until the seat states have arrived, for at most seatsTimeout.
+func (e *Event) awaitSeats(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, seatsTimeout)
+	defer cancel()
+	for {
+		e.mu.RLock()
+		areKnown := e.seatStates != nil
+		changed := e.changed
+		e.mu.RUnlock()
+		if areKnown {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
 	}
 }
 
@@ -395,7 +417,8 @@ func (e *Event) wake() {
 	e.changed = make(chan struct{})
 }
 
-// recount recomputes the seat counts by section and tier. The caller must hold e.mu, unless e is still being created.
+// recount recomputes the seat counts by section and tier. Without seat states, it counts as if no seat were taken. The
+// caller must hold e.mu, unless e is still being created.
 func (e *Event) recount() {
 	s := e.settings.Load()
 	e.countsBySection = make([]holdfast.Counts, len(s.Spec.Sections))
@@ -403,7 +426,11 @@ func (e *Event) recount() {
 	e.takenByTier = make([]int, len(s.Spec.Tiers))
 	e.reservedByTier = make([]int, len(s.Spec.Tiers))
 	e.accessible = newAccessibleCounts(&s.Spec)
-	for seat, state := range e.seatStates {
+	states := e.seatStates
+	if states == nil {
+		states = slices.Repeat([]holdfast.SeatState{holdfast.Available}, len(s.geometry.section))
+	}
+	for seat, state := range states {
 		e.addToCounts(s.geometry, holdfast.SeatIndex(seat), state, 1)
 	}
 }

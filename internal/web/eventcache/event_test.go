@@ -1,6 +1,8 @@
 package eventcache
 
 import (
+	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,7 +18,15 @@ var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
 func testEvent(t *testing.T) *Event {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
-	ref := cluster.LoadEvent(eventspec.Spec{
+	event, err := cluster.Client().Event(t.Context(), loadTestEvent(cluster))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newEvent(event, time.Hour, noon)
+}
+
+func loadTestEvent(cluster *testcluster.Cluster) holdfast.EventRef {
+	return cluster.LoadEvent(eventspec.Spec{
 		Name:     "evening",
 		Title:    "An evening",
 		Currency: "eur",
@@ -34,11 +44,6 @@ func testEvent(t *testing.T) *Event {
 			{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}},
 		},
 	})
-	event, err := cluster.Client().Event(t.Context(), ref)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return newEvent(event, time.Hour, noon)
 }
 
 // The cache keeps only a limited number of seat changes. For a revision older than those, ChangesSince must fail
@@ -103,6 +108,41 @@ func TestViewCountsPublicSeats(t *testing.T) {
 		v.Tiers[1].Available != 26 ||
 		v.Tiers[0].Sold != 1 {
 		t.Errorf("%+v, %+v, %+v", v.Stock, v.Sections, v.Tiers)
+	}
+}
+
+func TestTheFirstViewOfAnEventKnowsItsSeats(t *testing.T) {
+	testcluster.InBubble(t, func(t *testing.T) {
+		cluster := testcluster.New(t, testcluster.Config{})
+		ref := loadTestEvent(cluster)
+		var running sync.WaitGroup
+		cache := New(t.Context(), &running, Config{Client: cluster.Client(), Now: time.Now, Prepare: func(*Event) {}})
+		t.Cleanup(running.Wait)
+		began := time.Now()
+		e, err := cache.load(t.Context(), ref)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := e.View(noon); !v.SeatsKnown || v.AvailableIn(0) != 18 {
+			t.Errorf("the seats are known: %t, and the stalls have %d; want true and 18", v.SeatsKnown, v.AvailableIn(0))
+		}
+		if took := time.Since(began); took > 100*time.Millisecond {
+			t.Errorf("the load took %v, want it to end when the seats arrive", took)
+		}
+	})
+}
+
+// A preview never gets the seat states.
+func TestAViewWithoutSeatStatesLeavesOutAllocations(t *testing.T) {
+	e := testEvent(t)
+	counts := func() string {
+		v := e.View(noon)
+		return fmt.Sprintf("%+v %+v %+v %d", v.Sections, v.Tiers, v.Available.Tiers, v.AvailableTickets())
+	}
+	got := counts()
+	e.apply(holdfast.Changes{Revision: 10, Full: true, States: make([]holdfast.SeatState, 46)}, noon)
+	if want := counts(); got != want {
+		t.Errorf("without the seat states:\n%s\nwith them:\n%s", got, want)
 	}
 }
 

@@ -68,7 +68,7 @@ func (e *Event) View(now time.Time) View {
 	e.accessible.addReleased(v.Sections, nil)
 	if !v.SeatsKnown {
 		v.Revision = v.Event.Revision
-		copy(v.Sections, v.Event.Sections)
+		estimatePublic(v.Sections, v.Event.Sections)
 	}
 	return v
 }
@@ -92,16 +92,23 @@ func (e *Event) viewSummary(now time.Time) View {
 		Leaderless: e.leaderless(now),
 		Tiers:      slices.Clone(e.countsByTier),
 	}
+	e.accessible.addReleased(nil, v.Tiers)
 	if v.SeatsKnown {
-		e.accessible.addReleased(nil, v.Tiers)
 		v.Stock = Stock{}.plus(e.ticketCounts(v.Tiers))
 		e.setAvailability(d, &v, now)
 	} else {
 		v.Sale = d.Sale
 		v.Stock = Stock{}.plus(d.Allocations[holdfast.Public])
-		copy(v.Tiers, d.Tiers)
+		estimatePublic(v.Tiers, d.Tiers)
 		v.Available.Tiers = make([]eventspec.Available, len(v.Tiers))
 		copy(v.Available.Tiers, d.Available.Tiers)
+		for tier, counts := range v.Tiers {
+			available := &v.Available.Tiers[tier]
+			available.Tickets = min(available.Tickets, counts.Available)
+			if available.Tickets == 0 {
+				available.Reason = cmp.Or(available.Reason, eventspec.SoldOut)
+			}
+		}
 		if len(d.AvailableByAllocation) > 0 {
 			v.Available.Total.Tickets = d.AvailableByAllocation[holdfast.Public]
 		}
@@ -110,6 +117,18 @@ func (e *Event) viewSummary(now time.Time) View {
 		v.Sale = holdfast.SaleClosed // the last phase has ended
 	}
 	return v
+}
+
+// estimatePublic is for a view without seat states, in which public counts all seats on public sale as available. It
+// replaces these counts by the shard's, which include allocations, but never raises the number of available seats. The
+// result is exact until a seat is taken, and an upper bound afterwards.
+func estimatePublic(public, ofShard []holdfast.Counts) {
+	for i := range min(len(public), len(ofShard)) {
+		allocated := max(ofShard[i].Available-public[i].Available, 0)
+		public[i] = ofShard[i]
+		public[i].Available -= allocated
+		public[i].Blocked += allocated
+	}
 }
 
 // setAvailability applies the shard's rule to the counts of v. The caller must hold e.mu.
