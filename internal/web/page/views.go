@@ -316,15 +316,15 @@ type Section struct {
 type TicketType struct {
 	Days string // the names of its days, if the event lists any
 	Section
-	Category Tier
-	Lines    []TicketLine // one for each price type
-	Max      int          // how many the buyer can choose; 0 if it is sold out
-	Over     bool         // its days have ended, so waiting for it is useless
-	FullDay  string       // the day because of which it is sold out, if it has several
+	Tier    Tier
+	Lines   []TicketLine // one for each price type
+	Max     int          // how many the buyer can choose; 0 if it is sold out
+	Over    bool         // its days have ended, so waiting for it is useless
+	FullDay string       // the day because of which it is sold out, if it has several
 }
 
 // NameOf names one of its lines for screen readers.
-func (k TicketType) NameOf(line TicketLine) string { return k.Name + ", " + line.Name }
+func (t TicketType) NameOf(line TicketLine) string { return t.Name + ", " + line.Name }
 
 // TicketLine is where a buyer chooses how many tickets of one ticket type and price type they want.
 type TicketLine struct {

@@ -190,7 +190,7 @@ func formCounts(p *server.PageRequest) ticketCounts {
 		return nil
 	}
 	sections := present.Sections(p)
-	counts := typedCounts(p, p.PostForm)
+	counts := readCounts(p, p.PostForm)
 	best := readBestSeatsForm(p.Request)
 	for _, section := range sections {
 		isChosen := best.Section != nil && *best.Section == int(section.Index)
@@ -305,4 +305,41 @@ func translatedPlan(p *server.PageRequest) *floorplan.Plan {
 		translated.Shapes[i].Text = p.Brand.Text(p.Locale, shape.Text)
 	}
 	return &translated
+}
+
+// heldBySection returns the tickets of a hold, without its add-ons. Only their seats and price types are set.
+func heldBySection(p *server.PageRequest, h holdfast.Hold) map[holdfast.SectionIndex][]holdfast.Ticket {
+	layout := p.View.Event.Layout
+	own := map[holdfast.SectionIndex][]holdfast.Ticket{}
+	for _, seat := range h.Seats {
+		t := holdfast.Ticket{Seat: seat}
+		if i := slices.IndexFunc(h.Tickets, func(t holdfast.Ticket) bool { return t.Seat == seat }); i >= 0 {
+			t.Type = h.Tickets[i].Type
+		}
+		if at, ok := layout.SeatLocation(seat); ok && !layout.IsAddOn(seat) {
+			own[at.Section] = append(own[at.Section], t)
+		}
+	}
+	return own
+}
+
+// requestWithCounts returns the request that gives some sections without numbered seats these counts. It keeps the other
+// tickets of the hold, and as many of the counted ones as it can, so that they keep their price types.
+func requestWithCounts(p *server.PageRequest, held holdfast.Hold, counts ticketCounts) *CreateHoldRequest {
+	request := &CreateHoldRequest{Code: p.PostFormValue("code"), AddOns: present.ChangedAddOns(p, p.PostForm, held.Seats)}
+	own := heldBySection(p, held)
+	for _, section := range present.Sections(p) {
+		kept := own[section.Index]
+		count := counts.in(section.Index)
+		if counts[section.Index] != nil {
+			kept = kept[:min(count, len(kept))]
+		}
+		for _, t := range kept {
+			request.Seats = append(request.Seats, t.Seat)
+		}
+		if count > len(kept) {
+			request.moreGeneral = append(request.moreGeneral, GeneralRequest{Section: int(section.Index), Count: count - len(kept)})
+		}
+	}
+	return request
 }

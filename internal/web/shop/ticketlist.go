@@ -16,21 +16,23 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file has the ticket list, which an event without numbered seats shows instead of a map.
+// This file has the ticket list, which an event without numbered seats shows instead of a map. The list has an item
+// for each ticket type, and in it a line for each price type. The spec stores a ticket type as a section, so a
+// SectionIndex identifies it. Its tier has its prices and days.
 
-// countField returns the name of the field for a section's tickets of a price type.
-func countField(section holdfast.SectionIndex, kind holdfast.PriceTypeIndex) string {
-	if kind == 0 {
-		return fmt.Sprint("tickets-", section)
+// countField returns the name of the field for a ticket type and a price type.
+func countField(ticketType holdfast.SectionIndex, priceType holdfast.PriceTypeIndex) string {
+	if priceType == 0 {
+		return fmt.Sprint("tickets-", ticketType)
 	}
-	return fmt.Sprint("tickets-", section, "-", kind)
+	return fmt.Sprint("tickets-", ticketType, "-", priceType)
 }
 
-// ticketCounts has how many tickets the list asks for, by section and then by price type.
+// ticketCounts has how many tickets the list asks for, by ticket type and then by price type.
 type ticketCounts map[holdfast.SectionIndex][]int
 
-func (c ticketCounts) in(section holdfast.SectionIndex) (tickets int) {
-	for _, n := range c[section] {
+func (c ticketCounts) in(ticketType holdfast.SectionIndex) (tickets int) {
+	for _, n := range c[ticketType] {
 		tickets += n
 	}
 	return tickets
@@ -49,64 +51,67 @@ func addTicketList(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold)
 		}
 		chosen.Set(addOn.Field, strconv.Itoa(addOn.Count))
 	}
-	for _, ticketType := range v.TicketTypes {
-		for _, line := range ticketType.Lines {
+	for _, item := range v.TicketTypes {
+		for _, line := range item.Lines {
 			chosen.Set(line.Field, strconv.Itoa(line.Count))
 		}
 	}
 	v.Total = listTotal(p, chosen)
 }
 
-// ticketTypes returns the lines of the list. held is the visitor's open hold, or zero.
+// ticketTypes returns the items of the list. held is the visitor's open hold, or zero.
 func ticketTypes(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (all []page.TicketType) {
-	typed := typedCounts(p, p.URL.Query())
+	chosen := readCounts(p, p.URL.Query())
 	own := heldBySection(p, held)
 	spec := &p.View.Event.Spec
-	for _, section := range v.Sections {
-		ticketType := page.TicketType{Section: section, Max: min(v.PerHold, len(own[section.Index])+section.Available)}
-		if at := slices.IndexFunc(v.Tiers, func(t page.Tier) bool { return t.Index == section.Tier }); at >= 0 {
-			ticketType.Category = v.Tiers[at]
+	for _, ticketType := range v.Sections {
+		item := page.TicketType{Section: ticketType}
+		item.Max = min(v.PerHold, len(own[ticketType.Index])+ticketType.Available)
+		if at := slices.IndexFunc(v.Tiers, func(t page.Tier) bool { return t.Index == ticketType.Tier }); at >= 0 {
+			item.Tier = v.Tiers[at]
 		}
-		days := spec.Tiers[section.Tier].DaysOf(len(spec.Days))
-		ticketType.Days = eventinfo.Days(spec, days)
-		available := p.View.Available.Tiers[section.Tier]
-		ticketType.Over = available.Reason == eventspec.DayOver
+		days := spec.Tiers[ticketType.Tier].DaysOf(len(spec.Days))
+		item.Days = eventinfo.Days(spec, days)
+		available := p.View.Available.Tiers[ticketType.Tier]
+		item.Over = available.Reason == eventspec.DayOver
 		if available.Reason == eventspec.DayFull && days.Len() > 1 {
-			ticketType.FullDay = spec.Days[available.Day].Name
+			item.FullDay = spec.Days[available.Day].Name
 		}
 		if v.AcceptsCode { // a code can open tickets that are not on public sale
-			ticketType.Max = v.PerHold
+			item.Max = v.PerHold
 		}
-		ticketType.Max = max(ticketType.Max, len(own[section.Index]))
+		item.Max = max(item.Max, len(own[ticketType.Index]))
 		counts := make([]int, spec.PriceTypes())
-		for _, t := range own[section.Index] {
-			counts[min(int(t.Type), len(counts)-1)]++
+		for _, ticket := range own[ticketType.Index] {
+			counts[min(int(ticket.Type), len(counts)-1)]++
 		}
 		switch {
-		case len(typed) > 0:
+		case len(chosen) > 0:
 			clear(counts)
-			copy(counts, typed[section.Index])
-		case len(own) == 0 && (len(v.Sections) == 1 || v.Request.Section == section.Index):
+			copy(counts, chosen[ticketType.Index])
+		case len(own) == 0 && (len(v.Sections) == 1 || v.Request.Section == ticketType.Index):
 			counts[0] = v.Request.Count
 		}
-		ticketType.Lines = ticketLines(p, v, &ticketType, counts)
-		all = append(all, ticketType)
+		item.Lines = ticketLines(p, v, &item, counts)
+		all = append(all, item)
 	}
 	return all
 }
 
 // ticketLines returns a ticket type's line for each price type. counts is by price type.
-func ticketLines(p *server.PageRequest, v *page.SeatsView, ticketType *page.TicketType, counts []int) (lines []page.TicketLine) {
+func ticketLines(p *server.PageRequest, v *page.SeatsView, item *page.TicketType, counts []int) []page.TicketLine {
+	var lines []page.TicketLine
 	var held []page.Seat
 	if v.Hold != nil {
 		held = v.Hold.Seats
 	}
-	for _, t := range present.PriceTypes(p, ticketType.Tier, held) {
-		line := page.TicketLine{PriceType: t, Field: countField(ticketType.Index, t.Index), Max: ticketType.Max}
-		if types := p.View.Event.Spec.Prices.Types; t.Index > 0 && types[t.Index].PerOrderMax > 0 {
-			line.Max = min(line.Max, int(types[t.Index].PerOrderMax))
+	priceTypes := p.View.Event.Spec.Prices.Types
+	for _, priceType := range present.PriceTypes(p, item.Section.Tier, held) {
+		line := page.TicketLine{PriceType: priceType, Field: countField(item.Index, priceType.Index), Max: item.Max}
+		if priceType.Index > 0 && priceTypes[priceType.Index].PerOrderMax > 0 {
+			line.Max = min(line.Max, int(priceTypes[priceType.Index].PerOrderMax))
 		}
-		line.Count = min(counts[t.Index], line.Max)
+		line.Count = min(counts[priceType.Index], line.Max)
 		lines = append(lines, line)
 	}
 	return lines
@@ -115,16 +120,16 @@ func ticketLines(p *server.PageRequest, v *page.SeatsView, ticketType *page.Tick
 // sharedDays returns the days whose capacity several ticket types share.
 func sharedDays(p *server.PageRequest) (shared []page.SharedDay) {
 	spec := &p.View.Event.Spec
-	var types [holdfast.DaysMax]int
+	var tiersOnDay [holdfast.DaysMax]int
 	for tier, days := range spec.DayLimits().Days {
 		for day := range days.All() {
 			if p.View.Geometry.OnSale.Has(holdfast.TierIndex(tier)) && p.View.Available.Tiers[tier].Tickets > 0 {
-				types[day]++
+				tiersOnDay[day]++
 			}
 		}
 	}
 	for i, day := range spec.Days {
-		if types[i] > 1 {
+		if tiersOnDay[i] > 1 {
 			left, isExact := p.View.Disclose(p.View.DayRoom[i])
 			shared = append(shared, page.SharedDay{Name: day.Name, Stock: page.Stock{Available: left, OrMore: !isExact}})
 		}
@@ -136,10 +141,11 @@ func sharedDays(p *server.PageRequest) (shared []page.SharedDay) {
 func listTotal(p *server.PageRequest, form url.Values) holdfast.Money {
 	event := p.View.Event
 	basket := eventspec.Basket{Currency: event.Spec.Currency}
-	for section, counts := range typedCounts(p, form) {
-		for kind, n := range counts {
+	for ticketType, counts := range readCounts(p, form) {
+		tier := event.Spec.Sections[ticketType].Tier.Index()
+		for priceType, n := range counts {
 			for range n {
-				basket.Add(event.Price(event.Spec.Sections[section].Tier.Index(), holdfast.PriceTypeIndex(kind)), false)
+				basket.Add(event.Price(tier, holdfast.PriceTypeIndex(priceType)), false)
 			}
 		}
 	}
@@ -167,19 +173,19 @@ func readCount(form url.Values, field string) (_ int, ok bool) {
 	return int(n), true
 }
 
-// typedCounts reads the fields of the list. A section's entry ends with the last price type that has a valid field.
-func typedCounts(p *server.PageRequest, form url.Values) ticketCounts {
+// readCounts reads the fields of the list. A ticket type's entry ends with the last price type that has a valid field.
+func readCounts(p *server.PageRequest, form url.Values) ticketCounts {
 	spec := &p.View.Event.Spec
 	counts := ticketCounts{}
 	for i := range spec.Sections {
-		section := holdfast.SectionIndex(i)
-		if !spec.Sections[i].General() || spec.IsAddOn(section) {
+		ticketType := holdfast.SectionIndex(i)
+		if !spec.Sections[i].General() || spec.IsAddOn(ticketType) {
 			continue
 		}
-		for kind := range spec.PriceTypes() {
-			if n, ok := readCount(form, countField(section, holdfast.PriceTypeIndex(kind))); ok {
-				counts[section] = append(counts[section], make([]int, kind+1-len(counts[section]))...)
-				counts[section][kind] = n
+		for priceType := range spec.PriceTypes() {
+			if n, ok := readCount(form, countField(ticketType, holdfast.PriceTypeIndex(priceType))); ok {
+				counts[ticketType] = append(counts[ticketType], make([]int, priceType+1-len(counts[ticketType]))...)
+				counts[ticketType][priceType] = n
 			}
 		}
 	}
@@ -189,9 +195,9 @@ func typedCounts(p *server.PageRequest, form url.Values) ticketCounts {
 // countsQuery returns the query string with which the list shows these counts, and the form's add-ons, again.
 func countsQuery(p *server.PageRequest, counts ticketCounts) string {
 	query := url.Values{}
-	for section := range counts {
-		for kind, n := range counts[section] {
-			query.Set(countField(section, holdfast.PriceTypeIndex(kind)), strconv.Itoa(n))
+	for ticketType := range counts {
+		for priceType, n := range counts[ticketType] {
+			query.Set(countField(ticketType, holdfast.PriceTypeIndex(priceType)), strconv.Itoa(n))
 		}
 	}
 	for _, addOn := range present.AddOns(p, nil) {
@@ -208,15 +214,15 @@ func shortageText(p *server.PageRequest, held holdfast.Hold, counts ticketCounts
 	own := heldBySection(p, held)
 	limits := spec.DayLimits()
 	var wanted, kept [holdfast.DaysMax]int
-	for _, section := range present.Sections(p) {
-		have := len(own[section.Index])
-		if most := section.Available + have; !section.OrMore && counts.in(section.Index) > most {
+	for _, ticketType := range present.Sections(p) {
+		have := len(own[ticketType.Index])
+		if most := ticketType.Available + have; !ticketType.OrMore && counts.in(ticketType.Index) > most {
 			return p.Locale.Text("{name}: only {count} left. Nothing was changed. Please choose again.",
-				"name", section.Name, "count", p.Locale.Count(int64(most)))
+				"name", ticketType.Name, "count", p.Locale.Count(int64(most)))
 		}
 		if limits.Any() {
-			for day := range limits.Days[section.Tier].All() {
-				wanted[day] += counts.in(section.Index)
+			for day := range limits.Days[ticketType.Tier].All() {
+				wanted[day] += counts.in(ticketType.Index)
 				kept[day] += have
 			}
 		}
@@ -233,23 +239,23 @@ func shortageText(p *server.PageRequest, held holdfast.Hold, counts ticketCounts
 // setListPriceTypes gives the tickets of a hold the price types that the list has chosen for them.
 func (s *Service) setListPriceTypes(p *server.PageRequest, h holdfast.Hold, counts ticketCounts) error {
 	var changes []client.SeatPriceType
-	for section, tickets := range heldBySection(p, h) {
-		left := slices.Clone(counts[section])
+	for ticketType, tickets := range heldBySection(p, h) {
+		left := slices.Clone(counts[ticketType])
 		if len(left) < 2 { // the form did not ask for price types
 			continue
 		}
 		var unmatched []holdfast.SeatIndex
-		for _, t := range tickets {
-			if int(t.Type) < len(left) && left[t.Type] > 0 {
-				left[t.Type]--
+		for _, ticket := range tickets {
+			if int(ticket.Type) < len(left) && left[ticket.Type] > 0 {
+				left[ticket.Type]--
 			} else {
-				unmatched = append(unmatched, t.Seat)
+				unmatched = append(unmatched, ticket.Seat)
 			}
 		}
 		for _, seat := range unmatched {
-			if kind := slices.IndexFunc(left, func(n int) bool { return n > 0 }); kind >= 0 {
-				left[kind]--
-				changes = append(changes, client.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+			if priceType := slices.IndexFunc(left, func(n int) bool { return n > 0 }); priceType >= 0 {
+				left[priceType]--
+				changes = append(changes, client.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(priceType)})
 			}
 		}
 	}
@@ -258,41 +264,4 @@ func (s *Service) setListPriceTypes(p *server.PageRequest, h holdfast.Hold, coun
 	}
 	_, err := s.cfg.Checkout.SetPriceTypes(p.Context(), client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}, changes)
 	return err
-}
-
-// heldBySection returns the tickets of a hold, without its add-ons. Only their seats and price types are set.
-func heldBySection(p *server.PageRequest, h holdfast.Hold) map[holdfast.SectionIndex][]holdfast.Ticket {
-	layout := p.View.Event.Layout
-	own := map[holdfast.SectionIndex][]holdfast.Ticket{}
-	for _, seat := range h.Seats {
-		t := holdfast.Ticket{Seat: seat}
-		if i := slices.IndexFunc(h.Tickets, func(t holdfast.Ticket) bool { return t.Seat == seat }); i >= 0 {
-			t.Type = h.Tickets[i].Type
-		}
-		if at, ok := layout.SeatLocation(seat); ok && !layout.IsAddOn(seat) {
-			own[at.Section] = append(own[at.Section], t)
-		}
-	}
-	return own
-}
-
-// requestWithCounts returns the request that gives some sections without numbered seats these counts. It keeps the other
-// tickets of the hold, and as many of the counted ones as it can, so that they keep their price types.
-func requestWithCounts(p *server.PageRequest, held holdfast.Hold, counts ticketCounts) *CreateHoldRequest {
-	request := &CreateHoldRequest{Code: p.PostFormValue("code"), AddOns: present.ChangedAddOns(p, p.PostForm, held.Seats)}
-	own := heldBySection(p, held)
-	for _, section := range present.Sections(p) {
-		kept := own[section.Index]
-		count := counts.in(section.Index)
-		if counts[section.Index] != nil {
-			kept = kept[:min(count, len(kept))]
-		}
-		for _, t := range kept {
-			request.Seats = append(request.Seats, t.Seat)
-		}
-		if count > len(kept) {
-			request.moreGeneral = append(request.moreGeneral, GeneralRequest{Section: int(section.Index), Count: count - len(kept)})
-		}
-	}
-	return request
 }
