@@ -7,22 +7,18 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 )
 
 // This file has the commands of the box office.
-
-func init() { screen(drawCashReport) }
 
 const customerHelp = `With --email the first line of standard input is the customer's address, which gets the tickets, and the second the name.
 With --name the only line is the name. --answers names a YAML file with the answers to the event's questions, such as
@@ -155,22 +151,4 @@ func (l *answerList) UnmarshalYAML(decode func(any) error) error {
 		return nil
 	}
 	return decode((*[]string)(l))
-}
-
-func orderCashReport(a *cli.App) *command {
-	c, in := fromRow(a, organizer.GetCashReport)
-	c.Flags().Lookup("day").Usage += "; by default today on this machine"
-	return c.before(func() error {
-		in.Day = cmp.Or(in.Day, time.Now().Format(time.DateOnly))
-		return nil
-	})
-}
-
-func drawCashReport(w io.Writer, o organizer.CashReport) {
-	console.Row(w, "CASHIER", "BY", "ORDERS", "TICKETS", "SOLD", "COLLECTED", "PAID OUT", "NET")
-	for _, t := range o.Totals {
-		console.Row(w, t.Cashier, t.By, t.Orders, t.Tickets, console.Minor(t.SoldMinor, t.Currency),
-			console.Minor(t.CollectedMinor, t.Currency), console.Minor(t.RefundedMinor, t.Currency),
-			console.Minor(t.NetMinor(), t.Currency))
-	}
 }

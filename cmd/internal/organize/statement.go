@@ -9,10 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
-func init() {
-	screen(drawStatement)
-	screen(drawChangePreview)
-}
+func init() { screen(drawStatement) }
 
 func drawStatement(w io.Writer, s organizer.Statement) {
 	console.Row(w, "SOLD", "PRICE", "QUANTITY", "AMOUNT")
@@ -28,20 +25,4 @@ func drawStatement(w io.Writer, s organizer.Statement) {
 	}
 	console.Row(w, "Tickets", "", s.Tickets, "")
 	console.Row(w, "  of them sold as comps", "", s.Comps, "")
-}
-
-func drawChangePreview(w io.Writer, p organizer.ChangePreview) {
-	console.Row(w, "date", p.Date)
-	for _, seat := range p.Seats {
-		console.Row(w, "new", seat.Label)
-	}
-	for _, name := range p.Tickets {
-		console.Row(w, "ends", name)
-	}
-	console.Row(w, "new price", console.Minor(p.NewMinor, p.Currency))
-	console.Row(w, "paid for the old", console.Minor(p.OldMinor, p.Currency))
-	console.Row(w, "difference", console.Minor(p.DifferenceMinor, p.Currency))
-	for _, payout := range p.Payouts {
-		console.Row(w, "refund", console.Minor(payout.AmountMinor, p.Currency)+", "+payout.Method+", "+payout.State)
-	}
 }

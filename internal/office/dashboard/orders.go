@@ -216,3 +216,8 @@ func (req *request) AuthorName(author string) string {
 	}
 	return req.CashierName(author)
 }
+
+// HasEntered reports whether a ticket of the order that has not ended has entered.
+func (o orderView) HasEntered() bool {
+	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Ended })
+}

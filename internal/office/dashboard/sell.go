@@ -19,11 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
-	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -471,57 +468,5 @@ var saleKindTexts = map[string]string{"payment": "Online", "card": "Card termina
 // PaidBy returns the label of a payment method, given the name of its holdfast.SaleKind.
 func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[name], capitalize(name)) }
 
-// CashierName returns a cashier's name without the organization.
-func (req *request) CashierName(author string) string {
-	if author == permission.LocalAuthor {
-		return "the site operator"
-	}
-	return strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
-}
-
 // Sells reports whether the user may sell tickets, and settle invoices.
 func (req *request) Sells() bool { return slices.Contains(organizer.SeatManagers, req.User.Role) }
-
-// SeesCashReport reports whether the user may see the cash report.
-func (req *request) SeesCashReport() bool {
-	return slices.Contains(organizer.CashReportReaders, req.User.Role)
-}
-
-// cashierDay is one cashier's table on the page of the cash report.
-type cashierDay struct {
-	Name   string
-	Totals []cashierTotal
-}
-
-type cashierTotal struct {
-	By                                       string
-	Orders, Tickets                          int
-	Sold, Collected, Corrected, PaidOut, Net holdfast.Money
-}
-
-func (d *Dashboard) cashReportPage(req *request) error {
-	today := timezone.In(time.Now().UnixMilli(), req.Event.Spec.TimeZone.Name).Format(time.DateOnly)
-	cashReport, err := organizer.GetCashReport.Call(req.Context(), req.caller(),
-		organizer.CashReportRequest{Day: cmp.Or(req.FormValue("day"), today)})
-	if err != nil {
-		return err
-	}
-	cashiers := []cashierDay{{Name: req.User.Email}} // the user's own table comes first
-	for _, t := range cashReport.Totals {
-		name := cmp.Or(req.CashierName(t.Cashier), "Others")
-		at := slices.IndexFunc(cashiers, func(c cashierDay) bool { return c.Name == name })
-		if at < 0 {
-			at = len(cashiers)
-			cashiers = append(cashiers, cashierDay{Name: name})
-		}
-		money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: t.Currency} }
-		cashiers[at].Totals = append(cashiers[at].Totals, cashierTotal{req.PaidBy(t.By), t.Orders, t.Tickets,
-			money(t.SoldMinor), money(t.CollectedMinor), money(t.CorrectedMinor), money(t.RefundedMinor), money(t.NetMinor())})
-	}
-	return req.render("cashreport", map[string]any{"Day": cashReport.Day, "Cashiers": cashiers})
-}
-
-// HasEntered reports whether a ticket of the order that has not ended has entered.
-func (o orderView) HasEntered() bool {
-	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Ended })
-}

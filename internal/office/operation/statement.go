@@ -2,7 +2,6 @@ package operation
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -12,10 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-func init() {
-	handle(organizer.GetStatement, getStatement)
-	handle(organizer.ListAttention, listAttention)
-}
+func init() { handle(organizer.GetStatement, getStatement) }
 
 func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statement, _ error) {
 	dates := []view.Event{*c.Event}
@@ -45,25 +41,4 @@ func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statem
 		out.Dates = append(out.Dates, share)
 	}
 	return out, nil
-}
-
-func listAttention(c *Call, _ *organizer.None) (organizer.AttentionList, error) {
-	request := query.AttentionRequest{Organization: c.User.Organization, NowMs: c.now().UnixMilli()}
-	parts, err := conn.AskShards(c, c.Client, query.Attention, request)
-	var events []query.EventAttention
-	for _, part := range parts {
-		events = append(events, part.Answer...)
-	}
-	slices.SortFunc(events, func(a, b query.EventAttention) int { return cmp.Compare(b.ID, a.ID) })
-	list := organizer.AttentionList{Items: []organizer.EventAttention{}}
-	events = slices.CompactFunc(events, func(a, b query.EventAttention) bool { return a.ID == b.ID })
-	for _, e := range events[:min(len(events), query.AttentionEventsMax)] {
-		item := organizer.EventAttention{Event: e.ID.String(), Name: e.Name, Title: cmp.Or(e.Title, e.Name),
-			Attention: e.Attention}
-		if e.StartsMs != 0 {
-			item.Starts = timezone.In(e.StartsMs, e.TimeZone)
-		}
-		list.Items = append(list.Items, item)
-	}
-	return list, err
 }

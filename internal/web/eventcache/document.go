@@ -109,14 +109,6 @@ func (v *View) estimate(tickets int) int {
 	return (tickets + unit/2) / unit * unit
 }
 
-// NoneLeft reports whether the event is known to have no seat on sale now that is available, held or being paid for.
-func (v *View) NoneLeft() bool {
-	return v.SeatsKnown && v.AvailableTickets()+v.Stock.Held+v.Stock.Paying == 0 && v.Event.Spec.Units() > 0
-}
-
-// SoldOut reports whether no seat is left, and no more will go on sale.
-func (v *View) SoldOut() bool { return v.NoneLeft() && v.Event.MoreTicketsAt.IsZero() }
-
 // waitingVisitors returns how many visitors are still waiting for their turn.
 func (v *View) waitingVisitors() int64 {
 	if v.Queue == nil || v.SaleEnded() {

@@ -6,14 +6,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -193,21 +191,4 @@ func publicOffers(v *page.EventView, now time.Time) (offers []eventinfo.Offer) {
 		offers = append(offers, offer)
 	}
 	return offers
-}
-
-func calendarPath(spec *eventspec.Spec) string {
-	return "/e/" + url.PathEscape(spec.Name) + "/calendar.ics"
-}
-
-// calendarFile serves the event as an iCalendar file.
-func (s *Service) calendarFile(r *server.Request) error {
-	view := r.Event.Summary(s.cfg.Now())
-	l := r.Language()
-	days, _ := strconv.ParseUint(r.FormValue("days"), 10, holdfast.DaysMax) // a holdfast.DaySet; anything else means all
-	spec := eventinfo.OnDays(r.LookUpBrand().Spec(l, &view.Event.Spec), holdfast.DaySet(days))
-	file := eventinfo.Calendar(eventinfo.CalendarEntries(spec), s.cfg.PublicURL, s.cfg.Now(), l)
-	if file == nil {
-		return apierror.NotFound("calendar entry")
-	}
-	return r.Bytes(http.StatusOK, eventinfo.CalendarType, file)
 }
