@@ -5,13 +5,13 @@ import (
 	"errors"
 	"time"
 
+	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
-	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
-// This file takes one identity through a waiting room or a ballot.
+// This file enters one identity into a sale, and hands its turns and offers to its conduct.
 
 // An agent is a fan, or one identity of a script.
 type agent struct {
@@ -21,7 +21,7 @@ type agent struct {
 	buyer   visitor.Buyer
 	tickets int // that it wants
 
-	onWaitlist bool
+	entry *crowd.BotEntry // nil in a ballot
 }
 
 // A conduct is what an agent does with its chances. shop and settle report whether the agent is done.
@@ -75,48 +75,30 @@ func (a *agent) run(ctx context.Context) {
 }
 
 func (a *agent) queue(ctx context.Context) {
-	var entry visitor.QueueEntry
-	keep := func(got visitor.QueueEntry, err error) error {
-		if err == nil {
-			entry = got
-		}
+	if !a.insist(ctx, func() (err error) {
+		a.entry, err = a.sale.room.Join(ctx, a.Visitor)
 		return err
-	}
-	if !a.insist(ctx, func() error { return keep(a.Join(ctx)) }) {
+	}) {
 		return
 	}
 	a.conduct.entered()
-
-	polledAt := time.Now()
-	isNews := func(status *queue.StatusDocument) bool {
+	for done := false; !done; {
+		entry, err := a.entry.Await(ctx)
 		switch {
-		case status.Seed == "":
-			return false
-		case entry.Position == nil, *entry.Position < status.CalledUpTo && !a.onWaitlist:
-			return true
-		case a.onWaitlist:
-			return status.HeldSeats+status.AvailableSeats > 0 && time.Since(polledAt) > a.sale.scale(waitlistPoll) ||
-				*entry.Position < status.CalledUpTo && status.AvailableSeats > 0
-		}
-		return status.Screen == queue.ScreenSoldOut
-	}
-	for done := false; !done && a.sale.awaitStatus(ctx, isNews); polledAt = time.Now() {
-		if err := keep(a.QueueEntry(ctx)); err != nil {
+		case ctx.Err() != nil:
+			return
+		case err != nil:
 			a.pause(ctx, err)
 			continue
-		}
-		switch {
 		case entry.State == holdfast.QueueEntryFinished.String(), entry.State == holdfast.QueueEntryLeft.String():
 			return
 		case entry.Hold != "": // an offer
-			a.onWaitlist = false
 			hold, err := a.GetHold(ctx, entry.Hold)
 			done = err == nil && a.conduct.settle(ctx, a, hold)
 		case entry.State == holdfast.QueueEntryAdmitted.String():
-			a.onWaitlist = false // an offer may have come and gone; joining again does no harm
 			done = a.conduct.shop(ctx, a)
 		}
-		if !done && a.isSoldOut() {
+		if !done && a.sale.room.IsSoldOut() {
 			done = codeOf(a.joinWaitlist(ctx)) == holdfast.BuyerBanned.String()
 		}
 	}
@@ -124,21 +106,11 @@ func (a *agent) queue(ctx context.Context) {
 
 // joinWaitlist does nothing for an agent that is on it.
 func (a *agent) joinWaitlist(ctx context.Context) error {
-	if a.onWaitlist {
-		return nil
-	}
-	err := a.JoinWaitlist(ctx, a.tickets)
-	a.onWaitlist = err == nil
+	err := a.entry.JoinWaitlist(ctx, a.tickets, a.sale.scale(waitlistPoll))
 	if err != nil {
 		a.pause(ctx, err)
 	}
 	return err
-}
-
-func (a *agent) isSoldOut() bool {
-	a.sale.mu.Lock()
-	defer a.sale.mu.Unlock()
-	return a.sale.status.Screen == queue.ScreenSoldOut
 }
 
 // hold asks for the best seats. If there are none, the agent joins the waitlist, as the page suggests.
@@ -153,7 +125,8 @@ func (a *agent) hold(ctx context.Context, count int) (visitor.Hold, error) {
 // stayActive reports activity, and whether the session goes on while seats may still come back.
 func (a *agent) stayActive(ctx context.Context) bool {
 	entry, err := a.ReportActivity(ctx)
-	return err == nil && entry.State == holdfast.QueueEntryAdmitted.String() && entry.Hold == "" && !a.isSoldOut()
+	hasSession := err == nil && entry.State == holdfast.QueueEntryAdmitted.String()
+	return hasSession && entry.Hold == "" && !a.sale.room.IsSoldOut()
 }
 
 // pay pays for a hold. If the shop refuses the buyer, reason says why.

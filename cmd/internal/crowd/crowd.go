@@ -1,6 +1,6 @@
 // Package crowd simulates the buyers in a ticket sale, for "holdfast rehearse", "holdfast demo" and the benchmarks
 // "minute" and "serve". The buyers send the same requests as browsers, wait in the queue, compete for good seats, and pay at
-// the payment sandbox. Start with Crowd.Play, or for a ballot with Entrants.
+// the payment sandbox. Start with Crowd.Play, or for a ballot with Entrants. Package bots waits in a Room.
 //
 // The load is open-loop: buyers arrive on schedule even if the frontends are slow, and latency is measured from the
 // time at which a request was due. A buyer who waits in the queue has no goroutine between polls, and takes about 100
@@ -46,6 +46,8 @@ type Config struct {
 	// are never finished.
 	PayMin, PayMax time.Duration
 	AbandonPercent int
+	// Attack runs beside the buyers of Play. A plan with an attacker needs it.
+	Attack Attack
 }
 
 // Realistic returns cfg with buyers who need 1 to 3 s for a payment, and abandon a tenth of them.

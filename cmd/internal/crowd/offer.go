@@ -27,7 +27,8 @@ func (crowd *Crowd) AnswerOffer(ctx context.Context, entrants *Entrants, n int) 
 		return false, err
 	}
 	secret := browserSecret(n)
-	state := waiter{buyerNumber: n, key: entrants.key(n), random: *rand.NewPCG(^entrants.seed, uint64(n))}
+	state := waiter{buyerNumber: n, random: *rand.NewPCG(^entrants.seed, uint64(n))}
+	state.key = entrants.key(n)
 	b := crowd.newBuyer(state, server.CookieVisitor+"="+hex.EncodeToString(secret[:]))
 	b.determined = true
 	crowd.visits.Add(1)

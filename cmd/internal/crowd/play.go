@@ -2,12 +2,14 @@ package crowd
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/cmd/internal/bots"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
@@ -40,8 +42,8 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 	p.await(ctx, rehearsal.Prequeue)
 	var strain strainMeter
 	background.Go(func() { strain.run(following) })
-	stopScript := p.startScript(ctx)
-	defer stopScript()
+	stopAttack := p.startAttack(ctx)
+	defer stopAttack()
 	crowd.arrive(ctx, early, plan.Prequeue)
 	p.stage.Store(uint32(rehearsal.EarlyArrived))
 	p.await(ctx, rehearsal.Selling)
@@ -56,7 +58,7 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 		return context.Cause(ctx)
 	}
 
-	attack := stopScript()
+	attack := stopAttack()
 	stopFollowing()
 	background.Wait()
 	crowd.recordStrain(&strain)
@@ -93,29 +95,38 @@ type player struct {
 	wokenForClosing bool // only follow uses it
 }
 
-// startScript lets the plan's attacker loose, on the first load generator. stop returns what it got, or nil if there is none.
-func (p *player) startScript(ctx context.Context) (stop func() *organizer.AttackResults) {
-	attacker, isKnown := bots.AttackerNamed(p.brief.Plan.Attacker)
-	if !isKnown || p.brief.Generator > 0 {
-		return func() *organizer.AttackResults { return nil }
-	}
-	sale := &bots.Sale{Frontends: p.cfg.Frontends, Provider: p.cfg.Provider, HTTP: p.http, Spec: &p.event.Spec, Speed: scriptSpeed}
-	// The site ends a rehearsal that has more than twice the agreed visitors.
-	script := bots.NewScript(sale, attacker, min(p.brief.Plan.Visitors/2, attacker.Entries), p.brief.Plan.Visitors/4)
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() { sale.Watch(ctx) })
-	running.Go(func() { script.Run(ctx) })
-	return sync.OnceValue(func() *organizer.AttackResults {
-		cancel()
-		running.Wait()
-		p.updateRecord(func(r *Record) { r.Unconfirmed = append(r.Unconfirmed, script.PaidHolds()...) })
-		return new(script.Results())
-	})
+// An Attack runs the attacker of the target's plan until ctx ends. It returns what the attacker has got, or nil if the
+// plan has none, and the holds that it has tried to pay.
+type Attack func(ctx context.Context, target Target) (_ *organizer.AttackResults, paid []holdfast.HoldID)
+
+// Target is the sale of a crowd, and the way to reach it.
+type Target struct {
+	Frontends []string
+	Provider  string
+	HTTP      *http.Client
+	Spec      *eventspec.Spec
+	Plan      rehearsal.Plan
 }
 
-// scriptSpeed is about how much shorter the times of a rehearsal are than the default ones.
-const scriptSpeed = 50
+// startAttack starts Config.Attack, on the first load generator. stop returns its results, or nil if there are none.
+func (p *player) startAttack(ctx context.Context) (stop func() *organizer.AttackResults) {
+	if p.cfg.Attack == nil || p.brief.Generator > 0 {
+		return func() *organizer.AttackResults { return nil }
+	}
+	target := Target{Frontends: p.cfg.Frontends, Provider: p.cfg.Provider, HTTP: p.http, Spec: &p.event.Spec,
+		Plan: p.brief.Plan}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan *organizer.AttackResults, 1)
+	go func() {
+		results, paid := p.cfg.Attack(ctx, target)
+		p.updateRecord(func(r *Record) { r.Unconfirmed = append(r.Unconfirmed, paid...) })
+		done <- results
+	}()
+	return sync.OnceValue(func() *organizer.AttackResults {
+		cancel()
+		return <-done
+	})
+}
 
 // ask tells the site how far this load generator is. It stops the crowd if the site does not answer.
 func (p *player) ask(ctx context.Context) (_ rehearsal.Progress, ok bool) {

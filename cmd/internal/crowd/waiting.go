@@ -2,7 +2,6 @@ package crowd
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"hash/crc32"
 	"math/rand/v2"
@@ -19,13 +18,9 @@ import (
 // A waiter holds a simulated buyer's state, except for the cookies, between two polls of the queue. It must contain no
 // pointers. Otherwise the garbage collector would scan every waiting buyer, and inflate the measured request latencies.
 type waiter struct {
+	queueEntry
 	buyerNumber            int
 	random                 rand.PCG
-	key                    holdfast.QueueKey
-	network                holdfast.Trait
-	queueNumber            holdfast.QueueNumber
-	position               holdfast.QueuePosition
-	hasPosition            bool
 	joined, admitted, left bool // what the frontends have confirmed
 	called                 bool // the queue's document has shown the buyer's turn
 	awaitsPosition         bool // joined before the draw, and has not learned the result
@@ -90,7 +85,7 @@ func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.Que
 		return entry, soldOut
 	}
 	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
-		entry, err = b.Join(ctx)
+		entry, err = b.join(ctx, b.Visitor)
 		return err
 	})
 	if err != nil {
@@ -116,12 +111,6 @@ func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.Que
 const sharedRoomSuffix = "/queue/shared?lang=en"
 
 func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
-	// The error is ignored, because the checks after the sale would detect an invalid key.
-	key, _ := hex.DecodeString(entry.Key)
-	copy(b.key[:], key)
-	network, _ := hex.DecodeString(entry.Network)
-	copy(b.network[:], network)
-	b.queueNumber = holdfast.QueueNumber(entry.Number)
 	b.joined = true
 	b.joinedAt = time.Since(epoch)
 	b.awaitsPosition = entry.Position == nil
@@ -270,13 +259,10 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if err != nil {
 		return queue.Outlook{}, err
 	}
-	if !b.hasPosition {
-		b.position, b.hasPosition = d.Position(b.queueNumber, b.key, b.network)
-	}
-	if !b.hasPosition && d.Seed != "" {
+	o, isKnown := b.outlook(d)
+	if !isKnown {
 		return b.askFrontend(ctx)
 	}
-	o := d.Outlook(b.position)
 	o.NextPoll = d.NextPoll(b.position, b.rng.Float64())
 	if now := newScreen(d.Screen, d.SaleState, d.Paused, d.Leaderless); now != b.screen && !o.TurnHasCome {
 		b.screen = now
@@ -298,18 +284,11 @@ func (b *buyer) getWhileOpen(ctx context.Context, path string) (visitor.Resource
 func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	var entry visitor.QueueEntry
 	err := b.request(ctx, func(ctx context.Context) (err error) {
-		entry, err = b.QueueEntry(ctx)
-		if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Code == "token_expired" {
-			entry, err = b.Join(ctx)
-		}
+		entry, err = b.readEntry(ctx, b.Visitor)
 		return err
 	})
 	if err != nil {
 		return queue.Outlook{}, err
-	}
-	if entry.Position != nil {
-		b.position = holdfast.QueuePosition(*entry.Position)
-		b.hasPosition = true
 	}
 	isMissed := entry.State == holdfast.QueueEntryNoShow.String() || entry.State == holdfast.QueueEntryRequeued.String()
 	if isMissed && !b.missedTurn {

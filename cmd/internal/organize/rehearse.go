@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/cmd/internal/bots"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
@@ -132,7 +133,8 @@ func (r *rehearsing) sendCrowd(started organizer.Rehearsal) error {
 	resources.ReduceGCFrequency()
 	r.app.Progress("Rehearsal %s has started. The site is making a hidden copy of %s.", started.ID, started.Event)
 	site := &rehearsal.Remote{URL: r.url, Key: started.Key, HasEnded: func() bool { return r.hasFailed(&started) }}
-	cfg := crowd.Config{Frontends: []string{r.url}, Provider: site.ProviderURL(), RehearsalKey: started.Key}
+	cfg := crowd.Config{Frontends: []string{r.url}, Provider: site.ProviderURL(), RehearsalKey: started.Key,
+		Attack: bots.AttackRehearsal}
 	buyers, err := crowd.Join(r.Context(), site, cfg.Realistic())
 	switch {
 	case err != nil && r.joins:
