@@ -41,7 +41,7 @@ type ballot struct {
 	head         [][]byte // the record's lines before the entries
 	hashState    []byte   // while it is BallotClosed: SHA-256 after the lines so far
 	// order has the slots of the entries: as in the record, and then by position, as far as the draw has come.
-	order       container.Array[uint32]
+	order       container.Array[ballotEntrySlot]
 	sealedMs    int64 // wall clock; 0 while there is no record
 	digest      draw.Hash
 	crowds      ballotCrowds
@@ -70,9 +70,9 @@ type ballot struct {
 
 // ballotCursors say where each pass through a ballot's entries goes on. They count from 0.
 type ballotCursors struct {
-	seal, erase       uint32 // slots that are done
-	draw, offer, mail uint32 // indexes in ballot.order; but see ballot.emailsEnd
-	remind            uint32 // an index in ballot.order, once ballot.remindedMs is set
+	seal, erase       ballotEntrySlot // slots that are done
+	draw, offer, mail uint32          // indexes in ballot.order; but see ballot.emailsEnd
+	remind            uint32          // an index in ballot.order, once ballot.remindedMs is set
 	// deferred counts the entries that the shuffle has moved to the end of ballot.order.
 	deferred uint32
 	// firstWaiting is an index in ballot.order before which no entry waits. A search for returned seats begins there.
@@ -204,7 +204,7 @@ func newBallot(host holdfast.EventID, key eventspec.BallotKey, hashSeed uint64) 
 }
 
 // checkEntry returns OK if the buyer could hold such a wish in this phase, were the seats available. slot is their entry, or 0.
-func (m *Machine) checkEntry(e *event, b *ballot, slot uint32, c *command.EnterBallot) holdfast.Outcome {
+func (m *Machine) checkEntry(e *event, b *ballot, slot ballotEntrySlot, c *command.EnterBallot) holdfast.Outcome {
 	if outcome := m.checkEntryCode(e, b, slot, c.Code); outcome != holdfast.OK {
 		return outcome
 	}
@@ -240,7 +240,7 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot uint32, c *command.EnterB
 
 // checkEntryCode returns OK if the phase's audience includes the buyer. As in a waiting room, a code gives as many entries as it
 // has uses left.
-func (m *Machine) checkEntryCode(e *event, b *ballot, slot uint32, code holdfast.AccessCode) holdfast.Outcome {
+func (m *Machine) checkEntryCode(e *event, b *ballot, slot ballotEntrySlot, code holdfast.AccessCode) holdfast.Outcome {
 	codeSlot, outcome := m.checkAccess(e, holdfast.Public, code, 0)
 	if outcome != holdfast.OK || codeSlot == 0 {
 		return outcome
@@ -312,7 +312,7 @@ func (m *Machine) leaveBallot(c *command.LeaveBallot) holdfast.Outcome {
 
 // withdrawEntry deletes an entry. After the close it deletes only its personal data, because the record has the rest. It does
 // nothing if slot is 0.
-func (m *Machine) withdrawEntry(b *ballot, slot uint32) {
+func (m *Machine) withdrawEntry(b *ballot, slot ballotEntrySlot) {
 	switch {
 	case slot == 0:
 	case b.state != holdfast.BallotOpen:
@@ -331,7 +331,7 @@ func (m *Machine) withdrawEntry(b *ballot, slot uint32) {
 }
 
 // erasePerson deletes an entry's address, and its code unless the first allocation still needs that.
-func (b *ballot) erasePerson(slot uint32) {
+func (b *ballot) erasePerson(slot ballotEntrySlot) {
 	wish := b.entries.wish(slot)
 	if !b.isSealing() || b.key.Audience == eventspec.ForAddresses {
 		wish.code = holdfast.AccessCode{}
@@ -342,7 +342,7 @@ func (b *ballot) erasePerson(slot uint32) {
 }
 
 // findBallotEntry returns the ballot and the slot of the entry with an id; nil if there is none.
-func (m *Machine) findBallotEntry(id holdfast.HoldID) (*ballot, uint32) {
+func (m *Machine) findBallotEntry(id holdfast.HoldID) (*ballot, ballotEntrySlot) {
 	if e := m.event(id.Event()); e != nil && id.IsBallotEntry() {
 		for _, b := range m.state.ballotsOfShow(e) {
 			if slot := b.entries.findID(id); slot != 0 {

@@ -14,15 +14,15 @@ import (
 
 // ballotEntries is the table of a ballot's entries.
 type ballotEntries struct {
-	container.Slab[ballotEntry]
+	container.Slab[ballotEntrySlot, ballotEntry]
 	chunks chunkTable
 
 	// These are derived. A StateView has only scratch, of its own.
 	hashSeed      uint64
-	byBuyer, byID container.Index
-	byMailbox     container.Index                // without the entries whose mailbox is not known, or is erased
-	byNetwork     map[holdfast.Trait]uint32      // how many entries each has; only while the ballot is open
-	byCode        map[holdfast.AccessCode]uint32 // how many entries have each code; only while the ballot is open
+	byBuyer, byID container.Index[ballotEntrySlot]
+	byMailbox     container.Index[ballotEntrySlot] // without the entries whose mailbox is not known, or is erased
+	byNetwork     map[holdfast.Trait]uint32        // how many entries each has; only while the ballot is open
+	byCode        map[holdfast.AccessCode]uint32   // how many entries have each code; only while the ballot is open
 	scratch       entryData
 }
 
@@ -33,7 +33,7 @@ type ballotEntry struct {
 	Email     emailPrefix
 	Traits    entryTraits
 	Crowd     uint32           // see ballotCrowds; 0 if its network is not crowded
-	Data      uint32           // slot of its first chunk. The data is an entryWish, followed by the encrypted address.
+	Data      chunkSlot        // its first chunk. The data is an entryWish, followed by the encrypted address.
 	Position  uint32           // in the draw, from 1; 0 until then
 	Date      holdfast.EventID // on which it was offered seats; if it waits, that date was cancelled
 	DataBytes uint16
@@ -164,18 +164,18 @@ func (t *ballotEntries) freeze(pin *container.Pin) ballotEntries {
 }
 
 // findBuyer returns the slot of a buyer's entry, or 0.
-func (t *ballotEntries) findBuyer(buyer holdfast.BuyerID) uint32 {
-	return t.byBuyer.Find(container.HashID(t.hashSeed, buyer), func(slot uint32) bool { return t.At(slot).Buyer == buyer })
+func (t *ballotEntries) findBuyer(buyer holdfast.BuyerID) ballotEntrySlot {
+	return t.byBuyer.Find(container.HashID(t.hashSeed, buyer), func(slot ballotEntrySlot) bool { return t.At(slot).Buyer == buyer })
 }
 
 // findID returns the slot of the entry with an id, or 0.
-func (t *ballotEntries) findID(id holdfast.HoldID) uint32 {
-	return t.byID.Find(container.HashID(t.hashSeed, id), func(slot uint32) bool { return t.At(slot).ID == id })
+func (t *ballotEntries) findID(id holdfast.HoldID) ballotEntrySlot {
+	return t.byID.Find(container.HashID(t.hashSeed, id), func(slot ballotEntrySlot) bool { return t.At(slot).ID == id })
 }
 
 // findMailbox returns the slot of the entry with a mailbox, or 0.
-func (t *ballotEntries) findMailbox(mailbox holdfast.Trait) uint32 {
-	return t.byMailbox.Find(container.Hash(t.hashSeed, mailbox[:]), func(slot uint32) bool {
+func (t *ballotEntries) findMailbox(mailbox holdfast.Trait) ballotEntrySlot {
+	return t.byMailbox.Find(container.Hash(t.hashSeed, mailbox[:]), func(slot ballotEntrySlot) bool {
 		return t.At(slot).Traits[holdfast.Mailbox] == mailbox
 	})
 }
@@ -188,7 +188,7 @@ func (t *ballotEntries) add(entry ballotEntry, wish *entryWish, person []byte) {
 	countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)
 }
 
-func (t *ballotEntries) index(slot uint32) {
+func (t *ballotEntries) index(slot ballotEntrySlot) {
 	t.byBuyer.Add(container.HashID(t.hashSeed, t.At(slot).Buyer), slot)
 	t.byID.Add(container.HashID(t.hashSeed, t.At(slot).ID), slot)
 	if mailbox := t.At(slot).Traits[holdfast.Mailbox]; !mailbox.IsZero() {
@@ -196,7 +196,7 @@ func (t *ballotEntries) index(slot uint32) {
 	}
 }
 
-func (t *ballotEntries) eraseTraits(slot uint32) {
+func (t *ballotEntries) eraseTraits(slot ballotEntrySlot) {
 	if mailbox := t.At(slot).Traits[holdfast.Mailbox]; !mailbox.IsZero() {
 		t.byMailbox.Remove(container.Hash(t.hashSeed, mailbox[:]), slot)
 	}
@@ -204,7 +204,7 @@ func (t *ballotEntries) eraseTraits(slot uint32) {
 }
 
 // setWish replaces the wish of an entry in an open ballot.
-func (t *ballotEntries) setWish(slot uint32, wish *entryWish) {
+func (t *ballotEntries) setWish(slot ballotEntrySlot, wish *entryWish) {
 	old := t.data(slot)
 	t.countCode(old.wish.code, -1)
 	t.countCode(wish.code, +1)
@@ -212,7 +212,7 @@ func (t *ballotEntries) setWish(slot uint32, wish *entryWish) {
 }
 
 // remove deletes an entry of an open ballot.
-func (t *ballotEntries) remove(slot uint32) {
+func (t *ballotEntries) remove(slot ballotEntrySlot) {
 	entry := *t.At(slot)
 	t.countCode(t.wish(slot).code, -1)
 	countIn(&t.byNetwork, entry.Traits[holdfast.Network], -1)
@@ -242,7 +242,7 @@ func countIn[K comparable](counts *map[K]uint32, key K, change int) {
 	}
 }
 
-func (t *ballotEntries) setData(slot uint32, wish *entryWish, person []byte) {
+func (t *ballotEntries) setData(slot ballotEntrySlot, wish *entryWish, person []byte) {
 	var buffer [2 * chunkBytes]byte
 	data := append(wish.append(buffer[:0]), person...)
 	entry := t.Edit(slot)
@@ -252,7 +252,7 @@ func (t *ballotEntries) setData(slot uint32, wish *entryWish, person []byte) {
 }
 
 // data returns an entry's wish and encrypted address. They are valid until the next call.
-func (t *ballotEntries) data(slot uint32) *entryData {
+func (t *ballotEntries) data(slot ballotEntrySlot) *entryData {
 	entry := t.At(slot)
 	t.scratch.bytes = readChunks(&t.chunks, entry.Data, int(entry.DataBytes), t.scratch.bytes[:0])
 	t.scratch.decode()
@@ -260,7 +260,7 @@ func (t *ballotEntries) data(slot uint32) *entryData {
 }
 
 // wish returns an entry's wish, which is valid until the next call of wish or data.
-func (t *ballotEntries) wish(slot uint32) *entryWish { return &t.data(slot).wish }
+func (t *ballotEntries) wish(slot ballotEntrySlot) *entryWish { return &t.data(slot).wish }
 
 // append encodes the wish as a series of varints. A library would take longer than the search for the seats.
 func (w *entryWish) append(b []byte) []byte {

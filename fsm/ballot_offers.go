@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
@@ -76,7 +77,7 @@ func (s *entrySearch) firstDate(w *entryWish, fits func(i int) bool) (found *sea
 }
 
 // plan reports whether a date has seats for a wish. If so, they are in Machine.plan.
-func (s *entrySearch) plan(d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code uint32) bool {
+func (s *entrySearch) plan(d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code accesscode.Slot) bool {
 	requested := holdfast.Public
 	if w.wheelchairs > 0 {
 		requested = d.seatingPlan.spec.Accessible.Allocation
@@ -124,7 +125,7 @@ func (s *entrySearch) award(index uint32) {
 	entry := *b.entries.At(slot)
 	w := b.entries.wish(slot)
 	d := s.firstDate(w, func(i int) bool {
-		code := uint32(0)
+		code := accesscode.Slot(0)
 		if len(w.terms) > 0 && !w.terms[i].mayBuy {
 			return false
 		} else if len(w.terms) > 0 && w.terms[i].usesCode {
@@ -170,7 +171,7 @@ func (m *Machine) mayOffer(e *event, entry *ballotEntry, tickets uint32) bool {
 }
 
 // unpaidOfferOf returns the slot of the hold that an entry was offered, or 0 if it has none, or that has ended or is sold.
-func (m *Machine) unpaidOfferOf(entry *ballotEntry) uint32 {
+func (m *Machine) unpaidOfferOf(entry *ballotEntry) holdSlot {
 	if !entry.hasOffer() {
 		return 0
 	}
@@ -190,7 +191,7 @@ func (b *ballot) takeEmailTime(now holdfast.Clock) holdfast.Clock {
 
 // offer holds the seats of Machine.plan for an entry, and returns the hold's slot. The email waits for its turn, so that the
 // checkouts do not all reach the payment provider at once, and the time to pay begins with it.
-func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
+func (s *entrySearch) offer(e *event, slot ballotEntrySlot, state entryState) holdSlot {
 	m := s.machine
 	b := s.ballot
 	entry := b.entries.Edit(slot)
@@ -201,13 +202,13 @@ func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotOffer, Offer: entry.ID,
 		Event: m.event(b.host).index, NotBefore: emailAt, BlocksSeats: true, State: holdfast.EffectPending})
 
-	buyerSlot := m.findBuyer(e, entry.Buyer)
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, entry.Buyer)
+	buyer := m.findBuyer(e, entry.Buyer)
+	if buyer == 0 {
+		buyer = m.addBuyer(e, entry.Buyer)
 	}
 	rules := &e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot
 	s.steps += 2 * holdSteps
-	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, m.offerDeadline(e, emailAt, rules.PayWithin()))
+	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyer, m.offerDeadline(e, emailAt, rules.PayWithin()))
 }
 
 // takeBackBallotOffers lets the entries with an unpaid offer for a date wait again at their positions, because the date is being
@@ -244,7 +245,7 @@ func (m *Machine) waitAgain(b *ballot, index uint32) {
 }
 
 // entryAccess returns the slot of the access code that an entry uses on a date now, or 0, and whether it may buy there.
-func (m *Machine) entryAccess(e *event, code holdfast.AccessCode) (slot uint32, mayBuy bool) {
+func (m *Machine) entryAccess(e *event, code holdfast.AccessCode) (slot accesscode.Slot, mayBuy bool) {
 	slot, outcome := m.checkAccess(e, holdfast.Public, code, 0)
 	if outcome != holdfast.OK || slot != 0 && len(m.state.accessCodes.At(slot).Seats) > 0 {
 		return 0, e.audience == eventspec.ForEveryone
@@ -347,7 +348,7 @@ func publicAllocationsAt(spec *eventspec.Spec, ms int64) []bool {
 }
 
 // offerAvailableSeats offers a waiting entry the best seats that fit its wish now, if there are any.
-func (s *entrySearch) offerAvailableSeats(slot uint32) {
+func (s *entrySearch) offerAvailableSeats(slot ballotEntrySlot) {
 	m := s.machine
 	entry := *s.ballot.entries.At(slot)
 	w := s.ballot.entries.wish(slot)

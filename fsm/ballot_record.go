@@ -183,7 +183,7 @@ func newEntryLines(b *ballot) *entryLines {
 }
 
 // entry returns the line of an entry, which is valid until the next call.
-func (l *entryLines) entry(slot uint32) []byte {
+func (l *entryLines) entry(slot ballotEntrySlot) []byte {
 	w := l.begin(slot)
 	l.list(`,"terms":`, len(w.terms), func(i int) {
 		if t := w.terms[i]; t.mayBuy {
@@ -206,14 +206,14 @@ func (l *entryLines) entry(slot uint32) []byte {
 }
 
 // receipt returns the part of an entry's line that is known before the close.
-func (l *entryLines) receipt(slot uint32) string {
+func (l *entryLines) receipt(slot ballotEntrySlot) string {
 	l.begin(slot)
 	l.text("}")
 	return string(l.line)
 }
 
 // begin starts a line with an entry's public id and its wish, and returns the wish.
-func (l *entryLines) begin(slot uint32) *entryWish {
+func (l *entryLines) begin(slot ballotEntrySlot) *entryWish {
 	id := draw.PublicEntryID(l.ballot.entries.At(slot).ID)
 	w := l.ballot.entries.wish(slot)
 	l.line = hex.AppendEncode(append(l.line[:0], `{"entry":"`...), id[:])

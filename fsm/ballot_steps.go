@@ -48,7 +48,7 @@ func (m *Machine) listBallots() {
 }
 
 // isFinished reports whether the ballot has ended, and all its addresses are erased.
-func (b *ballot) isFinished() bool { return b.ended && int(b.next.erase) == b.entries.Slots() }
+func (b *ballot) isFinished() bool { return b.ended && b.next.erase == b.entries.Last() }
 
 func (b *ballot) isUrgent() bool {
 	return b.state == holdfast.BallotClosed || b.state == holdfast.BallotDrawing
@@ -152,7 +152,7 @@ func (m *Machine) continueSeal(b *ballot) {
 	lines := newEntryLines(b)
 	banSteps := m.banSteps(dates[0])
 	hasPlans := len(b.seatingPlans) == len(dates)
-	for hasPlans && int(b.next.seal) < b.entries.Slots() && steps < m.state.limits.BallotStepsMax {
+	for hasPlans && b.next.seal < b.entries.Last() && steps < m.state.limits.BallotStepsMax {
 		b.next.seal++
 		steps += entrySteps
 		if slot := b.next.seal; b.entries.Has(slot) {
@@ -161,7 +161,7 @@ func (m *Machine) continueSeal(b *ballot) {
 			steps += entrySteps + 3*lookupSteps*len(dates) + banSteps
 		}
 	}
-	if len(b.seatingPlans) < len(dates) || int(b.next.seal) < b.entries.Slots() {
+	if len(b.seatingPlans) < len(dates) || b.next.seal < b.entries.Last() {
 		b.saveHash(digest)
 		return
 	}
@@ -217,7 +217,7 @@ func (e *event) prepareSeatingPlan(id holdfast.EventID, atMs int64) {
 }
 
 // sealEntry gives an entry its place in the record, and fixes all else on which its seats depend.
-func (m *Machine) sealEntry(b *ballot, dates []*event, slot uint32) {
+func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 	b.order.Grow(b.order.Len() + 1)
 	*b.order.Edit(uint32(b.order.Len() - 1)) = slot
 	data := b.entries.data(slot)
@@ -300,7 +300,7 @@ func (b *ballot) emailsEnd() int {
 	case holdfast.BallotDecided:
 		return b.order.Len()
 	case holdfast.BallotAbandoned:
-		return b.entries.Slots()
+		return int(b.entries.Last())
 	}
 	return 0
 }
@@ -315,7 +315,7 @@ func (m *Machine) countLostEmail(effect *effectRecord, change int) {
 // emailLosers tells the next entries that are still waiting that they have won no seats.
 func (m *Machine) emailLosers(b *ballot) {
 	for steps := 0; m.mayEmailLosers(b) && steps < m.state.limits.BallotStepsMax; steps += entrySteps {
-		slot := b.next.mail + 1
+		slot := ballotEntrySlot(b.next.mail + 1) // see emailsEnd
 		if b.state == holdfast.BallotDecided {
 			slot = *b.order.At(b.next.mail)
 		}
@@ -326,7 +326,7 @@ func (m *Machine) emailLosers(b *ballot) {
 	}
 }
 
-func (m *Machine) emailLoser(b *ballot, slot uint32) {
+func (m *Machine) emailLoser(b *ballot, slot ballotEntrySlot) {
 	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: b.entries.At(slot).ID,
 		Event: m.event(b.host).index, State: holdfast.EffectPending})
 }

@@ -94,7 +94,7 @@ func answerBallotEntry(m *Machine, c *query.Call, q query.BallotEntryRequest) (s
 	return status, nil
 }
 
-func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
+func (m *Machine) entryView(b *ballot, slot ballotEntrySlot) *holdfast.BallotEntry {
 	// Reads run side by side, so each needs scratch memory of its own.
 	own := *b
 	own.entries.scratch = entryData{}
@@ -174,7 +174,7 @@ func answerEntrants(m *Machine, c *query.Call, q query.EntrantsRequest) (page ho
 	return page, nil
 }
 
-func (m *Machine) entrantView(b *ballot, slot uint32) holdfast.Entrant {
+func (m *Machine) entrantView(b *ballot, slot ballotEntrySlot) holdfast.Entrant {
 	v := holdfast.Entrant{BallotEntry: *m.entryView(b, slot), Traits: *b.entries.At(slot).Traits.all()}
 	if v.State == holdfast.BallotBought {
 		v.Order = m.state.orders.At(m.state.holds.At(m.findHold(v.Offer)).Order).Code

@@ -10,8 +10,8 @@ import (
 // This file manages buyer records. A buyer has one record per event, created with their first hold or queue entry.
 
 // findBuyer returns the slot of a buyer's record, or 0 if there is none.
-func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
-	return m.buyerByID.Find(m.hashBuyer(e.index, id), func(slot uint32) bool {
+func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) buyerSlot {
+	return m.buyerByID.Find(m.hashBuyer(e.index, id), func(slot buyerSlot) bool {
 		b := m.state.buyers.At(slot)
 		return b.ID == id && b.Event == e.index
 	})
@@ -19,12 +19,12 @@ func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
 
 // hashBuyer returns the hash for the buyerByID index. It includes the event's index, because a buyer has one
 // record per event.
-func (m *Machine) hashBuyer(eventIndex uint16, id holdfast.BuyerID) uint64 {
+func (m *Machine) hashBuyer(eventIndex eventIndex, id holdfast.BuyerID) uint64 {
 	return container.HashID(m.hashSeed+uint64(eventIndex), id)
 }
 
 // addBuyer creates a buyer's record for the event and returns its slot.
-func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
+func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) buyerSlot {
 	slot := m.state.buyers.Add(buyerRecord{ID: id, Event: e.index})
 	m.buyerByID.Add(m.hashBuyer(e.index, id), slot)
 	return slot
@@ -32,15 +32,15 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 
 // checkMayHold returns OK if the buyer may have a new hold with this many tickets. buyerSlot locates the buyer's
 // record, and is 0 if there is none.
-func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, buyerSlot uint32, tickets uint32) holdfast.Outcome {
+func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, slot buyerSlot, tickets uint32) holdfast.Outcome {
 	var b buyerRecord
-	if buyerSlot != 0 {
-		b = *m.state.buyers.At(buyerSlot)
+	if slot != 0 {
+		b = *m.state.buyers.At(slot)
 	}
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
-	case m.isCoolingDown(buyerSlot):
+	case m.isCoolingDown(slot):
 		return holdfast.BuyerCoolingDown
 	case tickets > m.remainingLimit(e, buyer, b.Tickets):
 		return holdfast.BuyerOverLimit
@@ -112,7 +112,7 @@ func (e *event) remainingLimit(tickets uint32) uint32 {
 
 // chooserOf returns the slot of the buyer who has chosen the seats of an open hold, and so waits if it ends unsold. For a
 // buyer's change, that is the buyer of the order, who gets a record on the hold's date if they have none.
-func (m *Machine) chooserOf(h *holdRecord) uint32 {
+func (m *Machine) chooserOf(h *holdRecord) buyerSlot {
 	r, ok := m.pendingChangeOf(h.ID)
 	if !ok || r.byStaff {
 		return h.Buyer
@@ -126,24 +126,24 @@ func (m *Machine) chooserOf(h *holdRecord) uint32 {
 }
 
 // buyerIDOf returns the id of the buyer of the order in a slot.
-func (s *state) buyerIDOf(order uint32) holdfast.BuyerID {
+func (s *state) buyerIDOf(order orderSlot) holdfast.BuyerID {
 	return s.buyers.At(s.holds.At(s.orders.At(order).Hold).Buyer).ID
 }
 
 // isCoolingDown reports whether a buyer must wait before the next hold. buyerSlot may be 0.
-func (m *Machine) isCoolingDown(buyerSlot uint32) bool {
-	return buyerSlot != 0 && m.state.buyers.At(buyerSlot).CoolDownUntil > m.state.clock
+func (m *Machine) isCoolingDown(buyer buyerSlot) bool {
+	return buyer != 0 && m.state.buyers.At(buyer).CoolDownUntil > m.state.clock
 }
 
 // coolDownAfterExpiry makes a buyer whose hold has expired wait before the next hold.
-func (m *Machine) coolDownAfterExpiry(e *event, buyerSlot uint32, expiredAt holdfast.Clock) {
-	m.extendCoolDown(buyerSlot, expiredAt+clockFromMs(e.rules.CoolDownMs))
+func (m *Machine) coolDownAfterExpiry(e *event, buyer buyerSlot, expiredAt holdfast.Clock) {
+	m.extendCoolDown(buyer, expiredAt+clockFromMs(e.rules.CoolDownMs))
 }
 
 // coolDownAfterRelease makes a buyer who released a hold wait before holding seats again. Otherwise they could keep
 // seats by releasing and holding them repeatedly. The wait is proportional to the hold time used: a release after half
 // the time gives half of CoolDownMs. It is rounded down to whole seconds.
-func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord, buyerSlot uint32) {
+func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord, buyer buyerSlot) {
 	holdTimeMs := uint64(e.rules.HoldTTLMs)
 	if h.Extended {
 		holdTimeMs += uint64(e.rules.ExtensionMs)
@@ -151,12 +151,12 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord, buyerSlot uint32
 	leftMs := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
 	usedMs := holdTimeMs - min(leftMs, holdTimeMs) // the min prevents an underflow if the hold time was shortened meanwhile
 	seconds := uint64(e.rules.CoolDownMs) * usedMs / max(holdTimeMs, 1) / 1000
-	m.extendCoolDown(buyerSlot, m.state.clock+holdfast.Clock(seconds)*1_000_000)
+	m.extendCoolDown(buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
 
-func (m *Machine) extendCoolDown(buyerSlot uint32, until holdfast.Clock) {
-	if until > m.state.buyers.At(buyerSlot).CoolDownUntil {
-		m.state.buyers.Edit(buyerSlot).CoolDownUntil = until
+func (m *Machine) extendCoolDown(buyer buyerSlot, until holdfast.Clock) {
+	if until > m.state.buyers.At(buyer).CoolDownUntil {
+		m.state.buyers.Edit(buyer).CoolDownUntil = until
 		m.coolDownsEndAt = max(m.coolDownsEndAt, until)
 	}
 }

@@ -45,7 +45,7 @@ func (review *reviewDecisions) searchDecision(g holdfast.Group) (at int, found b
 
 // hasDecisions reports whether staff have decided about any group of the event's show.
 func (s *state) hasDecisions(e *event) bool {
-	hasAny := func(index uint16) bool { return len(s.events[index].Review.Decisions) > 0 }
+	hasAny := func(index eventIndex) bool { return len(s.events[index].Review.Decisions) > 0 }
 	return len(e.Review.Decisions) > 0 || slices.ContainsFunc(e.otherDates, hasAny)
 }
 
@@ -86,7 +86,7 @@ func (s *state) strictestBan(e *event, traits *holdfast.Traits) (ban decision) {
 }
 
 // strictestBanOfPurchase is strictestBan for an order and its linked orders, which other cards may have paid for.
-func (m *Machine) strictestBanOfPurchase(e *event, order uint32) (ban decision) {
+func (m *Machine) strictestBanOfPurchase(e *event, order orderSlot) (ban decision) {
 	s := &m.state
 	for _, slot := range append(m.linkedOrdersInMemory(order), order) {
 		if d := s.strictestBan(e, s.traitsOf(s.orders.At(slot))); d.Decision >= ban.Decision {
@@ -202,7 +202,7 @@ func (s *state) ticketsToCancel(o *orderRecord) ticketSet {
 }
 
 // cancelIfBanned refunds an order of a cancelled group in full, returns its seats, and tells its buyer. It reports whether it did.
-func (m *Machine) cancelIfBanned(e *event, order uint32) bool {
+func (m *Machine) cancelIfBanned(e *event, order orderSlot) bool {
 	o := m.state.orders.At(order)
 	tickets := m.state.ticketsToCancel(o)
 	if tickets == 0 || m.strictestBanOfPurchase(e, order).Decision != holdfast.BannedAndCancelled {

@@ -12,8 +12,8 @@ import (
 // This file stores buyers' personal data, which frontends encrypt, and erases it.
 
 // findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
-func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
-	return m.personByHold.Find(container.HashID(m.hashSeed, hold), func(slot uint32) bool {
+func (m *Machine) findPerson(hold holdfast.HoldID) personSlot {
+	return m.personByHold.Find(container.HashID(m.hashSeed, hold), func(slot personSlot) bool {
 		return m.state.persons.At(slot).Hold == hold
 	})
 }
@@ -53,8 +53,8 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// setPerson stores or replaces personal data, and returns its slot in state.persons.
-func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) uint32 {
+// setPerson stores or replaces personal data, and returns its slot.
+func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) personSlot {
 	p := personRecord{Hold: hold, Bytes: uint16(len(blob))}
 	if old := m.findPerson(hold); old != 0 { // another address at the checkout does not change who got the offer
 		p.OfferedTo = m.state.persons.At(old).OfferedTo
@@ -81,7 +81,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
 	// reserved for a buyer who can no longer be notified.
 	if c.Hold.IsEmailedOffer() {
-		i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold })
+		i := slices.IndexFunc(e.waitlist, func(r waitlistSlot) bool { return m.state.waitlist.At(r).Offer == c.Hold })
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
@@ -108,7 +108,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 // releaseOfferTo ends the offer to a waitlist entrant or a ballot's winner whose data is being erased, unless they are
 // paying. They could no longer buy its seats, which would stay held for hours or days.
 func (m *Machine) releaseOfferTo(e *event, person holdfast.HoldID) {
-	offer := uint32(0)
+	offer := holdSlot(0)
 	if person.IsEmailedOffer() {
 		offer, _ = m.findEventHold(e, person)
 	} else if b, entry := m.findBallotEntry(person); b != nil && !b.ended && person.Event() == e.id {
@@ -120,13 +120,13 @@ func (m *Machine) releaseOfferTo(e *event, person holdfast.HoldID) {
 }
 
 // isOrderWithAddress takes the slot of a hold, or 0.
-func (m *Machine) isOrderWithAddress(slot uint32) bool {
+func (m *Machine) isOrderWithAddress(slot holdSlot) bool {
 	return slot != 0 && m.state.holds.At(slot).Order != 0 && m.hasAddress(m.state.orders.At(m.state.holds.At(slot).Order))
 }
 
 // eraseBuyersHash erases the hash of the address of an order's buyer. It is the same in all events of the organization, so
 // it would lead to the buyer's other orders, and to their name.
-func (m *Machine) eraseBuyersHash(order uint32) {
+func (m *Machine) eraseBuyersHash(order orderSlot) {
 	if m.hasAddress(m.state.orders.At(order)) {
 		m.setEmailHash(order, holdfast.EmailHash{})
 	}
@@ -186,7 +186,7 @@ func (m *Machine) eventNeedingPerson(hold holdfast.HoldID) *event {
 			return m.state.events[m.state.payments.At(slot).Event]
 		}
 	}
-	slot := m.emailsByOffer.Find(m.hashOffer(hold), func(slot uint32) bool {
+	slot := m.emailsByOffer.Find(m.hashOffer(hold), func(slot effectSlot) bool {
 		x := m.state.effects.At(slot)
 		return x.Reason == holdfast.NotificationPaymentReturned && x.Offer == hold
 	})
@@ -221,7 +221,7 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 // personsOf returns whose personal data in an event has this hash of an address, and whose has no hash. An id may occur
 // twice.
 func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.PersonMatch) {
-	hashed := func(id holdfast.HoldID, hash holdfast.EmailHash, person uint32) {
+	hashed := func(id holdfast.HoldID, hash holdfast.EmailHash, person personSlot) {
 		if hash != (holdfast.EmailHash{}) && hash == mail {
 			matches = append(matches, query.PersonMatch{Hold: id, Certain: true})
 		} else if hash == (holdfast.EmailHash{}) && s.personAt(person, id) != nil {

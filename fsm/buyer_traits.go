@@ -23,12 +23,12 @@ type traitIndex struct {
 }
 
 type traitLink struct {
-	order uint32 // slot in state.orders
+	order orderSlot
 	older uint32 // position in links, from 1; 0: none
 }
 
 // add lists an order that is new to the index.
-func (x *traitIndex) add(order uint32, traits *holdfast.Traits) {
+func (x *traitIndex) add(order orderSlot, traits *holdfast.Traits) {
 	for _, kind := range personalKinds {
 		x.link(holdfast.Group{Kind: kind, Trait: traits[kind]}, order)
 	}
@@ -36,7 +36,7 @@ func (x *traitIndex) add(order uint32, traits *holdfast.Traits) {
 
 // update lists an order under the traits of a later payment, unless an earlier one had them. An order that was listed twice
 // would count twice, but only on the nodes that have not rebuilt the index since.
-func (x *traitIndex) update(order uint32, traits *holdfast.Traits) {
+func (x *traitIndex) update(order orderSlot, traits *holdfast.Traits) {
 	for _, kind := range personalKinds {
 		if g := (holdfast.Group{Kind: kind, Trait: traits[kind]}); !x.has(g, order) {
 			x.link(g, order)
@@ -44,7 +44,7 @@ func (x *traitIndex) update(order uint32, traits *holdfast.Traits) {
 	}
 }
 
-func (x *traitIndex) link(g holdfast.Group, order uint32) {
+func (x *traitIndex) link(g holdfast.Group, order orderSlot) {
 	if g.Trait.IsZero() {
 		return
 	}
@@ -55,7 +55,7 @@ func (x *traitIndex) link(g holdfast.Group, order uint32) {
 	x.newest[g] = uint32(len(x.links))
 }
 
-func (x *traitIndex) has(g holdfast.Group, order uint32) bool {
+func (x *traitIndex) has(g holdfast.Group, order orderSlot) bool {
 	for at := x.newest[g]; at != 0; at = x.links[at-1].older {
 		if x.links[at-1].order == order {
 			return true
@@ -77,9 +77,9 @@ var noTraits holdfast.Traits
 // ordersWithTrait yields the slots of the orders, on all dates of the event's show, whose purchase has a trait of
 // personalKinds. The orders of a purchase differ in their cards if another one has paid for an exchange. own is an order
 // whose linked orders are yielded in any case, or 0.
-func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own uint32) iter.Seq[uint32] {
-	hasTrait := func(order uint32) bool { return m.state.traitsOf(m.state.orders.At(order)).IsIn(g) }
-	return func(yield func(uint32) bool) {
+func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own orderSlot) iter.Seq[orderSlot] {
+	hasTrait := func(order orderSlot) bool { return m.state.traitsOf(m.state.orders.At(order)).IsIn(g) }
+	return func(yield func(orderSlot) bool) {
 		linked := m.linkedOrdersInMemory(own)
 		for _, date := range m.state.showOf(e) {
 			x := &date.ordersByTrait
@@ -106,7 +106,7 @@ func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own uint32) iter.S
 // checkTraits returns OK if a person with these traits may have an order of this many tickets. own is the slot of that order if
 // it exists already, and otherwise 0. The tickets count for the whole purchase, so the traits of own's linked orders, which other
 // cards may have paid for, must pass too.
-func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets, own uint32) holdfast.Outcome {
+func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets uint32, own orderSlot) holdfast.Outcome {
 	purchase := []holdfast.Traits{*traits}
 	for _, order := range m.linkedOrdersInMemory(own) {
 		if linked := *m.state.traitsOf(m.state.orders.At(order)); !slices.Contains(purchase, linked) {
@@ -132,7 +132,7 @@ func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets, own ui
 
 // exceedsLimit is checkTraits for the limit of one mailbox or card. As a hold keeps what it has when the limit is lowered, a
 // person's only order always passes.
-func (m *Machine) exceedsLimit(e *event, g holdfast.Group, tickets, own uint32) bool {
+func (m *Machine) exceedsLimit(e *event, g holdfast.Group, tickets uint32, own orderSlot) bool {
 	if e.rules.SeatsPerBuyer == 0 || g.Trait.IsZero() {
 		return false
 	}

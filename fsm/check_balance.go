@@ -47,7 +47,7 @@ func (c *checker) checkBalances() {
 }
 
 // checkBalanceOf checks that an order's balance has no negative part, and that its purchase has lost no money.
-func (c *checker) checkBalanceOf(order uint32, details *orderDetails) {
+func (c *checker) checkBalanceOf(order orderSlot, details *orderDetails) {
 	s := &c.state
 	o := s.orders.At(order)
 	id := s.idOf(o)

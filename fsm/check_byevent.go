@@ -12,7 +12,7 @@ import (
 // checkByEvent checks that the indexes of read_byevent.go find exactly what a scan of the whole shard finds.
 func (c *checker) checkByEvent() {
 	s := &c.state
-	orders := map[uint16][]uint32{}
+	orders := map[eventIndex][]orderSlot{}
 	for slot, o := range s.orders.All() {
 		if !s.holds.Has(o.Hold) {
 			continue // checkOrders reports it
@@ -27,11 +27,11 @@ func (c *checker) checkByEvent() {
 		c.require(bytes.Equal(s.personAt(x.Person, x.ID.Hold()), holder), RuleIndex,
 			"the transfer in slot %d does not lead to its holder", slot)
 	}
-	payments := map[uint16][]uint32{}
+	payments := map[eventIndex][]paymentSlot{}
 	for slot, p := range s.payments.All() {
 		payments[p.Event] = append(payments[p.Event], slot)
 	}
-	effects := map[uint16][]uint32{}
+	effects := map[eventIndex][]effectSlot{}
 	for slot, x := range s.effects.All() {
 		effects[x.Event] = append(effects[x.Event], slot)
 	}

@@ -18,7 +18,7 @@ import (
 
 // earlySeats identifies the tickets of a tier at a price that only its first few seats can have.
 type earlySeats struct {
-	event uint16
+	event eventIndex
 	tier  holdfast.TierIndex
 	limit uint32
 }
@@ -102,7 +102,7 @@ func (c *checker) checkLimits(e *event, h *holdRecord, units []holdfast.SeatInde
 	}
 }
 
-func (c *checker) checkCodeAndTurn(e *event, slot uint32, units []holdfast.SeatIndex) {
+func (c *checker) checkCodeAndTurn(e *event, slot holdSlot, units []holdfast.SeatIndex) {
 	h := c.state.holds.At(slot)
 	pool := holdfast.Public
 	wrong := func(what string, args ...any) {

@@ -137,7 +137,7 @@ func (c *checker) checkEffects() {
 	}
 	ready := 0
 	last := container.Priority{}
-	c.dueEffects.All(func(slot uint32) bool {
+	c.dueEffects.All(func(slot effectSlot) bool {
 		if !c.state.effects.Has(slot) {
 			c.require(false, RuleOutbox, "slot %d is due, but has no effect", slot)
 			return false

@@ -66,7 +66,7 @@ type queueRecount struct {
 	numbers      map[holdfast.QueueNumber]bool
 }
 
-func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecount) {
+func (c *checker) checkQueueEntry(slot buyerSlot, b *buyerRecord, tally *queueRecount) {
 	e := c.state.events[b.Event]
 	c.require(
 		b.WaitlistSlot == 0 ||
@@ -160,7 +160,7 @@ func (c *checker) checkDraw(e *event) {
 
 // checkWaitlist checks that e.waitlist lists exactly the event's waitlist records, in the right order.
 func (c *checker) checkWaitlist(e *event) {
-	var want []uint32
+	var want []waitlistSlot
 	for slot, r := range c.state.waitlist.All() {
 		if r.Event == e.index {
 			want = append(want, slot)

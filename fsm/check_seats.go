@@ -52,7 +52,7 @@ func (c *checker) checkHolds() {
 
 // checkHoldUnits checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which
 // proves that no seat is in two holds.
-func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
+func (c *checker) checkHoldUnits(e *event, slot holdSlot, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
 	c.require(ok && (h.UnitCount > 0 || h.State == holdfast.HoldSold) && h.UnitCount <= holdfast.UnitsPerHoldMax,
 		RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.UnitCount)
@@ -147,10 +147,9 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 
 // checkBuyers checks each buyer's ticket count and linked list of holds against the hold records.
 func (c *checker) checkBuyers() {
-	// Keyed by the buyer's slot.
-	tickets := map[uint32]uint32{}
-	unsold := map[uint32]int{}
-	orders := map[uint32]uint32{}
+	tickets := map[buyerSlot]uint32{}
+	unsold := map[buyerSlot]int{}
+	orders := map[buyerSlot]uint32{}
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(c.state.events) {
 			tickets[h.Buyer] += c.state.events[h.Event].ticketCount(h)
@@ -173,7 +172,7 @@ func (c *checker) checkBuyers() {
 		c.require(c.orderCounts.get(slot) == orders[slot], RuleBuyer, "%s has %d orders, but the counter says %d",
 			b.ID, orders[slot], c.orderCounts.get(slot))
 		listed := 0
-		newer := uint32(0)
+		newer := holdSlot(0)
 		for at := b.NewestHold; at != 0 && listed <= unsold[slot]; listed++ {
 			if !c.state.holds.Has(at) || c.state.holds.At(at).Buyer != slot || c.state.holds.At(at).Newer != newer {
 				break
@@ -191,7 +190,7 @@ func (c *checker) checkBuyers() {
 // order.
 func (c *checker) checkOrders() {
 	paid := 0
-	detailsInUse := map[uint32]bool{}
+	detailsInUse := map[detailsSlot]bool{}
 	for slot, o := range c.state.orders.All() {
 		if o.Details != 0 {
 			c.require(c.state.orderDetails.Has(o.Details) && !detailsInUse[o.Details], RuleHold,
@@ -237,7 +236,7 @@ func (c *checker) checkEvents() {
 		}
 	}
 	for i, e := range c.state.events {
-		index, ok := c.eventIndex[e.id]
+		index, ok := c.eventByID[e.id]
 		c.require(ok && int(index) == i && e.index == index, RuleIndex, "%s has the index %d, but the map says %d",
 			e.id, i, index)
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d",
@@ -255,8 +254,8 @@ func (c *checker) checkEvents() {
 		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d",
 			e.id, e.saleState, e.version)
 	}
-	c.require(len(c.eventIndex) == len(c.state.events), RuleIndex, "%d events, but %d in the map",
-		len(c.state.events), len(c.eventIndex))
+	c.require(len(c.eventByID) == len(c.state.events), RuleIndex, "%d events, but %d in the map",
+		len(c.state.events), len(c.eventByID))
 }
 
 // checkDedupTable checks the deduplication table.

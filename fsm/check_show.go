@@ -21,7 +21,7 @@ func (c *checker) checkShows() {
 
 // checkSharedLimits checks a hold that was made under the present terms of all dates. A limit holds for the whole show
 // only if no date has a higher one.
-func (c *checker) checkSharedLimits(e *event, slot uint32) {
+func (c *checker) checkSharedLimits(e *event, slot holdSlot) {
 	s := &c.state
 	h := s.holds.At(slot)
 	buyer := s.buyers.At(h.Buyer)

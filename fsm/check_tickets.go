@@ -49,10 +49,10 @@ func (c *checker) checkTickets() {
 func (c *checker) checkTraitIndex() {
 	s := &c.state
 	type list struct {
-		event uint16
+		event eventIndex
 		group holdfast.Group
 	}
-	listings := map[list]map[uint32]int{} // how often a list has each order
+	listings := map[list]map[orderSlot]int{} // how often a list has each order
 	for slot, o := range s.orders.All() {
 		h := s.holds.At(o.Hold)
 		x := &s.events[h.Event].ordersByTrait
@@ -62,7 +62,7 @@ func (c *checker) checkTraitIndex() {
 				continue
 			}
 			if listings[l] == nil {
-				listings[l] = map[uint32]int{}
+				listings[l] = map[orderSlot]int{}
 				for at := x.newest[l.group]; at != 0; at = x.links[at-1].older {
 					listings[l][x.links[at-1].order]++
 				}

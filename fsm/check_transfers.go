@@ -22,7 +22,7 @@ func (c *checker) checkTransfers() {
 		all := c.state.transfersOf(details)
 		transfers += len(all)
 		for _, x := range all {
-			found := c.orderByTransfer.Find(container.HashID(c.hashSeed, x.ID), func(order uint32) bool { return order == slot })
+			found := c.orderByTransfer.Find(container.HashID(c.hashSeed, x.ID), func(order orderSlot) bool { return order == slot })
 			c.require(found != 0, RuleIndex, "the index lacks the order of %s", x.ID)
 		}
 		if len(all) == 0 && details.ForResale == 0 {
@@ -71,7 +71,7 @@ func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index 
 }
 
 // checkResale checks that a returned ticket has neither its seat nor its money, and that its refund is not overdue.
-func (c *checker) checkResale(order uint32, details *orderDetails, index int, t *ticketRecord) {
+func (c *checker) checkResale(order orderSlot, details *orderDetails, index int, t *ticketRecord) {
 	o := c.state.orders.At(order)
 	h := c.state.holds.At(o.Hold)
 	e := c.state.events[h.Event]

@@ -60,13 +60,13 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 // addEvent adds an event that has no records yet, and is no date of a show yet.
 func (m *Machine) addEvent(id holdfast.EventID, spec *eventspec.Spec) *event {
 	e := &event{
-		id: id, index: uint16(len(m.state.events)), version: 1, spec: spec, termsVersion: 1,
+		id: id, index: eventIndex(len(m.state.events)), version: 1, spec: spec, termsVersion: 1,
 	}
 	e.phaseIndex = spec.PhaseAt(m.state.wallMs)
 	e.setRules()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 	m.state.events = append(m.state.events, e)
-	m.eventIndex[id] = e.index
+	m.eventByID[id] = e.index
 	return e
 }
 
@@ -90,7 +90,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	e.spec = spec
 	sameDays := func(a, b eventspec.Tier) bool { return a.Days == b.Days }
 	if !slices.Equal(e.dayEnds, spec.DayEnds()) || !slices.EqualFunc(old.Tiers, spec.Tiers, sameDays) && len(e.dayEnds) > 0 {
-		e.Life.ScansUnderOtherDays = uint32(e.scans.Slots())
+		e.Life.ScansUnderOtherDays = e.scans.Last()
 	}
 	m.removeUnusedImage(imageKey(old))
 	e.setRules()

@@ -45,7 +45,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 
 // notifyOrRefund notifies one order's buyer of a change of the event, and refunds the order if the event or
 // its group is cancelled. It returns false if the order has no valid tickets for the event.
-func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.NotificationReason) bool {
+func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.NotificationReason) bool {
 	o := *m.state.orders.At(order)
 	h := m.state.holds.At(o.Hold)
 	switch {

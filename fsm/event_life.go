@@ -23,8 +23,8 @@ type lifecycle struct {
 	// guests home. Offline scans from before are judged by them.
 	CancelledMs int64 `cbor:"4,keyasint,omitzero"`
 	EmptiedMs   int64 `cbor:"5,keyasint,omitzero"`
-	// ScansUnderOtherDays is the number of scans at the latest change of the event's days. The audit cannot judge those.
-	ScansUnderOtherDays uint32 `cbor:"6,keyasint,omitzero"`
+	// ScansUnderOtherDays is the last scan before the event's days last changed. The audit judges only later ones.
+	ScansUnderOtherDays scanSlot `cbor:"6,keyasint,omitzero"`
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

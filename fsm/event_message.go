@@ -79,7 +79,7 @@ func (e *event) messageSweep() orderSweep {
 // for the buyer. It leaves out people without an address and those who were erased. An address may come more than once.
 func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transferRecord] {
 	return func(yield func(holdfast.EmailHash, *transferRecord) bool) {
-		isKnown := func(address holdfast.EmailHash, person uint32, id holdfast.HoldID) bool {
+		isKnown := func(address holdfast.EmailHash, person personSlot, id holdfast.HoldID) bool {
 			return address != holdfast.EmailHash{} && s.persons.Has(person) && s.persons.At(person).Hold == id
 		}
 		details := s.detailsOf(o)
@@ -98,7 +98,7 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transfe
 }
 
 // emailMessage adds the event's latest message to the outbox, for those holders of an order who have not got it yet.
-func (m *Machine) emailMessage(e *event, order uint32) {
+func (m *Machine) emailMessage(e *event, order orderSlot) {
 	if e.emailed == nil {
 		e.emailed = map[holdfast.EmailHash]bool{}
 		for address := range slices.Chunk(e.Notices.Emailed, emailHashBytes) {
@@ -135,7 +135,7 @@ func (e *event) finishMessage() {
 }
 
 // dueEffectView is effectView for a worker, which needs the organizer's words for an email.
-func (m *Machine) dueEffectView(slot uint32) holdfast.Effect {
+func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 	s := &m.state
 	v := s.effectView(slot)
 	x := s.effects.At(slot)

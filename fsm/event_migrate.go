@@ -369,19 +369,23 @@ func (s *state) withoutEvents() state {
 // eventCopy copies events, with their holds, orders and payments, from one shard state to another.
 type eventCopy struct {
 	from, to *state
-	events   map[uint16]uint16 // maps an event's old index to its new one
-	// Each slice maps a record's index in the source table to its index in the target table, or to 0 if the record is
-	// not copied.
-	holds, orders, buyers, waitlist, payments, effects []uint32
+	events   map[eventIndex]eventIndex // maps an event's old index to its new one
+
+	holds    container.NewSlots[holdSlot]
+	orders   container.NewSlots[orderSlot]
+	buyers   container.NewSlots[buyerSlot]
+	waitlist container.NewSlots[waitlistSlot]
+	payments container.NewSlots[paymentSlot]
+	effects  container.NewSlots[effectSlot]
 }
 
 // takeEvents copies the given events, with all their records, from another state into s. It modifies the event structs,
 // so the other state must not use them afterwards. The caller must then call Machine.rebuildIndexes.
 func (s *state) takeEvents(from *state, events ...*event) {
-	c := eventCopy{from: from, to: s, events: map[uint16]uint16{}}
+	c := eventCopy{from: from, to: s, events: map[eventIndex]eventIndex{}}
 	ids := map[holdfast.EventID]bool{}
 	for _, e := range events {
-		c.events[e.index] = uint16(len(s.events))
+		c.events[e.index] = eventIndex(len(s.events))
 		ids[e.id] = true
 		s.events = append(s.events, e)
 	}
@@ -415,21 +419,21 @@ func (s *state) takeEvents(from *state, events ...*event) {
 func (c *eventCopy) copyRecords() {
 	from := c.from
 	to := c.to
-	renumber := func(event *uint16) (copied bool) {
+	renumber := func(event *eventIndex) (copied bool) {
 		*event, copied = c.events[*event]
 		return copied
 	}
 	c.holds = container.CopySlab(&to.holds, &from.holds, func(h *holdRecord) bool { return renumber(&h.Event) })
-	c.orders = container.CopySlab(&to.orders, &from.orders, func(o *orderRecord) bool { return c.holds[o.Hold] != 0 })
+	c.orders = container.CopySlab(&to.orders, &from.orders, func(o *orderRecord) bool { return c.holds.Of(o.Hold) != 0 })
 	c.buyers = container.CopySlab(&to.buyers, &from.buyers, func(b *buyerRecord) bool { return renumber(&b.Event) })
 	c.waitlist = container.CopySlab(&to.waitlist, &from.waitlist, func(w *waitlistEntry) bool {
-		w.Buyer = c.buyers[w.Buyer]
+		w.Buyer = c.buyers.Of(w.Buyer)
 		return renumber(&w.Event)
 	})
 	c.payments = container.CopySlab(&to.payments, &from.payments, func(p *paymentRecord) bool { return renumber(&p.Event) })
 	c.effects = container.CopySlab(&to.effects, &from.effects, func(x *effectRecord) bool {
-		x.Payment = c.payments[x.Payment]
-		x.Order = c.orders[x.Order]
+		x.Payment = c.payments.Of(x.Payment)
+		x.Order = c.orders.Of(x.Order)
 		x.NotBefore = c.convertTime(x.NotBefore)
 		return renumber(&x.Event)
 	})
@@ -438,20 +442,20 @@ func (c *eventCopy) copyRecords() {
 
 func (c *eventCopy) linkHolds() {
 	for h := range container.EditEach(&c.to.holds, c.holds) {
-		h.Buyer = c.buyers[h.Buyer]
-		h.Order = c.orders[h.Order]
-		h.Newer = c.holds[h.Newer]
-		h.Older = c.holds[h.Older]
+		h.Buyer = c.buyers.Of(h.Buyer)
+		h.Order = c.orders.Of(h.Order)
+		h.Newer = c.holds.Of(h.Newer)
+		h.Older = c.holds.Of(h.Older)
 		h.Deadline = c.convertTime(h.Deadline)
 	}
 	for o := range container.EditEach(&c.to.orders, c.orders) {
-		o.Hold = c.holds[o.Hold]
-		o.Payment = c.payments[o.Payment]
+		o.Hold = c.holds.Of(o.Hold)
+		o.Payment = c.payments.Of(o.Payment)
 		c.copyOrderParts(o)
 	}
 	for b := range container.EditEach(&c.to.buyers, c.buyers) {
-		b.NewestHold = c.holds[b.NewestHold]
-		b.WaitlistSlot = c.waitlist[b.WaitlistSlot]
+		b.NewestHold = c.holds.Of(b.NewestHold)
+		b.WaitlistSlot = c.waitlist.Of(b.WaitlistSlot)
 		b.CoolDownUntil = c.convertTime(b.CoolDownUntil)
 		b.SessionEnds = c.convertTime(b.SessionEnds)
 		b.IdleEnds = c.convertTime(b.IdleEnds)
@@ -492,29 +496,29 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	o.Details = c.to.orderDetails.Add(details)
 }
 
-func (c *eventCopy) copyRefunds(list container.Chain) container.Chain {
+func (c *eventCopy) copyRefunds(list container.Chain[refundRecord]) container.Chain[refundRecord] {
 	refunds := c.from.refunds.Values(list)
 	for i := range refunds {
-		refunds[i].Effect = c.effects[refunds[i].Effect]
+		refunds[i].Effect = c.effects.Of(refunds[i].Effect)
 	}
 	return c.to.refunds.Add(refunds)
 }
 
 // firstOrderFrom translates an index in the source shard's order table to one in the target's. It returns the new index
 // of the first copied order at or after the given index, or one past the end if there is none.
-func (c *eventCopy) firstOrderFrom(old uint32) uint32 {
+func (c *eventCopy) firstOrderFrom(old orderSlot) orderSlot {
 	for _, slot := range c.orders[min(int(old), len(c.orders)):] {
 		if slot != 0 {
 			return slot
 		}
 	}
-	return uint32(c.to.orders.Slots()) + 1
+	return c.to.orders.Last() + 1
 }
 
 func (c *eventCopy) linkPayments() {
 	for p := range container.EditEach(&c.to.payments, c.payments) {
-		p.Order = c.orders[p.Order]
-		p.Effect = c.effects[p.Effect]
+		p.Order = c.orders.Of(p.Order)
+		p.Effect = c.effects.Of(p.Effect)
 		p.Refunds = c.copyRefunds(p.Refunds)
 		if p.Seats != 0 {
 			p.Seats = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.Seats, 4*int(p.SeatCount), nil))

@@ -21,10 +21,10 @@ const delayMsMax = 6 * 3_600_000
 
 // A postponement says which orders were bought for an earlier date, and until when they can be returned.
 type postponement struct {
-	_         struct{} `cbor:",toarray"`
-	OrdersEnd uint32   // the orders before this slot of state.orders were sold earlier
-	AtMs      int64    // wall clock of the command
-	UntilMs   int64    // deadline for returns; 0: there are none
+	_         struct{}  `cbor:",toarray"`
+	OrdersEnd orderSlot // the orders before this slot of state.orders were sold earlier
+	AtMs      int64     // wall clock of the command
+	UntilMs   int64     // deadline for returns; 0: there are none
 }
 
 // A postponementPlan says what a command changes. The command and its preview both use it.
@@ -139,12 +139,12 @@ func answerPostponementPreview(m *Machine, c *query.Call, q query.PostponementRe
 
 // returnUntilMs returns until when the buyer may return the order because of a postponement, or 0 if no postponement
 // allows it. The time may have passed.
-func (s *state) returnUntilMs(e *event, order uint32) int64 {
+func (s *state) returnUntilMs(e *event, order orderSlot) int64 {
 	return s.returnUntilMsAfter(e.Life.Postponements, e.spec.Details.Starts.UnixMs, order)
 }
 
 // returnUntilMsAfter is returnUntilMs for an event with these postponements and this start.
-func (s *state) returnUntilMsAfter(postponements []postponement, startsMs int64, order uint32) (untilMs int64) {
+func (s *state) returnUntilMsAfter(postponements []postponement, startsMs int64, order orderSlot) (untilMs int64) {
 	payment := s.orders.At(order).Payment
 	for _, p := range postponements {
 		if order < p.OrdersEnd || payment != 0 && s.payments.At(payment).StartedMs < p.AtMs {

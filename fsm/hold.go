@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
@@ -40,9 +41,9 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if m.state.isNetworkBanned(e, c.Network) {
 		return holdfast.BuyerBanned
 	}
-	buyerSlot := m.findBuyer(e, c.Buyer)
+	buyer := m.findBuyer(e, c.Buyer)
 	room := m.state.roomOf(e)
-	entrySlot := buyerSlot
+	entrySlot := buyer
 	if room != e {
 		entrySlot = m.findBuyer(room, c.Buyer)
 	}
@@ -51,7 +52,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 			return outcome
 		}
 	}
-	codeSlot := uint32(0) // the buyer's access code, if any
+	codeSlot := accesscode.Slot(0) // the buyer's access code, if any
 	if e.audience != eventspec.ForEveryone || c.Code != (holdfast.AccessCode{}) {
 		var outcome holdfast.Outcome
 		if codeSlot, outcome = m.checkAccess(e, c.Allocation, c.Code, 0); outcome != holdfast.OK {
@@ -70,7 +71,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 			return outcome
 		}
 	}
-	if outcome := m.checkMayHold(e, c.Buyer, buyerSlot, tickets); outcome != holdfast.OK {
+	if outcome := m.checkMayHold(e, c.Buyer, buyer, tickets); outcome != holdfast.OK {
 		return outcome
 	}
 	m.beginPlan(e, c.Buyer, 0, codeSlot, c.Allocation)
@@ -78,10 +79,10 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		return outcome
 	}
 
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, c.Buyer)
+	if buyer == 0 {
+		buyer = m.addBuyer(e, c.Buyer)
 	}
-	m.addPlannedHold(e, id, buyerSlot, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
+	m.addPlannedHold(e, id, buyer, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
 	if room != e {
 		m.goAway(room, entrySlot)
 	}
@@ -155,7 +156,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 // checkSwapAccess decides whether the buyer has the turn and the code that a Swap needs, and returns the slot of the
 // code that the hold will use, or 0. isOpen says whether the hold is the buyer's and can be changed. To choose seats,
 // the buyer needs all that a new hold needs.
-func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeats bool) (uint32, holdfast.Outcome) {
+func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeats bool) (accesscode.Slot, holdfast.Outcome) {
 	hasCode := c.Code != holdfast.AccessCode{}
 	choosesSeats = isOpen && choosesSeats
 	// A visitor with neither a session nor a hold must not learn whether a code exists.
@@ -178,7 +179,7 @@ func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeat
 
 // swapRequest converts a Swap command, which replaces the seats of hold h, into a request for the seat picker. If h is
 // still open, the picker may choose its current seats again. h may be nil. codeSlot identifies the hold's access code.
-func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
+func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot accesscode.Slot) seating.Request {
 	m.holdSeats = m.holdSeats[:0]
 	if h != nil && h.State == holdfast.HoldHeld {
 		m.holdSeats = e.unitsOf(h, m.holdSeats)

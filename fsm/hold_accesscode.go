@@ -61,10 +61,10 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 // Staff requests for a specific allocation need no code.
 //
 // currentSlot identifies the code that the hold already uses, and the result slot identifies the code that it will use.
-// Both are indexes into state.accessCodes, or 0 for no code.
+// Each is 0 for no code.
 func (m *Machine) checkAccess(
-	e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, currentSlot uint32,
-) (slot uint32, outcome holdfast.Outcome) {
+	e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, currentSlot accesscode.Slot,
+) (slot accesscode.Slot, outcome holdfast.Outcome) {
 	needsCode := e.audience != eventspec.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
 	case code == holdfast.AccessCode{} && needsCode:
@@ -90,9 +90,9 @@ func (m *Machine) checkAccess(
 
 // allocationFor returns the allocation (group of seats) from which to pick a buyer's seats. The result can differ from
 // the requested allocation, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's
-// index in state.accessCodes, or 0 for no code.
+// slot, or 0 for no code.
 func (m *Machine) allocationFor(
-	e *event, allocation holdfast.AllocationIndex, codeSlot uint32,
+	e *event, allocation holdfast.AllocationIndex, codeSlot accesscode.Slot,
 ) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
 		if unlocked := m.state.accessCodes.At(codeSlot).Allocation; unlocked != holdfast.Public {
@@ -113,7 +113,7 @@ func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[
 
 // chooseCodeSeats applies an access code that is valid only for certain seats: a request for any n seats gets the first
 // available ones among them. It returns false if there are too few.
-func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
+func (m *Machine) chooseCodeSeats(e *event, codeSlot accesscode.Slot, request *seating.Request) bool {
 	allowed := m.state.accessCodes.At(codeSlot).Seats
 	toPick := 0
 	if len(allowed) == 0 || seating.SelectedTickets(request.Selections) == 0 {
@@ -149,7 +149,7 @@ func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Re
 
 // codeAllowsSeat reports whether a buyer with the access code may hold a seat. requested is the allocation that the
 // command names.
-func (m *Machine) codeAllowsSeat(e *event, codeSlot uint32, requested holdfast.AllocationIndex,
+func (m *Machine) codeAllowsSeat(e *event, codeSlot accesscode.Slot, requested holdfast.AllocationIndex,
 	seat holdfast.SeatIndex) bool {
 	if only := m.state.accessCodes.At(codeSlot).Seats; len(only) > 0 && !slices.Contains(only, seat) {
 		return false
@@ -171,7 +171,7 @@ func (e *event) needsCode(t holdfast.PriceTypeIndex) bool {
 
 // codePriceType returns the price type that an access code gives to a seat, such as a members' price. It returns 0 if
 // there is no code (codeSlot is 0), if the code is not valid now, or if it is for other seats or another allocation.
-func (m *Machine) codePriceType(e *event, codeSlot uint32, seat holdfast.SeatIndex) holdfast.PriceTypeIndex {
+func (m *Machine) codePriceType(e *event, codeSlot accesscode.Slot, seat holdfast.SeatIndex) holdfast.PriceTypeIndex {
 	if codeSlot == 0 || !m.codeIsValid(e, codeSlot) {
 		return 0
 	}
@@ -184,23 +184,23 @@ func (m *Machine) codePriceType(e *event, codeSlot uint32, seat holdfast.SeatInd
 }
 
 // codeIsValid reports whether an access code is not revoked and belongs to the current phase. It may be used up.
-func (m *Machine) codeIsValid(e *event, codeSlot uint32) bool {
+func (m *Machine) codeIsValid(e *event, codeSlot accesscode.Slot) bool {
 	code := m.state.accessCodes.At(codeSlot)
 	return codeOutcome(&code, e.phaseIndex) != holdfast.CodeInvalid
 }
 
-// accessCodeOf returns the slot in state.accessCodes of the hold's access code, or 0 if it has none.
-func (m *Machine) accessCodeOf(holdSlot uint32) uint32 {
-	if holdSlot == 0 || !m.state.holds.At(holdSlot).UsesCode {
+// accessCodeOf returns the slot of the hold's access code, or 0 if it has none.
+func (m *Machine) accessCodeOf(hold holdSlot) accesscode.Slot {
+	if hold == 0 || !m.state.holds.At(hold).UsesCode {
 		return 0
 	}
-	return m.state.accessCodes.UsedBy(m.state.holds.At(holdSlot).ID)
+	return m.state.accessCodes.UsedBy(m.state.holds.At(hold).ID)
 }
 
 // useAccessCode records that a hold uses an access code, or none if codeSlot is 0. If the hold used another code
 // before, it no longer counts towards that code's usage limit.
-func (m *Machine) useAccessCode(codeSlot, holdSlot uint32) {
-	h := m.state.holds.Edit(holdSlot)
+func (m *Machine) useAccessCode(codeSlot accesscode.Slot, hold holdSlot) {
+	h := m.state.holds.Edit(hold)
 	h.UsesCode = codeSlot != 0
 	if h.UsesCode {
 		m.state.accessCodes.Use(codeSlot, h.ID)
@@ -261,7 +261,7 @@ func (sv *StateView) codeUsesOnOtherDates(e *event) map[holdfast.AccessCode]uint
 	uses := sv.state.accessCodes.UsesIn(e.otherDates)
 	inView := func(id holdfast.EventID) bool { return sv.event(id) != nil }
 	for s, date := range sv.dates(slices.DeleteFunc(slices.Clone(sv.state.datesOf(e)), inView)) {
-		for code, n := range s.accessCodes.UsesIn([]uint16{date.index}) {
+		for code, n := range s.accessCodes.UsesIn([]eventIndex{date.index}) {
 			uses[code] += n
 		}
 	}

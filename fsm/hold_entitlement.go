@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
@@ -20,8 +21,8 @@ import (
 // slices are reused, so that planning allocates nothing.
 type ticketPlan struct {
 	buyer           holdfast.BuyerID
-	hold            uint32                   // slot; 0 if the hold does not exist yet
-	code, oldCode   uint32                   // slots of the hold's access code after and before the command; 0: none
+	hold            holdSlot                 // 0 if the hold does not exist yet
+	code, oldCode   accesscode.Slot          // the hold's access code after and before the command; 0: none
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	replaced        []holdfast.SeatIndex     // see seating.Request.Replaced
@@ -38,11 +39,11 @@ type ticketPlan struct {
 }
 
 // beginPlan starts m.plan for a buyer's hold, or for a new hold if holdSlot is 0.
-func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot uint32,
+func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, hold holdSlot, codeSlot accesscode.Slot,
 	requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan
 	p.buyer = buyer
-	p.hold = holdSlot
+	p.hold = hold
 	p.code = codeSlot
 	p.requested = requested
 	p.oldCode = 0
@@ -52,9 +53,9 @@ func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot
 	p.ticketsBefore = 0
 	p.skippedTiers = 0
 	p.steps = 0
-	if holdSlot != 0 {
-		h := m.state.holds.At(holdSlot)
-		p.oldCode = m.accessCodeOf(holdSlot)
+	if hold != 0 {
+		h := m.state.holds.At(hold)
+		p.oldCode = m.accessCodeOf(hold)
 		p.before = e.unitsOf(h, p.before)
 		p.ticketsBefore = e.ticketCount(h)
 	}
@@ -216,7 +217,7 @@ func (m *Machine) planPriceTypes(e *event) {
 }
 
 // mayHaveType reports whether a seat may get a price type in a hold with the access code, or none if codeSlot is 0.
-func (m *Machine) mayHaveType(e *event, codeSlot uint32, seat holdfast.SeatIndex, t holdfast.PriceTypeIndex) bool {
+func (m *Machine) mayHaveType(e *event, codeSlot accesscode.Slot, seat holdfast.SeatIndex, t holdfast.PriceTypeIndex) bool {
 	return !e.needsCode(t) || t == m.codePriceType(e, codeSlot, seat)
 }
 
@@ -356,15 +357,15 @@ func (p *ticketPlan) countPricedBefore(e *event, i int, tier holdfast.TierIndex)
 }
 
 // addPlannedHold creates a hold with the units of m.plan, which checkPlan has accepted, and returns its slot.
-func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyerSlot uint32, deadline holdfast.Clock) uint32 {
-	slot := m.addHold(holdRecord{ID: id, Deadline: deadline, Buyer: buyerSlot, Event: e.index,
+func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyer buyerSlot, deadline holdfast.Clock) holdSlot {
+	slot := m.addHold(holdRecord{ID: id, Deadline: deadline, Buyer: buyer, Event: e.index,
 		UnitCount: uint8(m.plan.tickets), State: holdfast.HoldHeld}) // applyPlan adds the add-ons to UnitCount
 	m.applyPlan(e, slot)
 	return slot
 }
 
 // applyPlan gives a hold the units, prices and code of m.plan, which checkPlan has accepted.
-func (m *Machine) applyPlan(e *event, slot uint32) {
+func (m *Machine) applyPlan(e *event, slot holdSlot) {
 	p := &m.plan
 	for _, unit := range p.before {
 		if !slices.Contains(p.units, unit) {

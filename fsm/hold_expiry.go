@@ -18,10 +18,10 @@ import (
 //   - While sales are suspended after a restore, the deadline moves instead.
 func (m *Machine) expireHolds() {
 	now := m.state.clock
-	m.expiredSlots = m.holdTimers.Due(now, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID {
+	m.dueHolds = m.holdTimers.Due(now, m.dueHolds[:0], func(slot holdSlot) [16]byte {
 		return m.state.holds.At(slot).ID
 	})
-	for _, slot := range m.expiredSlots {
+	for _, slot := range m.dueHolds {
 		if m.state.pausedAfterRestore {
 			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))
 			continue
@@ -49,7 +49,7 @@ func (m *Machine) expireHolds() {
 // beginGrace starts a grace period for a hold that has reached its payment deadline. The buyer may have paid at the
 // last moment, so the seats stay reserved while the provider is asked for the payment's state. If the payment attempt
 // has already ended, the hold expires at once.
-func (m *Machine) beginGrace(slot uint32) {
+func (m *Machine) beginGrace(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	payment := m.currentPayment(&h)
 	if payment != 0 && !m.state.payments.At(payment).isOpen() {
@@ -66,7 +66,7 @@ func (m *Machine) beginGrace(slot uint32) {
 // endGrace runs when a hold's grace period for late payments is over. Normally it voids the payment attempt and releases
 // the seats. But if the payment method captures immediately, the buyer may already have been charged. In that case the
 // seats stay reserved until the provider has answered the request to void the payment.
-func (m *Machine) endGrace(slot uint32) {
+func (m *Machine) endGrace(slot holdSlot) {
 	payment := m.currentPayment(m.state.holds.At(slot))
 	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic ||
 		m.state.payments.At(payment).costsNothing() {
@@ -83,7 +83,7 @@ func (m *Machine) endGrace(slot uint32) {
 
 // expireHold ends a hold whose time has run out. It also starts the buyer's cool-down, a waiting time before the next
 // hold, so that a buyer cannot keep seats forever by holding them again and again.
-func (m *Machine) expireHold(slot uint32) {
+func (m *Machine) expireHold(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	chooser := m.chooserOf(&h)
 	m.endHold(slot, holdfast.HoldExpired)

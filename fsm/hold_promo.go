@@ -12,18 +12,18 @@ import (
 // the use, so two buyers cannot both get the last remaining use. Each payment attempt counts as one use. The count is
 // decremented if the attempt ends without an order, but not if the order is refunded.
 
-func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
-	return m.promoByCode.Find(m.hashPromo(event, code), func(slot uint32) bool {
+func (m *Machine) findPromo(event eventIndex, code holdfast.PromoCode) promoSlot {
+	return m.promoByCode.Find(m.hashPromo(event, code), func(slot promoSlot) bool {
 		p := m.state.promos.At(slot)
 		return p.Code == code && p.Event == event
 	})
 }
 
-func (m *Machine) hashPromo(event uint16, code holdfast.PromoCode) uint64 {
+func (m *Machine) hashPromo(event eventIndex, code holdfast.PromoCode) uint64 {
 	return container.HashID(m.hashSeed+uint64(event), code)
 }
 
-func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
+func (m *Machine) promoUses(event eventIndex, code holdfast.PromoCode) uint32 {
 	if slot := m.findPromo(event, code); slot != 0 {
 		return m.state.promos.At(slot).Uses
 	}
@@ -44,7 +44,7 @@ func (m *Machine) canUsePromo(e *event, promo *eventspec.Promo, replacesUse bool
 }
 
 // addPromoUse increments the usage count of the payment's promotion code, if it has one.
-func (m *Machine) addPromoUse(payment uint32) {
+func (m *Machine) addPromoUse(payment paymentSlot) {
 	p := m.state.payments.At(payment)
 	if p.CountsPromo || p.Promo == (holdfast.PromoCode{}) {
 		return
@@ -53,7 +53,7 @@ func (m *Machine) addPromoUse(payment uint32) {
 	m.state.payments.Edit(payment).CountsPromo = true
 }
 
-func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
+func (m *Machine) incrementPromo(event eventIndex, code holdfast.PromoCode) {
 	slot := m.findPromo(event, code)
 	if slot == 0 {
 		slot = m.state.promos.Add(promoRecord{Code: code, Event: event})
@@ -63,7 +63,7 @@ func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
 }
 
 // removePromoUse decrements the usage count of the payment's promotion code, if the payment was counted.
-func (m *Machine) removePromoUse(payment uint32) {
+func (m *Machine) removePromoUse(payment paymentSlot) {
 	p := *m.state.payments.At(payment)
 	if !p.CountsPromo {
 		return
@@ -72,7 +72,7 @@ func (m *Machine) removePromoUse(payment uint32) {
 	m.decrementPromo(p.Event, p.Promo)
 }
 
-func (m *Machine) decrementPromo(event uint16, code holdfast.PromoCode) {
+func (m *Machine) decrementPromo(event eventIndex, code holdfast.PromoCode) {
 	slot := m.findPromo(event, code)
 	m.state.promos.Edit(slot).Uses--
 	if m.state.promos.At(slot).Uses == 0 {

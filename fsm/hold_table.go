@@ -36,7 +36,7 @@ import (
 // for a while, the cool-down, before holding seats again.
 
 // addHold stores and indexes a new hold, and returns its slot. The caller assigns the units afterwards.
-func (m *Machine) addHold(h holdRecord) uint32 {
+func (m *Machine) addHold(h holdRecord) holdSlot {
 	slot := m.state.holds.Add(h)
 	m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 	m.linkHold(slot)
@@ -44,7 +44,7 @@ func (m *Machine) addHold(h holdRecord) uint32 {
 }
 
 // linkHold starts a hold's expiry timer and adds the hold to the list of its buyer's holds.
-func (m *Machine) linkHold(slot uint32) {
+func (m *Machine) linkHold(slot holdSlot) {
 	h := m.state.holds.Edit(slot)
 	buyer := m.state.buyers.Edit(h.Buyer)
 	h.Older = buyer.NewestHold
@@ -61,7 +61,7 @@ func (m *Machine) linkHold(slot uint32) {
 
 // unlinkHold stops a hold's expiry timer and removes the hold from its buyer's linked list. It is called when the hold
 // ends or is sold.
-func (m *Machine) unlinkHold(slot uint32) {
+func (m *Machine) unlinkHold(slot holdSlot) {
 	h := m.state.holds.Edit(slot)
 	if h.Older != 0 {
 		m.state.holds.Edit(h.Older).Newer = h.Newer
@@ -81,7 +81,7 @@ func (m *Machine) unlinkHold(slot uint32) {
 
 // endHold releases the hold's seats and deletes its record. It stores endReason in state.endedHolds, so that the answer to
 // a later command can say why the hold is gone.
-func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
+func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
 
@@ -103,14 +103,14 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 }
 
 // setDeadline changes a hold's deadline.
-func (m *Machine) setDeadline(slot uint32, deadline holdfast.Clock) {
+func (m *Machine) setDeadline(slot holdSlot, deadline holdfast.Clock) {
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = deadline
 	m.holdTimers.Add(slot, deadline)
 }
 
 // assignUnits gives the hold exactly these units, in this order. It may own some of them already.
-func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex) {
+func (m *Machine) assignUnits(e *event, slot holdSlot, units []holdfast.SeatIndex) {
 	for _, unit := range units {
 		if e.units.Owner(unit) != slot {
 			m.transitionUnit(e, unit, holdfast.Available, holdfast.Held, slot)
@@ -123,7 +123,7 @@ func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex)
 }
 
 // transitionUnits changes the state of all units of a hold.
-func (m *Machine) transitionUnits(e *event, slot uint32, from, to holdfast.SeatState) {
+func (m *Machine) transitionUnits(e *event, slot holdSlot, from, to holdfast.SeatState) {
 	h := m.state.holds.At(slot)
 	unit := h.FirstUnit
 	for range h.UnitCount {
@@ -136,7 +136,7 @@ func (m *Machine) transitionUnits(e *event, slot uint32, from, to holdfast.SeatS
 
 // transitionUnit changes the state of one unit and tells watchers. slot is the hold that takes, keeps or gives up the
 // unit, or 0 for blocking and unblocking.
-func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot uint32) {
+func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot holdSlot) {
 	e.units.Transition(unit, from, to, slot)
 	e.revision++
 	// A sale or a block can release the accessible seats.

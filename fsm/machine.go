@@ -30,31 +30,31 @@ type Machine struct {
 	state state // everything that a snapshot stores
 
 	// Lookup tables, derived from the state. A container.Index maps a key to a slot: the row number of a record.
-	eventIndex                 map[holdfast.EventID]uint16              // position in state.events
+	eventByID                  map[holdfast.EventID]eventIndex
 	datesByShow                map[eventspec.ShowKey][]holdfast.EventID // as state.shows, but with the shows of one date too
-	holdByID                   container.Index
-	buyerByID                  container.Index // by event and buyer ID
-	orderByCode                container.Index // by event and order code
-	orderByProviderPaymentID   container.Index
-	paymentByProviderPaymentID container.Index
-	paymentByAttempt           container.Index // by hold and attempt number
-	emailsByOffer              container.Index // the effects that are emails about a hold, by hashOffer
-	effectByID                 container.Index
-	promoByCode                container.Index            // by event and promotion code
-	orderByTransfer            container.Index            // by the id of a transfer
-	personByHold               container.Index            // the personal data of a hold or order
-	personByOfferedTo          container.Index            // the personal data of a waitlist's offer, by its mailbox
-	pendingChanges             map[holdfast.HoldID]uint32 // the order that a hold changes
-	resales                    map[resaleSeat]uint32      // the order that has returned a seat, and waits for its refund
+	holdByID                   container.Index[holdSlot]
+	buyerByID                  container.Index[buyerSlot] // by event and buyer ID
+	orderByCode                container.Index[orderSlot] // by event and order code
+	orderByProviderPaymentID   container.Index[orderSlot]
+	paymentByProviderPaymentID container.Index[paymentSlot]
+	paymentByAttempt           container.Index[paymentSlot] // by hold and attempt number
+	emailsByOffer              container.Index[effectSlot]  // the effects that are emails about a hold, by hashOffer
+	effectByID                 container.Index[effectSlot]
+	promoByCode                container.Index[promoSlot]    // by event and promotion code
+	orderByTransfer            container.Index[orderSlot]    // by the id of a transfer
+	personByHold               container.Index[personSlot]   // the personal data of a hold or order
+	personByOfferedTo          container.Index[personSlot]   // the personal data of a waitlist's offer, by its mailbox
+	pendingChanges             map[holdfast.HoldID]orderSlot // the order that a hold changes
+	resales                    map[resaleSeat]orderSlot      // the order that has returned a seat, and waits for its refund
 
 	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
-	holdTimers      container.Wheel         // the deadlines of holds, by slot
-	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see queue_session.go
-	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
-	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
-	delayedEffects  container.Wheel         // slots of the effects that are due later
-	deadLetterCount int                     // number of effects that have failed permanently
-	orderCounts     orderCounts             // number of orders of each buyer
+	holdTimers      container.Wheel[holdSlot]           // the deadlines of holds
+	sessionTimers   container.Wheel[buyerSlot]          // expiry timers of shopping sessions: see queue_session.go
+	nextScheduledMs int64                               // next scheduled change on the wall clock; 0: none
+	dueEffects      container.PriorityQueue[effectSlot] // the effects that are due, the most urgent first
+	delayedEffects  container.Wheel[effectSlot]         // the effects that are due later
+	deadLetterCount int                                 // number of effects that have failed permanently
+	orderCounts     orderCounts                         // number of orders of each buyer
 
 	// A buyer who lets a hold expire must wait for a cool-down before holding seats again. coolDownsEndAt is when the
 	// last of these waits ends.
@@ -90,11 +90,12 @@ type Machine struct {
 	plan                ticketPlan           // the tickets that the current command gives to a hold
 	holdSeats           []holdfast.SeatIndex // seats of the hold that is being changed
 	ticketLines         []eventspec.Line     // the bill of the hold that is being sold
-	expiredSlots        []uint32             // slots returned by holdTimers or sessionTimers
+	dueHolds            []holdSlot           // returned by holdTimers
+	dueSessions         []buyerSlot          // returned by sessionTimers
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with available units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the available units could not satisfy
-	activatedEffects    []uint32             // slots returned by delayedEffects
+	activatedEffects    []effectSlot         // returned by delayedEffects
 	resalesDue          []resaleSeat         // returned seats that the current command may have sold
 }
 
@@ -132,18 +133,18 @@ func clockFromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 // buyer's record. The counts are kept outside buyerRecord, which must fit in one cache line.
 type orderCounts []uint32
 
-func (c orderCounts) get(buyerSlot uint32) uint32 {
-	if int(buyerSlot) >= len(c) {
+func (c orderCounts) get(buyer buyerSlot) uint32 {
+	if int(buyer) >= len(c) {
 		return 0
 	}
-	return c[buyerSlot]
+	return c[buyer]
 }
 
-func (c *orderCounts) increment(buyerSlot uint32) {
-	if n := int(buyerSlot) + 1 - len(*c); n > 0 {
+func (c *orderCounts) increment(buyer buyerSlot) {
+	if n := int(buyer) + 1 - len(*c); n > 0 {
 		*c = append(*c, make(orderCounts, n)...)
 	}
-	(*c)[buyerSlot]++
+	(*c)[buyer]++
 }
 
 // unmetSelection is a waitlist request that the available units could not satisfy. Requests for as many or more seats in the
@@ -202,22 +203,22 @@ func (sv *StateView) Clock() holdfast.Clock { return sv.state.clock }
 
 // event returns the event with this id; nil if the shard does not have it.
 func (m *Machine) event(id holdfast.EventID) *event {
-	if index, ok := m.eventIndex[id]; ok {
+	if index, ok := m.eventByID[id]; ok {
 		return m.state.events[index]
 	}
 	return nil
 }
 
-// findHold returns the index in state.holds of a hold or order; 0 if there is none.
-func (m *Machine) findHold(id holdfast.HoldID) uint32 {
-	return m.holdByID.Find(container.HashID(m.hashSeed, id), func(slot uint32) bool {
+// findHold returns the slot of a hold or order; 0 if there is none.
+func (m *Machine) findHold(id holdfast.HoldID) holdSlot {
+	return m.holdByID.Find(container.HashID(m.hashSeed, id), func(slot holdSlot) bool {
 		return m.state.holds.At(slot).ID == id
 	})
 }
 
-// findCommandHold looks up the event and the hold that a command refers to, and returns the hold as an index into
-// state.holds. Both results are valid only if the outcome is OK.
-func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.HoldID) (*event, uint32, holdfast.Outcome) {
+// findCommandHold looks up the event and the hold that a command refers to. Both results
+// are valid only if the outcome is OK.
+func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.HoldID) (*event, holdSlot, holdfast.Outcome) {
 	e := m.event(eventID)
 	if e == nil {
 		return nil, 0, holdfast.EventUnknown
@@ -226,9 +227,9 @@ func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.Hold
 	return e, slot, outcome
 }
 
-// findEventHold returns the index in state.holds of one of the event's holds. If there is no such hold, the index is 0
+// findEventHold returns the slot of one of the event's holds. If there is no such hold, the slot is 0
 // and the outcome says why: the hold has expired, was released, or is unknown.
-func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, outcome holdfast.Outcome) {
+func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot holdSlot, outcome holdfast.Outcome) {
 	slot = m.findHold(id)
 	if slot != 0 && m.state.holds.At(slot).Event == e.index {
 		return slot, holdfast.OK

@@ -34,7 +34,7 @@ func (m *Machine) prefetch(cmds [][]byte) {
 	for _, hash := range reads.holdHashes {
 		// Take the first match without comparing hold IDs. A comparison would read the hold's record, and cause the
 		// very cache miss that prefetching is meant to avoid.
-		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
+		if slot := m.holdByID.Find(hash, func(holdSlot) bool { return true }); slot != 0 {
 			reads.holdSlots = append(reads.holdSlots, slot)
 		}
 	}
@@ -68,10 +68,10 @@ func (m *Machine) planReads(cmd []byte) {
 		return
 	}
 	hash := container.HashID(m.hashSeed, command.HoldOf(cmd))
-	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID, hash})
+	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID.Cells, hash})
 	if command.KindOf(cmd) == command.KindSell {
 		codeHash := m.hashOrderCode(candidateCode(command.HoldOf(cmd), 0))
-		reads.indexReads = append(reads.indexReads, indexRead{&m.orderByCode, codeHash})
+		reads.indexReads = append(reads.indexReads, indexRead{&m.orderByCode.Cells, codeHash})
 	}
 	if command.KindOf(cmd) != command.KindHold {
 		reads.holdHashes = append(reads.holdHashes, hash)
@@ -79,7 +79,7 @@ func (m *Machine) planReads(cmd []byte) {
 	}
 	if e := m.event(command.EventOf(cmd)); e != nil {
 		buyer, unit, namesSeat := command.BuyerAndFirstSeatOf(cmd)
-		reads.indexReads = append(reads.indexReads, indexRead{&m.buyerByID, m.hashBuyer(e.index, buyer)})
+		reads.indexReads = append(reads.indexReads, indexRead{&m.buyerByID.Cells, m.hashBuyer(e.index, buyer)})
 		if namesSeat && int(unit) < e.units.Len() {
 			reads.units = append(reads.units, unitRead{e, unit})
 		}
@@ -90,14 +90,14 @@ func (m *Machine) planReads(cmd []byte) {
 // advance.
 type prefetchList struct {
 	indexReads []indexRead
-	holdHashes []uint64 // hashed IDs of the holds that the commands refer to
-	holdSlots  []uint32 // slots of those holds in state.holds
+	holdHashes []uint64   // hashed IDs of the holds that the commands refer to
+	holdSlots  []holdSlot // those holds
 	units      []unitRead
 	sink       uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
 }
 
 type indexRead struct {
-	index *container.Index
+	index *container.Cells
 	hash  uint64
 }
 

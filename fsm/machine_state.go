@@ -19,8 +19,8 @@ import (
 // This file defines a shard's state and its record types. The code that changes them is in other files, by topic:
 // hold.go, queue.go, payment.go and so on.
 //
-// A container.Slab is a table of records. Records refer to each other by slot: the number of a record in its table,
-// where 0 means none. A holdfast.Clock is a time on the hold clock, and a field that ends in Ms is in milliseconds.
+// A container.Slab is a table of records, which refer to each other by slot: see machine_slots.go.
+// A holdfast.Clock is a time on the hold clock, and a field that ends in Ms is in milliseconds.
 // Amounts of money are in the minor unit of the event's currency, such as cents.
 
 // state is a shard's replicated data: everything that a snapshot stores and a StateView can read.
@@ -64,33 +64,36 @@ type state struct {
 type eventRecords struct {
 	events         []*event // in order of creation; each record's Event field is an index into this slice
 	images         images.Store
-	holds          container.Slab[holdRecord]
-	orders         container.Slab[orderRecord]
-	orderDetails   container.Slab[orderDetails] // only for orders that need them
-	tickets        container.Slab[ticketRecord]
-	entries        container.Slab[entryRecord] // the ledgers of orders
-	transfers      container.Slab[transferRecord]
-	history        container.Slab[historyRecord]
+	holds          container.Slab[holdSlot, holdRecord]
+	orders         container.Slab[orderSlot, orderRecord]
+	orderDetails   container.Slab[detailsSlot, orderDetails] // only for orders that need them
+	tickets        container.Slab[ticketSlot, ticketRecord]
+	entries        container.Slab[ledgerSlot, entryRecord] // the ledgers of orders
+	transfers      container.Slab[transferSlot, transferRecord]
+	history        container.Slab[historySlot, historyRecord]
 	refunds        container.Chains[refundRecord]
 	manualPayments container.Chains[manualPayment]
 	links          container.Chains[linkRecord]
-	buyers         container.Slab[buyerRecord]
-	waitlist       container.Slab[waitlistEntry]
+	buyers         container.Slab[buyerSlot, buyerRecord]
+	waitlist       container.Slab[waitlistSlot, waitlistEntry]
 
-	payments    container.Slab[paymentRecord]
-	effects     container.Slab[effectRecord] // the outbox
-	promos      container.Slab[promoRecord]  // promotion codes in use
+	payments    container.Slab[paymentSlot, paymentRecord]
+	effects     container.Slab[effectSlot, effectRecord] // the outbox
+	promos      container.Slab[promoSlot, promoRecord]   // promotion codes in use
 	accessCodes accesscode.Table
-	persons     container.Slab[personRecord] // buyers' encrypted personal data
-	chunks      container.Slab[chunkRecord]  // data of variable length, such as personal data
+	persons     container.Slab[personSlot, personRecord] // buyers' encrypted personal data
+	chunks      container.Slab[chunkSlot, chunkRecord]   // data of variable length, such as personal data
 
 	requestOutcomes dedup.Requests // outcomes by idempotency key, for 24 hours
 
-	paymentLists, effectLists container.Lists // one list for each event; derived, see read_byevent.go
+	paymentLists container.Lists[paymentSlot]
+	effectLists  container.Lists[effectSlot] // one list for each event; derived, see read_byevent.go
 
 	// Garbage collection is incremental: applying a log entry checks only a few records of each table. These cursors
 	// hold the slot that was checked last.
-	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
+	buyerSweepCursor   buyerSlot
+	paymentSweepCursor paymentSlot
+	effectSweepCursor  effectSlot
 }
 
 func newEventRecords() eventRecords { return eventRecords{requestOutcomes: dedup.NewRequests()} }
@@ -160,14 +163,14 @@ type holdRecord struct {
 	Deadline holdfast.Clock
 	Amount   int64 // sum of the prices of the hold's units, before fees and discounts
 
-	Buyer     uint32             // the buyer's slot in state.buyers
+	Buyer     buyerSlot
 	FirstUnit holdfast.SeatIndex // head of the linked list of units (see event.units.Next), or NoSeat
-	Order     uint32             // slot in state.orders; 0 until the hold is sold
-	Newer     uint32             // slot of the next newer hold in the buyer's linked list of unsold holds
-	Older     uint32             // slot of the next older hold in that list
+	Order     orderSlot          // 0 until the hold is sold
+	Newer     holdSlot           // the next newer hold in the buyer's linked list of unsold holds
+	Older     holdSlot           // the next older hold in that list
 	Attempt   holdfast.Attempt   // number of the latest payment attempt; 0 if there was none
 
-	Event uint16 // index in state.events
+	Event eventIndex
 	// TermsVersion is the event.termsVersion under which the hold got its units, or 0 if the rules for buyers did not
 	// decide all of them: see check_entitled.go.
 	TermsVersion uint16
@@ -181,14 +184,14 @@ type holdRecord struct {
 // of the memory in a long sale. To keep this record at 120 bytes, rarely used fields are in orderDetails. Orders are
 // stored in order of sale.
 type orderRecord struct {
-	SoldAtMs int64  // time of the sale, in Unix milliseconds
-	Change   uint64 // number of the latest change: see order_feed.go
-	Hold     uint32 // slot in state.holds of the hold that was sold
-	Details  uint32 // slot in state.orderDetails; 0 if the details equal defaultDetails
-	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
-	Tickets  uint32 // slot in state.tickets of the first ticket
-	Receipt  uint32 // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
-	Person   uint32 // slot in state.persons of the buyer's data; derived, see personAt
+	SoldAtMs int64       // time of the sale, in Unix milliseconds
+	Change   uint64      // number of the latest change: see order_feed.go
+	Hold     holdSlot    // the hold that was sold
+	Details  detailsSlot // 0 if the details equal defaultDetails
+	Payment  paymentSlot // 0 if the order has no payment record
+	Tickets  ticketSlot  // the first ticket
+	Receipt  uint32      // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
+	Person   personSlot  // the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
 	Cashier  uint16            // who sold the order: see state.cashierNumber
 	Kind     holdfast.SaleKind // how it was paid
@@ -214,17 +217,17 @@ type orderDetails struct {
 	ForResale         ticketSet // part of Returned: not refunded until their seats are sold again
 	Exchanged         ticketSet // part of Returned: replaced by tickets of a linked order
 
-	Refunds  container.Chain // in state.refunds: those that were granted on this order
-	Payments container.Chain // in state.manualPayments
-	Links    container.Chain // in state.links
+	Refunds  container.Chain[refundRecord] // those that were granted on this order
+	Payments container.Chain[manualPayment]
+	Links    container.Chain[linkRecord]
 
-	NewestTransfer uint32 // slot in state.transfers of the latest transfer of a ticket; 0: none
+	NewestTransfer transferSlot // the latest transfer of a ticket; 0: none
 
-	NewestHistory uint32 // slot in state.history of the latest record; 0: none
-	HistoryCount  uint16 // length of that list
+	NewestHistory historySlot // the latest record; 0: none
+	HistoryCount  uint16      // length of that list
 
-	NewestEntry uint32 // slot in state.entries of the latest ledger entry; 0 if there is only the sale
-	EntryCount  uint16 // length of that list
+	NewestEntry ledgerSlot // the latest ledger entry; 0 if there is only the sale
+	EntryCount  uint16     // length of that list
 
 	Promo     holdfast.PromoCode // hash of the promotion code, or zero
 	EmailHash holdfast.EmailHash // keyed hash of the buyer's email address, or zero
@@ -248,7 +251,7 @@ type buyerRecord struct {
 	ID            holdfast.BuyerID
 	CoolDownUntil holdfast.Clock // the buyer may not create a new hold before this time
 	Tickets       uint32         // number of tickets that the buyer holds, is paying for, or has bought
-	NewestHold    uint32         // slot of the newest hold that is not sold
+	NewestHold    holdSlot       // the newest hold that is not sold
 
 	// The next fields describe the buyer's queue entry: see queue_session.go. The buyer's session ends at the earlier of
 	// SessionEnds and IdleEnds, but not while the buyer has a hold or the queue is paused.
@@ -256,18 +259,18 @@ type buyerRecord struct {
 	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones; 0 while away: see queue_room.go
 	QueueNumber   holdfast.QueueNumber   // rank in order of arrival
 	QueuePosition holdfast.QueuePosition // rank in order of admission
-	WaitlistSlot  uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
+	WaitlistSlot  waitlistSlot           // 0 if the buyer is not on the waitlist
 
-	Event           uint16 // index in state.events
-	QueueEntryState uint8  // holdfast.QueueEntryState + 1; 0 (notInQueue): no queue entry
-	MissedTurns     uint8  // turns in which the visitor did not enter the shop: see requeuesNearFrontMax
+	Event           eventIndex
+	QueueEntryState uint8 // holdfast.QueueEntryState + 1; 0 (notInQueue): no queue entry
+	MissedTurns     uint8 // turns in which the visitor did not enter the shop: see requeuesNearFrontMax
 }
 
 // An event is a concert, match or similar, with its seats and its queue. Never modify spec in place;
 // assign a new value instead, because another goroutine may still be reading the old one through a StateView.
 type event struct {
 	id             holdfast.EventID
-	index          uint16 // index in state.events
+	index          eventIndex
 	saleState      holdfast.SaleState
 	version        uint32            // version of spec, starting at 1
 	revision       holdfast.Revision // counts the changes that watchers are told about
@@ -288,7 +291,7 @@ type event struct {
 
 	// otherDates has the indexes in state.events of the other dates of its show, and hasColdDates says whether further
 	// ones are offloaded. See linkDates.
-	otherDates   []uint16
+	otherDates   []eventIndex
 	hasColdDates bool
 	// show and overrides are what spec is derived from. Both are nil if the event was described by itself: see show_record.go.
 	show      *showRecord
@@ -296,17 +299,18 @@ type event struct {
 
 	units seating.Inventory // each unit's state and the hold that owns it
 
-	scans        container.Slab[scanRecord] // in the order of arrival
-	scanByID     container.Index            // derived from scans; a StateView must not use it
-	unknownScans int                        // scans of tickets that the event does not have; derived
+	scans        container.Slab[scanSlot, scanRecord] // in the order of arrival
+	scanByID     container.Index[scanSlot]            // derived from scans; a StateView must not use it
+	unknownScans int                                  // scans of tickets that the event does not have; derived
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
 	// The event's records, which are derived: see read_byevent.go. A StateView shares the slices, so only append to them.
-	orders            []uint32      // slots in state.orders, in the order of sale
-	changes           []orderChange // sorted by number: see order_feed.go
-	problems          openProblems
-	payments, effects container.List
+	orders   []orderSlot   // in the order of sale
+	changes  []orderChange // sorted by number: see order_feed.go
+	problems openProblems
+	payments container.List[paymentSlot]
+	effects  container.List[effectSlot]
 
 	ordersByTrait     traitIndex // a StateView must not use it
 	holdCount         uint32     // number of unsold holds; derived from the records
@@ -321,10 +325,10 @@ type event struct {
 
 	// waitlist lists this event's waitlist entries, as indexes into state.waitlist, in the order in which they get
 	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
-	waitlist  []uint32
+	waitlist  []waitlistSlot
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
 	// waitlistByMailbox has the slot of each entry with a mailbox. It is derived; a StateView must not use it.
-	waitlistByMailbox map[holdfast.Trait]uint32
+	waitlistByMailbox map[holdfast.Trait]waitlistSlot
 
 	ballots        []*ballot // those that it stores, which other dates may share: see ballot.go
 	hasBallotPhase bool      // some phase of spec is a ballot
@@ -446,12 +450,12 @@ type movingAverage uint32
 
 // waitlistEntry is a buyer's request for Count seats in a section and tier, should any become available.
 type waitlistEntry struct {
-	Buyer      uint32                 // the buyer's slot in state.buyers
+	Buyer      buyerSlot
 	Position   holdfast.QueuePosition // the buyer's position in the queue, by which the waitlist is sorted
 	Arrival    uint32                 // breaks ties between entries with the same position
-	Event      uint16                 // index in state.events
-	Section    holdfast.SectionIndex  // may be AnySection
-	Tier       holdfast.TierIndex     // may be AnyTier
+	Event      eventIndex
+	Section    holdfast.SectionIndex // may be AnySection
+	Tier       holdfast.TierIndex    // may be AnyTier
 	Count      uint8
 	Wheelchair bool // the first seat is a wheelchair space
 	_          uint8
@@ -499,20 +503,20 @@ type paymentRecord struct {
 	StartedMs int64 // wall clock at the start of the payment
 	EndedMs   int64 // wall-clock time at which the payment ended, or 0
 
-	Order uint32 // slot in state.orders; 0: the payment has no order
-	// Effect is the slot in state.effects of the payment's current effect; 0: none. Earlier refunds that are pending at
+	Order orderSlot // 0: the payment has no order
+	// Effect is the payment's current effect; 0: none. Earlier refunds that are pending at
 	// the bank, or have failed, have further ones.
-	Effect  uint32
-	Refunds container.Chain // in state.refunds: those from this payment that its own order does not list
+	Effect  effectSlot
+	Refunds container.Chain[refundRecord] // those from this payment that its own order does not list
 	// Seats says which units the payment is for: it is the slot of their list in state.chunks. It is set only if the
 	// provider captures automatically. Such a payment can arrive after the hold has ended, and may then still buy these
 	// units.
-	Seats        uint32
+	Seats        chunkSlot
 	Attempt      holdfast.Attempt
 	RestoreEpoch holdfast.RestoreEpoch // the shard's restoreEpoch when the payment began
 
-	Event       uint16 // index in state.events
-	SeatCount   uint8  // number of units
+	Event       eventIndex
+	SeatCount   uint8 // number of units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
 	Refusal     holdfast.Outcome                  // why the shard has voided it for its traits, or 0
@@ -531,12 +535,12 @@ type effectRecord struct {
 	// void that is pending at the provider, it is when polling stops. For an email or webhook, it is when delivery was
 	// given up.
 	DeadlineMs  int64
-	Amount      int64     // amount to capture or refund; for a message about a refund, what the buyer got
-	Tickets     ticketSet // the tickets that a refund or a message is for
-	Payment     uint32    // slot in state.payments; 0 for an email or webhook
-	Order       uint32    // slot in state.orders; 0: there is no order
+	Amount      int64       // amount to capture or refund; for a message about a refund, what the buyer got
+	Tickets     ticketSet   // the tickets that a refund or a message is for
+	Payment     paymentSlot // 0 for an email or webhook
+	Order       orderSlot   // 0: there is no order
 	Tries       uint16
-	Event       uint16 // index in state.events
+	Event       eventIndex
 	Kind        holdfast.EffectKind
 	State       holdfast.EffectState
 	Reason      holdfast.NotificationReason     // what an email or webhook is about
@@ -579,7 +583,7 @@ func (x *effectRecord) setCode(code string) {
 type promoRecord struct {
 	Code  holdfast.PromoCode
 	Uses  uint32
-	Event uint16 // index in state.events
+	Event eventIndex
 	_     [2]uint8
 }
 
@@ -590,14 +594,14 @@ type personRecord struct {
 	// OfferedTo is the mailbox of the waitlist entry that got the hold as its offer, or zero. It is erased with the data.
 	OfferedTo holdfast.Trait
 
-	First uint32 // slot in state.chunks where the encrypted data starts
+	First chunkSlot // where the encrypted data starts
 	Bytes uint16
 	_     [2]uint8
 }
 
 // chunkRecord is one node of a linked list that stores variable-length data: the units of a payment, or personal data.
 type chunkRecord struct {
-	Next  uint32 // slot of the next chunk; 0: none
+	Next  chunkSlot // the next chunk; 0: none
 	Bytes [chunkBytes]byte
 }
 

@@ -14,9 +14,9 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 //	refunded   no valid ticket is left
 //	exchanged  no valid ticket is left, and linked orders replace some
 
-// findOrder looks up an order and its event. The result slot is an index into state.holds, because a hold keeps its
+// findOrder looks up an order and its event. The result slot is that of its hold, because a hold keeps its
 // record there after it becomes an order.
-func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot uint32, o holdfast.Outcome) {
+func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot holdSlot, o holdfast.Outcome) {
 	if e = m.event(id); e == nil {
 		return nil, 0, holdfast.EventUnknown
 	}
@@ -28,7 +28,7 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 
 // markUnpaid runs when the capture of an order's payment has failed permanently. It suspends the tickets and gives the
 // buyer a deadline to pay again. Pending refunds are dropped, since no money was taken.
-func (m *Machine) markUnpaid(payment uint32) {
+func (m *Machine) markUnpaid(payment paymentSlot) {
 	m.setRefundState(payment, m.state.providerRefunds(payment, refundDue), refundVoid, 0)
 	p := m.state.payments.Edit(payment)
 	order := p.Order
@@ -65,7 +65,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 
 // cancelUnpaidOrder cancels an order whose capture failed and whose buyer did not pay again in time. Its seats go back
 // on sale.
-func (m *Machine) cancelUnpaidOrder(slot uint32) {
+func (m *Machine) cancelUnpaidOrder(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	m.holdTimers.Remove(slot)
@@ -75,7 +75,7 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 }
 
 // cancelOrder ends an order that was never paid, and whose ledger has no revenue left. slot is that of its hold.
-func (m *Machine) cancelOrder(slot uint32) {
+func (m *Machine) cancelOrder(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
 	_, inside := m.state.usedTickets(m.state.orders.At(h.Order))
@@ -98,7 +98,7 @@ func (m *Machine) cancelOrder(slot uint32) {
 
 // returnSeats puts the seats of some of an order's tickets back on sale, unless that was done before. slot is that of
 // the order's hold.
-func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
+func (m *Machine) returnSeats(slot holdSlot, tickets ticketSet) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
 	details := m.editDetails(h.Order)
@@ -130,7 +130,7 @@ func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
 }
 
 // updateEndedOrder updates the state of an order that has lost tickets. slot is that of its hold.
-func (m *Machine) updateEndedOrder(slot uint32) {
+func (m *Machine) updateEndedOrder(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	o := m.state.orders.Edit(h.Order)
 	switch hasTickets := m.state.openTickets(o) != 0; {

@@ -37,13 +37,13 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	}
 
 	deadline := m.state.clock + clockFromMs(e.rules.HoldTTLMs)
-	buyerSlot := m.findBuyer(e, id.StaffBuyer())
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, id.StaffBuyer())
+	buyer := m.findBuyer(e, id.StaffBuyer())
+	if buyer == 0 {
+		buyer = m.addBuyer(e, id.StaffBuyer())
 	}
 	slot := m.plan.hold
 	if slot == 0 {
-		slot = m.addPlannedHold(e, id, buyerSlot, deadline)
+		slot = m.addPlannedHold(e, id, buyer, deadline)
 	} else {
 		m.applyPlan(e, slot)
 		m.setDeadline(slot, max(deadline, m.state.holds.At(slot).Deadline))
@@ -72,7 +72,7 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold, pick func(*seati
 		len(c.Types) > tickets || slices.ContainsFunc(c.Types, unknownType) {
 		return change, holdfast.SelectionInvalid
 	}
-	slot := uint32(0)
+	slot := holdSlot(0)
 	outcome = holdfast.OK
 	switch {
 	case c.Change.IsSet():
@@ -188,7 +188,7 @@ func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all
 			all.Add(total)
 		}
 	}
-	addPayouts := func(refunds container.Chain, order holdfast.OrderID) {
+	addPayouts := func(refunds container.Chain[refundRecord], order holdfast.OrderID) {
 		for r := range s.refunds.Backward(refunds) {
 			if r.isPaidOut() && r.Order == order {
 				add(r.PaidMs, view.CashierTotal{Cashier: e.cashier(r.Cashier), By: r.Method.String(), RefundedMinor: r.AmountMinor})

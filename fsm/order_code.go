@@ -24,15 +24,15 @@ func candidateCode(id holdfast.HoldID, try uint64) holdfast.OrderCode {
 	return holdfast.OrderCode(container.HashID(try, id)%holdfast.OrderCodeMax + 1)
 }
 
-// findOrderByCode returns the slot in state.orders of the event's order with this code, or 0 if there is none.
-func (m *Machine) findOrderByCode(event uint16, code holdfast.OrderCode) uint32 {
-	return m.orderByCode.Find(m.hashOrderCode(code), func(slot uint32) bool {
+// findOrderByCode returns the slot of the event's order with this code, or 0 if there is none.
+func (m *Machine) findOrderByCode(event eventIndex, code holdfast.OrderCode) orderSlot {
+	return m.orderByCode.Find(m.hashOrderCode(code), func(slot orderSlot) bool {
 		o := m.state.orders.At(slot)
 		return o.Code == code && m.state.holds.At(o.Hold).Event == event
 	})
 }
 
-func (m *Machine) indexOrderCode(slot uint32) {
+func (m *Machine) indexOrderCode(slot orderSlot) {
 	m.orderByCode.Add(m.hashOrderCode(m.state.orders.At(slot).Code), slot)
 }
 

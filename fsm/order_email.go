@@ -29,7 +29,7 @@ func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 		return holdfast.OrderWithoutEmail
 	}
 
-	var alsoEmailed []uint32 // their codes change too
+	var alsoEmailed []orderSlot // their codes change too
 	if old := m.state.detailsOf(o).EmailHash; c.EmailHash != (holdfast.EmailHash{}) && c.EmailHash != old {
 		m.changeBuyersAddress(order, c.EmailHash)
 		if old != (holdfast.EmailHash{}) {
@@ -57,7 +57,7 @@ func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 }
 
 // beginEmailRound clears an order's mark of a failed email, and makes the bounces of its earlier emails stale.
-func (m *Machine) beginEmailRound(order uint32) {
+func (m *Machine) beginEmailRound(order orderSlot) {
 	details := m.editDetails(order)
 	details.EmailRound++
 	details.EmailFailed = false
@@ -65,7 +65,7 @@ func (m *Machine) beginEmailRound(order uint32) {
 }
 
 // markEmailFailed records that an order's buyer has not got an email. It reports whether that changes the order.
-func (m *Machine) markEmailFailed(order uint32) bool {
+func (m *Machine) markEmailFailed(order orderSlot) bool {
 	if o := m.state.orders.At(order); !m.hasAddress(o) || m.state.detailsOf(o).EmailFailed {
 		return false
 	}
@@ -98,7 +98,7 @@ func (m *Machine) reportBounce(c *command.ReportBounce) holdfast.Outcome {
 }
 
 // changeBuyersAddress gives an order another address. If it had one, its links and codes end.
-func (m *Machine) changeBuyersAddress(order uint32, mail holdfast.EmailHash) {
+func (m *Machine) changeBuyersAddress(order orderSlot, mail holdfast.EmailHash) {
 	m.releasePendingChange(order) // its hold may have the old address
 	corrected := m.hasAddress(m.state.orders.At(order))
 	m.setEmailHash(order, mail)

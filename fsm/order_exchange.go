@@ -20,7 +20,7 @@ import (
 
 // changeRequest says which order changes, and how.
 type changeRequest struct {
-	order   uint32    // slot in state.orders
+	order   orderSlot
 	tickets ticketSet // those that end
 	byStaff bool
 	waive   bool
@@ -83,7 +83,7 @@ func (m *Machine) beginChange(e *event, hold holdfast.HoldID, r changeRequest) {
 }
 
 // releasePendingChange ends the hold of an order's pending change, if it has one.
-func (m *Machine) releasePendingChange(order uint32) {
+func (m *Machine) releasePendingChange(order orderSlot) {
 	for _, link := range m.state.links.Values(m.state.detailsOf(m.state.orders.At(order)).Links) {
 		if link.Relation == holdfast.PendingChange {
 			m.endHold(m.findHold(link.Order.Hold()), holdfast.HoldReleased)
@@ -102,7 +102,7 @@ func (m *Machine) endChange(hold holdfast.HoldID) {
 
 // indexPendingChanges recomputes Machine.pendingChanges.
 func (m *Machine) indexPendingChanges() {
-	m.pendingChanges = map[holdfast.HoldID]uint32{}
+	m.pendingChanges = map[holdfast.HoldID]orderSlot{}
 	for slot, o := range m.state.orders.All() {
 		if o.Details == 0 {
 			continue
@@ -215,7 +215,7 @@ func (m *Machine) replacedTypes(e *event, r *changeRequest) (types []holdfast.Pr
 // validUnitsOn returns the units of the valid tickets and add-ons that a purchase keeps on the date e after a change.
 func (m *Machine) validUnitsOn(e *event, r *changeRequest) (units []holdfast.SeatIndex) {
 	s := &m.state
-	orders := []uint32{r.order}
+	orders := []orderSlot{r.order}
 	for _, link := range s.linksOf(s.orders.At(r.order)) {
 		if link.Event == e.id {
 			orders = append(orders, m.orderSlot(link.Order))
@@ -472,7 +472,7 @@ func (m *Machine) fillHoldChangeResult(c *command.HoldChange, outcome holdfast.O
 }
 
 // sellChange is sell for the hold of a change. payment is the slot of its current attempt, or 0.
-func (m *Machine) sellChange(e *event, slot, payment uint32, c *command.Sell) holdfast.Outcome {
+func (m *Machine) sellChange(e *event, slot holdSlot, payment paymentSlot, c *command.Sell) holdfast.Outcome {
 	h := m.state.holds.At(slot)
 	if c.SaleKind.ByStaff() || c.Promo != (holdfast.PromoCode{}) {
 		return holdfast.ChangeNotAllowed
@@ -504,7 +504,7 @@ func (m *Machine) sellChange(e *event, slot, payment uint32, c *command.Sell) ho
 }
 
 // completePaidChange completes a change whose difference the provider has charged, if that is still its difference.
-func (m *Machine) completePaidChange(e *event, slot, payment uint32) holdfast.Outcome {
+func (m *Machine) completePaidChange(e *event, slot holdSlot, payment paymentSlot) holdfast.Outcome {
 	plan, outcome := m.planBuyersChange(e, m.state.holds.At(slot))
 	switch p := m.state.payments.At(payment); {
 	case m.isBanned(e, &p.Traits):
@@ -526,7 +526,7 @@ func (m *Machine) completePaidChange(e *event, slot, payment uint32) holdfast.Ou
 
 // traitsAfterChange returns the traits of a change's new order: those of the old one, with the card that has paid for
 // new tickets. The old card still counts, because the orders are linked. payment may be 0.
-func (s *state) traitsAfterChange(e *event, plan *changePlan, payment uint32) holdfast.Traits {
+func (s *state) traitsAfterChange(e *event, plan *changePlan, payment paymentSlot) holdfast.Traits {
 	traits := *s.traitsOf(s.orders.At(plan.order))
 	if payment != 0 && e.units.TicketsAmong(plan.units) > 0 {
 		traits[holdfast.Card] = cmp.Or(s.payments.At(payment).Traits[holdfast.Card], traits[holdfast.Card])
@@ -573,7 +573,7 @@ func (m *Machine) changeOrder(c *command.ChangeOrder) holdfast.Outcome {
 
 // completeChange ends the old tickets, and makes the hold in a slot a linked order of the same buyer. kind says how the
 // difference was paid. payment is the slot of that payment at the provider, or 0.
-func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind holdfast.SaleKind, payment uint32) {
+func (m *Machine) completeChange(e *event, slot holdSlot, plan *changePlan, kind holdfast.SaleKind, payment paymentSlot) {
 	s := &m.state
 	id := s.holds.At(slot).ID
 	m.endChange(id)
@@ -633,18 +633,18 @@ func (m *Machine) endExchangedTickets(plan *changePlan) {
 }
 
 // giveOrderTo makes the order of a staff hold that of a buyer, so that its tickets count towards the buyer's limit.
-func (m *Machine) giveOrderTo(e *event, slot uint32, buyer holdfast.BuyerID) {
-	buyerSlot := m.findBuyer(e, buyer)
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, buyer)
+func (m *Machine) giveOrderTo(e *event, slot holdSlot, buyer holdfast.BuyerID) {
+	slotOfBuyer := m.findBuyer(e, buyer)
+	if slotOfBuyer == 0 {
+		slotOfBuyer = m.addBuyer(e, buyer)
 	}
 	h := m.state.holds.Edit(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= e.ticketCount(h)
 	m.orderCounts[h.Buyer]--
-	h.Buyer = buyerSlot
+	h.Buyer = slotOfBuyer
 	m.state.buyers.Edit(h.Buyer).Tickets += e.ticketCount(h)
 	m.orderCounts.increment(h.Buyer)
-	if limit := uint32(e.rules.SeatsPerBuyer); limit > 0 && m.state.buyers.At(buyerSlot).Tickets > limit {
+	if limit := uint32(e.rules.SeatsPerBuyer); limit > 0 && m.state.buyers.At(slotOfBuyer).Tickets > limit {
 		m.changeTerms(e) // staff may exceed the limit, which the audit must then not expect of the buyer's other orders
 	}
 }

@@ -31,7 +31,7 @@ func (s *state) nextChange() uint64 {
 
 // orderChanged gives an order the shard's next change number. It does nothing if order is 0, or if the order got a number
 // in the same log entry, which no reader can have seen yet.
-func (m *Machine) orderChanged(order uint32) {
+func (m *Machine) orderChanged(order orderSlot) {
 	s := &m.state
 	if order == 0 || s.orders.At(order).Change > m.changeBeforeEntry {
 		return
@@ -71,7 +71,7 @@ func (s *state) sortedChanges(e *event) (changes []orderChange) {
 }
 
 // editPayment returns a writable pointer to a payment, and counts that as a change of its order.
-func (m *Machine) editPayment(slot uint32) *paymentRecord {
+func (m *Machine) editPayment(slot paymentSlot) *paymentRecord {
 	m.orderChanged(m.state.payments.At(slot).Order)
 	return m.state.payments.Edit(slot)
 }

@@ -18,8 +18,8 @@ type historyRecord struct {
 	AtMs, AmountMinor int64
 	Tickets           ticketSet
 	From, To          holdfast.SeatIndex
-	Older             uint32 // slot in state.history of the order's previous record; 0: none
-	Author            uint16 // see state.cashierNumber
+	Older             historySlot // the order's previous record; 0: none
+	Author            uint16      // see state.cashierNumber
 	Kind              holdfast.HistoryKind
 	Detail            uint8 // a LedgerEntryKind for HistoryBooked, and otherwise a NotificationReason
 }
@@ -30,7 +30,7 @@ func (x *historyRecord) isAboutEmail() bool {
 
 // addHistory adds a record to an order's history, with the time and the author. It does nothing if order is 0. It is for
 // what changes nothing, such as an email that goes out. A change goes through Machine.record.
-func (m *Machine) addHistory(order uint32, x historyRecord) {
+func (m *Machine) addHistory(order orderSlot, x historyRecord) {
 	if order == 0 {
 		return
 	}
@@ -57,7 +57,7 @@ func (s *state) appendHistory(details *orderDetails, x historyRecord) {
 // trimHistory drops the oldest record about an email, or else the oldest of all, but never the newest. So a buyer who asks
 // for emails again and again cannot push out what staff have done.
 func (s *state) trimHistory(details *orderDetails) {
-	var dropAfter uint32
+	var dropAfter historySlot
 	for slot, foundEmail := details.NewestHistory, false; s.history.At(slot).Older != 0; slot = s.history.At(slot).Older {
 		if isEmail := s.history.At(s.history.At(slot).Older).isAboutEmail(); isEmail || !foundEmail {
 			dropAfter = slot
@@ -159,7 +159,7 @@ func (m *Machine) OrderHistory(event holdfast.EventID, id holdfast.OrderID) (all
 
 // scanHistory returns the latest scans of an order's tickets, in the order of their arrival.
 func (s *state) scanHistory(e *event, o *orderRecord) (all []holdfast.HistoryEntry) {
-	var slots []uint32
+	var slots []scanSlot
 	for _, t := range s.ticketsOf(o) {
 		for slot := range e.scansOf(t) {
 			slots = append(slots, slot)

@@ -21,8 +21,8 @@ type entryRecord struct {
 	// entry subtracts them. Kept and Credit have their own signs: they are added.
 	Tickets      ticketSet
 	Kept, Credit taxedSums
-	Older        uint32 // slot in state.entries of the order's previous entry; 0: none
-	Receipt      uint32 // serial of its receipt or credit note: see order_receipt.go; 0: none
+	Older        ledgerSlot // the order's previous entry; 0: none
+	Receipt      uint32     // serial of its receipt or credit note: see order_receipt.go; 0: none
 	Kind         holdfast.LedgerEntryKind
 	OrderFee     bool
 	Rounding     [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
@@ -207,7 +207,7 @@ func (v *orderValue) takeKept(minor int64) int64 {
 
 // newEntry returns the ledger entry that leads from one value of an order to another. It has all its amounts, so a
 // preview can show it. Its rounding depends on the ledger so far, so it is valid only as the order's next entry.
-func (s *state) newEntry(order uint32, kind holdfast.LedgerEntryKind, minor int64,
+func (s *state) newEntry(order orderSlot, kind holdfast.LedgerEntryKind, minor int64,
 	before, after *orderValue) entryRecord {
 	entry := entryRecord{
 		AtMs: s.wallMs, Kind: kind, AmountMinor: minor,
@@ -219,7 +219,7 @@ func (s *state) newEntry(order uint32, kind holdfast.LedgerEntryKind, minor int6
 }
 
 // setValue stores an order's new value.
-func (m *Machine) setValue(order uint32, v *orderValue) {
+func (m *Machine) setValue(order orderSlot, v *orderValue) {
 	details := m.editDetails(order)
 	details.RemainingMinor = v.remaining
 	details.Kept = v.kept
@@ -228,7 +228,7 @@ func (m *Machine) setValue(order uint32, v *orderValue) {
 
 // book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
 // entry that changes no revenue if the ledger is full.
-func (m *Machine) book(order uint32, entry entryRecord) {
+func (m *Machine) book(order orderSlot, entry entryRecord) {
 	changesRevenue := entry.Tickets != 0 || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
 	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
 		return
@@ -284,7 +284,7 @@ func (s *state) roundTax(o *orderRecord, entry *entryRecord) {
 }
 
 // bookNote adds an entry that changes no revenue, such as the opening of a dispute. It does nothing if order is 0.
-func (m *Machine) bookNote(order uint32, kind holdfast.LedgerEntryKind, minor int64) {
+func (m *Machine) bookNote(order orderSlot, kind holdfast.LedgerEntryKind, minor int64) {
 	if order != 0 {
 		m.book(order, entryRecord{AtMs: m.state.wallMs, Kind: kind, AmountMinor: minor})
 	}

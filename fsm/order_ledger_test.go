@@ -563,7 +563,7 @@ func TestCheckFindsEveryInjectedPriceFault(t *testing.T) {
 		{"its payment has", func(m *Machine) { firstRefund(m, 1).AmountMinor++ }},
 		{"its payment has", func(m *Machine) { m.bookNote(1, holdfast.LedgerChargeback, 1) }},
 		{"does not lead to", func(m *Machine) { m.state.orders.Edit(1).Code++ }},
-		{"codes in the index", func(m *Machine) { m.orderByCode = container.Index{} }},
+		{"codes in the index", func(m *Machine) { m.orderByCode = container.Index[orderSlot]{} }},
 	} {
 		s := newTaxedSale(t)
 		s.must(holdfast.OK, ofSeats(s.paidOrder("pi", 0, 10), 10))
@@ -619,7 +619,7 @@ func TestGoodwillOnAnOpenInvoiceIsEmailed(t *testing.T) {
 }
 
 // firstRefund returns a refund from a payment, for a test to damage.
-func firstRefund(m *Machine, payment uint32) *refundRecord {
+func firstRefund(m *Machine, payment paymentSlot) *refundRecord {
 	p := m.state.payments.At(payment)
 	list := p.Refunds
 	if p.Order != 0 {

@@ -52,7 +52,7 @@ func (s *state) eventOf(o *orderRecord) *event { return s.events[s.holds.At(o.Ho
 func (s *state) idOf(o *orderRecord) holdfast.OrderID { return s.holds.At(o.Hold).ID.Order() }
 
 // orderID returns the id of the order in a slot; zero for the slot 0.
-func (s *state) orderID(order uint32) holdfast.OrderID {
+func (s *state) orderID(order orderSlot) holdfast.OrderID {
 	if order == 0 {
 		return holdfast.OrderID{}
 	}
@@ -60,7 +60,7 @@ func (s *state) orderID(order uint32) holdfast.OrderID {
 }
 
 // orderSlot is the inverse of orderID. The order must be in memory.
-func (m *Machine) orderSlot(id holdfast.OrderID) uint32 {
+func (m *Machine) orderSlot(id holdfast.OrderID) orderSlot {
 	if id == (holdfast.OrderID{}) {
 		return 0
 	}
@@ -70,7 +70,7 @@ func (m *Machine) orderSlot(id holdfast.OrderID) uint32 {
 }
 
 // linkTo returns the link to an order among some links, or the zero value.
-func (s *state) linkTo(links container.Chain, id holdfast.OrderID) linkRecord {
+func (s *state) linkTo(links container.Chain[linkRecord], id holdfast.OrderID) linkRecord {
 	for link := range s.links.Backward(links) {
 		if link.Order == id {
 			return *link
@@ -80,7 +80,7 @@ func (s *state) linkTo(links container.Chain, id holdfast.OrderID) linkRecord {
 }
 
 // editLink returns an order's link to another, for writing. It must exist.
-func (m *Machine) editLink(order uint32, to holdfast.OrderID) *linkRecord {
+func (m *Machine) editLink(order orderSlot, to holdfast.OrderID) *linkRecord {
 	return m.state.links.Edit(m.editDetails(order).Links, func(link *linkRecord) bool { return link.Order == to })
 }
 
@@ -91,7 +91,7 @@ func (s *state) linksOf(o *orderRecord) []linkRecord {
 }
 
 // linkedOrders returns the slots of the other orders of a purchase, oldest first.
-func (m *Machine) linkedOrders(order uint32) (slots []uint32) {
+func (m *Machine) linkedOrders(order orderSlot) (slots []orderSlot) {
 	for _, link := range m.state.linksOf(m.state.orders.At(order)) {
 		slots = append(slots, m.orderSlot(link.Order))
 	}
@@ -99,7 +99,7 @@ func (m *Machine) linkedOrders(order uint32) (slots []uint32) {
 }
 
 // linkedOrdersInMemory is linkedOrders without those of offloaded dates. order may be 0.
-func (m *Machine) linkedOrdersInMemory(order uint32) (slots []uint32) {
+func (m *Machine) linkedOrdersInMemory(order orderSlot) (slots []orderSlot) {
 	if order == 0 {
 		return nil
 	}
@@ -112,12 +112,12 @@ func (m *Machine) linkedOrdersInMemory(order uint32) (slots []uint32) {
 }
 
 // ordersPaidBy returns the slots of the linked orders that have got money of an order, oldest first. payer may be 0.
-func (m *Machine) ordersPaidBy(payer uint32) []uint32 {
+func (m *Machine) ordersPaidBy(payer orderSlot) []orderSlot {
 	if payer == 0 {
 		return nil
 	}
 	s := &m.state
-	return slices.DeleteFunc(m.linkedOrders(payer), func(order uint32) bool {
+	return slices.DeleteFunc(m.linkedOrders(payer), func(order orderSlot) bool {
 		return s.linkTo(s.detailsOf(s.orders.At(order)).Links, s.orderID(payer)).CreditMinor == 0
 	})
 }
@@ -133,9 +133,9 @@ func (s *state) sumLinks(details *orderDetails) (sum linkRecord) {
 }
 
 // joinPurchase links a new order with the one whose change has made it, and with all of that one's linked orders.
-func (m *Machine) joinPurchase(order, origin uint32, tickets ticketSet) {
+func (m *Machine) joinPurchase(order, origin orderSlot, tickets ticketSet) {
 	s := &m.state
-	link := func(from, to uint32, relation holdfast.Relation, tickets ticketSet) {
+	link := func(from, to orderSlot, relation holdfast.Relation, tickets ticketSet) {
 		own := s.eventOf(s.orders.At(from))
 		other := s.eventOf(s.orders.At(to))
 		own.InShow.LinksToOtherDates = own.InShow.LinksToOtherDates || own != other
@@ -151,7 +151,7 @@ func (m *Machine) joinPurchase(order, origin uint32, tickets ticketSet) {
 }
 
 // passFunds gives funds of an order to a new one that replaces its tickets.
-func (m *Machine) passFunds(from, to uint32, funds []fund) {
+func (m *Machine) passFunds(from, to orderSlot, funds []fund) {
 	for _, f := range funds {
 		m.changeHeld(from, f.payer, -f.minor)
 		m.changeHeld(to, f.payer, f.minor)
@@ -163,7 +163,7 @@ func (m *Machine) passFunds(from, to uint32, funds []fund) {
 }
 
 // changeHeld changes what an order has of a payer's money. An order's own fund follows from its value.
-func (m *Machine) changeHeld(order uint32, payer holdfast.OrderID, minor int64) {
+func (m *Machine) changeHeld(order orderSlot, payer holdfast.OrderID, minor int64) {
 	if id := m.state.orderID(order); id != payer {
 		m.editLink(order, payer).HeldMinor += minor
 		m.editLink(m.orderSlot(payer), id).LentMinor += minor
@@ -171,7 +171,7 @@ func (m *Machine) changeHeld(order uint32, payer holdfast.OrderID, minor int64) 
 }
 
 // sharePayerFacts updates the links to an order, which may be 0, after a change of its payments or disputes.
-func (m *Machine) sharePayerFacts(payer uint32) {
+func (m *Machine) sharePayerFacts(payer orderSlot) {
 	for _, order := range m.ordersPaidBy(payer) {
 		facts := m.state.payerFactsOf(m.state.orders.At(payer))
 		m.editLink(order, m.state.orderID(payer)).payerFacts = facts

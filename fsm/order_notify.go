@@ -118,7 +118,7 @@ func (k changeKind) of(tickets ticketSet, amountMinor int64) change {
 }
 
 // record announces a change of an order. It does nothing if order is 0.
-func (m *Machine) record(order uint32, c change) {
+func (m *Machine) record(order orderSlot, c change) {
 	if order == 0 {
 		return
 	}

@@ -274,7 +274,11 @@ func (l *letterhead) nameOf(t *ticketRecord) (name string) {
 // wall clock, in the order of their numbers. It scans the orders of the event, and calls step for each.
 func (sv *StateView) Receipts(id holdfast.EventID, fromMs, untilMs int64, step func()) iter.Seq[holdfast.Receipt] {
 	return func(yield func(holdfast.Receipt) bool) {
-		type place struct{ serial, order, entry uint32 }
+		type place struct {
+			serial uint32
+			order  orderSlot
+			entry  uint32
+		}
 		var places []place
 		s := &sv.state
 		e := sv.event(id)

@@ -106,7 +106,7 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 		return false
 	}
 	// An unsold hold on one of the seats must have ended in the lost time, or this buyer could not have paid for it.
-	var ended []uint32
+	var ended []holdSlot
 	p := paymentRecord{Hold: c.Hold, Buyer: bought.buyer, Quote: bought.quote, Attempt: c.Attempt, Event: e.index,
 		SeatCount: uint8(len(bought.units)), Capture: holdfast.CaptureManual, State: holdfast.PaymentCaptured,
 		Captured: c.Amount.AmountMinor}
@@ -172,7 +172,7 @@ func (m *Machine) creditEntryOf(e *event, buyer holdfast.BuyerID) {
 
 // creditRecoveredOrder notes that a waiting entry has had its offer, if recoverPurchase has made its order on one of the
 // dates. The entrant is then neither told that they have lost, nor offered more seats.
-func (m *Machine) creditRecoveredOrder(b *ballot, slot uint32, dates ...*event) {
+func (m *Machine) creditRecoveredOrder(b *ballot, slot ballotEntrySlot, dates ...*event) {
 	for _, date := range dates {
 		if b.entries.At(slot).State != entryWaiting {
 			return
@@ -188,10 +188,10 @@ func (m *Machine) creditRecoveredOrder(b *ballot, slot uint32, dates ...*event) 
 }
 
 // holdPurchase creates a hold with the purchase's units, which must be available, and returns its slot.
-func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) uint32 {
-	buyerSlot := m.findBuyer(e, bought.buyer)
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, bought.buyer)
+func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) holdSlot {
+	buyer := m.findBuyer(e, bought.buyer)
+	if buyer == 0 {
+		buyer = m.addBuyer(e, bought.buyer)
 	}
 	plan := m.beginPlan(e, bought.buyer, 0, 0, holdfast.Public)
 	plan.units = bought.units
@@ -199,7 +199,7 @@ func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) u
 	plan.amount = bought.quote.SeatsMinor
 	copy(plan.types[:], bought.types)
 	copy(plan.prices[:], bought.prices)
-	slot := m.addPlannedHold(e, id, buyerSlot, m.state.clock+1)
+	slot := m.addPlannedHold(e, id, buyer, m.state.clock+1)
 	m.state.holds.Edit(slot).TermsVersion = 0
 	return slot
 }
@@ -210,7 +210,7 @@ func (m *Machine) dropOfferOf(id holdfast.HoldID) {
 		return
 	}
 	for _, e := range m.state.events {
-		i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == id })
+		i := slices.IndexFunc(e.waitlist, func(r waitlistSlot) bool { return m.state.waitlist.At(r).Offer == id })
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}

@@ -20,7 +20,7 @@ const (
 
 // An orderSweep tracks a pass over the orders of an event. The pass takes many log entries. The orders still to be
 // handled are those in the slot range [next, end).
-type orderSweep struct{ next, end uint32 }
+type orderSweep struct{ next, end orderSlot }
 
 func (a orderSweep) running() bool { return a.next < a.end }
 
@@ -50,15 +50,15 @@ func (e *event) possibleSweeps() []orderSweep {
 }
 
 // await reports whether a sweep has yet to reach an order.
-func (all *orderSweeps) await(order uint32) bool {
+func (all *orderSweeps) await(order orderSlot) bool {
 	return slices.ContainsFunc(all[:], func(a orderSweep) bool { return a.next <= order && order < a.end })
 }
 
 // nextOrderSlot returns the slot in state.orders that the next order will get.
-func (m *Machine) nextOrderSlot() uint32 { return uint32(m.state.orders.Slots()) + 1 }
+func (m *Machine) nextOrderSlot() orderSlot { return m.state.orders.Last() + 1 }
 
 // startOrderSweep begins a pass over the event's orders before the slot end. It replaces a pass with the same reason.
-func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, end uint32) {
+func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, end orderSlot) {
 	if len(e.orders) > 0 {
 		e.orderSweeps[slices.Index(sweepReasons[:], reason)] = orderSweep{1, end}
 		m.orderSweepRunning = true

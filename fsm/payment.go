@@ -35,21 +35,21 @@ func (p *paymentRecord) capturedOrCapturing() int64 {
 // retrying webhooks (three days for Stripe), so a repeated webhook always finds its payment.
 const retentionMs = 4 * 86_400_000
 
-// findPaymentByRef looks up a payment by its ID at the provider. It returns the slot in state.payments, or 0 if not
+// findPaymentByRef looks up a payment by its ID at the provider. It returns the slot, or 0 if not
 // found.
-func (m *Machine) findPaymentByRef(ref []byte) uint32 {
+func (m *Machine) findPaymentByRef(ref []byte) paymentSlot {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.paymentByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool {
+	return m.paymentByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot paymentSlot) bool {
 		return bytes.Equal(m.state.payments.At(slot).ref(), ref)
 	})
 }
 
-// findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events that use
+// findAttempt returns the slot of one attempt to pay for a hold, or 0 if not found. Events that use
 // no payment provider have no payment records.
-func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint32 {
-	return m.paymentByAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
+func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) paymentSlot {
+	return m.paymentByAttempt.Find(m.hashAttempt(hold, attempt), func(slot paymentSlot) bool {
 		p := m.state.payments.At(slot)
 		return p.Attempt == attempt && p.Hold == hold
 	})
@@ -59,9 +59,9 @@ func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 	return container.HashID(m.hashSeed+uint64(attempt), hold)
 }
 
-// currentPayment returns the slot in state.payments of the hold's current payment attempt, or 0 if there is none. A
+// currentPayment returns the slot of the hold's current payment attempt, or 0 if there is none. A
 // hold in state HoldHeld has none, because any earlier attempt was cancelled.
-func (m *Machine) currentPayment(h *holdRecord) uint32 {
+func (m *Machine) currentPayment(h *holdRecord) paymentSlot {
 	// The last condition only saves time: a shard without payment records can skip the lookup.
 	if h.Attempt == 0 || h.State == holdfast.HoldHeld || m.paymentByAttempt.Len() == 0 {
 		return 0
@@ -70,7 +70,7 @@ func (m *Machine) currentPayment(h *holdRecord) uint32 {
 }
 
 // addPayment stores and indexes a new payment, and returns its position in state.payments.
-func (m *Machine) addPayment(p paymentRecord) uint32 {
+func (m *Machine) addPayment(p paymentRecord) paymentSlot {
 	p.RestoreEpoch = m.state.restoreEpoch
 	p.StartedMs = m.state.wallMs
 	slot := m.state.payments.Add(p)
@@ -78,7 +78,7 @@ func (m *Machine) addPayment(p paymentRecord) uint32 {
 	return slot
 }
 
-func (m *Machine) indexPayment(slot uint32) {
+func (m *Machine) indexPayment(slot paymentSlot) {
 	p := m.state.payments.At(slot)
 	m.state.paymentLists.Add(&m.state.events[p.Event].payments, slot)
 	if !p.Unmatched {
@@ -90,7 +90,7 @@ func (m *Machine) indexPayment(slot uint32) {
 }
 
 // dropPayment deletes a payment record. No order or effect may still refer to it.
-func (m *Machine) dropPayment(slot uint32) {
+func (m *Machine) dropPayment(slot paymentSlot) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.Order == 0 && p.Effect == 0 && !p.CountsPromo,
 		"a payment with an order or an effect cannot be deleted")
@@ -109,7 +109,7 @@ func (m *Machine) dropPayment(slot uint32) {
 
 // attachRef stores ref as the payment's ID at the provider. It does nothing if the payment has an ID already, or if
 // ref is empty or belongs to another payment.
-func (m *Machine) attachRef(slot uint32, ref string) {
+func (m *Machine) attachRef(slot paymentSlot, ref string) {
 	if ref == "" || m.state.payments.At(slot).RefBytes > 0 || m.findPaymentByRef([]byte(ref)) != 0 {
 		return
 	}
@@ -120,13 +120,13 @@ func (m *Machine) attachRef(slot uint32, ref string) {
 
 // canAttachRef reports whether ref can be stored as the payment's ID at the provider. It cannot if the payment already
 // has a different ID, or if ref belongs to another payment.
-func (m *Machine) canAttachRef(slot uint32, ref string) bool {
+func (m *Machine) canAttachRef(slot paymentSlot, ref string) bool {
 	p := m.state.payments.At(slot)
 	return ref == "" || string(p.ref()) == ref || p.RefBytes == 0 && m.findPaymentByRef([]byte(ref)) == 0
 }
 
 // setPaymentState changes a payment's state, and stores the time if that is a final state.
-func (m *Machine) setPaymentState(slot uint32, state holdfast.PaymentState) {
+func (m *Machine) setPaymentState(slot paymentSlot, state holdfast.PaymentState) {
 	p := m.state.payments.Edit(slot)
 	p.State = state
 	p.EndedMs = 0
@@ -138,7 +138,7 @@ func (m *Machine) setPaymentState(slot uint32, state holdfast.PaymentState) {
 
 // voidAttempt ends a payment attempt that did not lead to an order. It adds an effect to cancel the payment at the
 // provider.
-func (m *Machine) voidAttempt(slot uint32) {
+func (m *Machine) voidAttempt(slot paymentSlot) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.isOpen(), "an ended payment attempt cannot be voided")
 	m.removePromoUse(slot)
@@ -153,7 +153,7 @@ func (m *Machine) voidAttempt(slot uint32) {
 
 // ledgerBalanced reports whether the money charged for a payment is fully accounted for by sales, fees, refunds and
 // chargebacks. The type Ledger documents the equation.
-func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
+func (s *state) ledgerBalanced(slot paymentSlot, p *paymentRecord) bool {
 	if p.Order != 0 && s.orders.At(p.Order).Payment != slot {
 		return false
 	}
@@ -176,7 +176,7 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 }
 
 // requireBalance panics if the payment's ledger does not add up. Call it after each change to the amounts.
-func (m *Machine) requireBalance(slot uint32) {
+func (m *Machine) requireBalance(slot paymentSlot) {
 	if slot == 0 {
 		return
 	}
@@ -189,9 +189,9 @@ func (m *Machine) requireBalance(slot uint32) {
 // records per log entry.
 func (m *Machine) sweepPayments(commandCount int) {
 	payments := &m.state.payments
-	for range min(sweepPerEntry+sweepPerCommand*commandCount, payments.Slots()) {
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, int(payments.Last())) {
 		m.state.paymentSweepCursor++
-		if int(m.state.paymentSweepCursor) > payments.Slots() {
+		if m.state.paymentSweepCursor > payments.Last() {
 			m.state.paymentSweepCursor = 1
 		}
 		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) &&
@@ -242,9 +242,9 @@ func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
 // retentionMs. It never deletes effects that involve money, such as refunds.
 func (m *Machine) sweepEffects(commandCount int) {
 	effects := &m.state.effects
-	for range min(sweepPerEntry+sweepPerCommand*commandCount, effects.Slots()) {
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, int(effects.Last())) {
 		m.state.effectSweepCursor++
-		if int(m.state.effectSweepCursor) > effects.Slots() {
+		if m.state.effectSweepCursor > effects.Last() {
 			m.state.effectSweepCursor = 1
 		}
 		if slot := m.state.effectSweepCursor; effects.Has(slot) {
@@ -285,17 +285,17 @@ func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) 
 
 // editDetails returns a writable pointer to an order's details, creating the record if needed. The pointer is valid
 // until the next order is created. The call counts as a change of the order.
-func (m *Machine) editDetails(order uint32) *orderDetails {
+func (m *Machine) editDetails(order orderSlot) *orderDetails {
 	m.orderChanged(order)
 	if o := m.state.orders.At(order); o.Details == 0 {
-		detailsSlot := m.state.orderDetails.Add(m.state.detailsOf(o))
-		m.state.orders.Edit(order).Details = detailsSlot
+		details := m.state.orderDetails.Add(m.state.detailsOf(o))
+		m.state.orders.Edit(order).Details = details
 	}
 	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
 }
 
 // amountOf returns the price of a hold or order. The second argument is the index of the hold's current payment, or 0.
-func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
+func (s *state) amountOf(h *holdRecord, payment paymentSlot) int64 {
 	switch {
 	case h.State == holdfast.HoldSold:
 		return s.detailsOf(s.orders.At(h.Order)).Quote.TotalMinor

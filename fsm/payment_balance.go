@@ -168,7 +168,7 @@ func (m *Machine) payoutViews(e *event, refunds []refundRecord) (views []holdfas
 }
 
 // grantRefunds stores the planned refunds of an order, whose value must be lowered already, and gives them their numbers.
-func (m *Machine) grantRefunds(order uint32, refunds []refundRecord, tickets ticketSet) {
+func (m *Machine) grantRefunds(order orderSlot, refunds []refundRecord, tickets ticketSet) {
 	for i := range refunds {
 		r := &refunds[i]
 		r.Order = m.state.orderID(order)
@@ -196,7 +196,7 @@ func (m *Machine) sendRefunds(refunds []refundRecord) {
 }
 
 // paymentOf returns the slot of an order's payment at the provider, or 0.
-func (m *Machine) paymentOf(id holdfast.OrderID) uint32 {
+func (m *Machine) paymentOf(id holdfast.OrderID) paymentSlot {
 	return m.state.orders.At(m.orderSlot(id)).Payment
 }
 

@@ -106,7 +106,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 }
 
 // cancelAttempt voids the payment attempt of a hold or an unpaid order. A hold is open again, unless its time is over.
-func (m *Machine) cancelAttempt(e *event, slot uint32) {
+func (m *Machine) cancelAttempt(e *event, slot holdSlot) {
 	h := *m.state.holds.At(slot)
 
 	if payment := m.currentPayment(&h); payment != 0 {
@@ -191,7 +191,7 @@ func (m *Machine) currentQuote(e *event, h *holdRecord) eventspec.Quote {
 
 // checkRepeatedAttempt handles a retry of BeginPayment, recognized by its unchanged attempt number. It returns OK if
 // the payment details are the same and the attempt has not ended.
-func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
+func (m *Machine) checkRepeatedAttempt(payment paymentSlot, c *command.BeginPayment) holdfast.Outcome {
 	if payment == 0 {
 		return holdfast.AttemptOver
 	}
@@ -205,12 +205,12 @@ func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) 
 }
 
 // countsPromo reports whether the payment is counted as a use of this promotion code.
-func (m *Machine) countsPromo(payment uint32, code holdfast.PromoCode) bool {
+func (m *Machine) countsPromo(payment paymentSlot, code holdfast.PromoCode) bool {
 	return payment != 0 && m.state.payments.At(payment).CountsPromo && m.state.payments.At(payment).Promo == code
 }
 
 // beginAttempt records a new payment attempt for a hold, and voids the previous attempt.
-func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, quote eventspec.Quote) {
+func (m *Machine) beginAttempt(e *event, slot holdSlot, c *command.BeginPayment, quote eventspec.Quote) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{

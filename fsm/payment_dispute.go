@@ -104,7 +104,7 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 }
 
 // bookDispute books the new state of the payment's dispute with the index at, whose record was old before.
-func (m *Machine) bookDispute(payment uint32, at int, old disputeRecord) change {
+func (m *Machine) bookDispute(payment paymentSlot, at int, old disputeRecord) change {
 	p := m.editPayment(payment)
 	d := &p.Disputes[at]
 	c := changeDisputed[d.State].of(0, d.AmountMinor)
@@ -129,10 +129,10 @@ func (m *Machine) bookDispute(payment uint32, at int, old disputeRecord) change 
 // reverseChargeback records that the bank has returned the money of a lost dispute. The orders get their value back, and
 // the organizer what they had kept and what the bank had taken beyond that. The rest belongs to refunded tickets, and is owed
 // to the buyer.
-func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
+func (m *Machine) reverseChargeback(payment paymentSlot, lost disputeRecord) {
 	s := &m.state
 	payer := s.payments.At(payment).Order
-	owe := func(order uint32, minor int64) {
+	owe := func(order orderSlot, minor int64) {
 		if minor > 0 {
 			m.storeRefund(payment, s.newProviderRefund(payment, order, minor))
 		}
@@ -166,7 +166,7 @@ func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
 
 // restoreValue gives an order back up to minor of what chargebacks have taken, of which at most remainingMinor goes to its open
 // tickets. It books an entry about bookedMinor, and returns what it has given.
-func (m *Machine) restoreValue(order uint32, minor, remainingMinor, bookedMinor int64) int64 {
+func (m *Machine) restoreValue(order orderSlot, minor, remainingMinor, bookedMinor int64) int64 {
 	o := m.state.orders.At(order)
 	before := m.state.valueOf(o)
 	after := before
@@ -192,7 +192,7 @@ func (s *state) keptAndChargedBack(o *orderRecord) (fees taxedSums) {
 
 // announceDispute records a change of a payment's dispute for its order, and for the linked orders that it has
 // paid for. The end of a dispute is emailed only if it makes the tickets valid again.
-func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c change) {
+func (m *Machine) announceDispute(before *paymentRecord, payment paymentSlot, c change) {
 	p := *m.state.payments.At(payment)
 	if p.Order == 0 {
 		return
@@ -216,10 +216,10 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 
 // shareDispute records a change of a dispute for the disputed order, and for the linked orders that it has paid for. Emails
 // are about those that have tickets, or about the disputed order if none has. A win is emailed only about valid tickets.
-func (m *Machine) shareDispute(payer uint32, c change) {
+func (m *Machine) shareDispute(payer orderSlot, c change) {
 	s := &m.state
-	hasTickets := func(order uint32) bool { return s.openTickets(s.orders.At(order)) != 0 }
-	orders := append([]uint32{payer}, m.ordersPaidBy(payer)...)
+	hasTickets := func(order orderSlot) bool { return s.openTickets(s.orders.At(order)) != 0 }
+	orders := append([]orderSlot{payer}, m.ordersPaidBy(payer)...)
 	anyHasTickets := slices.ContainsFunc(orders, hasTickets)
 	for _, order := range orders {
 		own := c

@@ -9,7 +9,7 @@ import (
 // DueEffects calls visit for up to max due effects of all accounts and kinds, the most urgent first.
 func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 	slots := slices.Collect(m.dueEffects.All)
-	slices.SortFunc(slots, func(a, b uint32) int {
+	slices.SortFunc(slots, func(a, b effectSlot) int {
 		first := m.state.effectPriority(m.state.effects.At(a))
 		second := m.state.effectPriority(m.state.effects.At(b))
 		first.Group = second.Group

@@ -95,8 +95,8 @@ func (s *state) invoiceDue(o *orderRecord, details *orderDetails) int64 {
 	return due
 }
 
-// findOpenInvoice returns the slot in state.orders of an order whose invoice is open, and what is due.
-func (m *Machine) findOpenInvoice(event holdfast.EventID, id holdfast.OrderID) (order uint32, due int64, _ holdfast.Outcome) {
+// findOpenInvoice returns the slot of an order whose invoice is open, and what is due.
+func (m *Machine) findOpenInvoice(event holdfast.EventID, id holdfast.OrderID) (order orderSlot, due int64, _ holdfast.Outcome) {
 	_, slot, outcome := m.findOrder(event, id)
 	if outcome != holdfast.OK {
 		return 0, 0, outcome
@@ -135,7 +135,7 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 }
 
 // addManualPayment stores a payment with the current time and author.
-func (m *Machine) addManualPayment(order uint32, p manualPayment) {
+func (m *Machine) addManualPayment(order orderSlot, p manualPayment) {
 	o := m.state.orders.At(order)
 	e := m.state.eventOf(o)
 	p.AtMs = m.state.wallMs

@@ -18,7 +18,7 @@ import (
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
 // enqueueEffect adds an effect for a payment, such as a capture, to the outbox. For refunds see enqueueRefund.
-func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
+func (m *Machine) enqueueEffect(payment paymentSlot, kind holdfast.EffectKind, urgent bool) effectSlot {
 	p := m.editPayment(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
 	effect := effectRecord{
@@ -40,7 +40,7 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 // setCaptureDeadline sets the deadline for capturing a payment. Workers get the captures with the earliest deadline
 // first. The card's authorisation expires at captureBeforeMs. To leave a safety margin, the deadline is set at 6/7 of
 // the time until then.
-func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
+func (m *Machine) setCaptureDeadline(payment paymentSlot, captureBeforeMs int64) {
 	slot := m.state.payments.At(payment).Effect
 	if captureBeforeMs == 0 || slot == 0 || m.state.effects.At(slot).Kind != holdfast.EffectCapture {
 		return
@@ -52,7 +52,7 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 
 // addEffect gives an effect its ID, adds it to the outbox, and schedules it. It drops the emails and webhooks of a
 // rehearsal, and then returns 0.
-func (m *Machine) addEffect(effect effectRecord) uint32 {
+func (m *Machine) addEffect(effect effectRecord) effectSlot {
 	isMessage := effect.Kind == holdfast.EffectReceipt || effect.Kind == holdfast.EffectNotify
 	if isMessage && !eventspec.ReachesOutside(m.state.events[effect.Event].spec.Organization) {
 		return 0
@@ -72,7 +72,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 }
 
 // dropEffect removes a finished or superseded effect from the outbox. It does nothing if slot is 0.
-func (m *Machine) dropEffect(slot uint32) {
+func (m *Machine) dropEffect(slot effectSlot) {
 	if slot == 0 {
 		return
 	}
@@ -92,9 +92,9 @@ func (m *Machine) dropEffect(slot uint32) {
 	}
 }
 
-// findEffect returns the slot in state.effects of the outbox task with this ID, or 0 if there is none.
-func (m *Machine) findEffect(id holdfast.EffectID) uint32 {
-	return m.effectByID.Find(m.hashEffect(id), func(slot uint32) bool { return m.state.effects.At(slot).ID == id })
+// findEffect returns the slot of the outbox task with this ID, or 0 if there is none.
+func (m *Machine) findEffect(id holdfast.EffectID) effectSlot {
+	return m.effectByID.Find(m.hashEffect(id), func(slot effectSlot) bool { return m.state.effects.At(slot).ID == id })
 }
 
 func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
@@ -103,7 +103,7 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 
 // scheduleEffect adds an effect to dueEffects or delayedEffects, depending on when it should run. An effect that has
 // failed permanently (dead-lettered) is only counted, and added to neither.
-func (m *Machine) scheduleEffect(slot uint32) {
+func (m *Machine) scheduleEffect(slot effectSlot) {
 	effect := m.state.effects.At(slot)
 	m.countLostEmail(effect, +1)
 	m.state.events[effect.Event].problems.putEffect(slot, effect, effect.isStuck())
@@ -120,7 +120,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 
 // unscheduleEffect takes an effect off the schedule, undoing scheduleEffect. Every change of a refund's state begins here,
 // and its order shows that state.
-func (m *Machine) unscheduleEffect(slot uint32) {
+func (m *Machine) unscheduleEffect(slot effectSlot) {
 	if effect := m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
 		m.orderChanged(m.state.payments.At(effect.Payment).Order)
 		for _, r := range m.state.refundsIn(slot) {
@@ -151,7 +151,7 @@ func (m *Machine) countDue(effect *effectRecord, change int) {
 // activateDelayedEffects moves effects whose delay has passed to dueEffects.
 func (m *Machine) activateDelayedEffects() {
 	m.activatedEffects = m.delayedEffects.Due(m.state.clock, m.activatedEffects[:0],
-		func(slot uint32) (id holdfast.HoldID) {
+		func(slot effectSlot) (id [16]byte) {
 			binary.BigEndian.PutUint64(id[:], uint64(m.state.effects.At(slot).ID))
 			return id
 		})
@@ -199,7 +199,7 @@ func accountGroup(account holdfast.PaymentAccount) uint32 {
 
 // retryLater schedules a retry of a failed effect. After effectTriesMax tries it gives up, and marks the effect as
 // dead-lettered for an operator to handle.
-func (m *Machine) retryLater(slot uint32, code string) {
+func (m *Machine) retryLater(slot effectSlot, code string) {
 	m.recordTry(slot, code)
 	if int(m.state.effects.At(slot).Tries) >= m.state.limits.EffectTriesMax {
 		m.giveUp(slot)
@@ -213,7 +213,7 @@ func (m *Machine) retryLater(slot uint32, code string) {
 }
 
 // postponeEffect records why an email waits. It stays due, so that it leaves as soon as the email server is back.
-func (m *Machine) postponeEffect(slot uint32, code string) {
+func (m *Machine) postponeEffect(slot effectSlot, code string) {
 	switch effect := m.state.effects.At(slot); {
 	case effect.Kind != holdfast.EffectReceipt:
 		m.retryLater(slot, code)
@@ -227,7 +227,7 @@ func (m *Machine) postponeEffect(slot uint32, code string) {
 // pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. The
 // delay equals the time that the operation has been pending so far, up to an hour. Polling ends after pollingMsMax,
 // regardless of the number of tries.
-func (m *Machine) pollEffect(slot uint32, code string) {
+func (m *Machine) pollEffect(slot effectSlot, code string) {
 	effect := m.state.effects.Edit(slot)
 	if effect.Kind != holdfast.EffectRefund && effect.Kind != holdfast.EffectVoid {
 		m.retryLater(slot, code)
@@ -250,14 +250,14 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 }
 
 // recordTry counts one try of an effect, and stores its error code.
-func (m *Machine) recordTry(slot uint32, code string) {
+func (m *Machine) recordTry(slot effectSlot, code string) {
 	effect := m.state.effects.Edit(slot)
 	effect.setCode(code)
 	effect.Tries += min(1, ^effect.Tries) // stops at the maximum instead of overflowing
 }
 
 // giveUp dead-letters an effect that has failed, and announces that if it is a refund.
-func (m *Machine) giveUp(slot uint32) {
+func (m *Machine) giveUp(slot effectSlot) {
 	if x := m.state.effects.At(slot); x.Kind == holdfast.EffectRefund && x.State != holdfast.EffectDeadLettered {
 		m.announceFailure(slot)
 	}
@@ -265,7 +265,7 @@ func (m *Machine) giveUp(slot uint32) {
 }
 
 // deadLetter stops automatic retries of an effect until an operator requeues it.
-func (m *Machine) deadLetter(slot uint32) {
+func (m *Machine) deadLetter(slot effectSlot) {
 	if m.state.effects.At(slot).State == holdfast.EffectDeadLettered {
 		return
 	}
@@ -283,7 +283,7 @@ func (m *Machine) deadLetter(slot uint32) {
 }
 
 // requeueEffect schedules an effect to run now, even if it was dead-lettered, and resets its retry count.
-func (m *Machine) requeueEffect(slot uint32) {
+func (m *Machine) requeueEffect(slot effectSlot) {
 	m.unscheduleEffect(slot)
 	effect := m.state.effects.Edit(slot)
 	if effect.State == holdfast.EffectDeadLettered && effect.isEmailToBuyer() {

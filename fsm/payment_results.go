@@ -40,7 +40,7 @@ func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {
 
 // markPaymentFailed records that a payment has failed. If a hold was only waiting for the payment's result, the hold
 // ends. If the seats were already sold, the order becomes unpaid.
-func (m *Machine) markPaymentFailed(slot uint32) {
+func (m *Machine) markPaymentFailed(slot paymentSlot) {
 	p := *m.state.payments.At(slot)
 	m.dropEffect(p.Effect)
 	m.setPaymentState(slot, holdfast.PaymentFailed)
@@ -126,7 +126,7 @@ func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) 
 
 // repeatEffect schedules another try of an effect. If a part of a refund was made directly at the provider, only the rest is
 // tried, at once.
-func (m *Machine) repeatEffect(slot uint32, c *command.AckEffect) {
+func (m *Machine) repeatEffect(slot effectSlot, c *command.AckEffect) {
 	effect := *m.state.effects.At(slot)
 	isPart := c.Amount.AmountMinor > 0 && c.Amount.AmountMinor < effect.Amount
 	if effect.Kind != holdfast.EffectRefund || !isPart {
@@ -138,7 +138,7 @@ func (m *Machine) repeatEffect(slot uint32, c *command.AckEffect) {
 }
 
 // completeEffect removes a successful effect, such as a capture or refund, from the outbox and updates its payment.
-func (m *Machine) completeEffect(slot uint32) {
+func (m *Machine) completeEffect(slot effectSlot) {
 	effect := *m.state.effects.At(slot)
 	var refunds []refundRecord
 	if effect.Kind == holdfast.EffectRefund {
@@ -177,7 +177,7 @@ func (m *Machine) completeEffect(slot uint32) {
 }
 
 // closeReturnedPayment sets a payment's state to PaymentReturned if it has no order and has been refunded in full.
-func (m *Machine) closeReturnedPayment(payment uint32) {
+func (m *Machine) closeReturnedPayment(payment paymentSlot) {
 	if p := m.state.payments.At(payment); p.Order == 0 && p.State == holdfast.PaymentCaptured && m.state.ledgerOf(p).Owed == 0 {
 		m.setPaymentState(payment, holdfast.PaymentReturned)
 	}
@@ -187,7 +187,7 @@ func (m *Machine) closeReturnedPayment(payment uint32) {
 // means that the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money
 // is still owed to the buyer. A void (the cancellation of an authorisation) is also dead-lettered if it failed for an
 // unknown reason.
-func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
+func (m *Machine) failEffect(slot effectSlot, c *command.AckEffect) {
 	switch effect := *m.state.effects.At(slot); {
 	case effect.Kind == holdfast.EffectCheckStatus:
 		m.dropEffect(slot)
@@ -206,7 +206,7 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 
 // endGraceEarly ends a hold that is in its grace period, the extra time allowed for a late payment. It is called when
 // it turns out that the buyer never tried to pay. It does nothing if the hold was sold in the meantime.
-func (m *Machine) endGraceEarly(payment uint32) {
+func (m *Machine) endGraceEarly(payment paymentSlot) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
 	if slot == 0 {
@@ -219,7 +219,7 @@ func (m *Machine) endGraceEarly(payment uint32) {
 
 // settleByChargeback handles a refund that the provider refused because of a chargeback. The chargeback has already
 // returned money to the buyer, so that amount is no longer owed.
-func (m *Machine) settleByChargeback(slot uint32) {
+func (m *Machine) settleByChargeback(slot effectSlot) {
 	payment := m.state.effects.At(slot).Payment
 	p := m.editPayment(payment)
 	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
@@ -234,7 +234,7 @@ func (m *Machine) settleByChargeback(slot uint32) {
 
 // handleCaptureBeforeVoid handles a payment that could not be voided because the buyer had already been charged. If the
 // hold still has its seats, and the buyer may have them, they are sold. Otherwise captureUnmatched handles the money.
-func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64, card holdfast.Trait) {
+func (m *Machine) handleCaptureBeforeVoid(payment paymentSlot, amount int64, card holdfast.Trait) {
 	p := m.state.payments.Edit(payment)
 	p.Traits[holdfast.Card] = cmp.Or(card, p.Traits[holdfast.Card])
 	slot := m.findHold(p.Hold)
@@ -277,7 +277,7 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 	return holdfast.OK
 }
 
-func (m *Machine) retryRefund(slot uint32) {
+func (m *Machine) retryRefund(slot effectSlot) {
 	m.requeueEffect(slot)
 	for _, r := range m.state.refundsIn(slot) {
 		m.announceRefund(&r, changeRefundRetried)

@@ -58,7 +58,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 }
 
 // traitsOfSale returns the traits that a hold's order would have. payment is the slot of its current attempt, or 0.
-func (m *Machine) traitsOfSale(h *holdRecord, payment uint32, c *command.Sell) holdfast.Traits {
+func (m *Machine) traitsOfSale(h *holdRecord, payment paymentSlot, c *command.Sell) holdfast.Traits {
 	switch {
 	case c.SaleKind.ByStaff():
 		return noTraits
@@ -80,7 +80,7 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 }
 
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
-func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
+func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment paymentSlot) holdfast.Outcome {
 	paidSale := c.SaleKind == holdfast.SoldByPayment
 	hasPaymentRules := e.paymentRules.Enabled()
 	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
@@ -133,7 +133,7 @@ func (e *event) discountOf(c *command.Sell) *eventspec.Promo {
 
 // saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
 // began. Otherwise it is computed with the event's current fees and tax.
-func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, c *command.Sell) int64 {
+func (m *Machine) saleTotal(e *event, h *holdRecord, payment paymentSlot, c *command.Sell) int64 {
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
@@ -152,7 +152,7 @@ func (m *Machine) quoteOfSale(e *event, h *holdRecord, promo *eventspec.Promo, w
 }
 
 // sellPaid turns a hold into an order once its payment is authorised or, for methods that charge immediately, captured.
-func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
+func (m *Machine) sellPaid(e *event, slot holdSlot, payment paymentSlot, ref string) {
 	m.attachRef(payment, ref)
 	p := m.state.payments.At(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(p), ref)
@@ -161,7 +161,7 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 }
 
 // replacePayment attaches another payment to an order whose capture failed.
-func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
+func (m *Machine) replacePayment(e *event, slot holdSlot, payment paymentSlot, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
 	m.orderByProviderPaymentID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
@@ -188,7 +188,7 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 }
 
 // attachPaymentToOrder links an order and its payment, and enqueues the capture if the money is not captured yet.
-func (m *Machine) attachPaymentToOrder(order, payment uint32) {
+func (m *Machine) attachPaymentToOrder(order orderSlot, payment paymentSlot) {
 	m.dropEffect(m.state.payments.At(payment).Effect)
 	p := m.state.payments.Edit(payment)
 	p.Order = order
@@ -206,7 +206,7 @@ func (m *Machine) attachPaymentToOrder(order, payment uint32) {
 }
 
 // markPaid sets the order's state to paid, or to refunded if all its seats were refunded before the capture.
-func (m *Machine) markPaid(order uint32) {
+func (m *Machine) markPaid(order orderSlot) {
 	o := m.state.orders.Edit(order)
 	o.State = holdfast.OrderPaid
 	if o.Details != 0 && m.state.openTickets(o) == 0 {
@@ -217,7 +217,7 @@ func (m *Machine) markPaid(order uint32) {
 
 // sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, sold by staff,
 // or the event has no payment rules.
-func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
+func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlot, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
 	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, EmailHash: c.EmailHash}
@@ -255,7 +255,7 @@ func detailsFromPayment(p *paymentRecord) orderDetails {
 }
 
 // makeOrder turns a hold into an order with tickets, and marks its seats as sold.
-func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderDetails, ref string) (order uint32) {
+func (m *Machine) makeOrder(e *event, slot holdSlot, o orderRecord, details orderDetails, ref string) (order orderSlot) {
 	h := m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
 	o.SoldAtMs = m.state.wallMs
@@ -304,15 +304,15 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 // reference, so that one payment cannot buy two orders.
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
-func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool {
+func (m *Machine) findOrderByPayment(ref []byte) orderSlot {
+	return m.orderByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot orderSlot) bool {
 		return bytes.Equal(m.state.orders.At(slot).ref(), ref)
 	})
 }
 
-// addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist
+// addOrder stores a new order and returns its slot. It also ends the buyer's queue and waitlist
 // entries.
-func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
+func (m *Machine) addOrder(e *event, o orderRecord) orderSlot {
 	o.Person = m.findPerson(m.state.holds.At(o.Hold).ID)
 	slot := m.state.orders.Add(o)
 	m.indexOrderCode(slot)
@@ -323,9 +323,9 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	e.ordersByTrait.add(slot, m.state.traitsOf(&o))
 	m.state.indexNewOrder(slot)
 	m.orderChanged(slot)
-	buyerSlot := m.state.holds.At(o.Hold).Buyer
-	m.orderCounts.increment(buyerSlot)
+	buyer := m.state.holds.At(o.Hold).Buyer
+	m.orderCounts.increment(buyer)
 	m.updateEntriesAfterHold(m.state.holds.At(o.Hold), holdfast.OK)
-	m.removeFromWaitlist(e, buyerSlot)
+	m.removeFromWaitlist(e, buyer)
 	return slot
 }

@@ -476,7 +476,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 // TestCheckFindsEveryInjectedPaymentFault corrupts the payment records in one way at a time, and expects Machine.Check
 // to report each corruption.
 func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
-	type marks struct{ begun, capturing, refunding, unmatched uint32 } // slots in state.payments
+	type marks struct{ begun, capturing, refunding, unmatched paymentSlot }
 	for name, c := range map[string]struct {
 		rule  string
 		plant func(m *Machine, at marks)
@@ -513,7 +513,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"an effect refers to another payment": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).Payment = at.begun
 		}},
-		"an effect is missing from the due queue": {RuleOutbox, func(m *Machine, at marks) { m.dueEffects = container.PriorityQueue{} }},
+		"an effect is missing from the due queue": {RuleOutbox, func(m *Machine, at marks) { m.dueEffects = container.PriorityQueue[effectSlot]{} }},
 		"a dead-lettered effect is due": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).State = holdfast.EffectDeadLettered
 		}},
@@ -523,9 +523,9 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"a due effect has a later start time": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).NotBefore = m.Clock() + 9
 		}},
-		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
-		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},
-		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByProviderPaymentID = container.Index{} }},
+		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index[effectSlot]{} }},
+		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index[paymentSlot]{} }},
+		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByProviderPaymentID = container.Index[paymentSlot]{} }},
 		"a promotion code is counted twice": {RulePromo, func(m *Machine, at marks) {
 			m.addPromoUse(at.capturing)
 			m.state.promos.Edit(1).Uses++
@@ -852,7 +852,7 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 // TestDueEffectsAreOrdered checks the priority queue that orders pending effects, by comparing it with a sorted list.
 func TestDueEffectsAreOrdered(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
-	var ranked container.PriorityQueue
+	var ranked container.PriorityQueue[uint32]
 	var plain []container.Priority
 	slots := map[uint64]uint32{}
 	for id := uint64(1); id <= 3000; id++ {

@@ -70,10 +70,10 @@ func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, 
 	}
 }
 
-// findUnmatched returns the index in state.payments of the payment that command c reports, or 0 if there is none. It
+// findUnmatched returns the slot of the payment that command c reports, or 0 if there is none. It
 // first searches by the provider's id for the payment. If that fails, it looks for a payment with the same hold and
 // attempt number that has no provider id yet.
-func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
+func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) paymentSlot {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
 	}
@@ -86,14 +86,14 @@ func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 }
 
 // isMatched reports whether the payment belongs to an order, or is still open and so may lead to one.
-func (m *Machine) isMatched(payment uint32) bool {
+func (m *Machine) isMatched(payment paymentSlot) bool {
 	p := m.state.payments.At(payment)
 	return p.isOpen() || p.Order != 0
 }
 
 // captureUnmatched records that the provider charged a buyer who has no order. If possible, it sells the buyer the
 // seats that they paid for. Otherwise it enqueues a refund, and an email that explains it.
-func (m *Machine) captureUnmatched(payment uint32, amount int64) {
+func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 	p := *m.state.payments.At(payment)
 	m.dropEffect(p.Effect)
 	m.editPayment(payment).Captured = amount
@@ -119,7 +119,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 // could hold them again now, without an access code and for the price that was paid. The buyer's cool-down (a forced
 // wait between holds) is ignored, because it is meant for buyers who do not pay. So is a suspension after a restore:
 // no payment can begin during it, so this one is from before, and its buyer comes before those who will hold afterwards.
-func (m *Machine) sellFromLatePayment(payment uint32) bool {
+func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
 	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 ||
@@ -127,8 +127,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		e.audience != eventspec.ForEveryone {
 		return false
 	}
-	buyerSlot := m.findBuyer(e, p.Buyer)
-	if o := m.checkMayHold(e, p.Buyer, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+	buyer := m.findBuyer(e, p.Buyer)
+	if o := m.checkMayHold(e, p.Buyer, buyer, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
 	promo := e.paymentRules.Promo(p.Promo)
@@ -151,19 +151,19 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, p.Buyer)
+	if buyer == 0 {
+		buyer = m.addBuyer(e, p.Buyer)
 	}
 	// Only a hold can become an order, so recreate the hold that has ended. It is sold at once, so any future deadline
 	// will do.
-	slot := m.addPlannedHold(e, p.Hold, buyerSlot, m.state.clock+1)
+	slot := m.addPlannedHold(e, p.Hold, buyer, m.state.clock+1)
 	m.state.holds.Edit(slot).Attempt = p.Attempt
 	m.sellCaptured(e, slot, payment)
 	return true
 }
 
 // sellCaptured turns a hold that was made again into the paid order of a captured payment.
-func (m *Machine) sellCaptured(e *event, slot, payment uint32) {
+func (m *Machine) sellCaptured(e *event, slot holdSlot, payment paymentSlot) {
 	m.addPromoUse(payment)
 	p := *m.state.payments.At(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))

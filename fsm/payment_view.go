@@ -93,7 +93,7 @@ func (m *Machine) quoteOfChange(e *event, h *holdRecord, code holdfast.PromoCode
 // caller must skip them. Its cost does not depend on how many effects of other accounts are waiting.
 func (m *Machine) DuePayments(account holdfast.PaymentAccount, max int, visit func(holdfast.Effect) bool) {
 	group := accountGroup(account)
-	m.dueEffects.From(container.Priority{Group: group}, func(slot uint32) bool {
+	m.dueEffects.From(container.Priority{Group: group}, func(slot effectSlot) bool {
 		effect := m.state.effects.At(slot)
 		rules := &m.state.events[effect.Event].paymentRules
 		max--
@@ -117,7 +117,7 @@ func (m *Machine) DueEmails(priority holdfast.EmailPriority, max int, visit func
 }
 
 func (m *Machine) dueMessagesFrom(kind holdfast.EffectKind, from holdfast.EmailPriority, max int, visit func(holdfast.Effect) bool) {
-	m.dueEffects.From(container.Priority{Group: messagesGroup, Class: uint8(kind), At: uint64(from)}, func(slot uint32) bool {
+	m.dueEffects.From(container.Priority{Group: messagesGroup, Class: uint8(kind), At: uint64(from)}, func(slot effectSlot) bool {
 		effect := m.state.effects.At(slot)
 		max--
 		if max < 0 || effect.Kind != kind {
@@ -188,7 +188,7 @@ func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[holdfast.Payment]
 		}
 		// A payment record points only to its current effect. Collect earlier refunds that have failed, keyed by
 		// the payment's slot, so that they can be reported too.
-		failed := map[uint32]holdfast.EffectID{}
+		failed := map[paymentSlot]holdfast.EffectID{}
 		for slot, x := range sv.state.effectsOf(e) {
 			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered &&
 				sv.state.payments.At(x.Payment).Effect != slot {
@@ -211,7 +211,7 @@ func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[holdfast.Payment]
 func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []holdfast.Effect) {
 	type numbered struct {
 		id   holdfast.EffectID
-		slot uint32
+		slot effectSlot
 	}
 	var found []numbered
 	for slot, x := range s.effects.All() {
@@ -226,7 +226,7 @@ func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []holdfast.E
 	return views
 }
 
-func (s *state) effectView(slot uint32) holdfast.Effect {
+func (s *state) effectView(slot effectSlot) holdfast.Effect {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
 	v := holdfast.Effect{
@@ -273,7 +273,7 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 	return v
 }
 
-func (s *state) paymentView(slot uint32) holdfast.Payment {
+func (s *state) paymentView(slot paymentSlot) holdfast.Payment {
 	p := s.payments.At(slot)
 	e := s.events[p.Event]
 	v := holdfast.Payment{

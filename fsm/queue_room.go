@@ -108,7 +108,7 @@ func (b *buyerRecord) isAway() bool {
 }
 
 // checkOneDateAtATime refuses a hold for the event while the visitor in a slot of the room has one for another date.
-func (m *Machine) checkOneDateAtATime(e, room *event, slot uint32) holdfast.Outcome {
+func (m *Machine) checkOneDateAtATime(e, room *event, slot buyerSlot) holdfast.Outcome {
 	b := m.state.buyers.At(slot)
 	if !room.rules.ManyOpenHolds && (b.isAway() || e != room && b.NewestHold != 0) {
 		return holdfast.BuyerHasHold
@@ -117,14 +117,14 @@ func (m *Machine) checkOneDateAtATime(e, room *event, slot uint32) holdfast.Outc
 }
 
 // goAway stops the timer of a session whose visitor has got a hold on another date.
-func (m *Machine) goAway(room *event, slot uint32) {
+func (m *Machine) goAway(room *event, slot buyerSlot) {
 	m.stopIdleTimer(room, slot)
 	m.state.buyers.Edit(slot).IdleEnds = 0
 	m.markQueueChanged(room)
 }
 
 // holdOnOtherDate returns the slot of an unsold hold that a buyer has on another date of the show, or 0.
-func (m *Machine) holdOnOtherDate(e *event, buyer holdfast.BuyerID) uint32 {
+func (m *Machine) holdOnOtherDate(e *event, buyer holdfast.BuyerID) holdSlot {
 	for _, index := range e.otherDates {
 		if slot := m.findBuyer(m.state.events[index], buyer); slot != 0 && m.state.buyers.At(slot).NewestHold != 0 {
 			return m.state.buyers.At(slot).NewestHold

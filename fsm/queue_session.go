@@ -29,7 +29,7 @@ const (
 
 // queueStateOf returns the state of a buyer's queue entry, or false if the buyer has none. slot is the buyer's index in
 // state.buyers, or 0 for an unknown buyer.
-func (m *Machine) queueStateOf(slot uint32) (holdfast.QueueEntryState, bool) {
+func (m *Machine) queueStateOf(slot buyerSlot) (holdfast.QueueEntryState, bool) {
 	if slot == 0 {
 		return 0, false
 	}
@@ -47,7 +47,7 @@ func (b *buyerRecord) queueState() (holdfast.QueueEntryState, bool) {
 const notInQueue = 0
 
 // setQueueState changes the state of a buyer's queue entry, and updates the queue's count of entries per state.
-func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntryState) {
+func (m *Machine) setQueueState(e *event, slot buyerSlot, to holdfast.QueueEntryState) {
 	b := m.state.buyers.Edit(slot)
 	if from, ok := b.queueState(); ok {
 		e.queue.entriesByState[from]--
@@ -171,7 +171,7 @@ func isFinal(s holdfast.QueueEntryState) bool {
 
 // ensureQueueEntry finds or creates the buyer record that stores a visitor's queue entry, and returns its index in
 // state.buyers. The proof p identifies the entry.
-func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
+func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot buyerSlot) {
 	slot = m.findBuyer(e, p.Key.Buyer())
 	if slot == 0 {
 		slot = m.addBuyer(e, p.Key.Buyer())
@@ -187,7 +187,7 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 	return slot
 }
 
-func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosition) {
+func (m *Machine) openSession(e *event, slot buyerSlot, position holdfast.QueuePosition) {
 	rules := e.queueRules()
 	e.queue.admission.recordArrival(position)
 	m.setQueueState(e, slot, holdfast.QueueEntryAdmitted)
@@ -200,7 +200,7 @@ func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosi
 }
 
 // startIdleTimer starts the timer that ends a session while its visitor has no hold.
-func (m *Machine) startIdleTimer(e *event, slot uint32) {
+func (m *Machine) startIdleTimer(e *event, slot buyerSlot) {
 	m.sessionTimers.Add(slot, m.state.buyers.At(slot).sessionDeadline())
 	e.queue.idleSessions++
 }
@@ -210,7 +210,7 @@ func (b *buyerRecord) sessionDeadline() holdfast.Clock { return min(b.SessionEnd
 
 // requireSession returns OK if the buyer has a shopping session. The call counts as activity, so it postpones the
 // session's idle deadline.
-func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
+func (m *Machine) requireSession(e *event, slot buyerSlot) holdfast.Outcome {
 	if state, ok := m.queueStateOf(slot); !ok || state != holdfast.QueueEntryAdmitted {
 		return holdfast.SessionRequired
 	}
@@ -224,7 +224,7 @@ func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 }
 
 // closeSession ends a session. The caller sets the next state of the buyer's queue entry.
-func (m *Machine) closeSession(e *event, slot uint32) {
+func (m *Machine) closeSession(e *event, slot buyerSlot) {
 	m.stopIdleTimer(e, slot)
 	startedAt := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs),
 		m.state.buyers.At(slot).SessionEnds)
@@ -236,21 +236,21 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 }
 
 // moveToBack gives the visitor the last position of the queue.
-func (m *Machine) moveToBack(e *event, slot uint32) {
+func (m *Machine) moveToBack(e *event, slot buyerSlot) {
 	q := e.queue
 	m.state.buyers.Edit(slot).QueuePosition = max(q.tail, q.calledUpTo)
 	q.tail = max(q.tail, q.calledUpTo) + 1
 }
 
 // deferTurn sends a visitor to the back whose turn has come at a position. The queue no longer expects them, and calls another.
-func (m *Machine) deferTurn(e *event, slot uint32, position holdfast.QueuePosition) {
+func (m *Machine) deferTurn(e *event, slot buyerSlot, position holdfast.QueuePosition) {
 	e.queue.admission.recordAnswer(position)
 	m.moveToBack(e, slot)
 	m.setQueueState(e, slot, holdfast.QueueEntryRequeued)
 }
 
 // requeue gives a visitor who missed a turn a new position.
-func (m *Machine) requeue(e *event, slot uint32) {
+func (m *Machine) requeue(e *event, slot buyerSlot) {
 	q := e.queue
 	b := m.state.buyers.Edit(slot)
 	nearFront := q.calledUpTo + requeueDistance + holdfast.QueuePosition(q.requeueCount%requeueSpread)
@@ -265,7 +265,7 @@ func (m *Machine) requeue(e *event, slot uint32) {
 }
 
 // stopIdleTimer stops the session's timer when its visitor gets a hold. The hold's deadline applies instead.
-func (m *Machine) stopIdleTimer(e *event, slot uint32) {
+func (m *Machine) stopIdleTimer(e *event, slot buyerSlot) {
 	if m.sessionTimers.Has(slot) {
 		m.sessionTimers.Remove(slot)
 		e.queue.idleSessions--
@@ -287,7 +287,7 @@ func (m *Machine) updateEntriesAfterHold(h *holdRecord, end holdfast.Outcome) {
 
 // updateEntryAfterHold updates a queue entry after its visitor's hold has expired or been released. Only expiry also
 // ends their shopping session. If the seats were offered to the buyer from the waitlist, that offer ends in both cases.
-func (m *Machine) updateEntryAfterHold(e *event, slot uint32, h *holdRecord, endReason holdfast.Outcome) {
+func (m *Machine) updateEntryAfterHold(e *event, slot buyerSlot, h *holdRecord, endReason holdfast.Outcome) {
 	b := m.state.buyers.At(slot)
 	hasNoHold := b.NewestHold == 0 && !b.isAway()
 	e.queue.admission.totals.Payments += uint64(h.Attempt)
@@ -306,14 +306,14 @@ func (m *Machine) updateEntryAfterHold(e *event, slot uint32, h *holdRecord, end
 }
 
 // expireSession ends a session without a purchase.
-func (m *Machine) expireSession(e *event, slot uint32) {
+func (m *Machine) expireSession(e *event, slot buyerSlot) {
 	m.closeSession(e, slot)
 	m.moveToBack(e, slot)
 	m.setQueueState(e, slot, holdfast.QueueEntrySessionExpired)
 }
 
 // finishQueueEntry marks a queue entry as finished, after its visitor has bought the seats of hold h.
-func (m *Machine) finishQueueEntry(e *event, slot uint32, h *holdRecord) {
+func (m *Machine) finishQueueEntry(e *event, slot buyerSlot, h *holdRecord) {
 	e.queue.admission.totals.Payments += uint64(max(h.Attempt, 1))
 	e.queue.admission.conversionRate.add(1, 1)
 	e.queue.admission.ticketsPerOrder.add(m.state.events[h.Event].ticketCount(h), 1)
@@ -327,11 +327,11 @@ func (m *Machine) finishQueueEntry(e *event, slot uint32, h *holdRecord) {
 // activity extends their deadline but does not reset their timer, so the deadline is checked again when the timer
 // fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
-	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID {
-		return holdfast.HoldID(m.state.buyers.At(slot).ID)
+	m.dueSessions = m.sessionTimers.Due(m.state.clock, m.dueSessions[:0], func(slot buyerSlot) [16]byte {
+		return m.state.buyers.At(slot).ID
 	})
-	toEnd := m.expiredSlots[:0]
-	for _, slot := range m.expiredSlots {
+	toEnd := m.dueSessions[:0]
+	for _, slot := range m.dueSessions {
 		b := m.state.buyers.At(slot)
 		e := m.state.events[b.Event]
 		if e.queue.timersPausedAt != 0 && b.sessionDeadline() <= m.state.clock {
@@ -347,7 +347,7 @@ func (m *Machine) expireSessions() {
 		}
 		toEnd = append(toEnd, slot)
 	}
-	slices.SortFunc(toEnd, func(x, y uint32) int {
+	slices.SortFunc(toEnd, func(x, y buyerSlot) int {
 		a := m.state.buyers.At(x)
 		b := m.state.buyers.At(y)
 		return cmp.Or(cmp.Compare(a.sessionDeadline(), b.sessionDeadline()), bytes.Compare(a.ID[:], b.ID[:]))
@@ -450,9 +450,9 @@ func (m *Machine) QueueEntry(id holdfast.EventID, p *command.Proof) (holdfast.Qu
 // previous one stopped. commandCount is the number of commands in the current log entry.
 func (m *Machine) sweepBuyers(commandCount int) {
 	buyers := &m.state.buyers
-	for range min(sweepPerEntry+sweepPerCommand*commandCount, buyers.Slots()) {
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, int(buyers.Last())) {
 		m.state.buyerSweepCursor++
-		if int(m.state.buyerSweepCursor) > buyers.Slots() {
+		if m.state.buyerSweepCursor > buyers.Last() {
 			m.state.buyerSweepCursor = 1
 		}
 		slot := m.state.buyerSweepCursor
@@ -473,7 +473,7 @@ const entryRetentionMs = 24 * 60 * 60 * 1000
 // purgesEntries reports whether the time for which the event's queue keeps its entries is over.
 // All dates that could share the queue must be closed for good, so that no entry is used twice.
 func (s *state) purgesEntries(e *event) bool {
-	maySell := func(index uint16) bool {
+	maySell := func(index eventIndex) bool {
 		return s.events[index].InShow.Season == e.InShow.Season && !s.events[index].closedForGood()
 	}
 	return e.closedForGood() && s.wallMs-e.queue.saleClosedMs >= entryRetentionMs && !slices.ContainsFunc(e.otherDates, maySell)

@@ -22,45 +22,53 @@ import (
 func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 	for name, c := range map[string]struct {
 		rule  string
-		plant func(m *Machine, l *queueRecord, slots []uint32)
+		plant func(m *Machine, l *queueRecord, slots []buyerSlot)
 	}{
-		"too many queue entries are counted":       {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entryCount++ }},
-		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entriesByState[holdfast.QueueEntryLeft]++ }},
-		"idle sessions are miscounted":             {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.idleSessions++ }},
-		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.purgedCount += 1000 }},
-		"a batch has another root":                 {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(0).Root[3]++ }},
-		"a batch begins at another number":         {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(1).Base++ }},
-		"the chain of batches is wrong":            {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batchChain[0]++ }},
-		"the draw has more entries than the queue": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.drawSize = l.entryCount + 1 }},
-		"the secret is wrong":                      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.secret[0]++ }},
-		"the commitment is wrong":                  {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.commitment[0]++ }},
-		"the seed is wrong":                        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.seed[0]++ }},
-		"a drawn queue is marked as open":          {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.state = holdfast.QueueOpen }},
-		"more positions are called than exist":     {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.calledUpTo = l.tail + 1 }},
-		"a call is missing": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
+		"too many queue entries are counted":       {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.entryCount++ }},
+		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.entriesByState[holdfast.QueueEntryLeft]++ }},
+		"idle sessions are miscounted":             {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.idleSessions++ }},
+		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.purgedCount += 1000 }},
+		"a batch has another root":                 {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.batches.Edit(0).Root[3]++ }},
+		"a batch begins at another number":         {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.batches.Edit(1).Base++ }},
+		"the chain of batches is wrong":            {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.batchChain[0]++ }},
+		"the draw has more entries than the queue": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.drawSize = l.entryCount + 1 }},
+		"the secret is wrong":                      {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.secret[0]++ }},
+		"the commitment is wrong":                  {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.commitment[0]++ }},
+		"the seed is wrong":                        {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.seed[0]++ }},
+		"a drawn queue is marked as open":          {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.state = holdfast.QueueOpen }},
+		"more positions are called than exist":     {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.calledUpTo = l.tail + 1 }},
+		"a call is missing": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			l.admission.calledGroups = nil
 			l.admission.expiredBefore = 0
 		}},
-		"two visitors have the same queue number": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
+		"two visitors have the same queue number": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.state.buyers.Edit(slots[0]).QueueNumber = m.state.buyers.At(slots[1]).QueueNumber
 		}},
-		"a queue number was never issued":    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).QueueNumber = 10_000 }},
-		"a position is past the tail":        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).QueuePosition = l.tail }},
-		"a queue entry has an unknown state": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).QueueEntryState = 99 }},
-		"an offer has no hold": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
+		"a queue number was never issued": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+			m.state.buyers.Edit(slots[0]).QueueNumber = 10_000
+		}},
+		"a position is past the tail": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+			m.state.buyers.Edit(slots[2]).QueuePosition = l.tail
+		}},
+		"a queue entry has an unknown state": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+			m.state.buyers.Edit(slots[2]).QueueEntryState = 99
+		}},
+		"an offer has no hold": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.state.buyers.Edit(slots[2]).QueueEntryState = uint8(holdfast.QueueEntryOffered) + 1
 		}},
-		"a change was not reported":               {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.changed = true }},
-		"a session has no timer":                  {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.sessionTimers.Remove(slots[0]) }},
-		"a session's timer is late":               {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).IdleEnds-- }},
-		"a session is overdue":                    {RuleOverdue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).IdleEnds = m.Clock() }},
-		"a session with a hold has an idle timer": {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.sessionTimers.Add(slots[1], m.Clock()+1) }},
-		"a waiting visitor has a session":         {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).SessionEnds = 1 }},
-		"the waitlist is in the wrong order": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
+		"a change was not reported": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.changed = true }},
+		"a session has no timer":    {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.sessionTimers.Remove(slots[0]) }},
+		"a session's timer is late": {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.state.buyers.Edit(slots[0]).IdleEnds-- }},
+		"a session is overdue": {RuleOverdue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+			m.state.buyers.Edit(slots[0]).IdleEnds = m.Clock()
+		}},
+		"a session with a hold has an idle timer": {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.sessionTimers.Add(slots[1], m.Clock()+1) }},
+		"a waiting visitor has a session":         {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.state.buyers.Edit(slots[2]).SessionEnds = 1 }},
+		"the waitlist is in the wrong order": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			list := m.event(theEvent).waitlist
 			list[0], list[1] = list[1], list[0]
 		}},
-		"two waitlist entries have the same rank": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
+		"two waitlist entries have the same rank": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			list := m.event(theEvent).waitlist
 			slices.Sort(list) // as a restore would order them
 			for _, slot := range list {
@@ -68,13 +76,13 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 				m.state.waitlist.Edit(slot).Arrival = 0
 			}
 		}},
-		"a visitor is missing from the waitlist": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
+		"a visitor is missing from the waitlist": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.event(theEvent).waitlist = m.event(theEvent).waitlist[:1]
 		}},
-		"two visitors share a waitlist record": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
+		"two visitors share a waitlist record": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.state.buyers.Edit(slots[0]).WaitlistSlot = m.state.buyers.At(slots[2]).WaitlistSlot
 		}},
-		"holds need no session": {RuleEvent, func(m *Machine, l *queueRecord, slots []uint32) { m.event(theEvent).needsSession = false }},
+		"holds need no session": {RuleEvent, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.event(theEvent).needsSession = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			q, slots := randomQueue(t)
@@ -86,7 +94,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 
 // randomQueue creates a queue in which one visitor has a session but no hold, a second visitor holds the last seats,
 // and two more are on the waitlist. It also returns the first three visitors' indexes in state.buyers.
-func randomQueue(t testing.TB) (*queue, []uint32) {
+func randomQueue(t testing.TB) (*queue, []buyerSlot) {
 	t.Helper()
 	q := newQueue(t, eventspec.QueueRules{IdleMs: 60_000, OfferMs: 5_000}, 8)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 2})
@@ -104,7 +112,7 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 	}
 	q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(7)})
 	e := q.m.event(theEvent)
-	return q, []uint32{
+	return q, []buyerSlot{
 		q.m.findBuyer(e, queueKey(0).Buyer()),
 		q.m.findBuyer(e, queueKey(1).Buyer()),
 		q.m.findBuyer(e, queueKey(3).Buyer()),

@@ -14,7 +14,7 @@ import (
 // read_acrossevents_answers.go has the reads.
 
 // orderIn returns the event of the order in a slot, and the order's name in the index.
-func (s *state) orderIn(slot uint32) (*event, orderindex.Order) {
+func (s *state) orderIn(slot orderSlot) (*event, orderindex.Order) {
 	e := s.events[s.holds.At(s.orders.At(slot).Hold).Event]
 	position := len(e.orders) - 1
 	if e.orders[position] != slot {
@@ -24,7 +24,7 @@ func (s *state) orderIn(slot uint32) (*event, orderindex.Order) {
 }
 
 // indexNewOrder adds an order that was just sold to the index. orderChanged puts it into the feed.
-func (s *state) indexNewOrder(slot uint32) {
+func (s *state) indexNewOrder(slot orderSlot) {
 	e, name := s.orderIn(slot)
 	if name.Position == 0 {
 		s.orderIndex.AddEvent(e.spec.Organization, e.id)
@@ -94,7 +94,7 @@ func (s *state) indexAddresses(x *orderindex.Index, o *orderRecord, name orderin
 }
 
 // changeAddresses calls change, and updates the index. Every change of an order's email hashes must go through it.
-func (s *state) changeAddresses(order uint32, change func()) {
+func (s *state) changeAddresses(order orderSlot, change func()) {
 	_, name := s.orderIn(order)
 	s.emailHashesOf(s.orders.At(order), func(mail holdfast.EmailHash) { s.orderIndex.RemoveAddress(mail, name) })
 	change()
@@ -102,7 +102,7 @@ func (s *state) changeAddresses(order uint32, change func()) {
 }
 
 // setEmailHash replaces the address of an order's buyer.
-func (m *Machine) setEmailHash(order uint32, mail holdfast.EmailHash) {
+func (m *Machine) setEmailHash(order orderSlot, mail holdfast.EmailHash) {
 	if o := m.state.orders.At(order); m.hasAddress(o) && m.state.detailsOf(o).EmailHash != mail {
 		m.beginEmailRound(order)
 	}

@@ -144,7 +144,7 @@ func answerEventsOfOrder(m *Machine, c *query.Call, q query.NamedOrderRequest) (
 	var ids []holdfast.EventID
 	if q.Code != 0 {
 		ids = s.orderIndex.EventsWithCode(q.Code)
-		m.orderByCode.Find(m.hashOrderCode(q.Code), func(slot uint32) bool {
+		m.orderByCode.Find(m.hashOrderCode(q.Code), func(slot orderSlot) bool {
 			if o := s.orders.At(slot); o.Code == q.Code {
 				ids = append(ids, s.events[s.holds.At(o.Hold).Event].id)
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file knows which events need their organizer, without a look at their orders, and which payment accounts are
@@ -16,20 +17,20 @@ import (
 
 // openProblems has the slots of an event's records that wait for staff. It is derived, and a StateView must not use it.
 type openProblems struct {
-	stuckRefunds, stuckEmails   slotSet          // effects
-	disputes                    slotSet          // payments
-	refundsDue, failedAddresses slotSet          // orders
-	invoices                    map[uint32]int64 // the due date of each open invoice, in Unix milliseconds
+	stuckRefunds, stuckEmails   slotSet[effectSlot]
+	disputes                    slotSet[paymentSlot]
+	refundsDue, failedAddresses slotSet[orderSlot]
+	invoices                    map[orderSlot]int64 // the due date of each open invoice, in Unix milliseconds
 }
 
-type slotSet map[uint32]struct{}
+type slotSet[S container.Slot] map[S]struct{}
 
-func (set *slotSet) put(slot uint32, isIn bool) {
+func (set *slotSet[S]) put(slot S, isIn bool) {
 	switch {
 	case !isIn:
 		delete(*set, slot)
 	case *set == nil:
-		*set = slotSet{slot: {}}
+		*set = slotSet[S]{slot: {}}
 	default:
 		(*set)[slot] = struct{}{}
 	}
@@ -43,7 +44,7 @@ func (x *effectRecord) isStuck() bool {
 	return isPostponed || x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !x.isPendingAtBank()
 }
 
-func (p *openProblems) putEffect(slot uint32, x *effectRecord, isStuck bool) {
+func (p *openProblems) putEffect(slot effectSlot, x *effectRecord, isStuck bool) {
 	switch x.Kind {
 	case holdfast.EffectRefund:
 		p.stuckRefunds.put(slot, isStuck)
@@ -54,11 +55,11 @@ func (p *openProblems) putEffect(slot uint32, x *effectRecord, isStuck bool) {
 }
 
 // updateAttention must follow each change of an order's value, payments or refunds.
-func (m *Machine) updateAttention(order uint32) {
+func (m *Machine) updateAttention(order orderSlot) {
 	m.state.putOrderInto(&m.state.eventOf(m.state.orders.At(order)).problems, order)
 }
 
-func (s *state) putOrderInto(p *openProblems, order uint32) {
+func (s *state) putOrderInto(p *openProblems, order orderSlot) {
 	o := s.orders.At(order)
 	if o.Details == 0 {
 		return
@@ -73,7 +74,7 @@ func (s *state) putOrderInto(p *openProblems, order uint32) {
 	delete(p.invoices, order)
 	if s.invoiceDue(o, details) > 0 {
 		if p.invoices == nil {
-			p.invoices = map[uint32]int64{}
+			p.invoices = map[orderSlot]int64{}
 		}
 		p.invoices[order] = s.invoiceDueMs(o)
 	}
@@ -211,7 +212,7 @@ func (m *Machine) setAccount(c *command.SetAccount) holdfast.Outcome {
 }
 
 // failIfDisconnected fails a pending refund effect that no worker could send. One that is at the bank needs no worker to arrive.
-func (m *Machine) failIfDisconnected(slot uint32) {
+func (m *Machine) failIfDisconnected(slot effectSlot) {
 	x := m.state.effects.At(slot)
 	if x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectPending && !x.isPendingAtBank() &&
 		m.state.lacksAccount(m.state.events[x.Event]) {

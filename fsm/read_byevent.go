@@ -12,17 +12,17 @@ import (
 // rebuildIndexes derives them, and checkByEvent verifies them.
 
 // ordersOf yields the orders of an event with their slots, in the order of sale.
-func (s *state) ordersOf(e *event) iter.Seq2[uint32, *orderRecord] {
+func (s *state) ordersOf(e *event) iter.Seq2[orderSlot, *orderRecord] {
 	return container.Each(&s.orders, e.orders)
 }
 
 // paymentsOf yields the payments of an event, in the order of their slots.
-func (s *state) paymentsOf(e *event) iter.Seq2[uint32, *paymentRecord] {
+func (s *state) paymentsOf(e *event) iter.Seq2[paymentSlot, *paymentRecord] {
 	return container.Each(&s.payments, s.paymentLists.Slots(e.payments))
 }
 
 // effectsOf yields the effects of an event, in the order of their slots.
-func (s *state) effectsOf(e *event) iter.Seq2[uint32, *effectRecord] {
+func (s *state) effectsOf(e *event) iter.Seq2[effectSlot, *effectRecord] {
 	return container.Each(&s.effects, s.effectLists.Slots(e.effects))
 }
 
@@ -44,7 +44,7 @@ func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {
 
 // personAt returns the encrypted personal data in a slot if it is that of this hold or transfer, and otherwise nil. The
 // slot comes from the field Person of an order or a transfer, which is not cleared when the data is erased.
-func (s *state) personAt(slot uint32, id holdfast.HoldID) []byte {
+func (s *state) personAt(slot personSlot, id holdfast.HoldID) []byte {
 	if !s.persons.Has(slot) {
 		return nil
 	}

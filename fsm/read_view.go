@@ -190,7 +190,7 @@ func (m *Machine) Order(id holdfast.OrderID) (holdfast.Order, bool) {
 }
 
 // orderView returns the read-only description of the order at the given slot (index) of state.orders.
-func (s *state) orderView(slot uint32) holdfast.Order {
+func (s *state) orderView(slot orderSlot) holdfast.Order {
 	o := s.orders.At(slot)
 	h := s.holds.At(o.Hold)
 	e := s.events[h.Event]

@@ -40,7 +40,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 
 // A refundPlan is a refund that is computed, but not yet recorded.
 type refundPlan struct {
-	order   uint32         // slot in state.orders
+	order   orderSlot
 	tickets ticketSet      // the tickets to refund
 	owed    int64          // what the buyer gets, or no longer has to pay of an open invoice
 	kept    int64          // what the organizer keeps of the tickets
@@ -104,7 +104,7 @@ const nothingBack = -1
 
 // planRefund computes a refund of the selected tickets, of which it skips those that are refunded already. If amount is
 // not 0, the buyer gets that, and it must not exceed what the order is worth. It may be nothingBack. docs/concepts/money.md has the rules in words.
-func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepFees bool) refundPlan {
+func (s *state) planRefund(order orderSlot, selected ticketSet, amount int64, keepFees bool) refundPlan {
 	o := s.orders.At(order)
 	before := s.valueOf(o)
 	plan := refundPlan{order: order, tickets: selected & before.open, after: before}
@@ -192,7 +192,7 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 
 // refundInFull refunds some of an order's open tickets, with their fees, even if the payment is disputed. What staff have
 // taken becomes due. If returnSeats is set, the seats go back on sale.
-func (m *Machine) refundInFull(order uint32, tickets ticketSet, returnSeats bool) refundPlan {
+func (m *Machine) refundInFull(order orderSlot, tickets ticketSet, returnSeats bool) refundPlan {
 	plan := m.state.planRefund(order, tickets, 0, false)
 	plan.payOut(&m.state, m.fundsToRefund(m.state.orders.At(order)), payoutChoice{})
 	m.applyRefund(&plan, returnSeats)
@@ -271,12 +271,12 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 }
 
 // refundedByProvider returns the sum of the refunds that the provider has completed for a payment.
-func (s *state) refundedByProvider(payment uint32) int64 {
+func (s *state) refundedByProvider(payment paymentSlot) int64 {
 	return sumOfRefunds(s.providerRefunds(payment, refundPaid))
 }
 
 // recordProviderRefund records a refund that someone has made directly at the provider.
-func (m *Machine) recordProviderRefund(payment uint32, amount int64) {
+func (m *Machine) recordProviderRefund(payment paymentSlot, amount int64) {
 	amount -= m.coverRefunds(payment, m.state.failedRefunds(payment), amount)
 	if amount == 0 {
 		return
@@ -299,7 +299,7 @@ type deduction struct {
 }
 
 type deducted struct {
-	order uint32
+	order orderSlot
 	minor int64
 }
 
@@ -313,7 +313,7 @@ func (d *deduction) linkedMinor() (minor int64) {
 // deductFromPayment records money that went back to the buyer without a request from holdfast, such as a chargeback. It
 // takes the amount from what the payment's order has of it, then from linked orders, and then from refunds that are not
 // yet sent to the provider. Any remainder is recorded as ChargebackLoss.
-func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKind, amount int64) (d deduction) {
+func (m *Machine) deductFromPayment(payment paymentSlot, kind holdfast.LedgerEntryKind, amount int64) (d deduction) {
 	s := &m.state
 	payer := s.payments.At(payment).Order
 	rest := amount
@@ -340,7 +340,7 @@ func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKin
 
 // lowerValue takes money from an order's remaining value and then from what was kept, and books an entry about bookedMinor.
 // It returns what the remaining value has lost.
-func (m *Machine) lowerValue(order uint32, kind holdfast.LedgerEntryKind, minor, bookedMinor int64) int64 {
+func (m *Machine) lowerValue(order orderSlot, kind holdfast.LedgerEntryKind, minor, bookedMinor int64) int64 {
 	before := m.state.valueOf(m.state.orders.At(order))
 	after := before
 	fromRemaining := after.takeRemaining(minor)
@@ -352,7 +352,7 @@ func (m *Machine) lowerValue(order uint32, kind holdfast.LedgerEntryKind, minor,
 
 // reopenRefund handles refunds that were reported as completed and later failed. The provider does not say which, so they
 // are taken to be the latest.
-func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
+func (m *Machine) reopenRefund(payment paymentSlot, amount int64, code string) {
 	chargedBack := min(amount, m.state.payments.At(payment).ChargebackLoss) // the buyer has got this part all the same
 	m.editPayment(payment).ChargebackLoss -= chargedBack
 	m.setRefundState(payment, m.takeRefunds(payment, m.state.providerRefunds(payment, refundPaid), chargedBack), refundOffset, 0)

@@ -26,8 +26,8 @@ type refundRecord struct {
 	GrantedMs   int64
 	PaidMs      int64
 	AmountMinor int64
-	Tickets     ticketSet // of Order
-	Effect      uint32    // slot in state.effects while the stage is refundSent
+	Tickets     ticketSet  // of Order
+	Effect      effectSlot // while the stage is refundSent
 	Number      uint16
 	Cashier     uint16 // who has paid it out: see state.cashierNumber
 	Method      holdfast.PaymentMethod
@@ -88,21 +88,21 @@ func (s *state) refundsFrom(p *paymentRecord) []refundRecord {
 }
 
 // providerRefunds returns those refunds from a payment that are in a stage, without those that staff have paid out.
-func (s *state) providerRefunds(payment uint32, stage refundStage) []refundRecord {
+func (s *state) providerRefunds(payment paymentSlot, stage refundStage) []refundRecord {
 	return slices.DeleteFunc(s.refundsFrom(s.payments.At(payment)), func(r refundRecord) bool {
 		return r.Stage != stage || r.isPaidOut()
 	})
 }
 
 // failedRefunds returns the refunds from a payment that staff must retry or pay out.
-func (s *state) failedRefunds(payment uint32) []refundRecord {
+func (s *state) failedRefunds(payment paymentSlot) []refundRecord {
 	return slices.DeleteFunc(s.providerRefunds(payment, refundSent), func(r refundRecord) bool {
 		return s.stateOfRefundEffect(s.effects.At(r.Effect)) != holdfast.RefundHasFailed
 	})
 }
 
 // refundsIn returns the refunds that the effect in a slot sends.
-func (s *state) refundsIn(effect uint32) []refundRecord {
+func (s *state) refundsIn(effect effectSlot) []refundRecord {
 	return slices.DeleteFunc(s.providerRefunds(s.effects.At(effect).Payment, refundSent),
 		func(r refundRecord) bool { return r.Effect != effect })
 }
@@ -115,8 +115,8 @@ func sumOfRefunds(all []refundRecord) (minor int64) {
 }
 
 // storeRefund replaces a refund or, if it has no number, adds it. payment is the slot of the payer's payment, or 0.
-func (m *Machine) storeRefund(payment uint32, r *refundRecord) {
-	put := func(list *container.Chain) {
+func (m *Machine) storeRefund(payment paymentSlot, r *refundRecord) {
+	put := func(list *container.Chain[refundRecord]) {
 		if r.Number == 0 {
 			r.Number = uint16(len(m.state.refunds.Values(*list)) + 1)
 		}
@@ -138,7 +138,7 @@ func (m *Machine) storeRefund(payment uint32, r *refundRecord) {
 }
 
 // setRefundState gives refunds of a payment another stage. effect is 0 unless that is refundSent.
-func (m *Machine) setRefundState(payment uint32, all []refundRecord, stage refundStage, effect uint32) {
+func (m *Machine) setRefundState(payment paymentSlot, all []refundRecord, stage refundStage, effect effectSlot) {
 	for i := range all {
 		all[i].Stage = stage
 		all[i].Effect = effect
@@ -149,7 +149,7 @@ func (m *Machine) setRefundState(payment uint32, all []refundRecord, stage refun
 
 // takeRefunds returns the newest of some refunds of a payment that add up to an amount, or all if they are less. It splits
 // one if necessary.
-func (m *Machine) takeRefunds(payment uint32, all []refundRecord, minor int64) (taken []refundRecord) {
+func (m *Machine) takeRefunds(payment paymentSlot, all []refundRecord, minor int64) (taken []refundRecord) {
 	for _, r := range slices.Backward(all) {
 		if minor == 0 {
 			break
@@ -169,13 +169,13 @@ func (m *Machine) takeRefunds(payment uint32, all []refundRecord, minor int64) (
 }
 
 // newProviderRefund returns a refund from a payment that is due. order is the slot of the order that gets it, or 0.
-func (s *state) newProviderRefund(payment, order uint32, minor int64) *refundRecord {
+func (s *state) newProviderRefund(payment paymentSlot, order orderSlot, minor int64) *refundRecord {
 	return &refundRecord{Order: s.orderID(order), Payer: s.orderID(s.payments.At(payment).Order), GrantedMs: s.wallMs,
 		AmountMinor: minor, Method: holdfast.Online, Stage: refundDue}
 }
 
 // markRefundPaid records that the buyer has got a refund, by its method. It announces nothing.
-func (m *Machine) markRefundPaid(payment uint32, r *refundRecord) {
+func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 	r.Stage = refundPaid
 	r.Effect = 0
 	r.PaidMs = m.state.wallMs
@@ -188,7 +188,7 @@ func (m *Machine) markRefundPaid(payment uint32, r *refundRecord) {
 }
 
 // cashReportOf returns the event in whose cash report a payout counts, and how its order, if any, was sold.
-func (m *Machine) cashReportOf(payment, order uint32) (*event, holdfast.SaleKind) {
+func (m *Machine) cashReportOf(payment paymentSlot, order orderSlot) (*event, holdfast.SaleKind) {
 	if order == 0 {
 		return m.state.events[m.state.payments.At(payment).Event], 0
 	}
@@ -204,7 +204,7 @@ func (m *Machine) announceRefund(r *refundRecord, kind changeKind) {
 }
 
 // announceFailure books and announces that the refunds of an effect have failed.
-func (m *Machine) announceFailure(effect uint32) {
+func (m *Machine) announceFailure(effect effectSlot) {
 	for _, r := range m.state.refundsIn(effect) {
 		m.bookNote(m.orderSlot(r.Order), holdfast.LedgerRefundFailed, r.AmountMinor)
 		m.announceRefund(&r, changeRefundFailed)
@@ -214,7 +214,7 @@ func (m *Machine) announceFailure(effect uint32) {
 // enqueueRefund adds an effect that sends the due refunds of a payment. It does nothing while the provider has not
 // yet answered the payment's capture or an earlier refund request. It does not wait for an earlier refund to reach the
 // buyer, because a bank can take weeks for that.
-func (m *Machine) enqueueRefund(payment uint32) {
+func (m *Machine) enqueueRefund(payment paymentSlot) {
 	p := m.state.payments.At(payment)
 	if p.State != holdfast.PaymentCaptured || p.refundsWait() {
 		return
@@ -234,7 +234,7 @@ func (m *Machine) enqueueRefund(payment uint32) {
 
 // addRefundEffect adds a pending effect for some refunds of a payment, and returns its slot. It becomes the payment's
 // current effect if there is none.
-func (m *Machine) addRefundEffect(payment uint32, all []refundRecord) uint32 {
+func (m *Machine) addRefundEffect(payment paymentSlot, all []refundRecord) effectSlot {
 	p := m.editPayment(payment)
 	x := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: holdfast.EffectRefund,
 		State: holdfast.EffectPending, Amount: sumOfRefunds(all)}
@@ -250,7 +250,7 @@ func (m *Machine) addRefundEffect(payment uint32, all []refundRecord) uint32 {
 }
 
 // addFailedRefund is addRefundEffect for refunds that wait for staff. They do not delay other refunds of the payment.
-func (m *Machine) addFailedRefund(payment uint32, all []refundRecord, code string) uint32 {
+func (m *Machine) addFailedRefund(payment paymentSlot, all []refundRecord, code string) effectSlot {
 	effect := m.addRefundEffect(payment, all)
 	m.state.effects.Edit(effect).setCode(code)
 	m.deadLetter(effect)
@@ -280,9 +280,9 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 
 // coverRefunds records that refunds made directly at the provider have paid up to minor of some sent refunds, which the
 // provider must not be working on. It returns the amount that it has recorded.
-func (m *Machine) coverRefunds(payment uint32, sent []refundRecord, minor int64) int64 {
+func (m *Machine) coverRefunds(payment paymentSlot, sent []refundRecord, minor int64) int64 {
 	covered := m.takeRefunds(payment, sent, minor)
-	var effects []uint32
+	var effects []effectSlot
 	for _, r := range covered {
 		if !slices.Contains(effects, r.Effect) {
 			effects = append(effects, r.Effect)
@@ -298,7 +298,7 @@ func (m *Machine) coverRefunds(payment uint32, sent []refundRecord, minor int64)
 
 // replaceRefundEffect ends an effect after some of its refunds were paid in another way. The others get a new effect in the
 // same state, because the provider refuses an idempotency key with another amount.
-func (m *Machine) replaceRefundEffect(effect uint32) {
+func (m *Machine) replaceRefundEffect(effect effectSlot) {
 	old := *m.state.effects.At(effect)
 	rest := m.state.refundsIn(effect)
 	m.dropEffect(effect)
@@ -314,11 +314,11 @@ func (m *Machine) replaceRefundEffect(effect uint32) {
 }
 
 // findRefundsToPayOut returns the refunds that a command names, and the slot of the payment that they come from, or 0.
-func (m *Machine) findRefundsToPayOut(c *command.MarkRefunded) (payment uint32, _ []refundRecord, _ holdfast.Outcome) {
+func (m *Machine) findRefundsToPayOut(c *command.MarkRefunded) (payment paymentSlot, _ []refundRecord, _ holdfast.Outcome) {
 	s := &m.state
 	e, hold, outcome := m.findOrder(c.Event, c.Order)
 	var named []refundRecord
-	var links container.Chain
+	var links container.Chain[linkRecord]
 	switch {
 	case e == nil, c.Effect == 0 && outcome != holdfast.OK:
 		return 0, nil, outcome
@@ -354,7 +354,7 @@ func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Out
 }
 
 // refundState says where the money of a refund is. payment and links are those of its order.
-func (s *state) refundState(r *refundRecord, payment uint32, links container.Chain) holdfast.RefundState {
+func (s *state) refundState(r *refundRecord, payment paymentSlot, links container.Chain[linkRecord]) holdfast.RefundState {
 	switch {
 	case r.Stage == refundPaid:
 		return holdfast.RefundIsPaid

@@ -104,7 +104,7 @@ func (m *Machine) linkDates(e *event) {
 	e.otherDates = nil
 	e.hasColdDates = false
 	for _, id := range m.state.datesOf(e) {
-		if index, inMemory := m.eventIndex[id]; !inMemory {
+		if index, inMemory := m.eventByID[id]; !inMemory {
 			e.hasColdDates = true
 		} else if id != e.id {
 			e.otherDates = append(e.otherDates, index)
@@ -152,7 +152,7 @@ func (m *Machine) ticketsOnOtherDates(e *event, buyer holdfast.BuyerID) (tickets
 }
 
 // codeOfShow returns one of the event's access codes, with its uses on all dates.
-func (m *Machine) codeOfShow(e *event, slot uint32) accesscode.Code {
+func (m *Machine) codeOfShow(e *event, slot accesscode.Slot) accesscode.Code {
 	code := m.state.accessCodes.At(slot)
 	for _, index := range e.otherDates {
 		if other := m.state.accessCodes.Find(index, code.Hash); other != 0 {
@@ -179,7 +179,7 @@ func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 
 // showIsFinished reports whether every date of the event's show is finished.
 func (s *state) showIsFinished(e *event) bool {
-	goesOn := func(index uint16) bool { return !s.events[index].isFinished() }
+	goesOn := func(index eventIndex) bool { return !s.events[index].isFinished() }
 	return e.isFinished() && !slices.ContainsFunc(e.otherDates, goesOn)
 }
 

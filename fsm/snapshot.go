@@ -62,7 +62,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U64(s.index)
 	f.U64(uint64(s.clock))
 	f.U64(uint64(s.wallMs))
-	f.U32(s.buyerSweepCursor)
+	f.U32(uint32(s.buyerSweepCursor))
 	f.U32(uint32(s.commandOutcomes.Capacity))
 	f.U32(uint32(len(s.events)))
 	f.U8(s.clusterVersion)
@@ -113,8 +113,8 @@ func (e *event) write(f *frame.Writer) {
 	e.topicRecords.write(f)
 	f.Record()
 	for _, a := range e.possibleSweeps() {
-		f.U32(a.next)
-		f.U32(a.end)
+		f.U32(uint32(a.next))
+		f.U32(uint32(a.end))
 	}
 }
 
@@ -184,7 +184,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.index = f.U64()
 	s.clock = holdfast.Clock(f.U64())
 	s.wallMs = int64(f.U64())
-	s.buyerSweepCursor = f.U32()
+	s.buyerSweepCursor = buyerSlot(f.U32())
 	s.commandOutcomes.Capacity = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", eventIndexes)
 	s.clusterVersion = f.U8()
@@ -254,15 +254,15 @@ func readEvent(f *frame.Reader) *event {
 	e.units.Read(f, &spec)
 	e.topicRecords.read(f)
 	for i := range e.possibleSweeps() {
-		e.orderSweeps[i] = orderSweep{f.U32(), f.U32()}
+		e.orderSweeps[i] = orderSweep{orderSlot(f.U32()), orderSlot(f.U32())}
 	}
 	return e
 }
 
 // validate checks that all references between records are valid.
 func (s *state) validate() error {
-	if int(s.buyerSweepCursor) > s.buyers.Slots() {
-		return fmt.Errorf("the sweep is at buyer %d of %d", s.buyerSweepCursor, s.buyers.Slots())
+	if s.buyerSweepCursor > s.buyers.Last() {
+		return fmt.Errorf("the sweep is at buyer %d of %d", s.buyerSweepCursor, s.buyers.Last())
 	}
 	seen := map[holdfast.EventID]bool{}
 	for _, e := range s.events {
@@ -305,7 +305,7 @@ func (s *state) validate() error {
 	if err := cmp.Or(s.validateQueues(), s.validateBallots()); err != nil {
 		return err
 	}
-	units := func(event uint16) int {
+	units := func(event eventIndex) int {
 		if int(event) >= len(s.events) {
 			return 0
 		}
@@ -317,7 +317,7 @@ func (s *state) validate() error {
 	return s.validatePayments()
 }
 
-func (s *state) validHold(slot uint32, h *holdRecord) bool {
+func (s *state) validHold(slot holdSlot, h *holdRecord) bool {
 	if _, known := unitStateFor(h.State); !known || int(h.Event) >= len(s.events) || !s.buyers.Has(h.Buyer) {
 		return false
 	}
@@ -354,10 +354,10 @@ func New(cfg Config) *Machine {
 			endedHolds:      dedup.NewEndedHolds(),
 			orderIndex:      orderindex.New(),
 		},
-		eventIndex:     map[holdfast.EventID]uint16{},
+		eventByID:      map[holdfast.EventID]eventIndex{},
 		datesByShow:    map[eventspec.ShowKey][]holdfast.EventID{},
-		resales:        map[resaleSeat]uint32{},
-		pendingChanges: map[holdfast.HoldID]uint32{},
+		resales:        map[resaleSeat]orderSlot{},
+		pendingChanges: map[holdfast.HoldID]orderSlot{},
 
 		listingChanges:  &changelog.Log{},
 		listingVersions: map[holdfast.EventID]listingVersion{},
@@ -368,15 +368,15 @@ func New(cfg Config) *Machine {
 // migrated between shards.
 func (m *Machine) rebuildIndexes(seed uint64) {
 	m.hashSeed = seed
-	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
+	m.eventByID = make(map[holdfast.EventID]eventIndex, len(m.state.events))
 	for index, e := range m.state.events {
-		e.index = uint16(index)
+		e.index = eventIndex(index)
 		e.holdCount = 0
 		e.problems = openProblems{}
 		e.orders = nil
 		e.ordersByTrait = traitIndex{}
-		e.payments = container.List{}
-		e.effects = container.List{}
+		e.payments = container.List[paymentSlot]{}
+		e.effects = container.List[effectSlot]{}
 		e.dueEffectCount = 0
 		e.dueEmailCount = 0
 		e.lostEmailCount = 0
@@ -388,12 +388,12 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		} else {
 			e.units.Recompute()
 		}
-		m.eventIndex[e.id] = e.index
+		m.eventByID[e.id] = e.index
 	}
 	for _, e := range m.state.events {
 		m.linkDates(e)
 	}
-	m.buyerByID = container.NewIndex(m.state.buyers.Len(), nil)
+	m.buyerByID = container.NewIndex[buyerSlot](m.state.buyers.Len(), nil)
 	for slot, b := range m.state.buyers.All() {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
 		m.coolDownsEndAt = max(m.coolDownsEndAt, b.CoolDownUntil)
@@ -401,8 +401,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
 	m.listBallots()
-	m.orderByProviderPaymentID = container.NewIndex(m.state.orders.Len(), nil)
-	m.orderByCode = container.NewIndex(m.state.orders.Len(), nil)
+	m.orderByProviderPaymentID = container.NewIndex[orderSlot](m.state.orders.Len(), nil)
+	m.orderByCode = container.NewIndex[orderSlot](m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
 		e := m.state.events[m.state.holds.At(o.Hold).Event]
 		e.orders = append(e.orders, slot)
@@ -412,8 +412,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
 	}
-	m.holdByID = container.NewIndex(m.state.holds.Len(), nil)
-	m.holdTimers = container.NewWheel(m.state.clock)
+	m.holdByID = container.NewIndex[holdSlot](m.state.holds.Len(), nil)
+	m.holdTimers = container.NewWheel[holdSlot](m.state.clock)
 	for slot, h := range m.state.holds.All() {
 		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
@@ -449,17 +449,17 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 
 // rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
-	m.state.paymentLists = container.Lists{}
-	m.state.effectLists = container.Lists{}
-	m.paymentByProviderPaymentID = container.Index{}
-	m.paymentByAttempt = container.NewIndex(m.state.payments.Len(), nil)
+	m.state.paymentLists = container.Lists[paymentSlot]{}
+	m.state.effectLists = container.Lists[effectSlot]{}
+	m.paymentByProviderPaymentID = container.Index[paymentSlot]{}
+	m.paymentByAttempt = container.NewIndex[paymentSlot](m.state.payments.Len(), nil)
 	for slot := range m.state.payments.All() {
 		m.indexPayment(slot)
 	}
-	m.effectByID = container.NewIndex(m.state.effects.Len(), nil)
-	m.emailsByOffer = container.Index{}
-	m.dueEffects = container.PriorityQueue{}
-	m.delayedEffects = container.NewWheel(m.state.clock)
+	m.effectByID = container.NewIndex[effectSlot](m.state.effects.Len(), nil)
+	m.emailsByOffer = container.Index[effectSlot]{}
+	m.dueEffects = container.PriorityQueue[effectSlot]{}
+	m.delayedEffects = container.NewWheel[effectSlot](m.state.clock)
 	m.deadLetterCount = 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
@@ -467,9 +467,9 @@ func (m *Machine) rebuildPaymentIndexes() {
 		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
 		m.scheduleEffect(slot)
 	}
-	m.promoByCode = container.Index{}
-	m.personByHold = container.Index{}
-	m.personByOfferedTo = container.Index{}
+	m.promoByCode = container.Index[promoSlot]{}
+	m.personByHold = container.Index[personSlot]{}
+	m.personByOfferedTo = container.Index[personSlot]{}
 	for slot, p := range m.state.promos.All() {
 		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}

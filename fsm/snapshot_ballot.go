@@ -41,8 +41,8 @@ func (s *state) readBallot(f *frame.Reader, hashSeed uint64) {
 // counters returns the ballot's fields of 32 bits, in the order in which a snapshot has them.
 func (b *ballot) counters() []*uint32 {
 	n := &b.next
-	return []*uint32{&b.winners, &b.offers, &b.withdrawn, &n.seal, &n.erase, &n.draw, &n.offer, &n.mail, &n.firstWaiting,
-		&n.remind, &n.deferred, &b.banned, &b.crowds.networks}
+	return []*uint32{&b.winners, &b.offers, &b.withdrawn, (*uint32)(&n.seal), (*uint32)(&n.erase), &n.draw, &n.offer,
+		&n.mail, &n.firstWaiting, &n.remind, &n.deferred, &b.banned, &b.crowds.networks}
 }
 
 func writeBlob(f *frame.Writer, b []byte) {
@@ -142,7 +142,7 @@ func (b *ballot) writeEntries(f *frame.Writer) {
 	f.U32(uint32(b.order.Len()))
 	for i := range uint32(b.order.Len()) {
 		f.Record()
-		f.U32(*b.order.At(i))
+		f.U32(uint32(*b.order.At(i)))
 	}
 	f.U32(uint32(b.awards.Len()))
 	for i := range uint32(b.awards.Len()) {
@@ -240,7 +240,7 @@ func (b *ballot) readEntries(f *frame.Reader) {
 	}
 	for i := range f.Count("sealed entries", t.Len()) {
 		b.order.Grow(i + 1)
-		slot := f.U32()
+		slot := ballotEntrySlot(f.U32())
 		*b.order.Edit(uint32(i)) = slot
 		if !t.Has(slot) {
 			f.Fail("a ballot has no entry in slot %d", slot)
@@ -269,7 +269,7 @@ func (s *state) validateBallots() error {
 		for _, b := range e.ballots {
 			n := &b.next
 			isValid := b.state >= holdfast.BallotOpen && b.state <= holdfast.BallotAbandoned &&
-				int(max(n.seal, n.erase)) <= b.entries.Slots() && int(max(n.draw, n.offer, n.firstWaiting, n.remind, n.deferred)) <= b.order.Len() &&
+				max(n.seal, n.erase) <= b.entries.Last() && int(max(n.draw, n.offer, n.firstWaiting, n.remind, n.deferred)) <= b.order.Len() &&
 				int(n.mail) <= b.emailsEnd() &&
 				(b.key.Beacon.Kind == holdfast.BeaconNone || b.key.Beacon.PeriodMs > 0) && b.nextEmailAt < math.MaxUint64/4 &&
 				(!b.isSealing() || s.hasSealedDates(b))

@@ -29,7 +29,7 @@ func (r *refundRecord) write(f *frame.Writer) {
 	f.Bytes(r.Payer[:])
 	writeAmounts(f, r.GrantedMs, r.PaidMs, r.AmountMinor)
 	f.U64(uint64(r.Tickets))
-	f.U32(r.Effect)
+	f.U32(uint32(r.Effect))
 	f.U16(r.Number)
 	f.U16(r.Cashier)
 	f.U8(uint8(r.Method))
@@ -42,7 +42,7 @@ func (r *refundRecord) read(f *frame.Reader) {
 	r.Payer = f.ID()
 	readAmounts(f, &r.GrantedMs, &r.PaidMs, &r.AmountMinor)
 	r.Tickets = ticketSet(f.U64())
-	r.Effect = f.U32()
+	r.Effect = effectSlot(f.U32())
 	r.Number = f.U16()
 	r.Cashier = f.U16()
 	r.Method = holdfast.PaymentMethod(f.U8())
@@ -118,7 +118,7 @@ func (s *state) validateMoney(o *orderRecord) error {
 	return s.validateRefundEffects(details.Refunds)
 }
 
-func (s *state) validateRefundEffects(list container.Chain) error {
+func (s *state) validateRefundEffects(list container.Chain[refundRecord]) error {
 	for r := range s.refunds.Backward(list) {
 		hasEffect := s.effects.Has(r.Effect) && s.effects.At(r.Effect).Kind == holdfast.EffectRefund
 		if hasEffect != (r.Stage == refundSent) || !hasEffect && r.Effect != 0 {

@@ -14,7 +14,7 @@ import (
 
 // rebuildQueueIndexes recomputes the queue indexes and counters, which snapshots do not store.
 func (m *Machine) rebuildQueueIndexes() {
-	m.sessionTimers = container.NewWheel(m.state.clock)
+	m.sessionTimers = container.NewWheel[buyerSlot](m.state.clock)
 	for _, e := range m.state.events {
 		e.waitlist = nil
 		e.waitlistByMailbox = nil
@@ -162,10 +162,10 @@ func (a *admissionState) write(f *frame.Writer) {
 const _ = uint8(calledGroupsMax)
 
 func (r *waitlistEntry) write(f *frame.Writer) {
-	f.U32(r.Buyer)
+	f.U32(uint32(r.Buyer))
 	f.U32(uint32(r.Position))
 	f.U32(r.Arrival)
-	f.U16(r.Event)
+	f.U16(uint16(r.Event))
 	f.U16(uint16(r.Section))
 	f.U8(uint8(r.Tier))
 	f.U8(r.Count)
@@ -299,10 +299,10 @@ func (a *admissionState) read(f *frame.Reader) {
 }
 
 func (r *waitlistEntry) read(f *frame.Reader) {
-	r.Buyer = f.U32()
+	r.Buyer = buyerSlot(f.U32())
 	r.Position = holdfast.QueuePosition(f.U32())
 	r.Arrival = f.U32()
-	r.Event = f.U16()
+	r.Event = eventIndex(f.U16())
 	r.Section = holdfast.SectionIndex(f.U16())
 	r.Tier = holdfast.TierIndex(f.U8())
 	r.Count = f.U8()

@@ -80,12 +80,16 @@ var partNames = map[uint8]string{
 
 func partName(part uint8) string { return cmp.Or(partNames[part], "unknown") }
 
-func writeSlab[T any](f *frame.Writer, part uint8, s *container.Slab[T], write func(*T, *frame.Writer)) {
+func writeSlab[S container.Slot, T any](
+	f *frame.Writer, part uint8, s *container.Slab[S, T], write func(*T, *frame.Writer),
+) {
 	f.Begin(part)
 	container.WriteSlab(f, s, write)
 }
 
-func readSlab[T any](f *frame.Reader, part uint8, s *container.Slab[T], read func(*T, *frame.Reader)) {
+func readSlab[S container.Slot, T any](
+	f *frame.Reader, part uint8, s *container.Slab[S, T], read func(*T, *frame.Reader),
+) {
 	f.Begin(part)
 	container.ReadSlab(f, s, read)
 }
@@ -94,13 +98,13 @@ func (h *holdRecord) write(f *frame.Writer) {
 	f.Bytes(h.ID[:])
 	f.U64(uint64(h.Deadline))
 	f.U64(uint64(h.Amount))
-	f.U32(h.Buyer)
+	f.U32(uint32(h.Buyer))
 	f.U32(uint32(h.FirstUnit))
-	f.U32(h.Order)
-	f.U32(h.Newer)
-	f.U32(h.Older)
+	f.U32(uint32(h.Order))
+	f.U32(uint32(h.Newer))
+	f.U32(uint32(h.Older))
 	f.U32(uint32(h.Attempt))
-	f.U16(h.Event)
+	f.U16(uint16(h.Event))
 	f.U16(h.TermsVersion)
 	f.U8(h.UnitCount)
 	f.U8(uint8(h.State))
@@ -111,13 +115,13 @@ func (h *holdRecord) read(f *frame.Reader) {
 	h.ID = f.ID()
 	h.Deadline = holdfast.Clock(f.U64())
 	h.Amount = int64(f.U64())
-	h.Buyer = f.U32()
+	h.Buyer = buyerSlot(f.U32())
 	h.FirstUnit = holdfast.SeatIndex(f.U32())
-	h.Order = f.U32()
-	h.Newer = f.U32()
-	h.Older = f.U32()
+	h.Order = orderSlot(f.U32())
+	h.Newer = holdSlot(f.U32())
+	h.Older = holdSlot(f.U32())
 	h.Attempt = holdfast.Attempt(f.U32())
-	h.Event = f.U16()
+	h.Event = eventIndex(f.U16())
 	h.TermsVersion = f.U16()
 	h.UnitCount = f.U8()
 	h.State = holdfast.HoldState(f.U8())
@@ -128,8 +132,8 @@ func (b *buyerRecord) write(f *frame.Writer) {
 	f.Bytes(b.ID[:])
 	f.U64(uint64(b.CoolDownUntil))
 	f.U32(b.Tickets)
-	f.U32(b.NewestHold)
-	f.U16(b.Event)
+	f.U32(uint32(b.NewestHold))
+	f.U16(uint16(b.Event))
 	f.U8(b.QueueEntryState)
 	if b.QueueEntryState == notInQueue {
 		return
@@ -139,15 +143,15 @@ func (b *buyerRecord) write(f *frame.Writer) {
 	f.U64(uint64(b.IdleEnds))
 	f.U32(uint32(b.QueueNumber))
 	f.U32(uint32(b.QueuePosition))
-	f.U32(b.WaitlistSlot)
+	f.U32(uint32(b.WaitlistSlot))
 }
 
 func (b *buyerRecord) read(f *frame.Reader) {
 	b.ID = f.ID()
 	b.CoolDownUntil = holdfast.Clock(f.U64())
 	b.Tickets = f.U32()
-	b.NewestHold = f.U32()
-	b.Event = f.U16()
+	b.NewestHold = holdSlot(f.U32())
+	b.Event = eventIndex(f.U16())
 	b.QueueEntryState = f.U8()
 	if b.QueueEntryState == notInQueue {
 		return
@@ -157,7 +161,7 @@ func (b *buyerRecord) read(f *frame.Reader) {
 	b.IdleEnds = holdfast.Clock(f.U64())
 	b.QueueNumber = holdfast.QueueNumber(f.U32())
 	b.QueuePosition = holdfast.QueuePosition(f.U32())
-	b.WaitlistSlot = f.U32()
+	b.WaitlistSlot = waitlistSlot(f.U32())
 }
 
 func (s *state) writePayments(f *frame.Writer) {
@@ -166,8 +170,8 @@ func (s *state) writePayments(f *frame.Writer) {
 	f.Bool(s.pausedAfterRestore)
 	f.Bool(s.hasEmailWorker)
 	f.U64(uint64(s.lastEffectID))
-	f.U32(s.paymentSweepCursor)
-	f.U32(s.effectSweepCursor)
+	f.U32(uint32(s.paymentSweepCursor))
+	f.U32(uint32(s.effectSweepCursor))
 	f.U32(uint32(len(s.subscribers)))
 	for _, name := range s.subscribers {
 		f.Text(name)
@@ -192,8 +196,8 @@ func (s *state) readPayments(f *frame.Reader) {
 	s.pausedAfterRestore = f.Bool()
 	s.hasEmailWorker = f.Bool()
 	s.lastEffectID = holdfast.EffectID(f.U64())
-	s.paymentSweepCursor = f.U32()
-	s.effectSweepCursor = f.U32()
+	s.paymentSweepCursor = paymentSlot(f.U32())
+	s.effectSweepCursor = effectSlot(f.U32())
 	for i := range f.Count("subscribers", subscribersMax) {
 		s.subscribers = append(s.subscribers, f.Text(holdfast.NameBytesMax))
 		if i > 0 && s.subscribers[i-1] >= s.subscribers[i] {
@@ -225,12 +229,12 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	for _, v := range [...]int64{p.Captured, p.ChargedBack, p.ChargebackLoss, p.ReportedRefunds, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
 	}
-	f.U32(p.Order)
-	f.U32(p.Effect)
-	f.U32(p.Seats)
+	f.U32(uint32(p.Order))
+	f.U32(uint32(p.Effect))
+	f.U32(uint32(p.Seats))
 	f.U32(uint32(p.Attempt))
 	f.U32(uint32(p.RestoreEpoch))
-	f.U16(p.Event)
+	f.U16(uint16(p.Event))
 	f.U8(p.SeatCount)
 	f.U8(uint8(p.State))
 	f.U8(uint8(p.Capture))
@@ -260,12 +264,12 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	for _, v := range [...]*int64{&p.Captured, &p.ChargedBack, &p.ChargebackLoss, &p.ReportedRefunds, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
-	p.Order = f.U32()
-	p.Effect = f.U32()
-	p.Seats = f.U32()
+	p.Order = orderSlot(f.U32())
+	p.Effect = effectSlot(f.U32())
+	p.Seats = chunkSlot(f.U32())
 	p.Attempt = holdfast.Attempt(f.U32())
 	p.RestoreEpoch = holdfast.RestoreEpoch(f.U32())
-	p.Event = f.U16()
+	p.Event = eventIndex(f.U16())
 	p.SeatCount = f.U8()
 	p.State = holdfast.PaymentState(f.U8())
 	p.Capture = holdfast.CaptureMethod(f.U8())
@@ -307,11 +311,11 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.U64(uint64(x.DeadlineMs))
 	f.U64(uint64(x.Amount))
 	f.U64(uint64(x.Tickets))
-	f.U32(x.Payment)
-	f.U32(x.Order)
+	f.U32(uint32(x.Payment))
+	f.U32(uint32(x.Order))
 	f.U16(x.Tries)
 	f.U16(x.Refund)
-	f.U16(x.Event)
+	f.U16(uint16(x.Event))
 	f.U8(uint8(x.Kind))
 	f.U8(uint8(x.State))
 	f.U8(uint8(x.Reason))
@@ -333,11 +337,11 @@ func (x *effectRecord) read(f *frame.Reader) {
 	x.DeadlineMs = int64(f.U64())
 	x.Amount = int64(f.U64())
 	x.Tickets = ticketSet(f.U64())
-	x.Payment = f.U32()
-	x.Order = f.U32()
+	x.Payment = paymentSlot(f.U32())
+	x.Order = orderSlot(f.U32())
 	x.Tries = f.U16()
 	x.Refund = f.U16()
-	x.Event = f.U16()
+	x.Event = eventIndex(f.U16())
 	x.Kind = holdfast.EffectKind(f.U8())
 	x.State = holdfast.EffectState(f.U8())
 	x.Reason = holdfast.NotificationReason(f.U8())
@@ -362,18 +366,18 @@ func (x *effectRecord) read(f *frame.Reader) {
 func (p *promoRecord) write(f *frame.Writer) {
 	f.Bytes(p.Code[:])
 	f.U32(p.Uses)
-	f.U16(p.Event)
+	f.U16(uint16(p.Event))
 }
 
 func (p *promoRecord) read(f *frame.Reader) {
 	p.Code = f.ID()
 	p.Uses = f.U32()
-	p.Event = f.U16()
+	p.Event = eventIndex(f.U16())
 }
 
 func (p *personRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
-	f.U32(p.First)
+	f.U32(uint32(p.First))
 	f.U16(p.Bytes)
 	if p.Hold.IsEmailedOffer() {
 		writeTraits(f, []holdfast.Trait{p.OfferedTo})
@@ -382,7 +386,7 @@ func (p *personRecord) write(f *frame.Writer) {
 
 func (p *personRecord) read(f *frame.Reader) {
 	p.Hold = f.ID()
-	p.First = f.U32()
+	p.First = chunkSlot(f.U32())
 	p.Bytes = f.U16()
 	if p.Hold.IsEmailedOffer() {
 		var mailbox [1]holdfast.Trait
@@ -392,19 +396,19 @@ func (p *personRecord) read(f *frame.Reader) {
 }
 
 func (c *chunkRecord) write(f *frame.Writer) {
-	f.U32(c.Next)
+	f.U32(uint32(c.Next))
 	f.Bytes(c.Bytes[:])
 }
 
 func (c *chunkRecord) read(f *frame.Reader) {
-	c.Next = f.U32()
+	c.Next = chunkSlot(f.U32())
 	f.Bytes(c.Bytes[:])
 }
 
 // validatePayments checks that payments, effects (background tasks) and related records refer only to records that
 // exist.
 func (s *state) validatePayments() error {
-	if int(s.paymentSweepCursor) > s.payments.Slots() || int(s.effectSweepCursor) > s.effects.Slots() {
+	if s.paymentSweepCursor > s.payments.Last() || s.effectSweepCursor > s.effects.Last() {
 		return fmt.Errorf("the sweeps are at payment %d and effect %d", s.paymentSweepCursor, s.effectSweepCursor)
 	}
 	chunks := 0
@@ -469,7 +473,7 @@ func chunksFor(bytes int) int { return (bytes + chunkBytes - 1) / chunkBytes }
 
 // validChunks counts the nodes in a linked list of data chunks, starting at the table slot given by `first`. ok is
 // false if the list is broken or circular.
-func (s *state) validChunks(first uint32) (n int, ok bool) {
+func (s *state) validChunks(first chunkSlot) (n int, ok bool) {
 	for at := first; at != 0; at = s.chunks.At(at).Next {
 		n++
 		if !s.chunks.Has(at) || n > s.chunks.Len() {

@@ -189,7 +189,7 @@ func TestRestoredMachineContinuesIdentically(t *testing.T) {
 		all.Orders = all.Orders + stats.Orders
 		all.DedupEntries = all.DedupEntries + stats.DedupEntries
 		ended = ended + s.m.state.endedHolds.Len()
-		free = free + s.m.state.holds.Slots() - s.m.state.holds.Len() + s.m.state.buyers.Slots() - s.m.state.buyers.Len()
+		free = free + int(s.m.state.holds.Last()) - s.m.state.holds.Len() + int(s.m.state.buyers.Last()) - s.m.state.buyers.Len()
 	}
 	if all.Holds == 0 || all.Orders == 0 || all.DedupEntries == 0 || ended == 0 || free == 0 {
 		t.Errorf("the random commands left too little to compare: %+v, %d ended, free slots %d", all, ended, free)

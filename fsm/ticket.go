@@ -15,10 +15,10 @@ import (
 type ticketRecord struct {
 	eventspec.Line
 	Seat    holdfast.SeatIndex // the current seat or, if that is back on sale, the last one
-	Next    uint32             // slot in state.tickets of the order's next ticket; 0: none
+	Next    ticketSlot         // the order's next ticket; 0: none
 	Version uint32             // see holdfast.Ticket
-	// LastScan is the slot in event.scans of its scan that arrived last; 0: none. It is derived from the scans.
-	LastScan uint32
+	// LastScan is its scan that arrived last; 0: none. It is derived from the scans.
+	LastScan scanSlot
 	Tier     holdfast.TierIndex // the tier in which it was sold
 	Type     holdfast.PriceTypeIndex
 	AddOn    bool
@@ -57,8 +57,8 @@ func (s *state) ticketsOf(o *orderRecord) iter.Seq2[int, *ticketRecord] {
 	}
 }
 
-// ticketSlot returns the slot in state.tickets of the order's ticket with this index, or 0 if it has none.
-func (s *state) ticketSlot(o *orderRecord, index int) uint32 {
+// ticketSlot returns the slot of the order's ticket with this index, or 0 if it has none.
+func (s *state) ticketSlot(o *orderRecord, index int) ticketSlot {
 	slot := o.Tickets
 	for ; index > 0 && slot != 0; index-- {
 		slot = s.tickets.At(slot).Next
@@ -109,7 +109,7 @@ func (e *event) newTicket(unit holdfast.SeatIndex, line eventspec.Line) ticketRe
 }
 
 // issueTickets creates the tickets of a hold that is being sold for q, and returns the slot of the first.
-func (m *Machine) issueTickets(e *event, h *holdRecord, q *eventspec.Quote) uint32 {
+func (m *Machine) issueTickets(e *event, h *holdRecord, q *eventspec.Quote) ticketSlot {
 	m.ticketLines = e.billLines(h, q, m.ticketLines)
 	list := ticketList{}
 	unit := h.FirstUnit
@@ -121,7 +121,7 @@ func (m *Machine) issueTickets(e *event, h *holdRecord, q *eventspec.Quote) uint
 }
 
 // ticketList has the slots of the first and the last ticket of a list that is being built.
-type ticketList struct{ first, last uint32 }
+type ticketList struct{ first, last ticketSlot }
 
 func (s *state) appendTicket(list *ticketList, t ticketRecord) {
 	t.Next = 0
@@ -150,7 +150,7 @@ func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex) (set t
 }
 
 // reseatTickets gives the tickets the seats to which the order is moving: from[i] becomes to[i].
-func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []holdfast.SeatIndex) change {
+func (m *Machine) reseatTickets(order orderSlot, tickets ticketSet, from, to []holdfast.SeatIndex) change {
 	c := change{changeKind: changeReseated}
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)

@@ -17,7 +17,7 @@ func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *t
 }
 
 // returnableTickets returns the tickets that the buyer can return now because of a postponement.
-func (s *state) returnableTickets(order uint32) ticketSet {
+func (s *state) returnableTickets(order orderSlot) ticketSet {
 	o := s.orders.At(order)
 	if s.wallMs >= s.returnUntilMs(s.eventOf(o), order) {
 		return 0
@@ -38,7 +38,7 @@ func (s *state) returnableInTime(o *orderRecord, used ticketSet) ticketSet {
 func (e *event) isCalledOff() bool { return e.Life.Over || e.spec.Status == eventspec.StatusCancelled }
 
 // addActionsToView sets the actions of an order's view, which has its tickets and transfers, and their deadlines.
-func (s *state) addActionsToView(order uint32, details *orderDetails, v *holdfast.Order) {
+func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *holdfast.Order) {
 	o := s.orders.At(order)
 	e := s.eventOf(o)
 	open := s.openTickets(o)

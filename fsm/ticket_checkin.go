@@ -22,9 +22,9 @@ type scanRecord struct {
 	ID               holdfast.ScanID
 	AtMs             int64
 	Ticket           holdfast.TicketRef
-	Previous         uint32 // slot of the ticket's scan that arrived before this one; derived
-	OfTicket         uint32 // slot in state.tickets, or 0 unless Known; derived
-	Author           uint16 // see state.cashierNumber
+	Previous         scanSlot   // the ticket's scan that arrived before this one; derived
+	OfTicket         ticketSlot // 0 unless Known; derived
+	Author           uint16     // see state.cashierNumber
 	Verdict          holdfast.Verdict
 	Known            bool // the event had the ticket, so the scan is in that ticket's list
 	Out              bool
@@ -41,8 +41,8 @@ func (x *scanRecord) door() string { return string(x.Door[:x.DoorBytes]) }
 func (x *scanRecord) counts() bool { return x.Verdict.Passes() && !x.Undone && !x.Earlier }
 
 // scansOf returns the scans of a ticket, the last to arrive first.
-func (e *event) scansOf(t *ticketRecord) iter.Seq2[uint32, *scanRecord] {
-	return func(yield func(uint32, *scanRecord) bool) {
+func (e *event) scansOf(t *ticketRecord) iter.Seq2[scanSlot, *scanRecord] {
+	return func(yield func(scanSlot, *scanRecord) bool) {
 		for slot := t.LastScan; slot != 0 && yield(slot, e.scans.At(slot)); {
 			slot = e.scans.At(slot).Previous
 		}
@@ -50,14 +50,14 @@ func (e *event) scansOf(t *ticketRecord) iter.Seq2[uint32, *scanRecord] {
 }
 
 // compareScans orders two slots by the times of their scans, and then by arrival.
-func (e *event) compareScans(a, b uint32) int {
+func (e *event) compareScans(a, b scanSlot) int {
 	return cmp.Or(cmp.Compare(e.scans.At(a).AtMs, e.scans.At(b).AtMs), cmp.Compare(a, b))
 }
 
 // scansAround returns the ticket's scans that count and are nearest in time before and after the scan in a slot. With
 // slot 0, before is the latest that counts. Either may be nil.
-func (e *event) scansAround(t *ticketRecord, slot uint32) (before, after *scanRecord) {
-	var earlier, later uint32
+func (e *event) scansAround(t *ticketRecord, slot scanSlot) (before, after *scanRecord) {
+	var earlier, later scanSlot
 	for other, x := range e.scansOf(t) {
 		switch {
 		case other == slot || !x.counts():
@@ -98,7 +98,7 @@ func (s *state) usedTickets(o *orderRecord) (used, inside ticketSet) {
 // emptyHouse makes all scans so far count no longer, because the event takes place on another day.
 func (m *Machine) emptyHouse(e *event) {
 	e.Life.EmptiedMs = m.state.wallMs
-	for slot := range uint32(e.scans.Slots()) {
+	for slot := range e.scans.Last() {
 		x := e.scans.Edit(slot + 1)
 		x.Earlier = true
 		if x.OfTicket != 0 {
@@ -147,7 +147,7 @@ func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *
 }
 
 // findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
-func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order, ticket uint32) {
+func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order orderSlot, ticket ticketSlot) {
 	if order = m.findOrderByCode(e.index, ref.Order); order == 0 || ref.Number == 0 {
 		return 0, 0
 	}
@@ -157,8 +157,8 @@ func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order, ti
 	return order, ticket
 }
 
-func (m *Machine) findScan(e *event, id holdfast.ScanID) uint32 {
-	return e.scanByID.Find(container.HashID(m.hashSeed, id), func(slot uint32) bool {
+func (m *Machine) findScan(e *event, id holdfast.ScanID) scanSlot {
+	return e.scanByID.Find(container.HashID(m.hashSeed, id), func(slot scanSlot) bool {
 		return e.scans.At(slot).ID == id
 	})
 }
@@ -177,7 +177,7 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	if c.OfflineMs != 0 {
 		x.AtMs = min(c.OfflineMs, x.AtMs)
 	}
-	var ticket uint32
+	var ticket ticketSlot
 	x.Verdict, ticket = m.verdictOf(e, c, x.AtMs)
 	x.Earlier = x.AtMs < e.Life.EmptiedMs
 	late := c.OfflineMs != 0 && ticket != 0 && m.judgeAtItsTime(e, &x)
@@ -213,7 +213,7 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 }
 
 // verdictOf returns the verdict for a scan at a time, and the slot of its ticket or 0.
-func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Verdict, uint32) {
+func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Verdict, ticketSlot) {
 	if c.Ticket.Event != 0 && c.Ticket.Event != e.id {
 		return holdfast.ScanWrongEvent, 0
 	}
@@ -249,7 +249,7 @@ func (x *scanRecord) markOffline() {
 
 // repeatScan handles a scan whose id is known. If the shard had refused it, but the answer was lost and the door has
 // let the guest pass, it becomes an offline scan.
-func (e *event) repeatScan(slot uint32, c *command.Scan) holdfast.Outcome {
+func (e *event) repeatScan(slot scanSlot, c *command.Scan) holdfast.Outcome {
 	switch x := e.scans.At(slot); {
 	case x.Ticket != c.Ticket || x.Out != c.Out:
 		return holdfast.ScanIDReused
@@ -260,7 +260,7 @@ func (e *event) repeatScan(slot uint32, c *command.Scan) holdfast.Outcome {
 }
 
 // linkScan adds a scan to the index and, unless ticket is 0, to the list of its ticket.
-func (m *Machine) linkScan(e *event, slot, ticket uint32) {
+func (m *Machine) linkScan(e *event, slot scanSlot, ticket ticketSlot) {
 	e.scanByID.Add(container.HashID(m.hashSeed, e.scans.At(slot).ID), slot)
 	e.scans.Edit(slot).OfTicket = ticket
 	if ticket != 0 {
@@ -277,10 +277,10 @@ func (m *Machine) linkScan(e *event, slot, ticket uint32) {
 
 // rebuildScanIndexes needs the index of order codes.
 func (m *Machine) rebuildScanIndexes(e *event) {
-	e.scanByID = container.Index{}
+	e.scanByID = container.Index[scanSlot]{}
 	e.unknownScans = 0
 	for slot, x := range e.scans.All() {
-		var ticket uint32
+		var ticket ticketSlot
 		if x.Known {
 			_, ticket = m.findScannedTicket(e, x.Ticket)
 		}
@@ -343,7 +343,7 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 }
 
 // scanView describes a scan. surplus is true for a check-in too many: of two check-ins that conflict, that is the later one.
-func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) {
+func (s *state) scanView(e *event, slot scanSlot) (v holdfast.Scan, surplus bool) {
 	x := e.scans.At(slot)
 	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
 		Author: e.cashier(x.Author), Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone, Earlier: x.Earlier,
@@ -376,7 +376,7 @@ func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) 
 
 // ticketsByScan returns the ticket of each scan by slot, or nil for a scan of an unknown ticket.
 func (s *state) ticketsByScan(e *event) []*ticketRecord {
-	tickets := make([]*ticketRecord, e.scans.Slots()+1)
+	tickets := make([]*ticketRecord, e.scans.Last()+1)
 	for _, o := range s.ordersOf(e) {
 		for _, t := range s.ticketsOf(o) {
 			for slot := range e.scansOf(t) {
@@ -407,14 +407,14 @@ func (sv *StateView) DoorList(id holdfast.EventID) iter.Seq[holdfast.DoorTicket]
 func (sv *StateView) Scans(id holdfast.EventID, q query.ScansRequest, step func()) (page query.ScanPage) {
 	e := sv.event(id)
 	// If q.Before is 0, the difference wraps around to the highest number.
-	for slot := min(uint32(e.scans.Slots()), q.Before-1); slot > 0; slot-- {
+	for slot := min(e.scans.Last(), scanSlot(q.Before-1)); slot > 0; slot-- {
 		step()
 		v, surplus := sv.state.scanView(e, slot)
 		if q.OnlyConflicts && !surplus {
 			continue
 		}
 		if len(page.Scans) == int(q.Limit) {
-			page.Next = slot + 1
+			page.Next = uint32(slot) + 1
 			break
 		}
 		page.Scans = append(page.Scans, v)
@@ -615,7 +615,7 @@ func (c *checker) checkScans() {
 // wasOutBefore reports whether the scans that arrived before x let its ticket enter. An exit that is undone may have
 // counted then.
 func (e *event) wasOutBefore(t *ticketRecord, x *scanRecord) bool {
-	var entry, exit uint32
+	var entry, exit scanSlot
 	for slot, earlier := range e.scansOf(&ticketRecord{LastScan: x.Previous}) {
 		switch {
 		case !e.isSameVisit(t, earlier.AtMs, x.AtMs):

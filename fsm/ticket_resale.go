@@ -16,7 +16,7 @@ import (
 
 // resaleSeat is the key of Machine.resales.
 type resaleSeat struct {
-	event uint16
+	event eventIndex
 	seat  holdfast.SeatIndex
 }
 
@@ -146,7 +146,7 @@ func (m *Machine) takeBackReturn(t *namedTicket) {
 }
 
 // endResales forgets that these tickets wait for a buyer.
-func (m *Machine) endResales(order uint32, tickets ticketSet) {
+func (m *Machine) endResales(order orderSlot, tickets ticketSet) {
 	details := m.editDetails(order)
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
@@ -164,7 +164,7 @@ func (m *Machine) endResales(order uint32, tickets ticketSet) {
 
 // hasReturnedAny reports whether the purchase of an order has returned one of some seats of the date e. Moving another of
 // its tickets there would refund the return, although nothing was sold.
-func (m *Machine) hasReturnedAny(order uint32, e *event, seats []holdfast.SeatIndex) bool {
+func (m *Machine) hasReturnedAny(order orderSlot, e *event, seats []holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(seats, func(seat holdfast.SeatIndex) bool {
 		seller := m.resales[resaleSeat{e.index, seat}]
 		return seller != 0 && (seller == order || slices.Contains(m.linkedOrdersInMemory(order), seller))
@@ -192,7 +192,7 @@ func (m *Machine) noteResale(e *event, seat holdfast.SeatIndex) {
 }
 
 // noteResalesOf calls noteResale for the seats of an order whose state has changed.
-func (m *Machine) noteResalesOf(order uint32) {
+func (m *Machine) noteResalesOf(order orderSlot) {
 	if len(m.resales) == 0 {
 		return
 	}
@@ -246,7 +246,7 @@ func (s *state) ticketAt(o *orderRecord, seat holdfast.SeatIndex, among ticketSe
 // planResale computes the refund of a returned ticket whose seat is sold or blocked. It is at most what the next buyer has
 // paid for the seat. If the organizer has taken the seat instead, to block it, give it away or reseat someone to it, the
 // refund is not lowered.
-func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) refundPlan {
+func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord) refundPlan {
 	plan := s.planRefund(order, 1<<index, 0, e.paymentRules.KeepFees)
 	if e.units.State(t.Seat) != holdfast.Sold {
 		return plan
@@ -279,7 +279,7 @@ func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) r
 
 // indexResales recomputes Machine.resales.
 func (m *Machine) indexResales() {
-	m.resales = map[resaleSeat]uint32{}
+	m.resales = map[resaleSeat]orderSlot{}
 	for slot, o := range m.state.orders.All() {
 		if o.Details == 0 || m.state.orderDetails.At(o.Details).ForResale == 0 {
 			continue

@@ -23,16 +23,16 @@ import (
 type transferRecord struct {
 	ID                    holdfast.TransferID
 	EmailHash             holdfast.EmailHash
-	StartedMs, AcceptedMs int64  // wall clock
-	Version               uint32 // the ticket's version after it was accepted; 0: it never was
-	Older                 uint32 // slot in state.transfers of the order's previous transfer; 0: none
-	Person                uint32 // slot in state.persons of the friend's data; derived, see personAt
-	Index                 uint8  // of the ticket in its order
+	StartedMs, AcceptedMs int64        // wall clock
+	Version               uint32       // the ticket's version after it was accepted; 0: it never was
+	Older                 transferSlot // the order's previous transfer; 0: none
+	Person                personSlot   // the friend's data; derived, see personAt
+	Index                 uint8        // of the ticket in its order
 	State                 holdfast.TransferState
 }
 
 // findTransfer returns the slot of the order's newest transfer that matches, or 0.
-func (s *state) findTransfer(details *orderDetails, matches func(*transferRecord) bool) uint32 {
+func (s *state) findTransfer(details *orderDetails, matches func(*transferRecord) bool) transferSlot {
 	slot := details.NewestTransfer
 	for slot != 0 && !matches(s.transfers.At(slot)) {
 		slot = s.transfers.At(slot).Older
@@ -41,7 +41,7 @@ func (s *state) findTransfer(details *orderDetails, matches func(*transferRecord
 }
 
 // transferIn returns the slot of the ticket's transfer that is pending, or of the one that is accepted, or 0.
-func (s *state) transferIn(details *orderDetails, index int, state holdfast.TransferState) uint32 {
+func (s *state) transferIn(details *orderDetails, index int, state holdfast.TransferState) transferSlot {
 	return s.findTransfer(details, func(x *transferRecord) bool { return int(x.Index) == index && x.State == state })
 }
 
@@ -60,9 +60,9 @@ func (s *state) appendTransfer(details *orderDetails, x transferRecord) {
 }
 
 // findTransferByID returns the slots of a transfer and of its order, or 0.
-func (m *Machine) findTransferByID(id holdfast.TransferID) (transfer, order uint32) {
+func (m *Machine) findTransferByID(id holdfast.TransferID) (transfer transferSlot, order orderSlot) {
 	s := &m.state
-	order = m.orderByTransfer.Find(container.HashID(m.hashSeed, id), func(order uint32) bool {
+	order = m.orderByTransfer.Find(container.HashID(m.hashSeed, id), func(order orderSlot) bool {
 		transfer = s.findTransfer(s.orderDetails.At(s.orders.At(order).Details), func(x *transferRecord) bool { return x.ID == id })
 		return transfer != 0
 	})
@@ -72,7 +72,7 @@ func (m *Machine) findTransferByID(id holdfast.TransferID) (transfer, order uint
 // indexTransfers recomputes Machine.orderByTransfer.
 func (m *Machine) indexTransfers() {
 	s := &m.state
-	m.orderByTransfer = container.NewIndex(s.transfers.Len(), nil)
+	m.orderByTransfer = container.NewIndex[orderSlot](s.transfers.Len(), nil)
 	for slot, o := range s.orders.All() {
 		if o.Details == 0 {
 			continue
@@ -112,11 +112,12 @@ func (x *transferRecord) hasExpired(wallMs int64) bool {
 
 // namedTicket is the ticket that a command is about. details is a copy.
 type namedTicket struct {
-	e           *event
-	order, slot uint32 // slots in state.orders and state.tickets
-	index       int
-	details     orderDetails
-	status      holdfast.TicketStatus
+	e       *event
+	order   orderSlot
+	slot    ticketSlot
+	index   int
+	details orderDetails
+	status  holdfast.TicketStatus
 }
 
 func (m *Machine) findNamedTicket(event holdfast.EventID, id holdfast.OrderID,
@@ -138,7 +139,7 @@ func (m *Machine) findNamedTicket(event holdfast.EventID, id holdfast.OrderID,
 
 // findNamedTransfer returns the slot of an order's transfer, and its ticket.
 func (m *Machine) findNamedTransfer(event holdfast.EventID, order holdfast.OrderID,
-	id holdfast.TransferID) (slot uint32, t namedTicket, outcome holdfast.Outcome) {
+	id holdfast.TransferID) (slot transferSlot, t namedTicket, outcome holdfast.Outcome) {
 	if t, outcome = m.findNamedTicket(event, order, 1); outcome != holdfast.OK {
 		return 0, t, outcome
 	}
@@ -229,7 +230,7 @@ func (m *Machine) cancelTransfer(c *command.CancelTransfer) holdfast.Outcome {
 }
 
 // cancelTransfers ends the transfers of these tickets, and deletes the friends' addresses.
-func (m *Machine) cancelTransfers(order uint32, tickets ticketSet) {
+func (m *Machine) cancelTransfers(order orderSlot, tickets ticketSet) {
 	details := m.state.detailsOf(m.state.orders.At(order))
 	for slot := details.NewestTransfer; slot != 0; slot = m.state.transfers.At(slot).Older {
 		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferPending && tickets.has(int(x.Index)) {
@@ -312,7 +313,7 @@ func (m *Machine) recallTicket(c *command.RecallTicket) holdfast.Outcome {
 
 // reissueTickets raises the versions of the tickets that the buyer holds, and ends their transfers, after the order's
 // address was corrected. Tickets that were transferred stay as they are. It returns the others.
-func (m *Machine) reissueTickets(order uint32) ticketSet {
+func (m *Machine) reissueTickets(order orderSlot) ticketSet {
 	own := m.state.allTickets(m.state.orders.At(order)) &^ m.state.transferred(m.editDetails(order))
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
@@ -326,7 +327,7 @@ func (m *Machine) reissueTickets(order uint32) ticketSet {
 }
 
 // emailFriend adds an email to the friend of a transfer to the outbox. x may be nil.
-func (m *Machine) emailFriend(order uint32, x *transferRecord, reason holdfast.NotificationReason) {
+func (m *Machine) emailFriend(order orderSlot, x *transferRecord, reason holdfast.NotificationReason) {
 	if x != nil && x.EmailHash != (holdfast.EmailHash{}) {
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Reason: reason,
 			Order: order, Event: m.state.holds.At(m.state.orders.At(order).Hold).Event, Tickets: 1 << x.Index,
@@ -336,7 +337,7 @@ func (m *Machine) emailFriend(order uint32, x *transferRecord, reason holdfast.N
 
 // emailHolders tells the friends who hold some of these tickets of a change. Their tickets that the organizer has refunded
 // no longer concern them.
-func (m *Machine) emailHolders(order uint32, reason holdfast.NotificationReason, tickets ticketSet) {
+func (m *Machine) emailHolders(order orderSlot, reason holdfast.NotificationReason, tickets ticketSet) {
 	slot := m.state.orders.At(order).Details
 	if slot == 0 {
 		return

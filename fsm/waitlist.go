@@ -320,7 +320,7 @@ func (e *event) othersWaitBefore(position holdfast.QueuePosition) bool {
 
 // makeOffer holds the seats of m.plan for a buyer on the waitlist. If id is not zero, it becomes the hold's ID and the
 // buyer is told by email. Otherwise makeOffer generates an ID.
-func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
+func (m *Machine) makeOffer(e *event, buyer buyerSlot, id holdfast.HoldID) {
 	durationMs := e.queueRules().OfferMs
 	if id.IsZero() {
 		id = m.nextOfferID(e)
@@ -331,14 +331,14 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 				BlocksSeats: true, State: holdfast.EffectPending},
 		)
 	}
-	m.addOfferedHold(e, id, buyerSlot, m.state.clock+clockFromMs(durationMs))
+	m.addOfferedHold(e, id, buyer, m.state.clock+clockFromMs(durationMs))
 }
 
 // addOfferedHold is addPlannedHold for a buyer who has not asked for the seats just now, and may be in the queue.
-func (m *Machine) addOfferedHold(e *event, id holdfast.HoldID, buyerSlot uint32, deadline holdfast.Clock) uint32 {
-	slot := m.addPlannedHold(e, id, buyerSlot, deadline)
-	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.QueueEntryAdmitted {
-		m.setQueueState(e, buyerSlot, holdfast.QueueEntryOffered)
+func (m *Machine) addOfferedHold(e *event, id holdfast.HoldID, buyer buyerSlot, deadline holdfast.Clock) holdSlot {
+	slot := m.addPlannedHold(e, id, buyer, deadline)
+	if state, queued := m.queueStateOf(buyer); queued && state != holdfast.QueueEntryAdmitted {
+		m.setQueueState(e, buyer, holdfast.QueueEntryOffered)
 	}
 	m.markQueueChanged(e)
 	return slot
@@ -369,33 +369,33 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 		return o
 	}
 	h := *m.state.holds.At(slot)
-	buyerSlot := m.findBuyer(e, c.Buyer)
+	buyer := m.findBuyer(e, c.Buyer)
 	switch {
 	case !h.ID.IsEmailedOffer(), m.isOfferToAnotherEntrant(e, h.ID, c.Entrant):
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold
-	case h.Buyer == buyerSlot:
+	case h.Buyer == buyer:
 		return holdfast.OK
 	case h.Attempt != 0:
 		return holdfast.HoldInPayment
 	}
 	count := e.ticketCount(&h)
-	if o := m.checkMayHold(e, c.Buyer, buyerSlot, 0); o != holdfast.OK {
+	if o := m.checkMayHold(e, c.Buyer, buyer, 0); o != holdfast.OK {
 		return o
 	}
 	if !m.mayTakeOver(e, c.Buyer, count) {
 		return holdfast.BuyerOverLimit
 	}
 
-	if buyerSlot == 0 {
-		buyerSlot = m.addBuyer(e, c.Buyer)
+	if buyer == 0 {
+		buyer = m.addBuyer(e, c.Buyer)
 	}
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= count
 	m.updateEntriesAfterHold(&h, holdfast.HoldReleased)
-	m.state.holds.Edit(slot).Buyer = buyerSlot
-	m.state.buyers.Edit(buyerSlot).Tickets += count
+	m.state.holds.Edit(slot).Buyer = buyer
+	m.state.buyers.Edit(buyer).Tickets += count
 	m.linkHold(slot)
 	return holdfast.OK
 }

@@ -31,7 +31,7 @@ func (m *Machine) hashOffer(id holdfast.HoldID) uint64 {
 	return container.Hash(m.hashSeed, id[:])
 }
 
-func (m *Machine) indexEmail(slot uint32) {
+func (m *Machine) indexEmail(slot effectSlot) {
 	if x := m.state.effects.At(slot); x.isEmailAboutHold() {
 		m.emailsByOffer.Add(m.hashOffer(x.Offer), slot)
 	}
@@ -39,7 +39,7 @@ func (m *Machine) indexEmail(slot uint32) {
 
 // offerOf returns the slot of the open hold that an effect offers, and how long its reader gets from now. Both are 0 if
 // there is no such hold.
-func (m *Machine) offerOf(mail *effectRecord) (hold, offerMs uint32) {
+func (m *Machine) offerOf(mail *effectRecord) (hold holdSlot, offerMs uint32) {
 	if !mail.isOfferEmail() {
 		return 0, 0
 	}
@@ -71,9 +71,9 @@ func (m *Machine) restartOffer(mail *effectRecord) {
 const offerRecheckMs = 60_000
 
 // awaitsItsEmail reports whether a hold is an offer that must not expire, because its email is still queued.
-func (m *Machine) awaitsItsEmail(hold uint32) bool {
+func (m *Machine) awaitsItsEmail(hold holdSlot) bool {
 	id := m.state.holds.At(hold).ID
-	keepsIt := func(slot uint32) bool {
+	keepsIt := func(slot effectSlot) bool {
 		mail := m.state.effects.At(slot)
 		offered, _ := m.offerOf(mail)
 		withinLimits := mail.Tries <= offerEmailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerEmailWaitMsMax)

@@ -11,14 +11,14 @@ import (
 // This file maintains the entries of an event's waitlist. The commands and the offers are in waitlist.go.
 
 // removeFromWaitlist removes a buyer's waitlist entry, if there is one.
-func (m *Machine) removeFromWaitlist(e *event, buyerSlot uint32) {
-	slot := m.state.buyers.At(buyerSlot).WaitlistSlot
+func (m *Machine) removeFromWaitlist(e *event, buyer buyerSlot) {
+	slot := m.state.buyers.At(buyer).WaitlistSlot
 	if slot == 0 {
 		return
 	}
 	at, _ := e.findWaitlistEntry(m, slot)
 	e.waitlist = slices.Delete(e.waitlist, at, at+1)
-	m.deleteWaitlistRecord(buyerSlot)
+	m.deleteWaitlistRecord(buyer)
 	m.markQueueChanged(e)
 }
 
@@ -29,8 +29,8 @@ func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
 }
 
 func (m *Machine) dropFromWaitlist(e *event, drops func(*waitlistEntry) bool) {
-	var buyers []uint32
-	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
+	var buyers []buyerSlot
+	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot waitlistSlot) bool {
 		r := m.state.waitlist.At(slot)
 		if !drops(r) {
 			return false
@@ -38,13 +38,13 @@ func (m *Machine) dropFromWaitlist(e *event, drops func(*waitlistEntry) bool) {
 		buyers = append(buyers, r.Buyer)
 		return true
 	})
-	for _, buyerSlot := range buyers {
-		m.deleteWaitlistRecord(buyerSlot)
+	for _, buyer := range buyers {
+		m.deleteWaitlistRecord(buyer)
 	}
 }
 
-func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
-	b := m.state.buyers.Edit(buyerSlot)
+func (m *Machine) deleteWaitlistRecord(buyer buyerSlot) {
+	b := m.state.buyers.Edit(buyer)
 	entry := m.state.waitlist.At(b.WaitlistSlot)
 	delete(m.state.events[entry.Event].waitlistByMailbox, entry.Traits[holdfast.Mailbox])
 	m.deleteUnneededPerson(entry.Offer)
@@ -58,12 +58,12 @@ func (m *Machine) usesWaitlist(b *buyerRecord) bool {
 }
 
 // findWaitlistEntry binary-searches e.waitlist for the entry that is stored in the given table slot.
-func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
+func (e *event) findWaitlistEntry(m *Machine, slot waitlistSlot) (int, bool) {
 	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
 }
 
 // compareWaitlist orders the waitlist entries in slots x and y by queue position, and then by arrival.
-func (m *Machine) compareWaitlist(x, y uint32) int {
+func (m *Machine) compareWaitlist(x, y waitlistSlot) int {
 	a := m.state.waitlist.At(x)
 	b := m.state.waitlist.At(y)
 	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
@@ -83,19 +83,19 @@ func (m *Machine) nextWaitlistArrival(e *event) (next uint32) {
 }
 
 // insertWaitlistEntry adds an entry's slot to e.waitlist, keeping the list sorted.
-func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
+func (e *event) insertWaitlistEntry(m *Machine, slot waitlistSlot) {
 	at, _ := e.findWaitlistEntry(m, slot)
 	e.waitlist = slices.Insert(e.waitlist, at, slot)
 	e.indexWaitlistMailbox(m.state.waitlist.At(slot), slot)
 }
 
-func (e *event) indexWaitlistMailbox(entry *waitlistEntry, slot uint32) {
+func (e *event) indexWaitlistMailbox(entry *waitlistEntry, slot waitlistSlot) {
 	mailbox := entry.Traits[holdfast.Mailbox]
 	if mailbox.IsZero() {
 		return
 	}
 	if e.waitlistByMailbox == nil {
-		e.waitlistByMailbox = map[holdfast.Trait]uint32{}
+		e.waitlistByMailbox = map[holdfast.Trait]waitlistSlot{}
 	}
 	e.waitlistByMailbox[mailbox] = slot
 }
@@ -109,8 +109,7 @@ func (m *Machine) setOfferedTo(entry *waitlistEntry) {
 	}
 }
 
-// indexOfferedTo takes a slot in state.persons.
-func (m *Machine) indexOfferedTo(slot uint32) {
+func (m *Machine) indexOfferedTo(slot personSlot) {
 	if mailbox := m.state.persons.At(slot).OfferedTo; !mailbox.IsZero() {
 		m.personByOfferedTo.Add(m.hashMailbox(mailbox), slot)
 	}
@@ -122,7 +121,7 @@ func (m *Machine) hashMailbox(mailbox holdfast.Trait) uint64 {
 
 // hasOpenOffer reports whether the event's waitlist has made an offer to a mailbox that is neither sold nor ended.
 func (m *Machine) hasOpenOffer(e *event, mailbox holdfast.Trait) bool {
-	return m.personByOfferedTo.Find(m.hashMailbox(mailbox), func(slot uint32) bool {
+	return m.personByOfferedTo.Find(m.hashMailbox(mailbox), func(slot personSlot) bool {
 		p := m.state.persons.At(slot)
 		hold := m.findHold(p.Hold)
 		if p.OfferedTo != mailbox || hold == 0 {
@@ -134,7 +133,7 @@ func (m *Machine) hasOpenOffer(e *event, mailbox holdfast.Trait) bool {
 }
 
 // waitlistRank returns how many waitlist entries are ahead of the entry in the given table slot, or 0 if slot is 0.
-func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
+func (e *event) waitlistRank(m *Machine, slot waitlistSlot) uint32 {
 	if slot == 0 {
 		return 0
 	}

@@ -15,33 +15,42 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// Table stores the access codes of all events of a shard. Its methods identify an event by its index in the shard, and
-// a code by its slot, which is the position of its record in the table.
+type (
+	// EventIndex is the position of an event among those in a shard's memory.
+	EventIndex uint16
+	// Slot names a code in a Table; 0 means none.
+	Slot uint32
+
+	useSlot    uint32
+	termsIndex uint32 // in Table.terms
+)
+
+// Table stores the access codes of all events of a shard.
 type Table struct {
-	codes container.Slab[record]
-	uses  container.Slab[use]
+	codes container.Slab[Slot, record]
+	uses  container.Slab[useSlot, use]
 	// terms lists what the access codes unlock and how often they may be used. Codes that were created together share
 	// one element. The slice is append-only, so read-only copies of the table can share it.
 	terms []holdfast.CodeTerms
 
 	// These find the codes and uses of one event, also in a read-only copy. Snapshots omit them: see Rebuild.
 	byPosition container.Sorted // see positionKey; the value is a slot in t.codes
-	useLists   container.Lists
-	usesOf     container.Array[container.List] // indexed by event
+	useLists   container.Lists[useSlot]
+	usesOf     container.Array[container.List[useSlot]] // indexed by event
 
 	// The fields below speed up lookups. Snapshots and read-only copies omit them, and Rebuild recomputes them.
 	seed   uint64
-	byCode container.Index // finds a slot in t.codes by event and code
-	byHold container.Index // finds a slot in t.uses by hold id
-	counts []uint32        // number of codes, indexed by event
+	byCode container.Index[Slot] // by event and code
+	byHold container.Index[useSlot]
+	counts []uint32 // number of codes, indexed by event
 }
 
 // A record is the stored form of one access code.
 type record struct {
 	Code    holdfast.AccessCode
 	Uses    uint32 // number of holds and orders that use the code
-	Terms   uint32 // index in Table.terms
-	Event   uint16
+	Terms   termsIndex
+	Event   EventIndex
 	Revoked bool
 	_       uint8 // padding
 }
@@ -49,7 +58,7 @@ type record struct {
 // A use links an access code to the hold or order that redeemed it.
 type use struct {
 	Hold holdfast.HoldID
-	Code uint32 // slot in Table.codes
+	Code Slot
 }
 
 // termsMax limits how many sets of terms (what a code unlocks) a Table stores.
@@ -65,11 +74,11 @@ func (t *Table) dropUnusedTerms() {
 		return
 	}
 	var kept []holdfast.CodeTerms // a new slice, because views still read the old one
-	indexes := map[uint32]uint32{}
+	indexes := map[termsIndex]termsIndex{}
 	for slot, r := range t.codes.All() {
 		index, known := indexes[r.Terms]
 		if !known {
-			index = uint32(len(kept))
+			index = termsIndex(len(kept))
 			kept = append(kept, t.terms[r.Terms])
 			indexes[r.Terms] = index
 		}
@@ -91,23 +100,23 @@ func (c *Code) UsedUp() bool { return c.UsesMax != 0 && c.Uses >= c.UsesMax }
 // SetSeed sets the seed of the table's hashes. The table must be empty, or the caller must call Rebuild afterwards.
 func (t *Table) SetSeed(seed uint64) { t.seed = seed }
 
-func (t *Table) hash(event uint16, code holdfast.AccessCode) uint64 {
+func (t *Table) hash(event EventIndex, code holdfast.AccessCode) uint64 {
 	return container.HashID(t.seed+uint64(event), code)
 }
 
-// Find returns the position of an access code in the table (its slot), or 0 if the event has no such code.
-func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
+// Find returns the slot of an access code, or 0 if the event has no such code.
+func (t *Table) Find(event EventIndex, code holdfast.AccessCode) Slot {
 	if t.codes.Len() == 0 {
 		return 0
 	}
-	return t.byCode.Find(t.hash(event, code), func(slot uint32) bool {
+	return t.byCode.Find(t.hash(event, code), func(slot Slot) bool {
 		r := t.codes.At(slot)
 		return r.Code == code && r.Event == event
 	})
 }
 
-// At returns the access code at a position in the table (slot). The caller must not modify the result's Seats.
-func (t *Table) At(slot uint32) Code {
+// At returns the access code in a slot. The caller must not modify the result's Seats.
+func (t *Table) At(slot Slot) Code {
 	r := t.codes.At(slot)
 	c := Code{Hash: r.Code, CodeTerms: t.terms[r.Terms], Uses: r.Uses}
 	c.Revoked = r.Revoked
@@ -115,7 +124,7 @@ func (t *Table) At(slot uint32) Code {
 }
 
 // Len returns the number of codes of an event.
-func (t *Table) Len(event uint16) int {
+func (t *Table) Len(event EventIndex) int {
 	if int(event) >= len(t.counts) {
 		return 0
 	}
@@ -124,7 +133,7 @@ func (t *Table) Len(event uint16) int {
 
 // Put creates access codes with the given terms of use, or changes the terms of codes that already exist. If the table
 // has no room for the terms, Put returns false and changes nothing.
-func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.AccessCode) bool {
+func (t *Table) Put(event EventIndex, terms holdfast.CodeTerms, codes []holdfast.AccessCode) bool {
 	reuseTerms := len(t.terms) > 0 && sameTerms(&t.terms[len(t.terms)-1], &terms)
 	if !reuseTerms && len(t.terms) == termsMax {
 		return false
@@ -141,7 +150,7 @@ func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.Acc
 			t.addToIndex(slot)
 		}
 		r := t.codes.Edit(slot)
-		r.Terms = uint32(len(t.terms) - 1)
+		r.Terms = termsIndex(len(t.terms) - 1)
 		r.Revoked = false
 	}
 	t.dropUnusedTerms()
@@ -149,7 +158,7 @@ func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.Acc
 }
 
 // Revoke makes the given access codes invalid. It returns false, and changes nothing, if any of them does not exist.
-func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
+func (t *Table) Revoke(event EventIndex, codes []holdfast.AccessCode) bool {
 	for _, code := range codes {
 		if t.Find(event, code) == 0 {
 			return false
@@ -166,14 +175,14 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 // If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
 //
 // Call commit only if HasRoomFor(addedTerms), and the table has not changed since.
-func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (commit func(), lost Lost, addedTerms int) {
+func (t *Table) Renumber(event EventIndex, renumbering *eventspec.Renumbering) (commit func(), lost Lost, addedTerms int) {
 	type change struct {
-		terms       uint32
+		terms       termsIndex
 		revoke      bool
 		field, name string
 	}
 	var added []holdfast.CodeTerms
-	changes := map[uint32]change{} // keyed by the index of the old terms
+	changes := map[termsIndex]change{} // keyed by the index of the old terms
 	for _, r := range t.codes.All() {
 		if r.Event != event {
 			continue
@@ -183,7 +192,7 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (comm
 			next, missing, name := renumbering.Terms(t.terms[r.Terms])
 			c = (change{r.Terms, missing != "", missing, name})
 			if !sameTerms(&next, &t.terms[r.Terms]) {
-				c.terms = uint32(len(t.terms) + len(added))
+				c.terms = termsIndex(len(t.terms) + len(added))
 				added = append(added, next)
 			}
 			changes[r.Terms] = c
@@ -221,37 +230,37 @@ func sameTerms(a, b *holdfast.CodeTerms) bool {
 		slices.Equal(a.Seats, b.Seats)
 }
 
-// UsedBy returns the position in the table (slot) of the access code that a hold uses, or 0 if it uses none.
-func (t *Table) UsedBy(hold holdfast.HoldID) uint32 {
+// UsedBy returns the slot of the access code that a hold uses, or 0 if it uses none.
+func (t *Table) UsedBy(hold holdfast.HoldID) Slot {
 	if slot := t.findUse(hold); slot != 0 {
 		return t.uses.At(slot).Code
 	}
 	return 0
 }
 
-func (t *Table) findUse(hold holdfast.HoldID) uint32 {
+func (t *Table) findUse(hold holdfast.HoldID) useSlot {
 	if t.uses.Len() == 0 {
 		return 0
 	}
-	return t.byHold.Find(container.HashID(t.seed, hold), func(slot uint32) bool { return t.uses.At(slot).Hold == hold })
+	return t.byHold.Find(container.HashID(t.seed, hold), func(slot useSlot) bool { return t.uses.At(slot).Hold == hold })
 }
 
 // Use records that the hold uses the access code at the given position in the table (slot). It releases any code that
 // the hold used before.
-func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
+func (t *Table) Use(slot Slot, hold holdfast.HoldID) {
 	t.Release(hold)
 	t.codes.Edit(slot).Uses++
 	t.indexUse(t.uses.Add(use{Hold: hold, Code: slot}))
 }
 
-func (t *Table) indexUse(slot uint32) {
+func (t *Table) indexUse(slot useSlot) {
 	u := t.uses.At(slot)
 	t.byHold.Add(container.HashID(t.seed, u.Hold), slot)
 	t.useLists.Add(t.usesOf.Edit(uint32(t.codes.At(u.Code).Event)), slot)
 }
 
 // usesIn returns the uses of an event's codes.
-func (t *Table) usesIn(event uint16) iter.Seq2[uint32, *use] {
+func (t *Table) usesIn(event EventIndex) iter.Seq2[useSlot, *use] {
 	if int(event) >= t.usesOf.Len() {
 		return container.Each(&t.uses, nil)
 	}
@@ -283,18 +292,19 @@ func (t *Table) Holds() iter.Seq[holdfast.HoldID] {
 }
 
 // positionKey names a code by its event, and by its position in the order of creation.
-func positionKey(event uint16, position uint32) (key [6]byte) {
-	binary.BigEndian.PutUint16(key[:], event)
+func positionKey(event EventIndex, position uint32) (key [6]byte) {
+	binary.BigEndian.PutUint16(key[:], uint16(event))
 	binary.BigEndian.PutUint32(key[2:], position)
 	return key
 }
 
 // slotsOf returns the slots of an event's codes in the order of creation, from a position on.
-func (t *Table) slotsOf(event uint16, from uint32) iter.Seq[uint32] {
-	return func(yield func(uint32) bool) {
+func (t *Table) slotsOf(event EventIndex, from uint32) iter.Seq[Slot] {
+	return func(yield func(Slot) bool) {
 		key := positionKey(event, from)
 		for record := range t.byPosition.From(key[:]) {
-			if binary.BigEndian.Uint16(record) != event || !yield(binary.BigEndian.Uint32(record[len(key):])) {
+			slot := Slot(binary.BigEndian.Uint32(record[len(key):]))
+			if EventIndex(binary.BigEndian.Uint16(record)) != event || !yield(slot) {
 				return
 			}
 		}
@@ -302,7 +312,7 @@ func (t *Table) slotsOf(event uint16, from uint32) iter.Seq[uint32] {
 }
 
 // OfEvent returns the codes of an event in the order of creation, without the first `from` of them.
-func (t *Table) OfEvent(event uint16, from uint32) iter.Seq[Code] {
+func (t *Table) OfEvent(event EventIndex, from uint32) iter.Seq[Code] {
 	return func(yield func(Code) bool) {
 		for slot := range t.slotsOf(event, from) {
 			if !yield(t.At(slot)) {
@@ -313,7 +323,7 @@ func (t *Table) OfEvent(event uint16, from uint32) iter.Seq[Code] {
 }
 
 // UsesIn adds up the uses of each code in some events. It also works on a copy made by Freeze.
-func (t *Table) UsesIn(events []uint16) map[holdfast.AccessCode]uint32 {
+func (t *Table) UsesIn(events []EventIndex) map[holdfast.AccessCode]uint32 {
 	uses := map[holdfast.AccessCode]uint32{}
 	for _, event := range events {
 		for _, u := range t.usesIn(event) {
@@ -339,21 +349,21 @@ func (t *Table) Freeze(pin *container.Pin) Table {
 // CopyEvents copies the access codes of some events from another table, together with the records of which holds use
 // them. For each event to copy, the events map translates its index in the other table to its index in t. The caller
 // must call Rebuild afterwards.
-func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
-	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
+func (t *Table) CopyEvents(from *Table, events map[EventIndex]EventIndex) {
+	terms := map[termsIndex]termsIndex{} // maps an index in from.terms to its index in t.terms
 	slots := container.CopySlab(&t.codes, &from.codes, func(r *record) (copied bool) {
 		if r.Event, copied = events[r.Event]; !copied {
 			return false
 		}
 		if _, known := terms[r.Terms]; !known {
-			terms[r.Terms] = uint32(len(t.terms))
+			terms[r.Terms] = termsIndex(len(t.terms))
 			t.terms = append(t.terms, from.terms[r.Terms])
 		}
 		r.Terms = terms[r.Terms]
 		return true
 	})
 	container.CopySlab(&t.uses, &from.uses, func(u *use) bool {
-		u.Code = slots[u.Code]
+		u.Code = slots.Of(u.Code)
 		return u.Code != 0
 	})
 }
@@ -379,13 +389,13 @@ func (t *Table) Write(f *frame.Writer) {
 	container.WriteSlab(f, &t.codes, func(r *record, f *frame.Writer) {
 		f.Bytes(r.Code[:])
 		f.U32(r.Uses)
-		f.U32(r.Terms)
-		f.U16(r.Event)
+		f.U32(uint32(r.Terms))
+		f.U16(uint16(r.Event))
 		f.Bool(r.Revoked)
 	})
 	container.WriteSlab(f, &t.uses, func(u *use, f *frame.Writer) {
 		f.Bytes(u.Hold[:])
-		f.U32(u.Code)
+		f.U32(uint32(u.Code))
 	})
 }
 
@@ -411,19 +421,19 @@ func (t *Table) Read(f *frame.Reader) {
 	container.ReadSlab(f, &t.codes, func(r *record, f *frame.Reader) {
 		r.Code = f.ID()
 		r.Uses = f.U32()
-		r.Terms = f.U32()
-		r.Event = f.U16()
+		r.Terms = termsIndex(f.U32())
+		r.Event = EventIndex(f.U16())
 		r.Revoked = f.Bool()
 	})
 	container.ReadSlab(f, &t.uses, func(u *use, f *frame.Reader) {
 		u.Hold = f.ID()
-		u.Code = f.U32()
+		u.Code = Slot(f.U32())
 	})
 }
 
 // Validate checks the references in a table that was read from a snapshot. The units callback returns an event's number
 // of seats and standing tickets, or 0 if the event does not exist.
-func (t *Table) Validate(units func(event uint16) int) error {
+func (t *Table) Validate(units func(event EventIndex) int) error {
 	for slot, r := range t.codes.All() {
 		size := units(r.Event)
 		if size == 0 || int(r.Terms) >= len(t.terms) {
@@ -445,12 +455,12 @@ func (t *Table) Validate(units func(event uint16) int) error {
 
 // Rebuild recomputes the indexes and counts, which Write does not store.
 func (t *Table) Rebuild() {
-	t.byCode = container.NewIndex(t.codes.Len(), nil)
-	t.byHold = container.NewIndex(t.uses.Len(), nil)
+	t.byCode = container.NewIndex[Slot](t.codes.Len(), nil)
+	t.byHold = container.NewIndex[useSlot](t.uses.Len(), nil)
 	t.counts = nil
 	t.byPosition = container.Sorted{}
-	t.useLists = container.Lists{}
-	t.usesOf = container.Array[container.List]{}
+	t.useLists = container.Lists[useSlot]{}
+	t.usesOf = container.Array[container.List[useSlot]]{}
 	for slot := range t.codes.All() {
 		t.addToIndex(slot)
 	}
@@ -459,7 +469,7 @@ func (t *Table) Rebuild() {
 	}
 }
 
-func (t *Table) addToIndex(slot uint32) {
+func (t *Table) addToIndex(slot Slot) {
 	r := t.codes.At(slot)
 	t.byCode.Add(t.hash(r.Event, r.Code), slot)
 	for int(r.Event) >= len(t.counts) {
@@ -472,14 +482,14 @@ func (t *Table) addToIndex(slot uint32) {
 	if t.byPosition.Len() == 0 { // so that the zero Table works
 		t.byPosition = container.NewSorted(len(key), 4)
 	}
-	binary.BigEndian.PutUint32(t.byPosition.Put(key[:]), slot)
+	binary.BigEndian.PutUint32(t.byPosition.Put(key[:]), uint32(slot))
 	t.counts[r.Event]++
 }
 
 // Check recounts the uses of each code and returns a message for each mismatch. The exists callback reports whether a
 // hold or order with the given id exists.
 func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
-	uses := make(map[uint32]uint32, t.uses.Len()) // keyed by the code's slot
+	uses := make(map[Slot]uint32, t.uses.Len())
 	for slot, u := range t.uses.All() {
 		uses[u.Code]++
 		if !exists(u.Hold) || t.findUse(u.Hold) != slot {
@@ -500,17 +510,17 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
 }
 
 func (t *Table) checkByEvent() (problems []string) {
-	codes := map[uint16][]uint32{}
+	codes := map[EventIndex][]Slot{}
 	for slot, r := range t.codes.All() {
 		codes[r.Event] = append(codes[r.Event], slot)
 	}
-	uses := map[uint16][]uint32{}
+	uses := map[EventIndex][]useSlot{}
 	for slot, u := range t.uses.All() {
 		event := t.codes.At(u.Code).Event
 		uses[event] = append(uses[event], slot)
 	}
 	for index := range t.usesOf.Len() {
-		event := uint16(index)
+		event := EventIndex(index)
 		listedUses := t.useLists.Slots(*t.usesOf.At(uint32(index)))
 		if !slices.Equal(slices.Collect(t.slotsOf(event, 0)), codes[event]) || !slices.Equal(listedUses, uses[event]) {
 			problems = append(problems, fmt.Sprintf("the event at index %d has a wrong list of codes or uses", event))
@@ -520,7 +530,7 @@ func (t *Table) checkByEvent() (problems []string) {
 }
 
 // HoldsWith returns an event's holds and orders that use the given access code. It also works on a copy made by Freeze.
-func (t *Table) HoldsWith(event uint16, code holdfast.AccessCode) map[holdfast.HoldID]bool {
+func (t *Table) HoldsWith(event EventIndex, code holdfast.AccessCode) map[holdfast.HoldID]bool {
 	holds := map[holdfast.HoldID]bool{}
 	for _, u := range t.usesIn(event) {
 		if t.codes.At(u.Code).Code == code {

@@ -65,10 +65,10 @@ func TestUsesAreCounted(t *testing.T) {
 	again.Rebuild()
 	wrong := again.Check(func(id holdfast.HoldID) bool { return id == holdNo(1) })
 	if len(wrong) > 0 ||
-		again.Validate(func(uint16) int { return 4 }) != nil {
+		again.Validate(func(EventIndex) int { return 4 }) != nil {
 		t.Errorf("restored: %v", wrong)
 	}
-	if again.Validate(func(uint16) int { return 3 }) == nil {
+	if again.Validate(func(EventIndex) int { return 3 }) == nil {
 		t.Error("a code for a seat that the event does not have is accepted")
 	}
 	same := func(a, b Code) bool {

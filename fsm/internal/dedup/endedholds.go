@@ -15,12 +15,15 @@ import (
 // ids.
 type EndedHolds struct {
 	ring     container.Array[endedHold]
-	next     uint32                     // position in the ring that is written next
-	seed     uint64                     // hash seed; set before the first Add
-	indexes  [ringParts]container.Index // one per part of the ring; maps a hold id to its ring position plus one
-	oldIndex container.Index            // index of the part that is being overwritten
+	next     uint32                               // position in the ring that is written next
+	seed     uint64                               // hash seed; set before the first Add
+	indexes  [ringParts]container.Index[ringSlot] // one per part of the ring
+	oldIndex container.Index[ringSlot]            // index of the part that is being overwritten
 	pool     *container.Pool[uint64]
 }
+
+// ringSlot is a position in EndedHolds.ring, from 1.
+type ringSlot uint32
 
 type endedHold struct {
 	id      holdfast.HoldID
@@ -54,13 +57,13 @@ func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 	if e.next%holdsPerPart == 0 {
 		e.oldIndex.Discard()
 		e.oldIndex = *part
-		*part = container.NewIndex(holdsPerPart, e.pool)
+		*part = container.NewIndex[ringSlot](holdsPerPart, e.pool)
 	}
 	if int(e.next) == e.ring.Len() {
 		e.ring.Grow(e.ring.Len() + 1)
 	}
 	*e.ring.Edit(e.next) = endedHold{id, outcome}
-	part.Add(container.HashID(e.seed, id), e.next+1)
+	part.Add(container.HashID(e.seed, id), ringSlot(e.next+1))
 	e.next = (e.next + 1) % EndedHoldsMax
 }
 
@@ -68,10 +71,10 @@ func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 // the first that a search meets: that depends on where the ring starts, which a restore changes.
 func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	hash := container.HashID(e.seed, id)
-	age := func(position uint32) uint32 { return (e.next + EndedHoldsMax - position) % EndedHoldsMax }
-	var latest uint32 // ring position plus one
-	visit := func(position uint32) (stop bool) {
-		if e.ring.At(position-1).id == id && (latest == 0 || age(position) < age(latest)) {
+	age := func(position ringSlot) uint32 { return (e.next + EndedHoldsMax - uint32(position)) % EndedHoldsMax }
+	var latest ringSlot
+	visit := func(position ringSlot) (stop bool) {
+		if e.ring.At(uint32(position)-1).id == id && (latest == 0 || age(position) < age(latest)) {
 			latest = position
 		}
 		return false
@@ -83,7 +86,7 @@ func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	if latest == 0 {
 		return 0, false
 	}
-	return e.ring.At(latest - 1).outcome, true
+	return e.ring.At(uint32(latest) - 1).outcome, true
 }
 
 // Len returns the number of ended holds that are remembered.

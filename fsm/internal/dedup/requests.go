@@ -19,12 +19,12 @@ import (
 type Requests struct {
 	Capacity [classCount]int // maximum number of requests of each class; at least 1, and the same on all replicas
 
-	records container.Slab[Request]
+	records container.Slab[requestSlot, Request]
 	lists   [classCount]requestList
 
 	// The fields below are for lookups, and are not stored in snapshots.
 	seed  uint64
-	index container.Index
+	index container.Index[requestSlot]
 }
 
 // Class groups requests by what it costs to send them. A request can only displace requests of its own class.
@@ -37,8 +37,10 @@ const (
 	classCount
 )
 
+type requestSlot uint32
+
 type requestList struct {
-	oldest, newest uint32 // slots (indexes in Requests.records) of the list's two ends; 0 if it is empty
+	oldest, newest requestSlot // 0 if the list is empty
 	count          int
 }
 
@@ -50,8 +52,8 @@ type Request struct {
 	Fingerprint    [16]byte           // hash of the contents: see command.RequestFingerprint
 	Outcome        holdfast.Outcome
 	Class          Class
-	arrivedSeconds uint32 // arrival time on the hold clock, in seconds, rounded up
-	nextSlot       uint32 // slot of the next request; 0 for the newest
+	arrivedSeconds uint32      // arrival time on the hold clock, in seconds, rounded up
+	nextSlot       requestSlot // 0 for the newest
 }
 
 const requestLifeSeconds = uint32(holdfast.IdempotencyKeyLife / 1e9)
@@ -71,8 +73,8 @@ func (t *Requests) hash(key holdfast.IdempotencyKey, event holdfast.EventID) uin
 	return container.HashID(t.seed+uint64(event), key)
 }
 
-func (t *Requests) find(key holdfast.IdempotencyKey, event holdfast.EventID) uint32 {
-	return t.index.Find(t.hash(key, event), func(slot uint32) bool {
+func (t *Requests) find(key holdfast.IdempotencyKey, event holdfast.EventID) requestSlot {
+	return t.index.Find(t.hash(key, event), func(slot requestSlot) bool {
 		r := t.records.At(slot)
 		return r.Key == key && r.Event == event
 	})
@@ -123,7 +125,7 @@ func (t *Requests) dropOldest(list *requestList) {
 }
 
 // all yields the requests with their slots: class by class, and the oldest of each class first.
-func (t *Requests) all(yield func(uint32, *Request) bool) {
+func (t *Requests) all(yield func(requestSlot, *Request) bool) {
 	for _, list := range t.lists {
 		for slot := list.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
 			if !yield(slot, t.records.At(slot)) {

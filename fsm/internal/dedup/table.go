@@ -50,8 +50,11 @@ type Table struct {
 type window struct {
 	span    uint64 // the span's number; meaningless while the window is empty
 	entries container.Array[entry]
-	index   container.Index // maps a command id to its position in entries plus one
+	index   container.Index[entrySlot] // by command id
 }
+
+// entrySlot is a position in window.entries, from 1.
+type entrySlot uint32
 
 // An entry is the record of one command and its outcome.
 type entry struct {
@@ -103,24 +106,24 @@ func (t *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 	}
 	w := &t.windows[span%windowsMax]
 	idSuffix := [idSuffixBytes]byte(id[5:])
-	position := w.index.Find(container.HashID(t.seed, id), func(position uint32) bool {
-		return w.entries.At(position-1).idSuffix == idSuffix
+	position := w.index.Find(container.HashID(t.seed, id), func(position entrySlot) bool {
+		return w.entries.At(uint32(position)-1).idSuffix == idSuffix
 	})
 	if position == 0 {
 		return 0, false, false
 	}
-	e := w.entries.At(position - 1)
+	e := w.entries.At(uint32(position) - 1)
 	return e.outcome, true, e.fingerprint == fingerprint
 }
 
 // IndexFor returns the hash index that Find would search for this id, or nil if there is none. The state machine uses
 // it to load the index into the CPU cache ahead of time.
-func (t *Table) IndexFor(id holdfast.CommandID) *container.Index {
+func (t *Table) IndexFor(id holdfast.CommandID) *container.Cells {
 	span := spanOf(id)
 	if span-t.oldestSpan >= windowsMax {
 		return nil
 	}
-	return &t.windows[span%windowsMax].index
+	return &t.windows[span%windowsMax].index.Cells
 }
 
 // Add stores the outcome of a command. The id must be valid and new, and the table must not be full.
@@ -135,12 +138,12 @@ func (t *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 		w.span = span
 		w.entries = container.NewArray[entry](t.entryPool)
 		expected := max(t.lastWindowLen, t.windows[t.newestSpan%windowsMax].entries.Len())
-		w.index = container.NewIndex(expected+expected/8, t.indexPool)
+		w.index = container.NewIndex[entrySlot](expected+expected/8, t.indexPool)
 		t.newestSpan = span
 	}
 	w.entries.Grow(n + 1)
 	*w.entries.Edit(uint32(n)) = entry{[idSuffixBytes]byte(id[5:]), outcome, fingerprint}
-	w.index.Add(container.HashID(t.seed, id), uint32(n+1))
+	w.index.Add(container.HashID(t.seed, id), entrySlot(n+1))
 	t.count++
 }
 

@@ -183,7 +183,7 @@ func TestItemsWithPointersAreRefused(t *testing.T) {
 		"a map":           func() { new(Array[map[int]int]).Grow(1) },
 		"a function":      func() { new(Array[func()]).Grow(1) },
 		"an interface":    func() { new(Array[any]).Grow(1) },
-		"a nested string": func() { new(Slab[nested]).Add(nested{}) },
+		"a nested string": func() { new(Slab[uint32, nested]).Add(nested{}) },
 	})
 }
 

@@ -8,25 +8,25 @@ import (
 )
 
 // Chain is one singly linked list in a Chains. Its owner stores it. The zero value is an empty list.
-type Chain uint32
+type Chain[T any] uint32
 
 // Chains stores many short lists of one kind of record, such as the refunds of each order. Appending takes constant time,
 // and all else walks the list. The rules of Slab apply.
-type Chains[T any] struct{ nodes Slab[chainNode[T]] }
+type Chains[T any] struct{ nodes Slab[Chain[T], chainNode[T]] }
 
 type chainNode[T any] struct {
 	Record T
-	Older  Chain
+	Older  Chain[T]
 }
 
 // Append adds a record to the end of a list.
-func (t *Chains[T]) Append(c *Chain, record T) { *c = Chain(t.nodes.Add(chainNode[T]{record, *c})) }
+func (t *Chains[T]) Append(c *Chain[T], record T) { *c = t.nodes.Add(chainNode[T]{record, *c}) }
 
 // Backward yields the records of a list for reading, the newest first.
-func (t *Chains[T]) Backward(c Chain) iter.Seq[*T] {
+func (t *Chains[T]) Backward(c Chain[T]) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for c != 0 {
-			node := t.nodes.At(uint32(c))
+			node := t.nodes.At(c)
 			c = node.Older
 			if !yield(&node.Record) {
 				return
@@ -36,7 +36,7 @@ func (t *Chains[T]) Backward(c Chain) iter.Seq[*T] {
 }
 
 // Values returns copies of the records of a list, the oldest first.
-func (t *Chains[T]) Values(c Chain) (all []T) {
+func (t *Chains[T]) Values(c Chain[T]) (all []T) {
 	for record := range t.Backward(c) {
 		all = append(all, *record)
 	}
@@ -45,19 +45,19 @@ func (t *Chains[T]) Values(c Chain) (all []T) {
 }
 
 // Edit returns the newest record of a list that matches, for writing, or nil if there is none.
-func (t *Chains[T]) Edit(c Chain, matches func(*T) bool) *T {
-	for ; c != 0; c = t.nodes.At(uint32(c)).Older {
-		if matches(&t.nodes.At(uint32(c)).Record) {
-			return &t.nodes.Edit(uint32(c)).Record
+func (t *Chains[T]) Edit(c Chain[T], matches func(*T) bool) *T {
+	for ; c != 0; c = t.nodes.At(c).Older {
+		if matches(&t.nodes.At(c).Record) {
+			return &t.nodes.Edit(c).Record
 		}
 	}
 	return nil
 }
 
 // Replace gives a list other records.
-func (t *Chains[T]) Replace(c *Chain, records []T) {
+func (t *Chains[T]) Replace(c *Chain[T], records []T) {
 	for *c != 0 {
-		slot := uint32(*c)
+		slot := *c
 		*c = t.nodes.At(slot).Older
 		t.nodes.Remove(slot)
 	}
@@ -67,7 +67,7 @@ func (t *Chains[T]) Replace(c *Chain, records []T) {
 }
 
 // Add stores a new list.
-func (t *Chains[T]) Add(records []T) (c Chain) {
+func (t *Chains[T]) Add(records []T) (c Chain[T]) {
 	t.Replace(&c, records)
 	return c
 }
@@ -79,7 +79,7 @@ func (t *Chains[T]) Len() int { return t.nodes.Len() }
 func (t *Chains[T]) Freeze(pin *Pin) Chains[T] { return Chains[T]{t.nodes.Freeze(pin)} }
 
 // Write writes one list to a snapshot, which then does not show the slots of its records.
-func (t *Chains[T]) Write(f *frame.Writer, c Chain, write func(*T, *frame.Writer)) {
+func (t *Chains[T]) Write(f *frame.Writer, c Chain[T], write func(*T, *frame.Writer)) {
 	records := t.Values(c)
 	f.U32(uint32(len(records)))
 	for i := range records {
@@ -89,7 +89,7 @@ func (t *Chains[T]) Write(f *frame.Writer, c Chain, write func(*T, *frame.Writer
 }
 
 // Read reads what Write has written. The noun names the records in an error.
-func (t *Chains[T]) Read(f *frame.Reader, noun string, lengthMax int, read func(*T, *frame.Reader)) (c Chain) {
+func (t *Chains[T]) Read(f *frame.Reader, noun string, lengthMax int, read func(*T, *frame.Reader)) (c Chain[T]) {
 	for range f.Count(noun, lengthMax) {
 		var record T
 		read(&record, f)

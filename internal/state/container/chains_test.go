@@ -8,7 +8,7 @@ import (
 
 func TestChainsBehaveLikeSlices(t *testing.T) {
 	var table Chains[int]
-	var chains [4]Chain
+	var chains [4]Chain[int]
 	var want [4][]int
 	random := rand.New(rand.NewPCG(1, 2))
 	for step := range 2000 {

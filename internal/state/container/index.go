@@ -24,7 +24,10 @@ import (
 // Hashes are seeded, so that an attacker cannot slow down searches with colliding keys: see SeedFrom.
 //
 // The zero value is an empty index.
-type Index struct {
+type Index[S Slot] struct{ Cells }
+
+// Cells is the part of an Index that does not depend on the type of its slots.
+type Cells struct {
 	current hashTable
 	old     hashTable // while growing, the previous table with the cells not yet moved
 	moved   uint32    // while growing, the position in the old table up to which cells have been moved
@@ -54,26 +57,26 @@ const (
 func tableSize(n int) uint32 { return max(uint32(uint64(n)*5/4), tableSizeMin) }
 
 // NewIndex returns an index with room for about this number of records. pool may be nil.
-func NewIndex(records int, pool *Pool[uint64]) Index {
-	return Index{current: hashTable{size: tableSize(records)}, pool: pool}
+func NewIndex[S Slot](records int, pool *Pool[uint64]) Index[S] {
+	return Index[S]{Cells{current: hashTable{size: tableSize(records)}, pool: pool}}
 }
 
 // Find returns the slot of the record with this hash, or 0 if there is none. Hashes can collide, so hasKey must
 // confirm that the record in a candidate slot has the wanted key.
-func (x *Index) Find(hash uint64, hasKey func(slot uint32) bool) uint32 {
-	slot, _ := x.tableFor(hash).find(hash, hasKey)
+func (x *Index[S]) Find(hash uint64, hasKey func(slot S) bool) S {
+	slot, _ := find(x.tableFor(hash), hash, hasKey)
 	return slot
 }
 
 // Prefetch reads the cell at which a search for this hash begins, so that the processor loads it into its cache. The
 // result has no meaning; it only keeps the compiler from removing the read.
-func (x *Index) Prefetch(hash uint64) uint64 {
+func (x *Cells) Prefetch(hash uint64) uint64 {
 	t := x.tableFor(hash)
 	return t.at(t.home(hash))
 }
 
 // Add indexes a record's slot under the hash of its key. The key must not be in the index yet.
-func (x *Index) Add(hash uint64, slot uint32) {
+func (x *Index[S]) Add(hash uint64, slot S) {
 	if slot == 0 {
 		invariant.Fail("slot 0 means none and cannot be indexed")
 	}
@@ -90,9 +93,9 @@ func (x *Index) Add(hash uint64, slot uint32) {
 }
 
 // Remove removes a record's slot number from the index. It must have been added under this hash.
-func (x *Index) Remove(hash uint64, slot uint32) {
+func (x *Index[S]) Remove(hash uint64, slot S) {
 	table := x.tableFor(hash)
-	found, at := table.find(hash, func(s uint32) bool { return s == slot })
+	found, at := find(table, hash, func(s S) bool { return s == slot })
 	if found == 0 {
 		invariant.Fail("a slot that is not in the index cannot be removed")
 	}
@@ -101,10 +104,10 @@ func (x *Index) Remove(hash uint64, slot uint32) {
 }
 
 // Len returns the number of records in the index.
-func (x *Index) Len() int { return x.count }
+func (x *Cells) Len() int { return x.count }
 
 // Bytes returns the memory that the current table uses.
-func (x *Index) Bytes() (total int) {
+func (x *Cells) Bytes() (total int) {
 	for _, page := range x.current.pages {
 		total += 8 * len(page)
 	}
@@ -112,17 +115,17 @@ func (x *Index) Bytes() (total int) {
 }
 
 // Discard empties the index and returns its pages to the pool.
-func (x *Index) Discard() {
+func (x *Cells) Discard() {
 	for _, table := range []*hashTable{&x.current, &x.old} {
 		for _, page := range table.pages {
 			x.recycle(page)
 		}
 	}
-	*x = Index{pool: x.pool}
+	*x = Cells{pool: x.pool}
 }
 
 // tableFor returns the table that has, or will have, the cell with this hash.
-func (x *Index) tableFor(hash uint64) *hashTable {
+func (x *Cells) tableFor(hash uint64) *hashTable {
 	if x.old.size > 0 && x.old.home(hash) >= x.moved {
 		return &x.old
 	}
@@ -133,7 +136,7 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 // sequence between the tables, it stops only at an empty cell or at one in its home position (given by its hash).
 //
 // Cells are moved in hash order, so each can be appended to the new table without shifting any other.
-func (x *Index) moveCells() {
+func (x *Cells) moveCells() {
 	next := uint32(0) // position after the cell that this step appended last
 	for n := 0; ; n++ {
 		cell := x.old.at(x.moved)
@@ -167,7 +170,7 @@ func (x *Index) moveCells() {
 	}
 }
 
-func (x *Index) recycle(page []uint64) {
+func (x *Cells) recycle(page []uint64) {
 	if page != nil && x.pool != nil {
 		x.pool.Put(page)
 	}
@@ -188,7 +191,7 @@ func (t *hashTable) home(hash uint64) uint32 {
 
 // find returns the first record number (slot) that is stored under hash and for which hasKey returns true. It also
 // returns where in the table that number is stored. Both results are 0 if there is no match.
-func (t *hashTable) find(hash uint64, hasKey func(slot uint32) bool) (slot, at uint32) {
+func find[S Slot](t *hashTable, hash uint64, hasKey func(slot S) bool) (slot S, at uint32) {
 	hash >>= 32
 	i := t.home(hash << 32)
 	for k := i / cellsPerPage; k < uint32(len(t.pages)); k++ {
@@ -200,8 +203,8 @@ func (t *hashTable) find(hash uint64, hasKey func(slot uint32) bool) (slot, at u
 			switch {
 			case cell == 0 || cell>>32 > hash:
 				return 0, 0
-			case cell>>32 == hash && hasKey(uint32(cell)):
-				return uint32(cell), i
+			case cell>>32 == hash && hasKey(S(cell)):
+				return S(cell), i
 			}
 			i++
 		}

@@ -13,7 +13,7 @@ import (
 // does not wrap around.
 func TestIndexAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x := Index{pool: &Pool[uint64]{}}
+		x := Index[uint32]{Cells{pool: &Pool[uint64]{}}}
 		hashes := map[uint32]uint64{} // the model: the hash of each slot that should be in the index
 		next := uint32(1)
 		draw := rapid.OneOf(rapid.Uint64(), rapid.Uint64Range(0, 3<<32), rapid.Uint64Range(1<<64-1-3<<32, 1<<64-1),
@@ -76,7 +76,7 @@ func TestIndexAgainstAMap(t *testing.T) {
 // TestIndexGrowsInSteps adds 300,000 entries to an index. While the index grows, each Add may move only a few entries
 // from the old table to the new one. The tables must stay empty enough for searches to be short.
 func TestIndexGrowsInSteps(t *testing.T) {
-	var x Index
+	var x Index[uint32]
 	grown := 0
 	most := uint32(0)
 	for i := range uint32(300_000) {
@@ -120,7 +120,7 @@ func longestRun(c *hashTable) (longest int) {
 }
 
 func TestIndexPanicsOnInvalidSlots(t *testing.T) {
-	var x Index
+	var x Index[uint32]
 	x.Add(5, 1)
 	wantPanics(t, map[string]func(){
 		"slot none":  func() { x.Add(7, 0) },

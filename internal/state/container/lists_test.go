@@ -9,11 +9,11 @@ import (
 func TestListsMatchAPlainTableAndViewsDoNotChange(t *testing.T) {
 	const slots = 2000 // more than fit into one page
 	var (
-		all    Lists
-		lists  [3]List
+		all    Lists[uint32]
+		lists  [3]List[uint32]
 		listOf [slots]int // 1 + the index in lists; 0: in none
 	)
-	check := func(all *Lists, lists [3]List, listOf [slots]int) {
+	check := func(all *Lists[uint32], lists [3]List[uint32], listOf [slots]int) {
 		for i, list := range lists {
 			var want []uint32
 			for slot, in := range listOf {

@@ -8,47 +8,51 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
+// Slot is the number of a record in its table; 0 means none. Each table declares a type of its own for it, so that using
+// a slot in another table does not compile.
+type Slot interface{ ~uint32 }
+
 // Slab keeps records of one kind in numbered slots, by which other records refer to them. Add reuses the most recently
 // freed slot. Snapshots store the order of the free slots too, so that a restored replica assigns the same slots as the
 // others.
 //
 // Slot 0 is never used: it means none. The zero value is an empty slab. As with Array, T must not contain pointers,
 // only one goroutine may write, and the pointers returned by At and Edit are short-lived.
-type Slab[T any] struct{ table slotTable }
+type Slab[S Slot, T any] struct{ table slotTable }
 
 // Add adds a record and returns its slot.
-func (s *Slab[T]) Add(record T) uint32 {
+func (s *Slab[S, T]) Add(record T) S {
 	slot, address := s.table.add((*T)(nil))
 	*(*T)(address) = record
-	return slot
+	return S(slot)
 }
 
 // At returns the record in a slot for reading. Slot 0 panics.
-func (s *Slab[T]) At(slot uint32) (record *T) {
-	return (*T)(s.table.records.at(slot-1, unsafe.Sizeof(*record)))
+func (s *Slab[S, T]) At(slot S) (record *T) {
+	return (*T)(s.table.records.at(uint32(slot)-1, unsafe.Sizeof(*record)))
 }
 
 // Edit returns the record in a slot for reading and writing.
-func (s *Slab[T]) Edit(slot uint32) *T { return (*T)(s.table.records.edit(slot - 1)) }
+func (s *Slab[S, T]) Edit(slot S) *T { return (*T)(s.table.records.edit(uint32(slot) - 1)) }
 
 // Remove deletes the record in a slot.
-func (s *Slab[T]) Remove(slot uint32) { s.table.remove(slot) }
+func (s *Slab[S, T]) Remove(slot S) { s.table.remove(uint32(slot)) }
 
 // Has reports whether the slot has a record.
-func (s *Slab[T]) Has(slot uint32) bool { return s.table.has(slot) }
+func (s *Slab[S, T]) Has(slot S) bool { return s.table.has(uint32(slot)) }
 
 // Len returns the number of records.
-func (s *Slab[T]) Len() int { return s.table.inUse }
+func (s *Slab[S, T]) Len() int { return s.table.inUse }
 
-// Slots returns the highest slot that was ever used.
-func (s *Slab[T]) Slots() int { return int(s.table.records.count) }
+// Last returns the highest slot that was ever used.
+func (s *Slab[S, T]) Last() S { return S(s.table.records.count) }
 
 // All yields the records in slot order. The slab may change during the iteration, but records added meanwhile may be
 // missed.
-func (s *Slab[T]) All() iter.Seq2[uint32, *T] {
-	return func(yield func(uint32, *T) bool) {
+func (s *Slab[S, T]) All() iter.Seq2[S, *T] {
+	return func(yield func(S, *T) bool) {
 		for slot := s.table.after(0); slot != 0; slot = s.table.after(slot) {
-			if !yield(slot, s.At(slot)) {
+			if !yield(S(slot), s.At(S(slot))) {
 				return
 			}
 		}
@@ -56,11 +60,11 @@ func (s *Slab[T]) All() iter.Seq2[uint32, *T] {
 }
 
 // Freeze returns a read-only view of the slab's current records. The view stays valid until pin is released.
-func (s *Slab[T]) Freeze(pin *Pin) Slab[T] { return Slab[T]{s.table.freeze(pin)} }
+func (s *Slab[S, T]) Freeze(pin *Pin) Slab[S, T] { return Slab[S, T]{s.table.freeze(pin)} }
 
 // Each yields the records of s in the given slots, which must all be in use, for reading.
-func Each[T any](s *Slab[T], slots []uint32) iter.Seq2[uint32, *T] {
-	return func(yield func(uint32, *T) bool) {
+func Each[S Slot, T any](s *Slab[S, T], slots []S) iter.Seq2[S, *T] {
+	return func(yield func(S, *T) bool) {
 		for _, slot := range slots {
 			if !yield(slot, s.At(slot)) {
 				return
@@ -70,7 +74,7 @@ func Each[T any](s *Slab[T], slots []uint32) iter.Seq2[uint32, *T] {
 }
 
 // EditEach yields the records of s in the given slots for reading and writing. It skips slot 0.
-func EditEach[T any](s *Slab[T], slots []uint32) iter.Seq[*T] {
+func EditEach[S Slot, T any](s *Slab[S, T], slots []S) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for _, slot := range slots {
 			if slot != 0 && !yield(s.Edit(slot)) {
@@ -80,10 +84,16 @@ func EditEach[T any](s *Slab[T], slots []uint32) iter.Seq[*T] {
 	}
 }
 
+// NewSlots says where CopySlab has put the records of a slab.
+type NewSlots[S Slot] []S
+
+// Of returns the new slot of a record, or 0 if it was not copied or old is 0.
+func (slots NewSlots[S]) Of(old S) S { return slots[old] }
+
 // CopySlab adds records of one slab to another, in slot order. The keep callback gets a copy of each record, may change
-// it, and returns whether to add it. The result maps each old slot to its new one, or to 0 if the record was skipped.
-func CopySlab[T any](to, from *Slab[T], keep func(*T) bool) (slots []uint32) {
-	slots = make([]uint32, from.Slots()+1)
+// it, and returns whether to add it.
+func CopySlab[S Slot, T any](to, from *Slab[S, T], keep func(*T) bool) (slots NewSlots[S]) {
+	slots = make([]S, from.Last()+1)
 	var record T
 	for slot, old := range from.All() {
 		if record = *old; keep(&record) {
@@ -95,13 +105,13 @@ func CopySlab[T any](to, from *Slab[T], keep func(*T) bool) (slots []uint32) {
 
 // WriteSlab writes a slab to a snapshot. For a free slot it writes the link to the next free slot. For an occupied slot
 // it writes a marker, followed by the record.
-func WriteSlab[T any](f *frame.Writer, s *Slab[T], write func(*T, *frame.Writer)) {
-	s.table.write(f, func(slot uint32) { write(s.At(slot), f) })
+func WriteSlab[S Slot, T any](f *frame.Writer, s *Slab[S, T], write func(*T, *frame.Writer)) {
+	s.table.write(f, func(slot uint32) { write(s.At(S(slot)), f) })
 }
 
 // ReadSlab decodes the snapshot data produced by WriteSlab. It checks that all free slots are linked into a single list.
-func ReadSlab[T any](f *frame.Reader, s *Slab[T], read func(*T, *frame.Reader)) {
-	s.table.read(f, (*T)(nil), func(slot uint32) { read(s.Edit(slot), f) })
+func ReadSlab[S Slot, T any](f *frame.Reader, s *Slab[S, T], read func(*T, *frame.Reader)) {
+	s.table.read(f, (*T)(nil), func(slot uint32) { read(s.Edit(S(slot)), f) })
 }
 
 // slotTable implements Slab for records of any one type. The parameter recordPointer is a nil pointer to that type.

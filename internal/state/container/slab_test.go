@@ -12,7 +12,7 @@ import (
 // stack of free slots.
 func TestSlabAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var s Slab[uint64]
+		var s Slab[uint32, uint64]
 		want := map[uint32]uint64{}
 		var free []uint32
 		next := uint32(1)
@@ -76,7 +76,7 @@ func TestSlabAgainstAMap(t *testing.T) {
 }
 
 func TestSlabPanicsOnInvalidSlots(t *testing.T) {
-	var s Slab[uint64]
+	var s Slab[uint32, uint64]
 	s.Add(7)
 	gone := s.Add(8)
 	s.Remove(gone)

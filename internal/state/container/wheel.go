@@ -19,27 +19,27 @@ import (
 // that updating a list never copies a page that is shared with a snapshot.
 //
 // The zero value is empty and starts at time 0 of the hold clock.
-type Wheel struct {
-	buckets []uint32         // first slot of each bucket; allocated at the first Add
-	links   Array[wheelLink] // indexed by slot
-	now     holdfast.Clock   // the time up to which Due has returned all deadlines
+type Wheel[S Slot] struct {
+	buckets []S                 // first slot of each bucket; allocated at the first Add
+	links   Array[wheelLink[S]] // indexed by slot
+	now     holdfast.Clock      // the time up to which Due has returned all deadlines
 	count   int
-	due     []dueEntry // buffer that Due reuses between calls
+	due     []dueEntry[S] // buffer that Due reuses between calls
 }
 
 // NewWheel returns an empty wheel that starts at the given time of the hold clock.
-func NewWheel(clock holdfast.Clock) Wheel { return Wheel{now: clock} }
+func NewWheel[S Slot](clock holdfast.Clock) Wheel[S] { return Wheel[S]{now: clock} }
 
-type wheelLink struct {
+type wheelLink[S Slot] struct {
 	at         holdfast.Clock // the deadline
-	next, prev uint32         // neighbouring slots in the bucket's linked list, or 0
+	next, prev S              // neighbouring slots in the bucket's linked list, or 0
 	inUse      bool
 }
 
-type dueEntry struct {
+type dueEntry[S Slot] struct {
 	at   holdfast.Clock
-	id   holdfast.HoldID
-	slot uint32
+	id   [16]byte
+	slot S
 }
 
 const (
@@ -54,46 +54,46 @@ const _ = uint(bucketMicros*bucketCount - 2*holdfast.ClockDeltaMax/1000)
 func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketCount) }
 
 // Add sets a deadline for the record in the given slot. The deadline must not be before the time last passed to Due.
-func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
+func (w *Wheel[S]) Add(slot S, at holdfast.Clock) {
 	if w.buckets == nil {
-		w.buckets = make([]uint32, bucketCount)
+		w.buckets = make([]S, bucketCount)
 	}
 	if int(slot) >= w.links.Len() {
 		w.links.Grow(int(slot) + 1)
 	}
-	if at < w.now || w.links.At(slot).inUse || slot == 0 {
+	if at < w.now || w.links.At(uint32(slot)).inUse || slot == 0 {
 		invariant.Fail("slot %d cannot have the deadline %d", slot, at)
 	}
 	first := &w.buckets[bucketOf(at)]
-	*w.links.Edit(slot) = wheelLink{at: at, next: *first, inUse: true}
+	*w.links.Edit(uint32(slot)) = wheelLink[S]{at: at, next: *first, inUse: true}
 	if *first != 0 {
-		w.links.Edit(*first).prev = slot
+		w.links.Edit(uint32(*first)).prev = slot
 	}
 	*first = slot
 	w.count++
 }
 
 // Remove cancels the deadline of the record in the given slot. It panics if there is none.
-func (w *Wheel) Remove(slot uint32) {
+func (w *Wheel[S]) Remove(slot S) {
 	if !w.Has(slot) {
 		invariant.Fail("slot %d has no deadline to remove", slot)
 	}
-	l := *w.links.At(slot)
+	l := *w.links.At(uint32(slot))
 	if l.next != 0 {
-		w.links.Edit(l.next).prev = l.prev
+		w.links.Edit(uint32(l.next)).prev = l.prev
 	}
 	if l.prev != 0 {
-		w.links.Edit(l.prev).next = l.next
+		w.links.Edit(uint32(l.prev)).next = l.next
 	} else {
 		w.buckets[bucketOf(l.at)] = l.next
 	}
-	*w.links.Edit(slot) = wheelLink{}
+	*w.links.Edit(uint32(slot)) = wheelLink[S]{}
 	w.count--
 }
 
 // Due finds the records whose deadline is at or before the given time, and appends their indexes to slots. They are
-// ordered by deadline, then by hold id. The caller must remove them from the wheel before calling Due again.
-func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32) holdfast.HoldID) []uint32 {
+// ordered by deadline, then by id. The caller must remove them from the wheel before calling Due again.
+func (w *Wheel[S]) Due(clock holdfast.Clock, slots []S, idOf func(slot S) [16]byte) []S {
 	from := w.now / bucketMicros
 	to := clock / bucketMicros
 	w.now = max(w.now, clock)
@@ -103,14 +103,14 @@ func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32)
 	w.due = w.due[:0]
 	for b := max(from, to-min(to, bucketCount-1)); b <= to; b++ {
 		for slot := w.buckets[b%bucketCount]; slot != 0; {
-			l := w.links.At(slot)
+			l := w.links.At(uint32(slot))
 			if l.at <= clock {
-				w.due = append(w.due, dueEntry{at: l.at, id: idOf(slot), slot: slot})
+				w.due = append(w.due, dueEntry[S]{at: l.at, id: idOf(slot), slot: slot})
 			}
 			slot = l.next
 		}
 	}
-	slices.SortFunc(w.due, func(a, b dueEntry) int {
+	slices.SortFunc(w.due, func(a, b dueEntry[S]) int {
 		switch {
 		case a.at < b.at:
 			return -1
@@ -126,12 +126,12 @@ func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32)
 }
 
 // Has reports whether the record in the given slot has a deadline.
-func (w *Wheel) Has(slot uint32) bool {
-	return int(slot) < w.links.Len() && w.links.At(slot).inUse
+func (w *Wheel[S]) Has(slot S) bool {
+	return int(slot) < w.links.Len() && w.links.At(uint32(slot)).inUse
 }
 
 // Deadline returns the deadline of the record in the given slot.
-func (w *Wheel) Deadline(slot uint32) holdfast.Clock { return w.links.At(slot).at }
+func (w *Wheel[S]) Deadline(slot S) holdfast.Clock { return w.links.At(uint32(slot)).at }
 
 // Len returns the number of deadlines in the timing wheel.
-func (w *Wheel) Len() int { return w.count }
+func (w *Wheel[S]) Len() int { return w.count }

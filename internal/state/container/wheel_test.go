@@ -13,7 +13,7 @@ import (
 // wheelModel is a simple, slow reference implementation of the timer wheel. It maps each timer to its deadline.
 type wheelModel map[uint32]holdfast.Clock
 
-func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) holdfast.HoldID) []uint32 {
+func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) [16]byte) []uint32 {
 	var slots []uint32
 	for _, slot := range sortedKeys(m) {
 		if m[slot] <= clock {
@@ -32,7 +32,7 @@ func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) holdfast.HoldID)
 }
 
 // scrambledID maps a slot number to a hold ID, such that sorting by ID and by slot give different orders.
-func scrambledID(slot uint32) (id holdfast.HoldID) {
+func scrambledID(slot uint32) (id [16]byte) {
 	binary.BigEndian.PutUint32(id[:], slot*2654435761)
 	return id
 }
@@ -42,7 +42,7 @@ func scrambledID(slot uint32) (id holdfast.HoldID) {
 func TestWheelAgainstAModel(t *testing.T) {
 	const turn = bucketMicros * bucketCount
 	rapid.Check(t, func(t *rapid.T) {
-		var w Wheel
+		var w Wheel[uint32]
 		want := wheelModel{}
 		clock := holdfast.Clock(rapid.Uint64Range(0, 3*turn).Draw(t, "clock"))
 		w.Due(clock, nil, scrambledID)
@@ -100,7 +100,7 @@ func TestWheelAgainstAModel(t *testing.T) {
 }
 
 func TestWheelPanicsOnInvalidSlots(t *testing.T) {
-	var w Wheel
+	var w Wheel[uint32]
 	w.Add(1, 100)
 	w.Due(50, nil, scrambledID)
 	wantPanics(t, map[string]func(){

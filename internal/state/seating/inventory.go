@@ -14,6 +14,9 @@ import (
 // Counts has the number of units in each state, indexed by holdfast.SeatState.
 type Counts [holdfast.SeatStateCount]uint32
 
+// HoldSlot is the slot of a hold in the state machine's table of holds; 0 means none.
+type HoldSlot uint32
+
 // Inventory holds the state of every unit of one event, in a copy-on-write array with 16 bytes per unit. The counters
 // and the index of available units are derived from that array. All state changes go through Transition, which keeps them in
 // sync. The zero value is ready for SetSpec or Read.
@@ -63,11 +66,11 @@ const (
 const _ = uint(stateMask + 1 - holdfast.SeatStateCount)
 
 // pack combines a unit's state and its owner. Available and blocked units have no owner.
-func pack(s holdfast.SeatState, owner uint32) uint32 {
+func pack(s holdfast.SeatState, owner HoldSlot) uint32 {
 	if s == holdfast.Available || s == holdfast.Blocked {
 		owner = 0
 	}
-	return owner<<stateBits | uint32(s)
+	return uint32(owner)<<stateBits | uint32(s)
 }
 
 // allowedTransitions[from] is a bit set of the states that a unit may enter from that state.
@@ -135,15 +138,14 @@ func (inv *Inventory) State(u holdfast.SeatIndex) holdfast.SeatState {
 	return holdfast.SeatState(inv.units.At(uint32(u)).stateAndOwner & stateMask)
 }
 
-// Owner returns the hold or order that owns the seat, as an index into the shard's table of holds. It returns 0 if
-// there is none.
-func (inv *Inventory) Owner(u holdfast.SeatIndex) uint32 {
-	return inv.units.At(uint32(u)).stateAndOwner >> stateBits
+// Owner returns the hold or order that owns the seat, or 0 if there is none.
+func (inv *Inventory) Owner(u holdfast.SeatIndex) HoldSlot {
+	return HoldSlot(inv.units.At(uint32(u)).stateAndOwner >> stateBits)
 }
 
 // RenumberOwners updates each seat's owner after the holds were copied to a new table. newIndex maps a hold's old index
 // to its new one.
-func (inv *Inventory) RenumberOwners(newIndex []uint32) {
+func (inv *Inventory) RenumberOwners(newIndex []HoldSlot) {
 	for u := range holdfast.SeatIndex(inv.Len()) {
 		if owner := inv.Owner(u); newIndex[owner] != owner {
 			inv.units.Edit(uint32(u)).stateAndOwner = pack(inv.State(u), newIndex[owner])
@@ -162,7 +164,7 @@ func (inv *Inventory) AppendStates(b []byte) []byte {
 // Transition changes a seat's state. owner is the index of the seat's hold or order, or 0 for a change between Available and
 // Blocked. It panics if the seat does not have the expected state and owner, because continuing could sell the seat
 // twice.
-func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
+func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner HoldSlot) {
 	if current := inv.units.At(uint32(u)).stateAndOwner; current != pack(from, owner) {
 		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d",
 			u, holdfast.SeatState(current&stateMask), current>>stateBits, from, owner)

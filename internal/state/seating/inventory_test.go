@@ -28,7 +28,7 @@ func TestTransitionPanicsOnUnexpectedState(t *testing.T) {
 		what     string
 		is       holdfast.SeatState // the seat's actual state; unless available or blocked, it belongs to hold 7
 		from, to holdfast.SeatState
-		owner    uint32
+		owner    HoldSlot
 	}{
 		{"a held seat is held again", held, available, held, 8},
 		{"a seat of another hold is sold", held, held, sold, 8},
@@ -59,7 +59,7 @@ func TestTransitionPanicsOnUnexpectedState(t *testing.T) {
 }
 
 // putInState puts an available unit into the given state, using only valid transitions.
-func putInState(inv *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint32) {
+func putInState(inv *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner HoldSlot) {
 	switch to {
 	case holdfast.Available:
 	case holdfast.Blocked:

@@ -64,7 +64,7 @@ func changeRandomStates(t *rapid.T, inv *Inventory, h *referenceInventory) {
 }
 
 // ownerIn returns the owner to pass to Transition: 1, an arbitrary hold, if either state has an owner, or else 0.
-func ownerIn(from, to holdfast.SeatState) uint32 {
+func ownerIn(from, to holdfast.SeatState) HoldSlot {
 	if pack(from, 1) == pack(from, 0) && pack(to, 1) == pack(to, 0) {
 		return 0
 	}

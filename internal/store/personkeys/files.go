@@ -137,7 +137,7 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 		numbers = []uint32{1}
 	}
 	slices.Sort(numbers)
-	index.segments = container.NewIndex(len(numbers)*segmentKeysMax, nil)
+	index.segments = container.NewIndex[uint32](len(numbers)*segmentKeysMax, nil)
 	f.activeNumber = numbers[len(numbers)-1]
 	var keys []holdfast.PersonKey
 	visit := func(record []byte) { keys = append(keys, readKey(record)) }

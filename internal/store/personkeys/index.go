@@ -26,7 +26,7 @@ type keyIndex struct {
 	keysMax, erasedMax int // tests lower them
 
 	mu       sync.Mutex                    // never held during read
-	segments container.Index               // has a cell for each key: its segment, under the hash of its hold
+	segments container.Index[uint32]       // has a cell for each key: its segment, under the hash of its hold
 	keyCount map[uint32]int                // by segment; an empty one has no entry
 	ofEvent  map[holdfast.EventID][]uint32 // the segments that have had keys of each event, ascending
 	last     *segmentKeys                  // the segment to which keys are added
@@ -45,8 +45,8 @@ type keyIndex struct {
 // segmentKeys has the keys of one segment file.
 type segmentKeys struct {
 	number uint32
-	keys   []holdfast.PersonKey // an erased key is zero
-	byHold container.Index      // position in keys, from 1
+	keys   []holdfast.PersonKey    // an erased key is zero
+	byHold container.Index[uint32] // position in keys, from 1
 }
 
 const (
@@ -86,7 +86,7 @@ func erasedDigest(hold holdfast.HoldID) uint64 { return container.Hash(digestSee
 
 // slotsOf returns the slots that index has under a hold's hash, in order and without repetitions. Some may belong to
 // other holds.
-func (x *keyIndex) slotsOf(index *container.Index, hold holdfast.HoldID) (slots []uint32) {
+func (x *keyIndex) slotsOf(index *container.Index[uint32], hold holdfast.HoldID) (slots []uint32) {
 	index.Find(container.HashID(x.seed, hold), func(slot uint32) bool {
 		slots = append(slots, slot)
 		return false
@@ -136,7 +136,7 @@ func (x *keyIndex) load(number uint32) (*segmentKeys, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	s := &segmentKeys{number: number, keys: keys[:0], byHold: container.NewIndex(len(keys), nil)}
+	s := &segmentKeys{number: number, keys: keys[:0], byHold: container.NewIndex[uint32](len(keys), nil)}
 	for i := range keys {
 		if _, gone := x.erased[keys[i].Hold]; !gone {
 			x.addTo(s, &keys[i])
@@ -241,7 +241,7 @@ func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 	if segment != x.last.number {
 		x.cache(x.last)
 		x.last = &segmentKeys{number: segment, keys: make([]holdfast.PersonKey, 0, len(x.last.keys)),
-			byHold: container.NewIndex(len(x.last.keys), nil)}
+			byHold: container.NewIndex[uint32](len(x.last.keys), nil)}
 	}
 	x.addTo(x.last, k)
 	x.count(k, segment)
