@@ -199,8 +199,9 @@ func (s *entrySearch) offer(e *event, slot ballotEntrySlot, state entryState) ho
 	entry.Date = e.id
 	b.offers++
 	emailAt := b.takeEmailTime(m.state.clock)
-	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotOffer, Offer: entry.ID,
-		Event: m.event(b.host).index, NotBefore: emailAt, BlocksSeats: true, State: holdfast.EffectPending})
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotOffer,
+		Subject: aboutBallotEntry(entry),
+		Event:   m.event(b.host).index, NotBefore: emailAt, BlocksSeats: true, State: holdfast.EffectPending})
 
 	buyer := m.findBuyer(e, entry.Buyer)
 	if buyer == 0 {

@@ -327,8 +327,8 @@ func (m *Machine) emailLosers(b *ballot) {
 }
 
 func (m *Machine) emailLoser(b *ballot, slot ballotEntrySlot) {
-	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: b.entries.At(slot).ID,
-		Event: m.event(b.host).index, State: holdfast.EffectPending})
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost,
+		Subject: aboutBallotEntry(b.entries.At(slot)), Event: m.event(b.host).index, State: holdfast.EffectPending})
 }
 
 // isReminding reports whether a pass of RemindWinners is under way.
@@ -341,8 +341,9 @@ func (m *Machine) continueReminders(b *ballot) {
 	for steps := 0; b.isReminding() && steps < m.state.limits.BallotStepsMax; b.next.remind++ {
 		steps += entrySteps
 		if entry := b.entries.At(*b.order.At(b.next.remind)); m.unpaidOfferOf(entry) != 0 {
-			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotReminder, Offer: entry.ID,
-				Event: m.event(b.host).index, NotBefore: b.takeEmailTime(m.state.clock), State: holdfast.EffectPending})
+			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotReminder,
+				Subject: aboutBallotEntry(entry),
+				Event:   m.event(b.host).index, NotBefore: b.takeEmailTime(m.state.clock), State: holdfast.EffectPending})
 			steps += holdSteps
 		}
 	}

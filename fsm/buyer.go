@@ -30,7 +30,7 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) buyerSlot {
 	return slot
 }
 
-// checkMayHold returns OK if the buyer may have a new hold with this many tickets. buyerSlot locates the buyer's
+// checkMayHold returns OK if the buyer may have a new hold with this many tickets. slot locates the buyer's
 // record, and is 0 if there is none.
 func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, slot buyerSlot, tickets uint32) holdfast.Outcome {
 	var b buyerRecord
@@ -130,7 +130,7 @@ func (s *state) buyerIDOf(order orderSlot) holdfast.BuyerID {
 	return s.buyers.At(s.holds.At(s.orders.At(order).Hold).Buyer).ID
 }
 
-// isCoolingDown reports whether a buyer must wait before the next hold. buyerSlot may be 0.
+// isCoolingDown reports whether a buyer must wait before the next hold. buyer may be 0.
 func (m *Machine) isCoolingDown(buyer buyerSlot) bool {
 	return buyer != 0 && m.state.buyers.At(buyer).CoolDownUntil > m.state.clock
 }

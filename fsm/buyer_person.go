@@ -188,7 +188,7 @@ func (m *Machine) eventNeedingPerson(hold holdfast.HoldID) *event {
 	}
 	slot := m.emailsByOffer.Find(m.hashOffer(hold), func(slot effectSlot) bool {
 		x := m.state.effects.At(slot)
-		return x.Reason == holdfast.NotificationPaymentReturned && x.Offer == hold
+		return x.Reason == holdfast.NotificationPaymentReturned && x.Subject.endedHold() == hold
 	})
 	if slot == 0 {
 		return nil
@@ -246,7 +246,7 @@ func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.Pe
 	}
 	for _, x := range s.effectsOf(e) {
 		if x.Reason == holdfast.NotificationPaymentReturned {
-			matches = append(matches, query.PersonMatch{Hold: x.Offer})
+			matches = append(matches, query.PersonMatch{Hold: x.Subject.endedHold()})
 		}
 	}
 	for _, slot := range e.waitlist {

@@ -103,6 +103,9 @@ func (c *checker) checkEffects() {
 		aboutMoney := x.Kind >= holdfast.EffectCheckStatus && x.Kind <= holdfast.EffectRefund
 		c.require(aboutMoney == (x.Payment != 0) && x.ID <= c.state.lastEffectID, RuleOutbox,
 			"%s is a %s of payment %d", x.ID, x.Kind, x.Payment)
+		if !x.Subject.isZero() && x.Subject.kind != x.subjectKind() {
+			c.require(false, RuleOutbox, "%s has a subject that does not fit the reason %s", x.ID, x.Reason)
+		}
 		if x.Payment != 0 {
 			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot
 			if !owns && x.Kind == holdfast.EffectRefund {

@@ -115,7 +115,7 @@ func (m *Machine) emailMessage(e *event, order orderSlot) {
 			Reason: holdfast.NotificationMessage, Message: uint8(len(e.Notices.Messages))}
 		if friend != nil {
 			mail.Tickets = 1 << friend.Index
-			mail.Offer = friend.ID.Hold()
+			mail.Subject = aboutTransfer(friend)
 		}
 		m.addEffect(mail)
 	}

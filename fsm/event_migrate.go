@@ -540,7 +540,9 @@ func (c *eventCopy) copyPersons() {
 		copied[p.Hold] = copied[p.Hold] || !p.Unmatched
 	}
 	for x := range container.EditEach(&c.to.effects, c.effects) {
-		copied[x.Offer] = copied[x.Offer] || x.Reason == holdfast.NotificationPaymentReturned
+		if hold := x.Subject.endedHold(); !hold.IsZero() {
+			copied[hold] = true
+		}
 	}
 	for w := range container.EditEach(&c.to.waitlist, c.waitlist) {
 		copied[w.Offer] = true

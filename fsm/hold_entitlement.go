@@ -38,7 +38,7 @@ type ticketPlan struct {
 	hasReleasedSeat bool // some unit is an accessible seat that is on general sale
 }
 
-// beginPlan starts m.plan for a buyer's hold, or for a new hold if holdSlot is 0.
+// beginPlan starts m.plan for a buyer's hold, or for a new hold if hold is 0.
 func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, hold holdSlot, codeSlot accesscode.Slot,
 	requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan

@@ -550,10 +550,7 @@ type effectRecord struct {
 	Refund      uint16                          // the number of the refund that a message is about, or 0
 	Code        [command.ErrorCodeBytesMax]byte // error code of the last try
 
-	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For an email to a friend of the buyer, it is
-	// the id of their transfer, and for one to an entrant of a ballot, that of their entry. For
-	// NotificationPaymentReturned, it is the hold that the payment was for.
-	Offer holdfast.HoldID
+	Subject effectSubject
 }
 
 const (

@@ -77,7 +77,7 @@ func (m *Machine) markEmailFailed(order orderSlot) bool {
 // isEmailToBuyer reports whether an effect is an email to the current address of an order's buyer.
 func (x *effectRecord) isEmailToBuyer() bool {
 	isAboutOrder := x.Kind == holdfast.EffectReceipt && x.Order != 0
-	return isAboutOrder && x.Offer.IsZero() && x.Reason != holdfast.NotificationAddressChanged
+	return isAboutOrder && x.Subject.transfer().IsZero() && x.Reason != holdfast.NotificationAddressChanged
 }
 
 // reportBounce marks an order whose email has come back. That can happen before the worker reports the email as sent, so a

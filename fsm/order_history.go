@@ -87,7 +87,7 @@ func (m *Machine) addEmailToHistory(effect *effectRecord, sent bool) {
 		return
 	case !sent:
 		x.Kind = holdfast.HistoryEmailFailed
-	case effect.Offer.IsZero():
+	case effect.Subject.transfer().IsZero():
 		x.Kind = holdfast.HistoryEmailSent
 	default:
 		x.Kind = holdfast.HistoryFriendEmailed

@@ -175,7 +175,7 @@ func TestAnEntrantWhoseOrderIsMadeAgainHasBought(t *testing.T) {
 		s.wait(500)
 		equal(t, "the buyer's entry", s.entryStates(buyer), "bought")
 		for _, mail := range s.emailsFor(holdfast.NotificationBallotLost) {
-			if mail.Hold == entryID(buyer) && !isDrawn {
+			if mail.BallotEntry.Hold() == entryID(buyer) && !isDrawn {
 				t.Error("the buyer is told that they have lost")
 			}
 		}

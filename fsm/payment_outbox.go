@@ -83,12 +83,12 @@ func (m *Machine) dropEffect(slot effectSlot) {
 	}
 	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
 	if effect.isEmailAboutHold() {
-		m.emailsByOffer.Remove(m.hashOffer(effect.Offer), slot)
+		m.emailsByOffer.Remove(m.hashOffer(effect.Subject.id), slot)
 	}
 	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
 	m.state.effects.Remove(slot)
 	if effect.Reason == holdfast.NotificationPaymentReturned {
-		m.deleteUnneededPerson(effect.Offer)
+		m.deleteUnneededPerson(effect.Subject.endedHold())
 	}
 }
 

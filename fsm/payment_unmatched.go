@@ -106,8 +106,8 @@ func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 		return
 	}
 	if !p.Unmatched && m.findPerson(p.Hold) != 0 {
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationPaymentReturned, Offer: p.Hold,
-			Amount: amount, Event: p.Event, State: holdfast.EffectPending})
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationPaymentReturned,
+			Subject: aboutEndedHold(p.Hold), Amount: amount, Event: p.Event, State: holdfast.EffectPending})
 	}
 	m.storeRefund(payment, m.state.newProviderRefund(payment, 0, amount))
 	m.deletePersonAfter(&p) // a rehearsal has no emails

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -246,12 +247,13 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 		Account:     e.paymentRules.Account,
 	}
 	v.Tickets = x.Tickets.numbers()
-	v.Hold = x.Offer
+	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.endedHold())
+	v.Transfer = x.Subject.transfer()
+	v.BallotEntry = x.Subject.ballotEntry()
 	if x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
 		v.Order = v.Hold.Order()
-		v.Transfer = holdfast.TransferID(x.Offer)
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)

@@ -325,9 +325,9 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.Bool(x.BlocksSeats)
 	f.U8(x.CodeBytes)
 	f.Bytes(x.lastCode())
-	f.Bool(!x.Offer.IsZero())
-	if !x.Offer.IsZero() {
-		f.Bytes(x.Offer[:])
+	f.Bool(!x.Subject.isZero())
+	if !x.Subject.isZero() {
+		f.Bytes(x.Subject.id[:])
 	}
 }
 
@@ -356,9 +356,9 @@ func (x *effectRecord) read(f *frame.Reader) {
 	}
 	f.Bytes(x.Code[:x.CodeBytes])
 	if f.Bool() {
-		x.Offer = f.ID()
-		if x.Offer.IsZero() {
-			f.Fail("an effect with an offer that is zero")
+		x.Subject = effectSubject{x.subjectKind(), f.ID()}
+		if x.Subject.id == [16]byte{} {
+			f.Fail("an effect with a subject that is zero")
 		}
 	}
 }
@@ -432,7 +432,7 @@ func (s *state) validatePayments() error {
 	for slot, x := range s.effects.All() {
 		if int(x.Event) >= len(s.events) || x.Payment != 0 && !s.payments.Has(x.Payment) ||
 			x.Order != 0 && !s.orders.Has(x.Order) ||
-			x.Payment == 0 && x.Order == 0 && x.Offer.IsZero() ||
+			x.Payment == 0 && x.Order == 0 && x.Subject.isZero() ||
 			x.State < holdfast.EffectPending ||
 			x.State > holdfast.EffectDeadLettered ||
 			x.Kind < holdfast.EffectCheckStatus ||

@@ -331,7 +331,7 @@ func (m *Machine) emailFriend(order orderSlot, x *transferRecord, reason holdfas
 	if x != nil && x.EmailHash != (holdfast.EmailHash{}) {
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Reason: reason,
 			Order: order, Event: m.state.holds.At(m.state.orders.At(order).Hold).Event, Tickets: 1 << x.Index,
-			Offer: x.ID.Hold()})
+			Subject: aboutTransfer(x)})
 	}
 }
 

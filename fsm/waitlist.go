@@ -327,8 +327,8 @@ func (m *Machine) makeOffer(e *event, buyer buyerSlot, id holdfast.HoldID) {
 	} else {
 		durationMs = e.offerMsAt(m.state.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		m.addEffect(
-			effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
-				BlocksSeats: true, State: holdfast.EffectPending},
+			effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Subject: aboutOffer(id),
+				Event: e.index, BlocksSeats: true, State: holdfast.EffectPending},
 		)
 	}
 	m.addOfferedHold(e, id, buyer, m.state.clock+clockFromMs(durationMs))

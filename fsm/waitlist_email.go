@@ -26,14 +26,14 @@ func (x *effectRecord) isEmailAboutHold() bool {
 }
 
 // hashOffer gives a ballot's entry and its offers on all dates the same hash.
-func (m *Machine) hashOffer(id holdfast.HoldID) uint64 {
-	id = id.BallotOffer(0)
+func (m *Machine) hashOffer(id [16]byte) uint64 {
+	id = holdfast.HoldID(id).BallotOffer(0)
 	return container.Hash(m.hashSeed, id[:])
 }
 
 func (m *Machine) indexEmail(slot effectSlot) {
 	if x := m.state.effects.At(slot); x.isEmailAboutHold() {
-		m.emailsByOffer.Add(m.hashOffer(x.Offer), slot)
+		m.emailsByOffer.Add(m.hashOffer(x.Subject.id), slot)
 	}
 }
 
@@ -43,10 +43,10 @@ func (m *Machine) offerOf(mail *effectRecord) (hold holdSlot, offerMs uint32) {
 	if !mail.isOfferEmail() {
 		return 0, 0
 	}
-	id := mail.Offer
-	b, entry := m.findBallotEntry(id)
+	id := mail.Subject.offer()
+	b, entry := m.findBallotEntry(mail.Subject.ballotEntry().Hold())
 	if b != nil {
-		id = id.BallotOffer(b.entries.At(entry).Date)
+		id = b.entries.At(entry).ID.BallotOffer(b.entries.At(entry).Date)
 	}
 	hold = m.findHold(id)
 	if hold == 0 || m.state.holds.At(hold).State != holdfast.HoldHeld {

@@ -187,6 +187,17 @@ type BallotDemand struct {
 	Dates, Sections, Prices []DemandRow // prices from the lowest
 }
 
+// BallotEntryID identifies the entry of a ballot that an Effect is about.
+type BallotEntryID [16]byte
+
+// IsZero reports whether id is the zero value.
+func (id BallotEntryID) IsZero() bool { return id == BallotEntryID{} }
+
+// Hold returns the id under which the entry, its address and their keys are stored. No hold has it.
+func (id BallotEntryID) Hold() HoldID { return HoldID(id) }
+
+func (id BallotEntryID) String() string { return id.Hold().String() }
+
 // NewBallotEntryID returns the id under which an entrant's address is encrypted for an event. WaitlistJoinTime returns now.
 func NewBallotEntryID(event EventID, now time.Time, random [6]byte) HoldID {
 	id := NewOfferID(event, now, random)

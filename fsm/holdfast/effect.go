@@ -10,9 +10,9 @@ type Effect struct {
 	Kind   EffectKind
 	State  EffectState        // EffectDeadLettered if workers have given up; RetryEffect resumes it
 	Reason NotificationReason // why the message is sent; set only for receipts and notifications
-	Hold   HoldID
-	Order  OrderID // zero if the payment has no order
-	Amount Money   // amount to capture or refund; for a status check or void, the payment's total
+	Hold   HoldID             // of the payment, the order or the waitlist's offer; zero if BallotEntry is set
+	Order  OrderID            // zero if the payment has no order
+	Amount Money              // amount to capture or refund; for a status check or void, the payment's total
 	// Tickets lists the tickets that a message about a refund or an exchange is for. Amount of a message about
 	// a refund is what the buyer got. A refund without tickets, such as goodwill, has none, and so has a message that
 	// was sent again: it is about the whole order.
@@ -20,6 +20,8 @@ type Effect struct {
 	Refund  uint16         `cbor:",omitzero"` // the number of the refund that a message is about, or 0
 	// Transfer is set if an email goes to the friend of this transfer, and not to the buyer.
 	Transfer TransferID `cbor:",omitzero"`
+	// BallotEntry is set if an email goes to the entrant of a ballot.
+	BallotEntry BallotEntryID `cbor:",omitzero"`
 	// Subject and Text are the organizer's own words in a leased email. That of a postponement or a cancellation may have
 	// a Text. That of NotificationBanned says how to appeal.
 	Subject string `cbor:",omitzero"`

@@ -368,7 +368,7 @@ func waitlistOffer(s *site) credential {
 	for effect, err := range s.client.Effects(s.Context(), e.event) {
 		must(s, err)
 		if n := ordersummary.NotificationFor(effect); n.Reason == holdfast.NotificationOffered && n.Event.ID == e.event.ID {
-			offer = n.Order.Hold()
+			offer = n.Hold
 		}
 	}
 	token := s.tokenOf(s.secrets.OfferPath(e.event, offer))

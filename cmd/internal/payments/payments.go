@@ -295,7 +295,8 @@ type effectOutput struct {
 	Shard   holdfast.ShardID `json:"shard"`
 	Kind    string           `json:"kind"`
 	State   string           `json:"state"`
-	Hold    string           `json:"hold"`
+	Hold    string           `json:"hold,omitempty"`
+	Entry   string           `json:"ballot_entry,omitempty"`
 	Attempt holdfast.Attempt `json:"attempt,omitempty"`
 	Payment string           `json:"payment,omitempty"`
 	Amount  *holdfast.Money  `json:"amount,omitempty"`
@@ -312,11 +313,15 @@ func newEffectOutput(e holdfast.Effect) effectOutput {
 		Shard:   e.Event.Shard,
 		Kind:    e.Kind.String(),
 		State:   holdfast.EffectPending.String(),
-		Hold:    e.Hold.String(),
 		Attempt: e.Attempt,
 		Payment: e.Payment,
 		Tries:   e.Tries,
 		Code:    e.Code,
+	}
+	if e.BallotEntry.IsZero() {
+		out.Hold = e.Hold.String()
+	} else {
+		out.Entry = e.BallotEntry.String()
 	}
 	if e.DeadLettered() {
 		out.State = holdfast.EffectDeadLettered.String()

@@ -24,7 +24,7 @@ var ballotFootnote = locale.Message("You are receiving this email because you en
 
 // readBallotResult is readMessageData for an entry. It returns nil if the email is no longer true.
 func (r *Receipts) readBallotResult(ctx context.Context, n ordersummary.Notification) (data *messageData, _ error) {
-	status, event, err := r.cfg.Orders.BallotEntry(ctx, n.Event, n.Order.Hold())
+	status, event, err := r.cfg.Orders.BallotEntry(ctx, n.Event, n.BallotEntry)
 	entry := status.Entry
 	switch {
 	case err != nil || entry == nil:

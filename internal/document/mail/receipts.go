@@ -92,7 +92,7 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	if ends := time.Now().Add(time.Duration(notification.OfferMs) * time.Millisecond); notification.OfferMs > 0 && ends.After(data.offerEnds) {
 		data.offerEnds = ends
 	}
-	recipient := cmp.Or(notification.Transfer.Hold(), notification.Order.Hold())
+	recipient := notification.Recipient()
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, recipient)
 	if notification.Reason == holdfast.NotificationAddressChanged {
 		to = person.Person{Email: to.PreviousEmail, Language: to.Language}
@@ -100,11 +100,11 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	switch {
 	case err == nil && (!found || to.Email.IsZero()):
 		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order",
-			notification.Order.String())
+			notification.Order.String(), "effect", notification.Effect.String())
 		return nil, nil
 	case errors.Is(err, holdfast.Internal):
 		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order",
-			notification.Order.String(), "error", err)
+			notification.Order.String(), "effect", notification.Effect.String(), "error", err)
 		return nil, permanentError("unreadable",
 			"the buyer's address cannot be decrypted: check the master keys of this frontend")
 	case err != nil:
@@ -271,7 +271,7 @@ type messageData struct {
 func (r *Receipts) readMessageData(ctx context.Context, notification ordersummary.Notification) (*messageData, error) {
 	switch notification.Reason {
 	case holdfast.NotificationOffered:
-		return r.readOffer(ctx, notification.Event, notification.Order.Hold())
+		return r.readOffer(ctx, notification.Event, notification.Hold)
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder, holdfast.NotificationBallotLost:
 		return r.readBallotResult(ctx, notification)
 	case holdfast.NotificationPaymentReturned:

@@ -193,10 +193,10 @@ func (reader *OrderReader) Offer(
 // BallotEntry returns the state of a ballot's entry, and the event on which it was made. ref may be any date of the show. The
 // status has no entry if that was deleted.
 func (reader *OrderReader) BallotEntry(
-	ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID,
+	ctx context.Context, ref holdfast.EventRef, id holdfast.BallotEntryID,
 ) (status holdfast.BallotStatus, event view.Event, err error) {
-	ref = holdfast.EventRef{ID: id.Event(), Shard: ref.Shard}
-	status, err = conn.Ask(ctx, reader.client, ref, query.BallotEntry, query.BallotEntryRequest{Entry: id})
+	ref = holdfast.EventRef{ID: id.Hold().Event(), Shard: ref.Shard}
+	status, err = conn.Ask(ctx, reader.client, ref, query.BallotEntry, query.BallotEntryRequest{Entry: id.Hold()})
 	if err == nil {
 		event, err = reader.event(ctx, ref, false)
 	}
@@ -258,12 +258,15 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 	return s
 }
 
-// Notification identifies an order and the reason why its buyer or organizer is notified.
+// Notification says about what, and why, a buyer or an organizer is notified. It is about Order if that is set, and
+// otherwise about Hold or BallotEntry.
 type Notification struct {
-	Effect holdfast.EffectID
-	Event  holdfast.EventRef // Event.ID and Event.Shard must be set
-	Order  holdfast.OrderID
-	Reason holdfast.NotificationReason
+	Effect      holdfast.EffectID
+	Event       holdfast.EventRef // Event.ID and Event.Shard must be set
+	Order       holdfast.OrderID
+	Hold        holdfast.HoldID // offered by a waitlist, or one whose payment is returned
+	BallotEntry holdfast.BallotEntryID
+	Reason      holdfast.NotificationReason
 	// Tickets are those that were refunded, reseated, exchanged, transferred or returned. Amount is that of the refund or the
 	// payment. A refund may have no tickets. Both are zero if the notification is about the whole order.
 	Tickets []holdfast.TicketNumber
@@ -279,8 +282,14 @@ type Notification struct {
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
-	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
-		Amount: e.Amount, Refund: e.Refund, Transfer: e.Transfer, Subject: e.Subject, Text: e.Text, OfferMs: e.OfferMs}
+	return Notification{Effect: e.ID, Event: e.Event, Order: e.Order, Hold: e.Hold, BallotEntry: e.BallotEntry,
+		Reason: e.Reason, Tickets: e.Tickets, Amount: e.Amount, Refund: e.Refund, Transfer: e.Transfer,
+		Subject: e.Subject, Text: e.Text, OfferMs: e.OfferMs}
+}
+
+// Recipient returns the id under which the personal data of an email's recipient is stored.
+func (n Notification) Recipient() holdfast.HoldID {
+	return cmp.Or(n.Transfer.Hold(), n.Order.Hold(), n.Hold, n.BallotEntry.Hold())
 }
 
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery
@@ -288,7 +297,8 @@ func NotificationFor(e holdfast.Effect) Notification {
 // detect duplicates, even after an upgrade.
 func (n Notification) Hash(purpose string, size int) string {
 	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
-	b = append(append(b, n.Order[:]...), byte(n.Reason))
+	about := cmp.Or[[16]byte](n.Order, n.Hold, n.BallotEntry)
+	b = append(append(b, about[:]...), byte(n.Reason))
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:size])
 }

@@ -134,7 +134,7 @@ func (s *transcript) showBallotEntry(b *modelBallot, x *modelEntrant) string {
 		}
 	}
 	for _, mail := range s.machine.Effects(0, 1<<30) {
-		if mail.Hold == x.id {
+		if mail.BallotEntry.Hold() == x.id {
 			parts = append(parts, fmt.Sprintf("email %s at %s", mail.Reason, at(mail.NotBefore)))
 		}
 	}

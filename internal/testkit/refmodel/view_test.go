@@ -401,6 +401,10 @@ func effectView(x *modelEffect) holdfast.Effect {
 	if x.dead {
 		v.State = holdfast.EffectDeadLettered
 	}
+	if x.offer.IsBallotEntry() {
+		v.Hold = holdfast.HoldID{}
+		v.BallotEntry = holdfast.BallotEntryID(x.offer)
+	}
 	if x.order != nil {
 		v.Hold = x.order.id
 		v.Order = x.order.id.Order()

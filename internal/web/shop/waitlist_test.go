@@ -122,7 +122,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		var emailed []string
 		for effect, err := range g.Client.Effects(t.Context(), g.Event) {
 			must(t, err)
-			offer := ordersummary.NotificationFor(effect).Order.Hold()
+			offer := ordersummary.NotificationFor(effect).Hold
 			to, _, err := s.Config.Persons.Lookup(t.Context(), person.StoreOf(g.Client), g.Event, offer)
 			must(t, err)
 			emailed = append(emailed, to.Email.String())

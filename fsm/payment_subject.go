@@ -1,0 +1,51 @@
+package fsm
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// effectSubject says what an email is about, if its order does not say it all, or if it has no order. The zero value
+// is no subject. Its kind always is effectRecord.subjectKind, and each accessor returns zero for the other kinds.
+type effectSubject struct {
+	kind subjectKind
+	id   [16]byte
+}
+
+type subjectKind uint8
+
+const (
+	subjectOffer       subjectKind = iota + 1 // the hold that a waitlist offers
+	subjectEndedHold                          // the hold whose payment is returned
+	subjectTransfer                           // the transfer whose friend gets the email
+	subjectBallotEntry                        // the entry whose entrant gets the email
+)
+
+func aboutOffer(id holdfast.HoldID) effectSubject     { return effectSubject{subjectOffer, id} }
+func aboutEndedHold(id holdfast.HoldID) effectSubject { return effectSubject{subjectEndedHold, id} }
+func aboutTransfer(x *transferRecord) effectSubject   { return effectSubject{subjectTransfer, x.ID} }
+func aboutBallotEntry(x *ballotEntry) effectSubject   { return effectSubject{subjectBallotEntry, x.ID} }
+
+func (s effectSubject) offer() holdfast.HoldID              { return s.idIf(subjectOffer) }
+func (s effectSubject) endedHold() holdfast.HoldID          { return s.idIf(subjectEndedHold) }
+func (s effectSubject) transfer() holdfast.TransferID       { return s.idIf(subjectTransfer) }
+func (s effectSubject) ballotEntry() holdfast.BallotEntryID { return s.idIf(subjectBallotEntry) }
+
+func (s effectSubject) idIf(kind subjectKind) [16]byte {
+	if s.kind != kind {
+		return [16]byte{}
+	}
+	return s.id
+}
+
+func (s effectSubject) isZero() bool { return s == effectSubject{} }
+
+// subjectKind returns the only kind of subject that the effect can have. So snapshots need not store the kind.
+func (x *effectRecord) subjectKind() subjectKind {
+	switch x.Reason {
+	case holdfast.NotificationOffered:
+		return subjectOffer
+	case holdfast.NotificationPaymentReturned:
+		return subjectEndedHold
+	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotLost, holdfast.NotificationBallotReminder:
+		return subjectBallotEntry
+	}
+	return subjectTransfer
+}
