@@ -23,10 +23,12 @@ import (
 // The dates of a show share a ballot if their phases have the same eventspec.BallotKey. It exists from its first entry on, and
 // the date that got this entry stores it.
 
-// A ballot has all its records in itself, so that the million entries of one event are not copied when another leaves memory.
-// A StateView shares its slices, so only append to them or replace them.
+// A ballot is a lottery for the seats of one or more dates, with its entries, its draw and its offers. It has all its
+// records in itself, so that the million entries of one event are not copied when another leaves memory.
+//
+// Its public record never changes after the seal, and awards no seat twice. A StateView shares its slices, so only
+// append to them or replace them.
 type ballot struct {
-	host     holdfast.EventID // the event that stores it; derived
 	key      eventspec.BallotKey
 	state    holdfast.BallotState // never BallotUpcoming
 	ended    bool                 // no entry can get seats any more
@@ -63,9 +65,12 @@ type ballot struct {
 	next      ballotCursors
 	steppedAt holdfast.Clock // when it had its latest step
 
-	// These are derived. A StateView must not use them.
-	sectionByName map[string]uint16
-	sectionsOf    map[holdfast.EventID]*sectionNumbers
+	ballotDerived
+	ballotScratch
+}
+
+type ballotScratch struct {
+	sectionsOf map[holdfast.EventID]*sectionNumbers // a cache; a StateView must not use it
 }
 
 // ballotCursors say where each pass through a ballot's entries goes on. They count from 0.
@@ -200,7 +205,10 @@ func (m *Machine) enterBallot(c *command.EnterBallot) holdfast.Outcome {
 }
 
 func newBallot(host holdfast.EventID, key eventspec.BallotKey, hashSeed uint64) *ballot {
-	return &ballot{host: host, key: key, state: holdfast.BallotOpen, entries: ballotEntries{hashSeed: hashSeed}}
+	b := &ballot{key: key, state: holdfast.BallotOpen}
+	b.host = host
+	b.entries.hashSeed = hashSeed
+	return b
 }
 
 // checkEntry returns OK if the buyer could hold such a wish in this phase, were the seats available. slot is their entry, or 0.

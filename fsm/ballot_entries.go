@@ -17,16 +17,17 @@ type ballotEntries struct {
 	container.Slab[ballotEntrySlot, ballotEntry]
 	chunks chunkTable
 
-	// These are derived. A StateView has only scratch, of its own.
-	hashSeed      uint64
-	byBuyer, byID container.Index[ballotEntrySlot]
-	byMailbox     container.Index[ballotEntrySlot] // without the entries whose mailbox is not known, or is erased
-	byNetwork     map[holdfast.Trait]uint32        // how many entries each has; only while the ballot is open
-	byCode        map[holdfast.AccessCode]uint32   // how many entries have each code; only while the ballot is open
-	scratch       entryData
+	entriesDerived
+	entriesScratch `compare:"-"`
 }
 
-// ballotEntry is one person's entry.
+type entriesScratch struct {
+	hashSeed uint64
+	scratch  entryData // a StateView has its own
+}
+
+// ballotEntry is one person's entry. No other entry of the ballot has its buyer, its id or its mailbox. After the close
+// it is never deleted: only its personal data is erased.
 type ballotEntry struct {
 	Buyer     holdfast.BuyerID
 	ID        holdfast.HoldID
@@ -160,7 +161,9 @@ func (b *ballot) publicWish(stored *entryWish) holdfast.BallotWish {
 }
 
 func (t *ballotEntries) freeze(pin *container.Pin) ballotEntries {
-	return ballotEntries{Slab: t.Freeze(pin), chunks: t.chunks.Freeze(pin)}
+	view := ballotEntries{Slab: t.Freeze(pin), chunks: t.chunks.Freeze(pin)}
+	view.hashSeed = t.hashSeed
+	return view
 }
 
 // findBuyer returns the slot of a buyer's entry, or 0.

@@ -76,7 +76,8 @@ var noTraits holdfast.Traits
 
 // ordersWithTrait yields the slots of the orders, on all dates of the event's show, whose purchase has a trait of
 // personalKinds. The orders of a purchase differ in their cards if another one has paid for an exchange. own is an order
-// whose linked orders are yielded in any case, or 0.
+// whose linked orders are yielded in any case, or 0. The sequence differs between replicas, so no result may depend
+// on it.
 func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own orderSlot) iter.Seq[orderSlot] {
 	hasTrait := func(order orderSlot) bool { return m.state.traitsOf(m.state.orders.At(order)).IsIn(g) }
 	return func(yield func(orderSlot) bool) {

@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Check verifies the machine's invariants: it recomputes counters and indexes from the records, and returns every
-// violation. It takes about 0.1 s for a million seats.
+// Check verifies the invariants of the stored state, compares the derived state with a rebuild, and returns the
+// violations. It changes nothing. It needs the time and the memory to build all indexes once more.
 func (m *Machine) Check() []Violation {
 	c := &checker{Machine: m}
 	c.checkHolds()
@@ -17,21 +17,19 @@ func (m *Machine) Check() []Violation {
 	c.checkPayments()
 	c.checkTickets()
 	c.checkScans()
-	c.checkTransfers()
 	c.checkEvents()
 	c.checkImages()
-	c.checkByEvent()
 	c.checkEntitlements()
+	c.checkQueues()
+	c.checkDerived()
+	c.checkTransfers()
 	c.checkShows()
 	c.checkBalances()
 	c.checkDedupTable()
-	c.checkQueues()
+	c.require(c.state.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")
 	c.checkBallots()
 	c.checkAcrossEvents()
-	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool {
-		slot := c.findHold(id)
-		return slot != 0 && c.state.holds.At(slot).UsesCode
-	}) {
+	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool { return c.findHold(id) != 0 }) {
 		c.require(false, RuleCodes, "%s", wrong)
 	}
 	return c.found
@@ -40,8 +38,8 @@ func (m *Machine) Check() []Violation {
 // The invariants of the waiting room that Check verifies.
 const (
 	RuleQueue    = "I9 fair queue"               // the draw can be recomputed, and the entry counters are correct
-	RuleSession  = "sessions equal records"      // exactly the sessions without a hold have an expiry timer
-	RuleWaitlist = "waiting list equals records" // each waitlist entry is in the list once, in the order of the queue
+	RuleSession  = "sessions equal records"      // only admitted visitors have a session
+	RuleWaitlist = "waiting list equals records" // each waitlist entry has its own buyer and its own rank
 	RuleBallot   = "I19 sealed ballot"           // the record never changes, and gives each seat once
 )
 
@@ -75,9 +73,8 @@ const (
 	RulePerson       = "known while needed"         // personal data is deleted with its hold
 	RuleHold         = "hold record"                // each hold agrees with its seats, its event and its order
 	RuleBuyer        = "buyer record"               // each buyer's ticket count and hold list match the hold records
-	RuleEvent        = "event record"               // each event's rules, prices and counters match its spec and holds
-	RuleIndex        = "index equals records"       // every record is found by its key; the indexes have nothing else
-	RuleWheel        = "wheel equals records"       // exactly the holds and orders with a deadline have a timer
+	RuleEvent        = "event record"               // each event's units and state match its spec and holds
+	RuleIndex        = "index equals records"       // keys are unique, and all derived state equals a rebuild
 	RuleInventory    = "inventory equals its units" // the index of available seats matches the seats' states
 )
 
@@ -89,7 +86,7 @@ type checker struct {
 	found []Violation
 }
 
-// require reports a violation unless ok.
+// require reports a violation unless ok. Its arguments are allocated even if ok, so the hottest checks test first.
 func (c *checker) require(ok bool, rule, format string, args ...any) {
 	if !ok && len(c.found) < violationsMax {
 		c.found = append(c.found, Violation{rule, fmt.Sprintf(format, args...)})

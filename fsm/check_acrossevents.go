@@ -3,7 +3,6 @@ package fsm
 import (
 	"maps"
 	"math"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
@@ -21,8 +20,6 @@ func (c *checker) checkAcrossEvents() {
 		x := s.indexOf(e, false)
 		c.require(digests[e.id] == x.Digests()[e.id], RuleIndex, "the index across events is wrong for %s", e.id)
 		c.require(x.LastChange <= s.orderIndex.LastChange, RuleIndex, "%s has a change number from the future", e.id)
-		c.require(slices.Equal(slices.Collect(s.changesAfter(e, 0)), s.sortedChanges(e)), RuleIndex,
-			"%s has a wrong list of changes", e.id)
 		c.checkSums(e, x)
 		delete(digests, e.id)
 	}

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -15,7 +14,7 @@ func (c *checker) checkBalances() {
 		return
 	}
 	s := &c.state
-	var refunds, payments, links, pending int
+	var refunds, payments, links int
 	for slot, o := range s.orders.All() {
 		details := s.detailsOf(o)
 		refunds += len(s.refunds.Values(details.Refunds))
@@ -23,7 +22,6 @@ func (c *checker) checkBalances() {
 		for link := range s.links.Backward(details.Links) {
 			links++
 			if link.Relation == holdfast.PendingChange {
-				pending++
 				hold := c.findHold(link.Order.Hold())
 				c.require(hold != 0 && s.holds.At(hold).Order == 0 && c.pendingChanges[link.Order.Hold()] == slot, RuleLinks,
 					"the pending change of %s has no hold", s.idOf(o))
@@ -34,16 +32,8 @@ func (c *checker) checkBalances() {
 	for _, p := range s.payments.All() {
 		refunds += len(s.refunds.Values(p.Refunds))
 	}
-	c.require(refunds == s.refunds.Len() && payments == s.manualPayments.Len() && links == s.links.Len() &&
-		pending == len(c.pendingChanges), RuleIndex, "some refunds, manual payments or links belong to nothing")
-	for _, e := range s.events {
-		want := s.problemsOf(e)
-		has := &e.problems
-		c.require(maps.Equal(has.stuckRefunds, want.stuckRefunds) && maps.Equal(has.stuckEmails, want.stuckEmails) &&
-			maps.Equal(has.disputes, want.disputes) && maps.Equal(has.refundsDue, want.refundsDue) &&
-			maps.Equal(has.failedAddresses, want.failedAddresses) &&
-			maps.Equal(has.invoices, want.invoices), RuleIndex, "%s lists the problems %+v, but has %+v", e.id, *has, want)
-	}
+	c.require(refunds == s.refunds.Len() && payments == s.manualPayments.Len() && links == s.links.Len(),
+		RuleIndex, "some refunds, manual payments or links belong to nothing")
 }
 
 // checkBalanceOf checks that an order's balance has no negative part, and that its purchase has lost no money.

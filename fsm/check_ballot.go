@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"crypto/sha256"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -13,16 +12,7 @@ import (
 
 func (c *checker) checkBallots() {
 	for _, e := range c.state.events {
-		lostEmails := 0
-		for _, x := range c.state.effectsOf(e) {
-			if x.Reason == holdfast.NotificationBallotLost && x.State == holdfast.EffectPending {
-				lostEmails++
-			}
-		}
-		c.require(lostEmails == e.lostEmailCount, RuleBallot, "%s counts %d emails to losers, and has %d", e.id, e.lostEmailCount, lostEmails)
 		for _, b := range e.ballots {
-			c.require(b.host == e.id && slices.Contains(c.ballots, b) != b.isFinished(), RuleIndex,
-				"a ballot of %s is not listed as it should be", e.id)
 			own := *b // Check may run beside reads
 			own.entries.scratch = entryData{}
 			c.checkBallotEntries(&own)
@@ -35,14 +25,9 @@ func (c *checker) checkBallotEntries(b *ballot) {
 	t := &b.entries
 	var offers, withdrawn uint32
 	chunks := 0
-	withCode := map[holdfast.AccessCode]uint32{}
 	for slot, entry := range t.All() {
 		data := t.data(slot)
 		chunks += chunksFor(int(entry.DataBytes))
-		if b.state == holdfast.BallotOpen && data.wish.code != (holdfast.AccessCode{}) {
-			withCode[data.wish.code]++
-			c.require(withCode[data.wish.code] <= t.byCode[data.wish.code], RuleBallot, "the code of %s is not counted", entry.ID)
-		}
 		switch entry.State {
 		case entryWon, entryOffered:
 			offers++
@@ -62,8 +47,7 @@ func (c *checker) checkBallotEntries(b *ballot) {
 	}
 	c.require(offers == b.offers && withdrawn == b.withdrawn, RuleBallot,
 		"a ballot of %s counts %d offers and %d withdrawals, recount %d and %d", b.host, b.offers, b.withdrawn, offers, withdrawn)
-	c.require(chunks == t.chunks.Len() && t.byBuyer.Len() == t.Len() && t.byID.Len() == t.Len() && len(t.byCode) == len(withCode),
-		RuleIndex, "the chunks or indexes of a ballot of %s do not match its entries", b.host)
+	c.require(chunks == t.chunks.Len(), RuleIndex, "the chunks of a ballot of %s do not match its entries", b.host)
 }
 
 // checkBallotRecord checks that the record is still the one that was sealed, and gives no seat twice.

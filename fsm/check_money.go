@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file has the invariants of payments, the outbox and promotion codes.
@@ -12,8 +11,6 @@ import (
 // checkPayments checks that each payment's amounts add up, and that the outbox has exactly the captures, voids and
 // refunds that the payments need.
 func (c *checker) checkPayments() {
-	unmatched := 0
-	refs := 0
 	for slot, p := range c.state.payments.All() {
 		if int(p.Event) >= len(c.state.events) || p.Order != 0 && !c.state.orders.Has(p.Order) ||
 			p.Effect != 0 && !c.state.effects.Has(p.Effect) {
@@ -21,29 +18,24 @@ func (c *checker) checkPayments() {
 				p.ref(), p.Event, p.Order, p.Effect)
 			continue
 		}
-		c.require(c.state.ledgerBalanced(slot, p), RuleMoney, "the ledger of payment %q of %s does not add up: %+v",
-			p.ref(), p.Hold, c.state.ledgerOf(p))
+		if !c.state.ledgerBalanced(slot, p) {
+			c.require(false, RuleMoney, "the ledger of payment %q of %s does not add up: %+v",
+				p.ref(), p.Hold, c.state.ledgerOf(p))
+		}
 		c.require(p.Order != 0 || p.State != holdfast.PaymentCapturing, RuleMoney,
 			"payment %q is capturing, but has no order", p.ref())
 		c.checkOutbox(p)
-		if p.Unmatched {
-			unmatched++
-		} else {
+		if !p.Unmatched {
 			found := c.findAttempt(p.Hold, p.Attempt)
 			c.require(found == slot, RuleIndex, "attempt %d of %s is in slot %d, but the index says %d",
 				p.Attempt, p.Hold, slot, found)
 		}
 		if p.RefBytes > 0 {
-			refs++
 			found := c.findPaymentByRef(p.ref())
 			c.require(found == slot, RulePayment, "payment %q is in slot %d, but the index says %d",
 				p.ref(), slot, found)
 		}
 	}
-	c.require(c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex,
-		"%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.paymentByAttempt.Len())
-	c.require(c.paymentByProviderPaymentID.Len() == refs, RuleIndex, "%d references, but %d in the index",
-		refs, c.paymentByProviderPaymentID.Len())
 	c.checkEffects()
 	c.checkOrderMoney()
 	c.checkPromos()
@@ -90,13 +82,14 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
 		ok = kind == 0 && p.EndedMs > 0 && p.Order == 0
 	}
-	c.require(ok, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s",
-		p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
+	if !ok {
+		c.require(false, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s",
+			p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
+	}
 }
 
-// checkEffects checks each effect in the outbox, and that the due effects are sorted correctly.
+// checkEffects checks each effect in the outbox.
 func (c *checker) checkEffects() {
-	deadLettered := 0
 	for slot, x := range c.state.effects.All() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
@@ -126,45 +119,7 @@ func (c *checker) checkEffects() {
 					"%s captures %d, but the order's total is %d", x.ID, x.Amount, p.Quote.TotalMinor)
 			}
 		}
-		if x.State == holdfast.EffectDeadLettered {
-			deadLettered++
-		}
-		c.require(
-			x.State == holdfast.EffectDeadLettered || x.NotBefore <= c.state.clock ||
-				c.delayedEffects.Has(slot) && c.delayedEffects.Deadline(slot) == x.NotBefore,
-			RuleOutbox,
-			"%s is delayed until %d, but the wheel has another time or none",
-			x.ID,
-			x.NotBefore,
-		)
 	}
-	ready := 0
-	last := container.Priority{}
-	c.dueEffects.All(func(slot effectSlot) bool {
-		if !c.state.effects.Has(slot) {
-			c.require(false, RuleOutbox, "slot %d is due, but has no effect", slot)
-			return false
-		}
-		x := c.state.effects.At(slot)
-		r := c.state.effectPriority(x)
-		c.require(x.State == holdfast.EffectPending && x.NotBefore <= c.state.clock, RuleOutbox,
-			"%s is due, but it is %s until %d", x.ID, x.State, x.NotBefore)
-		c.require(ready == 0 || last.Before(r), RuleOutbox, "%s is out of order among the due effects", x.ID)
-		last = r
-		ready++
-		return true
-	})
-	c.require(
-		deadLettered == c.deadLetterCount && ready == c.dueEffects.Len() &&
-			deadLettered+ready+c.delayedEffects.Len() == c.state.effects.Len(),
-		RuleOutbox,
-		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d",
-		c.state.effects.Len(),
-		ready,
-		c.delayedEffects.Len(),
-		deadLettered,
-		c.deadLetterCount,
-	)
 }
 
 // checkOrderMoney checks that the amounts and state of each order match its seats and its payment.
@@ -203,8 +158,10 @@ func (c *checker) checkOrderMoney() {
 		case holdfast.OrderCancelled:
 			ok = o.Payment == 0 && h.UnitCount == 0 && details.RemainingMinor == 0
 		}
-		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s",
-			h.ID.Order(), o.State, unrefunded, o.Kind, o.Payment, state)
+		if !ok {
+			c.require(false, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s",
+				h.ID.Order(), o.State, unrefunded, o.Kind, o.Payment, state)
+		}
 		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d",
 			h.ID.Order(), o.State, h.Deadline)
 	}
@@ -230,7 +187,7 @@ func (c *checker) checkPromos() {
 		c.require(p.Uses > 0 && uses[promoRecord{Code: p.Code, Event: p.Event}] == p.Uses, RulePromo,
 			"%s counts %d uses, but there are %d", p.Code, p.Uses, uses[promoRecord{Code: p.Code, Event: p.Event}])
 	}
-	c.require(len(uses) == c.state.promos.Len() && c.promoByCode.Len() == c.state.promos.Len(), RulePromo,
+	c.require(len(uses) == c.state.promos.Len(), RulePromo,
 		"%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
 	chunks := 0
 	waiting := c.state.transferIDs()
@@ -250,6 +207,6 @@ func (c *checker) checkPromos() {
 			chunks += chunksFor(4 * int(p.SeatCount))
 		}
 	}
-	c.require(chunks == c.state.chunks.Len() && c.personByHold.Len() == c.state.persons.Len(), RuleIndex,
+	c.require(chunks == c.state.chunks.Len(), RuleIndex,
 		"%d chunks, but %d are used", c.state.chunks.Len(), chunks)
 }

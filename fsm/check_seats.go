@@ -11,7 +11,6 @@ import (
 
 // checkHolds checks the id, seats and deadline of each hold and order.
 func (c *checker) checkHolds() {
-	withDeadline := 0
 	for slot, h := range c.state.holds.All() {
 		if int(h.Event) >= len(c.state.events) || !c.state.buyers.Has(h.Buyer) {
 			c.require(false, RuleHold, "%s has the invalid event %d or buyer %d", h.ID, h.Event, h.Buyer)
@@ -25,11 +24,8 @@ func (c *checker) checkHolds() {
 		c.require(buyer.Event == h.Event, RuleHold, "%s is of event %d, but its buyer of event %d",
 			h.ID, h.Event, buyer.Event)
 		if h.Deadline != 0 {
-			withDeadline++
 			c.require(h.Deadline > c.state.clock, RuleOverdue, "%s should have ended at %d, and the clock is at %d",
 				h.ID, h.Deadline, c.state.clock)
-			c.require(c.holdTimers.Has(slot) && c.holdTimers.Deadline(slot) == h.Deadline, RuleWheel,
-				"%s has the deadline %d, but the wheel has another or none", h.ID, h.Deadline)
 		}
 		if h.State == holdfast.HoldSold {
 			c.require(c.state.orders.Has(h.Order) && c.state.orders.At(h.Order).Hold == slot, RuleHold,
@@ -44,10 +40,6 @@ func (c *checker) checkHolds() {
 		c.require(h.State == holdfast.HoldHeld || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d",
 			h.ID, h.State, h.Attempt)
 	}
-	c.require(c.holdByID.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index",
-		c.state.holds.Len(), c.holdByID.Len())
-	c.require(c.holdTimers.Len() == withDeadline, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel",
-		withDeadline, c.holdTimers.Len())
 }
 
 // checkHoldUnits checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which
@@ -67,8 +59,10 @@ func (c *checker) checkHoldUnits(e *event, slot holdSlot, h *holdRecord) {
 		seen = append(seen, unit)
 		unitState := e.units.State(unit)
 		holder := e.units.Owner(unit)
-		c.require(unitState == state && holder == slot, RuleOwner,
-			"%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, unitState, holder)
+		if unitState != state || holder != slot {
+			c.require(false, RuleOwner,
+				"%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, unitState, holder)
+		}
 		amount += e.units.Price(unit)
 		unit = e.units.Next(unit)
 	}
@@ -90,8 +84,10 @@ func (c *checker) checkUnits() {
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			s := e.units.State(unit)
 			holder := e.units.Owner(unit)
-			c.require(s < holdfast.SeatStateCount && belongsToHold(s) == (holder != 0), RuleOwner,
-				"%s: unit %d is %s with owner %d", e.id, unit, s, holder)
+			if s >= holdfast.SeatStateCount || belongsToHold(s) != (holder != 0) {
+				c.require(false, RuleOwner,
+					"%s: unit %d is %s with owner %d", e.id, unit, s, holder)
+			}
 			if s < holdfast.SeatStateCount {
 				count.add(&e.units, unit, s)
 			}
@@ -149,15 +145,12 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 func (c *checker) checkBuyers() {
 	tickets := map[buyerSlot]uint32{}
 	unsold := map[buyerSlot]int{}
-	orders := map[buyerSlot]uint32{}
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(c.state.events) {
 			tickets[h.Buyer] += c.state.events[h.Event].ticketCount(h)
 		}
 		if h.State != holdfast.HoldSold {
 			unsold[h.Buyer]++
-		} else {
-			orders[h.Buyer]++
 		}
 	}
 	for slot, b := range c.state.buyers.All() {
@@ -169,8 +162,6 @@ func (c *checker) checkBuyers() {
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", b.ID, slot, found)
 		c.require(b.Tickets == tickets[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d",
 			b.ID, b.Tickets, tickets[slot])
-		c.require(c.orderCounts.get(slot) == orders[slot], RuleBuyer, "%s has %d orders, but the counter says %d",
-			b.ID, orders[slot], c.orderCounts.get(slot))
 		listed := 0
 		newer := holdSlot(0)
 		for at := b.NewestHold; at != 0 && listed <= unsold[slot]; listed++ {
@@ -182,14 +173,11 @@ func (c *checker) checkBuyers() {
 		}
 		c.require(listed == unsold[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, unsold[slot], listed)
 	}
-	c.require(c.buyerByID.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index",
-		c.state.buyers.Len(), c.buyerByID.Len())
 }
 
 // checkOrders checks that each order and its hold refer to each other, and that no payment belongs to more than one
 // order.
 func (c *checker) checkOrders() {
-	paid := 0
 	detailsInUse := map[detailsSlot]bool{}
 	for slot, o := range c.state.orders.All() {
 		if o.Details != 0 {
@@ -201,7 +189,6 @@ func (c *checker) checkOrders() {
 			"order %d has the hold in slot %d, which has another order", slot, o.Hold)
 		c.require(o.Kind.Valid(), RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
 		if o.Kind == holdfast.SoldByPayment {
-			paid++
 			found := c.findOrderByPayment(o.ref())
 			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d",
 				o.ref(), slot, found)
@@ -209,8 +196,6 @@ func (c *checker) checkOrders() {
 	}
 	c.require(len(detailsInUse) == c.state.orderDetails.Len(), RuleHold, "%d orders have totals, but there are %d",
 		len(detailsInUse), c.state.orderDetails.Len())
-	c.require(c.orderByProviderPaymentID.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index",
-		paid, c.orderByProviderPaymentID.Len())
 }
 
 // checkImages checks that an event of its organization names each stored image.
@@ -222,40 +207,19 @@ func (c *checker) checkImages() {
 	c.require(unused.Len() == 0, RuleEvent, "%d images belong to no event of their organization", unused.Len())
 }
 
-// checkEvents checks that each event's rules and counters agree with its spec and its holds.
+// checkEvents checks that each event's units and state agree with its spec and its holds.
 func (c *checker) checkEvents() {
-	holds := make([]uint32, len(c.state.events))
-	orders := make([]uint32, len(c.state.events))
-	for _, h := range c.state.holds.All() {
-		switch {
-		case int(h.Event) >= len(holds):
-		case h.State == holdfast.HoldSold:
-			orders[h.Event]++
-		default:
-			holds[h.Event]++
-		}
-	}
 	for i, e := range c.state.events {
-		index, ok := c.eventByID[e.id]
-		c.require(ok && int(index) == i && e.index == index, RuleIndex, "%s has the index %d, but the map says %d",
-			e.id, i, index)
+		c.require(c.event(e.id) == e && int(e.index) == i, RuleIndex, "%s exists twice, or has a wrong index", e.id)
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d",
 			e.id, e.units.Len(), e.spec.Units())
-		rules, _ := e.spec.RulesIn(e.phaseIndex)
-		c.require(e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode, RuleEvent,
-			"%s has the wrong rules %v", e.id, e.rules)
-		c.require(e.holdCount == holds[i] && len(e.orders) == int(orders[i]), RuleEvent,
-			"%s counts %d holds and %d orders, but there are %d and %d",
-			e.id, e.holdCount, len(e.orders), holds[i], orders[i])
 		c.require(e.Life.Over == isDue(e.endMs(), c.state.wallMs) && e.topicRecords.withinLimits(), RuleEvent,
 			"%s ends at %d, and is over: %t", e.id, e.endMs(), e.Life.Over)
-		c.require(!e.Life.Over || e.saleState == holdfast.SaleClosed && holds[i] == 0, RuleEvent,
-			"%s is over, but its sale is %s with %d holds", e.id, e.saleState, holds[i])
+		c.require(!e.Life.Over || e.saleState == holdfast.SaleClosed && e.holdCount == 0, RuleEvent,
+			"%s is over, but its sale is %s with %d holds", e.id, e.saleState, e.holdCount)
 		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d",
 			e.id, e.saleState, e.version)
 	}
-	c.require(len(c.eventByID) == len(c.state.events), RuleIndex, "%d events, but %d in the map",
-		len(c.state.events), len(c.eventByID))
 }
 
 // checkDedupTable checks the deduplication table.

@@ -105,12 +105,12 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a hold is missing from the index":                      {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { m.holdByID = container.Index[holdSlot]{} }},
 		"a buyer is missing from the index":                     {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { m.buyerByID = container.Index[buyerSlot]{} }},
 		"an event is missing from the index":                    {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { delete(m.eventByID, theEvent) }},
-		"a hold has no timer":                                   {RuleWheel, func(m *Machine, e *event, slots []holdSlot) { m.holdTimers.Remove(slots[open]) }},
-		"a hold's timer has another deadline":                   {RuleWheel, func(m *Machine, e *event, slots []holdSlot) { m.state.holds.Edit(slots[open]).Deadline++ }},
-		"an order has a timer":                                  {RuleWheel, func(m *Machine, e *event, slots []holdSlot) { m.holdTimers.Add(slots[sold], m.Clock()+1) }},
+		"a hold has no timer":                                   {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { m.holdTimers.Remove(slots[open]) }},
+		"a hold's timer has another deadline":                   {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { m.state.holds.Edit(slots[open]).Deadline++ }},
+		"an order has a timer":                                  {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { m.holdTimers.Add(slots[sold], m.Clock()+1) }},
 		"an order is missing from its event":                    {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { e.orders = nil }},
-		"an event counts too many holds":                        {RuleEvent, func(m *Machine, e *event, slots []holdSlot) { e.holdCount++ }},
-		"an event applies other rules than its description has": {RuleEvent, func(m *Machine, e *event, slots []holdSlot) { e.rules.SeatsPerHold++ }},
+		"an event counts too many holds":                        {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { e.holdCount++ }},
+		"an event applies other rules than its description has": {RuleIndex, func(m *Machine, e *event, slots []holdSlot) { e.rules.SeatsPerHold++ }},
 		"an event has no version":                               {RuleEvent, func(m *Machine, e *event, slots []holdSlot) { e.version = 0 }},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -35,43 +35,11 @@ func (c *checker) checkTickets() {
 	for i, e := range s.events {
 		c.checkSeries(e, receipts[i])
 	}
-	c.checkTraitIndex()
-	c.require(c.orderByCode.Len() == s.orders.Len(), RuleIndex, "%d orders, but %d codes in the index",
-		s.orders.Len(), c.orderByCode.Len())
 	c.require(tickets == s.tickets.Len() && entries == s.entries.Len(), RulePrice,
 		"the orders have %d tickets and %d ledger entries, but %d and %d are stored",
 		tickets, entries, s.tickets.Len(), s.entries.Len())
 	c.require(history == s.history.Len(), RuleIndex, "the orders have %d entries in their histories, but %d are stored",
 		history, s.history.Len())
-}
-
-// checkTraitIndex checks that each order is listed exactly once under its mailbox and under its card.
-func (c *checker) checkTraitIndex() {
-	s := &c.state
-	type list struct {
-		event eventIndex
-		group holdfast.Group
-	}
-	listings := map[list]map[orderSlot]int{} // how often a list has each order
-	for slot, o := range s.orders.All() {
-		h := s.holds.At(o.Hold)
-		x := &s.events[h.Event].ordersByTrait
-		for _, kind := range personalKinds {
-			l := list{h.Event, holdfast.Group{Kind: kind, Trait: s.traitsOf(o)[kind]}}
-			if l.group.Trait.IsZero() {
-				continue
-			}
-			if listings[l] == nil {
-				listings[l] = map[orderSlot]int{}
-				for at := x.newest[l.group]; at != 0; at = x.links[at-1].older {
-					listings[l][x.links[at-1].order]++
-				}
-			}
-			if times := listings[l][slot]; times != 1 {
-				c.require(false, RuleIndex, "%s is listed %d times under its %s", h.ID.Order(), times, kind)
-			}
-		}
-	}
 }
 
 // checkTicketsOf checks that an order's tickets add up to the order, and have the seats that it owns. It returns their

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file checks tickets that were transferred or returned for resale.
@@ -13,7 +12,6 @@ func (c *checker) checkTransfers() {
 		return
 	}
 	transfers := 0
-	resales := 0
 	for slot, o := range c.state.orders.All() {
 		if o.Details == 0 {
 			continue
@@ -21,10 +19,6 @@ func (c *checker) checkTransfers() {
 		details := c.state.orderDetails.At(o.Details)
 		all := c.state.transfersOf(details)
 		transfers += len(all)
-		for _, x := range all {
-			found := c.orderByTransfer.Find(container.HashID(c.hashSeed, x.ID), func(order orderSlot) bool { return order == slot })
-			c.require(found != 0, RuleIndex, "the index lacks the order of %s", x.ID)
-		}
 		if len(all) == 0 && details.ForResale == 0 {
 			continue
 		}
@@ -32,15 +26,12 @@ func (c *checker) checkTransfers() {
 			c.checkTransfersOf(o, details, index, t, all)
 			if details.ForResale.has(index) {
 				c.checkResale(slot, details, index, t)
-				resales++
 			}
 		}
 	}
-	c.require(transfers == c.state.transfers.Len() && resales == len(c.resales) && len(c.resalesDue) == 0, RuleIndex,
-		"the orders have %d transfers and %d returned tickets, but %d are stored, %d indexed and %d due",
-		transfers, resales, c.state.transfers.Len(), len(c.resales), len(c.resalesDue))
-	c.require(c.orderByTransfer.Len() == transfers, RuleIndex, "the orders have %d transfers, but %d are indexed",
-		transfers, c.orderByTransfer.Len())
+	c.require(transfers == c.state.transfers.Len() && len(c.resalesDue) == 0, RuleIndex,
+		"the orders have %d transfers, but %d are stored, or %d resales are due",
+		transfers, c.state.transfers.Len(), len(c.resalesDue))
 }
 
 // checkTransfersOf checks that a ticket has one holder, and that each holder got a version that none before had.

@@ -24,6 +24,12 @@
 // The state machine cannot call the payment provider or send an email. Instead it stores a task, called an effect, in a
 // table called the outbox. A worker in a frontend executes the effect, and reports the result with another command.
 //
+// # State
+//
+// Records are in tables, and refer to each other by slot. Each table has its own type of slot. Every field is stored in
+// snapshots, derived from what is stored, or scratch. One function rebuilds all that is derived, and Machine.Check
+// compares its result with what the commands have kept up to date: see machine_derived.go.
+//
 // # Errors
 //
 // If a command cannot be executed, it changes nothing, and its holdfast.Outcome says why. An inconsistent state means a
@@ -33,7 +39,7 @@
 //
 // The first word of a file's name is its topic. In the order of a sale:
 //
-//	machine    the stored state, Apply and its table of commands, idempotency, scheduled changes, the audit log
+//	machine    stored and derived state, Apply and its table of commands, idempotency, schedules, the audit log
 //	event      creating, updating, postponing and cancelling; sale phases, blocked seats; offloading, migration
 //	show       what the dates of a show share, and what each overrides
 //	queue      the waiting room: joining, the draw, admission, sessions

@@ -59,9 +59,8 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 
 // addEvent adds an event that has no records yet, and is no date of a show yet.
 func (m *Machine) addEvent(id holdfast.EventID, spec *eventspec.Spec) *event {
-	e := &event{
-		id: id, index: eventIndex(len(m.state.events)), version: 1, spec: spec, termsVersion: 1,
-	}
+	e := &event{id: id, version: 1, spec: spec, termsVersion: 1}
+	e.index = eventIndex(len(m.state.events))
 	e.phaseIndex = spec.PhaseAt(m.state.wallMs)
 	e.setRules()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))

@@ -100,10 +100,7 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transfe
 // emailMessage adds the event's latest message to the outbox, for those holders of an order who have not got it yet.
 func (m *Machine) emailMessage(e *event, order orderSlot) {
 	if e.emailed == nil {
-		e.emailed = map[holdfast.EmailHash]bool{}
-		for address := range slices.Chunk(e.Notices.Emailed, emailHashBytes) {
-			e.emailed[holdfast.EmailHash(address)] = true
-		}
+		e.indexEmailed()
 	}
 	for address, friend := range m.state.holdersOf(m.state.orders.At(order)) {
 		if e.emailed[address] || len(e.Notices.Emailed) >= m.state.limits.EmailedBytesMax {
@@ -118,6 +115,13 @@ func (m *Machine) emailMessage(e *event, order orderSlot) {
 			mail.Subject = aboutTransfer(friend)
 		}
 		m.addEffect(mail)
+	}
+}
+
+func (e *event) indexEmailed() {
+	e.emailed = map[holdfast.EmailHash]bool{}
+	for address := range slices.Chunk(e.Notices.Emailed, emailHashBytes) {
+		e.emailed[holdfast.EmailHash(address)] = true
 	}
 }
 

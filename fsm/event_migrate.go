@@ -132,9 +132,8 @@ func (m *Machine) dropEvents(dropped ...*event) {
 	others := slices.DeleteFunc(slices.Clone(old.events), func(e *event) bool { return slices.Contains(dropped, e) })
 	m.state.eventRecords = newEventRecords()
 	m.state.requestOutcomes.SetSeed(m.hashSeed)
-	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
-	m.rebuildIndexes(m.hashSeed)
+	m.rebuildDerived(afterRenumbering)
 }
 
 // hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot migrate to another
@@ -229,7 +228,7 @@ func (m *Machine) adoptEvents(from *Machine) {
 			from.state.effects.Edit(slot).ID = m.state.lastEffectID
 		}
 	}
-	from.rebuildIndexes(from.hashSeed)
+	from.rebuildDerived(afterRenumbering)
 	m.state.hasEmailWorker = m.state.hasEmailWorker || from.state.hasEmailWorker // workers serve all shards
 	// Set the wall clocks of both shards to the later of the two, so that the event neither returns to an earlier phase
 	// nor misses a change that became due during the migration.
@@ -261,7 +260,7 @@ func (m *Machine) adoptEvents(from *Machine) {
 	for _, r := range from.state.audit.Records() {
 		m.state.audit.Add(r)
 	}
-	m.rebuildIndexes(m.hashSeed)
+	m.rebuildDerived(afterRenumbering)
 	for _, e := range events {
 		m.addDate(e)
 	}
@@ -380,7 +379,7 @@ type eventCopy struct {
 }
 
 // takeEvents copies the given events, with all their records, from another state into s. It modifies the event structs,
-// so the other state must not use them afterwards. The caller must then call Machine.rebuildIndexes.
+// so the other state must not use them afterwards. The caller must then call Machine.rebuildDerived.
 func (s *state) takeEvents(from *state, events ...*event) {
 	c := eventCopy{from: from, to: s, events: map[eventIndex]eventIndex{}}
 	ids := map[holdfast.EventID]bool{}

@@ -213,7 +213,7 @@ func TestMigrationRefusesDamagedData(t *testing.T) {
 func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		events images holds orders orderDetails tickets entries transfers history refunds manualPayments links
-		buyers waitlist payments effects promos accessCodes persons chunks requestOutcomes paymentLists effectLists
+		buyers waitlist payments effects promos accessCodes persons chunks requestOutcomes recordsDerived
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)
 	for field := range reflect.TypeFor[eventRecords]().Fields() {
 		if !slices.Contains(known, field.Name) {

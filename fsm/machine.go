@@ -21,52 +21,23 @@ type Config struct {
 // shard refuses new commands.
 const OutcomesMaxDefault = 8_000_000
 
-// Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
-// another goroutine.
+// Machine is the state machine of one shard: it applies log entries, and answers reads. It is not safe for concurrent
+// use; a StateView of it can be read by another goroutine.
+//
+// Between two entries, Check finds no violation, and a machine restored from its snapshot decides every later entry as
+// it does. For that, each of its fields is stored, derived or scratch: see machine_derived.go.
 type Machine struct {
-	shard     holdfast.ShardID
-	offloaded bool // the machine has only an offloaded event: see ColdEvent.Open
+	shard holdfast.ShardID
 
-	state state // everything that a snapshot stores
+	state state
+	machineDerived
+	machineScratch
+}
 
-	// Lookup tables, derived from the state. A container.Index maps a key to a slot: the row number of a record.
-	eventByID                  map[holdfast.EventID]eventIndex
-	datesByShow                map[eventspec.ShowKey][]holdfast.EventID // as state.shows, but with the shows of one date too
-	holdByID                   container.Index[holdSlot]
-	buyerByID                  container.Index[buyerSlot] // by event and buyer ID
-	orderByCode                container.Index[orderSlot] // by event and order code
-	orderByProviderPaymentID   container.Index[orderSlot]
-	paymentByProviderPaymentID container.Index[paymentSlot]
-	paymentByAttempt           container.Index[paymentSlot] // by hold and attempt number
-	emailsByOffer              container.Index[effectSlot]  // the effects that are emails about a hold, by hashOffer
-	effectByID                 container.Index[effectSlot]
-	promoByCode                container.Index[promoSlot]    // by event and promotion code
-	orderByTransfer            container.Index[orderSlot]    // by the id of a transfer
-	personByHold               container.Index[personSlot]   // the personal data of a hold or order
-	personByOfferedTo          container.Index[personSlot]   // the personal data of a waitlist's offer, by its mailbox
-	pendingChanges             map[holdfast.HoldID]orderSlot // the order that a hold changes
-	resales                    map[resaleSeat]orderSlot      // the order that has returned a seat, and waits for its refund
-
-	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
-	holdTimers      container.Wheel[holdSlot]           // the deadlines of holds
-	sessionTimers   container.Wheel[buyerSlot]          // expiry timers of shopping sessions: see queue_session.go
-	nextScheduledMs int64                               // next scheduled change on the wall clock; 0: none
-	dueEffects      container.PriorityQueue[effectSlot] // the effects that are due, the most urgent first
-	delayedEffects  container.Wheel[effectSlot]         // the effects that are due later
-	deadLetterCount int                                 // number of effects that have failed permanently
-	orderCounts     orderCounts                         // number of orders of each buyer
-
-	// A buyer who lets a hold expire must wait for a cool-down before holding seats again. coolDownsEndAt is when the
-	// last of these waits ends.
-	coolDownsEndAt holdfast.Clock
-	// orderSweepRunning is true while the shard goes through the orders of a cancelled or postponed event, to refund or
-	// inform their buyers.
-	orderSweepRunning bool
-	// ballots lists those that are not finished, in the order of their events.
-	ballots []*ballot
-
-	// The remaining fields can differ between replicas, or matter only while an entry is applied.
-
+// machineScratch has what can differ between replicas, or matters only while one log entry is applied. No result of a
+// later entry depends on it.
+type machineScratch struct {
+	offloaded        bool   // the machine has only an offloaded event: see ColdEvent.Open
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
 	listingChanges  *changelog.Log                      // see read_listing.go
@@ -145,6 +116,19 @@ func (c *orderCounts) increment(buyer buyerSlot) {
 		*c = append(*c, make(orderCounts, n)...)
 	}
 	(*c)[buyer]++
+}
+
+func (c orderCounts) decrement(buyer buyerSlot) { c[buyer]-- }
+
+// Matches ignores zeros at the end, which decrement can leave.
+func (c *orderCounts) Matches(rebuilt any) bool {
+	other := *rebuilt.(*orderCounts)
+	for buyer := range buyerSlot(max(len(*c), len(other))) {
+		if c.get(buyer) != other.get(buyer) {
+			return false
+		}
+	}
+	return true
 }
 
 // unmetSelection is a waitlist request that the available units could not satisfy. Requests for as many or more seats in the

@@ -24,8 +24,9 @@ import (
 // Amounts of money are in the minor unit of the event's currency, such as cents.
 
 // state is a shard's replicated data: everything that a snapshot stores and a StateView can read.
-// Its tables are copy-on-write, so snapshots and long reads do not block Apply. Machine's indexes and timers are
-// derived from it.
+//
+// Its index and its clocks never go back. An event is in memory or offloaded, never both. A change never reaches an
+// earlier view: tables are copy-on-write, and the slices and maps that a view reads are replaced or appended to.
 type state struct {
 	limits *holdfast.ShardLimits // from Config, not from the snapshot
 
@@ -40,7 +41,6 @@ type state struct {
 	// eventRecords has all that leaves the shard's memory with an event. The other fields stay.
 	eventRecords
 
-	shows      showTable        // derived from events and cold
 	migrations migrations.Table // events that have migrated to or from this shard
 	cold       coldEvents       // finished events that have left memory
 
@@ -58,11 +58,15 @@ type state struct {
 	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
 	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
 	audit           auditlog.Log     // what organizers and operators changed
+
+	showsDerived
 }
 
 // eventRecords has the events that are in memory, and their records. takeEvents must copy each of its tables.
+//
+// A record refers by slot only to records of its own event, so an event can leave with all of them.
 type eventRecords struct {
-	events         []*event // in order of creation; each record's Event field is an index into this slice
+	events         []*event // in order of creation or arrival
 	images         images.Store
 	holds          container.Slab[holdSlot, holdRecord]
 	orders         container.Slab[orderSlot, orderRecord]
@@ -86,14 +90,13 @@ type eventRecords struct {
 
 	requestOutcomes dedup.Requests // outcomes by idempotency key, for 24 hours
 
-	paymentLists container.Lists[paymentSlot]
-	effectLists  container.Lists[effectSlot] // one list for each event; derived, see read_byevent.go
-
 	// Garbage collection is incremental: applying a log entry checks only a few records of each table. These cursors
 	// hold the slot that was checked last.
 	buyerSweepCursor   buyerSlot
 	paymentSweepCursor paymentSlot
 	effectSweepCursor  effectSlot
+
+	recordsDerived
 }
 
 func newEventRecords() eventRecords { return eventRecords{requestOutcomes: dedup.NewRequests()} }
@@ -109,6 +112,16 @@ const (
 // records, and one struct for each of the given events. The view has nil in place of the others. Until the reader
 // releases pin, the machine copies each shared page before it writes to it.
 func (s *state) freeze(pin *container.Pin, events []*event) state {
+	view := *s
+	view.eventRecords = s.freezeRecords(pin, events)
+	view.orderIndex = s.orderIndex.Freeze(pin)
+	view.audit = s.audit.Freeze()
+	view.commandOutcomes = s.commandOutcomes.Freeze(pin)
+	view.endedHolds = s.endedHolds.Freeze(pin)
+	return view
+}
+
+func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventRecords {
 	view := *s
 	view.events = make([]*event, len(s.events))
 	for _, e := range events {
@@ -135,23 +148,22 @@ func (s *state) freeze(pin *container.Pin, events []*event) state {
 	view.chunks = s.chunks.Freeze(pin)
 	view.paymentLists = s.paymentLists.Freeze(pin)
 	view.effectLists = s.effectLists.Freeze(pin)
-	view.orderIndex = s.orderIndex.Freeze(pin)
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.refunds = s.refunds.Freeze(pin)
 	view.manualPayments = s.manualPayments.Freeze(pin)
 	view.links = s.links.Freeze(pin)
-	view.audit = s.audit.Freeze()
-	view.commandOutcomes = s.commandOutcomes.Freeze(pin)
 	view.requestOutcomes = s.requestOutcomes.Freeze(pin)
-	view.endedHolds = s.endedHolds.Freeze(pin)
 	return view
 }
 
 // Records that are stored in a container.Slab have a fixed size and no pointers, so that Go's garbage collector need
 // not scan them. Fields named _ are padding.
 
-// holdRecord stores a hold until its seats are available again. If the hold is sold, the record stays as part of the order.
-// Its size is 64 bytes, which is one cache line.
+// holdRecord stores a hold until its seats are available again. If the hold is sold, the record stays as part of the
+// order. Its size is 64 bytes, which is one cache line.
+//
+// It owns exactly the units in its list, and Amount is the sum of their prices. A sold hold has an order, and any other
+// is in its buyer's list. Its deadline is 0 or in the future.
 type holdRecord struct {
 	ID holdfast.HoldID
 	// Deadline is when the hold's current state times out, or 0 if it never does. Its meaning depends on State:
@@ -180,9 +192,11 @@ type holdRecord struct {
 	UsesCode     bool // whether the hold uses an access code; derived from state.accessCodes
 }
 
-// orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 120 bytes, rarely used fields are in orderDetails. Orders are
-// stored in order of sale.
+// orderRecord has the fields of an order that are not in its holdRecord. Orders take most of the memory in a long sale,
+// so rarely used fields are in orderDetails, which keeps this record at 120 bytes.
+//
+// Orders are never deleted, and an event's orders have rising slots in the order of sale. An order and its hold refer
+// to each other. Its code is unique in its event, and its payment has bought no other order.
 type orderRecord struct {
 	SoldAtMs int64       // time of the sale, in Unix milliseconds
 	Change   uint64      // number of the latest change: see order_feed.go
@@ -205,7 +219,9 @@ type orderRecord struct {
 }
 
 // orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's email hash. An
-// order without any of them has no such record. These records are never deleted.
+// order without any of them has no such record.
+//
+// It belongs to exactly one order, and is never deleted. Quote is the sum of the order's tickets and its fee.
 type orderDetails struct {
 	Quote          eventspec.Quote // price breakdown at the time of the sale
 	RemainingMinor int64           // the total minus refunds and Kept; for an unpaid order, the amount to pay
@@ -245,8 +261,10 @@ type orderDetails struct {
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
 func (o *orderRecord) ref() []byte { return o.Ref[:o.RefBytes] }
 
-// buyerRecord stores the state of one buyer in one event. sweepBuyers deletes it once the buyer has no seats, holds,
-// orders or queue entry, and CoolDownUntil has passed. Its size is 64 bytes, which is one cache line.
+// buyerRecord stores the state of one buyer in one event. Its size is 64 bytes, which is one cache line.
+//
+// Tickets is the sum over the buyer's holds and orders, and only an admitted visitor has a session. The record exists
+// at least while the buyer has a hold, an order, a queue entry, a waitlist entry or a cool-down: see sweepBuyers.
 type buyerRecord struct {
 	ID            holdfast.BuyerID
 	CoolDownUntil holdfast.Clock // the buyer may not create a new hold before this time
@@ -266,80 +284,52 @@ type buyerRecord struct {
 	MissedTurns     uint8 // turns in which the visitor did not enter the shop: see requeuesNearFrontMax
 }
 
-// An event is a concert, match or similar, with its seats and its queue. Never modify spec in place;
-// assign a new value instead, because another goroutine may still be reading the old one through a StateView.
+// An event is a concert, match or similar, with its seats and its queue.
+//
+// It has one unit for each that spec describes. Once it is over, its sale is closed and it has no unsold holds. spec is
+// replaced and never modified, because a StateView may still be reading it.
 type event struct {
-	id             holdfast.EventID
-	index          eventIndex
-	saleState      holdfast.SaleState
-	version        uint32            // version of spec, starting at 1
-	revision       holdfast.Revision // counts the changes that watchers are told about
-	spec           *eventspec.Spec
-	rules          eventspec.HoldRules    // hold time and purchase limits of the current phase, with defaults
-	paymentRules   eventspec.PaymentRules // spec.PaymentRules, with defaults
-	priceTypeCount int                    // number of price types in spec, such as adult and child
-	phaseIndex     int                    // current or next phase in spec.Phases; len(spec.Phases) if none
-	queueSpec      eventspec.QueueRules   // the current phase's queue rules, without defaults: see queueRules
-	audience       eventspec.Audience     // who may buy in the current phase
-	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
-	queue          *queueRecord           // nil until OpenQueue, and if it uses that of another date: see queue_room.go
-	dayEnds        holdfast.DayEnds       // spec.DayEnds()
+	id        holdfast.EventID
+	saleState holdfast.SaleState
+	version   uint32            // version of spec, starting at 1
+	revision  holdfast.Revision // counts the changes that watchers are told about
+	spec      *eventspec.Spec
+	queue     *queueRecord // nil until OpenQueue, and if it uses that of another date: see queue_room.go
 
 	// termsVersion starts at 1, and rises whenever what buyers may hold can have changed: with the spec, the phase, and
 	// the terms of an access code, on any date of its show. It stops at the largest uint16. For 0 see inPhaseAt.
 	termsVersion uint16
 
-	// otherDates has the indexes in state.events of the other dates of its show, and hasColdDates says whether further
-	// ones are offloaded. See linkDates.
-	otherDates   []eventIndex
-	hasColdDates bool
 	// show and overrides are what spec is derived from. Both are nil if the event was described by itself: see show_record.go.
 	show      *showRecord
 	overrides *dateRecord
 
 	units seating.Inventory // each unit's state and the hold that owns it
 
-	scans        container.Slab[scanSlot, scanRecord] // in the order of arrival
-	scanByID     container.Index[scanSlot]            // derived from scans; a StateView must not use it
-	unknownScans int                                  // scans of tickets that the event does not have; derived
+	scans container.Slab[scanSlot, scanRecord] // in the order of arrival
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
-	// The event's records, which are derived: see read_byevent.go. A StateView shares the slices, so only append to them.
-	orders   []orderSlot   // in the order of sale
-	changes  []orderChange // sorted by number: see order_feed.go
-	problems openProblems
-	payments container.List[paymentSlot]
-	effects  container.List[effectSlot]
-
-	ordersByTrait     traitIndex // a StateView must not use it
-	holdCount         uint32     // number of unsold holds; derived from the records
-	letterheadVersion uint32     // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
-	dueEffectCount    int        // number of the event's effects that are ready to run; derived from state.effects
-	dueEmailCount     int        // how many of those are emails
-
 	topicRecords
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
-	// emailed is derived from Notices.Emailed when a sweep needs it. A StateView must not use it.
-	emailed map[holdfast.EmailHash]bool
 
-	// waitlist lists this event's waitlist entries, as indexes into state.waitlist, in the order in which they get
-	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
-	waitlist  []waitlistSlot
-	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
-	// waitlistByMailbox has the slot of each entry with a mailbox. It is derived; a StateView must not use it.
-	waitlistByMailbox map[holdfast.Trait]waitlistSlot
+	ballots []*ballot // those that it stores, which other dates may share: see ballot.go
 
-	ballots        []*ballot // those that it stores, which other dates may share: see ballot.go
-	hasBallotPhase bool      // some phase of spec is a ballot
-	inBallotPhase  bool      // the current phase is
-	lostEmailCount int       // its pending emails to entrants without seats; derived from state.effects
-	// sealedAtMs is set only in a ballot's copy of the event. Its seats have the prices of that time.
-	sealedAtMs int64
+	eventDerived
+	eventScratch
+}
+
+// eventScratch is to an event what machineScratch is to the machine.
+type eventScratch struct {
+	offersDue         bool   // whether the event is listed in Machine.eventsWithOffersDue
+	letterheadVersion uint32 // the version of spec that nextReceipt has last seen; a cache
 }
 
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. The draw is the lottery that
 // orders the visitors who joined before a cut-off time.
+//
+// The batches give out each number below entryCount once. The secret never changes, and the participants of the draw
+// are fixed at the cut-off. No position is called before the draw, and calledUpTo never passes tail.
 type queueRecord struct {
 	state      holdfast.QueueState
 	pastCutOff bool // whether it is too late to take part in the draw
@@ -347,7 +337,6 @@ type queueRecord struct {
 	paused     bool
 
 	secret             holdfast.QueueSecret // random input to the draw; hidden from readers until the draw
-	commitment         draw.Hash            // hash of the secret; published first, so that the secret cannot be swapped
 	openedMs           int64                // wall clock of the OpenQueue command
 	cutOffMs           int64                // wall clock of the draw's cut-off; 0: not yet
 	drawnMs            int64                // wall clock of the draw; 0: not yet
@@ -356,9 +345,7 @@ type queueRecord struct {
 	weights            draw.Weights         // fixed at the cut-off
 	beacon             holdfast.BeaconRound // value from a public randomness service, mixed into the seed; zero if none
 	drawnWithoutBeacon bool                 // whether the draw stopped waiting for that value
-	seed               draw.Hash            // random seed of the queue's order; zero before the draw
 
-	entryCount  uint32                          // number of queue entries issued so far
 	batches     container.Array[draw.JoinBatch] // one for each JoinBatch command
 	listedJoins dedup.Joins                     // visitors whom a JoinBatch listed individually, to detect repeats
 	networks    networkTable
@@ -378,12 +365,11 @@ type queueRecord struct {
 	waitlistArrivals uint32 // number of waitlist entries so far; the next waitlistEntry.Arrival
 	purgedCount      uint32 // number of queue entries deleted after the sale closed
 
-	// The remaining fields are derived, and are not stored in snapshots.
-	entriesByState [holdfast.QueueEntryStateCount]uint32 // counts only entries that have a buyer record
-	idleSessions   uint32                                // number of sessions without a hold
-	deferredSize   uint32                                // weights.Deferred()
-	crowded        string                                // see holdfast.QueueSummary.Crowded
+	queueDerived
+	queueScratch
+}
 
+type queueScratch struct {
 	changed bool // whether watchers must be notified at the end of the log entry
 }
 
@@ -449,6 +435,8 @@ type calledGroup struct {
 type movingAverage uint32
 
 // waitlistEntry is a buyer's request for Count seats in a section and tier, should any become available.
+//
+// An entry and its buyer refer to each other. No two entries of an event have the same rank or the same mailbox.
 type waitlistEntry struct {
 	Buyer      buyerSlot
 	Position   holdfast.QueuePosition // the buyer's position in the queue, by which the waitlist is sorted
@@ -477,9 +465,11 @@ func (t *entryTraits) all() *holdfast.Traits {
 	return &traits
 }
 
-// paymentRecord stores one payment attempt and its amounts. If the payment has an order, the record is kept forever.
-// Otherwise it is deleted retentionMs after the payment has ended. Money at the provider that matches no known attempt
-// also gets a record.
+// paymentRecord stores one payment attempt and its amounts. Money at the provider that matches no known attempt also
+// gets a record.
+//
+// Its amounts satisfy the equation on holdfast.Ledger, it has the effect that its state needs, and no other payment has
+// its Ref. With an order, it is kept forever. Otherwise it is deleted retentionMs after the payment has ended.
 type paymentRecord struct {
 	Hold      holdfast.HoldID
 	Buyer     holdfast.BuyerID
@@ -528,6 +518,9 @@ type paymentRecord struct {
 
 // effectRecord is an effect: a task in the outbox, such as a capture, a refund or an email. It is deleted when the task
 // is done. Emails and webhooks that failed permanently are also deleted, after retentionMs.
+//
+// An effect about money has a payment. An email or a webhook has none, but an order, a subject or both. What decides
+// when it runs changes only between unscheduleEffect and scheduleEffect.
 type effectRecord struct {
 	ID        holdfast.EffectID
 	NotBefore holdfast.Clock // earliest time of the next try

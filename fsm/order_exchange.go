@@ -640,7 +640,7 @@ func (m *Machine) giveOrderTo(e *event, slot holdSlot, buyer holdfast.BuyerID) {
 	}
 	h := m.state.holds.Edit(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= e.ticketCount(h)
-	m.orderCounts[h.Buyer]--
+	m.orderCounts.decrement(h.Buyer)
 	h.Buyer = slotOfBuyer
 	m.state.buyers.Edit(h.Buyer).Tickets += e.ticketCount(h)
 	m.orderCounts.increment(h.Buyer)

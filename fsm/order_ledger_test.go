@@ -563,7 +563,7 @@ func TestCheckFindsEveryInjectedPriceFault(t *testing.T) {
 		{"its payment has", func(m *Machine) { firstRefund(m, 1).AmountMinor++ }},
 		{"its payment has", func(m *Machine) { m.bookNote(1, holdfast.LedgerChargeback, 1) }},
 		{"does not lead to", func(m *Machine) { m.state.orders.Edit(1).Code++ }},
-		{"codes in the index", func(m *Machine) { m.orderByCode = container.Index[orderSlot]{} }},
+		{"does not lead to", func(m *Machine) { m.orderByCode = container.Index[orderSlot]{} }},
 	} {
 		s := newTaxedSale(t)
 		s.must(holdfast.OK, ofSeats(s.paidOrder("pi", 0, 10), 10))

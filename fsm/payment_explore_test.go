@@ -99,7 +99,7 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 					m.holdTimers.Remove(slot)
 				}
 			}
-		}}, "the wheel has"},
+		}}, "holdTimers has"},
 		{play{name: "a void pending attempt is sold", attempts: cards, voidedAttemptSells: true}, string(RuleOutbox)},
 		{play{name: "a worker captures before the Sell", attempts: card, capturesEarly: true}, "captured without a Sell"},
 		{play{name: "a refund is made twice", attempts: card, refund: true, refundsWithoutKey: true}, "was refunded"},

@@ -513,14 +513,14 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"an effect refers to another payment": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).Payment = at.begun
 		}},
-		"an effect is missing from the due queue": {RuleOutbox, func(m *Machine, at marks) { m.dueEffects = container.PriorityQueue[effectSlot]{} }},
-		"a dead-lettered effect is due": {RuleOutbox, func(m *Machine, at marks) {
+		"an effect is missing from the due queue": {RuleIndex, func(m *Machine, at marks) { m.dueEffects = container.PriorityQueue[effectSlot]{} }},
+		"a dead-lettered effect is due": {RuleIndex, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).State = holdfast.EffectDeadLettered
 		}},
-		"effects are due out of order": {RuleOutbox, func(m *Machine, at marks) {
+		"effects are due out of order": {RuleIndex, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).BlocksSeats = true
 		}},
-		"a due effect has a later start time": {RuleOutbox, func(m *Machine, at marks) {
+		"a due effect has a later start time": {RuleIndex, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).NotBefore = m.Clock() + 9
 		}},
 		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index[effectSlot]{} }},
@@ -533,7 +533,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"a promotion code is used but not counted":      {RulePromo, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).CountsPromo = false }},
 		"a chunk of personal data belongs to no person": {RuleIndex, func(m *Machine, at marks) { m.state.chunks.Add(chunkRecord{}) }},
 		"personal data without a hold":                  {RulePerson, func(m *Machine, at marks) { m.state.persons.Edit(1).Hold[0]++ }},
-		"an order's buyer can be deleted":               {RuleBuyer, func(m *Machine, at marks) { m.orderCounts[1]-- }},
+		"an order's buyer can be deleted":               {RuleIndex, func(m *Machine, at marks) { m.orderCounts[1]-- }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newCheckout(t, func(spec *eventspec.Spec) {

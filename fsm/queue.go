@@ -48,11 +48,11 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 
 	e.publish()
 	e.queue = &queueRecord{
-		secret:     c.Secret,
-		commitment: draw.Commitment(e.id, c.Secret),
-		openedMs:   m.state.wallMs,
-		batchChain: draw.EmptyChain(e.id),
-		admission:  newAdmissionState(m.state.clock),
+		secret:       c.Secret,
+		queueDerived: queueDerived{commitment: draw.Commitment(e.id, c.Secret)},
+		openedMs:     m.state.wallMs,
+		batchChain:   draw.EmptyChain(e.id),
+		admission:    newAdmissionState(m.state.clock),
 	}
 	for date := range m.state.datesIn(e) {
 		m.forgetFormerQueue(date)

@@ -20,7 +20,17 @@ type networkTable struct {
 	// latest has the latest entry, and the latest of another network than that one.
 	latest [2]networkEntry
 
-	indexOf map[holdfast.Trait]uint32 // derived; a StateView must not use it
+	networksDerived
+}
+
+// networksDerived is missing from a StateView.
+type networksDerived struct{ indexOf map[holdfast.Trait]uint32 }
+
+func (t *networkTable) rebuild() {
+	t.networksDerived = networksDerived{indexOf: make(map[holdfast.Trait]uint32, t.count())}
+	for index := range t.count() {
+		t.indexOf[t.records.At(index).ID] = index
+	}
 }
 
 type networkRecord struct {
@@ -180,5 +190,5 @@ func (q *queueRecord) readNetworks(f *frame.Reader) {
 		f.Fail("the weights of a queue: %v", err)
 		return
 	}
-	q.setWeights(w)
+	q.weights = w
 }

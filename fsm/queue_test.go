@@ -25,8 +25,8 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		plant func(m *Machine, l *queueRecord, slots []buyerSlot)
 	}{
 		"too many queue entries are counted":       {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.entryCount++ }},
-		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.entriesByState[holdfast.QueueEntryLeft]++ }},
-		"idle sessions are miscounted":             {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.idleSessions++ }},
+		"a state is miscounted":                    {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.entriesByState[holdfast.QueueEntryLeft]++ }},
+		"idle sessions are miscounted":             {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.idleSessions++ }},
 		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.purgedCount += 1000 }},
 		"a batch has another root":                 {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.batches.Edit(0).Root[3]++ }},
 		"a batch begins at another number":         {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.batches.Edit(1).Base++ }},
@@ -57,14 +57,14 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 			m.state.buyers.Edit(slots[2]).QueueEntryState = uint8(holdfast.QueueEntryOffered) + 1
 		}},
 		"a change was not reported": {RuleQueue, func(m *Machine, l *queueRecord, slots []buyerSlot) { l.changed = true }},
-		"a session has no timer":    {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.sessionTimers.Remove(slots[0]) }},
-		"a session's timer is late": {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.state.buyers.Edit(slots[0]).IdleEnds-- }},
+		"a session has no timer":    {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.sessionTimers.Remove(slots[0]) }},
+		"a session's timer is late": {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.state.buyers.Edit(slots[0]).IdleEnds-- }},
 		"a session is overdue": {RuleOverdue, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.state.buyers.Edit(slots[0]).IdleEnds = m.Clock()
 		}},
-		"a session with a hold has an idle timer": {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.sessionTimers.Add(slots[1], m.Clock()+1) }},
+		"a session with a hold has an idle timer": {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.sessionTimers.Add(slots[1], m.Clock()+1) }},
 		"a waiting visitor has a session":         {RuleSession, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.state.buyers.Edit(slots[2]).SessionEnds = 1 }},
-		"the waitlist is in the wrong order": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+		"the waitlist is in the wrong order": {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			list := m.event(theEvent).waitlist
 			list[0], list[1] = list[1], list[0]
 		}},
@@ -76,13 +76,13 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 				m.state.waitlist.Edit(slot).Arrival = 0
 			}
 		}},
-		"a visitor is missing from the waitlist": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+		"a visitor is missing from the waitlist": {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.event(theEvent).waitlist = m.event(theEvent).waitlist[:1]
 		}},
 		"two visitors share a waitlist record": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.state.buyers.Edit(slots[0]).WaitlistSlot = m.state.buyers.At(slots[2]).WaitlistSlot
 		}},
-		"holds need no session": {RuleEvent, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.event(theEvent).needsSession = false }},
+		"holds need no session": {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) { m.event(theEvent).needsSession = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			q, slots := randomQueue(t)

@@ -80,20 +80,6 @@ func (s *state) putOrderInto(p *openProblems, order orderSlot) {
 	}
 }
 
-// problemsOf computes event.problems from the records.
-func (s *state) problemsOf(e *event) (p openProblems) {
-	for _, order := range e.orders {
-		s.putOrderInto(&p, order)
-	}
-	for slot, payment := range s.paymentsOf(e) {
-		p.disputes.put(slot, payment.hasUndecidedDispute())
-	}
-	for slot, x := range s.effectsOf(e) {
-		p.putEffect(slot, x, x.isStuck())
-	}
-	return p
-}
-
 func (s *state) attentionOf(e *event, nowMs int64) view.Attention {
 	p := &e.problems
 	a := view.Attention{RefundsDue: len(p.refundsDue), Disputes: len(p.disputes), UndeliveredEmails: len(p.stuckEmails)}

@@ -9,7 +9,7 @@ import (
 
 // This file finds the records of one event without looking at those of the others, so that a read costs the same whatever
 // else the shard holds. These indexes are part of the state, so that a StateView can use them. Snapshots do not store them:
-// rebuildIndexes derives them, and checkByEvent verifies them.
+// see machine_derived.go.
 
 // ordersOf yields the orders of an event with their slots, in the order of sale.
 func (s *state) ordersOf(e *event) iter.Seq2[orderSlot, *orderRecord] {
@@ -66,15 +66,4 @@ func (s *state) holderOf(o *orderRecord, id holdfast.TransferID) []byte {
 		return nil
 	}
 	return s.personAt(s.transfers.At(slot).Person, id.Hold())
-}
-
-// linkPersons sets the field Person of all orders and transfers. Machine.personByHold must be complete.
-func (m *Machine) linkPersons() {
-	s := &m.state
-	for slot, o := range s.orders.All() {
-		s.orders.Edit(slot).Person = m.findPerson(s.holds.At(o.Hold).ID)
-	}
-	for slot, x := range s.transfers.All() {
-		s.transfers.Edit(slot).Person = m.findPerson(x.ID.Hold())
-	}
 }

@@ -34,7 +34,7 @@ type showTable map[eventspec.ShowKey][]holdfast.EventID
 // indexShows computes Machine.datesByShow and state.shows from the events. Call linkDates afterwards.
 func (m *Machine) indexShows() {
 	m.datesByShow = m.state.datesByShow()
-	m.state.shows = showTable{}
+	m.state.showsDerived = showsDerived{shows: showTable{}}
 	for key, dates := range m.datesByShow {
 		if len(dates) > 1 {
 			m.state.shows[key] = dates

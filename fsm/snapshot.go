@@ -130,7 +130,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	}
 	f := frame.NewReader(r, partName)
 	m := New(cfg)
-	seed := m.state.read(f, cfg.Shard)
+	m.hashSeed = m.state.read(f, cfg.Shard)
 	if err := f.Finish(); err != nil {
 		return nil, err
 	}
@@ -138,8 +138,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Err: err,
 			Message: "the snapshot is inconsistent: take another one, or the snapshot of another member"}
 	}
-	m.indexShows()
-	m.rebuildIndexes(seed)
+	m.rebuildDerived(everything)
 	return m, nil
 }
 
@@ -177,7 +176,6 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.commandOutcomes.SetSeed(seed)
 	s.requestOutcomes.SetSeed(seed)
 	s.endedHolds.SetSeed(seed)
-	s.accessCodes.SetSeed(seed)
 	if of := holdfast.ShardID(f.U32()); of != shard {
 		f.Fail("the snapshot is of shard %s, and not of %s", of, shard)
 	}
@@ -345,7 +343,7 @@ func (s *state) validDeadline(h *holdRecord) bool {
 // New returns an empty machine, which expects the first entry of the shard's log.
 func New(cfg Config) *Machine {
 	limits := cmp.Or(cfg.Limits, DefaultLimits())
-	return &Machine{
+	m := &Machine{
 		shard: cfg.Shard,
 		state: state{
 			limits:          limits,
@@ -354,127 +352,9 @@ func New(cfg Config) *Machine {
 			endedHolds:      dedup.NewEndedHolds(),
 			orderIndex:      orderindex.New(),
 		},
-		eventByID:      map[holdfast.EventID]eventIndex{},
-		datesByShow:    map[eventspec.ShowKey][]holdfast.EventID{},
-		resales:        map[resaleSeat]orderSlot{},
-		pendingChanges: map[holdfast.HoldID]orderSlot{},
-
-		listingChanges:  &changelog.Log{},
-		listingVersions: map[holdfast.EventID]listingVersion{},
 	}
-}
-
-// rebuildIndexes recomputes all fields that snapshots do not store. It runs after a restore, and after an event has
-// migrated between shards.
-func (m *Machine) rebuildIndexes(seed uint64) {
-	m.hashSeed = seed
-	m.eventByID = make(map[holdfast.EventID]eventIndex, len(m.state.events))
-	for index, e := range m.state.events {
-		e.index = eventIndex(index)
-		e.holdCount = 0
-		e.problems = openProblems{}
-		e.orders = nil
-		e.ordersByTrait = traitIndex{}
-		e.payments = container.List[paymentSlot]{}
-		e.effects = container.List[effectSlot]{}
-		e.dueEffectCount = 0
-		e.dueEmailCount = 0
-		e.lostEmailCount = 0
-		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
-		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
-		e.setRules()
-		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
-			e.units.SetSpec(e.spec, soldAs)
-		} else {
-			e.units.Recompute()
-		}
-		m.eventByID[e.id] = e.index
-	}
-	for _, e := range m.state.events {
-		m.linkDates(e)
-	}
-	m.buyerByID = container.NewIndex[buyerSlot](m.state.buyers.Len(), nil)
-	for slot, b := range m.state.buyers.All() {
-		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
-		m.coolDownsEndAt = max(m.coolDownsEndAt, b.CoolDownUntil)
-	}
-	m.orderCounts = nil
-	m.rebuildQueueIndexes()
-	m.listBallots()
-	m.orderByProviderPaymentID = container.NewIndex[orderSlot](m.state.orders.Len(), nil)
-	m.orderByCode = container.NewIndex[orderSlot](m.state.orders.Len(), nil)
-	for slot, o := range m.state.orders.All() {
-		e := m.state.events[m.state.holds.At(o.Hold).Event]
-		e.orders = append(e.orders, slot)
-		e.ordersByTrait.add(slot, m.state.traitsOf(o))
-		m.indexOrderCode(slot)
-		if o.Kind == holdfast.SoldByPayment {
-			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
-		}
-	}
-	m.holdByID = container.NewIndex[holdSlot](m.state.holds.Len(), nil)
-	m.holdTimers = container.NewWheel[holdSlot](m.state.clock)
-	for slot, h := range m.state.holds.All() {
-		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
-		if h.State == holdfast.HoldSold {
-			m.orderCounts.increment(h.Buyer)
-		} else {
-			m.state.events[h.Event].holdCount++
-		}
-		if h.Deadline != 0 {
-			m.holdTimers.Add(slot, h.Deadline)
-		}
-	}
-	for _, e := range m.state.events {
-		m.rebuildScanIndexes(e)
-		if e.changes == nil { // they name no slots, so they outlast a migration
-			e.changes = m.state.sortedChanges(e)
-		}
-	}
-	m.rebuildPaymentIndexes()
-	m.linkPersons()
-	m.indexTransfers()
-	m.indexResales()
-	m.indexPendingChanges()
-	for _, e := range m.state.events {
-		e.problems = m.state.problemsOf(e)
-	}
-	m.state.accessCodes.Rebuild()
-	for id := range m.state.accessCodes.Holds() {
-		if slot := m.findHold(id); slot != 0 {
-			m.state.holds.Edit(slot).UsesCode = true
-		}
-	}
-}
-
-// rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
-func (m *Machine) rebuildPaymentIndexes() {
-	m.state.paymentLists = container.Lists[paymentSlot]{}
-	m.state.effectLists = container.Lists[effectSlot]{}
-	m.paymentByProviderPaymentID = container.Index[paymentSlot]{}
-	m.paymentByAttempt = container.NewIndex[paymentSlot](m.state.payments.Len(), nil)
-	for slot := range m.state.payments.All() {
-		m.indexPayment(slot)
-	}
-	m.effectByID = container.NewIndex[effectSlot](m.state.effects.Len(), nil)
-	m.emailsByOffer = container.Index[effectSlot]{}
-	m.dueEffects = container.PriorityQueue[effectSlot]{}
-	m.delayedEffects = container.NewWheel[effectSlot](m.state.clock)
-	m.deadLetterCount = 0
-	for slot, x := range m.state.effects.All() {
-		m.effectByID.Add(m.hashEffect(x.ID), slot)
-		m.indexEmail(slot)
-		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
-		m.scheduleEffect(slot)
-	}
-	m.promoByCode = container.Index[promoSlot]{}
-	m.personByHold = container.Index[personSlot]{}
-	m.personByOfferedTo = container.Index[personSlot]{}
-	for slot, p := range m.state.promos.All() {
-		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
-	}
-	for slot, p := range m.state.persons.All() {
-		m.personByHold.Add(container.HashID(m.hashSeed, p.Hold), slot)
-		m.indexOfferedTo(slot)
-	}
+	m.listingChanges = &changelog.Log{}
+	m.listingVersions = map[holdfast.EventID]listingVersion{}
+	m.rebuildDerived(everything)
+	return m
 }

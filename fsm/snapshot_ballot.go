@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// This file writes ballots to snapshots, and reads them back with their indexes. It stores an entry's data, but not in which
+// This file writes ballots to snapshots, and reads them back. It stores an entry's data, but not in which
 // chunks that is, because no result depends on them.
 
 func (s *state) writeBallots(f *frame.Writer) {
@@ -184,14 +184,14 @@ func (b *ballot) read(f *frame.Reader) {
 	for range f.Count("lines", 1+len(b.sealedDates)) {
 		b.head = append(b.head, readBlob(f, math.MaxInt32))
 	}
-	for i := range f.Count("seating plans", len(b.sealedDates)) {
-		b.readSeatingPlan(f, b.sealedDates[i])
+	for range f.Count("seating plans", len(b.sealedDates)) {
+		b.readSeatingPlan(f)
 	}
 	b.crowds.read(f)
 	b.readEntries(f)
 }
 
-func (b *ballot) readSeatingPlan(f *frame.Reader, id holdfast.EventID) {
+func (b *ballot) readSeatingPlan(f *frame.Reader) {
 	spec, err := eventspec.Decode(readBlob(f, holdfast.SpecBytesMax))
 	if err != nil {
 		f.Fail("invalid description of a sealed seating plan: %v", err)
@@ -203,7 +203,6 @@ func (b *ballot) readSeatingPlan(f *frame.Reader, id holdfast.EventID) {
 		f.Fail("a sealed seating plan has invalid seats")
 		return
 	}
-	seatingPlan.prepareSeatingPlan(id, b.lastEntryMs())
 	b.seatingPlans = append(b.seatingPlans, seatingPlan)
 }
 
@@ -227,16 +226,9 @@ func (b *ballot) readEntries(f *frame.Reader) {
 		}
 		entry.Data = putChunks(&t.chunks, t.scratch.bytes)
 		entry.DataBytes = uint16(len(t.scratch.bytes))
-		if b.state == holdfast.BallotOpen {
-			t.countCode(t.scratch.wish.code, +1)
-			countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)
-		}
 	})
 	if f.Failed() {
 		return
-	}
-	for slot := range t.All() {
-		t.index(slot)
 	}
 	for i := range f.Count("sealed entries", t.Len()) {
 		b.order.Grow(i + 1)

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,40 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// This file writes queues and waitlists to snapshots, reads them back, and rebuilds their indexes.
-
-// rebuildQueueIndexes recomputes the queue indexes and counters, which snapshots do not store.
-func (m *Machine) rebuildQueueIndexes() {
-	m.sessionTimers = container.NewWheel[buyerSlot](m.state.clock)
-	for _, e := range m.state.events {
-		e.waitlist = nil
-		e.waitlistByMailbox = nil
-		if e.queue != nil {
-			e.queue.entriesByState = [holdfast.QueueEntryStateCount]uint32{}
-			e.queue.idleSessions = 0
-		}
-	}
-	for slot, b := range m.state.buyers.All() {
-		state, ok := b.queueState()
-		if !ok {
-			continue
-		}
-		e := m.state.events[b.Event]
-		e.queue.entriesByState[state]++
-		if state == holdfast.QueueEntryAdmitted && b.NewestHold == 0 && !b.isAway() {
-			m.startIdleTimer(e, slot)
-		}
-	}
-	for slot, r := range m.state.waitlist.All() {
-		e := m.state.events[r.Event]
-		e.waitlist = append(e.waitlist, slot)
-		e.indexWaitlistMailbox(r, slot)
-	}
-	for _, e := range m.state.events {
-		slices.SortFunc(e.waitlist, m.compareWaitlist)
-	}
-	m.updateNextScheduled()
-}
+// This file writes queues and waitlists to snapshots, and reads them back.
 
 func (s *state) writeQueues(f *frame.Writer) {
 	for index, e := range s.events {
@@ -188,7 +154,7 @@ func (s *state) readQueues(f *frame.Reader) {
 		}
 		last = index
 		q := &queueRecord{}
-		q.read(f, s.events[index].id)
+		q.read(f)
 		s.events[index].queue = q
 	}
 	container.ReadSlab(f, &s.waitlist, (*waitlistEntry).read)
@@ -203,7 +169,7 @@ func (s *state) readQueues(f *frame.Reader) {
 	}
 }
 
-func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
+func (q *queueRecord) read(f *frame.Reader) {
 	q.state = holdfast.QueueState(f.U8())
 	q.pastCutOff = f.Bool()
 	q.drawn = f.Bool()
@@ -246,10 +212,6 @@ func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	q.readNetworks(f)
 	if q.state > holdfast.QueueOver {
 		f.Fail("a queue in state %s", q.state)
-	}
-	q.commitment = draw.Commitment(event, q.secret)
-	if q.drawn {
-		q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
 	}
 }
 

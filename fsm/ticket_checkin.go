@@ -265,26 +265,10 @@ func (m *Machine) linkScan(e *event, slot scanSlot, ticket ticketSlot) {
 	e.scans.Edit(slot).OfTicket = ticket
 	if ticket != 0 {
 		t := m.state.tickets.Edit(ticket)
-		if t.LastScan >= slot { // the list is being rebuilt, and this is its first scan
-			t.LastScan = 0
-		}
 		e.scans.Edit(slot).Previous = t.LastScan
 		t.LastScan = slot
 	} else {
 		e.unknownScans++
-	}
-}
-
-// rebuildScanIndexes needs the index of order codes.
-func (m *Machine) rebuildScanIndexes(e *event) {
-	e.scanByID = container.Index[scanSlot]{}
-	e.unknownScans = 0
-	for slot, x := range e.scans.All() {
-		var ticket ticketSlot
-		if x.Known {
-			_, ticket = m.findScannedTicket(e, x.Ticket)
-		}
-		m.linkScan(e, slot, ticket)
 	}
 }
 
@@ -372,19 +356,6 @@ func (s *state) scanView(e *event, slot scanSlot) (v holdfast.Scan, surplus bool
 		v.OtherAt = holdfast.WallTime(other.AtMs)
 	}
 	return v, surplus
-}
-
-// ticketsByScan returns the ticket of each scan by slot, or nil for a scan of an unknown ticket.
-func (s *state) ticketsByScan(e *event) []*ticketRecord {
-	tickets := make([]*ticketRecord, e.scans.Last()+1)
-	for _, o := range s.ordersOf(e) {
-		for _, t := range s.ticketsOf(o) {
-			for slot := range e.scansOf(t) {
-				tickets[slot] = t
-			}
-		}
-	}
-	return tickets
 }
 
 // DoorList returns all tickets of an event, which must exist, in the order of sale.
@@ -576,24 +547,13 @@ func (x *scanRecord) read(f *frame.Reader) {
 func (c *checker) checkScans() {
 	s := &c.state
 	for _, e := range s.events {
-		if e.scans.Len() == 0 {
-			continue
-		}
-		tickets := s.ticketsByScan(e)
-		unknown := 0
 		for slot, x := range e.scans.All() {
-			if !x.Known {
-				unknown++
-			}
 			var want *ticketRecord
 			_, ticket := c.findScannedTicket(e, x.Ticket)
 			if ticket != 0 && x.Known {
 				want = s.tickets.At(ticket)
-			} else {
-				ticket = 0
 			}
-			isLinked := tickets[slot] == want && x.OfTicket == ticket
-			if c.findScan(e, x.ID) != slot || !isLinked || x.Known != (want != nil) {
+			if c.findScan(e, x.ID) != slot || x.Known != (want != nil) {
 				c.require(false, RuleIndex, "%s is not found by its id, or by its ticket %s", x.ID, x.Ticket)
 			}
 			if x.AtMs > s.wallMs || x.GivenUp && !x.Known || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {
@@ -607,8 +567,6 @@ func (c *checker) checkScans() {
 				c.require(false, RuleEntersOnce, "%s admitted %s, which was inside", x.ID, x.Ticket)
 			}
 		}
-		c.require(unknown == e.unknownScans, RuleIndex, "%s has %d scans of unknown tickets, but counts %d",
-			e.id, unknown, e.unknownScans)
 	}
 }
 

@@ -33,16 +33,39 @@ type Table struct {
 	// one element. The slice is append-only, so read-only copies of the table can share it.
 	terms []holdfast.CodeTerms
 
-	// These find the codes and uses of one event, also in a read-only copy. Snapshots omit them: see Rebuild.
-	byPosition container.Sorted // see positionKey; the value is a slot in t.codes
-	useLists   container.Lists[useSlot]
-	usesOf     container.Array[container.List[useSlot]] // indexed by event
+	tableDerived
+}
 
-	// The fields below speed up lookups. Snapshots and read-only copies omit them, and Rebuild recomputes them.
+// tableDerived is not stored in snapshots: see Rebuild.
+type tableDerived struct {
+	// These find the codes and uses of one event, also in a read-only copy.
+	byPosition container.Sorted // see positionKey; the value is a Slot
+	byEvent    usesByEvent
+
+	// Read-only copies omit the rest.
 	seed   uint64
 	byCode container.Index[Slot] // by event and code
 	byHold container.Index[useSlot]
 	counts []uint32 // number of codes, indexed by event
+}
+
+type usesByEvent struct {
+	lists container.Lists[useSlot]
+	heads container.Array[container.List[useSlot]] // indexed by event
+}
+
+// Matches ignores the order within a list, because Lists.Slots sorts it.
+func (u *usesByEvent) Matches(rebuilt any) bool {
+	other := rebuilt.(*usesByEvent)
+	if u.heads.Len() != other.heads.Len() {
+		return false
+	}
+	for event := range uint32(u.heads.Len()) {
+		if !slices.Equal(u.lists.Slots(*u.heads.At(event)), other.lists.Slots(*other.heads.At(event))) {
+			return false
+		}
+	}
+	return true
 }
 
 // A record is the stored form of one access code.
@@ -97,7 +120,7 @@ type Code struct {
 // UsedUp reports whether the code has reached its maximum number of uses.
 func (c *Code) UsedUp() bool { return c.UsesMax != 0 && c.Uses >= c.UsesMax }
 
-// SetSeed sets the seed of the table's hashes. The table must be empty, or the caller must call Rebuild afterwards.
+// SetSeed sets the seed of the table's hashes. The table must be empty.
 func (t *Table) SetSeed(seed uint64) { t.seed = seed }
 
 func (t *Table) hash(event EventIndex, code holdfast.AccessCode) uint64 {
@@ -256,15 +279,15 @@ func (t *Table) Use(slot Slot, hold holdfast.HoldID) {
 func (t *Table) indexUse(slot useSlot) {
 	u := t.uses.At(slot)
 	t.byHold.Add(container.HashID(t.seed, u.Hold), slot)
-	t.useLists.Add(t.usesOf.Edit(uint32(t.codes.At(u.Code).Event)), slot)
+	t.byEvent.lists.Add(t.byEvent.heads.Edit(uint32(t.codes.At(u.Code).Event)), slot)
 }
 
 // usesIn returns the uses of an event's codes.
 func (t *Table) usesIn(event EventIndex) iter.Seq2[useSlot, *use] {
-	if int(event) >= t.usesOf.Len() {
+	if int(event) >= t.byEvent.heads.Len() {
 		return container.Each(&t.uses, nil)
 	}
-	return container.Each(&t.uses, t.useLists.Slots(*t.usesOf.At(uint32(event))))
+	return container.Each(&t.uses, t.byEvent.lists.Slots(*t.byEvent.heads.At(uint32(event))))
 }
 
 // Release undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
@@ -275,20 +298,9 @@ func (t *Table) Release(hold holdfast.HoldID) {
 	}
 	r := t.codes.Edit(t.uses.At(slot).Code)
 	r.Uses--
-	t.useLists.Remove(t.usesOf.Edit(uint32(r.Event)), slot)
+	t.byEvent.lists.Remove(t.byEvent.heads.Edit(uint32(r.Event)), slot)
 	t.byHold.Remove(container.HashID(t.seed, hold), slot)
 	t.uses.Remove(slot)
-}
-
-// Holds returns the ids of all holds and orders that use any access code.
-func (t *Table) Holds() iter.Seq[holdfast.HoldID] {
-	return func(yield func(holdfast.HoldID) bool) {
-		for _, u := range t.uses.All() {
-			if !yield(u.Hold) {
-				return
-			}
-		}
-	}
 }
 
 // positionKey names a code by its event, and by its position in the order of creation.
@@ -337,12 +349,13 @@ func (t *Table) UsesIn(events []EventIndex) map[holdfast.AccessCode]uint32 {
 // hash indexes, so methods that need them, such as Find, do not work on it.
 func (t *Table) Freeze(pin *container.Pin) Table {
 	return Table{
-		codes:      t.codes.Freeze(pin),
-		uses:       t.uses.Freeze(pin),
-		terms:      t.terms[:len(t.terms):len(t.terms)],
-		byPosition: t.byPosition.Freeze(pin),
-		useLists:   t.useLists.Freeze(pin),
-		usesOf:     t.usesOf.Freeze(pin),
+		codes: t.codes.Freeze(pin),
+		uses:  t.uses.Freeze(pin),
+		terms: t.terms[:len(t.terms):len(t.terms)],
+		tableDerived: tableDerived{
+			byPosition: t.byPosition.Freeze(pin),
+			byEvent:    usesByEvent{t.byEvent.lists.Freeze(pin), t.byEvent.heads.Freeze(pin)},
+		},
 	}
 }
 
@@ -454,13 +467,10 @@ func (t *Table) Validate(units func(event EventIndex) int) error {
 }
 
 // Rebuild recomputes the indexes and counts, which Write does not store.
-func (t *Table) Rebuild() {
+func (t *Table) Rebuild(seed uint64) {
+	t.tableDerived = tableDerived{seed: seed}
 	t.byCode = container.NewIndex[Slot](t.codes.Len(), nil)
 	t.byHold = container.NewIndex[useSlot](t.uses.Len(), nil)
-	t.counts = nil
-	t.byPosition = container.Sorted{}
-	t.useLists = container.Lists[useSlot]{}
-	t.usesOf = container.Array[container.List[useSlot]]{}
 	for slot := range t.codes.All() {
 		t.addToIndex(slot)
 	}
@@ -475,8 +485,8 @@ func (t *Table) addToIndex(slot Slot) {
 	for int(r.Event) >= len(t.counts) {
 		t.counts = append(t.counts, 0)
 	}
-	if int(r.Event) >= t.usesOf.Len() {
-		t.usesOf.Grow(int(r.Event) + 1)
+	if int(r.Event) >= t.byEvent.heads.Len() {
+		t.byEvent.heads.Grow(int(r.Event) + 1)
 	}
 	key := positionKey(r.Event, t.counts[r.Event])
 	if t.byPosition.Len() == 0 { // so that the zero Table works
@@ -500,30 +510,6 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
 		if r.Uses != uses[slot] || t.Find(r.Event, r.Code) != slot {
 			problems = append(problems,
 				fmt.Sprintf("%s counts %d uses, but there are %d, or it is not indexed", r.Code, r.Uses, uses[slot]))
-		}
-	}
-	if t.byCode.Len() != t.codes.Len() || t.byHold.Len() != t.uses.Len() {
-		problems = append(problems, fmt.Sprintf("%d codes and %d uses, but %d and %d in the indexes",
-			t.codes.Len(), t.uses.Len(), t.byCode.Len(), t.byHold.Len()))
-	}
-	return append(problems, t.checkByEvent()...)
-}
-
-func (t *Table) checkByEvent() (problems []string) {
-	codes := map[EventIndex][]Slot{}
-	for slot, r := range t.codes.All() {
-		codes[r.Event] = append(codes[r.Event], slot)
-	}
-	uses := map[EventIndex][]useSlot{}
-	for slot, u := range t.uses.All() {
-		event := t.codes.At(u.Code).Event
-		uses[event] = append(uses[event], slot)
-	}
-	for index := range t.usesOf.Len() {
-		event := EventIndex(index)
-		listedUses := t.useLists.Slots(*t.usesOf.At(uint32(index)))
-		if !slices.Equal(slices.Collect(t.slotsOf(event, 0)), codes[event]) || !slices.Equal(listedUses, uses[event]) {
-			problems = append(problems, fmt.Sprintf("the event at index %d has a wrong list of codes or uses", event))
 		}
 	}
 	return problems

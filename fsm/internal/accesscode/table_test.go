@@ -62,7 +62,7 @@ func TestUsesAreCounted(t *testing.T) {
 	if err := r.Finish(); err != nil {
 		t.Fatal(err)
 	}
-	again.Rebuild()
+	again.Rebuild(0)
 	wrong := again.Check(func(id holdfast.HoldID) bool { return id == holdNo(1) })
 	if len(wrong) > 0 ||
 		again.Validate(func(EventIndex) int { return 4 }) != nil {

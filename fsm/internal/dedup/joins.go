@@ -13,10 +13,14 @@ import (
 // visitor is identified by a "leaf", the hash of their key in a Merkle tree (see package draw). Only visitors listed in
 // command.JoinBatch.Leaves are stored. Each takes about 100 bytes. The zero value is an empty table.
 type Joins struct {
-	visitors   container.Array[join] // in the order of their queue numbers
-	slotByLeaf map[draw.Hash]uint32  // a slot is an index into visitors; not stored in snapshots
-	// countByCode has the number of visitors for each access code; not stored in snapshots.
-	countByCode map[holdfast.AccessCode]uint32
+	visitors container.Array[join] // in the order of their queue numbers
+	joinsDerived
+}
+
+// joinsDerived is not stored in snapshots: see Rebuild.
+type joinsDerived struct {
+	slotByLeaf  map[draw.Hash]uint32           // a slot is an index into visitors
+	countByCode map[holdfast.AccessCode]uint32 // the number of visitors with each access code; never 0
 }
 
 type join struct {
@@ -83,6 +87,9 @@ func (j *Joins) SetCode(leaf draw.Hash, code holdfast.AccessCode) {
 	v := j.visitors.Edit(slot)
 	if v.code != (holdfast.AccessCode{}) {
 		j.countByCode[v.code]--
+		if j.countByCode[v.code] == 0 {
+			delete(j.countByCode, v.code)
+		}
 	}
 	v.code = code
 	if code != (holdfast.AccessCode{}) {
@@ -149,3 +156,15 @@ func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome
 
 // Freeze returns a read-only copy for a snapshot. Only Len, Batch, CodeAt and NetworkAt may be called on it.
 func (j *Joins) Freeze(pin *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(pin)} }
+
+// Rebuild computes the derived fields from the visitors.
+func (j *Joins) Rebuild() {
+	j.joinsDerived = joinsDerived{make(map[draw.Hash]uint32, j.Len()), map[holdfast.AccessCode]uint32{}}
+	for slot := range uint32(j.Len()) {
+		v := j.visitors.At(slot)
+		j.slotByLeaf[v.leaf] = slot
+		if v.code != (holdfast.AccessCode{}) {
+			j.countByCode[v.code]++
+		}
+	}
+}

@@ -108,8 +108,12 @@ func hasPointers(t reflect.Type) bool {
 
 func (a *pagedArray) freeze(pin *Pin) pagedArray {
 	a.addView(pin)
-	return pagedArray{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, itemBytes: a.itemBytes,
+	view := pagedArray{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, itemBytes: a.itemBytes,
 		sharing: sharing{frozen: true}}
+	if pin.isDraft { // it treats the original as a view of itself
+		view.sharing = sharing{viewCount: a.viewCount + 1, views: []viewRef{{a.viewCount + 1, pin}}}
+	}
+	return view
 }
 
 func (a *pagedArray) discard() {

@@ -20,7 +20,15 @@ type viewRef struct {
 
 // A Pin keeps read-only views (see Array.Freeze) unchanged: until it is released, an array copies a page that such a
 // view uses before writing to it. One pin can cover the views of many arrays. Any goroutine may release it.
-type Pin struct{ released atomic.Bool }
+type Pin struct {
+	released atomic.Bool
+	isDraft  bool
+}
+
+// DraftPin returns a pin with which Freeze makes a draft instead of a view, and does not write to the original. A draft
+// is valid only until the original changes, and needs no release. That of an Array, and of what builds on one, can be
+// written to: it copies each page first.
+func DraftPin() *Pin { return &Pin{isDraft: true} }
 
 // Release declares that the frozen views protected by this pin are no longer in use. It may be called more than once
 // and from any goroutine.
@@ -30,6 +38,9 @@ func (p *Pin) Release() { p.released.Store(true) }
 func (p *Pin) Released() bool { return p.released.Load() }
 
 func (a *sharing) addView(pin *Pin) {
+	if pin.isDraft {
+		return
+	}
 	a.dropReleased()
 	a.viewCount++
 	a.views = append(a.views, viewRef{a.viewCount, pin})

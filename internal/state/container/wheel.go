@@ -20,7 +20,7 @@ import (
 //
 // The zero value is empty and starts at time 0 of the hold clock.
 type Wheel[S Slot] struct {
-	buckets []S                 // first slot of each bucket; allocated at the first Add
+	buckets []S                 // first slot of each bucket; nil until Due needs them: see fillBuckets
 	links   Array[wheelLink[S]] // indexed by slot
 	now     holdfast.Clock      // the time up to which Due has returned all deadlines
 	count   int
@@ -55,14 +55,16 @@ func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % buck
 
 // Add sets a deadline for the record in the given slot. The deadline must not be before the time last passed to Due.
 func (w *Wheel[S]) Add(slot S, at holdfast.Clock) {
-	if w.buckets == nil {
-		w.buckets = make([]S, bucketCount)
-	}
 	if int(slot) >= w.links.Len() {
 		w.links.Grow(int(slot) + 1)
 	}
 	if at < w.now || w.links.At(uint32(slot)).inUse || slot == 0 {
 		invariant.Fail("slot %d cannot have the deadline %d", slot, at)
+	}
+	if w.buckets == nil {
+		*w.links.Edit(uint32(slot)) = wheelLink[S]{at: at, inUse: true}
+		w.count++
+		return
 	}
 	first := &w.buckets[bucketOf(at)]
 	*w.links.Edit(uint32(slot)) = wheelLink[S]{at: at, next: *first, inUse: true}
@@ -84,7 +86,7 @@ func (w *Wheel[S]) Remove(slot S) {
 	}
 	if l.prev != 0 {
 		w.links.Edit(uint32(l.prev)).next = l.next
-	} else {
+	} else if w.buckets != nil {
 		w.buckets[bucketOf(l.at)] = l.next
 	}
 	*w.links.Edit(uint32(slot)) = wheelLink[S]{}
@@ -94,6 +96,9 @@ func (w *Wheel[S]) Remove(slot S) {
 // Due finds the records whose deadline is at or before the given time, and appends their indexes to slots. They are
 // ordered by deadline, then by id. The caller must remove them from the wheel before calling Due again.
 func (w *Wheel[S]) Due(clock holdfast.Clock, slots []S, idOf func(slot S) [16]byte) []S {
+	if w.buckets == nil && w.count > 0 {
+		w.fillBuckets()
+	}
 	from := w.now / bucketMicros
 	to := clock / bucketMicros
 	w.now = max(w.now, clock)
@@ -123,6 +128,18 @@ func (w *Wheel[S]) Due(clock holdfast.Clock, slots []S, idOf func(slot S) [16]by
 		slots = append(slots, w.due[i].slot)
 	}
 	return slots
+}
+
+// fillBuckets allocates the buckets, and adds the deadlines so far to them. A wheel that is built only to be compared
+// never needs their 128 KiB.
+func (w *Wheel[S]) fillBuckets() {
+	links := w.links
+	*w = Wheel[S]{now: w.now, buckets: make([]S, bucketCount)}
+	for slot := range uint32(links.Len()) {
+		if l := links.At(slot); l.inUse {
+			w.Add(S(slot), l.at)
+		}
+	}
 }
 
 // Has reports whether the record in the given slot has a deadline.

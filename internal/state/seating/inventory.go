@@ -27,11 +27,11 @@ type Inventory struct {
 	// These fields are derived by Recompute. They are empty in a copy returned by Freeze.
 	zoneCounts []Counts // indexed by zone; all other counts are sums of these
 	sums       sums
-	available  availableIndex
+	available  availableIndex `compare:"-"` // its bounds differ between replicas; Check verifies it
 
 	returned []holdfast.SeatIndex // sorted: see SetReturned
 
-	steps int // of the current search: see steps.go
+	steps int `compare:"-"` // of the current search: see steps.go
 }
 
 // A unit is the stored state of one seat or other sellable item. Its fields are read together, and are

@@ -1,0 +1,362 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file declares the derived state, and rebuilds it. Derived state follows from the stored state, so snapshots omit
+// it. Commands keep it up to date, and between two log entries it always equals what rebuildDerived would make of it.
+// Otherwise a restored replica would decide differently from the others. check_derived.go compares the two.
+//
+// To add an index, a timer or a counter, add a field to one of these structs, and fill it in rebuildDerived.
+//
+// A few derived fields are inside records, so that a read finds them without an index: holdRecord.UsesCode, the Person
+// of an order and of a transfer, ticketRecord.LastScan, and Previous and OfTicket of a scan.
+
+// machineDerived has the indexes, timers and counters of the whole shard. A StateView has none of them.
+type machineDerived struct {
+	eventByID                  map[holdfast.EventID]eventIndex
+	datesByShow                map[eventspec.ShowKey][]holdfast.EventID // as state.shows, but with the shows of one date too
+	holdByID                   container.Index[holdSlot]
+	buyerByID                  container.Index[buyerSlot] // by event and buyer ID
+	orderByCode                container.Index[orderSlot] // by event and order code
+	orderByProviderPaymentID   container.Index[orderSlot]
+	paymentByProviderPaymentID container.Index[paymentSlot]
+	paymentByAttempt           container.Index[paymentSlot] // by hold and attempt number
+	emailsByOffer              container.Index[effectSlot]  // the effects that are emails about a hold, by hashOffer
+	effectByID                 container.Index[effectSlot]
+	promoByCode                container.Index[promoSlot]    // by event and promotion code
+	orderByTransfer            container.Index[orderSlot]    // by the id of a transfer
+	personByHold               container.Index[personSlot]   // the personal data of a hold or order
+	personByOfferedTo          container.Index[personSlot]   // the personal data of a waitlist's offer, by its mailbox
+	pendingChanges             map[holdfast.HoldID]orderSlot // the order that a hold changes
+	resales                    map[resaleSeat]orderSlot      // the order that has returned a seat, and waits for its refund
+
+	holdTimers      container.Wheel[holdSlot]           // the deadlines of holds
+	sessionTimers   container.Wheel[buyerSlot]          // expiry timers of shopping sessions: see queue_session.go
+	nextScheduledMs int64                               // next scheduled change on the wall clock; 0: none
+	dueEffects      container.PriorityQueue[effectSlot] // the effects that are due, the most urgent first
+	delayedEffects  container.Wheel[effectSlot]         // the effects that are due later
+	deadLetterCount int                                 // number of effects that have failed permanently
+	orderCounts     orderCounts                         // number of orders of each buyer
+
+	// A buyer who lets a hold expire must wait for a cool-down before holding seats again. coolDownsEndAt is when the
+	// last of these waits ends.
+	coolDownsEndAt holdfast.Clock
+	// orderSweepRunning is true while the shard goes through the orders of a cancelled or postponed event, to refund or
+	// inform their buyers.
+	orderSweepRunning bool
+	// ballots lists those that are not finished, in the order of their events.
+	ballots []*ballot
+}
+
+// recordsDerived has the links of eventDerived.payments and eventDerived.effects. A StateView has them too.
+type recordsDerived struct {
+	paymentLists container.Lists[paymentSlot]
+	effectLists  container.Lists[effectSlot]
+}
+
+// showsDerived is what a StateView knows of the shard's shows, including their offloaded dates.
+type showsDerived struct{ shows showTable }
+
+// eventDerived is what follows from an event's description, the wall clock and the shard's records.
+type eventDerived struct {
+	index eventIndex
+
+	// The rules that apply now: see setRules.
+	phaseIndex     int                    // current or next phase in spec.Phases; len(spec.Phases) if none
+	rules          eventspec.HoldRules    // hold time and purchase limits of the current phase, with defaults
+	paymentRules   eventspec.PaymentRules // spec.PaymentRules, with defaults
+	priceTypeCount int                    // number of price types in spec, such as adult and child
+	queueSpec      eventspec.QueueRules   // the current phase's queue rules, without defaults: see queueRules
+	audience       eventspec.Audience     // who may buy in the current phase
+	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
+	dayEnds        holdfast.DayEnds       // spec.DayEnds()
+	hasBallotPhase bool                   // some phase of spec is a ballot
+	inBallotPhase  bool                   // the current phase is
+	// sealedAtMs is set only in a ballot's copy of the event. Its seats have the prices of that time.
+	sealedAtMs int64
+
+	otherDates   []eventIndex // of its show: see linkDates
+	hasColdDates bool         // further dates are offloaded
+
+	// The event's records: see read_byevent.go. A StateView shares the slices, so only append to them.
+	orders   []orderSlot   // in the order of sale
+	changes  []orderChange // sorted by number: see order_feed.go
+	payments container.List[paymentSlot]
+	effects  container.List[effectSlot]
+
+	holdCount      uint32 // unsold holds
+	unknownScans   int    // scans of tickets that the event does not have
+	dueEffectCount int    // effects that are ready to run
+	dueEmailCount  int    // how many of those are emails
+	lostEmailCount int    // pending emails to entrants without seats
+
+	// The rest is changed in place. A StateView may read only the length of waitlist.
+	waitlist          []waitlistSlot // in the order in which the entries get offers
+	waitlistByMailbox map[holdfast.Trait]waitlistSlot
+	scanByID          container.Index[scanSlot]
+	ordersByTrait     traitIndex
+	problems          openProblems
+	emailed           map[holdfast.EmailHash]bool // the addresses in Notices.Emailed
+}
+
+// queueDerived is what follows from a queue and from the records of its visitors.
+type queueDerived struct {
+	commitment     draw.Hash                             // hash of the secret; published first, so that the secret cannot be swapped
+	seed           draw.Hash                             // random seed of the queue's order; zero before the draw
+	entryCount     uint32                                // number of queue entries issued so far
+	entriesByState [holdfast.QueueEntryStateCount]uint32 // counts only entries that have a buyer record
+	idleSessions   uint32                                // number of sessions without a hold
+	deferredSize   uint32                                // weights.Deferred()
+	crowded        string                                // see holdfast.QueueSummary.Crowded
+}
+
+// ballotDerived is what follows from a ballot and its place.
+type ballotDerived struct {
+	host          holdfast.EventID  // the event that stores it
+	sectionByName map[string]uint16 // positions in ballot.sections; a StateView must not use it
+}
+
+// entriesDerived finds and counts the entries of a ballot. A StateView has none of it.
+type entriesDerived struct {
+	byBuyer, byID container.Index[ballotEntrySlot]
+	byMailbox     container.Index[ballotEntrySlot] // without the entries whose mailbox is not known, or is erased
+	byNetwork     map[holdfast.Trait]uint32        // how many entries each has; only while the ballot is open
+	byCode        map[holdfast.AccessCode]uint32   // how many entries have each code; only while the ballot is open
+}
+
+// rebuildScope says how much rebuildDerived rebuilds.
+type rebuildScope uint8
+
+const (
+	everything rebuildScope = iota
+	// afterRenumbering is enough after events have entered or left memory. It keeps what is large and names no slot of
+	// the shard's tables, such as the index of a ballot's million entries, because the shard stands still meanwhile.
+	afterRenumbering
+)
+
+// rebuildDerived discards the derived state, and computes it from the stored state, whose references must be valid. It
+// changes nothing that is stored, and writes to no map or slice that it has not made: Check runs it on a draft.
+func (m *Machine) rebuildDerived(scope rebuildScope) {
+	s := &m.state
+	m.machineDerived = machineDerived{datesByShow: m.datesByShow}
+	s.recordsDerived = recordsDerived{}
+	if scope == everything {
+		m.indexShows()
+	}
+	s.accessCodes.Rebuild(m.hashSeed)
+	m.rebuildEvents()
+	m.rebuildBuyers()
+	m.rebuildWaitlists()
+	m.rebuildHolds()
+	m.rebuildOrders()
+	m.rebuildPayments()
+	m.rebuildOutbox()
+	m.rebuildPersons()
+	m.rebuildScans()
+	m.listBallots()
+	m.updateNextScheduled()
+	if scope == afterRenumbering {
+		return
+	}
+	for _, e := range s.events {
+		e.changes = s.sortedChanges(e)
+		e.indexEmailed()
+		if e.queue != nil {
+			e.queue.listedJoins.Rebuild()
+			e.queue.networks.rebuild()
+		}
+		for _, b := range e.ballots {
+			b.rebuild(e.id)
+		}
+	}
+}
+
+// rebuildEvents leaves the lists and counters of events and queues empty, for the later steps to fill.
+func (m *Machine) rebuildEvents() {
+	s := &m.state
+	m.eventByID = make(map[holdfast.EventID]eventIndex, len(s.events))
+	for index, e := range s.events {
+		e.eventDerived = eventDerived{index: eventIndex(index), changes: e.changes, emailed: e.emailed}
+		e.phaseIndex = e.spec.PhaseAt(s.wallMs)
+		e.setRules()
+		if soldAs := e.spec.AllocationsAt(s.wallMs); slices.Equal(soldAs, e.units.SoldAs()) {
+			e.units.Recompute()
+		} else {
+			e.units.SetSpec(e.spec, soldAs)
+		}
+		if e.queue != nil {
+			e.queue.rebuild(e.id)
+		}
+		m.eventByID[e.id] = e.index
+		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
+	}
+	for _, e := range s.events {
+		m.linkDates(e)
+	}
+}
+
+func (q *queueRecord) rebuild(event holdfast.EventID) {
+	q.queueDerived = queueDerived{commitment: draw.Commitment(event, q.secret)}
+	if n := uint32(q.batches.Len()); n > 0 {
+		last := q.batches.At(n - 1)
+		q.entryCount = uint32(last.Base) + last.Count
+	}
+	q.setWeights(q.weights)
+	if q.drawn {
+		q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
+	}
+}
+
+func (m *Machine) rebuildBuyers() {
+	s := &m.state
+	m.buyerByID = container.NewIndex[buyerSlot](s.buyers.Len(), nil)
+	m.sessionTimers = container.NewWheel[buyerSlot](s.clock)
+	for slot, b := range s.buyers.All() {
+		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
+		m.coolDownsEndAt = max(m.coolDownsEndAt, b.CoolDownUntil)
+		state, isQueued := b.queueState()
+		if !isQueued {
+			continue
+		}
+		e := s.events[b.Event]
+		e.queue.entriesByState[state]++
+		if state == holdfast.QueueEntryAdmitted && b.NewestHold == 0 && !b.isAway() {
+			m.startIdleTimer(e, slot)
+		}
+	}
+}
+
+func (m *Machine) rebuildWaitlists() {
+	for slot, r := range m.state.waitlist.All() {
+		e := m.state.events[r.Event]
+		e.waitlist = append(e.waitlist, slot)
+		e.indexWaitlistMailbox(r, slot)
+	}
+	for _, e := range m.state.events {
+		slices.SortFunc(e.waitlist, m.compareWaitlist)
+	}
+}
+
+func (m *Machine) rebuildHolds() {
+	s := &m.state
+	m.holdByID = container.NewIndex[holdSlot](s.holds.Len(), nil)
+	m.holdTimers = container.NewWheel[holdSlot](s.clock)
+	for slot, h := range s.holds.All() {
+		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
+		if h.State == holdfast.HoldSold {
+			m.orderCounts.increment(h.Buyer)
+		} else {
+			s.events[h.Event].holdCount++
+		}
+		if h.Deadline != 0 {
+			m.holdTimers.Add(slot, h.Deadline)
+		}
+		if usesCode := s.accessCodes.UsedBy(h.ID) != 0; usesCode != h.UsesCode {
+			s.holds.Edit(slot).UsesCode = usesCode
+		}
+	}
+}
+
+func (m *Machine) rebuildOrders() {
+	s := &m.state
+	m.orderByProviderPaymentID = container.NewIndex[orderSlot](s.orders.Len(), nil)
+	m.orderByCode = container.NewIndex[orderSlot](s.orders.Len(), nil)
+	for slot, o := range s.orders.All() {
+		e := s.eventOf(o)
+		e.orders = append(e.orders, slot)
+		e.ordersByTrait.add(slot, s.traitsOf(o))
+		s.putOrderInto(&e.problems, slot)
+		m.indexOrderCode(slot)
+		if o.Kind == holdfast.SoldByPayment {
+			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
+		}
+	}
+	m.indexTransfers()
+	m.indexResales()
+	m.indexPendingChanges()
+}
+
+func (m *Machine) rebuildPayments() {
+	s := &m.state
+	m.paymentByAttempt = container.NewIndex[paymentSlot](s.payments.Len(), nil)
+	for slot, p := range s.payments.All() {
+		m.indexPayment(slot)
+		s.events[p.Event].problems.disputes.put(slot, p.hasUndecidedDispute())
+	}
+	for slot, p := range s.promos.All() {
+		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
+	}
+}
+
+func (m *Machine) rebuildOutbox() {
+	s := &m.state
+	m.effectByID = container.NewIndex[effectSlot](s.effects.Len(), nil)
+	m.delayedEffects = container.NewWheel[effectSlot](s.clock)
+	for slot, x := range s.effects.All() {
+		m.effectByID.Add(m.hashEffect(x.ID), slot)
+		m.indexEmail(slot)
+		s.effectLists.Add(&s.events[x.Event].effects, slot)
+		m.scheduleEffect(slot)
+	}
+}
+
+func (m *Machine) rebuildPersons() {
+	s := &m.state
+	for slot, p := range s.persons.All() {
+		m.personByHold.Add(container.HashID(m.hashSeed, p.Hold), slot)
+		m.indexOfferedTo(slot)
+	}
+	for slot, o := range s.orders.All() {
+		if person := m.findPerson(s.holds.At(o.Hold).ID); person != o.Person {
+			s.orders.Edit(slot).Person = person
+		}
+	}
+	for slot, x := range s.transfers.All() {
+		s.transfers.Edit(slot).Person = m.findPerson(x.ID.Hold())
+	}
+}
+
+// rebuildScans needs the index of order codes.
+func (m *Machine) rebuildScans() {
+	s := &m.state
+	for slot, t := range s.tickets.All() {
+		if t.LastScan != 0 {
+			s.tickets.Edit(slot).LastScan = 0
+		}
+	}
+	for _, e := range s.events {
+		for slot, x := range e.scans.All() {
+			var ticket ticketSlot
+			if x.Known {
+				_, ticket = m.findScannedTicket(e, x.Ticket)
+			}
+			m.linkScan(e, slot, ticket)
+		}
+	}
+}
+
+func (b *ballot) rebuild(host holdfast.EventID) {
+	b.ballotDerived = ballotDerived{host: host, sectionByName: map[string]uint16{}}
+	for number, name := range b.sections {
+		b.sectionByName[name] = uint16(number)
+	}
+	for i, seatingPlan := range b.seatingPlans {
+		seatingPlan.prepareSeatingPlan(b.sealedDates[i], b.lastEntryMs())
+	}
+	t := &b.entries
+	t.entriesDerived = entriesDerived{}
+	for slot, entry := range t.All() {
+		t.index(slot)
+		if b.state == holdfast.BallotOpen {
+			t.countCode(t.wish(slot).code, +1)
+			countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)
+		}
+	}
+}
