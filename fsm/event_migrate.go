@@ -87,9 +87,9 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 		}
 	}
 	migration.Data = m.extractEvents(dates, migration.To, ofShow, carried)
-	m.setDates(e.spec.ShowKey(), slices.DeleteFunc(slices.Clone(m.datesByShow[e.spec.ShowKey()]), func(id holdfast.EventID) bool {
-		return m.event(id) == nil
-	}))
+	for _, date := range dates {
+		m.removeDate(date.spec.ShowKey(), date.id)
+	}
 	for _, each := range append(carried, migration) {
 		m.state.migrations = m.state.migrations.With(each)
 	}

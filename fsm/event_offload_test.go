@@ -98,3 +98,19 @@ func TestPastDatesOfARunningShowDoNotCrowdAShard(t *testing.T) {
 	s.entry(0, cmds...)
 	equal(t, "due", s.m.NextOffload(s.m.WallMs(), 30*86_400_000), 0)
 }
+
+func TestADeletedDraftMigratesWithoutTheOffloadedDatesOfItsShow(t *testing.T) {
+	s := shardWithNeighbour(t, 3)
+	draft := putSmall(theEvent)
+	draft.Spec.Status = eventspec.StatusDraft
+	s.must(holdfast.OK, draft)
+	s.must(holdfast.OK, &command.DeleteEvent{})
+	show := s.m.event(theEvent).spec.ShowKey()
+	date := putSmall(1)
+	date.Spec.Name = show.Name
+	s.must(holdfast.OK, date)
+	s.finish(1)
+	s.offload(1)
+	equal(t, "the migration", migrate(s, shardWithNeighbour(t, 4)), holdfast.OK)
+	equal(t, "the show's first date", s.m.firstDateOf(show), 1)
+}
