@@ -156,7 +156,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 // checkSwapAccess decides whether the buyer has the turn and the code that a Swap needs, and returns the slot of the
 // code that the hold will use, or 0. isOpen says whether the hold is the buyer's and can be changed. To choose seats,
 // the buyer needs all that a new hold needs.
-func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeats bool) (accesscode.Slot, holdfast.Outcome) {
+func (m *Machine) checkSwapAccess(
+	e *event, c *command.Swap, isOpen, choosesSeats bool,
+) (accesscode.Slot, holdfast.Outcome) {
 	hasCode := c.Code != holdfast.AccessCode{}
 	choosesSeats = isOpen && choosesSeats
 	// A visitor with neither a session nor a hold must not learn whether a code exists.

@@ -217,7 +217,9 @@ func (m *Machine) planPriceTypes(e *event) {
 }
 
 // mayHaveType reports whether a seat may get a price type in a hold with the access code, or none if codeSlot is 0.
-func (m *Machine) mayHaveType(e *event, codeSlot accesscode.Slot, seat holdfast.SeatIndex, t holdfast.PriceTypeIndex) bool {
+func (m *Machine) mayHaveType(
+	e *event, codeSlot accesscode.Slot, seat holdfast.SeatIndex, t holdfast.PriceTypeIndex,
+) bool {
 	return !e.needsCode(t) || t == m.codePriceType(e, codeSlot, seat)
 }
 

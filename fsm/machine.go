@@ -202,7 +202,9 @@ func (m *Machine) findHold(id holdfast.HoldID) holdSlot {
 
 // findCommandHold looks up the event and the hold that a command refers to. Both results
 // are valid only if the outcome is OK.
-func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.HoldID) (*event, holdSlot, holdfast.Outcome) {
+func (m *Machine) findCommandHold(
+	eventID holdfast.EventID, holdID holdfast.HoldID,
+) (*event, holdSlot, holdfast.Outcome) {
 	e := m.event(eventID)
 	if e == nil {
 		return nil, 0, holdfast.EventUnknown

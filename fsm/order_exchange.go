@@ -573,7 +573,9 @@ func (m *Machine) changeOrder(c *command.ChangeOrder) holdfast.Outcome {
 
 // completeChange ends the old tickets, and makes the hold in a slot a linked order of the same buyer. kind says how the
 // difference was paid. payment is the slot of that payment at the provider, or 0.
-func (m *Machine) completeChange(e *event, slot holdSlot, plan *changePlan, kind holdfast.SaleKind, payment paymentSlot) {
+func (m *Machine) completeChange(
+	e *event, slot holdSlot, plan *changePlan, kind holdfast.SaleKind, payment paymentSlot,
+) {
 	s := &m.state
 	id := s.holds.At(slot).ID
 	m.endChange(id)

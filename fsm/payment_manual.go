@@ -96,7 +96,9 @@ func (s *state) invoiceDue(o *orderRecord, details *orderDetails) int64 {
 }
 
 // findOpenInvoice returns the slot of an order whose invoice is open, and what is due.
-func (m *Machine) findOpenInvoice(event holdfast.EventID, id holdfast.OrderID) (order orderSlot, due int64, _ holdfast.Outcome) {
+func (m *Machine) findOpenInvoice(
+	event holdfast.EventID, id holdfast.OrderID,
+) (order orderSlot, due int64, _ holdfast.Outcome) {
 	_, slot, outcome := m.findOrder(event, id)
 	if outcome != holdfast.OK {
 		return 0, 0, outcome

@@ -255,7 +255,9 @@ func detailsFromPayment(p *paymentRecord) orderDetails {
 }
 
 // makeOrder turns a hold into an order with tickets, and marks its seats as sold.
-func (m *Machine) makeOrder(e *event, slot holdSlot, o orderRecord, details orderDetails, ref string) (order orderSlot) {
+func (m *Machine) makeOrder(
+	e *event, slot holdSlot, o orderRecord, details orderDetails, ref string,
+) (order orderSlot) {
 	h := m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
 	o.SoldAtMs = m.state.wallMs

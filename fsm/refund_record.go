@@ -314,7 +314,9 @@ func (m *Machine) replaceRefundEffect(effect effectSlot) {
 }
 
 // findRefundsToPayOut returns the refunds that a command names, and the slot of the payment that they come from, or 0.
-func (m *Machine) findRefundsToPayOut(c *command.MarkRefunded) (payment paymentSlot, _ []refundRecord, _ holdfast.Outcome) {
+func (m *Machine) findRefundsToPayOut(
+	c *command.MarkRefunded,
+) (payment paymentSlot, _ []refundRecord, _ holdfast.Outcome) {
 	s := &m.state
 	e, hold, outcome := m.findOrder(c.Event, c.Order)
 	var named []refundRecord
@@ -354,7 +356,9 @@ func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Out
 }
 
 // refundState says where the money of a refund is. payment and links are those of its order.
-func (s *state) refundState(r *refundRecord, payment paymentSlot, links container.Chain[linkRecord]) holdfast.RefundState {
+func (s *state) refundState(
+	r *refundRecord, payment paymentSlot, links container.Chain[linkRecord],
+) holdfast.RefundState {
 	switch {
 	case r.Stage == refundPaid:
 		return holdfast.RefundIsPaid

@@ -198,7 +198,9 @@ func (t *Table) Revoke(event EventIndex, codes []holdfast.AccessCode) bool {
 // If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
 //
 // Call commit only if HasRoomFor(addedTerms), and the table has not changed since.
-func (t *Table) Renumber(event EventIndex, renumbering *eventspec.Renumbering) (commit func(), lost Lost, addedTerms int) {
+func (t *Table) Renumber(
+	event EventIndex, renumbering *eventspec.Renumbering,
+) (commit func(), lost Lost, addedTerms int) {
 	type change struct {
 		terms       termsIndex
 		revoke      bool
