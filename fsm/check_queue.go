@@ -141,6 +141,8 @@ func (c *checker) checkWaitlist(e *event) {
 			want = append(want, slot)
 			c.require(c.state.buyers.Has(r.Buyer) && c.state.buyers.At(r.Buyer).WaitlistSlot == slot, RuleWaitlist,
 				"%s: waitlist entry %d belongs to a buyer who has another", e.id, slot)
+			c.require(r.Cohort <= r.Arrival && r.Arrival <= e.Serials.Arrival, RuleWaitlist,
+				"%s: waitlist entry %d has a number that is still to be given out", e.id, slot)
 		}
 	}
 	slices.SortFunc(want, c.compareWaitlist)

@@ -100,6 +100,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 // announce tells watchers about the event's new spec, and makes the changes that are due under it.
 func (m *Machine) announce(e *event) {
 	m.markOffersDue(e)
+	m.queueOffersBehind(e)
 	m.publishEventChange(e)
 	m.applySchedule(e)
 	m.updateTurnClocks(e)

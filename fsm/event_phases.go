@@ -24,9 +24,6 @@ func (m *Machine) applyPhase(e *event) {
 		if phase != e.phaseIndex && e.queue != nil {
 			m.endPhaseQueue(e)
 		}
-		if phase != e.phaseIndex {
-			m.clearWaitlistPositions(e)
-		}
 		e.phaseIndex = phase
 		e.setRules()
 		m.changeTerms(e)
@@ -65,30 +62,9 @@ func (m *Machine) endPhaseQueue(e *event) {
 		}
 	}
 	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
+	m.queueOffersBehind(e)
 	e.queue = nil
 	e.activity.EndQueue()
-	for _, index := range e.otherDates { // they may have shared the queue, and stay in their phase
-		if date := m.state.events[index]; m.state.roomOf(date).queue == nil {
-			m.forgetFormerQueue(date)
-		}
-	}
-}
-
-// forgetFormerQueue is for a date that has lost its queue within a phase. Nobody in that queue is ahead of its waitlist any more.
-func (m *Machine) forgetFormerQueue(e *event) {
-	if n := len(e.waitlist); n > 0 && m.state.waitlist.At(e.waitlist[n-1]).Position > 0 {
-		m.clearWaitlistPositions(e)
-		m.queueOffers(e)
-	}
-}
-
-// clearWaitlistPositions keeps the waitlist's order in Arrival, because positions in one queue mean nothing in the next.
-func (m *Machine) clearWaitlistPositions(e *event) {
-	for i, slot := range e.waitlist {
-		r := m.state.waitlist.Edit(slot)
-		r.Position = 0
-		r.Arrival = uint32(i)
-	}
 }
 
 // setRules recomputes the event's cached rules from its spec and its current sale phase.

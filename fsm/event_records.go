@@ -26,6 +26,15 @@ type topicRecords struct {
 	Refusals  []explanation   `cbor:"8,keyasint,omitempty"` // oldest first
 	// Cashiers has the authors who have sold, changed or scanned tickets of the event: see cashierNumber.
 	Cashiers []string `cbor:"9,keyasint,omitempty"`
+	Serials  serials  `cbor:"10,keyasint"`
+}
+
+// serials are the latest numbers that an event has given out, starting at 1. They only rise, and they leave and return
+// with the event, so no number is used twice.
+type serials struct {
+	Queue   uint32 `cbor:"1,keyasint,omitzero"` // see queueID
+	Arrival uint64 `cbor:"2,keyasint,omitzero"` // see waitlistKey
+	Offer   uint64 `cbor:"3,keyasint,omitzero"` // see nextOfferID
 }
 
 // recordsBytesMax limits an encoded topicRecords. A remembered seat has up to four names.

@@ -360,10 +360,8 @@ type queueRecord struct {
 	timersPausedAt                holdfast.Clock // when turn and session timers were paused; 0: running
 	saleClosedMs                  int64          // wall clock at which the sale closed; 0: not closed
 
-	requeueCount     uint32 // number of times that a visitor missed their turn and got a new position
-	offerCount       uint64 // number of waitlist offers so far; used to build their hold IDs
-	waitlistArrivals uint32 // number of waitlist entries so far; the next waitlistEntry.Arrival
-	purgedCount      uint32 // number of queue entries deleted after the sale closed
+	requeueCount uint32 // number of times that a visitor missed their turn and got a new position
+	purgedCount  uint32 // number of queue entries deleted after the sale closed
 
 	queueDerived
 	queueScratch
@@ -438,9 +436,9 @@ type movingAverage uint32
 //
 // An entry and its buyer refer to each other. No two entries of an event have the same rank or the same mailbox.
 type waitlistEntry struct {
+	waitlistKey
+
 	Buyer      buyerSlot
-	Position   holdfast.QueuePosition // the buyer's position in the queue, by which the waitlist is sorted
-	Arrival    uint32                 // breaks ties between entries with the same position
 	Event      eventIndex
 	Section    holdfast.SectionIndex // may be AnySection
 	Tier       holdfast.TierIndex    // may be AnyTier

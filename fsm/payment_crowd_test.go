@@ -82,7 +82,7 @@ func (r *randomQueuePayments) proof() command.Proof {
 }
 
 func (r *randomQueuePayments) command(s *shard) command.Command {
-	for l := s.m.event(theEvent).queue; r.offers < l.offerCount; {
+	for r.offers < s.m.event(theEvent).Serials.Offer {
 		r.offers++
 		r.holds = append(r.holds, offerID(theEvent, r.offers))
 	}
@@ -255,7 +255,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 			}
 			step := []uint32{0, 3, 500, 500}[r.IntN(4)]
 			_, suspended := s.m.RestoreEpoch()
-			offers := s.m.event(theEvent).queue.offerCount
+			offers := s.m.event(theEvent).Serials.Offer
 			results := s.entry(step, cmds...)
 			for i, result := range results {
 				if result.Outcome == holdfast.OK && !result.Repeated {
@@ -265,7 +265,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 			theBank.agree(s)
 			r.after(s, cmds, results)
 			checkNoOvertaking(s)
-			if _, still := s.m.RestoreEpoch(); suspended && still && s.m.event(theEvent).queue.offerCount != offers {
+			if _, still := s.m.RestoreEpoch(); suspended && still && s.m.event(theEvent).Serials.Offer != offers {
 				t.Fatalf("seed %d, entry %d: seats were offered while payments are suspended", seed, s.index)
 			}
 			twin.entry(step, cmds...)

@@ -47,15 +47,13 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 	}
 
 	e.publish()
+	e.Serials.Queue++
 	e.queue = &queueRecord{
 		secret:       c.Secret,
 		queueDerived: queueDerived{commitment: draw.Commitment(e.id, c.Secret)},
 		openedMs:     m.state.wallMs,
 		batchChain:   draw.EmptyChain(e.id),
 		admission:    newAdmissionState(m.state.clock),
-	}
-	for date := range m.state.datesIn(e) {
-		m.forgetFormerQueue(date)
 	}
 	if m.state.leadingDate(e).saleState != holdfast.SaleOpen || m.state.pausedAfterRestore {
 		e.queue.timersPausedAt = m.state.clock

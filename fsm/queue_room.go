@@ -16,6 +16,33 @@ import (
 // A session is "away" while its visitor has a hold on another date than the room. It then has no timer, as with a hold in
 // the room itself, and it ends or goes on when that hold ends.
 
+// queueID identifies a queue, also after it has ended, and on any shard. The zero value means no queue.
+type queueID struct {
+	Room   holdfast.EventID
+	Serial uint32 // a date can open a queue in each phase, and again if a phase that has ended is extended
+}
+
+// queueID returns the id of the event's own queue.
+func (e *event) queueID() queueID {
+	if e.queue == nil {
+		return queueID{}
+	}
+	return queueID{Room: e.id, Serial: e.Serials.Queue}
+}
+
+// queueOffersBehind is for a room that changes, or whose queue is about to end. Other dates may lose that queue, and
+// their waitlists then no longer wait for it.
+func (m *Machine) queueOffersBehind(room *event) {
+	if room.queue == nil {
+		return
+	}
+	for _, index := range room.otherDates {
+		if date := m.state.events[index]; len(date.waitlist) > 0 {
+			m.queueOffers(date)
+		}
+	}
+}
+
 // usesQueueOf reports whether the event has no queue of its own, and fits that of another date.
 func (e *event) usesQueueOf(room *event) bool {
 	return e.queue == nil && room.queue != nil && e.InShow.Season == room.InShow.Season && e.audience == room.audience &&

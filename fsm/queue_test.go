@@ -72,9 +72,11 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 			list := m.event(theEvent).waitlist
 			slices.Sort(list) // as a restore would order them
 			for _, slot := range list {
-				m.state.waitlist.Edit(slot).Position = 0
-				m.state.waitlist.Edit(slot).Arrival = 0
+				m.state.waitlist.Edit(slot).waitlistKey = waitlistKey{}
 			}
+		}},
+		"the waitlist's numbers have restarted": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []buyerSlot) {
+			m.event(theEvent).Serials.Arrival = 0
 		}},
 		"a visitor is missing from the waitlist": {RuleIndex, func(m *Machine, l *queueRecord, slots []buyerSlot) {
 			m.event(theEvent).waitlist = m.event(theEvent).waitlist[:1]
@@ -207,7 +209,7 @@ func TestViewOfAQueueDoesNotChange(t *testing.T) {
 // use that ID for a hold of its own.
 func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 	q, _ := randomQueue(t)
-	next := offerID(theEvent, q.m.event(theEvent).queue.offerCount+1)
+	next := offerID(theEvent, q.m.event(theEvent).Serials.Offer+1)
 	guess := holdBy(queueKey(0), 3)
 	guess.ID = holdfast.CommandID(next)
 	q.must(holdfast.CommandIDInFuture, guess)

@@ -37,11 +37,10 @@ func (q *queueRecord) write(f *frame.Writer) {
 	f.Bytes(q.beacon.Previous[:])
 	f.Bytes(q.beacon.Signature[:])
 	f.Bool(q.drawnWithoutBeacon)
-	for _, v := range []uint32{uint32(q.calledUpTo), uint32(q.tail), q.ceilingOverride, q.rateOverride, q.requeueCount, q.waitlistArrivals, q.purgedCount} {
+	for _, v := range []uint32{uint32(q.calledUpTo), uint32(q.tail), q.ceilingOverride, q.rateOverride, q.requeueCount, q.purgedCount} {
 		f.U32(v)
 	}
 	f.U64(uint64(q.timersPausedAt))
-	f.U64(q.offerCount)
 	f.Record()
 	q.admission.write(f)
 	f.U32(uint32(q.batches.Len()))
@@ -130,7 +129,10 @@ const _ = uint8(calledGroupsMax)
 func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U32(uint32(r.Buyer))
 	f.U32(uint32(r.Position))
-	f.U32(r.Arrival)
+	f.U32(uint32(r.Queue.Room))
+	f.U32(r.Queue.Serial)
+	f.U64(r.Cohort)
+	f.U64(r.Arrival)
 	f.U16(uint16(r.Event))
 	f.U16(uint16(r.Section))
 	f.U8(uint8(r.Tier))
@@ -186,11 +188,10 @@ func (q *queueRecord) read(f *frame.Reader) {
 	q.drawnWithoutBeacon = f.Bool()
 	q.calledUpTo = holdfast.QueuePosition(f.U32())
 	q.tail = holdfast.QueuePosition(f.U32())
-	for _, v := range []*uint32{&q.ceilingOverride, &q.rateOverride, &q.requeueCount, &q.waitlistArrivals, &q.purgedCount} {
+	for _, v := range []*uint32{&q.ceilingOverride, &q.rateOverride, &q.requeueCount, &q.purgedCount} {
 		*v = f.U32()
 	}
 	q.timersPausedAt = holdfast.Clock(f.U64())
-	q.offerCount = f.U64()
 	q.admission.read(f)
 	for range f.Count("join batches", holdfast.JoinBatchesMax) {
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: f.U32()}
@@ -263,7 +264,10 @@ func (a *admissionState) read(f *frame.Reader) {
 func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Buyer = buyerSlot(f.U32())
 	r.Position = holdfast.QueuePosition(f.U32())
-	r.Arrival = f.U32()
+	r.Queue.Room = holdfast.EventID(f.U32())
+	r.Queue.Serial = f.U32()
+	r.Cohort = f.U64()
+	r.Arrival = f.U64()
 	r.Event = eventIndex(f.U16())
 	r.Section = holdfast.SectionIndex(f.U16())
 	r.Tier = holdfast.TierIndex(f.U8())

@@ -160,8 +160,7 @@ func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Ou
 // putWaitlistEntry adds an entry, or updates the buyer's existing entry without changing its rank.
 func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 	b := m.state.buyers.At(entry.Buyer)
-	switch {
-	case b.WaitlistSlot != 0:
+	if b.WaitlistSlot != 0 {
 		existing := m.state.waitlist.Edit(b.WaitlistSlot)
 		existing.Section = entry.Section
 		existing.Tier = entry.Tier
@@ -175,28 +174,8 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 			e.indexWaitlistMailbox(existing, b.WaitlistSlot)
 		}
 		return
-	case e.queue != nil:
-		if e.queue.waitlistArrivals == 0 {
-			// The waitlist may have entries from before this queue opened. Continue their numbering, so that new
-			// entries rank behind them.
-			e.queue.waitlistArrivals = m.nextWaitlistArrival(e)
-		}
-		entry.Position = b.QueuePosition
-		entry.Arrival = e.queue.waitlistArrivals
-		if b.QueueEntryState == notInQueue {
-			entry.Position = e.queue.tail
-		}
-		e.queue.waitlistArrivals++
-	case m.state.roomOf(e) != e:
-		room := m.state.roomOf(e)
-		entry.Position = room.queue.tail
-		if slot := m.findBuyer(room, b.ID); slot != 0 && m.state.buyers.At(slot).QueueEntryState != notInQueue {
-			entry.Position = m.state.buyers.At(slot).QueuePosition
-		}
-		entry.Arrival = m.nextWaitlistArrival(e)
-	default:
-		entry.Arrival = m.nextWaitlistArrival(e)
 	}
+	entry.waitlistKey = m.nextWaitlistKey(e, b.ID)
 	slot := m.state.waitlist.Add(entry)
 	m.state.buyers.Edit(entry.Buyer).WaitlistSlot = slot
 	e.insertWaitlistEntry(m, slot)
@@ -269,7 +248,7 @@ func (m *Machine) offerUnits(e *event) {
 	steps := withheld
 	for i := 0; i < len(e.waitlist) && available > 0; {
 		entry := *m.state.waitlist.At(e.waitlist[i])
-		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || room.othersWaitBefore(entry.Position) {
+		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || room.othersWaitBefore(&entry) {
 			break
 		}
 		steps += 1 + len(m.unmetSelections)/8
@@ -313,9 +292,11 @@ func (m *Machine) isUnmet(entry *waitlistEntry) bool {
 	return false
 }
 
-// othersWaitBefore reports whether the queue has a position before the given one that is still to be called.
-func (e *event) othersWaitBefore(position holdfast.QueuePosition) bool {
-	return e.needsSession && e.queue != nil && e.queue.state != holdfast.QueueOver && e.queue.calledUpTo < position
+// othersWaitBefore reports whether an entry's position is from the event's queue, and one before it is still to be
+// called.
+func (e *event) othersWaitBefore(entry *waitlistEntry) bool {
+	isCalling := e.needsSession && e.queue != nil && e.queue.state != holdfast.QueueOver
+	return isCalling && entry.Queue == e.queueID() && e.queue.calledUpTo < entry.Position
 }
 
 // makeOffer holds the seats of m.plan for a buyer on the waitlist. If id is not zero, it becomes the hold's ID and the
@@ -400,14 +381,14 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// nextOfferID generates the hold ID for a waitlist offer that is not emailed. Offers are numbered from 1 in each sale
-// phase, so the ID also includes the phase. A restore can set the number back, so the ID includes the restore epoch too:
-// otherwise the link and the tickets of a lost order would be those of another buyer.
+// nextOfferID generates the hold ID for a waitlist offer that is not emailed. A restore from a backup can set the serial
+// back, so the ID includes the restore epoch: otherwise the link and the tickets of a lost order would be those of
+// another buyer.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	for {
-		e.queue.offerCount++
+		e.Serials.Offer++
 		// An order that recoverPurchase has made can have the next number already.
-		id := offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount)
+		id := offerID(e.id, e.Serials.Offer)
 		id[6] = byte(m.state.restoreEpoch)
 		if m.findHold(id) == 0 {
 			return id

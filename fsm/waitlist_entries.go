@@ -10,6 +10,38 @@ import (
 
 // This file maintains the entries of an event's waitlist. The commands and the offers are in waitlist.go.
 
+// waitlistKey gives an entry its rank: a waitlist is sorted by Cohort, Position and Arrival.
+//
+// A key never changes, and no two entries of an event have the same Arrival. So a replica that sorts the entries again
+// gets the same order.
+type waitlistKey struct {
+	// Cohort is the same for entries that have joined in a row under one Queue. It is the Arrival of the first. Positions
+	// of different queues cannot be compared, so a later cohort goes behind all earlier ones.
+	Cohort   uint64
+	Arrival  uint64                 // counts the event's entries in the order of joining
+	Queue    queueID                // the queue that admitted the event's buyers when the entry joined
+	Position holdfast.QueuePosition // in Queue; for a buyer without a queue entry, its end at that time
+}
+
+// nextWaitlistKey returns the key of a buyer who joins the waitlist now.
+func (m *Machine) nextWaitlistKey(e *event, buyer holdfast.BuyerID) waitlistKey {
+	room := m.state.roomOf(e)
+	e.Serials.Arrival++
+	key := waitlistKey{Cohort: e.Serials.Arrival, Arrival: e.Serials.Arrival, Queue: room.queueID()}
+	if n := len(e.waitlist); n > 0 {
+		if last := m.state.waitlist.At(e.waitlist[n-1]); last.Queue == key.Queue {
+			key.Cohort = last.Cohort
+		}
+	}
+	visitor := m.findBuyer(room, buyer)
+	if _, isQueued := m.queueStateOf(visitor); isQueued {
+		key.Position = m.state.buyers.At(visitor).QueuePosition
+	} else if room.queue != nil {
+		key.Position = room.queue.tail
+	}
+	return key
+}
+
 // removeFromWaitlist removes a buyer's waitlist entry, if there is one.
 func (m *Machine) removeFromWaitlist(e *event, buyer buyerSlot) {
 	slot := m.state.buyers.At(buyer).WaitlistSlot
@@ -62,24 +94,12 @@ func (e *event) findWaitlistEntry(m *Machine, slot waitlistSlot) (int, bool) {
 	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
 }
 
-// compareWaitlist orders the waitlist entries in slots x and y by queue position, and then by arrival.
+// compareWaitlist orders the waitlist entries in slots x and y by their waitlistKey.
 func (m *Machine) compareWaitlist(x, y waitlistSlot) int {
 	a := m.state.waitlist.At(x)
 	b := m.state.waitlist.At(y)
-	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
-}
-
-// nextWaitlistArrival returns an Arrival above that of every entry. No two entries may compare as equal, or a restored replica
-// could sort them differently.
-func (m *Machine) nextWaitlistArrival(e *event) (next uint32) {
-	for _, slot := range slices.Backward(e.waitlist) {
-		r := m.state.waitlist.At(slot)
-		next = max(next, r.Arrival+1)
-		if r.Position == 0 { // those before it have the same position, and came earlier
-			break
-		}
-	}
-	return next
+	return cmp.Or(cmp.Compare(a.Cohort, b.Cohort), cmp.Compare(a.Position, b.Position),
+		cmp.Compare(a.Arrival, b.Arrival))
 }
 
 // insertWaitlistEntry adds an entry's slot to e.waitlist, keeping the list sorted.

@@ -67,8 +67,9 @@ func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 	e.next = (e.next + 1) % EndedHoldsMax
 }
 
-// Find returns how a hold ended, if it is still known. The id of an offer can end twice. Then the later end counts, and not
-// the first that a search meets: that depends on where the ring starts, which a restore changes.
+// Find returns how a hold ended, if it is still known. A client chooses the id of an emailed offer, so it can end twice.
+// Then the later end counts, and not the first that a search meets: that depends on where the ring starts, which a
+// restore changes.
 func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	hash := container.HashID(e.seed, id)
 	age := func(position ringSlot) uint32 { return (e.next + EndedHoldsMax - uint32(position)) % EndedHoldsMax }

@@ -124,6 +124,18 @@ func (s *roomScene) endFirstSale() {
 	s.idle(s.t, 1)
 }
 
+func (s *roomScene) restrictFirstSale() {
+	s.update(1, func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes })
+}
+
+func (s *roomScene) removeWaitingRoom() {
+	s.update(2, func(spec *eventspec.Spec) {
+		spec.Phases[0].WaitingRoom = false
+		spec.Phases[0].JoinLeadMs = 0
+		spec.Queue = eventspec.QueueRules{}
+	})
+}
+
 func (s *roomScene) openOwnQueue() {
 	s.do(holdfast.OK, 2, &command.OpenQueue{Secret: holdfast.QueueSecret{2}})
 	s.do(holdfast.OK, 2, &command.Draw{})
@@ -147,15 +159,15 @@ func TestAWaitlistKeepsItsOrderWhenItsDateLosesASharedQueue(t *testing.T) {
 		},
 		"the queue ends, and the date needs none": func(s *roomScene) {
 			s.endFirstSale()
-			s.update(2, func(spec *eventspec.Spec) {
-				spec.Phases[0].WaitingRoom = false
-				spec.Phases[0].JoinLeadMs = 0
-				spec.Queue = eventspec.QueueRules{}
-			})
+			s.removeWaitingRoom()
 		},
 		"the queue gets another audience": func(s *roomScene) {
-			s.update(1, func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes })
+			s.restrictFirstSale()
 			s.openOwnQueue()
+		},
+		"the queue gets another audience, and the date needs none": func(s *roomScene) {
+			s.restrictFirstSale()
+			s.removeWaitingRoom()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -168,7 +180,12 @@ func TestAWaitlistKeepsItsOrderWhenItsDateLosesASharedQueue(t *testing.T) {
 	}
 }
 
-func TestAWaitlistIsServedWhenTheSharedQueueAheadOfItEnds(t *testing.T) {
+func TestAWaitlistIsServedWhenItsDateLosesTheQueueAheadOfIt(t *testing.T) {
+	t.Run("it ends", func(t *testing.T) { serveAfter(t, (*roomScene).endFirstSale) })
+	t.Run("it gets another audience", func(t *testing.T) { serveAfter(t, (*roomScene).restrictFirstSale) })
+}
+
+func serveAfter(t *testing.T, loseQueue func(*roomScene)) {
 	s := newRoomScene(newDice(t, 0))
 	s.do(holdfast.OK, 2, &command.LeaveWaitlist{Buyer: keyOf("in the queue").Buyer()})
 	s.do(holdfast.OK, 2, &command.LeaveWaitlist{Buyer: keyOf("not in the queue").Buyer()})
@@ -176,7 +193,7 @@ func TestAWaitlistIsServedWhenTheSharedQueueAheadOfItEnds(t *testing.T) {
 	s.join("behind the queue")
 	s.do(holdfast.OK, 2, &command.Refund{Order: s.sold.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true})
 	s.wantWaitlist("behind the queue")
-	s.endFirstSale()
+	loseQueue(s)
 	s.wantWaitlist()
 }
 
@@ -189,4 +206,30 @@ func TestTheEndOfAnotherQueueLeavesAWaitlistsPositions(t *testing.T) {
 	s.idle(s.t, 1)
 	s.join("in the queue")
 	s.wantWaitlist("in the queue", "not in the queue")
+}
+
+// A phase that has ended and is then extended gets a second queue.
+func TestOfferIDsDoNotRestartWithTheQueue(t *testing.T) {
+	const ok = holdfast.OK
+	s := newRoomScene(newDice(t, 0))
+	room := s.events[0]
+	declineOffer := func(name string) holdfast.HoldID {
+		s.do(ok, 1, &command.Block{Seats: []holdfast.SeatIndex{0}})
+		s.enqueue(name)
+		proof := s.model.proofOf(room, room.queue.joinBatches[len(room.queue.joinBatches)-1], 0)
+		s.do(ok, 1, &command.JoinWaitlist{Proof: proof, Count: 1, Tier: holdfast.AnyTier})
+		s.do(ok, 1, &command.Block{Seats: []holdfast.SeatIndex{0}, Unblock: true})
+		offer := room.units[0].hold
+		s.do(ok, 1, &command.Release{Hold: offer.id, Buyer: offer.buyer})
+		return offer.id
+	}
+	earlier := declineOffer(peopleNames[0])
+	s.endFirstSale()
+	s.restore(s.t)
+	s.update(1, func(spec *eventspec.Spec) { spec.Phases[0].Closes.UnixMs += 60_000 })
+	s.do(ok, 1, &command.OpenQueue{Secret: holdfast.QueueSecret{2}})
+	s.do(ok, 1, &command.Draw{})
+	if later := declineOffer(peopleNames[1]); later == earlier {
+		t.Errorf("two offers have the id %s", later)
+	}
 }

@@ -49,6 +49,8 @@ type modelEvent struct {
 	codes    map[holdfast.AccessCode]holdfast.CodeTerms
 	codeList []holdfast.AccessCode // in the order of creation
 
+	offersMade uint64 // to the waitlist, without those by email
+
 	over          bool
 	saleAtEnd     holdfast.SaleState
 	postponements []modelPostponement
@@ -125,6 +127,7 @@ func (m *model) specChanged(e *modelEvent) {
 	m.dropUnusedImages()
 	m.updateAllocations(e)
 	e.mayHaveOffers()
+	e.mayLoseItsDates()
 	m.applySchedule(e)
 	m.updateTurnClocks(e)
 }

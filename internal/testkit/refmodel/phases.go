@@ -161,15 +161,8 @@ func (m *model) changePhase(e *modelEvent) {
 	if changed {
 		if next != e.phase && e.queue != nil { // those on the waitlist who can be told by email stay, at its front
 			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byEmail() })
+			e.mayLoseItsDates()
 			e.queue = nil
-			for _, date := range filter(e.otherDates(), func(date *modelEvent) bool { return date.room().queue == nil }) {
-				date.forgetFormerQueue()
-			}
-		}
-		for _, w := range e.waitlist {
-			if next != e.phase {
-				w.position = 0
-			}
 		}
 		e.phase = next
 		m.updateAllocations(e)

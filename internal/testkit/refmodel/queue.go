@@ -47,7 +47,6 @@ type modelQueue struct {
 	requeuedTurns    uint32 // number of missed turns
 	deleted          uint32 // entries that were deleted a day after the sale closed
 	closedMs         int64  // when the sale closed
-	offers           uint64 // waitlist offers made so far
 	visitors         map[holdfast.BuyerID]*modelVisitor
 	// Moving averages, scaled by 65,536: the fraction of visitors who use their turn, the number of seats per order,
 	// and the fraction of holds that end in a sale.
@@ -170,9 +169,6 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 		unitsPerOrder: 2 * 65536,
 		payRate:       65536 * 7 / 10,
 		changed:       true,
-	}
-	for _, date := range e.roomDates() {
-		date.forgetFormerQueue()
 	}
 	m.updateTurnClock(e)
 	m.applySchedule(e)

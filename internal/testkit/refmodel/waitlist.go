@@ -13,9 +13,10 @@ import (
 
 // This file implements the waitlist for returned tickets.
 
-// modelWaiter is a buyer on the waitlist. An event lists them by position, and then in the order in which they joined.
+// modelWaiter is a buyer on the waitlist. A newcomer passes only those of their cohort who have a later position.
 type modelWaiter struct {
 	buyer      holdfast.BuyerID
+	cohort     *modelCohort
 	position   holdfast.QueuePosition
 	section    holdfast.SectionIndex
 	tier       holdfast.TierIndex
@@ -24,6 +25,9 @@ type modelWaiter struct {
 	offer      holdfast.HoldID // the id of the future offer, if it is to be emailed
 	traits     holdfast.Traits
 }
+
+// modelCohort is shared by the buyers who have joined a waitlist in a row under one queue, or under none.
+type modelCohort struct{ queue *modelQueue }
 
 func (w *modelWaiter) byEmail() bool { return !w.offer.IsZero() }
 
@@ -90,10 +94,15 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		} else {
 			w.traits = old.traits
 		}
+		w.cohort = old.cohort
 		w.position = old.position
 		w.offer = cmp.Or(w.offer, old.offer)
 		e.waitlist[rank] = w
 		return holdfast.OK
+	}
+	w.cohort = &modelCohort{e.room().queue}
+	if n := len(e.waitlist); n > 0 && e.waitlist[n-1].cohort.queue == w.cohort.queue {
+		w.cohort = e.waitlist[n-1].cohort
 	}
 	if q := e.room().queue; q != nil {
 		w.position = q.tail
@@ -102,8 +111,11 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 			w.position = q.visitors[w.buyer].position
 		}
 	}
-	e.waitlist = append(e.waitlist, w)
-	slices.SortStableFunc(e.waitlist, func(a, b *modelWaiter) int { return cmp.Compare(a.position, b.position) })
+	rank := len(e.waitlist)
+	for rank > 0 && e.waitlist[rank-1].cohort == w.cohort && e.waitlist[rank-1].position > w.position {
+		rank--
+	}
+	e.waitlist = slices.Insert(e.waitlist, rank, w)
 	return holdfast.OK
 }
 
@@ -197,11 +209,12 @@ func (m *model) removeFromWaitlist(e *modelEvent, buyer holdfast.BuyerID) {
 	}
 }
 
-// forgetFormerQueue puts the whole waitlist ahead of any later queue, in its present order.
-func (e *modelEvent) forgetFormerQueue() {
-	for _, w := range filter(e.waitlist, func(w *modelWaiter) bool { return w.position > 0 }) {
-		w.position = 0
-		e.queueOffers()
+// mayLoseItsDates has the waitlists of the other dates served, which may no longer be behind this date's queue.
+func (e *modelEvent) mayLoseItsDates() {
+	for _, date := range e.otherDates() {
+		if e.queue != nil && len(date.waitlist) > 0 {
+			date.queueOffers()
+		}
 	}
 }
 
@@ -241,7 +254,9 @@ func (m *model) offerWaitlists() {
 			continue
 		}
 		for _, w := range slices.Clone(e.waitlist) {
-			if q := e.room().queue; q != nil && q.state != holdfast.QueueOver && q.calledUpTo < w.position {
+			q := e.room().queue
+			isCalling := q != nil && q.state != holdfast.QueueOver
+			if isCalling && q == w.cohort.queue && q.calledUpTo < w.position {
 				break
 			}
 			empty := e.newHold(w.offer, w.buyer)
@@ -270,10 +285,10 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 		})
 	} else {
 		// A hold normally takes its id from the command that creates it. An offer has no such command, so its id is
-		// made of the restore epoch, the event, the phase and the number of the offer.
-		e.queue.offers++
+		// made of the restore epoch, the event and the number of the offer.
+		e.offersMade++
 		h.id = holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, byte(m.epoch)}
-		binary.BigEndian.PutUint64(h.id[8:], uint64(e.phase)<<40|e.queue.offers)
+		binary.BigEndian.PutUint64(h.id[8:], e.offersMade)
 		h.id = holdfast.HoldID(holdfast.CommandID(h.id).ForEvent(e.id))
 	}
 	m.addOffer(h, m.clock.Add(lasts))
