@@ -36,6 +36,7 @@ type changePlan struct {
 	old                refundPlan      // what leaves the old order
 	credit             []fund          // the same, as money
 	refunds            []refundRecord  // what the new order does not need of the credit
+	waiver             waiver
 }
 
 // difference returns what the buyer pays or, if it is negative, gets back.
@@ -46,15 +47,33 @@ func (p *changePlan) isTooSmallToCharge(e *event) bool {
 	return p.difference() > 0 && p.difference() < e.smallestCharge()
 }
 
-// differsByRounding reports whether the new tickets have the price of the old ones, before discounts, fees and tax, and
-// the buyer owes less than the provider can charge. The organizer's smallest total does not count, as it can be any amount.
-func (p *changePlan) differsByRounding(s *state, e *event) bool {
+// A waiver says why the difference of a change is neither paid nor refunded.
+type waiver uint8
+
+const (
+	notWaived waiver = iota
+	waivedByStaff
+	// waivedAsUnchargeable: the new tickets have the price of the old ones, before discounts, fees and tax, and the buyer
+	// owes less than the provider can charge. Rounding or a changed fee must not block such an exchange. The organizer's
+	// smallest total does not count, as it can be any amount.
+	waivedAsUnchargeable
+)
+
+// chooseWaiver returns the waiver for a plan that has its full price.
+func (p *changePlan) chooseWaiver(s *state, e *event) waiver {
+	if p.waive {
+		return waivedByStaff
+	}
 	currency, _ := e.spec.Currency.Rule()
-	if p.tickets == 0 || p.difference() <= 0 || p.difference() >= currency.ChargeMin {
-		return false
+	isUnchargeable := p.difference() > 0 && p.difference() < currency.ChargeMin
+	if p.byStaff || p.tickets == 0 || !isUnchargeable {
+		return notWaived
 	}
 	lines, _ := s.sumLines(s.orders.At(p.order), &p.old.after.quote, p.tickets, false)
-	return lines.PriceMinor == p.quote.SeatsMinor
+	if lines.PriceMinor != p.quote.SeatsMinor {
+		return notWaived
+	}
+	return waivedAsUnchargeable
 }
 
 // pendingChangeOf returns the change for which a hold was made, and false if there is none.
@@ -254,10 +273,6 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 		return plan, holdfast.ChangeNotAllowed
 	}
 	plan.price(s, e, prices)
-	if !r.byStaff && plan.differsByRounding(s, e) { // which must not block the exchange
-		plan.waive = true
-		plan.price(s, e, prices)
-	}
 	how := payoutChoice{byStaff: r.byStaff, manual: r.method != 0, method: r.method}
 	plan.credit = takeFunds(m.fundsToRefund(o), plan.old.owed, how.manual)
 	back := takeFunds(plan.credit, max(-plan.difference(), 0), how.manual)
@@ -289,7 +304,8 @@ func (p *changePlan) price(s *state, e *event, prices []int64) {
 	p.quote = rules.Quote(basket, nil)
 	p.newMinor = p.quote.TotalMinor
 	p.oldMinor = p.old.owed
-	if p.waive {
+	p.waiver = p.chooseWaiver(s, e)
+	if p.waiver != notWaived {
 		// The new order gets the smallest discount with which the old tickets pay for it. The old one keeps what is left.
 		currency, _ := s.eventOf(o).spec.Currency.Rule()
 		discounted := func(steps int) eventspec.Quote {
@@ -601,6 +617,9 @@ func (m *Machine) completeChange(
 		ref = string(s.payments.At(payment).ref())
 	}
 	order := m.makeOrder(e, slot, orderRecord{Cashier: cashier, Kind: kind, State: holdfast.OrderPaid}, details, ref)
+	if plan.waiver == waivedByStaff && plan.newMinor > plan.oldMinor {
+		s.markAsGifts(s.orders.At(order))
+	}
 	m.giveOrderTo(e, slot, s.buyerIDOf(plan.order))
 	m.joinPurchase(order, plan.order, plan.tickets)
 	m.passFunds(plan.order, order, plan.credit)

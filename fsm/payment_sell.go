@@ -266,6 +266,9 @@ func (m *Machine) makeOrder(
 	copy(o.Ref[:], ref)
 	details.RemainingMinor = details.Quote.TotalMinor
 	o.Tickets = m.issueTickets(e, h, &details.Quote)
+	if o.Kind == holdfast.SoldComplimentary {
+		m.state.markAsGifts(&o)
+	}
 	o.Code = m.newOrderCode(e, h.ID)
 	if details.Quote.TotalMinor > 0 {
 		o.Receipt = m.state.nextReceipt(e)

@@ -186,7 +186,7 @@ func (t *ticketRecord) write(f *frame.Writer) {
 	f.U8(uint8(t.Tier))
 	f.U8(uint8(t.Type))
 	f.Bool(t.AddOn)
-	f.Bool(t.Reseated)
+	f.Bool(t.IsGift)
 	f.U64(uint64(t.PriceMinor))
 	onlyPrice := t.Line == eventspec.Line{PriceMinor: t.PriceMinor}
 	f.Bool(onlyPrice)
@@ -204,7 +204,7 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 	t.Tier = holdfast.TierIndex(f.U8())
 	t.Type = holdfast.PriceTypeIndex(f.U8())
 	t.AddOn = f.Bool()
-	t.Reseated = f.Bool()
+	t.IsGift = f.Bool()
 	t.PriceMinor = int64(f.U64())
 	if onlyPrice := f.Bool(); !onlyPrice {
 		readAmounts(f, &t.DiscountMinor, &t.FeeMinor, &t.TaxMinor, &t.FeeTaxMinor)

@@ -22,8 +22,10 @@ type ticketRecord struct {
 	Tier     holdfast.TierIndex // the tier in which it was sold
 	Type     holdfast.PriceTypeIndex
 	AddOn    bool
-	Reseated bool  // staff have given it another seat than it was sold with
-	Returns  uint8 // how often it was returned for resale
+	// IsGift says that the organizer has given the ticket its seat, and has not sold it at its price: as a complimentary
+	// or a guest's ticket, by waiving what an exchange costs, or by reseating. See planResale.
+	IsGift  bool
+	Returns uint8 // how often it was returned for resale
 }
 
 // ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.
@@ -105,7 +107,16 @@ func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.
 // newTicket returns the ticket for a held unit.
 func (e *event) newTicket(unit holdfast.SeatIndex, line eventspec.Line) ticketRecord {
 	return ticketRecord{Line: line, Seat: unit, Tier: e.units.Tier(unit), Type: e.units.PriceType(unit),
-		AddOn: e.units.IsAddOn(unit)}
+		AddOn: e.units.IsAddOn(unit),
+		// A price of 0 that is open to everyone is no gift: sellers could take their own seats at it.
+		IsGift: line.PriceMinor == 0 && e.needsCode(e.units.PriceType(unit))}
+}
+
+// markAsGifts sets IsGift for all tickets of an order.
+func (s *state) markAsGifts(o *orderRecord) {
+	for slot := o.Tickets; slot != 0; slot = s.tickets.At(slot).Next {
+		s.tickets.Edit(slot).IsGift = true
+	}
 }
 
 // issueTickets creates the tickets of a hold that is being sold for q, and returns the slot of the first.
@@ -158,7 +169,7 @@ func (m *Machine) reseatTickets(order orderSlot, tickets ticketSet, from, to []h
 			c.seats = append(c.seats, seatChange{index, t.Seat, to[i]})
 			c.tickets |= 1 << index
 			t.Seat = to[i]
-			t.Reseated = true
+			t.IsGift = true
 			t.Version++
 		}
 		slot = t.Next

@@ -254,20 +254,14 @@ func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord
 	next := s.orders.At(s.holds.At(e.units.Owner(t.Seat)).Order)
 	details := s.detailsOf(next)
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
-	amounts := details.Quote.AmountsOf(sold.Line)
-	// A price of 0 that is open to everyone is no gift: sellers could take their own seats at it.
-	isForGuests := amounts.PriceMinor == 0 && sold.Type != 0 && e.spec.Prices.Types[sold.Type].NeedsCode
-	given := int64(0) // by a promo code that pays for the whole ticket
-	if amounts.PriceMinor+amounts.DiscountMinor == 0 {
-		given = amounts.PriceMinor
-	}
-	returned := s.detailsOf(s.orders.At(order))
-	price := returned.Quote.AmountsOf(t.Line).PriceMinor
-	isGift := next.Kind == holdfast.SoldComplimentary || isForGuests || given > 0 && given >= price
-	if sold.Reseated || isGift || next.Kind == holdfast.SoldByExchange && amounts.DiscountMinor != 0 {
+	isPaidByPromo := sold.PriceMinor > 0 && sold.DiscountMinor == sold.PriceMinor
+	if sold.IsGift || isPaidByPromo && sold.PriceMinor >= t.PriceMinor {
 		return plan
 	}
-	earned := amounts.Total() + given
+	earned := details.Quote.AmountsOf(sold.Line).Total()
+	if isPaidByPromo {
+		earned += sold.PriceMinor
+	}
 	if plan.after.open == 0 { // the fee per order goes back too
 		earned += details.Quote.AmountsOf(details.Quote.OrderFee()).Total()
 	}

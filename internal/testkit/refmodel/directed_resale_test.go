@@ -82,6 +82,59 @@ func TestASeatThatAnAccessCodeGivesAwayIsRefundedInFull(t *testing.T) {
 	must(s.t, "the refund", s.order(seller).Ledger.Owed, 1000)
 }
 
+// The seller is refunded when the next buyer's payment is captured. The price type may have changed by then.
+func TestTheSaleDecidesWhetherASeatIsGivenAway(t *testing.T) {
+	const ok = holdfast.OK
+	for neededCode, want := range map[bool]int64{true: 1000, false: 0} {
+		s := newResaleScene(t)
+		describe := func(needsCode bool) {
+			s.edit(1, func(spec *eventspec.Spec) {
+				spec.Resale.Enabled = true
+				spec.Prices.Types = []eventspec.PriceType{{Name: "adult"},
+					{Name: "guest", NeedsCode: needsCode, TierMinor: make([]int64, 4)}}
+			})
+		}
+		describe(neededCode)
+		code := holdfast.AccessCode{1}
+		s.do(ok, 1, &command.PutCodes{Codes: []holdfast.AccessCode{code}, CodeTerms: holdfast.CodeTerms{PriceType: 1}})
+		seller := s.buy(daySection, 1, holdfast.Traits{})
+		s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+		next := s.do(ok, 1, &command.Hold{Buyer: people[0], Code: code,
+			Selections: append(placesOf(daySection, 1), placesOf(parkingSection, 1)...)})
+		s.do(ok, 1, &command.BeginPayment{Hold: next, Buyer: people[0], Attempt: 1, Amount: s.money(500),
+			Capture: holdfast.CaptureManual})
+		s.charge(ok, next, 500, holdfast.Traits{})
+
+		describe(!neededCode)
+		s.restore(s.t)
+		capture := s.model.holds[next].order.payment.current
+		s.do(ok, 1, &command.AckEffect{Effect: capture.id, Result: holdfast.EffectDone, Amount: s.money(500)})
+		must(s.t, "the returned ticket", s.order(seller).Tickets[0].Status, holdfast.TicketRefunded)
+		must(s.t, "the refund", s.order(seller).Ledger.Owed, want)
+	}
+}
+
+// A waived cent is the discount of only one ticket.
+func TestAWaivedDifferenceGivesAwayAllSeatsOfItsExchange(t *testing.T) {
+	const ok = holdfast.OK
+	for goodwill, want := range map[int64]int64{1: 2 * 2500, 0: 2 * 1000} {
+		s := newResaleScene(t)
+		seller := s.buy(passSection, 2, holdfast.Traits{})
+		returned := []command.SeatSelection{{Kind: command.SelectSeats, Seats: s.order(seller).Seats, Count: 2}}
+		s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+		s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 2})
+		s.edit(1, func(spec *eventspec.Spec) { spec.Tiers[passSection].PriceMinor = 1000 })
+		next := s.buy(daySection, 2, holdfast.Traits{})
+		if goodwill > 0 {
+			s.do(ok, 1, &command.Refund{Order: next.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true,
+				Amount: s.money(goodwill)})
+		}
+		held := s.staffHold(ok, 1, next, returned, 1, 2)
+		s.do(ok, 1, &command.ChangeOrder{Order: next.Order(), Hold: held, Waive: true})
+		must(s.t, "the refund", s.order(seller).Ledger.Owed, want)
+	}
+}
+
 func TestAPromoCodeGivesAwayNoMoreThanItsTicketCosts(t *testing.T) {
 	const ok = holdfast.OK
 	for priceType, want := range []int64{1000, 100} { // an adult's ticket, and a child's

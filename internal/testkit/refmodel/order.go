@@ -61,6 +61,7 @@ type modelTicket struct {
 	withEvent       bool  // it was refunded after the event had been cancelled
 	returns         int   // how often it was returned for resale
 
+	forGuest bool // at its sale, it was free by a price type that needed a code
 	reseated bool
 	past     []pastTicket // what it was at the end of each earlier millisecond in which it changed
 
@@ -108,6 +109,9 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	o.bill = bill
 	o.remaining = bill.totals().Total()
 	o.tickets, o.orderFee = bill.split(h)
+	for _, t := range o.tickets {
+		t.forGuest = t.Amounts.PriceMinor == 0 && t.Type != 0 && e.spec.Prices.Types[t.Type].NeedsCode
+	}
 	h.order = o
 	h.state = holdfast.HoldSold
 	h.deadline = 0

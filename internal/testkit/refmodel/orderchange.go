@@ -17,6 +17,8 @@ type modelChange struct {
 	tickets []*modelTicket // in the order of their numbers
 	byStaff bool
 	atMs    int64
+
+	isFreeUpgrade bool // staff have waived what the buyer owed for it
 }
 
 // changePrice is what a change costs.
@@ -354,6 +356,7 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 		corrections: old.corrections}
 	if c.byStaff {
 		o.cashier = m.author
+		c.isFreeUpgrade = price.full > price.old && price.difference() <= 0
 	}
 	if len(c.tickets) > 0 {
 		m.exchangeTickets(c, price)

@@ -368,11 +368,10 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 		earns += sold.Amounts.PriceMinor
 	}
 	switch {
-	case sold.reseated, next.kind == holdfast.SoldComplimentary, next.kind == holdfast.SoldByExchange && sold.Amounts.DiscountMinor != 0:
+	case sold.reseated, sold.forGuest, next.kind == holdfast.SoldComplimentary,
+		next.origin != nil && next.origin.isFreeUpgrade:
 		return math.MaxInt64
 	case isPaidByPromo && sold.Amounts.PriceMinor >= t.Amounts.PriceMinor:
-		return math.MaxInt64
-	case sold.Amounts.PriceMinor == 0 && sold.Type != 0 && h.event.spec.Prices.Types[sold.Type].NeedsCode:
 		return math.MaxInt64
 	case len(h.order.openTickets()) == 1:
 		return earns + next.orderFee.Total()
