@@ -307,7 +307,7 @@ func (b *ballot) emailsEnd() int {
 
 // countLostEmail keeps event.lostEmailCount up to date.
 func (m *Machine) countLostEmail(effect *effectRecord, change int) {
-	if effect.Reason == holdfast.NotificationBallotLost && effect.State == holdfast.EffectPending {
+	if effect.Reason == holdfast.NotificationBallotLost && effect.State != holdfast.EffectDeadLettered {
 		m.state.events[effect.Event].lostEmailCount += change
 	}
 }

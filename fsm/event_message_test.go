@@ -186,3 +186,14 @@ func TestTicketsGoBeforeBulkEmailAndAnOutageSpendsNoTries(t *testing.T) {
 	}
 	equal(t, "undelivered emails", s.m.state.attentionOf(s.m.event(theEvent), 0).UndeliveredEmails, 1)
 }
+
+func TestAnEmailThatWasTriedBeforeAnOutageNeedsAttention(t *testing.T) {
+	s, report := newQueuedOffer(t)
+	undelivered := func() int { return s.m.state.attentionOf(s.m.event(theEvent), 0).UndeliveredEmails }
+	report(holdfast.EffectRetry)
+	equal(t, "after a try", undelivered(), 0)
+	report(holdfast.EffectPostponed)
+	equal(t, "during the outage", undelivered(), 1)
+	report(holdfast.EffectRetry)
+	equal(t, "after the next try", undelivered(), 0)
+}

@@ -217,9 +217,11 @@ func (m *Machine) postponeEffect(slot effectSlot, code string) {
 	switch effect := m.state.effects.At(slot); {
 	case effect.Kind != holdfast.EffectReceipt:
 		m.retryLater(slot, code)
-	case effect.State == holdfast.EffectPending:
+	case effect.State != holdfast.EffectDeadLettered:
 		m.unscheduleEffect(slot)
-		m.state.effects.Edit(slot).setCode(code)
+		email := m.state.effects.Edit(slot)
+		email.State = holdfast.EffectAwaitsServer
+		email.setCode(code)
 		m.scheduleEffect(slot)
 	}
 }
@@ -288,9 +290,6 @@ func (m *Machine) requeueEffect(slot effectSlot) {
 	effect := m.state.effects.Edit(slot)
 	if effect.State == holdfast.EffectDeadLettered && effect.isEmailToBuyer() {
 		m.beginEmailRound(effect.Order)
-	}
-	if effect.Kind == holdfast.EffectReceipt {
-		effect.setCode("") // a code without a try would mean that it is postponed
 	}
 	effect.State = holdfast.EffectPending
 	effect.Tries = 0

@@ -40,8 +40,7 @@ func (set *slotSet[S]) put(slot S, isIn bool) {
 // A refund that is pending at the bank is not stuck, because each of its tries only checks its status.
 func (x *effectRecord) isStuck() bool {
 	const triesStuck = 4
-	isPostponed := x.Kind == holdfast.EffectReceipt && x.Tries == 0 && x.CodeBytes > 0
-	return isPostponed || x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !x.isPendingAtBank()
+	return x.State != holdfast.EffectPending || x.Tries >= triesStuck && !x.isPendingAtBank()
 }
 
 func (p *openProblems) putEffect(slot effectSlot, x *effectRecord, isStuck bool) {

@@ -434,7 +434,8 @@ func (s *state) validatePayments() error {
 			x.Order != 0 && !s.orders.Has(x.Order) ||
 			x.Payment == 0 && x.Order == 0 && x.Subject.isZero() ||
 			x.State < holdfast.EffectPending ||
-			x.State > holdfast.EffectDeadLettered ||
+			x.State > holdfast.EffectAwaitsServer ||
+			x.State == holdfast.EffectAwaitsServer && x.Kind != holdfast.EffectReceipt ||
 			x.Kind < holdfast.EffectCheckStatus ||
 			x.Kind > holdfast.EffectNotify ||
 			(x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) ||

@@ -77,7 +77,7 @@ func (m *Machine) awaitsItsEmail(hold holdSlot) bool {
 		mail := m.state.effects.At(slot)
 		offered, _ := m.offerOf(mail)
 		withinLimits := mail.Tries <= offerEmailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerEmailWaitMsMax)
-		return offered == hold && mail.State == holdfast.EffectPending && withinLimits
+		return offered == hold && mail.State != holdfast.EffectDeadLettered && withinLimits
 	}
 	return m.state.hasEmailWorker && id.IsEmailedOffer() && m.emailsByOffer.Find(m.hashOffer(id), keepsIt) != 0
 }

@@ -53,4 +53,4 @@ type Effect struct {
 func (e Effect) DeadLettered() bool { return e.State == EffectDeadLettered }
 
 // Postponed reports whether the effect is an email that waits for an email server that is down: see EffectPostponed.
-func (e Effect) Postponed() bool { return e.Kind == EffectReceipt && e.Tries == 0 && e.Code != "" }
+func (e Effect) Postponed() bool { return e.State == EffectAwaitsServer }

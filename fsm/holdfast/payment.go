@@ -71,9 +71,11 @@ type EffectState uint8
 const (
 	EffectPending      EffectState = 1
 	EffectDeadLettered EffectState = 2 // failed for good; not tried again until an operator requests it
+	// EffectAwaitsServer: the latest report on an email was EffectPostponed. It is scheduled like a pending one.
+	EffectAwaitsServer EffectState = 3
 )
 
-var effectStateNames = []string{"", "pending", "dead_lettered"}
+var effectStateNames = []string{"", "pending", "dead_lettered", "awaits_server"}
 
 func (s EffectState) String() string { return enumName(effectStateNames, "effect_state_", uint8(s)) }
 

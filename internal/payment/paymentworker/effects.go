@@ -58,7 +58,7 @@ func (x *Executor) Execute(ctx context.Context, effect holdfast.Effect, cluster 
 
 // postpone gives an email back without a try. It tells the shard of an outage once, so that operators see why the email waits.
 func (x *Executor) postpone(ctx context.Context, effect holdfast.Effect, outage error) error {
-	if outage == nil || errorCode(outage) == effect.Code {
+	if outage == nil || effect.Postponed() && errorCode(outage) == effect.Code {
 		return errPostponed
 	}
 	err := x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectPostponed, Code: errorCode(outage)})

@@ -13,6 +13,23 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
 )
 
+// The email's last try may have failed with the code of the outage.
+func TestAnOutageIsReportedUntilTheShardKnowsOfIt(t *testing.T) {
+	down := &payment.Error{Kind: payment.ResultUnknown}
+	for state, want := range map[holdfast.EffectState]int{holdfast.EffectPending: 1, holdfast.EffectAwaitsServer: 0} {
+		reports := 0
+		x := Executor{Stats: &Stats{}, Log: slog.New(slog.DiscardHandler)}
+		x.SendCommand = func(context.Context, string, func(context.Context) error) error {
+			reports++
+			return nil
+		}
+		email := holdfast.Effect{Kind: holdfast.EffectReceipt, State: state, Tries: 1, Code: errorCode(down)}
+		if err := x.postpone(t.Context(), email, down); !errors.Is(err, errPostponed) || reports != want {
+			t.Errorf("%s: %d reports and %v, want %d", state, reports, err, want)
+		}
+	}
+}
+
 func TestFailedAttemptsAreNotCountedAsAcknowledged(t *testing.T) {
 	x := Executor{Stats: &Stats{}, Log: slog.New(slog.DiscardHandler),
 		SendCommand: func(context.Context, string, func(context.Context) error) error { return nil }}

@@ -89,7 +89,7 @@ func (b *builder) settle(ctx context.Context) (err error) {
 				if err != nil {
 					return err
 				}
-				if effect.State == holdfast.EffectPending {
+				if !effect.DeadLettered() {
 					pending = append(pending, effect)
 				}
 			}

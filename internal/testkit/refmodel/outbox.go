@@ -33,6 +33,7 @@ type modelEffect struct {
 	urgent   bool // seats wait for it
 
 	dead      bool // dead-lettered
+	postponed bool // by the latest report
 	tries     int
 	code      string
 	notBefore holdfast.Clock
@@ -104,10 +105,8 @@ func (x *modelEffect) emailsBuyer() bool {
 
 // revive makes an effect due now, as if it had never been tried.
 func (m *model) revive(x *modelEffect) {
-	if x.kind == holdfast.EffectReceipt {
-		x.code = ""
-	}
 	x.dead = false
+	x.postponed = false
 	x.tries = 0
 	x.notBefore = m.clock
 	if x.canBePolled() {
@@ -146,6 +145,7 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		m.paidAtProvider(m.latest(x.refunds(), c.Amount.AmountMinor))
 	case c.Result == holdfast.EffectPostponed && x.kind == holdfast.EffectReceipt:
 		if !x.dead {
+			x.postponed = true
 			x.code = c.ErrorCode
 		}
 	case c.Result == holdfast.EffectInProgress && x.canBePolled():
@@ -175,6 +175,7 @@ func (m *model) tryAgain(x *modelEffect, after time.Duration, giveUp bool) {
 		return
 	}
 	x.dead = false
+	x.postponed = false
 	x.notBefore = m.clock.Add(min(max(after, time.Second), time.Hour))
 }
 

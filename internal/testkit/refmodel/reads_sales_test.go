@@ -276,9 +276,8 @@ func problemOf(orders []*modelHold, chosen view.Problem) view.Problem {
 
 // isStuck reports whether an effect has failed for good or four times, or waits for an email server that is down.
 func (x *modelEffect) isStuck() bool {
-	isPostponed := x.kind == holdfast.EffectReceipt && x.tries == 0 && x.code != ""
 	isAtBank := isRefund(x) && x.deadlineMs != 0
-	return x.dead || isPostponed || x.tries >= 4 && !isAtBank
+	return x.dead || x.postponed || x.tries >= 4 && !isAtBank
 }
 
 func hasOpenDispute(p *modelPayment) bool {

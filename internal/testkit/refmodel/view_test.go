@@ -400,6 +400,8 @@ func effectView(x *modelEffect) holdfast.Effect {
 	}
 	if x.dead {
 		v.State = holdfast.EffectDeadLettered
+	} else if x.postponed {
+		v.State = holdfast.EffectAwaitsServer
 	}
 	if x.offer.IsBallotEntry() {
 		v.Hold = holdfast.HoldID{}
