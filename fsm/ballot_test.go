@@ -147,6 +147,7 @@ var rowOfLeft = holdfast.BallotWish{Count: 8, Sections: []string{"left"}} // the
 
 func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
 	s := newBallotShard(t)
+	s.must(holdfast.OK, &command.Subscribe{Emails: true})
 	s.enterMany(5, rowOfLeft)
 	s.must(holdfast.BallotOnly, wantSeats(1, 0))
 	s.decide()
@@ -511,7 +512,7 @@ func TestAnOfferLastsUntilItsEmailHasLeft(t *testing.T) {
 		mail := s.emailsFor(holdfast.NotificationBallotOffer)[0]
 		s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: result, Amount: eur(0), ErrorCode: "450"})
 	}
-	report(holdfast.EffectPostponed)
+	s.must(holdfast.OK, &command.Subscribe{Emails: true})
 	s.wait(2 * payWithinMs)
 	equal(t, "the entry while its email is queued", s.entryStates(1), "offered")
 	for range 6 {
@@ -545,8 +546,7 @@ func TestAnOfferWaitsForItsEmailForADay(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(1, rowOfLeft)
 	s.decide()
-	mail := s.emailsFor(holdfast.NotificationBallotOffer)[0]
-	s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: holdfast.EffectPostponed, Amount: eur(0), ErrorCode: "450"})
+	s.must(holdfast.OK, &command.Subscribe{Emails: true})
 	s.m.FastForward(86_000e6, s.m.WallMs())
 	equal(t, "the entry within a day", s.entryStates(1), "offered")
 	s.m.FastForward(1000e6, s.m.WallMs())

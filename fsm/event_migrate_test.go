@@ -224,7 +224,7 @@ func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 
 func TestAMigratedEventTellsItsShardThatEmailIsSent(t *testing.T) {
 	from := newSale(t)
-	from.m.state.hasEmailWorker = true
+	from.must(holdfast.OK, &command.Subscribe{Emails: true})
 	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	to := shardWithNeighbour(t, 4)
 	equal(t, "the migration", migrate(from, to), holdfast.OK)

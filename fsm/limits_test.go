@@ -17,6 +17,7 @@ import (
 // newQueuedOffer returns a shard whose seat 0 is offered to a buyer on the waitlist. report answers for the offer's email.
 func newQueuedOffer(t *testing.T) (s *shard, report func(holdfast.EffectResult)) {
 	s = newCheckout(t, twoSeatHall)
+	s.must(holdfast.OK, &command.Subscribe{Emails: true})
 	order := s.paidOrder("pi", 0, 1)
 	s.must(holdfast.OK, s.joinByEmail(2, 2))
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})

@@ -47,7 +47,7 @@ type state struct {
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
 	pausedAfterRestore bool                  // true from a restore until payments are reconciled with the provider
 	lastEffectID       holdfast.EffectID
-	hasEmailWorker     bool // a worker has reported on an email; a site without one never empties its outbox
+	hasEmailWorker     bool // set by command.Subscribe; a site without one never empties its outbox
 
 	// These two are replaced, never changed.
 	subscribers  []string // the organizations with webhooks, sorted; "" is the operator

@@ -157,8 +157,12 @@ func (m *Machine) record(order orderSlot, c change) {
 // subscribersMax limits state.subscribers: every organization, and the operator.
 const subscribersMax = holdfast.OrganizationsMax + 1
 
-// subscribe notes that an organization, or the operator, has a webhook.
+// subscribe notes that an organization, or the operator, has a webhook, or that a worker sends emails.
 func (m *Machine) subscribe(c *command.Subscribe) holdfast.Outcome {
+	if c.Emails {
+		m.state.hasEmailWorker = true
+		return holdfast.OK
+	}
 	all := m.state.subscribers
 	if len(all) == m.state.limits.SubscribersMax { // only invented names get here: serve everyone
 		m.state.subscribers = []string{""}

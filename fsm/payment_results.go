@@ -95,9 +95,6 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	if effect.Payment != 0 {
 		m.attachRef(effect.Payment, c.Payment)
 	}
-	if effect.Kind == holdfast.EffectReceipt {
-		m.state.hasEmailWorker = true
-	}
 	switch c.Result {
 	case holdfast.EffectDone:
 		m.completeEffect(slot)

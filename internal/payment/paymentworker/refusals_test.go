@@ -122,6 +122,36 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 	})
 }
 
+// The offer's email is the first of its shard, and the email server's rate has no room for it yet.
+func TestAnOfferWaitsForAnEmailThatWasNeverTried(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		w.halt()
+		w.handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{
+			holdfast.EffectReceipt: func(context.Context, holdfast.Effect) error { return &payment.Postponed{} },
+		}
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
+			s.Name = "small"
+			s.Sections[0].Capacity = 1
+			s.WaitlistOfferMs = 5000
+		}))
+		w.start()
+		offer := holdfast.NewOfferID(w.event.ID, time.Now(), [6]byte{1})
+		for _, c := range []command.Command{
+			&command.Block{Seats: []holdfast.SeatIndex{0}},
+			&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}}, WithoutQueueEntry: true, Count: 1,
+				Tier: holdfast.AnyTier, Offer: offer, Person: []byte("ann")},
+			&command.Block{Seats: []holdfast.SeatIndex{0}, Unblock: true},
+		} {
+			w.must(conn.Of(w.client).Send(t.Context(), w.event, c))
+		}
+		time.Sleep(15 * time.Second)
+		hold, err := w.client.GetHold(t.Context(), w.event, offer)
+		if err != nil || hold.State != holdfast.HoldHeld {
+			t.Errorf("the offer is %+v, %v; want it held", hold, err)
+		}
+	})
+}
+
 // If the provider rejects a refund permanently, the refund is left to an operator (dead-lettered) at once, instead of
 // being retried for two days.
 func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {

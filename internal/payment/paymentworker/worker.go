@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/traits"
@@ -360,13 +361,24 @@ func (w *Worker) Run(ctx context.Context) error {
 }
 
 func (w *Worker) prepareShard(ctx context.Context, shard holdfast.ShardID) {
-	for w.cfg.PrepareShard != nil {
-		err := w.cfg.PrepareShard(ctx, w.cfg.Client, shard)
+	for {
+		err := w.subscribe(ctx, shard)
 		if err == nil || !timing.Sleep(ctx, errorPause) {
 			return
 		}
 		w.log.Warn("a shard cannot be prepared", "shard", uint32(shard), "error", err)
 	}
+}
+
+// subscribe tells a shard which messages this worker delivers. It is safe to repeat.
+func (w *Worker) subscribe(ctx context.Context, shard holdfast.ShardID) (err error) {
+	if w.cfg.PrepareShard != nil {
+		err = w.cfg.PrepareShard(ctx, w.cfg.Client, shard)
+	}
+	if err == nil && w.cfg.Handlers[holdfast.EffectReceipt] != nil {
+		_, err = conn.Of(w.cfg.Client).SubmitToShard(ctx, shard, &command.Subscribe{Emails: true})
+	}
+	return err
 }
 
 // inFlightEffects are the effects of one shard and one service that the worker has leased.

@@ -82,9 +82,15 @@ func (c *SetAccount) Validate() error {
 type Subscribe struct {
 	Header       `cbor:"-"`
 	Organization string `cbor:"1,keyasint,omitzero"` // empty for the operator's webhooks, which get all events
+	// Emails announces a worker that sends the emails of all organizations, instead of a webhook. From then on, an offer
+	// does not expire while its email is queued.
+	Emails bool `cbor:"2,keyasint,omitzero"`
 }
 
 func (c *Subscribe) Validate() error {
+	if c.Emails && c.Organization != "" {
+		return malformed("organization", "must be empty for emails")
+	}
 	return validText("organization", c.Organization, 0, holdfast.NameBytesMax)
 }
 

@@ -52,5 +52,8 @@ func (d *driver) cancelInvoice(t *dice, h command.Header, e *modelEvent) command
 }
 
 func (d *driver) subscribe(t *dice, h command.Header, _ *modelEvent) command.Command {
-	return &command.Subscribe{Header: h, Organization: one(t, "organization", "north", "north", "south", "")}
+	c := one(t, "subscriber", command.Subscribe{Organization: "north"}, command.Subscribe{Emails: true},
+		command.Subscribe{Organization: "south"}, command.Subscribe{})
+	c.Header = h
+	return &c
 }

@@ -31,6 +31,7 @@ type parcel struct {
 	wallMs     int64
 	epoch      holdfast.RestoreEpoch
 	lastEffect holdfast.EffectID
+	sendsEmail bool
 	data       []byte // the bytes that the real machine has exported; see model.exports
 }
 
@@ -90,7 +91,7 @@ func (m *model) pack(e *modelEvent) *parcel {
 	}
 	p := &parcel{event: e, holds: m.holdsIn(e), requests: map[modelKey]modelRequest{},
 		image: m.images[e.imageName()], clock: m.clock, wallMs: m.wallMs, epoch: m.epoch,
-		lastEffect: m.lastEffect}
+		lastEffect: m.lastEffect, sendsEmail: m.sendsEmail}
 	for _, h := range p.holds {
 		delete(m.holds, h.id)
 	}
@@ -147,6 +148,7 @@ func (m *model) sharesIDs(p *parcel) bool {
 // adopt puts the event of a parcel on the shard.
 func (m *model) adopt(p *parcel) {
 	e := p.event
+	m.sendsEmail = m.sendsEmail || p.sendsEmail
 	m.advanceWallClock(p.wallMs)
 	m.lastEffect = max(m.lastEffect, p.lastEffect)
 	for _, x := range e.effects {

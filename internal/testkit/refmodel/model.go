@@ -36,7 +36,7 @@ type model struct {
 	audit         map[holdfast.EventID][]*auditlog.Record
 
 	epoch        holdfast.RestoreEpoch
-	sendsEmail   bool            // a worker has reported on one
+	sendsEmail   bool            // a worker has subscribed to them
 	subscribers  map[string]bool // organizations with webhooks; "" is the operator
 	disconnected []string        // payment accounts, the latest last
 	suspended    bool            // after a restore, until it is reconciled

@@ -135,7 +135,6 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 	if p != nil {
 		p.ref = cmp.Or(p.ref, c.Payment)
 	}
-	m.sendsEmail = m.sendsEmail || x.kind == holdfast.EffectReceipt
 	switch {
 	case c.Result == holdfast.EffectDone:
 		m.effectDone(x)
@@ -316,6 +315,10 @@ func (m *model) callWebhook(h *modelHold, message modelEffect) {
 }
 
 func (m *model) subscribe(_ *modelEvent, c *command.Subscribe) holdfast.Outcome {
+	if c.Emails {
+		m.sendsEmail = true
+		return holdfast.OK
+	}
 	if len(m.subscribers) == m.limits.SubscribersMax {
 		m.subscribers = map[string]bool{"": true}
 		return holdfast.OK
