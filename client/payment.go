@@ -75,9 +75,10 @@ type RefundReport struct {
 	Refunded      holdfast.Money
 	RecordedMinor int64  // the shard's refund total at the time the provider was queried
 	Code          string // the provider's reason for a failure, shown to operators
-	// Unaccepted leaves a refund that was made directly at the provider unbooked. The next refunds of the purchase then
-	// come from this payment first, and the payment worker sends only what exceeds it.
-	Unaccepted bool
+	// Accepted says that staff have accepted a refund that was made directly at the provider, so that it is booked.
+	// Otherwise the next refunds of the purchase come from this payment first, and the payment worker sends only what
+	// exceeds it.
+	Accepted bool
 }
 
 // ReportRefunds updates the shard's record of how much the provider has refunded. If the report shows that a refund has
@@ -85,7 +86,7 @@ type RefundReport struct {
 // see organizer.RetryRefund and organizer.MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
-		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code), Unaccepted: req.Unaccepted})
+		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code), Accepted: req.Accepted})
 	return err
 }
 

@@ -96,7 +96,8 @@ func TestShardKeepsExactlyAsManyAsALimitAllows(t *testing.T) {
 				if n == 1 {
 					s.paidOrder("pi", 0)
 				}
-				s.entry(0, &command.ReportRefunds{Payment: "pi", RecordedMinor: int64(n - 1), Refunded: eur(int64(n))})
+				s.entry(0, &command.ReportRefunds{Payment: "pi", RecordedMinor: int64(n - 1), Refunded: eur(int64(n)),
+					Accepted: true})
 			},
 			func(s *shard) int { return int(s.m.Ledger(theEvent).Refunded) },
 		},

@@ -262,7 +262,8 @@ func TestCreditCapsOnlyWhatTheOrderCannotPay(t *testing.T) {
 	order := s.paidOrder("pi", 0, 10)
 	s.mustRefund(1000, goodwill(order, 1000))
 	s.finishEffects()
-	s.must(holdfast.OK, &command.ReportRefunds{Payment: "pi", RecordedMinor: 1000, Refunded: eur(2400)})
+	s.must(holdfast.OK, &command.ReportRefunds{Payment: "pi", RecordedMinor: 1000, Refunded: eur(2400),
+		Accepted: true})
 	equal(t, "status after goodwill", s.orderOf(order).Tickets[0].Status, holdfast.TicketValid)
 	s.mustRefund(7200, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{0}})
 	s.mustRefund(1200, ofSeats(order))
@@ -500,7 +501,8 @@ func TestAFullLedgerStillTakesTicketsAndChargebacks(t *testing.T) {
 	s.fillLedger(order)
 	s.finishEffects()
 	s.must(holdfast.LedgerFull, goodwill(order, 1))
-	s.must(holdfast.LedgerFull, &command.ReportRefunds{Payment: "pi", RecordedMinor: 255, Refunded: eur(256)})
+	s.must(holdfast.LedgerFull, &command.ReportRefunds{Payment: "pi", RecordedMinor: 255, Refunded: eur(256),
+		Accepted: true})
 	s.must(holdfast.OK, &command.ReportRefunds{Payment: "pi", RecordedMinor: 255, Refunded: eur(254)})
 	rest := ofSeats(order) // only kept fees are left afterwards
 	rest.Amount = eur(3600)

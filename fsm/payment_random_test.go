@@ -157,6 +157,7 @@ func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 		Refunded:      eur(0),
 		RecordedMinor: r.Int64N(3) / 2,
 		ErrorCode:     "card closed",
+		Accepted:      true,
 	}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded

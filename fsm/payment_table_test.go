@@ -180,6 +180,7 @@ func (x *situation) applyAction(what string) {
 			Payment:       ref,
 			RecordedMinor: x.hold.Amount.AmountMinor,
 			Refunded:      eur(0),
+			Accepted:      true,
 		})
 	case "the refund fails, MarkRefunded":
 		x.applyAction("the refund fails")
@@ -196,7 +197,7 @@ func (x *situation) applyAction(what string) {
 			ack(holdfast.EffectRetry, 0)
 		}
 	case "a refund at the provider":
-		x.must(holdfast.OK, &command.ReportRefunds{Payment: ref, Refunded: eur(100)})
+		x.must(holdfast.OK, &command.ReportRefunds{Payment: ref, Refunded: eur(100), Accepted: true})
 	case "the status check is done", "the void is done":
 		ack(holdfast.EffectDone, 0)
 	case "the capture is done", "the refund is done":

@@ -368,6 +368,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 			Payment:       ref,
 			RecordedMinor: recorded,
 			Refunded:      holdfast.Money{AmountMinor: minor, Currency: holdfast.Currency(currency)},
+			Accepted:      true,
 		}
 	}
 	ladder(

@@ -291,7 +291,8 @@ func (x *explorer) returnedRefunds(from systemState, try func(free bool, name st
 			if !ok || p.Ledger.Owed > 0 && in.refunded > recorded {
 				return false // workers do not report while the result of a refund is still unknown
 			}
-			x.ask(&command.ReportRefunds{Payment: ref(1), RecordedMinor: recorded, Refunded: eur(in.refunded)})
+			x.ask(&command.ReportRefunds{Payment: ref(1), RecordedMinor: recorded, Refunded: eur(in.refunded),
+				Accepted: true})
 			return true
 		})
 	}

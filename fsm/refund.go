@@ -245,7 +245,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	}
 	p := m.state.payments.At(slot)
 	difference := c.Refunded.AmountMinor - c.RecordedMinor
-	if c.Unaccepted {
+	if !c.Accepted {
 		difference = min(difference, 0)
 	}
 	switch {

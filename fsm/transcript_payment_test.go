@@ -326,6 +326,7 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 			RecordedMinor: s.number(at(1)),
 			Refunded:      s.amount(at(2)),
 			ErrorCode:     at(3),
+			Accepted:      true,
 		}
 	case "returned":
 		return &command.MarkRefunded{Effect: holdfast.EffectID(s.number(at(0))), Reference: at(1)}

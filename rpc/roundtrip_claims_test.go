@@ -308,7 +308,7 @@ func testPayments(t *testing.T, w *wire) {
 			Refunded:      q.Refunded,
 			RecordedMinor: q.RecordedMinor,
 			ErrorCode:     q.Code,
-			Unaccepted:    q.Unaccepted,
+			Accepted:      q.Accepted,
 		}
 	}, nothing)
 	type reseat struct {

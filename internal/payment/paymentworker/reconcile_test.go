@@ -402,7 +402,7 @@ func (a *account) ReportDispute(_ context.Context, r client.DisputeRequest) erro
 
 func (a *account) ReportRefunds(_ context.Context, r client.RefundReport) error {
 	return a.report(r.Event, r.Payment, func(p *purchase) bool {
-		return r.Refunded.AmountMinor == p.refundedSinceRecorded() && r.Unaccepted != a.acceptsRefunds &&
+		return r.Refunded.AmountMinor == p.refundedSinceRecorded() && r.Accepted == a.acceptsRefunds &&
 			r.RecordedMinor == p.shard.Ledger.Refunded-p.shard.Ledger.ManuallyRefunded
 	})
 }

@@ -484,7 +484,7 @@ func (x *Executor) reportRefunds(
 			Currency:    p.Amount.Currency,
 		},
 		RecordedMinor: shardRefundedMinor,
-		Unaccepted:    !accept,
+		Accepted:      accept,
 	}
 	if report.Refunded.AmountMinor < shardRefundedMinor {
 		var refunds []payment.Refund // the provider lists the newest refund first

@@ -340,7 +340,7 @@ func (s *changeScene) refundWhatIsUnbooked() {
 	second := s.hold(ok, 2, first, placesOf(passSection, 2), 1, 2)
 	s.begin(ok, second, 3000, holdfast.Traits{})
 	s.charge(ok, second, 3000, holdfast.Traits{})
-	s.do(ok, 1, &command.ReportRefunds{Payment: "pi_1", Refunded: s.money(700), Unaccepted: true})
+	s.do(ok, 1, &command.ReportRefunds{Payment: "pi_1", Refunded: s.money(700)})
 	s.restore(s.t)
 	for _, wantOfFirst := range []int64{500, 700, 700} {
 		s.do(ok, 2, &command.Refund{Order: second.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: s.money(500)})

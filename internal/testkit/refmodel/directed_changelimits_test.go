@@ -207,7 +207,7 @@ func TestEveryKindOfRefundBeginsWithWhatIsUnbooked(t *testing.T) {
 			second := s.hold(ok, 1, first, placesOf(passSection, 2), 1, 2)
 			s.begin(ok, second, 3000, holdfast.Traits{})
 			s.charge(ok, second, 3000, holdfast.Traits{})
-			s.do(ok, 1, &command.ReportRefunds{Payment: "pi_1", Refunded: s.money(700), Unaccepted: true})
+			s.do(ok, 1, &command.ReportRefunds{Payment: "pi_1", Refunded: s.money(700)})
 			refund(s, second)
 			must(s.t, "owed by the first payment", s.order(first).Ledger.Owed, 700)
 		})
@@ -224,7 +224,7 @@ func TestAPayoutLeavesWhatIsUnbooked(t *testing.T) {
 			second := s.hold(ok, 1, first, placesOf(passSection, 2), 1, 2)
 			s.begin(ok, second, 3000, holdfast.Traits{})
 			s.charge(ok, second, 3000, holdfast.Traits{})
-			s.do(ok, 1, &command.ReportRefunds{Payment: refunded, Refunded: s.money(2000), Unaccepted: true})
+			s.do(ok, 1, &command.ReportRefunds{Payment: refunded, Refunded: s.money(2000)})
 			if isDowngrade {
 				held := s.staffHold(ok, 1, second, placesOf(daySection, 2), 1, 2)
 				s.do(ok, 1, &command.ChangeOrder{Order: second.Order(), Hold: held, Method: holdfast.InCash, DifferenceMinor: -3000})

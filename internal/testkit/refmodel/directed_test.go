@@ -59,7 +59,7 @@ func directedRun(t *dice, reached reachedPairs) {
 	cent := d.events[0].money(1)
 	oneMore := func() command.Command {
 		return &command.ReportRefunds{Header: d.header(1), Payment: "pi_1", RecordedMinor: paid.refundedByProvider(),
-			Refunded: paid.event.money(paid.refundedByProvider() + 1)}
+			Refunded: paid.event.money(paid.refundedByProvider() + 1), Accepted: true}
 	}
 	d.do(t, 0, holdfast.LedgerEntriesMax, oneMore)
 	send(1, holdfast.LedgerFull, oneMore())

@@ -252,7 +252,7 @@ func (d *driver) reportRefunds(t *dice, h command.Header, e *modelEvent) command
 	refunded := one(t, "refunded", 0, recorded/2, recorded, recorded+100, p.ledger.Captured)
 	return &command.ReportRefunds{Header: h, Payment: d.drawRef(t, p), Refunded: drawAmount(t, e.money(refunded)),
 		RecordedMinor: drawAmount(t, e.money(recorded)).AmountMinor, ErrorCode: "account_closed",
-		Unaccepted: often(t, "unaccepted", 1, 3)}
+		Accepted: !often(t, "unaccepted", 1, 3)}
 }
 
 // effectOf picks an effect: usually one of the event for which suits is true. It may make one up.

@@ -473,7 +473,7 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 		often(t, "refunds", 1, 2) {
 		more := func() command.Command {
 			return &command.ReportRefunds{Header: d.header(e.id), Payment: p.ref, RecordedMinor: p.refundedByProvider(),
-				Refunded: e.money(p.refundedByProvider() + 1)}
+				Refunded: e.money(p.refundedByProvider() + 1), Accepted: true}
 		}
 		d.do(t, 0, d.model.limits.LedgerEntriesMax, more)
 		d.send(t, &command.Refund{

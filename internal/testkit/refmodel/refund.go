@@ -429,7 +429,7 @@ func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReaso
 func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.Outcome {
 	p, outcome := m.reportedOn(e, c.Payment, c.Refunded, 1)
 	more := c.Refunded.AmountMinor - c.RecordedMinor
-	if c.Unaccepted && more > 0 {
+	if !c.Accepted && more > 0 {
 		more = 0
 	}
 	switch {
