@@ -39,7 +39,7 @@ func (v *messageView) addRefund(data *messageData) {
 	}
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	v.addRefundNotes(data, data.refundsOfMessage())
-	if refundKeptMoney(data.Entries, data.about) && !data.InvoiceOpen {
+	if slices.ContainsFunc(data.about, data.hasKeptMoney) && !data.InvoiceOpen {
 		add(tr.Text("Part of your payment is not refunded, for example fees, or the difference if a returned ticket was resold for less."))
 	}
 	if data.InvoiceOpen {
@@ -64,7 +64,8 @@ func (v *messageView) addRefund(data *messageData) {
 	var parts []int64
 	for _, t := range data.Tickets {
 		if slices.Contains(about, t.Number) {
-			part := refundedFor(data.Entries, t.Number)
+			_, booked := data.refundOfTicket(t.Number)
+			part := -booked.Amounts.Total()
 			v.Refund = append(v.Refund, lineItemView{What: t.LabelIn(tr)})
 			parts = append(parts, part)
 			rest = rest - part
@@ -102,31 +103,23 @@ func (v *messageView) addRefundNotes(data *messageData, refunds []holdfast.Refun
 	}
 }
 
-// refundedFor returns what the latest refund of a ticket has booked for it, in minor units.
-func refundedFor(entries []holdfast.LedgerEntry, ticket holdfast.TicketNumber) int64 {
-	for _, entry := range slices.Backward(entries) {
+// refundOfTicket returns the ledger entry that has refunded a ticket, and the ticket's part of it. A ticket is refunded
+// once, so later refunds do not change the result. Both are zero if the order was unpaid, and nothing was booked.
+func (data *messageData) refundOfTicket(ticket holdfast.TicketNumber) (holdfast.LedgerEntry, holdfast.LedgerPart) {
+	for _, entry := range data.Entries {
 		for _, part := range entry.Parts {
-			if (entry.Kind == holdfast.LedgerRefund || entry.Kind == holdfast.LedgerProviderRefund) &&
-				part.Kind == holdfast.PartTicket && part.Ticket == ticket {
-				return -part.Amounts.Total()
+			if entry.Kind == holdfast.LedgerRefund && part.Kind == holdfast.PartTicket && part.Ticket == ticket {
+				return entry, part
 			}
 		}
 	}
-	return 0
+	return holdfast.LedgerEntry{}, holdfast.LedgerPart{}
 }
 
-// refundKeptMoney reports whether the organizer has kept a part of the money when it refunded these tickets. The order
-// may have later refunds by the time that the email is sent.
-func refundKeptMoney(entries []holdfast.LedgerEntry, tickets []holdfast.TicketNumber) bool {
-	isOfTickets := func(part holdfast.LedgerPart) bool {
-		return part.Kind == holdfast.PartTicket && slices.Contains(tickets, part.Ticket)
-	}
-	for _, entry := range slices.Backward(entries) {
-		if entry.Kind == holdfast.LedgerRefund && slices.ContainsFunc(entry.Parts, isOfTickets) {
-			return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
-				return (part.Kind == holdfast.PartKeptFees || part.Kind == holdfast.PartKeptPrice) && part.Amounts.Total() > 0
-			})
-		}
-	}
-	return false
+// hasKeptMoney reports whether the organizer has kept a part of the money when it refunded a ticket.
+func (data *messageData) hasKeptMoney(ticket holdfast.TicketNumber) bool {
+	entry, _ := data.refundOfTicket(ticket)
+	return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
+		return (part.Kind == holdfast.PartKeptFees || part.Kind == holdfast.PartKeptPrice) && part.Amounts.Total() > 0
+	})
 }
