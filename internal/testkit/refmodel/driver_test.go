@@ -34,6 +34,8 @@ type driver struct {
 	switchedOff  map[command.Kind]bool                 // see switchOffCommands
 	out          command.Output
 
+	entriesPerRestore int // on average: see restoreNowAndThen
+
 	coldExports map[[32]byte]exportPair // by the hash of the first
 
 	watched  map[holdfast.EventID]*mirror
@@ -87,6 +89,8 @@ func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 		seen:        map[string]bool{},
 		coldExports: map[[32]byte]exportPair{},
 		written:     map[holdfast.EventID][]eventspec.Spec{},
+
+		entriesPerRestore: 200,
 	}
 	for i := range d.shards {
 		cfg.Shard = holdfast.ShardID(3 + i)
@@ -156,6 +160,7 @@ func (d *driver) expect(t *dice, want holdfast.Outcome, event holdfast.EventID, 
 // the published changes. The model executes each command before draw makes the next. The entry ends if draw returns
 // nil.
 func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() command.Command) {
+	d.restoreNowAndThen(t.aside())
 	wallMs := t.wallMs - one[int64](t, "the leader's clock is behind", 0, 0, 0, 100)
 	d.model.beginEntry(d.model.index+uint64(between(t, "index", 1, 2)), stepMicros, wallMs)
 	var cmds []command.Command

@@ -136,6 +136,11 @@ func (d *driver) finishAndOffload(t *dice, e *modelEvent) bool {
 		d.send(t, &command.OffloadEvent{Header: d.header(e.id)})
 		d.letPass(t, end+100-t.wallMs)
 	}
+	return d.drainAndOffload(t, e)
+}
+
+// drainAndOffload is finishAndOffload for an event that has ended.
+func (d *driver) drainAndOffload(t *dice, e *modelEvent) bool {
 	for _, h := range filter(d.model.holdsIn(e), isOpen) {
 		d.send(t, &command.Release{Header: d.header(e.id), Buyer: h.buyer, Hold: h.id})
 	}
