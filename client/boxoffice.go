@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file has the calls of a box office, for owners, box office staff and operators. Sell completes a sale.
@@ -36,8 +37,9 @@ type StaffHoldRequest struct {
 // closed, and without access codes or the limits for buyers. Each call gives the hold its full time again. It is refused
 // for a draft, while the sale is paused, and once the event is over or cancelled. Pass the hold's Buyer to Release.
 func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.Hold, error) {
+	scope := hashdomain.StaffHold.Sum([]byte(req.IdempotencyKey)) // the hold has no buyer yet
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.StaffHold](),
-		holdfast.BuyerOf(req.IdempotencyKey), req.Hold)
+		holdfast.BuyerID(scope[:]), req.Hold)
 	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
 		return req.command(head, e)
 	})

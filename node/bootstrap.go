@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
@@ -121,7 +121,7 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	if len(slices.Compact(slices.Clone(ids))) != len(ids) {
 		return bootstrapStep{WaitReason: "for the peers to be different nodes: two addresses lead to the same one"}
 	}
-	sum := sha256.Sum256([]byte(strings.Join(ids, "\n")))
+	sum := hashdomain.ClusterID.Sum([]byte(strings.Join(ids, "\n")))
 	// The cluster id is a hash of the founding members' ids. It is unique because member ids contain random parts.
 	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, ClusterVersion: version}
 }

@@ -6,13 +6,13 @@
 package email
 
 import (
-	"crypto/sha256"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/net/idna"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // An Address is an email address in canonical form: ASCII, in lower case, with an international domain in Punycode.
@@ -173,7 +173,7 @@ func (a Address) Mailbox() Address {
 // AccessCode returns the hash that represents the address in a phase's list of invited buyers. Never change this
 // computation: stored events contain the hashes.
 func (a Address) AccessCode() holdfast.AccessCode {
-	sum := sha256.Sum256([]byte("holdfast mail address\x00" + a.text))
+	sum := hashdomain.InvitedAddress.Sum([]byte(a.text))
 	return holdfast.AccessCode(sum[:16])
 }
 

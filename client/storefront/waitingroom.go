@@ -2,7 +2,6 @@ package storefront
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"net/netip"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -102,7 +102,8 @@ func (w *WaitingRoom) Join(ctx context.Context, v Visitor) (QueueEntry, error) {
 	if v.ID == "" {
 		return QueueEntry{}, missing("join", "id")
 	}
-	joiner := queue.Joiner{Key: sha256.Sum256([]byte(v.ID)), Network: w.front.traits.Network(w.firstDate, v.IP), Code: v.Code}
+	joiner := queue.Joiner{Key: hashdomain.Customer.Sum([]byte(v.ID)),
+		Network: w.front.traits.Network(w.firstDate, v.IP), Code: v.Code}
 	joined, err := w.joins.Join(ctx, joiner, true)
 	if err != nil {
 		return QueueEntry{}, err

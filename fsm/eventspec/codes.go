@@ -1,16 +1,16 @@
 package eventspec
 
 import (
-	"crypto/sha256"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // AccessCodeOf returns the hash of an access code. Case, spaces and dashes do not matter. The hash keeps codes out of
 // the cluster and its backups. Never change this computation: it would invalidate all codes.
 func AccessCodeOf(code string) holdfast.AccessCode {
-	sum := sha256.Sum256([]byte("holdfast access code\x00" + PlainCode(code)))
+	sum := hashdomain.AccessCode.Sum([]byte(PlainCode(code)))
 	return holdfast.AccessCode(sum[:16])
 }
 
@@ -24,7 +24,7 @@ var codeSeparators = strings.NewReplacer(" ", "", "-", "")
 // event specs, logs and change feeds. A short code can still be recovered by brute force, so valuable codes must be
 // long. Never change this computation: it would invalidate the codes of all events.
 func PromoOf(code string) holdfast.PromoCode {
-	sum := sha256.Sum256([]byte("holdfast promotion\x00" + PlainCode(code)))
+	sum := hashdomain.PromoCode.Sum([]byte(PlainCode(code)))
 	return holdfast.PromoCode(sum[:16])
 }
 

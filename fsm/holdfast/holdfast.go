@@ -1,12 +1,13 @@
 package holdfast
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file defines the basic types: ids, time, money, and the states of seats, holds and sales.
@@ -181,9 +182,9 @@ type BuyerID [16]byte
 func (id BuyerID) String() string { return "buyer_" + hex.EncodeToString(id[:]) }
 
 // BuyerOf returns the id for a name that identifies a buyer in your own system, such as a customer number. It is the id
-// that the command line derives from --buyer.
+// that the command line derives from --buyer. The name need not be secret: it opens nothing on the buyers' API.
 func BuyerOf(name string) BuyerID {
-	sum := sha256.Sum256([]byte(name))
+	sum := hashdomain.Customer.Sum([]byte(name))
 	return BuyerID(sum[:])
 }
 

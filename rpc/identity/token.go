@@ -4,7 +4,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/rsa"
-	"crypto/sha256"
 	"crypto/x509"
 	"encoding/base64"
 	"errors"
@@ -16,6 +15,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // A user token is a JWT that identifies a member of an organizer's staff. A frontend with the Payment role signs it,
@@ -124,7 +124,7 @@ const verifiedTokensMax = 4096
 // use.
 type verifiedTokens struct {
 	mu     sync.Mutex
-	byHash map[[sha256.Size]byte]verifiedToken
+	byHash map[hashdomain.Hash]verifiedToken
 }
 
 type verifiedToken struct {
@@ -133,7 +133,7 @@ type verifiedToken struct {
 }
 
 func (v *verifiedTokens) get(token string) (UserToken, bool) {
-	hash := sha256.Sum256([]byte(token))
+	hash := hashdomain.VerifiedUserToken.Sum([]byte(token))
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	known, ok := v.byHash[hash]
@@ -141,11 +141,11 @@ func (v *verifiedTokens) get(token string) (UserToken, bool) {
 }
 
 func (v *verifiedTokens) put(token string, user UserToken, until time.Time) {
-	hash := sha256.Sum256([]byte(token))
+	hash := hashdomain.VerifiedUserToken.Sum([]byte(token))
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.byHash == nil || len(v.byHash) >= verifiedTokensMax {
-		v.byHash = map[[sha256.Size]byte]verifiedToken{}
+		v.byHash = map[hashdomain.Hash]verifiedToken{}
 	}
 	v.byHash[hash] = verifiedToken{user, until}
 }

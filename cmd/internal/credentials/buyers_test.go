@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
@@ -256,7 +257,7 @@ func tabPass(s *site) credential {
 	key := signin.AnonymousKey(&visitor, s.gala.ID, s.gala.ID)
 	body, err := json.Marshal(signin.TabPass{Event: s.gala.ID, Until: s.now().Add(signin.TabLife).Unix(), Key: key[:]})
 	must(s, err)
-	pass := s.secrets.SignCookie("tab", body)
+	pass := s.secrets.SignCookie(hashdomain.TabCookie, body)
 	opens := func(pass string, p *purchase) bool {
 		return s.with(server.CookieTab, pass).get("/o/" + p.id.String()).ok()
 	}

@@ -48,7 +48,7 @@ func frontendsSecret(s *site) credential {
 		_, err = issuer.Issue(identity.Payment, "f1", dir, day)
 		must(s, err)
 		cfg := staff.Config{Client: s.client, AddMAC: s.secrets.AddMAC, Now: s.now}
-		cfg.CheckMAC = func(purpose string, signed []byte) ([]byte, bool) { return s.secrets.CookieKeys().Cut(signed, purpose) }
+		cfg.CheckMAC = s.secrets.CheckMAC
 		_, err = staff.New(cfg).FinishLink(s.Context(), link)
 		must(s, err)
 		cfg.Identity = load(s.T, dir)

@@ -3,7 +3,6 @@ package crowd
 import (
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
@@ -123,7 +123,7 @@ func (e *Entrants) enter(ctx context.Context, n int) error {
 }
 
 // browserSecret returns what the entrant's browser has in its visitor cookie.
-func browserSecret(n int) [32]byte { return sha256.Sum256(fmt.Append(nil, "entrant ", n)) }
+func browserSecret(n int) [32]byte { return hashdomain.SimulatedEntrant.Sum(fmt.Append(nil, n)) }
 
 // key returns the key by which the frontends know the entrant's browser, so that a winner can pay there.
 func (e *Entrants) key(n int) holdfast.QueueKey {

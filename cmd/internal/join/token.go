@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/ca"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -85,7 +86,7 @@ type grant struct {
 }
 
 func grantPath(dir servedir.Dir, secret string) string {
-	sum := sha256.Sum256([]byte(secret))
+	sum := hashdomain.JoinToken.Sum([]byte(secret))
 	return filepath.Join(dir.Path(servedir.Tokens), hex.EncodeToString(sum[:]))
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -21,7 +22,6 @@ import (
 
 const (
 	bounceHeader = "X-Holdfast-Ref"
-	tokenPurpose = "bounce"
 	tokenLife    = 14 * 24 * time.Hour // email servers usually give up after five days
 )
 
@@ -36,7 +36,7 @@ type Origin struct {
 // Token returns the value for Message.BounceToken. It allows nothing but to report that this email has failed.
 func (o Origin) Token(keys mac.Keys) string {
 	body, _ := binary.Append(nil, binary.BigEndian, o) // it has a fixed size
-	return base64.RawURLEncoding.EncodeToString(keys.Append(body, []byte(tokenPurpose), body))
+	return base64.RawURLEncoding.EncodeToString(keys.Append(body, hashdomain.BounceToken, body))
 }
 
 // Bounce is what a delivery status notification says. Anyone can write one: see Origin.
@@ -49,7 +49,7 @@ type Bounce struct {
 // Origin returns the email that a bounce is about. ok is false if its token is missing, forged or expired.
 func (b Bounce) Origin(keys mac.Keys, now time.Time) (o Origin, ok bool) {
 	signed, err := base64.RawURLEncoding.DecodeString(b.token)
-	body, ok := keys.Cut(signed, tokenPurpose)
+	body, ok := keys.Cut(signed, hashdomain.BounceToken)
 	if err != nil || !ok {
 		return o, false
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
@@ -299,5 +300,5 @@ func (r *Receipts) readOffer(ctx context.Context, event holdfast.EventRef, offer
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.
 func messageID(n ordersummary.Notification) string {
-	return "receipt." + n.Hash("holdfast receipt v1", 12)
+	return "receipt." + n.Hash(hashdomain.EmailMessageID, 12)
 }

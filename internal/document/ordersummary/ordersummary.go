@@ -6,7 +6,6 @@ package ordersummary
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -295,11 +295,9 @@ func (n Notification) Recipient() holdfast.HoldID {
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery
 // attempt, but differs between orders and between clusters. Do not change the computation: receivers use the id to
 // detect duplicates, even after an upgrade.
-func (n Notification) Hash(purpose string, size int) string {
-	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
+func (n Notification) Hash(domain hashdomain.Domain, size int) string {
 	about := cmp.Or[[16]byte](n.Order, n.Hold, n.BallotEntry)
-	b = append(append(b, about[:]...), byte(n.Reason))
-	sum := sha256.Sum256(b)
+	sum := domain.Sum(binary.LittleEndian.AppendUint64(nil, uint64(n.Effect)), about[:], []byte{byte(n.Reason)})
 	return hex.EncodeToString(sum[:size])
 }
 

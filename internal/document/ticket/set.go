@@ -2,7 +2,6 @@ package ticket
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
@@ -163,7 +163,7 @@ func (s Set) Fingerprint() [16]byte {
 		codes = append(codes, t.Code)
 	}
 	slices.Sort(codes)
-	sum := sha256.Sum256([]byte(strings.Join(codes, "\n")))
+	sum := hashdomain.TicketSet.Sum([]byte(strings.Join(codes, "\n")))
 	return [16]byte(sum[:])
 }
 

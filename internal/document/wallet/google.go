@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rsa"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -25,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file follows Google's "Wallet API" documentation. An event is a class, which is created through the API. A ticket
@@ -235,6 +235,6 @@ func (g *googleIssuer) pass(classID string, set ticket.Set, t ticket.Printable, 
 // needs a new id.
 func (g *googleIssuer) setID(o object) {
 	content, _ := json.Marshal(o) // it has only maps and strings
-	sum := sha256.Sum256(content)
+	sum := hashdomain.WalletObjectID.Sum(content)
 	o["id"] = g.id + "." + base64.RawURLEncoding.EncodeToString(sum[:12])
 }

@@ -2,9 +2,10 @@ package dashboard
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/hex"
 	"net/url"
+
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file has what forms need that ask first, and whose operation a double click must not repeat.
@@ -23,7 +24,7 @@ func (req *request) formKey() string {
 
 // formHash identifies the submitted form with all its values.
 func (req *request) formHash() string {
-	hash := sha256.Sum256([]byte(req.URL.Path + "?" + req.PostForm.Encode()))
+	hash := hashdomain.SubmittedForm.Sum([]byte(req.URL.Path), []byte(req.PostForm.Encode()))
 	return hex.EncodeToString(hash[:16])
 }
 

@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
@@ -23,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file has the editor's steps. Package eventform turns a submitted form into an event file, which goes to the
@@ -311,8 +311,8 @@ func (req *request) apply(file eventfile.File, renames []organizer.Rename, versi
 		return nil, req.refusalOf(&plan)
 	}
 	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
-	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, in.File, renames, file.Spec.Details.Image.Hash,
-		plan.Version, len(plan.Warnings), len(plan.Impacts))))
+	r.Token = fmt.Sprintf("%x", hashdomain.ReviewedChange.Sum(fmt.Append(nil, in.File, renames,
+		file.Spec.Details.Image.Hash, plan.Version, len(plan.Warnings), len(plan.Impacts))))
 	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
 	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
 		r.Dates = slices.DeleteFunc(plan.Dates, func(d organizer.DatePlan) bool { return d.Action == "none" })

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file reads the files in the editor's forms. Files stay in memory.
@@ -39,7 +40,7 @@ const (
 )
 
 func (req *request) kept(input string) []byte {
-	if data, ok := req.d.verify(input, req.PostFormValue(input)); ok && len(data) > 0 {
+	if data, ok := req.d.verify(hashdomain.KeptUpload, req.PostFormValue(input), []byte(input)); ok && len(data) > 0 {
 		return data
 	}
 	return nil
@@ -49,7 +50,7 @@ func (req *request) keep(input string, data []byte) string {
 	if data == nil {
 		return ""
 	}
-	return req.d.sign(input, data)
+	return req.d.sign(hashdomain.KeptUpload, data, []byte(input))
 }
 
 // readUploads converts the form's image and seating plan.

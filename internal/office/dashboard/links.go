@@ -10,11 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file has the read-only links: see staff.ReadOnlyLink. A link's URL contains the address of its user, and a MAC.
-
-const linkPurpose = "read-only link" // MAC purpose: see Dashboard.sign
 
 var (
 	linkName = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)
@@ -28,7 +27,7 @@ type link struct {
 
 func (d *Dashboard) linkOf(address string) link {
 	return link{staff.ParseReadOnlyLink(address), address,
-		d.PublicURL + Path + "/shared/" + d.sign(linkPurpose, []byte(address))}
+		d.PublicURL + Path + "/shared/" + d.sign(hashdomain.ReadOnlyLink, []byte(address))}
 }
 
 // linksOf returns the read-only dashboard links of the request's event.
@@ -63,7 +62,7 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 // openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens. The request
 // then acts as the link's user.
 func (d *Dashboard) openLink(req *request) (page overview, err error) {
-	address, ok := d.verify(linkPurpose, req.PathValue("link"))
+	address, ok := d.verify(hashdomain.ReadOnlyLink, req.PathValue("link"))
 	l := d.linkOf(string(address))
 	if !ok || l.Event == 0 {
 		return page, errLink

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
@@ -91,7 +92,7 @@ func (req *request) render(page string, data any) error {
 }
 
 func (req *request) renderStatus(status int, page string, data any) error {
-	body, ok := req.d.verify(cookieNotice, req.cookie(cookieNotice))
+	body, ok := req.d.verify(hashdomain.DashboardNotice, req.cookie(cookieNotice))
 	if ok && json.Unmarshal(body, &req.Notice) == nil {
 		req.setCookie(cookieNotice, "", -time.Second)
 	}

@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/json"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // request is an HTTP request with its signed-in user and its event. Templates get it as their data.
@@ -130,7 +130,7 @@ func (req *request) hasRole(r roles) bool { return slices.Contains(r, req.User.R
 // CSRF returns the anti-forgery token for this session's forms. Other sites cannot compute it, because they cannot read
 // the session cookie.
 func (req *request) CSRF() string {
-	sum := sha256.Sum256([]byte("csrf " + req.session))
+	sum := hashdomain.DashboardCSRF.Sum([]byte(req.session))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
@@ -168,7 +168,7 @@ func (req *request) redirectTo(address string, n notice) error {
 		n.Text = strings.ToValidUTF8(n.Text[:textBytesMax/2]+"…"+n.Text[len(n.Text)-textBytesMax/2:], "")
 	}
 	body, _ := json.Marshal(n) // marshalling a string and a bool cannot fail
-	req.setCookie(cookieNotice, req.d.sign(cookieNotice, body), time.Minute)
+	req.setCookie(cookieNotice, req.d.sign(hashdomain.DashboardNotice, body), time.Minute)
 	http.Redirect(req.w, req.Request, address, http.StatusSeeOther)
 	return nil
 }
@@ -221,13 +221,13 @@ func (req *request) setCookie(name, value string, lifetime time.Duration) {
 }
 
 // sign adds a MAC to body and encodes the result for a URL or a cookie. Any frontend can check it by calling verify
-// with the same purpose.
-func (d *Dashboard) sign(purpose string, body []byte) string {
-	return base64.RawURLEncoding.EncodeToString(d.Staff.AddMAC(purpose, body))
+// with the same purpose and further parts.
+func (d *Dashboard) sign(purpose hashdomain.Domain, body []byte, more ...[]byte) string {
+	return base64.RawURLEncoding.EncodeToString(d.Staff.AddMAC(purpose, body, more...))
 }
 
-func (d *Dashboard) verify(purpose, text string) (body []byte, ok bool) {
+func (d *Dashboard) verify(purpose hashdomain.Domain, text string, more ...[]byte) (body []byte, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
-	body, ok = d.Staff.CheckMAC(purpose, raw)
+	body, ok = d.Staff.CheckMAC(purpose, raw, more...)
 	return body, ok && err == nil
 }

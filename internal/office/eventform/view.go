@@ -2,10 +2,11 @@ package eventform
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file describes a form for its template.
@@ -48,7 +49,7 @@ type Input struct {
 type Mistake struct{ Anchor, Label, Text string }
 
 func anchor(name string) string {
-	sum := sha256.Sum256([]byte(name))
+	sum := hashdomain.FormAnchor.Sum([]byte(name))
 	return fmt.Sprintf("f%x", sum[:6])
 }
 

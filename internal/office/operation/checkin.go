@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"crypto/sha256"
 	"errors"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -64,7 +64,7 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 			return out, apierror.Invalid("id", "write scan_ and 32 random hex digits")
 		}
 	} else if in.IdempotencyKey != "" {
-		hash := sha256.Sum256([]byte(c.key(in.IdempotencyKey)))
+		hash := hashdomain.ScanID.Sum([]byte(c.key(in.IdempotencyKey)))
 		cmd.Scan = holdfast.ScanID(hash[:])
 	}
 	if cmd.Scan == (holdfast.ScanID{}) {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file has the operations on holds.
@@ -39,8 +40,11 @@ func createHold(c *Call, in *organizer.HoldRequest) (organizer.Hold, error) {
 	if len(request.Selections) == 0 {
 		return organizer.Hold{}, apierror.Invalid("seats", "give seats, best, wheelchair or general; nothing was held")
 	}
-	// A new buyer is named after the key, so that a repeat has the same one.
-	request.Buyer = ParseBuyer(cmp.Or(in.Buyer, request.IdempotencyKey, rand.Text()))
+	request.Buyer = ParseBuyer(in.Buyer)
+	if in.Buyer == "" { // a new buyer is named after the key, so that a repeat has the same one
+		hash := hashdomain.UnnamedBuyer.Sum([]byte(cmp.Or(request.IdempotencyKey, rand.Text())))
+		request.Buyer = holdfast.BuyerID(hash[:])
+	}
 	var err error
 	request.CommandID, err = parseCommandID(in.CommandID)
 	if err != nil {

@@ -2,12 +2,12 @@ package operation
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // handleChange sets the functions of an operation that changes an event or an order: change makes the change, and show
@@ -75,7 +75,7 @@ func (c *Call) lookUpKey(row *organizer.Row, in organizer.KeyedRequest) (request
 	if err != nil {
 		return request, false, err
 	}
-	hash := sha256.Sum256(text)
+	hash := hashdomain.OperationContents.Sum(text)
 	request.Contents = [16]byte(hash[:])
 	done, err = requestRemembered(c, c.DataClient, c.Event.EventRef, request)
 	return request, done, err

@@ -3,7 +3,6 @@ package operation
 import (
 	"cmp"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/hex"
 	"io"
 	mathrand "math/rand/v2"
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
@@ -51,7 +51,8 @@ func startRehearsal(c *Call, in *organizer.RehearsalRequest) (none organizer.Reh
 	plan.ArrivalSeconds = cmp.Or(plan.ArrivalSeconds, 60)
 	plan.SaleSeconds = cmp.Or(plan.SaleSeconds, 300)
 	plan.Seed = cmp.Or(plan.Seed, mathrand.Uint32())
-	id := sha256.Sum256([]byte(c.Event.Name + " " + cmp.Or(in.IdempotencyKey, rand.Text()))) // a repeat finds the first
+	key := cmp.Or(in.IdempotencyKey, rand.Text()) // a repeat finds the first
+	id := hashdomain.RehearsalID.Sum([]byte(c.Event.Name), []byte(key))
 	start := &command.StartRehearsal{
 		Organization: c.Event.Spec.Organization,
 		Rehearsal:    "rh_" + hex.EncodeToString(id[:4]),

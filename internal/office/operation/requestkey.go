@@ -2,12 +2,12 @@ package operation
 
 import (
 	"context"
-	"crypto/sha256"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -22,7 +22,7 @@ type keyedRequest struct {
 // commandKey is the idempotency key of the command that makes the request's change. It covers the contents, because the
 // command's own may differ when the request is repeated later.
 func (r keyedRequest) commandKey() holdfast.IdempotencyKey {
-	hash := sha256.Sum256(append(r.Contents[:], r.Key...))
+	hash := hashdomain.OperationIdempotency.Sum(r.Contents[:], []byte(r.Key))
 	return holdfast.IdempotencyKey(hash[:])
 }
 
@@ -39,7 +39,7 @@ func requestOutcome(ctx context.Context, c *client.Client, event holdfast.EventR
 // marker returns the command under which a shard remembers the request. It releases a hold that does not exist, and so
 // changes nothing but the deduplication table, which migrates with the event.
 func (r keyedRequest) marker(id holdfast.CommandID) command.Command {
-	hash := sha256.Sum256([]byte(r.Key))
+	hash := hashdomain.RequestMarker.Sum([]byte(r.Key))
 	buyer := holdfast.BuyerID(hash[:])
 	return &command.Release{Header: conn.BuyerHeader(id, r.Key, command.KindRelease, buyer, holdfast.HoldID{}),
 		Buyer: buyer, Hold: r.Contents}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // DeviceResponse tells the user where to confirm an OAuth device-flow sign-in.
@@ -53,7 +54,7 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 	if err != nil {
 		return DeviceResponse{}, err
 	}
-	state, err := s.sign(purposeDevice, time.Until(device.Expiry), signedState{Device: saved})
+	state, err := s.sign(hashdomain.StaffDevice, time.Until(device.Expiry), signedState{Device: saved})
 	return DeviceResponse{Device: state, Code: device.UserCode, URL: device.VerificationURI,
 		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, err
 }
@@ -109,7 +110,7 @@ var (
 // FinishDevice waits up to pollTimeout for the user to confirm the sign-in on the identity provider's page, and returns
 // the new session.
 func (s *Service) FinishDevice(ctx context.Context, req *DeviceRequest) (Session, error) {
-	state, ok := s.verify(purposeDevice, req.Device)
+	state, ok := s.verify(hashdomain.StaffDevice, req.Device)
 	var device oauth2.DeviceAuthResponse
 	if s.Provider == nil || !ok || json.Unmarshal(state.Device, &device) != nil {
 		return Session{}, errDevice

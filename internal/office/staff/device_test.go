@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
@@ -134,8 +135,12 @@ func (p *provider) service(t *testing.T) *Service {
 	verifier := oidc.NewVerifier(p.URL, &oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}},
 		&oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}})
 	return New(Config{Client: c, Now: time.Now,
-		AddMAC:   func(purpose string, body []byte) []byte { return keys.Append(body, []byte(purpose), body) },
-		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return keys.Cut(signed, purpose) },
+		AddMAC: func(purpose hashdomain.Domain, body []byte, more ...[]byte) []byte {
+			return keys.Append(body, purpose, body, more...)
+		},
+		CheckMAC: func(purpose hashdomain.Domain, signed []byte, more ...[]byte) ([]byte, bool) {
+			return keys.Cut(signed, purpose, more...)
+		},
 		Provider: func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
 			return &oauth2.Config{ClientID: clientID, ClientSecret: clientSecret, Scopes: []string{"openid", "email"},
 				Endpoint: oauth2.Endpoint{DeviceAuthURL: p.URL + "/device", TokenURL: p.URL + "/token"}}, verifier, nil

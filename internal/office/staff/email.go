@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -58,7 +59,7 @@ func (s *Service) BeginEmail(ctx context.Context, req *EmailRequest) (EmailRespo
 			}
 		}
 	}
-	state, err := s.sign(purposeOf(code), codeLifetime, s.beginSignIn(mail))
+	state, err := s.sign(hashdomain.StaffCode, codeLifetime, s.beginSignIn(mail), plainCode(code))
 	return EmailResponse{State: state}, err
 }
 
@@ -73,15 +74,15 @@ var errCode = apierror.New(http.StatusForbidden, "code_wrong",
 
 // FinishEmail verifies an emailed code and returns a session.
 func (s *Service) FinishEmail(ctx context.Context, req *CodeRequest) (Session, error) {
-	state, ok := s.verify(purposeOf(req.Code), req.State)
+	state, ok := s.verify(hashdomain.StaffCode, req.State, plainCode(req.Code))
 	if !ok {
 		return Session{}, errCode
 	}
 	return s.finishSignIn(ctx, state)
 }
 
-// purposeOf returns the label under which the sign-in state is signed. The label includes the emailed code, so the
-// signature verifies only with the right code. A plain hash of the code in the state could be brute-forced offline.
-func purposeOf(code string) string {
-	return purposeCode + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
+// plainCode returns what matters of an emailed code. The MAC of the sign-in state covers it, so the state verifies only
+// with the right code. A plain hash of the code in the state could be brute-forced offline.
+func plainCode(code string) []byte {
+	return []byte(strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", "")))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -19,11 +20,9 @@ import (
 // An invitation is answered in one of two ways. The link in its email answers that one invitation, and signs nobody in.
 // Or the invited person signs in like any other, and gets a session without a role, which answers all their invitations.
 
-const purposeInvitation = "staff invitation"
-
 // InvitationLink returns the token of the link in an invitation's email. expires is that of the invitation.
 func (s *Service) InvitationLink(name string, mail email.Address, expires time.Time) (string, error) {
-	return s.sign(purposeInvitation, identity.StaffTokenLife,
+	return s.sign(hashdomain.StaffInvitation, identity.StaffTokenLife,
 		signedState{Email: mail.String(), Organization: name, InvitedUntilMs: expires.UnixMilli()})
 }
 
@@ -36,7 +35,7 @@ var (
 
 // InvitationOfLink verifies such a token, and returns its invitation while that is open.
 func (s *Service) InvitationOfLink(ctx context.Context, link string) (none organization.Invitation, _ error) {
-	state, ok := s.verify(purposeInvitation, link)
+	state, ok := s.verify(hashdomain.StaffInvitation, link)
 	if !ok {
 		return none, errInvitationLink
 	}

@@ -30,6 +30,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -40,10 +41,10 @@ import (
 type Config struct {
 	Client   *client.Client
 	Identity *identity.Identity // this frontend's certificate (role payment); nil in a cluster without TLS
-	// AddMAC adds a MAC to body. The MAC is valid only for the given purpose. CheckMAC verifies and removes the MAC,
-	// even if another frontend added it.
-	AddMAC   func(purpose string, body []byte) []byte
-	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
+	// AddMAC adds a MAC to body. The MAC is valid only for the given purpose and further parts. CheckMAC verifies and
+	// removes the MAC, even if another frontend added it.
+	AddMAC   func(purpose hashdomain.Domain, body []byte, more ...[]byte) []byte
+	CheckMAC func(purpose hashdomain.Domain, signed []byte, more ...[]byte) (body []byte, ok bool)
 	// Provider returns the OpenID Connect provider at which staff can sign in.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
 	// Email sends a sign-in code.
@@ -70,14 +71,6 @@ const (
 
 // Compile-time check: a sign-in covers its link and the session that follows.
 const _ = uint(organization.SignInLifeMs*time.Millisecond - identity.StaffTokenLife - sessionLifetime)
-
-// Each token is signed together with its purpose, so that one kind of token cannot be used as another.
-const (
-	purposeSession = "staff session"
-	purposeCode    = "staff code"
-	purposeLink    = "staff link"
-	purposeDevice  = "staff device"
-)
 
 func New(c Config) *Service {
 	return &Service{Config: c, notedKeys: overload.NewBuckets[string](1/keyUseInterval.Seconds(), 1)}
@@ -112,20 +105,22 @@ type signedState struct {
 	Device json.RawMessage `json:"device,omitempty"`
 }
 
-func (s *Service) sign(purpose string, lifetime time.Duration, state signedState) (string, error) {
+func (s *Service) sign(
+	purpose hashdomain.Domain, lifetime time.Duration, state signedState, more ...[]byte,
+) (string, error) {
 	state.Until = s.Now().Add(lifetime).Unix()
 	body, err := json.Marshal(state)
 	if err != nil {
 		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
 	}
-	body = s.AddMAC(purpose, body)
+	body = s.AddMAC(purpose, body, more...)
 	if s.Identity != nil {
 		body, err = s.Identity.SignStaffToken(body)
 	}
 	return base64.RawURLEncoding.EncodeToString(body), err
 }
 
-func (s *Service) verify(purpose, text string) (state signedState, ok bool) {
+func (s *Service) verify(purpose hashdomain.Domain, text string, more ...[]byte) (state signedState, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return state, false
@@ -135,7 +130,7 @@ func (s *Service) verify(purpose, text string) (state signedState, ok bool) {
 			return state, false
 		}
 	}
-	body, ok := s.CheckMAC(purpose, raw)
+	body, ok := s.CheckMAC(purpose, raw, more...)
 	return state, ok && json.Unmarshal(body, &state) == nil && s.Now().Unix() < state.Until
 }
 
@@ -176,7 +171,7 @@ func (s *Service) finishSignIn(ctx context.Context, state signedState) (Session,
 	if ok, err := s.mayEnter(ctx, state.Email, len(roles)); !ok || err != nil {
 		return Session{}, cmp.Or[error](err, errNoRole)
 	}
-	session, err := s.sign(purposeSession, sessionLifetime, state)
+	session, err := s.sign(hashdomain.StaffSession, sessionLifetime, state)
 	expires := s.Now().Add(sessionLifetime)
 	return Session{Session: session, ExpiresMs: expires.UnixMilli(), Email: state.Email, Roles: roles}, err
 }
@@ -192,7 +187,7 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 
 // openSession returns the state and the roles of a session that has neither expired nor been signed out of.
 func (s *Service) openSession(ctx context.Context, session string) (signedState, []holdfast.User, error) {
-	state, ok := s.verify(purposeSession, session)
+	state, ok := s.verify(hashdomain.StaffSession, session)
 	if !ok {
 		return signedState{}, nil, errSession
 	}
@@ -290,14 +285,14 @@ func (s *Service) noteKeyUse(ctx context.Context, key holdfast.User) {
 // Link returns a sign-in token for an email address, to be passed to FinishLink. lifetime is how long the token is valid,
 // at most identity.StaffTokenLife. Link uses only Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail email.Address, lifetime time.Duration) (string, error) {
-	return s.sign(purposeLink, min(lifetime, identity.StaffTokenLife), s.beginSignIn(mail))
+	return s.sign(hashdomain.StaffLink, min(lifetime, identity.StaffTokenLife), s.beginSignIn(mail))
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is invalid or has expired; ask for a new one")
 
 // FinishLink verifies the token of a sign-in link, and returns a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
-	state, ok := s.verify(purposeLink, link)
+	state, ok := s.verify(hashdomain.StaffLink, link)
 	if !ok {
 		return Session{}, errLink
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -253,5 +254,5 @@ func sendError(kind payment.ErrorKind, code, message string) error {
 
 // messageID returns an id that is stable across retries of a notification, even after an upgrade.
 func messageID(n ordersummary.Notification) string {
-	return "msg_" + n.Hash("holdfast notification v1", 16)
+	return "msg_" + n.Hash(hashdomain.WebhookMessageID, 16)
 }

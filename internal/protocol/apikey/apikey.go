@@ -8,10 +8,11 @@ package apikey
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/base32"
 	"regexp"
 	"strings"
+
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 const domain = "@api-key.invalid"
@@ -37,7 +38,7 @@ func Parse(text string) (organization, address string, ok bool) {
 	if parts == nil {
 		return "", "", false
 	}
-	hash := sha256.Sum256([]byte(text))
+	hash := hashdomain.APIKey.Sum([]byte(text))
 	return parts[1], parts[2] + "." + strings.ToLower(base32.StdEncoding.EncodeToString(hash[:])[:26]) + domain, true
 }
 

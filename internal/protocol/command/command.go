@@ -22,6 +22,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // Header is the common part of all commands.
@@ -44,13 +45,9 @@ func NewIdempotencyKey(
 	if text == "" {
 		return key
 	}
-	h := sha256.New()
-	h.Write([]byte{byte(kind)})
-	h.Write(buyer[:])
-	h.Write(hold[:])
-	h.Write([]byte(text))
+	sum := hashdomain.CommandIdempotency.Sum([]byte{byte(kind)}, buyer[:], hold[:], []byte(text))
 	copy(key[:], buyer[:8])
-	copy(key[8:], h.Sum(nil))
+	copy(key[8:], sum[:])
 	return key
 }
 

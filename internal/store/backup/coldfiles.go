@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 )
@@ -84,7 +85,7 @@ func newColdCopier(ctx context.Context, c *client.Client, to Location, name stri
 	if text, ok := recipient.(fmt.Stringer); ok {
 		key = text.String()
 	}
-	sum := sha256.Sum256([]byte(key))
+	sum := hashdomain.BackupRecipient.Sum([]byte(key))
 	copier := &coldCopier{c, to, name, shards, recipient, coldList{hex.EncodeToString(sum[:]), map[string]coldFile{}}}
 	if len(existing.Backups) == 0 {
 		return copier, nil

@@ -3,9 +3,7 @@ package person
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // MasterKeys encrypt the data keys, which in turn encrypt buyers' personal data. All frontends read the same master
@@ -67,29 +66,20 @@ func (m *MasterKeys) current() *derivedKeys {
 	return d
 }
 
-// derive computes the keys from the secrets. Do not change its "holdfast ... v1" labels: personal data would
-// become unreadable, and orders could not be found by email address.
+// derive computes the keys from the secrets.
 func derive(set *secretfile.Set) *derivedKeys {
-	d := &derivedKeys{from: set, contactKey: deriveKey(set.Secrets[0], "holdfast contact v1")}
-	d.accountKey = deriveKey(set.Secrets[0], "holdfast account v1")
+	d := &derivedKeys{from: set}
+	d.contactKey = hashdomain.EmailHashKey.Derive(set.Secrets[0][:], nil)
+	d.accountKey = hashdomain.AccountKey.Derive(set.Secrets[0][:], nil)
 	for _, secret := range set.Secrets {
-		sum := sha256.Sum256(append([]byte("holdfast master key id v1"), secret[:]...))
-		aead, err := newGCM(deriveKey(secret, "holdfast person wrap v1"))
+		sum := hashdomain.MasterKeyID.Sum(secret[:])
+		aead, err := newGCM(hashdomain.WrappingKey.Derive(secret[:], nil))
 		if err != nil {
 			panic("person: AES-GCM refuses a key of 32 bytes: " + err.Error())
 		}
 		d.keys = append(d.keys, masterKey{id: [4]byte(sum[:4]), aead: aead})
 	}
 	return d
-}
-
-func deriveKey(secret secretfile.Secret, info string) []byte {
-	key, err := hkdf.Key(sha256.New, secret[:], nil, info, 32)
-	if err != nil {
-		// Unreachable: HKDF-SHA256 fails only for outputs longer than 8,160 bytes.
-		panic("person: HKDF cannot give 32 bytes: " + err.Error())
-	}
-	return key
 }
 
 // encryptionKey returns the master key that encrypts new data.

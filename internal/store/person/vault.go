@@ -2,15 +2,14 @@ package person
 
 import (
 	"context"
-	"crypto/hmac"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -269,20 +268,16 @@ func (v *Vault) EmailHash(organization string, mail email.Address) (contact hold
 	if mail.IsZero() {
 		return contact
 	}
-	mac := hmac.New(sha256.New, v.masterKeys.current().contactKey)
-	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(organization))))
-	mac.Write([]byte(organization))
-	mac.Write([]byte(mail.String()))
-	copy(contact[:], mac.Sum(nil))
-	return contact
+	sum := hashdomain.EmailHash.MAC(v.masterKeys.current().contactKey, []byte(organization), []byte(mail.String()))
+	return holdfast.EmailHash(sum[:])
 }
 
 // AccountKey returns the key from which the ids of an event's signed-in visitors are derived. Like EmailHash it depends only on
 // the first master key, so a person stays the same when the frontends' secret is replaced.
 func (v *Vault) AccountKey(event holdfast.EventID) []byte {
-	mac := hmac.New(sha256.New, v.masterKeys.current().accountKey)
-	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(event)))
-	return mac.Sum(nil)
+	id := binary.LittleEndian.AppendUint32(make([]byte, 0, 4), uint32(event))
+	key := hashdomain.ShowAccountSecret.MAC(v.masterKeys.current().accountKey, id)
+	return key[:]
 }
 
 // associatedData returns the AEAD data that binds a ciphertext to its event, hold and salt. Do not change the purpose

@@ -3,7 +3,6 @@ package isolation
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -27,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -475,7 +475,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 		}
 		ctx, cancel := context.WithCancel(tr.Context())
 		defer cancel()
-		csrf := sha256.Sum256([]byte("csrf " + session))
+		csrf := hashdomain.DashboardCSRF.Sum([]byte(session))
 		values.Set("csrf", base64.RawURLEncoding.EncodeToString(csrf[:]))
 		content := values.Encode()
 		contentType := "application/x-www-form-urlencoded"

@@ -28,6 +28,7 @@ const module = "github.com/holdfast-db/holdfast"
 // importRules lists what a package must not import, not even indirectly. Both columns are regular expressions for whole
 // import paths, without the name of this module.
 var importRules = []struct{ pkg, banned, reason string }{
+	{hashDomains, `.*`, "every package may import it, like the standard library"},
 	{`fsm/holdfast`, `.*`, "every package imports the shared types"},
 	{
 		machines,
@@ -52,7 +53,8 @@ var importRules = []struct{ pkg, banned, reason string }{
 }
 
 // machines matches the packages whose code runs in a state machine.
-const machines = `fsm(/.*)?|internal/(state/.*|protocol/(codec|role|command|query)|input/suggest|testkit/refmodel)`
+const machines = `fsm(/.*)?|internal/(state/.*|protocol/(codec|role|command|query)|input/suggest|testkit/refmodel)|` +
+	hashDomains
 
 // frontends matches the packages whose code runs in a frontend, and never in a node.
 const frontends = `internal/(web|office|document)/.*|internal/(payment/paymentworker|store/person|process/budget|protocol/apierror)`
@@ -72,7 +74,7 @@ func checkImports(pkg string, deps []string) (violations []string) {
 		banned := regexp.MustCompile(`^(` + rule.banned + `)$`)
 		for _, dep := range deps {
 			standard := !strings.Contains(strings.Split(dep, "/")[0], ".")
-			if dep = strings.TrimPrefix(dep, module+"/"); !standard && banned.MatchString(dep) {
+			if dep = strings.TrimPrefix(dep, module+"/"); !standard && dep != hashDomains && banned.MatchString(dep) {
 				violations = append(violations, fmt.Sprintf("%s must not import %s: %s", pkg, dep, rule.reason))
 			}
 		}

@@ -13,7 +13,6 @@ package botcheck
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"math/bits"
 	"net/http"
@@ -25,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -55,7 +55,7 @@ type Checker struct {
 	waits *overload.NetworkBuckets
 	// actions has, by its salt, the hash of the action for which a challenge was used. Each frontend has its own, so a script
 	// can use a puzzle once at each.
-	actions cache.Cache[string, [sha256.Size]byte]
+	actions cache.Cache[string, hashdomain.Hash]
 }
 
 const (
@@ -80,7 +80,7 @@ func New(cfg Config) *Checker {
 		},
 		Joins:   perMinute(cfg.AddressJoinsPerMinute),
 		waits:   perMinute(WaitsPerMinute),
-		actions: cache.Cache[string, [sha256.Size]byte]{Max: actionsMax},
+		actions: cache.Cache[string, hashdomain.Hash]{Max: actionsMax},
 	}
 }
 
@@ -93,7 +93,7 @@ func (c *Checker) WatchCaptcha(ctx context.Context) {
 
 func (c *Checker) challenger(r *server.Request) *queue.Challenger {
 	event := r.Event.FirstDate()
-	keys := func() mac.Keys { return c.cfg.Secret.Keys(clustersecret.ForChallenges, event) }
+	keys := func() mac.Keys { return c.cfg.Secret.Keys(hashdomain.ChallengeKey, event) }
 	return &queue.Challenger{Event: event, MACKeys: keys, Captcha: c.cfg.Captcha, Dependencies: c.cfg.Dependencies}
 }
 
@@ -128,8 +128,9 @@ func (c *Checker) Check(r *server.Request, action string, answer *queue.Challeng
 	if err := c.verify(r, holdfast.QueueKey{}, answer); err != nil || r.Event.Spec().Queue.Challenge != eventspec.ChallengeWork {
 		return err // a captcha's provider accepts each answer once
 	}
-	hash := sha256.Sum256([]byte(action))
-	first, err := c.actions.Load(r.Context(), strings.Clone(answer.Salt()), func() ([sha256.Size]byte, time.Duration, error) {
+	hash := hashdomain.ChallengedAction.Sum([]byte(action))
+	salt := strings.Clone(answer.Salt())
+	first, err := c.actions.Load(r.Context(), salt, func() (hashdomain.Hash, time.Duration, error) {
 		return hash, actionLife, c.countWait(r, answer)
 	})
 	if err == nil && first != hash {

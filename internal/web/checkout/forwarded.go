@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
@@ -253,7 +254,7 @@ func (c *ForwardedPayments) callOne(
 	timestamp := strconv.FormatInt(c.Now().Unix(), 10)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set(signatureHeader, timestamp+"."+base64.RawURLEncoding.EncodeToString(
-		c.signingKeys().Append(nil, signedParts(req.URL.Path, timestamp, body)...)))
+		c.signingKeys().Append(nil, hashdomain.ForwardedRequest, []byte(req.URL.Path), []byte(timestamp), body)))
 	if parent := tracing.Parent(ctx); parent != "" {
 		req.Header.Set("Traceparent", parent)
 	}
@@ -302,10 +303,6 @@ func (c *ForwardedPayments) callOne(
 var ErrNotSigned = apierror.New(http.StatusUnauthorized, "signature_invalid",
 	"only frontends with the same cluster secret may ask this; check the secret file and the clock")
 
-func signedParts(path, timestamp string, body []byte) [][]byte {
-	return [][]byte{[]byte(path), {0}, []byte(timestamp), {0}, body}
-}
-
 // hasValidSignature reports whether a request was signed with one of the keys less than SignatureAgeMax ago. A request
 // that is replayed within that time does no harm, since all actions are idempotent.
 func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
@@ -316,7 +313,8 @@ func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Tim
 		return false
 	}
 	age := now.Sub(time.Unix(seconds, 0))
-	return age.Abs() <= SignatureAgeMax && keys.Valid(signature, signedParts(r.URL.Path, timestamp, body)...)
+	return age.Abs() <= SignatureAgeMax &&
+		keys.Valid(signature, hashdomain.ForwardedRequest, []byte(r.URL.Path), []byte(timestamp), body)
 }
 
 // HandleForwardedRequest is the server side of ForwardedPayments: it verifies a forwarded payment request and executes

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
@@ -36,7 +37,8 @@ func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) 
 			pass.Cookies[name] = p.CookieValue(name)
 		}
 	}
-	return &page.NewTab{Action: "/e/" + p.Event.Ref.Name + "/tab", Pass: s.cfg.SignIn.SignTabPass("new tab", pass)}
+	return &page.NewTab{Action: "/e/" + p.Event.Ref.Name + "/tab",
+		Pass: s.cfg.SignIn.SignTabPass(hashdomain.NewTabPass, pass)}
 }
 
 var errTabPass = apierror.New(http.StatusForbidden, "csrf",
@@ -45,7 +47,7 @@ var errTabPass = apierror.New(http.StatusForbidden, "csrf",
 
 // continueInTab receives the form of newTabForm. With the field bank, it leads on to the sandbox's page of a bank.
 func (s *Service) continueInTab(r *server.Request) error {
-	pass, ok := s.cfg.SignIn.OpenTabPass(r, "new tab", r.PostFormValue("pass"))
+	pass, ok := s.cfg.SignIn.OpenTabPass(r, hashdomain.NewTabPass, r.PostFormValue("pass"))
 	// The form has no CSRF token, so a browser must say where it comes from.
 	if !ok || r.Header.Get("Sec-Fetch-Site") != "same-origin" {
 		return errTabPass
@@ -58,7 +60,8 @@ func (s *Service) continueInTab(r *server.Request) error {
 	if pass.Key != nil {
 		r.SetCookie(
 			server.CookieTab,
-			s.cfg.SignIn.SignTabPass("tab", signin.TabPass{Event: pass.Event, Until: pass.Until, Key: pass.Key}),
+			s.cfg.SignIn.SignTabPass(hashdomain.TabCookie,
+				signin.TabPass{Event: pass.Event, Until: pass.Until, Key: pass.Key}),
 			signin.TabLife,
 		)
 	}

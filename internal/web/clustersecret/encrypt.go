@@ -3,11 +3,13 @@ package clustersecret
 import (
 	"crypto/aes"
 	"crypto/cipher"
+
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // Encrypt encrypts data for a link or cookie. Only decrypt with the same purpose can decrypt it.
 func (s *Secrets) Encrypt(purpose, data []byte) string {
-	aead := addressCipher(s.Keys(forAddresses, 0)[0])
+	aead := addressCipher(s.Keys(hashdomain.EncryptionKey, 0)[0])
 	return b64.EncodeToString(aead.Seal(nil, nil, data, purpose))
 }
 
@@ -17,7 +19,7 @@ func (s *Secrets) Decrypt(purpose []byte, text string) ([]byte, bool) {
 	if err != nil || len(raw) == 0 {
 		return nil, false
 	}
-	for _, key := range s.Keys(forAddresses, 0) {
+	for _, key := range s.Keys(hashdomain.EncryptionKey, 0) {
 		if data, err := addressCipher(key).Open(nil, nil, raw, purpose); err == nil {
 			return data, true
 		}

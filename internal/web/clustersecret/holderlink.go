@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file makes and checks the links of friends: the one that accepts the ticket of a pending transfer, and the one that opens it.
@@ -25,7 +26,7 @@ func (s *Secrets) HolderPathUntil(ticket holdfast.TicketID, transfer holdfast.Tr
 	if !until.IsZero() {
 		body = binary.LittleEndian.AppendUint64(body, uint64(until.Unix()))
 	}
-	token := s.Keys(forOrderLinks, ticket.Order.Event()).Append(body, []byte(holderPurpose(ticket)), body)
+	token := s.linkKeys(ticket.Order.Event()).Append(body, hashdomain.HolderLink, body, []byte(ticket.String()))
 	return "/o/" + ticket.String() + "?t=" + b64.EncodeToString(token)
 }
 
@@ -34,7 +35,7 @@ func (s *Secrets) HolderPathUntil(ticket holdfast.TicketID, transfer holdfast.Tr
 func (s *Secrets) VerifyHolderToken(token string,
 	ticket holdfast.TicketID) (transfer holdfast.TransferID, until time.Time, ok bool) {
 	raw, _ := b64.DecodeString(token) // what is not base64 has no valid MAC
-	body, ok := s.Keys(forOrderLinks, ticket.Order.Event()).Cut(raw, holderPurpose(ticket))
+	body, ok := s.linkKeys(ticket.Order.Event()).Cut(raw, hashdomain.HolderLink, []byte(ticket.String()))
 	if !ok {
 		return transfer, until, false
 	}
@@ -43,8 +44,6 @@ func (s *Secrets) VerifyHolderToken(token string,
 	}
 	return transfer, until, true
 }
-
-func holderPurpose(ticket holdfast.TicketID) string { return "holder link " + ticket.String() + "\x00" }
 
 // AcceptPath returns the path, with its token, of the page on which a friend accepts the ticket of a pending transfer. The token has
 // the friend's address, encrypted, because an edge frontend stores it again with the name, and may not read it from the

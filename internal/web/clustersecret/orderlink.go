@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -17,7 +18,7 @@ import (
 // MAC's input: that would invalidate all emailed links.
 func (s *Secrets) OrderToken(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
 	head := binary.LittleEndian.AppendUint16(nil, ticketVersion)
-	return b64.EncodeToString(s.Keys(forOrderLinks, event).Append(head, []byte("order link"), head, id[:]))
+	return b64.EncodeToString(s.linkKeys(event).Append(head, hashdomain.OrderLink, head, id[:]))
 }
 
 // OrderTokenUntil returns a signed token for the link to an order's page. The token expires at the given time.
@@ -25,7 +26,7 @@ func (s *Secrets) OrderTokenUntil(
 	event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time,
 ) string {
 	head := binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
-	return b64.EncodeToString(s.Keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
+	return b64.EncodeToString(s.linkKeys(event).Append(head, hashdomain.TemporaryOrderLink, head, id[:]))
 }
 
 // IsTemporaryToken reports whether a valid token was made by OrderTokenUntil.
@@ -55,13 +56,13 @@ func (s *Secrets) VerifyOrderToken(token string, event holdfast.EventID, id hold
 	}
 	head := raw[:len(raw)-mac.Size]
 	code := raw[len(raw)-mac.Size:]
-	purpose := "order link"
+	purpose := hashdomain.OrderLink
 	temporary := len(head) > 2
 	if temporary {
-		purpose = "order link until"
+		purpose = hashdomain.TemporaryOrderLink
 	}
 	switch {
-	case !s.Keys(forOrderLinks, event).Valid(code, []byte(purpose), head, id[:]):
+	case !s.linkKeys(event).Valid(code, purpose, head, id[:]):
 		return 0, ErrLinkMissing
 	case temporary && now.Unix() >= int64(binary.LittleEndian.Uint64(head)):
 		return 0, ErrLinkExpired

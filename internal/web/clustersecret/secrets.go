@@ -3,9 +3,6 @@
 package clustersecret
 
 import (
-	"crypto/hkdf"
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
 	"log/slog"
@@ -15,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -30,7 +28,7 @@ type Secrets struct {
 }
 
 type keyID struct {
-	purpose Purpose
+	purpose hashdomain.KeyDomain
 	event   holdfast.EventID
 }
 
@@ -61,28 +59,8 @@ func Read(path string, log *slog.Logger) (*Secrets, error) {
 // Set returns the secrets themselves, from which package person derives its keys.
 func (s *Secrets) Set() *secretfile.Set { return s.current() }
 
-// Purpose says what a derived key is for.
-type Purpose string
-
-// These strings are inputs to the key derivation. Changing one would invalidate existing links, cookies, tokens or
-// tickets.
-const (
-	ForAccounts    Purpose = "account"     // derives the ids of signed-in visitors, on a frontend without master keys
-	ForQueueTokens Purpose = "poll"        // MACs of queue tokens
-	forCookies     Purpose = "cookie"      // MACs of cookies
-	ForChallenges  Purpose = "work"        // MACs of proof-of-work challenges
-	forContacts    Purpose = "contact"     // keyed hashes of email addresses
-	forOrderLinks  Purpose = "ticket"      // MACs of order links
-	ForTicketCodes Purpose = "ticket code" // seeds of the keys that sign tickets
-	forAddresses   Purpose = "address"     // encryption of email addresses in links and cookies
-	forForwarding  Purpose = "fleet"       // MACs of requests to payment frontends
-	ForEmailLinks  Purpose = "mail link"   // MACs of emailed sign-in links and codes
-	forBounces     Purpose = "bounce"      // MACs of the tokens that come back in bounces
-	forBallots     Purpose = "ballot"      // derives the randomness of ballots without a beacon
-)
-
 // Keys returns the keys for a purpose and an event. event is 0 if the keys are not event-specific.
-func (s *Secrets) Keys(p Purpose, event holdfast.EventID) mac.Keys {
+func (s *Secrets) Keys(p hashdomain.KeyDomain, event holdfast.EventID) mac.Keys {
 	set, keys := s.derivedKeys(keyID{p, event})
 	if set.ActiveIndex(time.Now()) < len(set.Secrets)-1 {
 		return keys.previousFirst
@@ -92,7 +70,7 @@ func (s *Secrets) Keys(p Purpose, event holdfast.EventID) mac.Keys {
 
 // OldestKey returns the key derived from the oldest secret, which stays the same when a newer secret is added. It is
 // for values that must never change, such as ticket codes.
-func (s *Secrets) OldestKey(p Purpose, event holdfast.EventID) []byte {
+func (s *Secrets) OldestKey(p hashdomain.KeyDomain, event holdfast.EventID) []byte {
 	_, keys := s.derivedKeys(keyID{p, event})
 	return keys.newestFirst[len(keys.newestFirst)-1]
 }
@@ -125,36 +103,30 @@ func (s *Secrets) derivedKeys(id keyID) (*secretfile.Set, derivedKeys) {
 }
 
 func deriveKey(secret secretfile.Secret, id keyID) []byte {
-	// Do not change this text: all existing tokens, cookies and links would become invalid.
-	info := append(
-		[]byte("holdfast frontend v1 "+string(id.purpose)+"\x00"),
-		binary.LittleEndian.AppendUint32(nil, uint32(id.event))...)
-	key, err := hkdf.Key(sha256.New, secret[:], nil, string(info), sha256.Size)
-	if err != nil {
-		// Unreachable: HKDF fails only if the requested key is longer than 255 times the hash size.
-		panic("clustersecret: HKDF cannot give 32 bytes: " + err.Error())
-	}
-	return key
+	return id.purpose.Derive(secret[:], binary.LittleEndian.AppendUint32(nil, uint32(id.event)))
 }
 
 // ContactHash is a keyed hash of an email address.
-func (s *Secrets) ContactHash(address email.Address) (hash [16]byte) {
-	copy(hash[:], mac.Append(nil, s.OldestKey(forContacts, 0), []byte(address.String())))
-	return hash
+func (s *Secrets) ContactHash(address email.Address) [16]byte {
+	sum := hashdomain.EmailLimit.MAC(s.OldestKey(hashdomain.EmailLimitKey, 0), []byte(address.String()))
+	return [16]byte(sum[:])
 }
 
 // BallotSecret returns the randomness of a ballot without a beacon, from the digest of its sealed record. It is the same on
 // every frontend, so a draw that a restore from a backup has lost gives the same order again.
 func (s *Secrets) BallotSecret(digest []byte) holdfast.QueueSecret {
-	hash := hmac.New(sha256.New, s.OldestKey(forBallots, 0))
-	hash.Write(digest)
-	return holdfast.QueueSecret(hash.Sum(nil))
+	return hashdomain.BallotSecret.MAC(s.OldestKey(hashdomain.BallotKey, 0), digest)
 }
 
 // ForwardingKeys returns the keys with which frontends sign their payment requests to each other.
-func (s *Secrets) ForwardingKeys() mac.Keys { return s.Keys(forForwarding, 0) }
+func (s *Secrets) ForwardingKeys() mac.Keys { return s.Keys(hashdomain.ForwardingKey, 0) }
+
+// linkKeys returns the keys that sign the links to an event's orders, tickets and offers.
+func (s *Secrets) linkKeys(event holdfast.EventID) mac.Keys {
+	return s.Keys(hashdomain.OrderLinkKey, event)
+}
 
 // BounceKeys returns the keys that sign a mail.Origin.
-func (s *Secrets) BounceKeys() mac.Keys { return s.Keys(forBounces, 0) }
+func (s *Secrets) BounceKeys() mac.Keys { return s.Keys(hashdomain.BounceKey, 0) }
 
 var b64 = base64.RawURLEncoding

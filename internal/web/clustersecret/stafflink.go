@@ -7,10 +7,11 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file makes and checks the links with which staff look at an order's page. Such a link only shows, and
-// changes nothing. Its purpose differs from that of a buyer's token, so VerifyOrderToken refuses it.
+// changes nothing. Its domain differs from that of a buyer's token, so VerifyOrderToken refuses it.
 
 // StaffLinkLife is how long a link of StaffOrderPath works.
 const StaffLinkLife = 15 * time.Minute
@@ -37,7 +38,7 @@ func (s *Secrets) StaffOrderPath(link StaffLink, now time.Time) string {
 	head := binary.LittleEndian.AppendUint64(nil, uint64(now.Add(StaffLinkLife).Unix()))
 	head = binary.LittleEndian.AppendUint16(head, link.TicketVersion)
 	head = append(head, link.GivenOut[:]...)
-	token := s.Keys(forOrderLinks, link.Order.Event()).Append(head, []byte(staffPurpose(link.Order)), head)
+	token := s.linkKeys(link.Order.Event()).Append(head, hashdomain.StaffOrderLink, head, link.Order[:])
 	return OrderPagePath(link.Order, b64.EncodeToString(token))
 }
 
@@ -45,7 +46,7 @@ func (s *Secrets) StaffOrderPath(link StaffLink, now time.Time) string {
 // kind, and ErrStaffLinkExpired if it is too old. The caller compares the ticket version with the order's.
 func (s *Secrets) VerifyStaffToken(token string, id holdfast.OrderID, now time.Time) (StaffLink, error) {
 	raw, _ := b64.DecodeString(token) // what is not base64 has no valid MAC
-	head, ok := s.Keys(forOrderLinks, id.Event()).Cut(raw, staffPurpose(id))
+	head, ok := s.linkKeys(id.Event()).Cut(raw, hashdomain.StaffOrderLink, id[:])
 	switch {
 	case !ok || len(head) != staffTokenBytes:
 		return StaffLink{}, ErrLinkMissing
@@ -54,5 +55,3 @@ func (s *Secrets) VerifyStaffToken(token string, id holdfast.OrderID, now time.T
 	}
 	return StaffLink{Order: id, TicketVersion: binary.LittleEndian.Uint16(head[8:]), GivenOut: [16]byte(head[10:])}, nil
 }
-
-func staffPurpose(id holdfast.OrderID) string { return "staff order link " + id.String() + "\x00" }

@@ -2,11 +2,10 @@ package clustersecret
 
 import (
 	"context"
-	"crypto/hkdf"
-	"crypto/sha256"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 )
 
@@ -18,9 +17,6 @@ func (s *Secrets) TicketSigner(ctx context.Context, c *client.Client) (*ticketco
 	if err != nil {
 		return nil, err
 	}
-	seed, err := hkdf.Extract(sha256.New, s.OldestKey(ForTicketCodes, 0), salt[:])
-	if err != nil {
-		return nil, err
-	}
-	return ticketcode.NewSigner(seed)
+	seed := hashdomain.TicketSigningSeed.MAC(s.OldestKey(hashdomain.TicketCodeKey, 0), salt[:])
+	return ticketcode.NewSigner(seed[:])
 }

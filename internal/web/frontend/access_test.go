@@ -17,11 +17,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -456,7 +456,7 @@ func (a *accessTest) findSecrets(about, sent, shown string, got webtest.Response
 			}
 		}
 		for _, token := range queueToken.FindAllString(text, -1) {
-			parsed, err := queue.ParseToken(token, a.s.Config.Secret.Keys(clustersecret.ForQueueTokens, a.s.Cluster.Event.ID), a.s.Cluster.Event.ID)
+			parsed, err := queue.ParseToken(token, a.s.Config.Secret.Keys(hashdomain.QueueTokenKey, a.s.Cluster.Event.ID), a.s.Cluster.Event.ID)
 			if err != nil || parsed.Key == o.entry.Key {
 				a.Errorf("the answer contains a queue token of the owner of the %s (%v): %s", o.what, err, about)
 			}

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -131,7 +132,7 @@ func (c *Config) accountKey(event holdfast.EventID) []byte {
 	if c.Persons != nil {
 		return c.Persons.AccountKey(event)
 	}
-	return c.Secret.OldestKey(clustersecret.ForAccounts, event)
+	return c.Secret.OldestKey(hashdomain.FallbackAccountKey, event)
 }
 
 // inTestMode reports whether the shop's payments move no money.

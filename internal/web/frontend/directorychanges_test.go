@@ -29,13 +29,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -208,7 +208,7 @@ var directorySettings = []setting{
 		set: func(s *runningSite, _ string) { s.frontends[0].Parts().Queue.SigningKeys.Rotate(s.Context()) },
 		read: func(s *runningSite, f *webtest.Frontend) string {
 			token := queue.Token{Event: s.g.Event.ID}
-			text := token.Issue(webtest.Secrets.Keys(clustersecret.ForQueueTokens, token.Event),
+			text := token.Issue(webtest.Secrets.Keys(hashdomain.QueueTokenKey, token.Event),
 				s.frontends[0].Parts().Queue.SigningKeys.Signer(), time.Now())
 			if err := f.Parts().Queue.SigningKeys.Verify(s.Context(), &token, text); err != nil {
 				return err.Error()

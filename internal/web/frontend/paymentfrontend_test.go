@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -112,7 +113,7 @@ func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	b := webtest.NewBrowser(t)
 	b.Do("GET", edge.URL+link, nil).Want(200).WantText(code)
 
-	guess, err := ticketcode.NewSigner(webtest.Secrets.OldestKey(clustersecret.ForTicketCodes, 0))
+	guess, err := ticketcode.NewSigner(webtest.Secrets.OldestKey(hashdomain.TicketCodeKey, 0))
 	must(t, err)
 	if edge.TicketSigner() != nil || guess.Code(ticket) == code {
 		t.Error("an edge frontend has the key")

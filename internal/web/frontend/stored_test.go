@@ -21,9 +21,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -186,7 +186,7 @@ func (f *stored) queueEntriesStored(s *webtest.Frontend, by *queue.Signer) []sto
 			State:    queue.TokenWaiting,
 			Key:      holdfast.QueueKey(f.PlaceKey),
 		}
-		return tk.Issue(s.Config.Secret.Keys(clustersecret.ForQueueTokens, event), by, issued)
+		return tk.Issue(s.Config.Secret.Keys(hashdomain.QueueTokenKey, event), by, issued)
 	}
 	link := "/e/crowd/queue?token=" + place(3, f.At.Add(-24*time.Hour))
 	return []storedRequest{
@@ -203,7 +203,7 @@ func formsStored(s *webtest.Frontend) []storedRequest {
 	v := server.Visitor{Secret: [32]byte{7}, HasSecret: true}
 	form := url.Values{"csrf": {s.Parts().Server.CSRF(&v)}, "email": {"none"}}.Encode()
 	notice := append([]byte{1}, "A stored notice."...)
-	notice = s.Config.Secret.CookieKeys().Append(notice, []byte("notice"), notice)
+	notice = s.Config.Secret.CookieKeys().Append(notice, hashdomain.NoticeCookie, notice)
 	return []storedRequest{
 		{
 			Name:   "a form; 400 since the address is none, past the check of the token",
@@ -234,7 +234,7 @@ func signInsStored(t *testing.T, s *webtest.Frontend, at time.Time) []storedRequ
 	}
 	c := queue.Challenger{
 		Event:   2,
-		MACKeys: func() mac.Keys { return s.Config.Secret.Keys(clustersecret.ForChallenges, 2) },
+		MACKeys: func() mac.Keys { return s.Config.Secret.Keys(hashdomain.ChallengeKey, 2) },
 	}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
@@ -242,10 +242,11 @@ func signInsStored(t *testing.T, s *webtest.Frontend, at time.Time) []storedRequ
 	work := fmt.Sprintf(`{"challenge":%q,"work":%q}`, value, webtest.Solve(value, 8))
 	delay := fmt.Sprintf(`{"delay":%q}`, c.Issue(&rules, bobKey, at.Add(-11*time.Second)).WaitToken)
 	signIn := []byte(fmt.Sprintf("state\nnonce\nverifier\n%d\n/", at.Add(signin.SignInLife).Unix()))
-	signIn = s.Config.Secret.CookieKeys().Append(signIn, []byte("sign in"), signIn)
+	signIn = s.Config.Secret.CookieKeys().Append(signIn, hashdomain.SignInCookie, signIn)
 	const look = "/internal/payments/look"
 	now := fmt.Sprint(at.Unix())
-	edge := s.Config.Secret.ForwardingKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
+	edge := s.Config.Secret.ForwardingKeys().Append(nil, hashdomain.ForwardedRequest,
+		[]byte(look), []byte(now), []byte("{}"))
 	return []storedRequest{
 		{Name: "an emailed sign-in link", Method: "GET", Path: s.Parts().SignIn.SignInLink(email.MustParse("ann@example.org"), "/", make([]byte, 32)),
 			Cookie: "hf_link=" + webtest.Base64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_email="},

@@ -1,13 +1,13 @@
 package mailer
 
 import (
-	"crypto/sha256"
 	"net/netip"
 	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -142,13 +142,13 @@ func (m *Mailer) LimitFreeOrder(r *server.Request, address email.Address) error 
 func (m *Mailer) LinkSent(r *server.Request, link string) {
 	network := r.Address
 	giveBack := sync.OnceFunc(func() { m.UnusedLinks.Credit(network, 1) })
-	m.sentLinks.Set(sha256.Sum256([]byte(link)), giveBack, sentLinkLife)
+	m.sentLinks.Set(hashdomain.SentLink.Sum([]byte(link)), giveBack, sentLinkLife)
 }
 
 // LinkOpened gives back what a link has cost, to the network that asked for it. A bot can open links for any number of
 // its own addresses, so it must never get more: a link counts once, and only at the frontend that has sent it.
 func (m *Mailer) LinkOpened(link string) {
-	if giveBack, ok := m.sentLinks.Get(sha256.Sum256([]byte(link))); ok {
+	if giveBack, ok := m.sentLinks.Get(hashdomain.SentLink.Sum([]byte(link))); ok {
 		giveBack()
 	}
 }

@@ -4,7 +4,6 @@ package mailer
 
 import (
 	"context"
-	"crypto/sha256"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -43,7 +43,7 @@ type Mailer struct {
 	// UnusedLinks limits, for each client network, the links that are emailed but not opened.
 	UnusedLinks *overload.NetworkBuckets
 	// sentLinks has, by the hash of a link, the function that gives its cost back.
-	sentLinks       cache.Cache[[sha256.Size]byte, func()]
+	sentLinks       cache.Cache[hashdomain.Hash, func()]
 	perMailbox      *overload.Buckets[emailKey] // emails to one address, or about one order
 	linksPerNetwork *overload.Buckets[emailKey] // see LimitLinks
 
@@ -84,7 +84,7 @@ func New(cfg Config) *Mailer {
 			ErrBusy:  errEmailUnavailable,
 		},
 		UnusedLinks:     unusedLinks,
-		sentLinks:       cache.Cache[[sha256.Size]byte, func()]{Max: sentLinksMax},
+		sentLinks:       cache.Cache[hashdomain.Hash, func()]{Max: sentLinksMax},
 		perMailbox:      overload.NewBuckets[emailKey](1/emailInterval.Seconds(), 3),
 		linksPerNetwork: overload.NewBuckets[emailKey](3/emailInterval.Seconds(), LinksPerNetworkBurst),
 

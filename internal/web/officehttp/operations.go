@@ -1,7 +1,6 @@
 package officehttp
 
 import (
-	"crypto/sha256"
 	"errors"
 	"net/http"
 	"reflect"
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -89,7 +89,7 @@ func (s *Service) staffRoles(r *server.Request) ([]holdfast.User, error) {
 	// Looking up a key costs the cluster a read. So a network may try only few wrong ones, which does not stop the keys
 	// that have worked within the last hour.
 	_, _, isKey := apikey.Parse(token)
-	hash := sha256.Sum256([]byte(token))
+	hash := hashdomain.WorkingAPIKey.Sum([]byte(token))
 	if _, isNew := s.workingKeys.Check([16]byte(hash[:])); isKey && isNew {
 		if wait, ok := s.wrongKeys.Check(r.Address); !ok {
 			return nil, r.LimitExceeded(wait, "too_many_wrong_keys",

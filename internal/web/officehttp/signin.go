@@ -24,10 +24,8 @@ func (s *Service) newStaff() *staff.Service {
 		return nil
 	}
 	cfg := staff.Config{Client: s.cfg.Client, Identity: s.cfg.Identity, Now: s.cfg.Now,
-		AddMAC: s.cfg.Secret.AddMAC,
-		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) {
-			return s.cfg.Secret.CookieKeys().Cut(signed, purpose)
-		},
+		AddMAC:   s.cfg.Secret.AddMAC,
+		CheckMAC: s.cfg.Secret.CheckMAC,
 	}
 	if s.cfg.SignIn.HasProvider() {
 		cfg.Provider = s.cfg.SignIn.StaffProvider

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -122,7 +123,8 @@ func (s *Service) isBuyerOf(r *server.Request, o *holdfast.Order) bool {
 	key, err := s.cfg.SignIn.QueueKey(r)
 	return err == nil && key.Buyer() == o.Buyer &&
 		(o.TicketVersion == 0 ||
-			bytes.Equal(s.cfg.Secret.OpenCookie("corrected", r.CookieValue(cookieCorrected)), correction(o)))
+			bytes.Equal(s.cfg.Secret.OpenCookie(hashdomain.CorrectionCookie, r.CookieValue(cookieCorrected)),
+				correction(o)))
 }
 
 func (s *Service) getOrder(r *server.Request, link ticketLink) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -78,7 +79,8 @@ func (s *Service) emailOrder(r *server.Request, order *holdfast.Order) error {
 	if err == nil && (changed.EmailHash == contact ||
 		changed.EmailHash == holdfast.EmailHash{} && changed.TicketVersion == order.TicketVersion+1) {
 		order.TicketVersion = changed.TicketVersion
-		r.SetCookie(cookieCorrected, s.cfg.Secret.SignCookie("corrected", correction(order)), server.VisitorLife)
+		signed := s.cfg.Secret.SignCookie(hashdomain.CorrectionCookie, correction(order))
+		r.SetCookie(cookieCorrected, signed, server.VisitorLife)
 	}
 	return err
 }

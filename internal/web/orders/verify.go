@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -49,12 +50,18 @@ func (s *Service) isCode(r *server.Request, link ticketLink, code string) bool {
 }
 
 // codeSubject ties a code to the visitor, and to the order's present address or the ticket's present holder.
-func codeSubject(r *server.Request, link ticketLink) []byte {
-	subject := slices.Concat(r.Visitor.Secret[:], link.order.ID[:])
-	if link.only == 0 {
-		return binary.LittleEndian.AppendUint16(subject, link.order.TicketVersion)
+func codeSubject(r *server.Request, link ticketLink) hashdomain.Hash {
+	holder := binary.LittleEndian.AppendUint16(nil, link.order.TicketVersion)
+	if link.only != 0 {
+		holder = link.order.Tickets[link.only-1].Holder[:]
 	}
-	return append(subject, link.order.Tickets[link.only-1].Holder[:]...)
+	return hashdomain.TicketsSubject.Sum(r.Visitor.Secret[:], link.order.ID[:], holder)
+}
+
+// codeName identifies the visitor's codes for a link to the mailer, which limits unused ones.
+func codeName(r *server.Request, link ticketLink) string {
+	subject := codeSubject(r, link)
+	return string(subject[:])
 }
 
 // emailCode emails a code, if the address is that of the link's holder.
@@ -80,7 +87,7 @@ func (s *Service) emailCode(r *server.Request, link ticketLink, typed string) er
 	letter.Paragraphs = []string{l.Text("Enter this code to transfer, exchange or return your tickets. It is valid for 30 minutes.")}
 	letter.Code = s.cfg.Secret.VerificationCode(codeSubject(r, link), s.cfg.Now())
 	letter.Footnote = l.Text("Do not share it with anyone. If you did not ask for it, someone else has the link to your tickets.")
-	s.cfg.Mailer.LinkSent(r, string(codeSubject(r, link)))
+	s.cfg.Mailer.LinkSent(r, codeName(r, link))
 	return s.cfg.Mailer.SendNow(r, address, letter)
 }
 
@@ -193,6 +200,6 @@ func (s *Service) verifyForm(r *server.Request, link ticketLink) error {
 		return s.writeVerify(r, link, page.VerifyView{Sent: true, Errors: wrong})
 	}
 	r.SetCookie(cookieCode, strings.ReplaceAll(code, " ", ""), clustersecret.VerificationLife)
-	s.cfg.Mailer.LinkOpened(string(codeSubject(r, link)))
+	s.cfg.Mailer.LinkOpened(codeName(r, link))
 	return r.SeeOther(afterVerifying(r, link))
 }

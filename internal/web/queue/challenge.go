@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -77,7 +78,7 @@ func (a *ChallengeAnswer) Salt() string {
 	return text[:saltChars]
 }
 
-func keyOfSalt(salt string) holdfast.QueueKey { return sha256.Sum256([]byte("challenge salt " + salt)) }
+func keyOfSalt(salt string) holdfast.QueueKey { return hashdomain.ChallengeSalt.Sum([]byte(salt)) }
 
 // Errors returned by Challenger.Check. Each means that nothing was changed.
 var (
@@ -211,13 +212,14 @@ func epochAt(now time.Time) int64 { return now.Unix() / int64(challengeEpoch/tim
 // workValue returns the puzzle (Challenge.Value) for a proof of work. It is a MAC of the event, the time period (epoch)
 // and the visitor's queue key. Visitors therefore cannot predict it, and the frontend does not have to store it.
 func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
-	return hex.EncodeToString(c.MACKeys().Append(nil, c.workMACInput(key, epoch)))
+	return hex.EncodeToString(c.MACKeys().Append(nil, hashdomain.WorkPuzzle, c.macInput(key, epoch)))
 }
 
-func (c *Challenger) workMACInput(key holdfast.QueueKey, epoch int64) []byte {
-	msg := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32([]byte("work"), uint32(c.Event)),
-		uint64(epoch))
-	return append(msg, key[:]...)
+// macInput returns what a puzzle or a wait token is tied to. at is the puzzle's epoch, or the token's time.
+func (c *Challenger) macInput(key holdfast.QueueKey, at int64) []byte {
+	b := binary.LittleEndian.AppendUint32(make([]byte, 0, 4+8+len(key)), uint32(c.Event))
+	b = binary.LittleEndian.AppendUint64(b, uint64(at))
+	return append(b, key[:]...)
 }
 
 // ValidProofOfWork reports whether SHA-256(value + ":" + nonce) begins with zeroBits zero bits.
@@ -236,7 +238,7 @@ func (c *Challenger) hasIssued(key holdfast.QueueKey, value string, now time.Tim
 		return false // only lower case is valid, since the hash covers the exact text
 	}
 	for _, epoch := range []int64{epochAt(now), epochAt(now) - 1} {
-		if c.MACKeys().Valid(tag, c.workMACInput(key, epoch)) {
+		if c.MACKeys().Valid(tag, hashdomain.WorkPuzzle, c.macInput(key, epoch)) {
 			return true
 		}
 	}
@@ -251,11 +253,8 @@ func delayFor(zeroBits int) time.Duration {
 // waitToken returns a token that lets the visitor join at validFrom or later. It consists of that time and a MAC.
 func (c *Challenger) waitToken(key holdfast.QueueKey, validFrom time.Time) string {
 	timestamp := binary.LittleEndian.AppendUint64(nil, uint64(validFrom.UnixMilli()))
-	return b64.EncodeToString(c.MACKeys().Append(timestamp, c.waitTokenMACPrefix(), timestamp, key[:]))
-}
-
-func (c *Challenger) waitTokenMACPrefix() []byte {
-	return binary.LittleEndian.AppendUint32([]byte("delay"), uint32(c.Event))
+	token := c.MACKeys().Append(timestamp, hashdomain.WaitToken, c.macInput(key, validFrom.UnixMilli()))
+	return b64.EncodeToString(token)
 }
 
 // CheckWaitToken returns how long a visitor who chose to wait instead of solving the proof of work must still wait. ok
@@ -267,8 +266,9 @@ func (c *Challenger) CheckWaitToken(
 	if err != nil || len(raw) != 8+mac.Size {
 		return 0, false
 	}
-	validFrom := time.UnixMilli(int64(binary.LittleEndian.Uint64(raw)))
-	if !c.MACKeys().Valid(raw[8:], c.waitTokenMACPrefix(), raw[:8], key[:]) ||
+	validFromMs := int64(binary.LittleEndian.Uint64(raw))
+	validFrom := time.UnixMilli(validFromMs)
+	if !c.MACKeys().Valid(raw[8:], hashdomain.WaitToken, c.macInput(key, validFromMs)) ||
 		now.After(validFrom.Add(waitTokenLifetime)) {
 		return 0, false
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -147,7 +148,7 @@ func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
 	var buffer [tokenCharsMax]byte
 	b := append(buffer[:0], tokenPrefix...)
 	b = append(b64.AppendEncode(b, payload), '.')
-	b = append(b64.AppendEncode(b, keys.Append(nil, payload)), '.')
+	b = append(b64.AppendEncode(b, keys.Append(nil, hashdomain.QueueToken, payload)), '.')
 	return string(b64.AppendEncode(b, signer.sign(t.Event, t.signedMessage())))
 }
 
@@ -166,7 +167,8 @@ func ParseToken(text string, keys mac.Keys, event holdfast.EventID) (Token, erro
 		return t, ErrTokenInvalid
 	}
 	macBytes, err := b64.AppendDecode(macBuf[:0], []byte(macText))
-	if err != nil || !keys.Valid(macBytes, payload) || !t.decodePayload(payload) || t.Event != event {
+	isAuthentic := err == nil && keys.Valid(macBytes, hashdomain.QueueToken, payload)
+	if !isAuthentic || !t.decodePayload(payload) || t.Event != event {
 		return Token{}, ErrTokenInvalid
 	}
 	return t, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -114,7 +115,7 @@ func TestTokenCannotChooseItsKey(t *testing.T) {
 	// right key.
 	payload := tk.appendPayload(nil)
 	forged := tokenPrefix + b64.EncodeToString(payload) + "." + b64.EncodeToString(
-		key.Append(nil, payload)) + "." + b64.EncodeToString(ed25519.Sign(by.private, payload))
+		key.Append(nil, hashdomain.QueueToken, payload)) + "." + b64.EncodeToString(ed25519.Sign(by.private, payload))
 	if verifySignature(forged, by.Public) {
 		t.Error("a signature without the domain prefix is accepted")
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -71,7 +71,7 @@ func queueTokenText(r *server.Request) string {
 
 // ParseToken verifies and decodes a visitor's token for the event's queue.
 func (s *Service) ParseToken(text string, event *eventcache.Event) (queue.Token, error) {
-	t, err := queue.ParseToken(text, s.cfg.Secret.Keys(clustersecret.ForQueueTokens, event.Ref.ID), event.Ref.ID)
+	t, err := queue.ParseToken(text, s.cfg.Secret.Keys(hashdomain.QueueTokenKey, event.Ref.ID), event.Ref.ID)
 	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 &&
 		t.IssuedAt.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
 		return queue.Token{}, queue.ErrTokenInvalid // the token is for an earlier phase's queue
@@ -124,7 +124,8 @@ func isRoomOf(room *eventcache.Event, name string) bool {
 
 // IssueToken gives the visitor a new token with the entry's current state.
 func (s *Service) IssueToken(r *server.Request, entry *Entry) string {
-	text := entry.Token.Issue(s.cfg.Secret.Keys(clustersecret.ForQueueTokens, r.Event.Ref.ID), s.SigningKeys.Signer(), s.cfg.Now())
+	keys := s.cfg.Secret.Keys(hashdomain.QueueTokenKey, r.Event.Ref.ID)
+	text := entry.Token.Issue(keys, s.SigningKeys.Signer(), s.cfg.Now())
 	if r.Visitor.Token == "" {
 		s.setToken(r, text)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 )
 
@@ -22,7 +23,7 @@ type testKeys struct{ secret, publishable, webhook payment.Secret }
 
 func (s *Service) keysOf(r *running) testKeys {
 	derive := func(prefix string) payment.Secret {
-		code := s.cfg.Secret.ForwardingKeys().Append(nil, []byte("rehearsal "+prefix), r.Key)
+		code := s.cfg.Secret.ForwardingKeys().Append(nil, hashdomain.TestProviderSecret, []byte(prefix), r.Key)
 		return payment.NewSecret(prefix + hex.EncodeToString(code))
 	}
 	return testKeys{secret: derive("sk_test_"), publishable: derive("pk_test_"), webhook: derive("whsec_")}

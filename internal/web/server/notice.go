@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
@@ -20,7 +21,7 @@ const (
 func (r *Request) SetNotice(kind page.NoticeKind, text string) {
 	text = strings.ToValidUTF8(text[:min(len(text), noticeMax)], "")
 	b := append([]byte{byte(kind)}, text...)
-	r.SetCookie(CookieNotice, r.server.cfg.Secret.SignCookie("notice", b), noticeLife)
+	r.SetCookie(CookieNotice, r.server.cfg.Secret.SignCookie(hashdomain.NoticeCookie, b), noticeLife)
 }
 
 func (r *Request) takeNotice() *page.Notice {
@@ -29,7 +30,7 @@ func (r *Request) takeNotice() *page.Notice {
 		return nil
 	}
 	r.DropCookie(CookieNotice)
-	b := r.server.cfg.Secret.OpenCookie("notice", c.Value)
+	b := r.server.cfg.Secret.OpenCookie(hashdomain.NoticeCookie, c.Value)
 	if len(b) == 0 {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // Visitor holds the credentials parsed from a request.
@@ -117,14 +118,14 @@ const AccountLife = 12 * time.Hour
 func (s *Server) EncodeAccount(a Account, until time.Time) string {
 	b := append([]byte{byte(a.Kind)}, a.Hash[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(until.Unix()))
-	return s.cfg.Secret.SignCookie("account", append(b, a.Organization...))
+	return s.cfg.Secret.SignCookie(hashdomain.AccountCookie, append(b, a.Organization...))
 }
 
 func (s *Server) decodeAccount(text string) (Account, bool) {
 	if text == "" {
 		return Account{}, false
 	}
-	b := s.cfg.Secret.OpenCookie("account", text)
+	b := s.cfg.Secret.OpenCookie(hashdomain.AccountCookie, text)
 	if len(b) < 1+32+8 {
 		return Account{}, false
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
@@ -175,7 +175,7 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	for _, s := range []*webtest.Frontend{one, two} {
 		c := s.CachedEvent()
 		for what, text := range map[string]string{"old": old.Token, "new": fresh.Token} {
-			tk, err := queue.ParseToken(text, s.Config.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), c.Ref.ID)
+			tk, err := queue.ParseToken(text, s.Config.Secret.Keys(hashdomain.QueueTokenKey, c.Ref.ID), c.Ref.ID)
 			if err == nil {
 				err = s.Parts().Queue.SigningKeys.Verify(t.Context(), &tk, text)
 			}
@@ -187,8 +187,8 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	stranger, _ := queue.NewSigner(g.Clock.Now())
 	c := two.CachedEvent()
 	tk := queue.Token{Event: c.Ref.ID, Position: queue.NotRequeued, State: queue.TokenWaiting}
-	text := tk.Issue(two.Config.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), stranger, g.Clock.Now())
-	opened, err := queue.ParseToken(text, two.Config.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), c.Ref.ID)
+	text := tk.Issue(two.Config.Secret.Keys(hashdomain.QueueTokenKey, c.Ref.ID), stranger, g.Clock.Now())
+	opened, err := queue.ParseToken(text, two.Config.Secret.Keys(hashdomain.QueueTokenKey, c.Ref.ID), c.Ref.ID)
 	must(t, err)
 	if err := two.Parts().Queue.SigningKeys.Verify(t.Context(), &opened, text); err == nil {
 		t.Error("a token of an unpublished key is accepted")
@@ -205,12 +205,12 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	g.Draw()
 	g.Shards.AdvanceQueue(g.Event, 1)
 	c := s.CachedEvent()
-	tk, err := queue.ParseToken(p.Token, s.Config.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), c.Ref.ID)
+	tk, err := queue.ParseToken(p.Token, s.Config.Secret.Keys(hashdomain.QueueTokenKey, c.Ref.ID), c.Ref.ID)
 	must(t, err)
 	stranger, err := queue.NewSigner(g.Clock.Now())
 	must(t, err)
 	poll := func(tk queue.Token) webtest.Response {
-		text := tk.Issue(s.Config.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), stranger, g.Clock.Now())
+		text := tk.Issue(s.Config.Secret.Keys(hashdomain.QueueTokenKey, c.Ref.ID), stranger, g.Clock.Now())
 		return webtest.NewBrowser(t).API(s, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text)
 	}
 	webtest.Until(t, "the frontend knows that a visitor is called", func() bool { return c.Queue().CalledUpTo > 0 })

@@ -46,7 +46,7 @@ func (s *Service) CheckAssertion(text, event string) (server.Account, error) {
 			continue
 		}
 		if slices.Contains(claims.Audience, "holdfast") || event != "" && slices.Contains(claims.Audience, event) {
-			a := s.NewAccount(eventspec.ByAssertion, shop.Issuer+"\x00"+claims.Subject)
+			a := s.NewAccount(eventspec.ByAssertion, shop.Organization, shop.Issuer, claims.Subject)
 			a.Organization = shop.Organization
 			return a, nil
 		}

@@ -6,13 +6,13 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -34,8 +34,8 @@ type confirmation struct {
 	Account []byte `json:",omitempty"`
 }
 
-func (c *confirmation) subject() []byte {
-	return slices.Concat([]byte("sign in"), c.Secret, []byte(c.Email.String()), c.Account)
+func (c *confirmation) subject() hashdomain.Hash {
+	return hashdomain.SignInSubject.Sum(c.Secret, []byte(c.Email.String()), c.Account)
 }
 
 func (s *Service) seal(c *confirmation) string {

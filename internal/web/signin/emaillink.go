@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -27,7 +27,7 @@ const emailLinkLife = 30 * time.Minute
 func (s *Service) SignInLink(address email.Address, to string, secret []byte) string {
 	a := s.NewAccount(eventspec.ByLink, address.String())
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.cfg.Now().Add(emailLinkLife).Unix())), a.Hash[:]...)
-	b = s.cfg.Secret.Keys(clustersecret.ForEmailLinks, 0).Append(b, b, secret)
+	b = s.cfg.Secret.Keys(hashdomain.EmailLinkKey, 0).Append(b, hashdomain.SignInLink, b, secret)
 	return s.cfg.PublicURL + "/signin/link?" + url.Values{
 		"t":  {base64.RawURLEncoding.EncodeToString(b)},
 		"m":  {s.EncryptAddress(a, address)},
@@ -62,8 +62,8 @@ func (s *Service) readSignInLink(r *server.Request) (a server.Account, ok bool) 
 	a.Kind = eventspec.ByLink
 	copy(a.Hash[:], raw[8:])
 	secret := linkSecret(r)
-	keys := s.cfg.Secret.Keys(clustersecret.ForEmailLinks, 0)
-	bound := secret != nil && keys.Valid(raw[body:], raw[:body], secret)
+	keys := s.cfg.Secret.Keys(hashdomain.EmailLinkKey, 0)
+	bound := secret != nil && keys.Valid(raw[body:], hashdomain.SignInLink, raw[:body], secret)
 	return a, bound && s.cfg.Now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
 }
 

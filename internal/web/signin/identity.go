@@ -1,8 +1,6 @@
 package signin
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"net/http"
@@ -10,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -32,14 +31,13 @@ var IdentityStrength = map[eventspec.Identity]string{
 }
 
 // NewAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
-// unique name under that method, such as an email address.
-func (s *Service) NewAccount(kind eventspec.Identity, subject string) server.Account {
-	a := server.Account{Kind: kind}
-	h := hmac.New(sha256.New, s.cfg.AccountKey(0))
-	h.Write([]byte{byte(kind)})
-	h.Write([]byte(subject))
-	h.Sum(a.Hash[:0])
-	return a
+// unique name under that method: an email address, or who vouches for the visitor and their id there.
+func (s *Service) NewAccount(kind eventspec.Identity, subject ...string) server.Account {
+	var parts [][]byte
+	for _, part := range subject {
+		parts = append(parts, []byte(part))
+	}
+	return server.Account{Kind: kind, Hash: hashdomain.Account.MAC(s.cfg.AccountKey(0), []byte{byte(kind)}, parts...)}
 }
 
 func errIdentityRequired(kind eventspec.Identity) error {
@@ -96,25 +94,18 @@ var ErrEntrantUnknown = apierror.New(http.StatusUnauthorized, "identity_required
 
 // AccountKey returns the key that identifies a signed-in visitor in an event's queue.
 func (s *Service) AccountKey(a server.Account, event holdfast.EventID) holdfast.QueueKey {
-	h := hmac.New(sha256.New, s.cfg.AccountKey(event))
-	h.Write(a.Hash[:])
-	return holdfast.QueueKey(h.Sum(nil))
+	return hashdomain.AccountInShow.MAC(s.cfg.AccountKey(event), a.Hash[:])
 }
 
 // AnonymousKey derives the key that identifies an anonymous visitor in a queue. It hashes the browser's secret with the
 // id of the show's first date, so that the browser cannot be tracked across shows. If an API client chose the secret,
 // the id is left out.
 func AnonymousKey(v *server.Visitor, event, firstDate holdfast.EventID) holdfast.QueueKey {
-	secret := v.Secret
-	if !v.OwnSecret {
-		h := hmac.New(sha256.New, secret[:])
-		_ = binary.Write(h, binary.LittleEndian, uint32(firstDate))
-		if n := v.Rejoins[event]; n > 0 {
-			h.Write([]byte{n})
-		}
-		h.Sum(secret[:0])
+	if v.OwnSecret {
+		return hashdomain.ClientSecret.Sum(v.Secret[:])
 	}
-	return holdfast.QueueKey(sha256.Sum256(secret[:]))
+	show := binary.LittleEndian.AppendUint32(make([]byte, 0, 4), uint32(firstDate))
+	return hashdomain.BrowserSecret.Sum(v.Secret[:], show, []byte{v.Rejoins[event]})
 }
 
 // ErrTokenMissing means that a request has neither a queue token nor a secret that identifies the visitor.

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -72,7 +73,7 @@ func (s *Service) beginOIDC(r *server.Request) error {
 			}
 		}
 	}
-	r.SetCookie(cookieSignIn+state, s.cfg.Secret.SignCookie("sign in", []byte(body)), SignInLife)
+	r.SetCookie(cookieSignIn+state, s.cfg.Secret.SignCookie(hashdomain.SignInCookie, []byte(body)), SignInLife)
 	oauth := p.oauth
 	if s.isStaffSignIn(to) {
 		oauth.Scopes = []string{oidc.ScopeOpenID, "email"}
@@ -114,7 +115,8 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 	a server.Account, address email.Address, to string, err error,
 ) {
 	// The cookie holds the OAuth state, the nonce, the PKCE verifier, the expiry time and the return URL.
-	parts := strings.SplitN(string(s.cfg.Secret.OpenCookie("sign in", r.CookieValue(cookieSignIn+r.FormValue("state")))), "\n", 5)
+	cookie := s.cfg.Secret.OpenCookie(hashdomain.SignInCookie, r.CookieValue(cookieSignIn+r.FormValue("state")))
+	parts := strings.SplitN(string(cookie), "\n", 5)
 	var until int64
 	if len(parts) == 5 {
 		_, _ = fmt.Sscan(parts[3], &until)
@@ -156,7 +158,7 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 	if err := id.Claims(&claims); err == nil && claims.Verified {
 		address, _ = email.ParseVerified(claims.Email) // a buyer's account works without an address
 	}
-	return s.NewAccount(eventspec.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
+	return s.NewAccount(eventspec.ByAccount, id.Issuer, id.Subject), address, parts[4], nil
 }
 
 // oidcRefusal converts an error from the sign-in provider into one for the visitor. It distinguishes a failed sign-in

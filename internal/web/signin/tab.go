@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -22,20 +23,20 @@ type TabPass struct {
 }
 
 // SignTabPass returns a pass as signed text, for a form or a cookie.
-func (s *Service) SignTabPass(purpose string, pass TabPass) string {
+func (s *Service) SignTabPass(purpose hashdomain.Domain, pass TabPass) string {
 	body, _ := json.Marshal(pass) // numbers and strings cannot fail
 	return s.cfg.Secret.SignCookie(purpose, body)
 }
 
 // OpenTabPass reverses SignTabPass. ok is false if the pass is forged, has expired, or is for another event.
-func (s *Service) OpenTabPass(r *server.Request, purpose, text string) (pass TabPass, ok bool) {
+func (s *Service) OpenTabPass(r *server.Request, purpose hashdomain.Domain, text string) (pass TabPass, ok bool) {
 	ok = text != "" && json.Unmarshal(s.cfg.Secret.OpenCookie(purpose, text), &pass) == nil
 	return pass, ok && pass.Event == r.Event.Ref.ID && s.cfg.Now().Unix() <= pass.Until
 }
 
 // TabKey returns the key of the buyer whose purchase this tab continues, if there is one for the request's event.
 func (s *Service) TabKey(r *server.Request) (key holdfast.QueueKey, ok bool) {
-	pass, ok := s.OpenTabPass(r, "tab", r.CookieValue(server.CookieTab))
+	pass, ok := s.OpenTabPass(r, hashdomain.TabCookie, r.CookieValue(server.CookieTab))
 	copy(key[:], pass.Key)
 	return key, ok
 }

@@ -3,8 +3,6 @@
 package traits
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"net/netip"
 	"slices"
 	"strings"
@@ -15,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
 
@@ -28,9 +27,8 @@ func (h Hasher) hash(show holdfast.EventID, kind holdfast.TraitKind, value strin
 	if h == nil || value == "" {
 		return holdfast.Trait{}
 	}
-	mac := hmac.New(sha256.New, h(show))
-	mac.Write(append([]byte{'t', byte(kind)}, value...))
-	return holdfast.Trait(mac.Sum(nil))
+	sum := hashdomain.Trait.MAC(h(show), []byte{byte(kind)}, []byte(value))
+	return holdfast.Trait(sum[:])
 }
 
 // Of returns the traits of a visitor, which differ between shows. What is not known may be zero.
