@@ -83,10 +83,10 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 	for _, l := range o.Amounts.LineItems() {
 		out.LineItems = append(out.LineItems, organizer.LineItem{Kind: l.Kind.String(), AmountMinor: l.AmountMinor})
 	}
-	for _, a := range person.AnswersOf(o, o.Seats, buyer, holders) {
+	for _, a := range person.AnswersOf(o.Tickets, buyer, holders) {
 		answer := organizer.Answer{Question: a.Question, Answer: a.Value}
-		if a.Seat != person.WholeOrder {
-			answer.Seat = layout.Label(a.Seat)
+		if a.Ticket != person.WholeOrder {
+			answer.Seat = layout.Label(o.Tickets[a.Ticket-1].Seat)
 		}
 		out.Answers = append(out.Answers, answer)
 	}

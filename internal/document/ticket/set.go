@@ -91,7 +91,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
 		if !t.SeatReturned {
-			p.Answers = answers(order.Spec.Questions, holder, t.Seat)
+			p.Answers = answers(order.Spec.Questions, holder, t.Number)
 		}
 		if holder.Only == 0 && !t.Holder.IsZero() {
 			p.Code = ""
@@ -127,10 +127,10 @@ func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
 	return codes
 }
 
-func answers(questions []eventspec.Question, holder Holder, seat holdfast.SeatIndex) (list []Field) {
-	for _, a := range holder.Person.Answers.List([]holdfast.SeatIndex{seat}) {
+func answers(questions []eventspec.Question, holder Holder, ticket holdfast.TicketNumber) (list []Field) {
+	for _, a := range holder.Person.Answers.For(ticket) {
 		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
-		if a.Seat == seat && at >= 0 && questions[at].Kind != eventspec.AskConsent {
+		if at >= 0 && questions[at].Kind != eventspec.AskConsent {
 			if questions[at].Kind == eventspec.AskChoice && holder.Translate != nil {
 				a.Value = holder.Translate(a.Value)
 			}

@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 )
@@ -282,11 +281,11 @@ type question struct {
 
 // Questions lists what the event asks the customer of a basket.
 func (req *request) Questions(h holdfast.Hold) (all []question) {
-	for q, seat := range checkout.Questions(req.Event, h.Seats) {
-		asked := question{Question: q, Field: checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat),
+	for q, about := range checkout.Questions(req.Event, h.Seats) {
+		asked := question{Question: q, Field: checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, about),
 			Consent: q.Kind == eventspec.AskConsent}
-		if seat != person.WholeOrder {
-			asked.Seat = req.Event.Layout.Label(seat)
+		if about.Seat != nil {
+			asked.Seat = req.Event.Layout.Label(*about.Seat)
 		}
 		all = append(all, asked)
 	}

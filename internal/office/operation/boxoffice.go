@@ -288,9 +288,9 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 	}
 	left := maps.Clone(in.Answers)
 	values := map[string]string{}
-	for q, seat := range checkout.Questions(e, seats) {
+	for q, about := range checkout.Questions(e, seats) {
 		if list := left[q.Name]; len(list) > 0 {
-			values[checkout.AnswerKey(q.Name, seat)] = list[0]
+			values[checkout.AnswerKey(q.Name, about)] = list[0]
 			left[q.Name] = list[1:]
 		}
 	}

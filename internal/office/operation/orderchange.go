@@ -110,7 +110,7 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 	if err == nil && (cmd.DifferenceMinor > 0 || len(in.AddOns) > 0) && !c.May(organizer.SeatManagers) {
 		err = errOnlyCashiersSell
 	}
-	if buyer := o.Person.AfterChange(change.tickets, h.Seats); err == nil && buyer != (person.Person{}) {
+	if buyer := o.Person.AfterChange(change.tickets); err == nil && buyer != (person.Person{}) {
 		err = c.storeBuyer(h.ID, buyer)
 	}
 	if err == nil {

@@ -82,7 +82,7 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
 	d = desk{Finder: ordersearch.Finder{Event: &e, Client: c, Vault: vault}, StaffClient: c}
 	must(0, accesscode.PutHashes(ctx, c, event, eventspec.CodeScope{}, code))
-	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
+	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Ticket: 1, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Email: email.MustParse("jg@exmaple.org"), Answers: meal}, {Name: "Zoë O’Neill", Email: email.MustParse("zoe@example.org")}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
@@ -199,8 +199,8 @@ func TestChangesKeepTheRest(t *testing.T) {
 	}
 	must(0, d.reseatFirst(ctx, orders[0], "Stalls/A/5"))
 	o := must(d.Order(ctx, orders[0]))
-	got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats))
-	if want := "Jürgen Großmann[4] [{meal 4 fish}]"; got != want {
+	got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.For(1))
+	if want := "Jürgen Großmann[4] [{meal 1 fish}]"; got != want {
 		t.Errorf("got %v, want %q", got, want)
 	}
 	if o.TicketVersion != 1 {

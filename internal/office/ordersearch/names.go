@@ -20,11 +20,11 @@ func namesOf(spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) string {
 	if o.SaleKind.ByStaff() {
 		names = append(names, o.Payment)
 	}
-	for _, answer := range holder.Answers.List([]holdfast.SeatIndex{t.Seat}) {
+	for _, answer := range holder.Answers.For(t.Number) {
 		isInWords := func(q eventspec.Question) bool {
 			return q.Name == answer.Question && q.PerTicket && q.Kind == eventspec.AskText
 		}
-		if answer.Seat == t.Seat && slices.ContainsFunc(spec.Questions, isInWords) {
+		if slices.ContainsFunc(spec.Questions, isInWords) {
 			names = append(names, answer.Value)
 		}
 	}

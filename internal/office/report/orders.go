@@ -162,19 +162,15 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			name, _ := e.Layout.SeatName(t.Seat)
 			kind := "ticket"
 			priceType := e.Layout.PriceType(t.Type)
-			seats := []holdfast.SeatIndex{t.Seat}
 			if t.AddOn {
 				kind = "add_on"
 				priceType = ""
-			}
-			if t.SeatReturned {
-				seats = nil
 			}
 			cells := o.row(e, t.Amounts, o.booked(holdfast.PartTicket, t.Number),
 				ordersummary.TicketName(o.Code, t.Number), kind, t.Status.String(), name.Section, name.Row, name.Number,
 				e.Spec.Tiers[t.Tier].Name, priceType)
 			cells = appendDays(append(cells, o.holderCells(t)...), t, len(dayColumns))
-			rows = append(rows, o.appendAnswers(cells, e, seats))
+			rows = append(rows, o.appendAnswers(cells, e, t))
 		}
 		for _, kind := range partsWithoutTicket {
 			var sold holdfast.Amounts
@@ -184,7 +180,7 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
 				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
 				cells = appendDays(append(cells, "", "", ""), holdfast.Ticket{}, len(dayColumns))
-				rows = append(rows, o.appendAnswers(cells, e, nil))
+				rows = append(rows, o.appendAnswers(cells, e))
 			}
 		}
 		return rows
@@ -232,9 +228,9 @@ func answerColumns(e *view.Event) (columns []string) {
 }
 
 // appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole,
-// and the holders' for the given seats.
-func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatIndex) []any {
-	answers := person.AnswersOf(&o.Order, seats, o.Person, o.Holders)
+// and the holders' for the given tickets.
+func (o *Order) appendAnswers(row []any, e *view.Event, tickets ...holdfast.Ticket) []any {
+	answers := person.AnswersOf(tickets, o.Person, o.Holders)
 	for _, q := range e.Spec.AllQuestions() {
 		var values []string
 		for _, a := range answers {
@@ -255,11 +251,13 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		answerColumns(e))
 	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
 		var tiers []string
+		var tickets []holdfast.Ticket
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
 			if t.Ended || t.SeatReturned {
 				continue
 			}
+			tickets = append(tickets, t)
 			seats = append(seats, t.Seat)
 			if tier := e.Spec.Tiers[t.Tier].Name; !slices.Contains(tiers, tier) {
 				tiers = append(tiers, tier)
@@ -281,7 +279,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		row = appendMoney(row, e, b.PaidMinor, b.CreditMinor, b.DueMinor, b.ExchangedMinor, b.RefundedMinor,
 			b.RefundPendingMinor, b.RefundDueMinor, b.RefundFailedMinor, b.ChargedBackMinor, o.Ledger.Captured, manual)
 		row = append(row, apikey.AuthorLabel(o.Cashier))
-		return [][]any{o.appendAnswers(row, e, seats)}
+		return [][]any{o.appendAnswers(row, e, tickets...)}
 	})}
 }
 

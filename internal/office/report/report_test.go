@@ -146,7 +146,7 @@ func TestReportsOfASale(t *testing.T) {
 	family := s.hold(client.SeatIndexes{0, 1}, client.AddOn{Name: "Parking", Count: 2})
 	must(s.client.SetPriceTypes(ctx, client.PriceTypesRequest{Event: s.event, Buyer: family.Buyer, Hold: family.Hold,
 		Types: map[holdfast.SeatIndex]string{1: "child"}}))
-	s.buy(family, "Zander", person.Answer{Question: "diet", Seat: 1, Value: "no nuts"})
+	s.buy(family, "Zander", person.Answer{Question: "diet", Ticket: 2, Value: "no nuts"})
 	// 23:30 UTC is already 2 January in Berlin, so the following sales belong to a second day.
 	s.cluster.SetWall(time.Date(2026, 1, 1, 23, 30, 0, 0, time.UTC))
 	friends := s.buy(s.hold(client.SeatIndexes{2, 3, 4}), "Ärzte")
@@ -221,7 +221,7 @@ func TestRowOfARefundedInvoiceAddsUp(t *testing.T) {
 func TestOrdersAreFromOneState(t *testing.T) {
 	const orders = 1100
 	s := newTheatre(t)
-	long := slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
+	long := slices.Repeat([]person.Answer{{Question: "diet", Ticket: 1, Value: strings.Repeat("x", 200)}}, 70)
 	var last holdfast.OrderID
 	for i := 1; i <= orders; i++ {
 		if i <= 100 || i%100 == 0 {

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -13,21 +12,20 @@ import (
 // Answers holds a buyer's answers to an event's checkout questions. Like the buyer's name, they are stored encrypted,
 // can be erased, and are redacted when printed. The zero value is empty. Values are immutable and comparable with ==.
 type Answers struct {
-	packed string // per answer: seat uint32, then question and value, each prefixed by a uint16 length
+	packed string // per answer: ticket number uint8, then question and value, each prefixed by a uint16 length
 }
 
-// Answer is a buyer's answer to one checkout question.
+// Answer is the answer of a buyer, or of a friend who has accepted a ticket, to one checkout question. It names its
+// ticket by the number, which never changes, so a new seat needs no change of personal data.
 type Answer struct {
-	Question string             // the Name of the eventspec.Question that is answered
-	Seat     holdfast.SeatIndex // the ticket's seat, OwnTicket or WholeOrder
-	Value    string             // the entered text, the selected option, or the constant Yes
+	Question string                // the Name of the eventspec.Question that is answered
+	Ticket   holdfast.TicketNumber // or WholeOrder
+	Value    string                // the entered text, the selected option, or the constant Yes
 }
 
 const (
-	// WholeOrder is the Seat value of an answer that applies to the whole order.
-	WholeOrder holdfast.SeatIndex = 0xFFFF_FFFF
-	// OwnTicket is the Seat value of a friend's answer. A friend has one ticket, whose seat may change.
-	OwnTicket holdfast.SeatIndex = 0xFFFF_FFFE
+	// WholeOrder is the Ticket of an answer that applies to the whole order.
+	WholeOrder holdfast.TicketNumber = 0
 	// Yes is the Value of an answer in which the buyer ticked a consent checkbox.
 	Yes = "yes"
 
@@ -48,7 +46,7 @@ func CleanAnswer(text string) (clean string, ok bool) {
 func NewAnswers(list []Answer) (_ Answers, ok bool) {
 	var b []byte
 	for _, a := range list {
-		b = binary.LittleEndian.AppendUint32(b, uint32(a.Seat))
+		b = append(b, byte(a.Ticket))
 		for _, text := range []string{a.Question, a.Value} {
 			b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
 			if len(text) > nameBytesMax || len(b) > answersBytesMax {
@@ -59,12 +57,11 @@ func NewAnswers(list []Answer) (_ Answers, ok bool) {
 	return Answers{string(b)}, true
 }
 
-// List returns the answers for the given seats, followed by the answers that apply to the whole order. Answers for any
-// other seat are left out. A friend's answers count for the first of the seats.
-func (a Answers) List(seats []holdfast.SeatIndex) (list []Answer) {
-	for rest := a.packed; len(rest) > 4; {
-		answer := Answer{Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32([]byte(rest[:4])))}
-		rest = rest[4:]
+// For returns the answers for one ticket, or those for the WholeOrder.
+func (a Answers) For(ticket holdfast.TicketNumber) (list []Answer) {
+	for rest := a.packed; rest != ""; {
+		answer := Answer{Ticket: holdfast.TicketNumber(rest[0])}
+		rest = rest[1:]
 		for _, text := range []*string{&answer.Question, &answer.Value} {
 			if len(rest) < 2 {
 				return list
@@ -76,52 +73,46 @@ func (a Answers) List(seats []holdfast.SeatIndex) (list []Answer) {
 			*text = rest[2:end]
 			rest = rest[end:]
 		}
-		if answer.Seat == OwnTicket && len(seats) > 0 {
-			answer.Seat = seats[0]
-		}
-		if answer.Seat == WholeOrder || slices.Contains(seats, answer.Seat) {
+		if answer.Ticket == ticket {
 			list = append(list, answer)
 		}
 	}
 	return list
 }
 
-// AnswersOf returns the answers for some seats of an order, each by the holder of its ticket, followed by the buyer's
-// answers for the whole order. friends may lack a holder.
-func AnswersOf(o *holdfast.Order, seats []holdfast.SeatIndex, buyer Person, friends map[holdfast.TransferID]Person) []Answer {
+// AnswersOf returns the answers for some tickets of an order, each by its holder, followed by the buyer's answers for
+// the whole order. It leaves out a ticket whose seat is back on sale. friends may lack a holder.
+func AnswersOf(tickets []holdfast.Ticket, buyer Person, friends map[holdfast.TransferID]Person) []Answer {
 	var list []Answer
-	for _, t := range o.Tickets {
-		if t.SeatReturned || !slices.Contains(seats, t.Seat) {
+	for _, t := range tickets {
+		if t.SeatReturned {
 			continue
 		}
 		holder := buyer
 		if !t.Holder.IsZero() {
 			holder = friends[t.Holder]
 		}
-		for _, answer := range holder.Answers.List([]holdfast.SeatIndex{t.Seat}) {
-			if answer.Seat == t.Seat {
-				list = append(list, answer)
-			}
-		}
+		list = append(list, holder.Answers.For(t.Number)...)
 	}
-	return append(list, buyer.Answers.List(nil)...)
+	return append(list, buyer.Answers.For(WholeOrder)...)
 }
 
-// AfterChange returns the buyer of the order that a change makes. old has the tickets that end. seats begins with one seat for
-// each of them that is no add-on, which gets its answers.
-func (p Person) AfterChange(old []holdfast.Ticket, seats []holdfast.SeatIndex) Person {
-	var before []holdfast.SeatIndex
+// AfterChange returns the buyer of the order that a change makes. old has the tickets that end. The new order begins
+// with one ticket for each of them that is no add-on, which gets its answers.
+func (p Person) AfterChange(old []holdfast.Ticket) Person {
+	var answers []Answer
+	var number holdfast.TicketNumber
 	for _, t := range old {
-		if !t.AddOn {
-			before = append(before, t.Seat)
+		if t.AddOn {
+			continue
+		}
+		number++
+		for _, answer := range p.Answers.For(t.Number) {
+			answer.Ticket = number
+			answers = append(answers, answer)
 		}
 	}
-	answers := p.Answers.List(before)
-	for i, a := range answers {
-		if at := slices.Index(before, a.Seat); at >= 0 {
-			answers[i].Seat = seats[at]
-		}
-	}
+	answers = append(answers, p.Answers.For(WholeOrder)...)
 	buyer := Person{Email: p.Email, Name: p.Name, Language: p.Language, Billing: p.Billing}
 	buyer.Answers, _ = NewAnswers(answers) // cannot fail: they are no more than before
 	return buyer

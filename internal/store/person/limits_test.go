@@ -7,7 +7,7 @@ import (
 )
 
 func TestPersonalDataCanHaveExactlyWhatTheLimitsAllow(t *testing.T) {
-	const emptyAnswerBytes = 8 // a seat and two lengths
+	const emptyAnswerBytes = 5 // a ticket's number and two lengths
 	for name, c := range map[string]struct {
 		limit   int
 		accepts func(n int) bool

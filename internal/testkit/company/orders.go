@@ -163,9 +163,9 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 		request.Traits[holdfast.Network] = hasher.Network(e.ID, netip.MustParseAddr(office))
 		card[holdfast.Card] = hasher.Card(o.card())
 		buyer.Answers, _ = person.NewAnswers([]person.Answer{
-			{Question: "guest", Seat: hold.Seats[o.tickets/2], Value: "Guest of " + buyer.Name},
-			{Question: "heard", Seat: person.WholeOrder, Value: []string{"Poster", "Newspaper"}[o.number%2]},
-			{Question: "terms", Seat: person.WholeOrder, Value: person.Yes},
+			{Question: "guest", Ticket: holdfast.TicketNumber(o.tickets/2 + 1), Value: "Guest of " + buyer.Name},
+			{Question: "heard", Ticket: person.WholeOrder, Value: []string{"Poster", "Newspaper"}[o.number%2]},
+			{Question: "terms", Ticket: person.WholeOrder, Value: person.Yes},
 		})
 	}
 	switch o.Fate {

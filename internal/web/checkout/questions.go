@@ -19,49 +19,65 @@ import (
 // "answers.terms".
 const AnswerFieldPrefix = "answers."
 
+// Subject is what a question is asked about: a ticket or, for the zero value, the whole order.
+type Subject struct {
+	Ticket holdfast.TicketNumber // or person.WholeOrder
+	// Seat is set for the ticket of a hold. Requests name such a ticket by its seat, so that answers which were typed
+	// before the hold's seats changed are refused.
+	Seat *holdfast.SeatIndex
+}
+
 // AnswerKey returns the key under which a request carries the answer to a checkout question. For a per-order question
 // it is the question's name, such as "terms". A per-ticket question also gets the seat index, as in "guest.17",
 // unless a friend answers it.
-func AnswerKey(question string, seat holdfast.SeatIndex) string {
-	if seat == person.WholeOrder || seat == person.OwnTicket {
+func AnswerKey(question string, about Subject) string {
+	if about.Seat == nil {
 		return question
 	}
-	return fmt.Sprintf("%s.%d", question, seat)
+	return fmt.Sprintf("%s.%d", question, *about.Seat)
 }
 
-// Asked yields questions, each with the seat that it is about.
-type Asked = iter.Seq2[eventspec.Question, holdfast.SeatIndex]
+// Asked yields questions, each with what it is about.
+type Asked = iter.Seq2[eventspec.Question, Subject]
 
-// Questions yields the checkout questions that a buyer of the given seats must be asked. Per-ticket questions come
-// first, each with the ticket's seat. Per-order questions follow, with person.WholeOrder in place of a seat.
+// Questions yields the checkout questions for the buyer of a hold: those for each ticket, and then those for the
+// order. It numbers the tickets in the order of seats, as a sale does with holdfast.Hold.Seats.
 func Questions(event *view.Event, seats []holdfast.SeatIndex) Asked {
-	return func(yield func(eventspec.Question, holdfast.SeatIndex) bool) {
-		for _, seat := range append(event.Layout.Tickets(seats), person.WholeOrder) {
-			for _, q := range event.Spec.Questions {
-				if q.PerTicket == (seat != person.WholeOrder) && !yield(q, seat) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// FriendQuestions yields the questions for someone who accepts a ticket, each with person.OwnTicket in place of a seat.
-func FriendQuestions(event *view.Event, t holdfast.Ticket) Asked {
-	return func(yield func(eventspec.Question, holdfast.SeatIndex) bool) {
-		for q, seat := range Questions(event, []holdfast.SeatIndex{t.Seat}) {
-			if seat != person.WholeOrder && !yield(q, person.OwnTicket) {
+	return func(yield func(eventspec.Question, Subject) bool) {
+		for i, seat := range seats {
+			about := Subject{Ticket: holdfast.TicketNumber(i + 1), Seat: &seats[i]}
+			if !event.Layout.IsAddOn(seat) && !ask(event, about, yield) {
 				return
 			}
 		}
+		ask(event, Subject{}, yield)
 	}
+}
+
+// FriendQuestions yields the questions for someone who accepts a ticket.
+func FriendQuestions(event *view.Event, t holdfast.Ticket) Asked {
+	return func(yield func(eventspec.Question, Subject) bool) {
+		if !t.AddOn {
+			ask(event, Subject{Ticket: t.Number}, yield)
+		}
+	}
+}
+
+// ask yields the event's questions about one subject. It returns false as soon as yield does.
+func ask(event *view.Event, about Subject, yield func(eventspec.Question, Subject) bool) bool {
+	for _, q := range event.Spec.Questions {
+		if q.PerTicket == (about.Ticket != person.WholeOrder) && !yield(q, about) {
+			return false
+		}
+	}
+	return true
 }
 
 // FormAnswers reads the answers from a form, for CheckAnswers.
 func FormAnswers(asked Asked, form func(field string) string) map[string]string {
 	values := map[string]string{}
-	for q, seat := range asked {
-		key := AnswerKey(q.Name, seat)
+	for q, about := range asked {
+		key := AnswerKey(q.Name, about)
 		values[key] = form(AnswerFieldPrefix + key)
 	}
 	return values
@@ -72,17 +88,17 @@ func FormAnswers(asked Asked, form func(field string) string) map[string]string 
 func CheckAnswers(asked Asked, values map[string]string) (person.Answers, error) {
 	var list []person.Answer
 	recognized := 0
-	for q, seat := range asked {
-		value, given := values[AnswerKey(q.Name, seat)]
+	for q, about := range asked {
+		value, given := values[AnswerKey(q.Name, about)]
 		if given {
 			recognized++
 		}
-		value, err := checkAnswer(&q, AnswerFieldPrefix+AnswerKey(q.Name, seat), value)
+		value, err := checkAnswer(&q, AnswerFieldPrefix+AnswerKey(q.Name, about), value)
 		if err != nil {
 			return person.Answers{}, err
 		}
 		if value != "" {
-			list = append(list, person.Answer{Question: q.Name, Seat: seat, Value: value})
+			list = append(list, person.Answer{Question: q.Name, Ticket: about.Ticket, Value: value})
 		}
 	}
 	if recognized < len(values) {

@@ -245,17 +245,16 @@ func questions(p *server.PageRequest, v *page.CheckoutView) (groups []page.Quest
 	for _, seat := range v.Hold.Seats {
 		units = append(units, seat.Index)
 	}
-	for q, seat := range checkout.Questions(p.View.Event, units) {
-		if len(groups) == 0 || groups[len(groups)-1].Seat.Index != seat {
-			group := page.QuestionGroup{Seat: page.Seat{Index: seat}}
-			if at := slices.Index(units, seat); at >= 0 {
-				group.Seat = v.Hold.Seats[at]
-				group.Ticket = len(groups) + 1
+	for q, about := range checkout.Questions(p.View.Event, units) {
+		if len(groups) == 0 || groups[len(groups)-1].Ticket != int(about.Ticket) {
+			group := page.QuestionGroup{Ticket: int(about.Ticket)}
+			if about.Seat != nil {
+				group.Seat = v.Hold.Seats[about.Ticket-1]
 			}
 			groups = append(groups, group)
 		}
 		group := &groups[len(groups)-1]
-		group.Questions = append(group.Questions, present.Question(p, q, seat, v.Errors))
+		group.Questions = append(group.Questions, present.Question(p, q, about, v.Errors))
 	}
 	return groups
 }

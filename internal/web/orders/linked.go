@@ -124,7 +124,7 @@ func (s *Service) CopyBuyer(r *server.Request, id holdfast.OrderID) error {
 	for _, number := range pending.Tickets {
 		ending = append(ending, order.Tickets[number-1])
 	}
-	blob, err := s.cfg.Persons.Encrypt(ctx, date.ID, h.ID, buyer.AfterChange(ending, h.Seats))
+	blob, err := s.cfg.Persons.Encrypt(ctx, date.ID, h.ID, buyer.AfterChange(ending))
 	if err != nil {
 		return err
 	}

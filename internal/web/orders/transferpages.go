@@ -181,8 +181,8 @@ func (s *Service) writeAccept(p *server.PageRequest, link transferLink, wrong ma
 		Seat:   present.Seat(p, link.ticket()),
 		Action: p.URL.RequestURI(), Until: acceptDeadline(p, link.transfer),
 		Name: p.PostFormValue("name"), Errors: wrong}
-	for q, seat := range checkout.FriendQuestions(p.View.Event, link.ticket()) {
-		v.Questions = append(v.Questions, present.Question(p, q, seat, wrong))
+	for q, about := range checkout.FriendQuestions(p.View.Event, link.ticket()) {
+		v.Questions = append(v.Questions, present.Question(p, q, about, wrong))
 	}
 	status := http.StatusOK
 	if wrong != nil {

@@ -2,7 +2,6 @@ package present
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -10,8 +9,8 @@ import (
 
 // Question returns the field for one of the organizer's questions, with what the request has entered. wrong has the
 // messages by field.
-func Question(p *server.PageRequest, q eventspec.Question, seat holdfast.SeatIndex, wrong map[string]string) page.Question {
-	field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat)
+func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subject, wrong map[string]string) page.Question {
+	field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, about)
 	return page.Question{
 		Field:     field,
 		Label:     q.Label,
