@@ -8,7 +8,7 @@ var ListPaymentAccounts = define[None, PaymentAccountList](Row{Name: "listPaymen
 	Columns: paymentAccountColumns,
 })
 
-const paymentAccountColumns = "account source mode methods webhook_url:webhook former_owner"
+const paymentAccountColumns = "account source provider mode methods webhook_url:webhook former_owner"
 
 // PaymentAccountList has the organization's own accounts, the newest first, and then those that an operator has granted.
 // New events get the first.
@@ -22,6 +22,7 @@ type PaymentAccount struct {
 	// Source says who has the keys: owner, settings (the operator's, for this organization) or site (the site's own account).
 	Source string `json:"source" jsonschema:"enum=owner,enum=settings,enum=site"`
 	// The next fields are empty for the site's own account.
+	Provider          string   `json:"provider,omitempty"` // stripe, or sandbox for holdfast's test provider
 	Mode              string   `json:"mode,omitempty" jsonschema:"enum=test,enum=live"`
 	PublishableKey    string   `json:"publishable_key,omitempty"`
 	Methods           []string `json:"methods,omitempty"`

@@ -71,6 +71,10 @@ type Provider interface {
 	ParseWebhook(body []byte, signature string) (WebhookEvent, error)
 	// PaymentOf returns the payment that WebhookEvent.Related belongs to, or an error of kind NotFound.
 	PaymentOf(ctx context.Context, related Related) (Ref, error)
+
+	Inspector
+	// Close closes idle connections. Running requests continue.
+	Close()
 }
 
 // IdempotencyKeyValidFor is how long holdfast relies on an idempotency key after its first use. Stripe keeps keys for

@@ -40,8 +40,8 @@ type ProviderFlags struct {
 
 // Names of the payment providers, and of the environment variables that hold Stripe's secrets.
 const (
-	ProviderStripe  = "stripe"
-	ProviderSandbox = "sandbox"
+	ProviderStripe  = stripe.Name
+	ProviderSandbox = stripe.SandboxName
 
 	StripeKeyEnv      = "HOLDFAST_STRIPE_KEY"
 	StripeWebhookEnv  = "HOLDFAST_STRIPE_WEBHOOK_SECRET"
@@ -144,21 +144,21 @@ func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value
 // Open returns the accounts at the selected provider, without the store's client and vault. If webhooks is true, it also
 // loads the secrets that verify the webhooks of the site's own account. It sends no request.
 func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (*accounts.Store, error) {
-	store := &accounts.Store{}
+	var connector stripe.Connector
 	switch f.Name {
 	case ProviderStripe:
 	case ProviderSandbox:
-		store.Stripe.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
+		connector.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
 	case "":
 		return nil, console.Usage(cmd, "--payments is required: stripe or sandbox")
 	default:
 		return nil, console.Usage(cmd, "--payments is stripe or sandbox, not %q", f.Name)
 	}
+	store := &accounts.Store{Connector: connector}
 	if !f.SiteAccount {
 		return store, nil
 	}
-	cfg := store.Stripe
-	cfg.Methods = f.Methods
+	cfg := stripe.Config{BaseURL: connector.BaseURL, Methods: f.Methods}
 	keys, err := f.openKeys(webhooks, log)
 	if err != nil {
 		return nil, console.Usage(cmd, "%v", err)
@@ -178,7 +178,7 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 		}
 	}
 	store.Site = &accounts.Account{Provider: p, PublishableKey: f.PublishableKey, Methods: f.Methods,
-		Limits: store.LimitsOf(p, f.limits)}
+		Limits: connector.Limits(p.Mode(), f.limits)}
 	return store, nil
 }
 

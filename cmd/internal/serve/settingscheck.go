@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/selftest"
-	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -134,7 +133,7 @@ func (s *server) checkPayments(ctx context.Context) (string, error) {
 }
 
 // checkAccount returns the id of an account if buyers can pay into it. "payments selftest" checks more.
-func checkAccount(ctx context.Context, provider *stripe.Client) (string, error) {
+func checkAccount(ctx context.Context, provider payment.Provider) (string, error) {
 	account, err := provider.Account(ctx)
 	if err != nil {
 		return "", fmt.Errorf("the secret key was not accepted: %w", err)

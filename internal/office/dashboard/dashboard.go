@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/input/photo"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -47,6 +48,9 @@ type Config struct {
 	AllowExample bool          // lets owners publish the example event, which is paid in the sandbox
 	Mailbox      *mail.Mailbox // emails that were kept instead of sent
 	Setup        *staff.Setup
+
+	// Provider says how owners set up a payment account. It is zero on a site without payments.
+	Provider payment.Requirements
 
 	// Preview writes an event's page as buyers get it, with its image at the given URL.
 	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, image string) error

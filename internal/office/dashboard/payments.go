@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
-	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -28,8 +27,8 @@ type paymentsPage struct {
 func (d *Dashboard) paymentsPage(req *request) error {
 	page := &paymentsPage{
 		WebhookURL:  d.PublicURL + accounts.WebhookPathOf(req.User.Organization),
-		Permissions: stripe.NeededPermissions(),
-		Events:      stripe.NeededEvents(),
+		Permissions: d.Provider.Permissions,
+		Events:      d.Provider.WebhookEvents,
 	}
 	page.Inputs = []*settingsInput{
 		{Name: "secret_key", Label: "Restricted key", Control: "password", Example: "rk_…"},

@@ -143,7 +143,7 @@ func TestACopyIsPaidIntoTheAccountForNewEvents(t *testing.T) {
 	s := newShop(t)
 	do(s, organizer.CreateEvent, fileOf("gala"))
 	account := organization.PaymentAccount{ID: "acct_own", Organization: "acme", Mode: holdfast.ModeTest,
-		PublishableKey: "pk_test_1"}
+		Provider: "sandbox", PublishableKey: "pk_test_1"}
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutPaymentAccount{Account: account, Keys: make([]byte, 64)}))
 	do(s, organizer.CopyShow, organizer.ShowCopy{EventRef: organizer.EventRef{Event: "gala"}, Name: "revival",
 		Starts: []string{"2092-05-02 20:00"}})

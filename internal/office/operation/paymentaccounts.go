@@ -64,8 +64,9 @@ func (c *Call) paymentAccounts() ([]organizer.PaymentAccount, error) {
 }
 
 func (c *Call) paymentAccountOf(a organization.PaymentAccount) organizer.PaymentAccount {
-	out := organizer.PaymentAccount{Account: a.ID, Source: "owner", Mode: a.Mode.String(), PublishableKey: a.PublishableKey,
-		Methods: a.Methods, RequestsPerSecond: a.RequestsPerSecond, WebhookURL: c.PublicURL + accounts.WebhookPathOf(a.Organization)}
+	out := organizer.PaymentAccount{Account: a.ID, Source: "owner", Provider: a.Provider, Mode: a.Mode.String(),
+		PublishableKey: a.PublishableKey, Methods: a.Methods, RequestsPerSecond: a.RequestsPerSecond,
+		WebhookURL: c.PublicURL + accounts.WebhookPathOf(a.Organization)}
 	if a.FromSettings {
 		out.Source = "settings"
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -30,6 +29,9 @@ import (
 // WebhookPath/ORGANIZATION.
 const WebhookPath = "/webhooks/stripe"
 
+// WebhookSignatureHeader has the signature of a request to WebhookPath.
+const WebhookSignatureHeader = "Stripe-Signature"
+
 // WebhookPathOf returns the path for the webhooks of an organization's own accounts, or for the site's if it is empty.
 func WebhookPathOf(organization string) string {
 	return strings.TrimSuffix(WebhookPath+"/"+organization, "/")
@@ -39,7 +41,7 @@ func WebhookPathOf(organization string) string {
 type Account struct {
 	ID             string // empty for the site's own, whose id only the provider knows
 	Organization   string // empty for the site's own
-	Provider       *stripe.Client
+	Provider       payment.Provider
 	PublishableKey string
 	Methods        payment.Methods
 	Limits         payment.RateLimits
@@ -47,10 +49,10 @@ type Account struct {
 
 // Store reads and changes the accounts. It is safe for concurrent use.
 type Store struct {
-	Client *client.Client // with the rights of a payment frontend or an operator
-	Vault  *person.Vault  // nil means that only Site can be opened
-	Stripe stripe.Config  // how to reach the provider, without keys
-	Site   *Account       // nil if the site has no account of its own
+	Client    *client.Client    // with the rights of a payment frontend or an operator
+	Vault     *person.Vault     // nil means that only Site can be opened
+	Connector payment.Connector // the site's provider; accounts at another cannot be opened
+	Site      *Account          // nil if the site has no account of its own
 }
 
 // Settings are what an organization gives to connect its account.
@@ -104,8 +106,9 @@ func (s *Store) Put(ctx context.Context, name, author string, in Settings) (none
 	if s.isSite(ctx, id) {
 		return none, invalid("secret_key", "this is the site's own account, which its operator grants; nothing was changed")
 	}
-	a := organization.PaymentAccount{Organization: name, ID: id, Mode: provider.Mode(), PublishableKey: in.PublishableKey,
-		Methods: in.Methods, RequestsPerSecond: in.RequestsPerSecond, FromSettings: in.FromSettings}
+	a := organization.PaymentAccount{Organization: name, Provider: s.Connector.Name(), ID: id, Mode: provider.Mode(),
+		PublishableKey: in.PublishableKey, Methods: in.Methods, RequestsPerSecond: in.RequestsPerSecond,
+		FromSettings: in.FromSettings}
 	keys := s.Vault.EncryptSecret(secretName(a), in.secrets())
 	if err := s.submit(ctx, &command.PutPaymentAccount{Account: a, Keys: keys, Author: author}); err != nil {
 		return a, err
@@ -137,7 +140,8 @@ func (s *Store) Has(ctx context.Context, name string, in Settings) (bool, error)
 	return slices.ContainsFunc(all, func(stored organization.StoredAccount) bool {
 		a := stored.Account
 		secrets, _ := s.Vault.DecryptSecret(secretName(a), stored.Keys) // nil if they must be stored again
-		return bytes.Equal(secrets, in.secrets()) && a.PublishableKey == in.PublishableKey &&
+		return a.Provider == s.Connector.Name() &&
+			bytes.Equal(secrets, in.secrets()) && a.PublishableKey == in.PublishableKey &&
 			slices.Equal(a.Methods, in.Methods) && a.RequestsPerSecond == in.RequestsPerSecond && a.FromSettings == in.FromSettings
 	}), err
 }
@@ -191,15 +195,14 @@ func (s *Store) submit(ctx context.Context, c *command.PutPaymentAccount) error 
 }
 
 // Check returns a client for the settings, if they are well-formed. It sends no request.
-func (s *Store) Check(in Settings) (*stripe.Client, error) {
+func (s *Store) Check(in Settings) (payment.Provider, error) {
 	methods, err := payment.ParseMethods(in.Methods)
 	isMalformed := func(secret payment.Secret) bool {
 		text := secret.Reveal()
 		return len(text) > secretBytesMax || len(strings.Fields(text)) != 1
 	}
 	isNoWebhookSecret := func(secret payment.Secret) bool {
-		text := secret.Reveal()
-		return isMalformed(secret) || len(text) > webhookSecretBytesMax || !strings.HasPrefix(text, "whsec_")
+		return isMalformed(secret) || len(secret.Reveal()) > webhookSecretBytesMax
 	}
 	switch {
 	case isMalformed(in.SecretKey):
@@ -207,7 +210,7 @@ func (s *Store) Check(in Settings) (*stripe.Client, error) {
 	case len(in.WebhookSecrets) > webhookSecretsMax:
 		return nil, invalid("webhook_secrets", "enter at most %d signing secrets", webhookSecretsMax)
 	case len(in.WebhookSecrets) == 0, slices.ContainsFunc(in.WebhookSecrets, isNoWebhookSecret):
-		return nil, invalid("webhook_secrets", "enter the webhook's signing secret, which begins with whsec_")
+		return nil, invalid("webhook_secrets", "enter the webhook's signing secret")
 	case err != nil:
 		return nil, invalid("methods", "%s", message(err))
 	case methods.FirstSlow() != "" && !in.FromSettings:
@@ -215,7 +218,12 @@ func (s *Store) Check(in Settings) (*stripe.Client, error) {
 	case in.RequestsPerSecond > organization.RequestsPerSecondMax:
 		return nil, invalid("requests_per_second", "at most %d", organization.RequestsPerSecondMax)
 	}
-	provider, err := s.newClient(in.SecretKey, in.WebhookSecrets, methods)
+	for _, secret := range in.WebhookSecrets {
+		if err := s.Connector.CheckWebhookSecret(secret); err != nil {
+			return nil, invalid("webhook_secrets", "%s", message(err))
+		}
+	}
+	provider, err := s.Connector.Connect(in.SecretKey, in.WebhookSecrets, methods)
 	if err != nil {
 		return nil, invalid("secret_key", "%s", message(err))
 	}
@@ -226,7 +234,7 @@ func (s *Store) Check(in Settings) (*stripe.Client, error) {
 }
 
 // identify asks the provider for the id of the account.
-func identify(ctx context.Context, provider *stripe.Client) (string, error) {
+func identify(ctx context.Context, provider payment.Provider) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	id, err := provider.Account(ctx)
@@ -254,14 +262,6 @@ func (s *Store) CheckKey(ctx context.Context, id string) error {
 	return err
 }
 
-func (s *Store) newClient(key payment.Secret, webhooks []payment.Secret, methods payment.Methods) (*stripe.Client, error) {
-	cfg := s.Stripe
-	cfg.APIKey = key
-	cfg.WebhookSecrets = webhooks
-	cfg.Methods = methods
-	return stripe.New(cfg)
-}
-
 // secretName binds the keys to their account, so that a copy is of no use to another.
 func secretName(a organization.PaymentAccount) person.SecretName {
 	return person.SecretName{Organization: a.Organization, Purpose: "payment account", ID: a.ID}
@@ -279,6 +279,10 @@ func (s *Store) Open(stored organization.StoredAccount) (*Account, error) {
 	if s.Vault == nil {
 		return nil, invalid("master-keys-file", "the keys of the account %s need the master keys", a.ID)
 	}
+	if a.Provider != s.Connector.Name() { // its keys must not be sent to another
+		return nil, invalid("payments", "the account %s is at the provider %s, and the setting says %s: "+
+			"change the setting, or connect another account", a.ID, a.Provider, s.Connector.Name())
+	}
 	text, err := s.Vault.DecryptSecret(secretName(a), stored.Keys)
 	if err != nil {
 		return nil, err
@@ -287,7 +291,7 @@ func (s *Store) Open(stored organization.StoredAccount) (*Account, error) {
 	for word := range strings.SplitSeq(string(text), "\n") {
 		secrets = append(secrets, payment.NewSecret(word))
 	}
-	provider, err := s.newClient(secrets[0], secrets[1:], a.Methods)
+	provider, err := s.Connector.Connect(secrets[0], secrets[1:], a.Methods)
 	if err != nil {
 		return nil, err
 	}
@@ -296,15 +300,7 @@ func (s *Store) Open(stored organization.StoredAccount) (*Account, error) {
 		limits = payment.ScaledLimits(a.RequestsPerSecond)
 	}
 	return &Account{ID: a.ID, Organization: a.Organization, Provider: provider, PublishableKey: a.PublishableKey,
-		Methods: a.Methods, Limits: s.LimitsOf(provider, limits)}, nil
-}
-
-// LimitsOf fills in the defaults of an account's rate limits.
-func (s *Store) LimitsOf(provider payment.Provider, limits payment.RateLimits) payment.RateLimits {
-	if s.Stripe.BaseURL == "" && provider.Mode() == holdfast.ModeTest {
-		limits.TotalPerSecond = cmp.Or(limits.TotalPerSecond, payment.TotalLimitTestMode)
-	}
-	return limits.WithDefaults()
+		Methods: a.Methods, Limits: s.Connector.Limits(provider.Mode(), limits)}, nil
 }
 
 // Find opens the account with this id: an organization's own, or else the site's. The error has the kind

@@ -53,7 +53,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	for _, related := range []payment.Related{{Type: "charge", ID: "ch_1"}, {Type: "dispute", ID: "dp_1"}, {Type: "refund", ID: "re_1"}} {
 		_, _ = client.PaymentOf(ctx, related)
 	}
-	_, _, _ = client.Permissions(ctx)
+	_, _ = client.Permissions(ctx)
 	if works, err := client.WalletsWork(ctx, "example.com"); !works || err != nil {
 		t.Errorf("Stripe's example of a registered domain is not recognised: %v", err)
 	}

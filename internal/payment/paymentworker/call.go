@@ -41,7 +41,7 @@ func (w *Worker) CallProvider(
 		err = call(callCtx)
 		cancel()
 		w.stats.countCall(class, err)
-		w.cfg.Dependencies.Observe(dependency.Stripe, outage(err))
+		w.cfg.Dependencies.Observe(dependency.PaymentProvider, outage(err))
 		if class == payment.PriorityReconcile {
 			w.reconcileReads.Add(1)
 		}

@@ -23,7 +23,7 @@ func outage(err error) error {
 
 // watchProvider probes the provider after a failure, until ctx ends.
 func (w *Worker) watchProvider(ctx context.Context) {
-	w.cfg.Dependencies.Watch(ctx, dependency.Stripe, dependency.AfterFailure, func(ctx context.Context) error {
+	w.cfg.Dependencies.Watch(ctx, dependency.PaymentProvider, dependency.AfterFailure, func(ctx context.Context) error {
 		_, err := w.cfg.Provider.Account(ctx)
 		return outage(err)
 	})
@@ -80,6 +80,6 @@ func (w *Worker) checkWebhooks(ages []time.Duration) {
 		return
 	}
 	if err := w.awaited.check(ages[anyTopicBit]); !errors.Is(err, dependency.ErrNotProbed) {
-		w.observeAccount(dependency.StripeWebhooks, err)
+		w.observeAccount(dependency.PaymentWebhooks, err)
 	}
 }

@@ -238,7 +238,7 @@ func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, ProviderCallTimeout)
 	defer cancel()
 	account, err := w.cfg.Provider.Account(ctx)
-	w.cfg.Dependencies.Observe(dependency.Stripe, outage(err))
+	w.cfg.Dependencies.Observe(dependency.PaymentProvider, outage(err))
 	if err != nil && !payment.KindOf(err).Retryable() {
 		return "", &holdfast.Error{
 			Kind:    holdfast.Denied,

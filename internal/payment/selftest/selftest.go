@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 )
 
 // Outcome says how a check has ended.
@@ -63,7 +62,7 @@ func explain(err error) string {
 
 // Inspect checks that the account can charge, that its key has the permissions that holdfast needs and no others, and
 // that the domains, which show the checkout, are registered for wallets. It moves no money.
-func Inspect(ctx context.Context, provider *stripe.Client, domains []string) []Result {
+func Inspect(ctx context.Context, provider payment.Provider, domains []string) []Result {
 	details, err := provider.Details(ctx)
 	if err == nil && !details.ChargesEnabled {
 		err = fmt.Errorf("%s cannot charge yet: complete the account's activation at Stripe", details.ID)
@@ -75,14 +74,14 @@ func Inspect(ctx context.Context, provider *stripe.Client, domains []string) []R
 		}
 		return all
 	}
-	missing, needless, err := provider.Permissions(ctx)
+	permissions, err := provider.Permissions(ctx)
 	missingErr := err
-	if len(missing) > 0 {
-		missingErr = errors.New("give the key these permissions at Stripe: " + strings.Join(missing, "; "))
+	if len(permissions.Missing) > 0 {
+		missingErr = errors.New("give the key these permissions at Stripe: " + strings.Join(permissions.Missing, "; "))
 	}
-	if len(needless) > 0 {
+	if len(permissions.Needless) > 0 {
 		err = fmt.Errorf("the key can also read %s: replace it by a restricted key with only %s",
-			strings.Join(needless, ", "), strings.Join(stripe.NeededPermissions(), "; "))
+			strings.Join(permissions.Needless, ", "), strings.Join(permissions.Needed, "; "))
 	}
 	return append(all,
 		resultOf(CheckPermissions, "the key has all that holdfast needs", missingErr),
@@ -90,7 +89,7 @@ func Inspect(ctx context.Context, provider *stripe.Client, domains []string) []R
 		checkDomains(ctx, provider, domains))
 }
 
-func checkDomains(ctx context.Context, provider *stripe.Client, domains []string) Result {
+func checkDomains(ctx context.Context, provider payment.Provider, domains []string) Result {
 	var registered, missing []string
 	for _, domain := range domains {
 		if domain == "localhost" || net.ParseIP(domain) != nil {

@@ -15,18 +15,17 @@ import (
 
 // This file has the requests with which package selftest examines an account and its key. None of them moves real money.
 
-// Details says what Stripe knows about an account.
-type Details struct {
-	api.APIResource
-	ID             string            `json:"id"`
-	ChargesEnabled bool              `json:"charges_enabled"` // false until Stripe has verified the business
-	Currency       holdfast.Currency `json:"default_currency"`
-}
-
 // Details reads the account to which the key belongs.
-func (c *Client) Details(ctx context.Context) (d Details, err error) {
-	err = c.call(ctx, "account", http.MethodGet, "/v1/account", nil, &d)
-	return d, err
+func (c *Client) Details(ctx context.Context) (payment.AccountDetails, error) {
+	var account struct {
+		api.APIResource
+		ID             string            `json:"id"`
+		ChargesEnabled bool              `json:"charges_enabled"`
+		Currency       holdfast.Currency `json:"default_currency"`
+	}
+	err := c.call(ctx, "account", http.MethodGet, "/v1/account", nil, &account)
+	return payment.AccountDetails{ID: account.ID, ChargesEnabled: account.ChargesEnabled,
+		Currency: account.Currency}, err
 }
 
 // A permission of a restricted key, with a request that needs it.
@@ -75,20 +74,21 @@ func NeededEvents() []string {
 }
 
 // Permissions tries the key, and returns the permissions that it lacks, and some that it has without need.
-func (c *Client) Permissions(ctx context.Context) (missing, needless []string, _ error) {
+func (c *Client) Permissions(ctx context.Context) (payment.Permissions, error) {
+	found := payment.Permissions{Needed: NeededPermissions()}
 	for _, p := range permissions {
 		err := c.call(ctx, "check permissions", p.method, p.path, p.values, &api.APIResource{})
 		kind := payment.KindOf(err)
 		switch {
 		case kind.Retryable():
-			return nil, nil, err
+			return payment.Permissions{}, err
 		case kind == payment.WrongAccount && p.needed:
-			missing = append(missing, p.name)
+			found.Missing = append(found.Missing, p.name)
 		case err == nil && !p.needed:
-			needless = append(needless, p.name)
+			found.Needless = append(found.Needless, p.name)
 		}
 	}
-	return missing, needless, nil
+	return found, nil
 }
 
 // WalletsWork reports whether a domain is registered so that Apple Pay and Google Pay are offered on its pages.

@@ -19,15 +19,15 @@ type Name string
 
 // The dependencies. Each has a paragraph in the runbook.
 const (
-	SMTP           Name = "smtp"
-	Stripe         Name = "stripe"
-	StripeWebhooks Name = "stripe_webhooks"
-	Drand          Name = "drand"
-	OIDC           Name = "oidc"
-	Captcha        Name = "captcha"
-	Webhooks       Name = "webhooks" // to organizers
-	Clock          Name = "clock"
-	Nodes          Name = "nodes" // the cluster, as a frontend reaches it
+	SMTP            Name = "smtp"
+	PaymentProvider Name = "stripe"
+	PaymentWebhooks Name = "stripe_webhooks"
+	Drand           Name = "drand"
+	OIDC            Name = "oidc"
+	Captcha         Name = "captcha"
+	Webhooks        Name = "webhooks" // to organizers
+	Clock           Name = "clock"
+	Nodes           Name = "nodes" // the cluster, as a frontend reaches it
 )
 
 // Part is a piece of a dependency that can fail while the others work, such as one webhook endpoint.

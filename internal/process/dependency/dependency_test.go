@@ -58,21 +58,21 @@ func TestASingleFailureEndsBeforeAnAlertFires(t *testing.T) {
 func TestProbesKeepAFailureUntilItIsCured(t *testing.T) {
 	withMonitor(t, func(t *testing.T, m *Monitor, log *strings.Builder) {
 		var cured atomic.Bool
-		go m.Watch(t.Context(), Stripe, AfterFailure, func(context.Context) error {
+		go m.Watch(t.Context(), PaymentProvider, AfterFailure, func(context.Context) error {
 			if cured.Load() {
 				return nil
 			}
 			return errDown
 		})
-		m.Observe(Stripe, context.Canceled)
+		m.Observe(PaymentProvider, context.Canceled)
 		time.Sleep(time.Hour)
-		wantGauge(t, m, Stripe, "", 0)
-		m.Observe(Stripe, errDown)
+		wantGauge(t, m, PaymentProvider, "", 0)
+		m.Observe(PaymentProvider, errDown)
 		time.Sleep(9*time.Minute + 30*time.Second)
-		wantGauge(t, m, Stripe, "", 1)
+		wantGauge(t, m, PaymentProvider, "", 1)
 		cured.Store(true)
 		time.Sleep(2 * retryInterval)
-		wantGauge(t, m, Stripe, "", 0)
+		wantGauge(t, m, PaymentProvider, "", 0)
 		if strings.Count(log.String(), "fails") != 10 || strings.Count(log.String(), "works again") != 1 {
 			t.Errorf("want 10 failures and 1 recovery in the log, got:\n%s", log.String())
 		}

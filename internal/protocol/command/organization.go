@@ -199,6 +199,7 @@ func (c *PutPaymentAccount) Validate() error {
 	err := cmp.Or(
 		validOrganization(a.Organization),
 		validText("account", a.ID, 1, holdfast.NameBytesMax),
+		validText("provider", a.Provider, 0, holdfast.NameBytesMax),
 		inRange("mode", a.Mode, 0, holdfast.ModeLive),
 		validText("publishable_key", a.PublishableKey, 0, organization.PublishableKeyBytesMax),
 		inRange("methods", len(a.Methods), 0, organization.MethodsMax),

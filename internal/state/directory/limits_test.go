@@ -13,7 +13,15 @@ import (
 
 func putAccount(owner string, n int) command.Command {
 	return &command.PutPaymentAccount{Keys: []byte("keys"), Account: organization.PaymentAccount{
+		Provider:     "sandbox",
 		Organization: owner, ID: fmt.Sprint("acct_", n), Mode: holdfast.ModeTest, PublishableKey: "pk_test"}}
+}
+
+func TestPaymentAccountNeedsAProvider(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	put := putAccount("acme", 1).(*command.PutPaymentAccount)
+	put.Account.Provider = ""
+	d.expect(holdfast.PaymentAccountMismatch, operator, put)
 }
 
 func putVenue(n int) command.Command {

@@ -27,7 +27,7 @@ func (m *Machine) putPaymentAccount(c *command.PutPaymentAccount) holdfast.Outco
 		r.Accounts[at].Maker = stored.Maker
 	case a.PublishableKey == "":
 		r.Accounts = slices.Delete(r.Accounts, at, at+1)
-	case !m.hasMode(a):
+	case a.Provider == "", !m.hasMode(a):
 		return holdfast.PaymentAccountMismatch
 	case at >= 0:
 		r.Accounts[at] = stored

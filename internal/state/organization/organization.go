@@ -195,6 +195,7 @@ type PaymentAccount struct {
 	// RequestsPerSecond is the account's rate limit for all requests; 0 means that of an ordinary account.
 	RequestsPerSecond uint32 `cbor:"6,keyasint,omitzero"`
 	FromSettings      bool   `cbor:"7,keyasint,omitzero"` // the operator's settings have it, so no owner can change it
+	Provider          string `cbor:"8,keyasint,omitzero"` // see payment.Connector.Name; never empty in the directory
 }
 
 // StoredAccount is a payment account as the directory has it.

@@ -157,7 +157,7 @@ func (t *transcript) ownAccounts(cfg *frontend.Config) *checkout.OwnAccounts {
 	t.Cleanup(func() { bank.Close() })
 	return &checkout.OwnAccounts{
 		Store: &accounts.Store{Client: cfg.Client, Vault: cfg.Persons,
-			Stripe: stripe.Config{BaseURL: "http://127.0.0.1", Transport: bank.Transport()}},
+			Connector: stripe.Connector{BaseURL: "http://127.0.0.1", Transport: bank.Transport()}},
 		Worker: paymentworker.Config{Client: cfg.Client, Name: "own", ReconcileEvery: -1, Stats: &paymentworker.Stats{}},
 		Info:   cfg.Payments.ProviderInfo(),
 	}

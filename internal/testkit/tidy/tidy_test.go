@@ -44,6 +44,11 @@ var importRules = []struct{ pkg, banned, reason string }{
 		"what buyers reach does not depend on the organizers' side",
 	},
 	{`client/storefront`, `node|rpc|fsm|internal/office/.*|github.com/(hashicorp|stripe)/.*`, "a shop imports no server"},
+	{
+		`internal/(office/.*|payment(/accounts|/paymentworker|/selftest)?|web/(checkout|checkouthttp|officehttp))`,
+		`internal/payment/stripe`,
+		"only the wiring chooses a payment provider",
+	},
 	{`node|rpc`, frontends + `|client(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
 	{
 		`client|client/admin|client/organizer`,

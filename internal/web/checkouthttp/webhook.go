@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -17,7 +18,8 @@ func (s *Service) webhook(r *server.Request) error {
 	if err != nil {
 		return apierror.Invalid("body", "it cannot be read")
 	}
-	err = s.cfg.Accounts.HandleWebhook(r.Context(), r.PathValue("organization"), body, r.Header.Get("Stripe-Signature"))
+	signature := r.Header.Get(accounts.WebhookSignatureHeader)
+	err = s.cfg.Accounts.HandleWebhook(r.Context(), r.PathValue("organization"), body, signature)
 	if err != nil {
 		if _, known := errors.AsType[*holdfast.Error](err); !known {
 			s.cfg.Log.Warn("a webhook of the payment provider was refused", "organization", r.PathValue("organization"), "err", err)

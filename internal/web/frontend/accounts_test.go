@@ -75,7 +75,8 @@ func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
 	w.bolt = open("bolt")
 	c := w.g.Client
 	w.store = &accounts.Store{Client: c, Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
-		Stripe: stripe.Config{BaseURL: "http://bank", Transport: sandbox.HandlerTransport(sandbox.Accounts(w.acme.Server, w.bolt.Server))}}
+		Connector: stripe.Connector{BaseURL: "http://bank",
+			Transport: sandbox.HandlerTransport(sandbox.Accounts(w.acme.Server, w.bolt.Server))}}
 	info := checkout.ProviderInfo{Name: "sandbox", TestMode: true}
 	settles := func(cfg *frontend.Config) {
 		cfg.OwnAccounts = &checkout.OwnAccounts{Store: w.store, Info: info,
@@ -316,7 +317,7 @@ func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
 	site, err := w.store.Find(t.Context(), "acct_acme")
 	must(t, err)
 	defer site.Provider.Close()
-	withSite := accounts.Store{Client: w.store.Client, Vault: w.store.Vault, Stripe: w.store.Stripe, Site: site}
+	withSite := accounts.Store{Client: w.store.Client, Vault: w.store.Vault, Connector: w.store.Connector, Site: site}
 	_, err = withSite.Put(t.Context(), "acme", "", accounts.Settings{SecretKey: payment.NewSecret(w.acme.keys.SecretKey),
 		PublishableKey: w.acme.keys.PublishableKey, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_hidden_acme")}})
 	if err == nil || !strings.Contains(err.Error(), "the site's own account") {
@@ -334,6 +335,31 @@ func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
 	}
 	if ref := w.begin(w.acme); ref != "" {
 		t.Errorf("a buyer can pay %s into an account that is disconnected", ref)
+	}
+}
+
+func TestAccountOpensOnlyAtItsOwnProvider(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{})
+	list, err := organizer.ListPaymentAccounts.Call(t.Context(), w.acme.owner, organizer.None{})
+	must(t, err)
+	if got := list.Items[0].Provider; got != "sandbox" {
+		t.Errorf("the account's provider is %q, want sandbox", got)
+	}
+	atStripe := *w.store
+	atStripe.Connector = stripe.Connector{}
+	_, err = atStripe.Find(t.Context(), "acct_acme")
+	if invalid, ok := errors.AsType[*holdfast.Error](err); !ok || invalid.Field != "payments" {
+		t.Errorf("opening the sandbox's account at Stripe: %v, want an error about the setting payments", err)
+	}
+
+	keys := w.acme.keys
+	settings := accounts.Settings{SecretKey: payment.NewSecret(keys.SecretKey), PublishableKey: keys.PublishableKey,
+		WebhookSecrets:    []payment.Secret{payment.NewSecret(keys.WebhookSecrets[0])},
+		RequestsPerSecond: keys.RequestsPerSecond}
+	for store, want := range map[*accounts.Store]bool{w.store: true, &atStripe: false} {
+		if got, err := store.Has(t.Context(), "acme", settings); err != nil || got != want {
+			t.Errorf("the account is stored for %s: %t, %v; want %t", store.Connector.Name(), got, err, want)
+		}
 	}
 }
 

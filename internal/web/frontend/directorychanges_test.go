@@ -424,7 +424,7 @@ func (s *runningSite) openProvider() {
 
 func (s *runningSite) store() *accounts.Store {
 	return &accounts.Store{Client: s.g.Client, Vault: s.vault,
-		Stripe: stripe.Config{BaseURL: "http://bank", Transport: s.provider}}
+		Connector: stripe.Connector{BaseURL: "http://bank", Transport: s.provider}}
 }
 
 func (s *runningSite) connect() {

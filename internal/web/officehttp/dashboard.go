@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -18,6 +19,10 @@ import (
 func (s *Service) newDashboard() *dashboard.Dashboard {
 	if s.staff == nil {
 		return nil
+	}
+	var provider payment.Requirements
+	if store := s.cfg.Payments.Accounts; store != nil {
+		provider = store.Connector.Requirements()
 	}
 	return dashboard.New(dashboard.Config{
 		As:           s.operations.As,
@@ -31,6 +36,7 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		Draining:     s.cfg.Draining,
 		TestMode:     s.cfg.TestMode,
 		AllowExample: s.cfg.AllowExample,
+		Provider:     provider,
 		Preview: func(w http.ResponseWriter, r *http.Request, e view.Event, image string) error {
 			return s.cfg.Preview(s.cfg.Server.NewRequest(w, r), e, image)
 		},

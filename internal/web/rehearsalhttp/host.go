@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
@@ -218,7 +219,8 @@ func (h *host) newProvider(plan *rehearsal.Plan, seats int) (*sandbox.Server, er
 	cfg.Transport = sandbox.HandlerTransport(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // it is in memory
 		payments := h.cfg.Accounts.ByID(checkout.RehearsalAccount(h.ID))
-		if payments == nil || payments.HandleWebhook(r.Context(), body, r.Header.Get("Stripe-Signature")) != nil {
+		signature := r.Header.Get(accounts.WebhookSignatureHeader)
+		if payments == nil || payments.HandleWebhook(r.Context(), body, signature) != nil {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	}))

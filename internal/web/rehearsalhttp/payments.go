@@ -31,7 +31,7 @@ func (s *Service) keysOf(r *running) testKeys {
 
 // newWorker returns a worker for the copy's account. The caller must close it, and then its provider.
 func (s *Service) newWorker(ctx context.Context, r *running, limit uint32, to http.RoundTripper) (
-	*paymentworker.Worker, *stripe.Client, error) {
+	*paymentworker.Worker, payment.Provider, error) {
 	keys := s.keysOf(r)
 	provider, err := stripe.New(stripe.Config{APIKey: keys.secret, WebhookSecrets: []payment.Secret{keys.webhook},
 		BaseURL: "http://127.0.0.1", Transport: to}) // the transport knows the real address
@@ -87,7 +87,8 @@ func (p *testPayments) follow(ctx context.Context, s *Service, r *running) {
 
 func (p *testPayments) start(ctx context.Context, s *Service, r *running) error {
 	accounts := s.cfg.Accounts
-	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: s.keysOf(r).publishable.Reveal(), TestMode: true}
+	info := checkout.ProviderInfo{Name: stripe.SandboxName, PublishableKey: s.keysOf(r).publishable.Reveal(),
+		TestMode: true}
 	if s.cfg.PaymentFrontends != nil {
 		accounts.SetRehearsal(s.cfg.PaymentFrontends.WithInfo(info))
 		*p = testPayments{rehearsal: r.ID, close: func() { accounts.SetRehearsal(nil) }}

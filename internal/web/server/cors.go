@@ -39,7 +39,7 @@ var crossOrigin = http.NewCrossOriginProtection()
 // accepted if they have no cookies.
 func (r *Request) CheckOrigin() error {
 	configured := slices.Contains(r.server.cfg.Origins, r.Header.Get("Origin")) && len(r.Cookies()) == 0
-	if r.Pattern != "POST /webhooks/stripe" && !configured && crossOrigin.Check(r.Request) != nil {
+	if !configured && crossOrigin.Check(r.Request) != nil {
 		return errOrigin
 	}
 	return nil
