@@ -80,6 +80,7 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	must(t, err)
 	if *rewrite {
 		writeStored(t, g)
+		return
 	}
 	raw, err := os.ReadFile(storedFile)
 	must(t, err)
@@ -146,6 +147,7 @@ func writeStored(t *testing.T, g *webtest.Cluster) {
 	for _, key := range keys {
 		f.Buyers = append(f.Buyers, key.Buyer().String())
 	}
+	f.prepare(t, g) // a ticket's code needs its order
 	f.Requests = slices.Concat(ordersStored(s), f.queueEntriesStored(s, by), formsStored(s), signInsStored(t, s, at))
 	raw, err := json.MarshalIndent(f, "", "\t")
 	must(t, err)
