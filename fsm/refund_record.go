@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file stores refunds, and follows their money until the buyer has it. refund.go decides their amounts.
@@ -331,6 +332,7 @@ func (m *Machine) findRefundsToPayOut(
 		}
 		payment = s.effects.At(effect).Payment
 		named = s.refundsIn(effect)
+		invariant.Require(len(named) > 0, "%s sends no refund", c.Effect)
 	default:
 		details := s.detailsOf(s.orders.At(s.holds.At(hold).Order))
 		named = slices.DeleteFunc(s.refunds.Values(details.Refunds), func(r refundRecord) bool { return r.Number != c.Refund })

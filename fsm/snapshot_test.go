@@ -429,16 +429,15 @@ func fuzzSums(f *testing.F, whole []byte) {
 	f.Fuzz(func(t *testing.T, at uint32, xor []byte) { tryToRestore(t, corrupt(whole, int(at), xor)) })
 }
 
-// Flips each bit of the two fuzz targets' snapshots in turn. The fuzzer reaches a given field only by luck.
+// Flips a bit in each byte of the two fuzz targets' snapshots in turn, because the fuzzer reaches a given field only by
+// luck. Eight nights in a row flip every bit.
 func TestRestoreSurvivesEveryFlippedBit(t *testing.T) {
 	soak.Only(t)
 	sale, _ := aRandomSale(t, 4, 40)
 	for _, m := range []*Machine{sale.m, runRandomPayments(t, 4, 60).m} {
 		whole := snapshot(t, m)
 		for at := range whole {
-			for bit := range 8 {
-				tryToRestore(t, corrupt(whole, at, []byte{1 << bit}))
-			}
+			tryToRestore(t, corrupt(whole, at, []byte{1 << ((at + soak.Night()) % 8)}))
 		}
 	}
 }

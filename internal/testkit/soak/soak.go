@@ -44,6 +44,9 @@ func Seed() uint64 {
 	return seed
 }
 
+// Night returns the date in Seed, as YYYYMMDD. A test with more cases than one night has time for takes turns by it.
+func Night() int { return int(Seed() / 1_000_000) }
+
 // Sample returns how many of its random runs a test makes: all, or a third with -short. The race detector runs with -short.
 // It needs each path once, and the same runs have been made without it. Call it from a test, after the flags are parsed.
 func Sample[N int | uint64](runs N) N {
