@@ -47,8 +47,8 @@
 //	waitlist   entries, and offers of returned seats
 //	buyer      personal data, the limit per person, the review of bots, bans
 //	hold       reserving seats, expiry, wishes, codes; hold_entitlement.go decides who may buy what, at which price
-//	payment    the checkout, Sell, manual and unmatched payments, disputes, balances, the outbox
-//	order      the box office, exchanges, reseating, the ledger, receipts, history, emails
+//	payment    the checkout, Sell, manual and unmatched payments, disputes, balances, the outbox, accounts
+//	order      the box office, the cash report, exchanges, reseating, the ledger, receipts, history, emails
 //	refund     what a refund gives back, and its record
 //	ticket     status, transfers, resale, check-in
 //	read       the answer to each query, and the indexes that only queries use

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file gives an event a new date, and decides which orders can be returned because of that.
+// This file gives an event a new date, and lets buyers return their orders because of that.
 
 // postponementsMax limits the earlier postponements whose deadlines for returns are still running.
 const postponementsMax = 32
@@ -152,4 +152,28 @@ func (s *state) returnUntilMsAfter(postponements []postponement, startsMs int64,
 		}
 	}
 	return min(untilMs, startsMs)
+}
+
+// returnOrder refunds an order for a postponed event, at the request of a buyer who cannot attend on the new date.
+// Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead. Tickets that
+// friends hold, and those that were used at a door, stay valid.
+func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
+	_, slot, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	order := m.state.holds.At(slot).Order
+	o := m.state.orders.At(order)
+	tickets := m.state.returnableTickets(order)
+	switch {
+	case m.state.openTickets(o) == 0:
+		return holdfast.OK
+	case tickets == 0:
+		return holdfast.ReturnNotAllowed
+	case m.state.refundsWait(o):
+		return holdfast.OrderDisputed
+	}
+	plan := m.refundInFull(order, tickets, true)
+	m.notifyOfRefundWithoutMoney(&plan)
+	return holdfast.OK
 }

@@ -262,19 +262,5 @@ func (m *Machine) markQueueChanged(e *event) {
 	}
 }
 
-// markOffersDue notes that units of the event may have become available and should be offered to its ballots and its waitlist.
-func (m *Machine) markOffersDue(e *event) {
-	if e.hasBallotPhase {
-		m.restartBallotOffers(e, NoSeat)
-	}
-	m.queueOffers(e)
-}
-
-// queueOffers lists the event for makeWaitlistOffers, if anyone may be waiting.
-func (m *Machine) queueOffers(e *event) {
-	if len(e.waitlist) == 0 && !e.hasBallotPhase || e.offersDue {
-		return
-	}
-	e.offersDue = true
-	m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
-}
+// WallMs returns the shard's wall clock in Unix milliseconds. No later ledger entry has an earlier time.
+func (sv *StateView) WallMs() int64 { return sv.state.wallMs }

@@ -50,3 +50,9 @@ func (m *Machine) abandonAttempt(h *holdRecord) {
 		m.removePromoUse(slot)
 	}
 }
+
+// RestoreEpoch returns the value that identifies the cluster's latest restore from a backup. The bool is true while
+// holds and payments are suspended after that restore, waiting for reconciliation with the provider.
+func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
+	return m.state.restoreEpoch, m.state.pausedAfterRestore
+}

@@ -30,17 +30,6 @@ func (m *Machine) applySchedule(e *event) {
 	}
 }
 
-// cutOffDraw closes the list of visitors who take part in the draw. Later arrivals queue behind them.
-func (m *Machine) cutOffDraw(e *event) {
-	e.queue.state = holdfast.QueueFrozen
-	e.queue.pastCutOff = true
-	e.queue.cutOffMs = m.state.wallMs
-	e.queue.drawSize = e.queue.entryCount
-	e.queue.setWeights(m.weighNetworks(e))
-	e.queue.batchChain = e.queue.weights.Seal(e.queue.batchChain)
-	m.markQueueChanged(e)
-}
-
 // nextScheduledMs returns the wall-clock time of the event's next scheduled change, such as the opening of its queue.
 // It returns 0 if nothing is scheduled.
 func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {

@@ -1,9 +1,12 @@
 package fsm
 
-import "github.com/holdfast-db/holdfast/fsm/holdfast"
+import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
 
-// This file handles what happens to an order after the sale: failed captures, and the return of seats. Refunds are in
-// refund.go.
+// This file has an order's details, and what happens to it after the sale: failed captures, and the return of seats.
+// Refunds are in refund.go.
 //
 // The states of an order:
 //
@@ -156,4 +159,38 @@ func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
 	if slot := m.currentPayment(h); slot != 0 && m.state.payments.At(slot).isOpen() {
 		m.voidAttempt(slot)
 	}
+}
+
+// defaultDetails returns the details of an order with no fees, email address or refunds. To save space, such details
+// are not stored but derived from the hold's amount. Call editDetails to store them before that amount changes, for
+// example when seats are released.
+func defaultDetails(amount int64) orderDetails {
+	return orderDetails{Quote: eventspec.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
+}
+
+// detailsOf returns an order's fees, discounts and other details, or the defaults if none are stored.
+func (s *state) detailsOf(o *orderRecord) orderDetails {
+	if o.Details != 0 {
+		return *s.orderDetails.At(o.Details)
+	}
+	return defaultDetails(s.holds.At(o.Hold).Amount)
+}
+
+// setDetails stores the fees, discounts and other details of a new order, unless they equal the defaults. amount is the
+// price of the hold.
+func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) {
+	if *details != defaultDetails(amount) {
+		o.Details = s.orderDetails.Add(*details)
+	}
+}
+
+// editDetails returns a writable pointer to an order's details, creating the record if needed. The pointer is valid
+// until the next order is created. The call counts as a change of the order.
+func (m *Machine) editDetails(order orderSlot) *orderDetails {
+	m.orderChanged(order)
+	if o := m.state.orders.At(order); o.Details == 0 {
+		details := m.state.orderDetails.Add(m.state.detailsOf(o))
+		m.state.orders.Edit(order).Details = details
+	}
+	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
 }

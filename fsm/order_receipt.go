@@ -306,9 +306,6 @@ func (sv *StateView) Receipts(id holdfast.EventID, fromMs, untilMs int64, step f
 	}
 }
 
-// WallMs returns the shard's wall clock in Unix milliseconds. No later ledger entry has an earlier time.
-func (sv *StateView) WallMs() int64 { return sv.state.wallMs }
-
 // OrderReceipts returns the documents of an order, oldest first. ok is false if the event has no such order.
 func (m *Machine) OrderReceipts(event holdfast.EventID, order holdfast.OrderID) (all []holdfast.Receipt, ok bool) {
 	_, slot, outcome := m.findOrder(event, order)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -100,4 +101,63 @@ func (m *Machine) continueOrderSweeps() {
 		e.finishMessage()
 		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
 	}
+}
+
+// notifyOrRefund notifies one order's buyer of a change of the event, and refunds the order if the event or
+// its group is cancelled. It returns false if the order has no valid tickets for the event.
+func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.NotificationReason) bool {
+	o := *m.state.orders.At(order)
+	h := m.state.holds.At(o.Hold)
+	switch {
+	case h.Event != e.index || m.state.openTickets(&o) == 0:
+		return false
+	case reason == holdfast.NotificationBanned:
+		return m.cancelIfBanned(e, order)
+	case reason == holdfast.NotificationMessage:
+		m.emailMessage(e, order)
+		return true
+	case reason != holdfast.NotificationEventCancelled:
+		m.record(order, changeOfEvent(reason).of(0, 0))
+		return true
+	}
+	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
+	// not paid out if a chargeback returns the money.
+	m.refundInFull(order, m.state.openTickets(&o), false)
+	m.record(order, changeOfEvent(reason).of(0, 0))
+	return true
+}
+
+// Affected counts the orders of an event, which must exist, that notifyOrRefund would reach now.
+func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
+	s := &sv.state
+	e := sv.event(id)
+	holders := map[holdfast.EmailHash]bool{}
+	for slot, o := range s.ordersOf(e) {
+		if s.openTickets(o) == 0 {
+			continue
+		}
+		a.Orders++
+		used, _ := s.usedTickets(o)
+		a.Entered += int64(bits.OnesCount64(uint64(used & s.openTickets(o))))
+		if a.Emails == 0 {
+			a.Example = s.holds.At(o.Hold).ID.Order()
+		}
+		if s.detailsOf(o).EmailHash != (holdfast.EmailHash{}) {
+			a.Emails++
+		}
+		for address := range s.holdersOf(o) {
+			holders[address] = true
+		}
+		plan := s.planRefund(slot, s.openTickets(o), 0, false)
+		plan.payOut(s, s.fundsOf(o), payoutChoice{})
+		for _, r := range plan.refunds {
+			if r.waitsForStaff() {
+				a.ManualMinor += r.AmountMinor
+			} else {
+				a.RefundMinor += r.AmountMinor
+			}
+		}
+	}
+	a.Holders = int64(len(holders))
+	return a
 }

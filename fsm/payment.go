@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -238,61 +237,8 @@ func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
 	return b
 }
 
-// sweepEffects deletes undeliverable receipts and notifications from the outbox (the list of effects) after
-// retentionMs. It never deletes effects that involve money, such as refunds.
-func (m *Machine) sweepEffects(commandCount int) {
-	effects := &m.state.effects
-	for range min(sweepPerEntry+sweepPerCommand*commandCount, int(effects.Last())) {
-		m.state.effectSweepCursor++
-		if m.state.effectSweepCursor > effects.Last() {
-			m.state.effectSweepCursor = 1
-		}
-		if slot := m.state.effectSweepCursor; effects.Has(slot) {
-			x := effects.At(slot)
-			if x.Payment == 0 && x.State == holdfast.EffectDeadLettered &&
-				x.DeadlineMs+retentionMs <= m.state.wallMs {
-				m.dropEffect(slot)
-			}
-		}
-	}
-}
-
 // An order's fees, discounts and refunds are stored in an orderDetails record. To save memory, the record is omitted if
 // it would equal defaultDetails. This optimization is not visible in snapshots or command results.
-
-// defaultDetails returns the details of an order with no fees, email address or refunds. To save space, such details
-// are not stored but derived from the hold's amount. Call editDetails to store them before that amount changes, for
-// example when seats are released.
-func defaultDetails(amount int64) orderDetails {
-	return orderDetails{Quote: eventspec.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
-}
-
-// detailsOf returns an order's fees, discounts and other details, or the defaults if none are stored.
-func (s *state) detailsOf(o *orderRecord) orderDetails {
-	if o.Details != 0 {
-		return *s.orderDetails.At(o.Details)
-	}
-	return defaultDetails(s.holds.At(o.Hold).Amount)
-}
-
-// setDetails stores the fees, discounts and other details of a new order, unless they equal the defaults. amount is the
-// price of the hold.
-func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) {
-	if *details != defaultDetails(amount) {
-		o.Details = s.orderDetails.Add(*details)
-	}
-}
-
-// editDetails returns a writable pointer to an order's details, creating the record if needed. The pointer is valid
-// until the next order is created. The call counts as a change of the order.
-func (m *Machine) editDetails(order orderSlot) *orderDetails {
-	m.orderChanged(order)
-	if o := m.state.orders.At(order); o.Details == 0 {
-		details := m.state.orderDetails.Add(m.state.detailsOf(o))
-		m.state.orders.Edit(order).Details = details
-	}
-	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
-}
 
 // amountOf returns the price of a hold or order. The second argument is the index of the hold's current payment, or 0.
 func (s *state) amountOf(h *holdRecord, payment paymentSlot) int64 {

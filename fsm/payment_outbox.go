@@ -300,3 +300,22 @@ func (m *Machine) requeueEffect(slot effectSlot) {
 	}
 	m.scheduleEffect(slot)
 }
+
+// sweepEffects deletes undeliverable receipts and notifications from the outbox (the list of effects) after
+// retentionMs. It never deletes effects that involve money, such as refunds.
+func (m *Machine) sweepEffects(commandCount int) {
+	effects := &m.state.effects
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, int(effects.Last())) {
+		m.state.effectSweepCursor++
+		if m.state.effectSweepCursor > effects.Last() {
+			m.state.effectSweepCursor = 1
+		}
+		if slot := m.state.effectSweepCursor; effects.Has(slot) {
+			x := effects.At(slot)
+			if x.Payment == 0 && x.State == holdfast.EffectDeadLettered &&
+				x.DeadlineMs+retentionMs <= m.state.wallMs {
+				m.dropEffect(slot)
+			}
+		}
+	}
+}

@@ -159,12 +159,6 @@ func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (holdf
 	return holdfast.Payment{}, false
 }
 
-// RestoreEpoch returns the value that identifies the cluster's latest restore from a backup. The bool is true while
-// holds and payments are suspended after that restore, waiting for reconciliation with the provider.
-func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
-	return m.state.restoreEpoch, m.state.pausedAfterRestore
-}
-
 // Ledger returns the money totals of an event. It scans all payments and orders, and no command can run meanwhile. The
 // read query.Payments uses a view instead.
 func (m *Machine) Ledger(event holdfast.EventID) holdfast.Ledger {

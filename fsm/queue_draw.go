@@ -76,3 +76,59 @@ func (q *queueRecord) beaconRound() *holdfast.BeaconRound {
 	}
 	return &q.beacon
 }
+
+// DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
+func (sv *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
+	if e := sv.state.roomOf(sv.event(id)); e != nil && e.queue != nil {
+		return e.drawRecord(), true
+	}
+	return nil, false
+}
+
+func (e *event) drawRecord() *draw.Record {
+	rules := e.queueRules()
+	q := e.queue
+	r := &draw.Record{
+		Format:     draw.Format,
+		Event:      e.id,
+		Commitment: q.commitment,
+		DrawMs:     rules.DrawMs,
+		Beacon:     rules.Beacon,
+		OpenedMs:   q.openedMs,
+	}
+	if rules.Beacon.Kind != holdfast.BeaconNone {
+		r.FallbackMs = rules.FallbackMs
+	}
+	if !q.pastCutOff {
+		return r
+	}
+	r.FrozenMs = q.cutOffMs
+	r.Participants = q.drawSize
+	r.Chain = q.batchChain
+	r.Weights = q.weights
+	for i := range uint32(q.batches.Len()) {
+		if batch := q.batches.At(i); uint32(batch.Base) < q.drawSize {
+			r.Batches = append(r.Batches, *batch)
+		}
+	}
+	if q.drawn {
+		r.Drawn = true
+		r.DrawnMs = q.drawnMs
+		r.Secret = draw.RevealedSecret(q.secret)
+		r.Round = q.beaconRound()
+		r.Fallback = q.drawnWithoutBeacon
+		r.Seed = q.seed
+	}
+	return r
+}
+
+// cutOffDraw closes the list of visitors who take part in the draw. Later arrivals queue behind them.
+func (m *Machine) cutOffDraw(e *event) {
+	e.queue.state = holdfast.QueueFrozen
+	e.queue.pastCutOff = true
+	e.queue.cutOffMs = m.state.wallMs
+	e.queue.drawSize = e.queue.entryCount
+	e.queue.setWeights(m.weighNetworks(e))
+	e.queue.batchChain = e.queue.weights.Seal(e.queue.batchChain)
+	m.markQueueChanged(e)
+}

@@ -7,13 +7,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file knows which events need their organizer, without a look at their orders, and which payment accounts are
-// disconnected.
+// This file knows which events need their organizer, without a look at their orders.
 
 // openProblems has the slots of an event's records that wait for staff. It is derived, and a StateView must not use it.
 type openProblems struct {
@@ -147,61 +145,4 @@ func answerAttention(m *Machine, c *query.Call, q query.AttentionRequest) (query
 	slices.SortFunc(part.Answer, func(a, b query.EventAttention) int { return cmp.Compare(b.ID, a.ID) })
 	part.Answer = part.Answer[:min(len(part.Answer), query.AttentionEventsMax)]
 	return part, nil
-}
-
-// disconnectedMax limits state.disconnected. Beyond it, the account that was disconnected first is forgotten.
-const disconnectedMax = 4 * holdfast.OrganizationsMax
-
-// lacksAccount reports whether the organizer has disconnected the event's payment account.
-func (s *state) lacksAccount(e *event) bool {
-	return len(s.disconnected) > 0 && e.paymentRules.Enabled() && slices.Contains(s.disconnected, e.paymentRules.Account)
-}
-
-// setAccount fails the refunds of an account that is disconnected, and sends them when it is connected again.
-func (m *Machine) setAccount(c *command.SetAccount) holdfast.Outcome {
-	s := &m.state
-	at := slices.Index(s.disconnected, c.Account)
-	switch {
-	case c.Connected == (at < 0):
-		return holdfast.OK
-	case c.Connected:
-		s.disconnected = slices.Concat(s.disconnected[:at], s.disconnected[at+1:])
-	default:
-		forgotten := max(len(s.disconnected)+1-s.limits.DisconnectedMax, 0)
-		s.disconnected = slices.Concat(s.disconnected[forgotten:], []string{c.Account})
-	}
-	var refunds []holdfast.EffectID
-	for _, e := range s.events {
-		if !e.paymentRules.Enabled() || e.paymentRules.Account != c.Account {
-			continue
-		}
-		m.publishEventChange(e)
-		for _, x := range s.effectsOf(e) {
-			if x.Kind == holdfast.EffectRefund {
-				refunds = append(refunds, x.ID)
-			}
-		}
-	}
-	slices.Sort(refunds)
-	for _, id := range refunds {
-		slot := m.findEffect(id)
-		x := *s.effects.At(slot)
-		if !c.Connected {
-			m.failIfDisconnected(slot)
-			m.enqueueRefund(x.Payment)
-		} else if s.stateOfRefundEffect(&x) == holdfast.RefundHasFailed && string(x.lastCode()) == holdfast.CodeAccountDisconnected {
-			m.retryRefund(slot)
-		}
-	}
-	return holdfast.OK
-}
-
-// failIfDisconnected fails a pending refund effect that no worker could send. One that is at the bank needs no worker to arrive.
-func (m *Machine) failIfDisconnected(slot effectSlot) {
-	x := m.state.effects.At(slot)
-	if x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectPending && !x.isPendingAtBank() &&
-		m.state.lacksAccount(m.state.events[x.Event]) {
-		m.state.effects.Edit(slot).setCode(holdfast.CodeAccountDisconnected)
-		m.giveUp(slot)
-	}
 }

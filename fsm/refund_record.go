@@ -188,15 +188,6 @@ func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 	m.storeRefund(payment, r)
 }
 
-// cashReportOf returns the event in whose cash report a payout counts, and how its order, if any, was sold.
-func (m *Machine) cashReportOf(payment paymentSlot, order orderSlot) (*event, holdfast.SaleKind) {
-	if order == 0 {
-		return m.state.events[m.state.payments.At(payment).Event], 0
-	}
-	o := m.state.orders.At(order)
-	return m.state.eventOf(o), o.Kind
-}
-
 // announceRefund records a change of a refund for its order.
 func (m *Machine) announceRefund(r *refundRecord, kind changeKind) {
 	c := kind.of(r.Tickets, r.AmountMinor)

@@ -403,3 +403,20 @@ func offerID(event holdfast.EventID, number uint64) (id holdfast.HoldID) {
 	binary.BigEndian.PutUint64(id[8:], number)
 	return holdfast.HoldID(holdfast.CommandID(id).ForEvent(event))
 }
+
+// markOffersDue notes that units of the event may have become available and should be offered to its ballots and its waitlist.
+func (m *Machine) markOffersDue(e *event) {
+	if e.hasBallotPhase {
+		m.restartBallotOffers(e, NoSeat)
+	}
+	m.queueOffers(e)
+}
+
+// queueOffers lists the event for makeWaitlistOffers, if anyone may be waiting.
+func (m *Machine) queueOffers(e *event) {
+	if len(e.waitlist) == 0 && !e.hasBallotPhase || e.offersDue {
+		return
+	}
+	e.offersDue = true
+	m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
+}

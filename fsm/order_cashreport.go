@@ -1,0 +1,82 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file has the cash report: what each cashier has taken and paid out.
+
+// CashReport adds up what each cashier has sold, collected and paid out for an event, which must exist, from fromMs until
+// before untilMs on the wall clock.
+func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all view.CashReport) {
+	s := &sv.state
+	e := sv.event(id)
+	add := func(atMs int64, total view.CashierTotal) {
+		total.Currency = e.spec.Currency
+		if atMs >= fromMs && atMs < untilMs {
+			all.Add(total)
+		}
+	}
+	addPayouts := func(refunds container.Chain[refundRecord], order holdfast.OrderID) {
+		for r := range s.refunds.Backward(refunds) {
+			if r.isPaidOut() && r.Order == order {
+				add(r.PaidMs, view.CashierTotal{Cashier: e.cashier(r.Cashier), By: r.Method.String(), RefundedMinor: r.AmountMinor})
+			}
+		}
+	}
+	for _, o := range s.ordersOf(e) {
+		details := s.detailsOf(o)
+		if o.Kind.ByStaff() {
+			s.addSaleToCashReport(o, &details, add)
+		}
+		addPayouts(details.Refunds, s.idOf(o))
+	}
+	for _, p := range s.paymentsOf(e) {
+		addPayouts(p.Refunds, holdfast.OrderID{})
+	}
+	return all
+}
+
+// addSaleToCashReport calls add for an order that staff have sold, and for each later payment, with the time at which it counts.
+func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
+	e := s.eventOf(o)
+	credit := s.sumLinks(details).CreditMinor
+	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: 1,
+		SoldMinor: details.Quote.TotalMinor - credit}
+	for _, t := range s.ticketsOf(o) {
+		if !t.AddOn {
+			sale.Tickets++
+		}
+	}
+	add(o.SoldAtMs, sale)
+	for _, entry := range s.entriesOf(details) {
+		if entry.UnpaidMinor > 0 {
+			add(entry.AtMs, view.CashierTotal{Cashier: sale.Cashier, By: sale.By, RefundedMinor: entry.UnpaidMinor})
+		}
+	}
+	payments := s.paymentsFor(o, details)
+	for _, p := range payments {
+		total := view.CashierTotal{By: p.Method.String(), CollectedMinor: p.AmountMinor}
+		if p.Corrects != 0 {
+			total = view.CashierTotal{By: p.Method.String(), CorrectedMinor: p.AmountMinor}
+		}
+		for p.Corrects != 0 { // the money is in the drawer of the cashier who took it, since that day
+			p = payments[p.Corrects-1]
+		}
+		if details.Invoiced || total.CorrectedMinor != 0 {
+			total.Cashier = e.cashier(p.Cashier)
+			add(p.AtMs, total)
+		}
+	}
+}
+
+// cashReportOf returns the event in whose cash report a payout counts, and how its order, if any, was sold.
+func (m *Machine) cashReportOf(payment paymentSlot, order orderSlot) (*event, holdfast.SaleKind) {
+	if order == 0 {
+		return m.state.events[m.state.payments.At(payment).Event], 0
+	}
+	o := m.state.orders.At(order)
+	return m.state.eventOf(o), o.Kind
+}
