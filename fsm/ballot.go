@@ -534,7 +534,7 @@ func sealedParts(s *eventspec.Spec) eventspec.Spec {
 		parts.Days = append(parts.Days, eventspec.Day{Capacity: day.Capacity})
 	}
 	for i := range s.Phases {
-		parts.Phases = append(parts.Phases, eventspec.Phase{Name: s.Phases[i].Name})
+		parts.Phases = append(parts.Phases, eventspec.Phase{ID: s.Phases[i].ID, Name: s.Phases[i].Name})
 	}
 	return parts
 }

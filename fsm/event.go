@@ -22,7 +22,8 @@ func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	switch e := m.event(c.Event); {
 	case e == nil:
-		return m.createEvent(c.Event, c.ExpectedVersion, new(c.Spec.AsNew()))
+		spec := c.Spec.AsNew().WithIDs(m.storedInShow(c.Spec.ShowKey(), nil))
+		return m.createEvent(c.Event, c.ExpectedVersion, &spec)
 	case e.spec.Status == eventspec.StatusDeleted:
 		return holdfast.EventUnknown
 	default:

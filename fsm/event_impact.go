@@ -84,7 +84,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		}
 	}
 	for _, q := range old.Questions {
-		after := findQuestion(next.Questions, q.Name)
+		after := findQuestion(next.Questions, q.ID)
 		add(after == nil, "questions", 0, "%q is no longer asked; reports keep its answers", q.Name)
 		add(after != nil && !keepsMeaning(&q, after), "questions", 0,
 			"buyers have answered %q in its old form; their answers stay", q.Name)
@@ -174,8 +174,8 @@ func timeChanges(was, now eventspec.LocalTime) bool {
 	return was.IsSet() && shift != 0 && (was.Local == "" || was.Local != now.Local || shift > zoneShiftMsMax)
 }
 
-func findQuestion(questions []eventspec.Question, name string) *eventspec.Question {
-	if i := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == name }); i >= 0 {
+func findQuestion(questions []eventspec.Question, id string) *eventspec.Question {
+	if i := eventspec.IndexOfID(questions, id); i >= 0 {
 		return &questions[i]
 	}
 	return nil

@@ -34,7 +34,7 @@ type seatKey struct {
 type allocatedSeat struct {
 	_          struct{} `cbor:",toarray"`
 	Seat       seatKey
-	Allocation string
+	Allocation string // its id
 }
 
 func keyAt(spec *eventspec.Spec, at eventspec.SeatLocation) seatKey {
@@ -106,16 +106,16 @@ func describedSeats[V any](spec *eventspec.Spec, layout *eventspec.Layout, wante
 }
 
 func (kept *seatsKeptOff) allocationsBySeat() map[seatKey]string {
-	names := make(map[seatKey]string, len(kept.Allocated))
+	ids := make(map[seatKey]string, len(kept.Allocated))
 	for _, a := range kept.Allocated {
-		names[a.Seat] = a.Allocation
+		ids[a.Seat] = a.Allocation
 	}
-	return names
+	return ids
 }
 
-func sortedAllocations(names map[seatKey]string) (list []allocatedSeat) {
-	for _, key := range slices.SortedFunc(maps.Keys(names), compareKeys) {
-		list = append(list, allocatedSeat{Seat: key, Allocation: names[key]})
+func sortedAllocations(ids map[seatKey]string) (list []allocatedSeat) {
+	for _, key := range slices.SortedFunc(maps.Keys(ids), compareKeys) {
+		list = append(list, allocatedSeat{Seat: key, Allocation: ids[key]})
 	}
 	return list
 }
@@ -138,7 +138,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	layout := e.units.Layout(e.spec)
 	removed := e.spec.RemovedUnits()
 	current := layout.Allocations(e.spec)
-	names := e.KeptOff.allocationsBySeat()
+	ids := e.KeptOff.allocationsBySeat()
 	moved := map[seatKey]bool{}
 	var taken []holdfast.SeatIndex
 	for _, unit := range c.Seats {
@@ -147,9 +147,9 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 			return e.refuse(c, invalid("seats", "%s is not a standard seat", layout.Label(unit)))
 		}
 		key := keyAt(e.spec, at)
-		names[key] = e.spec.AllocationName(to)
+		ids[key] = e.spec.AllocationID(to)
 		if to == holdfast.Public {
-			delete(names, key)
+			delete(ids, key)
 		}
 		if current[unit] != to && !moved[key] {
 			moved[key] = true
@@ -158,7 +158,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 			}
 		}
 	}
-	if most := m.state.limits.KeptOffMax; len(names)+len(e.KeptOff.RemovedBlocks) > most {
+	if most := m.state.limits.KeptOffMax; len(ids)+len(e.KeptOff.RemovedBlocks) > most {
 		return e.refuse(c,
 			invalid("seats", "at most %d seats can be allocated like this: add them to the event file", most))
 	}
@@ -176,10 +176,10 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 		return e.refuse(c, (&explanation{outcome: holdfast.SeatTaken}).naming(taken))
 	}
 
-	e.KeptOff.Allocated = sortedAllocations(names)
+	e.KeptOff.Allocated = sortedAllocations(ids)
 	if len(moved) > 0 {
 		m.setSpec(e, &next)
-		m.state.overrideAllocation(e, moved, c.Allocation)
+		m.state.overrideAllocation(e, moved, to)
 		e.revision++ // the gap makes watchers read all seats again
 		m.announce(e)
 	}
@@ -202,24 +202,24 @@ func (e *event) keepAllocated(u *update) (plan keptOffPlan) {
 	}
 	next := &u.next
 	fresh := next.FreshLayout()
-	names := e.allocatedAfter(u, fresh)
+	ids := e.allocatedAfter(u, fresh)
 	indexes := map[string]holdfast.AllocationIndex{}
 	for i, a := range next.Allocations {
 		if index := holdfast.AllocationIndex(i + 1); index != next.Accessible.Allocation {
-			indexes[a.Name] = index
+			indexes[a.ID] = index
 		}
 	}
 	allocationOf := fresh.Allocations(next)
 	plan.toBlock = map[seatKey]bool{}
-	for _, seat := range describedSeats(next, fresh, names) {
+	for _, seat := range describedSeats(next, fresh, ids) {
 		unit := seat.unit
 		key := seat.key
-		switch index := indexes[names[key]]; {
+		switch index := indexes[ids[key]]; {
 		case index != holdfast.Public && allocationOf[unit] == index:
 		case allocationOf[unit] != holdfast.Public || fresh.IsAddOn(unit):
-			delete(names, key)
+			delete(ids, key)
 		case index == holdfast.Public:
-			delete(names, key)
+			delete(ids, key)
 			plan.toBlock[key] = true
 		default:
 			allocationOf[unit] = index
@@ -227,47 +227,80 @@ func (e *event) keepAllocated(u *update) (plan keptOffPlan) {
 		}
 	}
 	*next = fresh.WithAllocations(allocationOf)
-	plan.allocated = sortedAllocations(names)
+	plan.allocated = sortedAllocations(ids)
 	return plan
 }
 
-// allocatedAfter returns seatsKeptOff.Allocated with the names that its seats and allocations have in the description
-// u.next, whose fresh layout is given.
+// allocatedAfter returns seatsKeptOff.Allocated with the keys that its seats have in the description u.next, whose fresh
+// layout is given.
 func (e *event) allocatedAfter(u *update, fresh *eventspec.Layout) map[seatKey]string {
 	next := &u.next
-	has := func(spec *eventspec.Spec, name string) bool {
-		return slices.ContainsFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
-	}
-	renamed := map[string]string{}
-	for i, old := range e.spec.Allocations {
-		renamed[old.Name] = u.renamed.Allocations[i].Name
-		if len(u.renames) > 0 || i >= len(next.Allocations) {
-			continue
-		}
-		if now := next.Allocations[i].Name; !has(next, old.Name) && !has(e.spec, now) {
-			renamed[old.Name] = now
-		}
-	}
 	layout := e.units.Layout(e.spec)
-	names := e.KeptOff.allocationsBySeat()
-	followed := make(map[seatKey]string, len(names))
+	ids := e.KeptOff.allocationsBySeat()
+	followed := make(map[seatKey]string, len(ids))
 	renumbering := layout.WithNames(u.renamed).Renumber(next, u.fromScratch)
-	for _, seat := range describedSeats(e.spec, layout, names) {
+	for _, seat := range describedSeats(e.spec, layout, ids) {
 		at, _ := layout.SeatLocation(seat.unit)
 		to, kept := renumbering.Unit(seat.unit)
 		if u.fromScratch {
 			at, _ = fresh.SeatLocation(to)
 		}
 		if kept && hasLocation(next, at) {
-			followed[keyAt(next, at)] = names[seat.key]
-			delete(names, seat.key)
+			followed[keyAt(next, at)] = ids[seat.key]
+			delete(ids, seat.key)
 		}
 	}
-	maps.Copy(names, followed)
-	for key, name := range names {
-		names[key] = cmp.Or(renamed[name], name)
+	sections := newSectionNames(e.spec, u.renamed)
+	for old, id := range ids { // no two of these get the same key, so the order does not matter
+		key, ok := sections.follow(old)
+		if ok && followed[key] == "" {
+			followed[key] = id
+		}
 	}
-	return names
+	return followed
+}
+
+// sectionNames has the new name of each section that an update renames with its ticket type, by its old name. It has ""
+// for a name that such a section takes from one which a draft no longer has.
+type sectionNames map[string]string
+
+func newSectionNames(old, renamed *eventspec.Spec) sectionNames {
+	after := sectionNames{}
+	for i := range old.Sections {
+		was := old.Sections[i].Name
+		now := renamed.Sections[i].Name
+		if was == now {
+			continue
+		}
+		after[was] = now
+		if _, isKnown := after[now]; !isKnown {
+			after[now] = ""
+		}
+	}
+	return after
+}
+
+// follow returns a seat's key after the update, or false if the seat can no longer return.
+func (after sectionNames) follow(key seatKey) (seatKey, bool) {
+	if name, changes := after[key.Section]; changes {
+		key.Section = name
+	}
+	return key, key.Section != ""
+}
+
+// renameRemovedBlocks keeps the blocks of removed tickets with their ticket type, which an update is about to rename.
+func (e *event) renameRemovedBlocks(renamed *eventspec.Spec) {
+	sections := newSectionNames(e.spec, renamed)
+	if len(sections) == 0 {
+		return
+	}
+	var blocks []seatKey
+	for _, old := range e.KeptOff.RemovedBlocks {
+		if key, ok := sections.follow(old); ok {
+			blocks = append(blocks, key)
+		}
+	}
+	e.KeptOff.RemovedBlocks = blocks
 }
 
 // hasLocation reports whether keyAt can look up a location. It cannot if a section changes from general admission to
@@ -294,8 +327,8 @@ func (e *event) rememberBlocks(units []holdfast.SeatIndex) {
 	e.KeptOff.RemovedBlocks = blocks
 }
 
-// blockKeptOff runs after an update from the description old. It blocks the available seats that have returned and were
-// blocked before, and those in toBlock.
+// blockKeptOff runs after an update from the description old, which has the new names. It blocks the available seats
+// that have returned and were blocked before, and those in toBlock.
 func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKey]bool) {
 	if len(e.KeptOff.RemovedBlocks)+len(toBlock) == 0 {
 		return

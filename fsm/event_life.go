@@ -96,7 +96,7 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 		return e.refuse(c, conflict("status",
 			"only drafts can be deleted, and buyers may have seen this event; close its sale instead"))
 	}
-	u := &update{next: e.spec.Deleted(), fromScratch: true}
+	u := &update{next: e.spec.Deleted(), renamed: e.spec, fromScratch: true}
 	u.renumbering = e.units.Layout(e.spec).Renumber(&u.next, true)
 	if r := m.planCodes(e, u); r != nil {
 		return e.refuse(c, r)

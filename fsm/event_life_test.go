@@ -464,7 +464,7 @@ func TestSeatsStayOffSale(t *testing.T) {
 		}
 		s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
 			file(spec)
-			spec.Allocations = []eventspec.Allocation{{Name: "media"}}
+			spec.Allocations = []eventspec.Allocation{{ID: "press", Name: "media"}}
 		})
 		equal(t, name+", with one allocation renamed and one gone", s.offSale(),
 			"map[floor blocked:3 right, row A, seat 1 blocked:1 right, row A, seat 2 media:1]")

@@ -22,9 +22,8 @@ type update struct {
 	refusal *explanation
 	impacts []view.Impact
 
-	renames        eventspec.Renames // those that the organizer has stated
-	renamed        *eventspec.Spec   // the current description, with the names that next gives to its parts
-	fromScratch    bool              // the event is unused, so its seats are numbered anew
+	renamed        *eventspec.Spec // the current description, with the names that next gives to its parts
+	fromScratch    bool            // the event is unused, so its seats are numbered anew
 	renumbering    *eventspec.Renumbering
 	removal        seating.Removal
 	keptOff        keptOffPlan
@@ -36,7 +35,7 @@ type update struct {
 
 // updateEvent executes PutEvent for an event that exists.
 func (m *Machine) updateEvent(e *event, c *command.PutEvent) holdfast.Outcome {
-	u := m.planUpdate(e, &c.Spec, c.Renames)
+	u := m.planUpdate(e, &c.Spec)
 	outcome := m.checkUpdates(e, c, []*command.PutEvent{c}, []*update{u})
 	if outcome == holdfast.OK && !u.same {
 		m.applyUpdate(e, u)
@@ -87,15 +86,15 @@ func noRoomForCodes() *explanation {
 
 // Plan says what applying a valid description to an event would do. It returns false if the shard does not have the
 // event, or if it is deleted.
-func (m *Machine) Plan(id holdfast.EventID, written *eventspec.Spec, renames ...eventspec.Rename) (view.Plan, bool) {
+func (m *Machine) Plan(id holdfast.EventID, written *eventspec.Spec) (view.Plan, bool) {
 	if e := m.liveEvent(id); e != nil {
-		return m.planEvent(e, written, renames...), true
+		return m.planEvent(e, written), true
 	}
 	return view.Plan{}, false
 }
 
-func (m *Machine) planEvent(e *event, written *eventspec.Spec, renames ...eventspec.Rename) view.Plan {
-	u := m.planUpdate(e, written, renames)
+func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
+	u := m.planUpdate(e, written)
 	p := view.Plan{Current: m.eventView(e), Next: u.next}
 	if r := u.refusal; r != nil {
 		p.Refusal = &holdfast.Refusal{Op: "plan event", Outcome: r.outcome, Version: e.version, Field: r.Field,
@@ -114,8 +113,8 @@ func (m *Machine) planEvent(e *event, written *eventspec.Spec, renames ...events
 }
 
 // planUpdate works out what applying the organizer's valid description would do.
-func (m *Machine) planUpdate(e *event, written *eventspec.Spec, renames eventspec.Renames) *update {
-	u := &update{next: *written, renames: renames}
+func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
+	u := &update{next: written.WithIDs(m.storedInShow(e.spec.ShowKey(), e.spec))}
 	u.refusal = m.mergeDescription(e, u)
 	if u.refusal != nil {
 		return u
@@ -167,14 +166,7 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 		return notAsWritten()
 	}
 	u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0
-	switch {
-	case len(u.renames) > 0:
-		u.renamed = old.Renamed(u.renames, next)
-	case u.fromScratch:
-		u.renamed = old
-	default:
-		u.renamed = old.RenamedLike(next)
-	}
+	u.renamed = old.WithNamesOf(next)
 	if !u.fromScratch {
 		u.reshapedSeats = next.ReshapedSeats(u.renamed)
 		if u.reshapedSeats > eventspec.ReshapedSeatsMax {
@@ -183,9 +175,7 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 		}
 		*next = next.MergedInto(u.renamed)
 		next.FollowDays(old)
-		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
-			return findQuestion(next.Questions, q.Name) != nil
-		})
+		next.RemovedQuestions = old.QuestionsRemovedBy(next)
 	}
 	if r := refusalOf(holdfast.EventConflict, next.Validate()); r != nil {
 		return r
@@ -264,7 +254,6 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 		}
 	}
 	u.renumbering = layout.Renumber(&u.next, u.fromScratch)
-	u.renumbering.ByNameOnly = len(u.renames) > 0
 	if u.fromScratch {
 		u.removal = e.units.PlanRenumbering(u.renumbering)
 	} else {
@@ -333,9 +322,9 @@ func (m *Machine) planCodes(e *event, u *update) *explanation {
 
 // applyUpdate carries out an update that was not refused.
 func (m *Machine) applyUpdate(e *event, u *update) {
-	old := e.spec
 	e.KeptOff.Allocated = u.keptOff.allocated
 	e.rememberBlocks(u.removal.LostBlocks)
+	e.renameRemovedBlocks(u.renamed)
 	if u.fromScratch {
 		e.units = seating.Inventory{}
 	}
@@ -349,7 +338,7 @@ func (m *Machine) applyUpdate(e *event, u *update) {
 	for _, unit := range u.removal.Unblock {
 		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Available, 0)
 	}
-	m.blockKeptOff(e, old, u.keptOff.toBlock)
+	m.blockKeptOff(e, u.renamed, u.keptOff.toBlock)
 	m.notifyOf(e, u.impacts)
 	e.revision++ // the gap makes watchers read all seats again
 	m.announce(e)

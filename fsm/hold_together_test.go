@@ -234,7 +234,7 @@ func TestAReturnedTicketThatHadEnteredWaitsForStaff(t *testing.T) {
 	equal(t, "afterwards", s.figures().Problems.UsedReturns.Count, 1)
 }
 
-func TestStatedRenamesDecideWhichPartIsWhich(t *testing.T) {
+func TestIDsDecideWhichPartIsWhich(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.AddAddOn("Parking", 500, 2, 2)
 		spec.AddAddOn("Programme", 300, 2, 2)
@@ -245,32 +245,31 @@ func TestStatedRenamesDecideWhichPartIsWhich(t *testing.T) {
 	section := len(before.Spec.Sections) - 2
 	for _, c := range []struct {
 		written []string
-		renames []string // pairs of an old and a new name
-		want    string   // the stored add-ons, in the order of their indexes
+		ids     []string
+		want    string // the stored add-ons, in the order of their indexes
 	}{
-		{[]string{"Backstage", "Programme"}, nil, "[Backstage Programme]"},
-		{[]string{"Backstage", "Programme"}, []string{"Parking", ""}, "[Parking Programme Backstage]"},
-		{[]string{"Programme", "Parking"}, []string{"Parking", "Programme", "Programme", "Parking"}, "[Programme Parking]"},
-		{[]string{"Parking", "Bar"}, []string{"Parking", "", "Programme", "Parking"}, "[Parking (2) Parking Bar]"},
+		{[]string{"Backstage", "Programme"}, []string{"parking", ""}, "[Backstage Programme]"},
+		{[]string{"Backstage", "Programme"}, []string{"", ""}, "[Parking Programme Backstage]"},
+		{[]string{"Programme", "Parking"}, []string{"parking", "programme"}, "[Programme Parking]"},
+		{[]string{"Programme", "Parking"}, []string{"", ""}, "[Parking Programme]"},
+		{[]string{"Parking", "Programme"}, []string{"other", ""}, "[Parking (2) Programme Parking]"},
+		{[]string{"Parking", "Bar"}, []string{"programme", ""}, "[Parking (2) Parking Bar]"},
 	} {
 		spec := before.Spec.Clone()
 		for i, name := range c.written {
+			spec.Tiers[tier+i].ID = c.ids[i]
 			spec.Tiers[tier+i].Name = name
 			spec.Sections[section+i].Name = name
 		}
-		var renames eventspec.Renames
-		for i := 0; i < len(c.renames); i += 2 {
-			renames = append(renames, eventspec.Rename{List: eventspec.ListAddOns, From: c.renames[i], To: c.renames[i+1]})
-		}
-		plan, _ := s.m.Plan(theEvent, &spec, renames...)
+		plan, _ := s.m.Plan(theEvent, &spec)
 		if plan.Refusal != nil {
-			t.Fatalf("%v: %v, want no refusal", renames, plan.Refusal)
+			t.Fatalf("%v: %v, want no refusal", c, plan.Refusal)
 		}
 		var got []string
 		for _, addOn := range plan.Next.Tiers[tier:] {
 			got = append(got, addOn.Name)
 		}
-		equal(t, fmt.Sprint(renames), fmt.Sprint(got), c.want)
+		equal(t, fmt.Sprint(c.written, c.ids), fmt.Sprint(got), c.want)
 	}
 }
 

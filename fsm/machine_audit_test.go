@@ -65,6 +65,7 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 	head := func(kind command.Kind) command.Header { return command.Header{Kind: kind, Event: theEvent} }
 	old := hall()
 	old.Queue.Enabled = true
+	withIDs := func(written eventspec.Spec) eventspec.Spec { return written.WithIDs(eventspec.Stored{}) }
 	wants := []struct {
 		author     string
 		outcome    holdfast.Outcome
@@ -80,13 +81,13 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 			"operator/ben",
 			holdfast.OK,
 			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 1, Spec: renamed},
-			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: old},
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: withIDs(old)},
 		},
 		{
 			"operator/ben",
 			holdfast.EventChanged,
 			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 9, Spec: other},
-			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: renamed},
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: withIDs(renamed)},
 		},
 		{
 			"operator/anna",

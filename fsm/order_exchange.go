@@ -216,14 +216,14 @@ func (m *Machine) ticketsCountedTwice(e *event, limits *eventspec.DayLimits) (tw
 	return twice
 }
 
-// replacedTypes returns, for each ticket that a change gives up, the price type of the same name on the date e, or else 0.
+// replacedTypes returns, for each ticket that a change gives up, the same price type on the date e, or else 0.
 func (m *Machine) replacedTypes(e *event, r *changeRequest) (types []holdfast.PriceTypeIndex) {
 	o := m.state.orders.At(r.order)
 	old := m.state.eventOf(o).spec.Prices.Types
 	for index, t := range m.state.ticketsOf(o) {
 		if r.tickets.has(index) && !t.AddOn {
 			at := slices.IndexFunc(e.spec.Prices.Types, func(other eventspec.PriceType) bool {
-				return t.Type != 0 && !other.Removed && other.Name == old[t.Type].Name
+				return t.Type != 0 && !other.Removed && other.ID == old[t.Type].ID
 			})
 			types = append(types, holdfast.PriceTypeIndex(max(at, 0)))
 		}

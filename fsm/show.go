@@ -129,6 +129,18 @@ func (s *state) showOf(e *event) []*event {
 	return dates
 }
 
+// storedInShow returns what a description gets its ids from: the one that it replaces, which may be nil, and the show's
+// dates that are in memory.
+func (m *Machine) storedInShow(key eventspec.ShowKey, current *eventspec.Spec) eventspec.Stored {
+	stored := eventspec.Stored{Current: current}
+	for _, id := range m.datesByShow[key] {
+		if date := m.event(id); date != nil {
+			stored.AddDate(date.spec, date.Life.Over || date.spec.Status == eventspec.StatusCancelled)
+		}
+	}
+	return stored
+}
+
 // firstDateOf returns the event with which a show began, or 0 if the shard has no date of it.
 func (m *Machine) firstDateOf(key eventspec.ShowKey) holdfast.EventID {
 	dates := m.datesByShow[key]

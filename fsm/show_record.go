@@ -77,7 +77,7 @@ func (s *state) overrideVenue(e *event, venue eventspec.Venue) {
 }
 
 // overrideAllocation makes a date keep seats in an allocation, or on public sale, when its show is edited.
-func (s *state) overrideAllocation(e *event, seats map[seatKey]bool, name string) {
+func (s *state) overrideAllocation(e *event, seats map[seatKey]bool, to holdfast.AllocationIndex) {
 	if e.overrides == nil {
 		return
 	}
@@ -94,7 +94,14 @@ func (s *state) overrideAllocation(e *event, seats map[seatKey]bool, name string
 	for _, seat := range describedSeats(&shared, shared.FreshLayout(), seats) {
 		units = append(units, seat.unit)
 	}
-	// A past date can have an allocation that the show has lost. No edit reaches such a date.
+	name := eventspec.PublicName
+	if to != holdfast.Public {
+		at := eventspec.IndexOfID(shared.Allocations, e.spec.AllocationID(to))
+		if at < 0 { // a past date can have an allocation that the show has lost; no edit reaches such a date
+			return
+		}
+		name = shared.Allocations[at].Name
+	}
 	if date, err := show.Allocate(show.Dates[0], units, name); err == nil {
 		e.overrides = &dateRecord{Date: date, Plan: e.overrides.Plan}
 	}
@@ -106,17 +113,20 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	puts := c.ForEachDate()
 	if outcome := m.checkDatesOf(e, c); outcome != holdfast.OK {
 		return outcome
 	}
 	old := cmp.Or(m.state.recordOf(e), &showRecord{})
-	same := old.Version != 0 && eventspec.SameShared(old.Spec, c.Show.Spec)
+	withIDs := *c
+	withIDs.Show.Spec = m.sharedWithIDs(e, &c.Show.Spec)
+	shared := &withIDs.Show.Spec
+	puts := withIDs.ForEachDate()
+	same := old.Version != 0 && eventspec.SameShared(old.Spec, *shared)
 	updates := make([]*update, len(puts))
 	overrides := make([]*dateRecord, len(puts))
 	for i, put := range puts {
 		date := m.event(put.Event)
-		updates[i] = m.planUpdate(date, &put.Spec, put.Renames)
+		updates[i] = m.planUpdate(date, &put.Spec)
 		overrides[i] = newDateRecord(&c.Show, c.Show.Dates[i])
 		same = same && updates[i].same && date.overrides != nil && eventspec.Equal(date.overrides, overrides[i])
 	}
@@ -131,7 +141,7 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 	}
 
 	version := max(old.Version, e.version) + 1 // so it differs from each version that the show had without a record
-	m.state.releaseMisfits(e, &old.Spec, &c.Show.Spec)
+	m.state.updateOverrides(e, &old.Spec, shared)
 	for i, put := range puts {
 		date := m.event(put.Event)
 		date.overrides = overrides[i]
@@ -143,23 +153,27 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 		invariant.Require(refusal == nil, "the codes of a date no longer fit")
 		m.applyUpdate(date, updates[i])
 	}
-	m.state.setRecord(e, &showRecord{Version: version, Spec: c.Show.Spec})
+	m.state.setRecord(e, &showRecord{Version: version, Spec: *shared})
 	return holdfast.OK
 }
 
-// releaseMisfits ends the link to the record for each date whose overrides refer to something that its next version lacks.
-// Unless the command lists it again, such a date, usually a past one, keeps its description as its own.
-func (s *state) releaseMisfits(e *event, old, next *eventspec.Spec) {
-	sameName := func(a, b eventspec.Tier) bool { return a.Name == b.Name }
-	keepsTiers := slices.EqualFunc(old.Tiers, next.Tiers[:min(len(old.Tiers), len(next.Tiers))], sameName)
-	keepsSeats := eventspec.Equal(old.Sections, next.Sections)
-	lacksTier := func(own eventspec.TierPrice) bool {
-		return !slices.ContainsFunc(next.Tiers, func(t eventspec.Tier) bool { return t.Name == own.Tier })
+// sharedWithIDs gives ids to the description that the dates of the event's show are to share.
+func (m *Machine) sharedWithIDs(e *event, written *eventspec.Spec) eventspec.Spec {
+	var current *eventspec.Spec
+	if record := m.state.recordOf(e); record != nil {
+		current = &record.Spec
 	}
-	lacksAllocation := func(own eventspec.Allocation) bool {
-		return own.Name != eventspec.PublicName &&
-			!slices.ContainsFunc(next.Allocations, func(a eventspec.Allocation) bool { return a.Name == own.Name })
-	}
+	return written.WithIDs(m.storedInShow(e.spec.ShowKey(), current))
+}
+
+// updateOverrides gives the overrides of all dates the names of the record's next version. It ends the link to the record
+// for each date whose overrides refer to something that this version lacks. Unless the command lists it again, such a date,
+// usually a past one, keeps its description as its own.
+func (s *state) updateOverrides(e *event, old, next *eventspec.Spec) {
+	sameID := func(a, b eventspec.Tier) bool { return a.ID == b.ID }
+	keepsTiers := slices.EqualFunc(old.Tiers, next.Tiers[:min(len(old.Tiers), len(next.Tiers))], sameID)
+	keepsSeats := eventspec.Equal(old.WithNamesOf(next).Sections, next.Sections)
+	names := newOverrideNames(old, next)
 	for _, date := range s.showOf(e) {
 		if date.overrides == nil {
 			continue
@@ -169,12 +183,55 @@ func (s *state) releaseMisfits(e *event, old, next *eventspec.Spec) {
 		if own.Plan == "" {
 			planFits = keepsSeats || len(own.Allocations) == 0
 		}
-		if !planFits || slices.ContainsFunc(own.Prices, lacksTier) ||
-			slices.ContainsFunc(slices.Concat(own.Allocations, date.overrides.Plan.Allocations), lacksAllocation) {
+		date.overrides = names.follow(*date.overrides)
+		if !planFits || date.overrides == nil {
 			date.show = nil
 			date.overrides = nil
 		}
 	}
+}
+
+// overrideNames has the next name of each tier and allocation that a record keeps, by its old name.
+type overrideNames struct{ tiers, allocations map[string]string }
+
+func newOverrideNames(old, next *eventspec.Spec) overrideNames {
+	names := overrideNames{
+		tiers:       map[string]string{},
+		allocations: map[string]string{eventspec.PublicName: eventspec.PublicName},
+	}
+	for _, t := range old.Tiers {
+		if at := eventspec.IndexOfID(next.Tiers, t.ID); at >= 0 {
+			names.tiers[t.Name] = next.Tiers[at].Name
+		}
+	}
+	for _, a := range old.Allocations {
+		if at := eventspec.IndexOfID(next.Allocations, a.ID); at >= 0 {
+			names.allocations[a.Name] = next.Allocations[at].Name
+		}
+	}
+	return names
+}
+
+// follow returns overrides with the next names, or nil if they refer to something that is gone.
+func (names overrideNames) follow(r dateRecord) *dateRecord {
+	r.Date.Prices = slices.Clone(r.Date.Prices)
+	r.Date.Allocations = slices.Clone(r.Date.Allocations)
+	r.Plan.Allocations = slices.Clone(r.Plan.Allocations)
+	for i, own := range r.Date.Prices {
+		if names.tiers[own.Tier] == "" {
+			return nil
+		}
+		r.Date.Prices[i].Tier = names.tiers[own.Tier]
+	}
+	for _, list := range [][]eventspec.Allocation{r.Date.Allocations, r.Plan.Allocations} {
+		for i, own := range list {
+			if names.allocations[own.Name] == "" {
+				return nil
+			}
+			list[i].Name = names.allocations[own.Name]
+		}
+	}
+	return &r
 }
 
 // checkDatesOf returns OK if the command is for the event's show, and may change all its dates at once.

@@ -126,7 +126,7 @@ func (r *reading) paymentAccounts(c *query.Call, spec *eventspec.Spec) []holdfas
 func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err error) {
 	found := false
 	r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) {
-		p, found = m.Plan(c.Event, &q.Spec, q.Renames...)
+		p, found = m.Plan(c.Event, &q.Spec)
 	})
 	if err != nil || !found {
 		return p, cmp.Or(err, query.NotFound("event", c.Event))

@@ -88,9 +88,6 @@ func init() {
 				Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: int64(f.next())}},
 				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}}}
 		},
-		reflect.TypeFor[eventspec.Renames](): func(f *filler) any {
-			return eventspec.Renames{{List: eventspec.ListTiers, From: fmt.Sprint("tier ", f.next()), To: "one"}}
-		},
 		reflect.TypeFor[[]eventspec.Growth](): func(f *filler) any {
 			first := 1 + uint32(f.next()%9)
 			return []eventspec.Growth{{Section: 0, Count: first}, {Section: 0, Count: 10 - first}}

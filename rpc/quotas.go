@@ -347,7 +347,7 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 		// The shard keeps the seats that a description removes, so only its plan says how many there will be.
 		next := &c.Spec
 		_, err = s.node.Read(ctx, e.Shard, true, func(m *fsm.Machine) {
-			if plan, ok := m.Plan(e.ID, next, c.Renames...); ok && plan.Refusal == nil {
+			if plan, ok := m.Plan(e.ID, next); ok && plan.Refusal == nil {
 				next = &plan.Next
 			}
 		})

@@ -118,7 +118,6 @@ func testFailures(t *testing.T, w *wire) {
 func testApply(t *testing.T, w *wire) {
 	type applied struct {
 		Spec          eventspec.Spec
-		Renames       eventspec.Renames
 		Event         holdfast.EventID
 		Shard         holdfast.ShardID
 		Was, Is       uint32
@@ -133,8 +132,7 @@ func testApply(t *testing.T, w *wire) {
 		}{
 			{&command.AssignEvent{Spec: in.Spec}, decided{command.Result{Outcome: holdfast.OK, Event: in.Event,
 				Shard: in.Shard}, holdfast.LogPosition{}}},
-			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec, Confirm: true,
-				Renames: in.Renames},
+			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec, Confirm: true},
 				decided{command.Result{Outcome: holdfast.EventChanged, Version: in.Was}, in.Changed}},
 			{
 				&command.PutEvent{
@@ -142,7 +140,6 @@ func testApply(t *testing.T, w *wire) {
 					Header:          command.Header{Event: in.Event},
 					ExpectedVersion: in.Was,
 					Spec:            in.Spec,
-					Renames:         in.Renames,
 				},
 				decided{command.Result{Outcome: holdfast.OK, Version: in.Is}, in.Last},
 			},
@@ -159,7 +156,7 @@ func testApply(t *testing.T, w *wire) {
 			w.seen.note(reflect.ValueOf(step.wants))
 			return single(rpc.BatchResult(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
 		})
-		got, err := eventplan.Put(t.Context(), w.client, in.Spec, eventplan.Confirm(), eventplan.Renaming(in.Renames))
+		got, err := eventplan.Put(t.Context(), w.client, in.Spec, eventplan.Confirm())
 		must(t, err)
 		w.checked(t, f, got, eventplan.Applied{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event,
 			Shard: in.Shard}, Version: in.Is, LogPosition: in.Last})

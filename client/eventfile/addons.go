@@ -13,6 +13,8 @@ import (
 type AddOn struct {
 	// What buyers read. No tier or section may have the same name.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Parking"`
+	// Keeps its sales with it when `name` changes. Without it, a new name is a new entry.
+	ID string `yaml:"id,omitempty" example:"parking"`
 	// Price of one.
 	Price Price `yaml:"price,omitempty" jsonschema:"required" example:"8.00"`
 	// How many there are for all orders together.
@@ -27,8 +29,10 @@ const addOnsPerOrderDefault = 4
 
 // Question is a field that buyers fill in at the checkout.
 type Question struct {
-	// Identifies the answers in the API and in reports: lower-case letters, digits and dashes.
+	// Names the answers in the API and in reports: lower-case letters, digits and dashes.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"guest"`
+	// Keeps its answers with it when `name` changes. Without it, a new name is a new entry.
+	ID string `yaml:"id,omitempty" example:"guest"`
 	// What buyers read.
 	Label string `yaml:"label,omitempty" jsonschema:"required" example:"Name of the guest"`
 	// `text` is one line, `choice` is one of `choices`, and `consent` is a box to tick. Default: text.
@@ -49,13 +53,14 @@ func (f *reader) readAddOns(in []AddOn) {
 		f.fileFields[fmt.Sprintf("tiers[%d]", len(f.spec.Tiers))] = field
 		f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
 		f.spec.AddAddOn(x.Name, f.price(x.Price, field+".price"), x.Stock, cmp.Or(x.PerOrder, addOnsPerOrderDefault))
+		f.spec.Tiers[len(f.spec.Tiers)-1].ID = x.ID
 	}
 }
 
 func formatAddOns(s *eventspec.Spec) (out []AddOn) {
 	for _, i := range s.AddOns() {
 		t := s.Tiers[s.Sections[i].Tier.Index()]
-		out = append(out, AddOn{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency),
+		out = append(out, AddOn{Name: t.Name, ID: t.ID, Price: formatMinor(t.PriceMinor, s.Currency),
 			Stock: s.Sections[i].Capacity, PerOrder: t.PerOrderMax, Days: dayNames(s, t.Days)})
 	}
 	return out

@@ -16,6 +16,8 @@ import (
 type Allocation struct {
 	// Name of the allocation.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"sponsor"`
+	// Keeps its seats and access codes with it when `name` changes. Without it, a new name is a new entry.
+	ID string `yaml:"id,omitempty" example:"sponsor"`
 	// Who sells or uses the seats.
 	Owner string `yaml:"owner,omitempty" example:"ACME"`
 	// When the seats that are left go on general sale: a fixed time, or one such as `2d before start`.

@@ -116,6 +116,9 @@ func copyTerms(to, from *eventspec.Spec) {
 	if at < 0 {
 		return
 	}
+	if id := from.Questions[at].ID; id != "" && eventspec.IndexOfID(to.Questions, id) >= 0 {
+		return // the file renames it
+	}
 	after := len(from.Questions) - 1 - at
 	to.Questions = slices.Insert(slices.Clone(to.Questions), max(len(to.Questions)-after, 0), from.Questions[at])
 }

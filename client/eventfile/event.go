@@ -132,6 +132,8 @@ type HoldRules struct {
 type Tier struct {
 	// Name of the price category.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Stalls"`
+	// Keeps its tickets with it when `name` changes. Without it, a new name is a new entry.
+	ID string `yaml:"id,omitempty" example:"stalls"`
 	// One line about it, which buyers read if the event has no numbered seats.
 	Description string `yaml:"description,omitempty" example:"Entry on all three days"`
 	// The days that its tickets are for, or `[all]`. Each ticket counts against the capacity of each of them.
@@ -238,7 +240,7 @@ func limitPerPerson(written CountOrNone, s *eventspec.Spec) uint16 {
 }
 
 func (f *reader) readTier(in Tier, field string) {
-	t := eventspec.Tier{Name: in.Name, Description: in.Description, PriceMinor: in.PriceMinor}
+	t := eventspec.Tier{ID: in.ID, Name: in.Name, Description: in.Description, PriceMinor: in.PriceMinor}
 	if in.Price != "" {
 		t.PriceMinor = f.price(in.Price, field+".price")
 	}

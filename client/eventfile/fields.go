@@ -117,7 +117,7 @@ func linksOf(file, spec any) []link {
 		return []link{{&f.Enabled, &s.Enabled}, {&f.HoursBefore, &s.HoursBefore}}
 	case *PriceType:
 		s := spec.(*eventspec.PriceType)
-		return []link{{&f.Name, &s.Name}, {&f.PerOrder, &s.PerOrderMax}, {&f.NeedsCode, &s.NeedsCode}}
+		return []link{{&f.Name, &s.Name}, {&f.ID, &s.ID}, {&f.PerOrder, &s.PerOrderMax}, {&f.NeedsCode, &s.NeedsCode}}
 	case *Accessible:
 		s := spec.(*eventspec.Accessible)
 		return []link{{&f.Release, &s.Release}, {&f.PerOrder, &s.SpacesPerOrder}}
@@ -125,6 +125,7 @@ func linksOf(file, spec any) []link {
 		s := spec.(*eventspec.Phase)
 		return []link{
 			{&f.Name, &s.Name},
+			{&f.ID, &s.ID},
 			{&f.Opens, &s.Opens},
 			{&f.Closes, &s.Closes},
 			{&f.SeatsPerOrder, &s.SeatsPerOrder},
@@ -136,6 +137,7 @@ func linksOf(file, spec any) []link {
 		s := spec.(*eventspec.Question)
 		return []link{
 			{&f.Name, &s.Name},
+			{&f.ID, &s.ID},
 			{&f.Label, &s.Label},
 			{&f.Type, &s.Kind},
 			{&f.Per, &s.PerTicket},
@@ -177,7 +179,7 @@ func linksOf(file, spec any) []link {
 		}
 	case *Allocation:
 		s := spec.(*eventspec.Allocation)
-		return []link{{&f.Name, &s.Name}, {&f.Owner, &s.Owner}, {&f.Release, &s.Release}}
+		return []link{{&f.Name, &s.Name}, {&f.ID, &s.ID}, {&f.Owner, &s.Owner}, {&f.Release, &s.Release}}
 	case *PriceStep:
 		s := spec.(*eventspec.PriceStep)
 		return []link{{&f.Name, &s.Name}, {&f.Until, &s.Until}, {&f.Seats, &s.Seats}}

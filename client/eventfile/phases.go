@@ -20,6 +20,8 @@ import (
 type Phase struct {
 	// What buyers read.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Members' presale"`
+	// Keeps its access codes with it when `name` changes. Without it, a new name is a new entry.
+	ID string `yaml:"id,omitempty" example:"presale"`
 	// When the sale opens for this phase: a fixed time, or one that moves with the date, such as `30d before start`.
 	Opens Time `yaml:"opens,omitempty" jsonschema:"required" example:"2027-01-12 10:00"`
 	// When it closes, such as `1h before start`. Without it, when the next phase or its waiting room opens.

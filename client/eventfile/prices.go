@@ -16,6 +16,8 @@ import (
 type PriceType struct {
 	// Name of the price type.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"child"`
+	// Keeps its tickets and access codes with it when `name` changes. Without it, a new name is a new entry.
+	ID string `yaml:"id,omitempty" example:"child"`
 	// How many tickets of this type an order may have. The first type has no limit.
 	PerOrder uint8 `yaml:"per_order,omitempty" max:"UnitsPerHoldMax" default:"no limit" example:"4"`
 	// Only for buyers with an access code for this type: see `holdfast code create --price-type`.
@@ -83,7 +85,7 @@ func (f *reader) typePrices(normal int64, byName map[string]Price, field string)
 // formatTier converts a tier and all its prices to their form in the event file.
 func formatTier(s *eventspec.Spec, tier int) Tier {
 	t := &s.Tiers[tier]
-	out := Tier{Name: t.Name, Description: t.Description, Price: formatMinor(t.PriceMinor, s.Currency)}
+	out := Tier{Name: t.Name, ID: t.ID, Description: t.Description, Price: formatMinor(t.PriceMinor, s.Currency)}
 	normal := []int64{t.PriceMinor}
 	for _, kind := range s.Prices.Types[min(1, len(s.Prices.Types)):] {
 		normal = append(normal, kind.TierMinor[tier])

@@ -64,16 +64,6 @@ type EventFile struct {
 	Spec json.RawMessage `json:"spec,omitempty"`
 	// The files that the event refers to by name, such as its image or its seating plan.
 	Files map[string][]byte `json:"files,omitempty"`
-	// All entries that the file renames or removes, by their names in the current version. Without any, a new name in the
-	// place of one that is gone counts as a rename.
-	Renames []Rename `json:"renames,omitempty"`
-}
-
-// Rename says what a file does to an entry of one of its lists. Tickets and access codes stay with a renamed entry.
-type Rename struct {
-	List string `json:"list"` // tiers, add_ons, price_types, phases or allocations
-	From string `json:"from"`
-	To   string `json:"to,omitempty"` // absent if the entry is removed
 }
 
 // UpdateEvent makes an event match its file. The file of a show changes, adds and removes dates, one after the other;

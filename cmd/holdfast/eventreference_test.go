@@ -28,6 +28,9 @@ loads the file with ` + "`eventfile.Load`" + `, or writes the same fields as an 
 Durations are written like ` + "`5m` or `1h30m`" + `, and prices like ` + "`49.00` or `49`" + `. Instants are local times of the venue, like ` + "`2026-12-15 10:00`" + `, or
 have their offset from UTC, like ` + "`2026-12-15T10:00:00-07:00`" + `. Labels can be ranges: ` + "`A-Z`, `101-124`, `AA-AD`" + `.
 
+Entries refer to each other by name. To rename one, keep its id: exported files have the ids, and
+[the rules](rules.md#applying-a-description) say what happens without them.
+
 ## Event
 `)
 	page.fields("", page.root)

@@ -89,7 +89,9 @@ func TestMistakeInADraftIsCorrected(t *testing.T) {
 	s.must("hold", "create", "gala", "--buyer", "ada", "--seat", "Hall/C/7")
 	s.applies(strings.Replace(right, "gbp", "eur", 1), exitConflict, "currency cannot change: the prices are in gbp")
 	s.applies(strings.Replace(right, "A-C", "A-B", 1), exitConflict, "Hall, row C, seat 7")
-	renamed := strings.NewReplacer("{name: a, pric", "{name: b, pric", "tier: a", "tier: b").Replace(right)
+	replaced := strings.NewReplacer("{name: a, pric", "{name: b, pric", "tier: a", "tier: b").Replace(right)
+	s.applies(replaced, exitConflict, `write "id: a" beside its new name`)
+	renamed := strings.Replace(replaced, "{name: b,", "{name: b, id: a,", 1)
 	s.applies(renamed, exitConflict, `this needs a confirmation: "a" becomes "b"`) // a buyer holds such a seat
 	s.must("event", "apply", "-f", tempFile(t, renamed), "--yes")
 }

@@ -48,6 +48,16 @@ func (s *Spec) AddOns() (sections []holdfast.SectionIndex) {
 	return sections
 }
 
+// NameOfAddOn returns what the event calls an add-on of another date of its show. The error, of the kind
+// holdfast.Invalid, says that the event lacks it.
+func (s *Spec) NameOfAddOn(other *Tier) (string, error) {
+	at := IndexOfID(s.Tiers, other.ID)
+	if at < 0 {
+		return "", badName("add_ons", "the event has no add-on %q", other.Name)
+	}
+	return s.Tiers[at].Name, nil
+}
+
 // Capacity returns the number of seats and standing tickets. Removed seats and add-ons such as parking do not count.
 func (s *Spec) Capacity() int {
 	visible := s.WithoutRemoved()
@@ -116,7 +126,7 @@ func (s *Spec) validateAddOns() error {
 // Question is a field that buyers fill in at the checkout. Answers are personal data: frontends check and encrypt them,
 // and the shard cannot read them.
 type Question struct {
-	// Identifies the answers in the API and in reports: lower-case letters, digits and dashes.
+	// Names the answers in the API and in reports: lower-case letters, digits and dashes.
 	Name  string       `cbor:"1,keyasint,omitzero"`
 	Label string       `cbor:"2,keyasint,omitzero"` // the text shown to buyers
 	Kind  QuestionKind `cbor:"3,keyasint,omitzero"`
@@ -127,6 +137,8 @@ type Question struct {
 	Choices  []string `cbor:"6,keyasint,omitempty"` // the options for AskChoice
 	// Optional link to more information, such as the terms.
 	URL string `cbor:"7,keyasint,omitzero"`
+	// ID stays when the question is renamed. It is optional in a written spec: see Spec.WithIDs.
+	ID string `cbor:"8,keyasint,omitzero"`
 }
 
 // QuestionKind is the type of answer that a question expects.
@@ -155,6 +167,17 @@ const (
 // AllQuestions returns a new list of the questions that an order may have answers to: those that are asked, and then
 // those that were removed.
 func (s *Spec) AllQuestions() []Question { return slices.Concat(s.Questions, s.RemovedQuestions) }
+
+// QuestionName returns the name of the question with an id, also of a removed one. It returns the id if the event never
+// had the question, as after an exchange from another date.
+func (s *Spec) QuestionName(id string) string {
+	for _, list := range [][]Question{s.Questions, s.RemovedQuestions} {
+		if at := IndexOfID(list, id); at >= 0 {
+			return list[at].Name
+		}
+	}
+	return id
+}
 
 func (s *Spec) validateQuestions() error {
 	if len(s.RemovedQuestions) > RemovedQuestionsMax {

@@ -12,7 +12,8 @@ import (
 // WithoutRemoved converts it back. Both copy a slice before they change it, because several specs may share it.
 
 // MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
-// types keep their indexes. Any that s omits are kept but marked as removed, and new ones are appended.
+// types keep their indexes. Any that s omits are kept but marked as removed, and new ones are appended. old must
+// have the names of s: see WithNamesOf.
 func (s Spec) MergedInto(old *Spec) Spec {
 	if field, _ := old.ForbiddenChange(&s); field == "" && old.IsAsWritten() {
 		return s
@@ -274,10 +275,10 @@ func (s *Spec) mergePriceTypes(old *Spec) {
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
 		return
 	}
-	types := []PriceType{{Name: before[0].Name, Removed: true}}
+	types := []PriceType{{ID: before[0].ID, Name: before[0].Name, Removed: true}}
 	indexes := make([]int, s.PriceTypes())
 	for _, t := range before[1:] {
-		t = PriceType{Name: t.Name, TierMinor: make([]int64, len(s.Tiers)), NeedsCode: true, Removed: true}
+		t = PriceType{ID: t.ID, Name: t.Name, TierMinor: make([]int64, len(s.Tiers)), NeedsCode: true, Removed: true}
 		types = append(types, t)
 	}
 	for i, t := range written {
@@ -305,10 +306,11 @@ func (s *Spec) mergePriceTypes(old *Spec) {
 	}
 }
 
-// keepsDefault reports whether both lists have the same default (first) price type, even if it was renamed. Both lists
-// must be non-empty.
+// keepsDefault reports whether next may have its default (first) price type after old. If all types were removed, a new
+// one may become the default, as in an event that never had any. Both lists must be non-empty.
 func keepsDefault(old, next []PriceType) bool {
-	return matchingIndex(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
+	isFirstAgain := old[0].Removed && IndexOfID(old, next[0].ID) < 0 && IndexOfID(next, old[0].ID) < 0
+	return old[0].ID == next[0].ID || isFirstAgain
 }
 
 // setPriceTypes replaces the price types. indexes maps each old index to the new one, or to -1 if the type was dropped.
@@ -441,20 +443,10 @@ func (s Section) name() string    { return s.Name }
 func (row Row) name() string      { return row.Label }
 func (a Allocation) name() string { return a.Name }
 func (p Phase) name() string      { return p.Name }
+func (q Question) name() string   { return q.Name }
 
 func indexOf[T named](list []T, name string) int {
 	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
-}
-
-// matchingIndex returns the index that from[i] has in the updated list `to`, or -1 if the update dropped it. Elements
-// are matched by name. from[i] counts as renamed to to[i] if its old name is gone, the name of to[i] is new, and
-// alike(from[i], to[i]) is true.
-func matchingIndex[T named](from, to []T, i int, alike func(a, b T) bool) int {
-	at := indexOf(to, from[i].name())
-	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {
-		return i
-	}
-	return at
 }
 
 // nameIndex is indexOf for long lists.
@@ -475,7 +467,8 @@ func (x nameIndex) of(name string) int {
 	return -1
 }
 
-// matchingIndexes returns matchingIndex for each element of from, in linear time.
+// matchingIndexes returns the index that each section or row of from has in the updated list `to`, or -1. They have no
+// ids, and are matched by name. One whose name is gone is matched with a new one that is in its place and like it.
 func matchingIndexes[T named](from, to []T, alike func(a, b T) bool) []int {
 	oldNames := indexByName(from)
 	newNames := indexByName(to)

@@ -34,6 +34,8 @@ type Phase struct {
 	JoinLeadMs uint32 `cbor:"10,keyasint,omitzero"`
 	// Ballot gives the phase's seats away by a draw among those who enter, instead of to whoever holds them first.
 	Ballot BallotRules `cbor:"11,keyasint,omitzero"`
+	// ID stays when the phase is renamed. It is optional in a written spec: see Spec.WithIDs.
+	ID string `cbor:"12,keyasint,omitzero"`
 }
 
 // Audience says who may buy in a phase.
@@ -118,6 +120,14 @@ func (s *Spec) AllocationName(a holdfast.AllocationIndex) string {
 		return PublicName
 	}
 	return s.Allocations[a-1].Name
+}
+
+// AllocationID returns the id of an allocation, which must exist. For holdfast.Public it returns "".
+func (s *Spec) AllocationID(a holdfast.AllocationIndex) string {
+	if a == holdfast.Public {
+		return ""
+	}
+	return s.Allocations[a-1].ID
 }
 
 // AllocationsAt says which allocations (pools of seats, such as those kept for members) are on sale at Unix time ms.

@@ -31,6 +31,8 @@ type PriceType struct {
 	// Removed marks a price type that was removed during the sale. Existing tickets keep the type, but buyers can no
 	// longer choose it: the type is set to require an access code, and no code may unlock it.
 	Removed bool `cbor:"5,keyasint,omitzero"`
+	// ID stays when the price type is renamed. It is optional in a written spec: see Spec.WithIDs.
+	ID string `cbor:"6,keyasint,omitzero"`
 }
 
 // PriceStep is an early-bird price for one tier. It ends at a given time or once enough seats are taken, whichever

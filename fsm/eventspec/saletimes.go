@@ -108,8 +108,9 @@ func (s *Spec) KeepPastTimes(old *Spec, nowMs int64, committed int) {
 	}
 	before := old.SaleTimes()
 	s.editSaleTimes(func(t SaleTime) {
+		owner := s.ownerOf(t)
 		at := slices.IndexFunc(before, func(was SaleTime) bool {
-			return was.Kind == t.Kind && was.Name == t.Name && was.Tier == t.Tier && was.Time.Relative &&
+			return was.Kind == t.Kind && old.ownerOf(was) == owner && was.Time.Relative &&
 				was.Time.OffsetMs == t.Time.OffsetMs
 		})
 		if at < 0 || !t.Time.Relative {
@@ -127,6 +128,22 @@ func (s *Spec) KeepPastTimes(old *Spec, nowMs int64, committed int) {
 			*t.Time = *was.Time
 		}
 	})
+}
+
+// timeOwner identifies the phase, the allocation or the price step of a SaleTime across versions of an event.
+type timeOwner struct {
+	id   string // for a price step, that of its tier
+	step string // the name of a price step
+}
+
+func (s *Spec) ownerOf(t SaleTime) timeOwner {
+	switch t.Kind {
+	case AllocationReleased:
+		return timeOwner{id: s.Allocations[t.Index].ID}
+	case PriceStepEnds:
+		return timeOwner{id: s.Tiers[s.Prices.Steps[t.Index].Tier.Index()].ID, step: t.Name}
+	}
+	return timeOwner{id: s.Phases[t.Index].ID}
 }
 
 func (s *Spec) validateRelativeTimes() error {

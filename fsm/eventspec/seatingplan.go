@@ -49,6 +49,9 @@ func (s Spec) WithPlan(p *SeatingPlan) Spec {
 	var allocations []Allocation
 	if spans := s.AccessibleSpans(); len(spans) > 0 {
 		allocations = []Allocation{{Name: AccessibleName, Spans: spans}}
+		if had := s.Accessible.Allocation; had != holdfast.Public {
+			allocations[0].ID = s.Allocations[had-1].ID
+		}
 	}
 	accessible := holdfast.AllocationIndex(len(allocations))
 	indexes := make([]holdfast.AllocationIndex, 1+len(s.Allocations))

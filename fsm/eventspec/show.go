@@ -325,8 +325,8 @@ func (s *Spec) validateSeatsOf(allocations []Allocation) error {
 		if !isKnown || indexOf(allocations, a.Name) != i {
 			return invalid(fmt.Sprintf("allocations[%d].name", i), "there is no allocation %q, or it appears twice", a.Name)
 		}
-		if a.Owner != "" || a.Release != (LocalTime{}) {
-			return invalid(fmt.Sprintf("allocations[%d]", i), "only the show's allocation has an owner and a release")
+		if a.ID != "" || a.Owner != "" || a.Release != (LocalTime{}) {
+			return invalid(fmt.Sprintf("allocations[%d]", i), "only the show's allocation has an id, an owner and a release")
 		}
 		lists[i].Name = fmt.Sprint(i) // PublicName is no valid name of an allocation
 	}

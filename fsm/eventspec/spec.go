@@ -116,6 +116,8 @@ type Tier struct {
 	Days holdfast.DaySet `cbor:"7,keyasint,omitzero"`
 	// Entrances has bit i set if Spec.Entrances[i] takes it. An entrance that no tier names takes all tickets.
 	Entrances uint32 `cbor:"8,keyasint,omitzero"`
+	// ID stays when the tier is renamed. It is optional in a written spec: see Spec.WithIDs.
+	ID string `cbor:"9,keyasint,omitzero"`
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -161,6 +163,8 @@ type Allocation struct {
 	Owner string `cbor:"3,keyasint,omitzero"` // who sells or uses the seats; optional
 	// Release, if set, is when the allocation's unsold seats go on general sale.
 	Release LocalTime `cbor:"4,keyasint,omitzero"`
+	// ID stays when the allocation is renamed. It is optional in a written spec: see Spec.WithIDs.
+	ID string `cbor:"5,keyasint,omitzero"`
 }
 
 // Span is an inclusive range of seats in one row, by zero-based position. In a general-admission section it is a range
@@ -233,7 +237,7 @@ func (s *Spec) Validate() error {
 	if err := s.validateFields(); err != nil {
 		return err
 	}
-	return validSize(len(s.Append(nil)))
+	return validSize(len(s.Append(nil)) + s.missingIDs()*encodedIDBytes) // it must still fit with its ids
 }
 
 func validSize(bytes int) error {
@@ -292,7 +296,8 @@ func (s *Spec) validateFields() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.validateAddOns(), s.validateDays(), s.validateEntrances(), s.validateQuestions(), s.validateChargeStep())
+	return cmp.Or(s.validateAddOns(), s.validateDays(), s.validateEntrances(), s.validateQuestions(),
+		s.validateChargeStep(), s.validateIDs())
 }
 
 func (r *HoldRules) validate() error {

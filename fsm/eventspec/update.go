@@ -29,13 +29,17 @@ func (s *Spec) ForbiddenChange(next *Spec) (field, reason string) {
 		return "sections", fmt.Sprintf("%q is missing", s.Sections[len(next.Sections)].Name)
 	}
 	for i := range s.Tiers {
-		if next.Tiers[i].Name != s.Tiers[i].Name || next.Tiers[i].AddOn != s.Tiers[i].AddOn {
-			return fmt.Sprintf("tiers[%d].name", i), fmt.Sprintf("%q must keep its position and its name", s.Tiers[i].Name)
+		name := s.Tiers[i].Name
+		if next.Tiers[i].Name != name {
+			return fmt.Sprintf("tiers[%d].name", i), fmt.Sprintf("%q must keep its position and its name", name)
+		}
+		if next.Tiers[i].AddOn != s.Tiers[i].AddOn {
+			return fmt.Sprintf("tiers[%d].id", i), fmt.Sprintf("%q cannot change between ticket and add-on", name)
 		}
 	}
 	for i, t := range s.Prices.Types {
 		if i >= len(next.Prices.Types) || next.Prices.Types[i].Name != t.Name {
-			return fmt.Sprintf("price_types[%d]", i), fmt.Sprintf("%q must keep its position and its name", t.Name)
+			return fmt.Sprintf("price_types[%d]", i), fmt.Sprintf("%q must keep its position", t.Name)
 		}
 	}
 	for i := range s.Sections {
@@ -68,7 +72,7 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 
 // Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
 // reason. A held or sold seat must keep its label and its tier; ForbiddenChange has the other rules. To allow new names,
-// use the layout of Spec.Renamed or Spec.RenamedLike.
+// use the layout of Spec.WithNamesOf.
 // blockingUnits lists up to holdfast.UnitsPerHoldMax held or sold seats that the update would change.
 func (l *Layout) Conflict(
 	next *Spec, taken func(holdfast.SeatIndex) bool,
@@ -181,7 +185,7 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 }
 
 // Reallocated returns the held and sold seats that the updated spec `next` would move to a different allocation (a pool
-// of seats, such as "press"). Allocations are matched by name. `next` must contain every existing seat.
+// of seats, such as "press"). Allocations are matched by id. `next` must contain every existing seat.
 func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	if len(l.spec.Allocations)+len(next.Allocations) == 0 {
 		return nil
@@ -189,7 +193,7 @@ func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (u
 	before := l.Allocations(l.spec)
 	after := l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
-		if taken(u) && l.spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
+		if taken(u) && l.spec.AllocationID(before[u]) != next.AllocationID(after[u]) {
 			units = append(units, u)
 		}
 	}
@@ -197,13 +201,9 @@ func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (u
 }
 
 // Renumbering translates the indexes of seats, phases, allocations and price types from an event's old spec to its
-// updated spec, matching them by name. This lets blocked seats and access codes survive an update. It is not safe for
-// concurrent use.
+// updated spec, matching seats by name and the others by id. This lets blocked seats and access codes survive an update.
+// It is not safe for concurrent use.
 type Renumbering struct {
-	// ByNameOnly is for a layout that has the names of Spec.Renamed. Otherwise a phase, an allocation or a price type whose
-	// name is gone is matched with a new one that is in its place and like it.
-	ByNameOnly bool
-
 	from *Layout
 	next *Spec
 
@@ -226,7 +226,7 @@ type renumberedRow struct {
 
 // Renumber returns a mapping from the indexes in the event's current spec to those in the updated spec `next`. If
 // fromScratch is true, all seats get new indexes, which is allowed while the event is a draft. Otherwise they keep
-// their indexes.
+// their indexes. Use the layout of Spec.WithNamesOf, so that the tickets of a renamed ticket type are found.
 func (l *Layout) Renumber(next *Spec, fromScratch bool) *Renumbering {
 	r := &Renumbering{from: l, next: next, renumbered: fromScratch}
 	if !fromScratch {
@@ -272,7 +272,12 @@ func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 }
 
 func (r *Renumbering) matchSections() {
-	r.sections = matchingIndexes(r.from.spec.Sections, r.next.Sections, func(a, b Section) bool {
+	old := r.from.spec
+	r.sections = matchingIndexes(old.Sections, r.next.Sections, func(a, b Section) bool {
+		isTicketType := old.isOwnSection(&a) || r.next.isOwnSection(&b)
+		if isTicketType && old.Tiers[a.Tier.Index()].ID != r.next.Tiers[b.Tier.Index()].ID {
+			return false
+		}
 		return len(a.Rows) == len(b.Rows) && a.Capacity == b.Capacity
 	})
 	r.rows = map[holdfast.SectionIndex][]renumberedRow{}
@@ -322,39 +327,26 @@ func (r *renumberedRow) unitOf(old *Row, position uint32) (holdfast.SeatIndex, b
 	return r.first + holdfast.SeatIndex(at), found
 }
 
-// successor returns the index that from[i] has in the updated list, or -1 if the update dropped it.
-func successor[T named](r *Renumbering, from, to []T, i int, alike func(a, b T) bool) int {
-	if r.ByNameOnly {
-		return indexOf(to, from[i].name())
-	}
-	return matchingIndex(from, to, i, alike)
-}
-
 // Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated
 // spec. If the update removes an item that the code refers to, Terms instead returns the item's field, such as
 // "phases", and its name.
 func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
-		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
-		t.Phase = uint8(1 + successor(r, s.Phases, r.next.Phases, i, alike))
+		t.Phase = uint8(1 + IndexOfID(r.next.Phases, s.Phases[i].ID))
 		if t.Phase == 0 {
 			return holdfast.CodeTerms{}, "phases", s.Phases[i].Name
 		}
 	}
 	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
-		at := successor(r, s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
-			return slices.Equal(a.Spans, b.Spans)
-		})
+		at := IndexOfID(r.next.Allocations, s.Allocations[i].ID)
 		t.Allocation = holdfast.AllocationIndex(1 + at)
 		if at < 0 {
 			return holdfast.CodeTerms{}, "allocations", s.Allocations[i].Name
 		}
 	}
 	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
-		at := successor(r, s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
-			return slices.Equal(a.TierMinor, b.TierMinor)
-		})
+		at := IndexOfID(r.next.Prices.Types, s.Prices.Types[i].ID)
 		t.PriceType = holdfast.PriceTypeIndex(at)
 		if at < 0 || r.next.Prices.Types[at].Removed {
 			return holdfast.CodeTerms{}, "price_types", s.Prices.Types[i].Name

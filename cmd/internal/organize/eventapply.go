@@ -212,6 +212,9 @@ prompt, or pass --yes. If it concerns their visit, every buyer gets an email.`,
 			return err
 		}
 		for _, f := range files {
+			if a.Format != console.FormatJSON { // with JSON, a failure prints only its error
+				warn(c, f.plan.Name, f.plan.Warnings...)
+			}
 			if f.plan.Action == "refuse" {
 				return refusalOf(&f.plan)
 			}
@@ -235,6 +238,15 @@ prompt, or pass --yes. If it concerns their visit, every buyer gets an email.`,
 		return c.print(all)
 	}
 	return c
+}
+
+// warn prints those warnings about an event that are not empty.
+func warn(c *command, event string, warnings ...string) {
+	for _, warning := range warnings {
+		if warning != "" {
+			c.app.Progress("! %s: %s", event, warning)
+		}
+	}
 }
 
 // refusalOf returns the error that applying a refused plan would give.
@@ -308,11 +320,10 @@ func applyFile(c *command, f *plannedFile) (applied []appliedEvent, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, warning := range append(f.plan.Warnings, event.PaymentProblem) {
-		if warning != "" {
-			c.app.Progress("! %s: %s", f.plan.Name, warning)
-		}
+	if c.app.Format == console.FormatJSON { // otherwise they came before the confirmation
+		warn(c, f.plan.Name, f.plan.Warnings...)
 	}
+	warn(c, f.plan.Name, event.PaymentProblem)
 	events := []organizer.Event{event}
 	if len(f.plan.Dates) > 0 {
 		events, err = appliedDates(c, &f.plan, event.Name)

@@ -84,7 +84,7 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 		out.LineItems = append(out.LineItems, organizer.LineItem{Kind: l.Kind.String(), AmountMinor: l.AmountMinor})
 	}
 	for _, a := range person.AnswersOf(o.Tickets, buyer, holders) {
-		answer := organizer.Answer{Question: a.Question, Answer: a.Value}
+		answer := organizer.Answer{Question: spec.QuestionName(a.Question), Answer: a.Value}
 		if a.Ticket != person.WholeOrder {
 			answer.Seat = layout.Label(o.Tickets[a.Ticket-1].Seat)
 		}

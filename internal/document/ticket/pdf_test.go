@@ -51,7 +51,7 @@ func order(n int) ordersummary.Summary {
 		Contact:    eventspec.Contact{Name: "Harbour Concerts", Email: "help@example.org"},
 		Doors:      eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
 		Starts:     eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
-	}, Questions: []eventspec.Question{{Name: "meal", Label: "Meal", PerTicket: true}}}
+	}, Questions: []eventspec.Question{{ID: "meal", Name: "meal", Label: "Meal", PerTicket: true}}}
 	spec.TimeZone.Name = "Europe/Berlin"
 	o := ordersummary.Summary{Event: 7, Spec: spec, Order: holdfast.OrderID{9}, Code: 1_234_567_890,
 		Total: holdfast.Money{Currency: "eur"}}

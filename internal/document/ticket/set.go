@@ -129,7 +129,7 @@ func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
 
 func answers(questions []eventspec.Question, holder Holder, ticket holdfast.TicketNumber) (list []Field) {
 	for _, a := range holder.Person.Answers.For(ticket) {
-		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
+		at := eventspec.IndexOfID(questions, a.Question)
 		if at >= 0 && questions[at].Kind != eventspec.AskConsent {
 			if questions[at].Kind == eventspec.AskChoice && holder.Translate != nil {
 				a.Value = holder.Translate(a.Value)

@@ -32,18 +32,27 @@ func PutHashes(ctx context.Context, c *client.Client, event holdfast.EventRef,
 	if err != nil {
 		return conn.WithOp(op, err)
 	}
-	for i, e := range dates {
-		terms, err := e.Layout.CodeTerms(scope)
-		if err != nil && i > 0 {
+	named, err := dates[0].Layout.CodeTerms(scope)
+	if err != nil {
+		return conn.WithOp(op, err)
+	}
+	named.Seats = nil // each date finds them by their labels
+	for _, e := range dates {
+		terms, lacking, _ := renumber(&dates[0], &e).Terms(named)
+		terms.Seats, err = e.Layout.FindSeats(scope.Seats...)
+		if lacking != "" || err != nil {
 			continue
-		} else if err != nil {
-			return conn.WithOp(op, err)
 		}
 		if err := putCodes(ctx, c, e.EventRef, terms, codes); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// renumber translates the terms of codes from one date of a show to another, which may have other names for them.
+func renumber(from, to *view.Event) *eventspec.Renumbering {
+	return from.Layout.WithNames(from.Spec.WithNamesOf(&to.Spec)).Renumber(&to.Spec, true)
 }
 
 // datesForCodes returns the event, and then the other dates of its show that are neither over nor cancelled.
@@ -60,12 +69,7 @@ func datesForCodes(ctx context.Context, c *client.Client, event holdfast.EventRe
 
 // Inherit gives a draft the access codes of the latest date that its show had before, if possible one that is still to
 // come. It leaves out codes that the draft has, and those for something that it lacks. It is safe to repeat.
-//
-// Terms are matched by name. missed, which may be nil, has the renames of the show that have not reached a date, such as a
-// past one.
-func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef,
-	missed map[holdfast.EventID]eventspec.Renames,
-) error {
+func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef) error {
 	const op = "copy codes"
 	e, err := c.Event(ctx, event)
 	if err != nil || e.Spec.Status != eventspec.StatusDraft {
@@ -93,9 +97,7 @@ func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef,
 	}
 	var groups []command.PutCodes // of codes that follow each other and have the same terms
 	var revoked []holdfast.AccessCode
-	renames := missed[from.ID]
-	renumbering := from.Layout.WithNames(from.Spec.Renamed(renames, &e.Spec)).Renumber(&e.Spec, true)
-	renumbering.ByNameOnly = len(renames) > 0
+	renumbering := renumber(&from, &e)
 	for code, err := range conn.Items(ctx, c, from.EventRef, query.Codes, query.Range{}) {
 		if err != nil {
 			return err

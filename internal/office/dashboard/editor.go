@@ -222,7 +222,7 @@ func (e *editor) submit(req *request) (saved bool) {
 	file.NameNewDates(taken) // the form has the name of every date that exists
 	var err error
 	needsReview := e.Step == eventform.ReplaceSeatingPlan || e.MovesStage() || e.PicksVenue() || len(e.Notes) > 0
-	e.Review, err = req.apply(file, e.Renames(), e.version, needsReview)
+	e.Review, err = req.apply(file, e.version, needsReview)
 	if err != nil {
 		e.FailAt(req.objection(err))
 	} else if e.Review != nil {
@@ -292,7 +292,7 @@ var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
 // apply changes req.Event to match a file. It returns a review instead if the organizer should see the change first, and
 // has not confirmed exactly this one: for a published event, with side effects, or if always is set. version,
 // unless it is 0, is that from which the file was made.
-func (req *request) apply(file eventfile.File, renames []organizer.Rename, version uint32, always bool) (*review, error) {
+func (req *request) apply(file eventfile.File, version uint32, always bool) (*review, error) {
 	in, err := fileRequest(&file)
 	if err == nil {
 		err = req.loadDates()
@@ -300,7 +300,6 @@ func (req *request) apply(file eventfile.File, renames []organizer.Rename, versi
 	if err != nil {
 		return nil, err
 	}
-	in.Renames = renames
 	plan, err := organizer.PlanEvent.Call(req.Context(), req.caller(), in)
 	switch {
 	case err != nil:
@@ -311,8 +310,8 @@ func (req *request) apply(file eventfile.File, renames []organizer.Rename, versi
 		return nil, req.refusalOf(&plan)
 	}
 	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
-	r.Token = fmt.Sprintf("%x", hashdomain.ReviewedChange.Sum(fmt.Append(nil, in.File, renames,
-		file.Spec.Details.Image.Hash, plan.Version, len(plan.Warnings), len(plan.Impacts))))
+	r.Token = fmt.Sprintf("%x", hashdomain.ReviewedChange.Sum(fmt.Append(nil, in.File, file.Spec.Details.Image.Hash,
+		plan.Version, len(plan.Warnings), len(plan.Impacts))))
 	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
 	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
 		r.Dates = slices.DeleteFunc(plan.Dates, func(d organizer.DatePlan) bool { return d.Action == "none" })

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,7 +43,7 @@ func (s *site) named(name string) view.Event {
 	return e
 }
 
-// file returns an event's file, and checks that applying it would change nothing.
+// file returns an event's file without its ids, and checks that applying it would change nothing.
 func (b *browser) file(name string) page {
 	b.Helper()
 	p := b.get("/dashboard/events/" + name + "/event.yaml").want(200)
@@ -53,6 +54,7 @@ func (b *browser) file(name string) page {
 	if plan.Changes() {
 		b.Errorf("applying the downloaded file would change the event:\n%s", p.text)
 	}
+	p.text = regexp.MustCompile(`(?m)^ +id: .*$`).ReplaceAllString(p.text, "")
 	p.text = strings.Join(strings.Fields(p.text), " ")
 	return p
 }
@@ -63,7 +65,7 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 		"The *Danish* play.\r\n\r\nLong.", "performers", "Ann\r\n\r\nBob").saved()
 	f = f.is(200, "Seating plan: capacity 456").send("add", "sections").send("sections[#1].name", "Gallery",
 		"sections[#1].tier", "Balcony", "sections[#1].capacity", "40").saved()
-	f = f.send("add", "price_types").send("tiers[Stalls].prices.#2", "19,50", "tiers[Balcony].name", "Upper circle",
+	f = f.send("add", "price_types").send("tiers[stalls].prices.#2", "19,50", "tiers[balcony].name", "Upper circle",
 		"checkout.fees.per_seat", "1", "checkout.tax.percent", "7,5", "checkout.tax.included", "yes").saved()
 	f = f.send("add", "allocations").set("allocations[#1].name", "Press", "allocations[#1].standing:Gallery", "5")
 	f.values["seat"] = []string{"0", "30", "31"} // the first one is a wheelchair space
@@ -102,7 +104,7 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 	b.file("hamlet").want(200, `rows: B seats: 7-7`)
 
 	// Without that phase, the event must not keep a waiting room that never opens.
-	b.form(hamlet+"/edit/phases").send("phases[General%20sale].remove", "on").confirm()
+	b.form(hamlet+"/edit/phases").send("phases[general-sale].remove", "on").confirm()
 	b.file("hamlet").lacks("queue")
 }
 
@@ -122,11 +124,11 @@ func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 		attach("image", "a.png", []byte("no image")).
 		send().
 		wrong("image", "not a JPEG")
-	b.form(hamlet+"/edit/prices").send("add", "tiers").send("tiers[Stalls].price", "4.5", "tiers[#1].name", "Balcony",
-		"tiers[#1].price", "5", "checkout.tax.percent", "101", "checkout.tax.included", "yes", "tiers[Rear%20stalls].price", "").
+	b.form(hamlet+"/edit/prices").send("add", "tiers").send("tiers[stalls].price", "4.5", "tiers[#1].name", "Balcony",
+		"tiers[#1].price", "5", "checkout.tax.percent", "101", "checkout.tax.included", "yes", "tiers[rear-stalls].price", "").
 		is(422, "Stalls › Price</a>: \"4.5\"", "appears twice", "Rear stalls › Price</a>: fill this in", "not a percentage", "these 4 things")
 	b.form(hamlet+"/edit/prices").
-		send("tiers[Balcony].remove", "on").
+		send("tiers[balcony].remove", "on").
 		is(422, `Sections › Balcony › Price category: there is no tier`)
 	b.form(hamlet+"/edit/phases").send("add", "phases").send("add", "phases").send("phases[#1].name", "A",
 		"phases[#2].name", "B", "phases[#2].opens", "2041-01-02T10:00", "phases[#2].closes", "2041-01-01T10:00").
@@ -143,13 +145,13 @@ func TestTwoPeopleEditAtOnce(t *testing.T) {
 	cat := b.form(hamlet + "/edit/prices")
 	file := b.form(hamlet + "/edit/file")
 	seats := b.form(hamlet+"/edit/allocations").send("add", "allocations")
-	ann.send("add", "tiers").send("tiers[#1].name", "Box", "tiers[#1].price", "90", "tiers[Stalls].price", "50",
-		"tiers[Balcony].name", "Circle", "checkout.invoices", "yes").saved()
-	bob.send("tiers[Rear%20stalls].price", "30").saved()
+	ann.send("add", "tiers").send("tiers[#1].name", "Box", "tiers[#1].price", "90", "tiers[stalls].price", "50",
+		"tiers[balcony].name", "Circle", "checkout.invoices", "yes").saved()
+	bob.send("tiers[rear-stalls].price", "30").saved()
 	const merged = `Stalls price: "50.00" - name: Rear stalls price: "30.00" - name: Circle price: "25.00" - name: Box`
 	b.file("hamlet").want(200, merged, "invoices: true")
 
-	cat = cat.send("tiers[Stalls].price", "55").wrong("tiers[Stalls].price", "changed this to “50.00”")
+	cat = cat.send("tiers[stalls].price", "55").wrong("tiers[stalls].price", "changed this to “50.00”")
 	b.file("hamlet").want(200, merged)
 	cat.send().saved()
 	b.file("hamlet").want(200, strings.Replace(merged, "50.00", "55.00", 1), "invoices: true")
@@ -207,17 +209,17 @@ func TestWebsiteAndItsSnippet(t *testing.T) {
 func TestEarlyPrices(t *testing.T) {
 	b := newHamlet(t)
 	f := b.form(hamlet+"/edit/prices").send("add", "price_types").send("add", "price_steps").send("add", "price_steps")
-	f = f.send("price_steps[#1].name", "Early", "price_steps[#1].tier", "Balcony", "price_steps[#1].price", "x",
-		"price_steps[#1].seats", "20", "price_steps[#1].prices.#2", "5", "tiers[Balcony].name", "Circle",
+	f = f.send("price_steps[#1].name", "Early", "price_steps[#1].tier", "balcony", "price_steps[#1].price", "x",
+		"price_steps[#1].seats", "20", "price_steps[#1].prices.#2", "5", "tiers[balcony].name", "Circle",
 		"price_steps[#2].name", "Early", "price_steps[#2].price", "30", "price_steps[#2].until", "2041-01-01T10:00").
 		wrong("price_steps[#1].price", `"x"`, "price_steps[#2].tier", "Choose")
-	f.send("price_steps[#1].price", "15", "price_steps[#2].tier", "Stalls").saved()
+	f.send("price_steps[#1].price", "15", "price_steps[#2].tier", "stalls").saved()
 	b.file("hamlet").want(200, `steps: - name: Early price: "30.00" until: 2041-01-01 10:00 - name: Rear stalls`,
 		`name: Circle price: "25.00" steps: - name: Early price: "15.00" prices: Child: "5.00" seats: 20`)
-	b.form(hamlet+"/edit/prices").send("price_steps[Circle:Early].seats", "").wrong("price_steps[Circle:Early].until",
+	b.form(hamlet+"/edit/prices").send("price_steps[balcony:Early].seats", "").wrong("price_steps[balcony:Early].until",
 		"")
-	b.form(hamlet+"/edit/prices").send("price_steps[Stalls:Early].remove", "on",
-		"price_steps[Circle:Early].tier", "Stalls").saved()
+	b.form(hamlet+"/edit/prices").send("price_steps[stalls:Early].remove", "on",
+		"price_steps[balcony:Early].tier", "stalls").saved()
 	b.file("hamlet").want(200, `seats: 20 - name: Rear stalls`).lacks("until")
 }
 
@@ -243,9 +245,9 @@ func TestInvitedAddresses(t *testing.T) {
 	invited("ann@example.org", "bob@example.org")
 	first := b.form(hamlet+"/edit/phases").is(200, "2 addresses")
 	second := b.form(hamlet + "/edit/phases")
-	first.send("phases[Friends].uninvite", "eve@example.org").wrong("phases[Friends].uninvite", "not on the list").
-		send("phases[Friends].uninvite", "ann@example.org").saved()
-	second.send("phases[Friends].invite", "cat@example.org").saved()
+	first.send("phases[friends].uninvite", "eve@example.org").wrong("phases[friends].uninvite", "not on the list").
+		send("phases[friends].uninvite", "ann@example.org").saved()
+	second.send("phases[friends].invite", "cat@example.org").saved()
 	invited("bob@example.org", "cat@example.org")
 }
 

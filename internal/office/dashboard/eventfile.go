@@ -137,7 +137,7 @@ func (p *filePage) submit(req *request) bool {
 		return false
 	}
 	var err error
-	if p.Review, err = req.apply(file, nil, 0, true); err != nil {
+	if p.Review, err = req.apply(file, 0, true); err != nil {
 		p.failWith(req, err)
 	}
 	return err == nil && p.Review == nil

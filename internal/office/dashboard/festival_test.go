@@ -63,7 +63,7 @@ func TestAFestivalBeginsAndEndsWithItsDays(t *testing.T) {
 
 	// Sunday is called off. Its own tickets must not turn into passes unnoticed; camping just loses a night.
 	b.form(details).send("days[Sunday].remove", "on").is(422, "“Sunday ticket” is only for")
-	b.form(dunes+"/edit/prices").send("tiers[Sunday%20ticket].days", "Saturday").confirm()
+	b.form(dunes+"/edit/prices").send("tiers[sunday-ticket].days", "Saturday").confirm()
 	b.form(details).send("days[Sunday].remove", "on").confirm()
 	b.wantFestivalTimes("2041-07-04 18:00", "2041-07-07 04:00")
 
@@ -77,8 +77,8 @@ func TestADayTicketBecomesAPassOnlyAfterAWarning(t *testing.T) {
 	b := newFestival(t)
 	b.sellAtFestival("Sunday ticket")
 	f := b.form(dunes + "/edit/prices")
-	f.values.Del("tiers[Sunday%20ticket].days")
-	f.send().is(422, "its days, or all days").send("tiers[Sunday%20ticket].days", "all").is(200, "This affects ticket holders", "becomes a pass for all days")
+	f.values.Del("tiers[sunday-ticket].days")
+	f.send().is(422, "its days, or all days").send("tiers[sunday-ticket].days", "all").is(200, "This affects ticket holders", "becomes a pass for all days")
 }
 
 func TestAHolderOfAFullDayCanExchangeItForAPass(t *testing.T) {
@@ -174,14 +174,14 @@ func TestATicketTypeFollowsItsDaysUnlessItHasAQuantity(t *testing.T) {
 	}
 	b.file("dunes")
 	b.get(dunes + "/edit/publish").want(200).lacks("raise their quantities")
-	b.form(dunes+"/edit/prices").send("tiers[Friday%20ticket].quantity", "100").confirm()
+	b.form(dunes+"/edit/prices").send("tiers[friday-ticket].quantity", "100").confirm()
 	b.get(dunes+"/edit/publish").want(200, "Friday has a capacity of 8000, but its ticket types have only 6150")
 }
 
 func TestASoldTicketTypeIsRenamedAndKeepsItsStockAndItsDay(t *testing.T) {
 	b := newFestival(t)
 	order := b.sellAtFestival("Sunday ticket")
-	b.form(dunes+"/edit/prices").send("tiers[Sunday%20ticket].name", "Finale").confirm()
+	b.form(dunes+"/edit/prices").send("tiers[sunday-ticket].name", "Finale").confirm()
 	b.get(dunes+"/orders/"+order.ID.String()).want(200, "Finale")
 	b.file("dunes").lacks("Sunday ticket", "sections")
 	b.form(dunes+"/edit/details").send("days[Saturday].capacity", "").is(422, "needs a quantity")
@@ -203,16 +203,16 @@ func TestARemovedRowDoesNotPassItsTicketsToANewOne(t *testing.T) {
 		client.SellRequest{Event: e.EventRef, Hold: hold.ID, SaleKind: holdfast.SoldForCash, Amount: hold.Total()})
 	b.must(err)
 
-	b.form(dunes+"/edit/checkout").send("add", "add_ons").send("add_ons[Camping].remove", "on",
+	b.form(dunes+"/edit/checkout").send("add", "add_ons").send("add_ons[camping].remove", "on",
 		"entrances[Camp%20site].remove", "on", "add_ons[#1].name", "Backstage", "add_ons[#1].price", "150",
 		"add_ons[#1].stock", "9000").is(422, "buyers have seats that this change removes", "Camping")
-	b.form(dunes+"/edit/prices").send("add", "tiers").send("tiers[Sunday%20ticket].remove", "on",
+	b.form(dunes+"/edit/prices").send("add", "tiers").send("tiers[sunday-ticket].remove", "on",
 		"tiers[#1].name", "VIP", "tiers[#1].price", "400", "tiers[#1].days", "Sunday").
 		is(422, "buyers have seats that this change removes", "Sunday ticket")
 }
 
 func TestTicketsStayWithTheirRowWhateverNamesTheRowsGet(t *testing.T) {
-	const friday, saturday, sunday = "tiers[Friday%20ticket]", "tiers[Saturday%20ticket]", "tiers[Sunday%20ticket]"
+	const friday, saturday, sunday = "tiers[friday-ticket]", "tiers[saturday-ticket]", "tiers[sunday-ticket]"
 	for name, edit := range map[string]struct {
 		inputs []string
 		want   string // the names of the tickets that were sold for Saturday and Sunday

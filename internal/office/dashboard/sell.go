@@ -282,8 +282,7 @@ type question struct {
 // Questions lists what the event asks the customer of a basket.
 func (req *request) Questions(h holdfast.Hold) (all []question) {
 	for q, about := range checkout.Questions(req.Event, h.Seats) {
-		asked := question{Question: q, Field: checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, about),
-			Consent: q.Kind == eventspec.AskConsent}
+		asked := question{Question: q, Field: checkout.AnswerInput(&q, about), Consent: q.Kind == eventspec.AskConsent}
 		if about.Seat != nil {
 			asked.Seat = req.Event.Layout.Label(*about.Seat)
 		}

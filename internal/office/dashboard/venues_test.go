@@ -46,7 +46,7 @@ func TestAnUploadedPlanIsForTheDatesOfItsVenue(t *testing.T) {
 	}
 	upload().send().is(200, "This date changes", "13 March 2041, 19:30 · Leeds, Barn").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 2 20]")
-	b.form(gala+"/edit/prices").send("tiers[Loft].name", "Attic", "tiers[Loft].price", "12").is(200, "This date changes").confirm()
+	b.form(gala+"/edit/prices").send("tiers[loft].name", "Attic", "tiers[loft].price", "12").is(200, "This date changes").confirm()
 	b.form(atBarn+"/edit/plan").send("seating.template", "standing", "for_dates", "gala").is(422, "Conflicting seats: Stalls, row A, seat 1")
 	b.stranger().get("/e/"+secondDate).want(200, "Attic", "€12.00").lacks("stalls")
 }
@@ -138,7 +138,7 @@ func TestASaleClosesAtADistanceFromEachDate(t *testing.T) {
 	b.form(gala+"/edit/phases").send("add", "phases").
 		send("phases[#1].name", "Sale", "phases[#1].opens", "2020-01-01T10:00").confirm()
 	for unit, minutes := range map[string]int{"days": -2880, "hours": -120, "minutes": -2, "after": 2} {
-		b.form(gala+"/edit/phases").send("phases[Sale].closes.amount", "2", "phases[Sale].closes.unit", unit).confirm()
+		b.form(gala+"/edit/phases").send("phases[sale].closes.amount", "2", "phases[sale].closes.unit", unit).confirm()
 		b.form(gala + "/edit/phases").send().saved() // the form shows what is stored, so this changes nothing
 		b.wantOfDates(unit, func(e view.Event) any {
 			return (e.Spec.Phases[0].Closes.UnixMs - e.Spec.Details.Starts.UnixMs) / 60_000

@@ -39,7 +39,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 		"Title | Hamlet | true",
 		"Doors open | – | Thursday, 14 March 2041, 18:45")
 	b.form(hamlet+"/edit/prices").send("add", "price_steps").send("checkout.tax.percent", "7",
-		"price_steps[#1].name", "Early", "price_steps[#1].tier", "Stalls", "price_steps[#1].price", "30",
+		"price_steps[#1].name", "Early", "price_steps[#1].tier", "stalls", "price_steps[#1].price", "30",
 		"price_steps[#1].seats", "50").lists(
 		"Price categories › Stalls › Early bird prices › Early |  | Added",
 		"Price categories › Stalls › Early bird prices › Early › Price | – | 30.00",
@@ -54,11 +54,11 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 		"Phases › Friends |  | Added",
 		"Phases › Friends › Opens | – | Thursday, 10 January 2041, 10:00",
 		"Phases › Friends › Who may buy | – | 2 invited email addresses").confirm()
-	b.form(hamlet+"/edit/phases").send("phases[Friends].audience", "").lists(
+	b.form(hamlet+"/edit/phases").send("phases[friends].audience", "").lists(
 		"Phases › Friends › Who may buy | 2 invited email addresses | Everyone")
-	b.form(hamlet+"/edit/phases").send("phases[Friends].remove", "on").lists(
+	b.form(hamlet+"/edit/phases").send("phases[friends].remove", "on").lists(
 		"Tickets per person | – | 8", // without phases, the whole sale has a waiting room
-		"Phases › Friends |  | Removed or renamed")
+		"Phases › Friends |  | Removed")
 	b.form(hamlet+"/edit/details").send("venue.time_zone", "America/New_York").lists(
 		"Time zone | Europe/London | America/New York",
 		"Times not listed |  | The same on the venue's clock, but earlier or later elsewhere")
@@ -132,11 +132,11 @@ func TestPagesHaveLabelsInsteadOfTheValuesOfTheAPI(t *testing.T) {
 
 func TestTheTableOfChangesFollowsRenamedRows(t *testing.T) {
 	b := newFestival(t)
-	const friday, sunday = "tiers[Friday%20ticket]", "tiers[Sunday%20ticket]"
+	const friday, sunday = "tiers[friday-ticket]", "tiers[sunday-ticket]"
 	b.form(dunes+"/edit/prices").send(friday+".name", "Sunday ticket", sunday+".name", "Friday ticket").lists(
 		"Price categories › Sunday ticket › Name | Friday ticket | Sunday ticket",
 		"Price categories › Friday ticket › Name | Sunday ticket | Friday ticket")
 	b.form(dunes+"/edit/prices").send(friday+".remove", "on", sunday+".name", "Friday ticket").lists(
 		"Price categories › Friday ticket › Name | Sunday ticket | Friday ticket",
-		"Price categories › Friday ticket (removed) |  | Removed or renamed")
+		"Price categories › Friday ticket (removed) |  | Removed")
 }

@@ -13,8 +13,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
-	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
@@ -65,22 +63,6 @@ func (f *Form) Build() (eventfile.File, bool) {
 		}
 	}
 	return eventfile.File{}, false
-}
-
-// Renames returns the rows that the file of Build renames or removes. The file itself cannot say which row is which.
-func (f *Form) Renames() (renames []organizer.Rename) {
-	for _, list := range eventspec.RenamableLists {
-		names, wasEdited := f.renamed[list]
-		if !wasEdited {
-			continue
-		}
-		for _, old := range f.stored.names(list) {
-			if names[old] != old {
-				renames = append(renames, organizer.Rename{List: list, From: old, To: names[old]})
-			}
-		}
-	}
-	return renames
 }
 
 // messageAtInput returns what a form says at the input of an error. A form has no fields that could be missing, and

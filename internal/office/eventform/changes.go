@@ -55,11 +55,12 @@ var movedTime = regexp.MustCompile(` in \S* = \S+$`)
 func (w Wording) row(c organizer.Difference, names map[string]organizer.Difference) organizer.Difference {
 	for entry := entryOf(c.Field); entry != ""; entry = entryOf(entry) {
 		if names[entry].Before != "" {
-			return organizer.Difference{Field: Label(w.nameDate(entry)), After: "Removed or renamed"}
+			return organizer.Difference{Field: Label(w.nameDate(entry)), After: removalOf(entry)}
 		}
 	}
-	date, _, _ := strings.Cut(strings.TrimPrefix(c.Field, "dates["), "]")
-	w.TimeZone = cmp.Or(w.Zones[date], w.TimeZone)
+	if date, _, isDate := cutDate(c.Field); isDate {
+		w.TimeZone = cmp.Or(w.Zones[date], w.TimeZone)
+	}
 	entry := entryOf(c.Field)
 	name, isAdded := names[entry]
 	x := settingAt(w.nameDate(c.Field))
@@ -81,13 +82,30 @@ func (w Wording) row(c organizer.Difference, names map[string]organizer.Differen
 	return organizer.Difference{Field: x.label, Before: before, After: after}
 }
 
+// removalOf says what has become of an entry whose name is gone. Only an id tells a removal from a new name.
+func removalOf(entry string) string {
+	list, _, _ := strings.Cut(entry, "[")
+	if entryOf(entry) == "" && slices.Contains(listsWithIDs, list) {
+		return "Removed"
+	}
+	return "Removed or renamed"
+}
+
+// cutDate splits a path that begins with a date into that date's name and the rest.
+func cutDate(path string) (name, rest string, isDate bool) {
+	inside, isDate := strings.CutPrefix(path, "dates[")
+	if !isDate {
+		return "", "", false
+	}
+	return strings.Cut(inside, "]")
+}
+
 // nameDate replaces the name of the date with which a path begins, if it does.
 func (w Wording) nameDate(path string) string {
-	rest, isDate := strings.CutPrefix(path, "dates[")
+	name, rest, isDate := cutDate(path)
 	if !isDate {
 		return path
 	}
-	name, rest, _ := strings.Cut(rest, "]")
 	return rowName("dates", cmp.Or(w.Dates[name], name)) + rest
 }
 

@@ -29,6 +29,7 @@ func readEvent(t rapid.TB, name string) eventfile.File {
 	must(t, err)
 	file, err := eventfile.Parse(name, text)
 	must(t, err)
+	file.Spec = file.Spec.WithIDs(eventspec.Stored{})
 	return file
 }
 
@@ -191,8 +192,9 @@ func wantNoChange(t rapid.TB, step *eventform.Step, stored eventfile.File) {
 	if !isSaved {
 		t.Fatalf("the untouched form %s has the mistakes %+v", step.Title, form.Mistakes())
 	}
-	if !isSame(file, stored) || len(form.Renames()) > 0 {
-		t.Fatalf("the untouched form %s renames %v, and changes\n%s", step.Title, form.Renames(),
+	file.Spec = file.Spec.WithIDs(eventspec.Stored{Current: &stored.Spec}) // a file has none for accessible seats
+	if !isSame(file, stored) {
+		t.Fatalf("the untouched form %s changes\n%s", step.Title,
 			fieldsOf(eventsOf(file)).differences(fieldsOf(eventsOf(stored))))
 	}
 }

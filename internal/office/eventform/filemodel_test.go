@@ -85,7 +85,9 @@ func rewrite(value any, replace func(string) string) any {
 	case block:
 		out := block{}
 		for key, one := range v {
-			if !isRemoved(replace(key)) {
+			if key == "id" { // it stays, even if it is spelled like a name
+				out[key] = one
+			} else if !isRemoved(replace(key)) {
 				out[replace(key)] = rewrite(one, replace)
 			}
 		}

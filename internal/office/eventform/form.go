@@ -19,7 +19,8 @@ import (
 // Form is one step's form for one request. It is not safe for concurrent use.
 //
 // An input's name is its field's path. An entry of a list is named by its id, not by its position, as in
-// tiers[Stalls].price, so that the name means the same after a colleague has added or removed other entries.
+// tiers[stalls].price, so that the name means the same after a colleague has added, removed or renamed entries. In a list
+// without ids, such as that of sections, the entry's name serves as its id.
 type Form struct {
 	Step          *Step
 	Accounts      []Option          // the payment accounts to choose from
@@ -66,6 +67,12 @@ const (
 	savedValuesMax = 1 << 17
 )
 
+// listsWithIDs are the lists of the event file whose entries keep an id when they are renamed.
+var listsWithIDs = []string{"tiers", "add_ons", "price_types", "phases", "allocations", "questions"}
+
+// idKey returns where Form.saved has the id of the entry with a name.
+func idKey(list, name string) string { return "id:" + rowName(list, name) }
+
 // New returns a step's form, filled in from the file of a stored event or show. date names the date that was opened; a step
 // about seats shows that date's seating plan.
 func New(step *Step, stored eventfile.File, date string) (*Form, error) {
@@ -94,6 +101,11 @@ func (f *Form) fill(file object) *Form {
 	f.errors = map[string]string{}
 	if f.Step.prepare != nil {
 		f.Step.prepare(file)
+	}
+	for _, list := range listsWithIDs {
+		for _, entry := range file.list(list) {
+			f.saved[idKey(list, entry.text("name"))] = entry.text("id")
+		}
 	}
 	for _, g := range f.groups() {
 		for _, entry := range file.list(g.list) {
@@ -126,7 +138,9 @@ func (f *Form) groups() []group {
 	return slices.DeleteFunc(slices.Clone(f.Step.groups), func(g group) bool { return g.shown != nil && !g.shown(f) })
 }
 
-func (g group) id(entry object) string { return url.PathEscape(entry.text(cmp.Or(g.key, "name"))) }
+func (g group) id(entry object) string { return url.PathEscape(cmp.Or(entry.text(g.key), idOf(entry))) }
+
+func idOf(entry object) string { return cmp.Or(entry.text("id"), entry.text("name")) }
 
 func rowName(list, id string) string { return list + "[" + id + "]" }
 
@@ -223,10 +237,10 @@ func (f *Form) Read(posted url.Values) {
 }
 
 // mayBeAnotherEntry reports whether a colleague may have given a row's name to another entry since the page was loaded. ids
-// are the page's rows, in its order. Entries have no identity but their names, so it goes by their order and their values,
-// and in doubt it reports true.
+// are the page's rows, in its order. For entries without ids it goes by their order and their values, and in doubt it
+// reports true.
 func (f *Form) mayBeAnotherEntry(g group, r row, ids []string, loaded map[string]string) bool {
-	if r.entry == nil || loaded[r.prefix+"name"] == "" {
+	if r.entry == nil || slices.Contains(listsWithIDs, g.list) || loaded[r.prefix+"name"] == "" {
 		return false
 	}
 	hasValuesOf := func(id string) bool {
@@ -301,6 +315,10 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		}
 		f.typed[name] = mine
 		changed = changed || mine != loaded[name]
+		if passed := f.passedName(x, mine, loaded); passed != "" {
+			f.Fail(name, fmt.Sprintf("a colleague has just given the name “%s” to another entry; check this, and save again",
+				passed))
+		}
 		if stored && now != loaded[name] && now != mine {
 			if x.kind == imageUpload || x.kind == paragraphs {
 				f.Fail(name, "a colleague has just changed this; save again to replace it with yours")
@@ -311,6 +329,30 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		}
 	}
 	return changed
+}
+
+// passedName returns a name by which an input refers to an entry, and which has passed to another entry since the page was
+// loaded. It returns "" if there is none.
+func (f *Form) passedName(x field, typed string, loaded map[string]string) string {
+	var names []string
+	if tier, ok := strings.CutPrefix(x.key, tierPrices); ok {
+		names = []string{tier}
+	} else if escaped, ok := strings.CutPrefix(x.key, standingKey); ok {
+		section, _ := url.PathUnescape(escaped) // standingColumns has escaped it
+		names = []string{section}
+	} else if x.options != nil {
+		names = strings.SplitN(typed, "\n", eventspec.TiersMax+1) // no input offers more entries
+	}
+	for _, name := range names {
+		for _, list := range listsWithIDs {
+			was := loaded[idKey(list, name)]
+			now := f.saved[idKey(list, name)]
+			if was != "" && now != "" && was != now {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // Add adds an empty row to one of the form's lists.

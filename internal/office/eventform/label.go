@@ -65,6 +65,9 @@ var settings = sync.OnceValue(func() map[string]field {
 			}
 		}
 	}
+	for _, list := range listsWithIDs {
+		all[list+".id"] = field{label: "ID"}
+	}
 	maps.Copy(all, otherSettings)
 	return all
 })

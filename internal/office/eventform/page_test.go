@@ -51,12 +51,11 @@ type page struct {
 	stored  eventfile.File
 	model   *fileModel
 	cards   []eventform.Card
-	posted  url.Values         // what the browser would send now
-	image   []byte             // the file that it would upload
-	entries map[string]block   // the model's entry for each row, by the row's anchor
-	touched map[string]bool    // the inputs that have been edited; a user edits each once
-	renames []organizer.Rename // what the cluster must be told
-	numbers *int               // counts the uses of {n}
+	posted  url.Values       // what the browser would send now
+	image   []byte           // the file that it would upload
+	entries map[string]block // the model's entry for each row, by the row's anchor
+	touched map[string]bool  // the inputs that have been edited; a user edits each once
+	numbers *int             // counts the uses of {n}
 	done    []string
 }
 
@@ -300,9 +299,6 @@ func (p *page) mean(to place, meant any, isMistake bool) {
 	if to.key != "" {
 		path = append(path, to.key)
 	}
-	if to.path == "name" && meant != to.row.Title {
-		p.noteRename(to.list, to.row, text(meant))
-	}
 	switch {
 	case to.path == "name" && entry["name"] != nil && slices.Contains(referencedLists, to.list):
 		p.model.renames[text(entry["name"])] = text(meant)
@@ -352,18 +348,9 @@ func (p *page) reload() { p.show(p.submit()) }
 func (p *page) remove(list string, row eventform.Row) {
 	p.done = append(p.done, row.Remove)
 	p.posted.Set(row.Remove, "on")
-	if p.entries[row.Anchor]["_is_removed"] == nil {
-		p.noteRename(list, row, "")
-	}
 	p.model.remove(list, p.entries[row.Anchor])
 	for _, in := range row.Inputs {
 		p.touched[in.Name] = true
-	}
-}
-
-func (p *page) noteRename(list string, row eventform.Row, to string) {
-	if p.entries[row.Anchor]["_is_new"] == nil && slices.Contains(eventspec.RenamableLists, list) {
-		p.renames = append(p.renames, organizer.Rename{List: list, From: row.Title, To: to})
 	}
 }
 
@@ -393,10 +380,7 @@ func (p *page) save() (_ eventfile.File, isSaved bool) {
 	if differences := factsOf(file.Events()).differences(want); differences != "" {
 		fail("the file has\n%s", differences)
 	}
-	isMissing := func(r organizer.Rename) bool { return !slices.Contains(form.Renames(), r) }
-	if len(form.Renames()) != len(p.renames) || slices.ContainsFunc(p.renames, isMissing) {
-		fail("the form renames %v, want %v", form.Renames(), p.renames)
-	}
+	file.Spec = file.Spec.WithIDs(eventspec.Stored{Current: &p.stored.Spec}) // as the cluster does
 	file.NameNewDates(nil)
 	file.Image = nil
 	return file, true

@@ -19,13 +19,13 @@ func liftPriceSteps(file object) {
 	taken := map[string]bool{}
 	for _, tier := range file.list("tiers") {
 		for _, step := range tier.list("steps") {
-			id := tier.text("name") + ":" + step.text("name")
+			id := idOf(tier) + ":" + step.text("name")
 			for taken[id] {
 				id += "+"
 			}
 			taken[id] = true
 			step["id"] = id
-			step["tier"] = url.PathEscape(tier.text("name"))
+			step["tier"] = url.PathEscape(idOf(tier))
 			all = append(all, step)
 		}
 		delete(tier, "steps")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 )
 
 const (
@@ -91,28 +92,26 @@ func TestATickedAddOnFollowsItsNewName(t *testing.T) {
 	}
 }
 
-func TestAnEditOfARowWhoseNameHasPassedToAnotherIsAConflict(t *testing.T) {
-	const (
-		gold   = "{name: Gold, price: 80, quantity: 5}"
-		silver = "{name: Silver, price: 30, quantity: 5}"
-		cheap  = "{name: Gold, price: 30, quantity: 5}"
-	)
-	loaded := parseGala(t, oneDate+"tiers: [{name: Box, price: 99, quantity: 5}, "+gold+", "+silver+"]")
+func TestAnEditOfASectionWhoseNameHasPassedToAnotherIsAConflict(t *testing.T) {
+	parse := func(sections string) eventfile.File {
+		sections = strings.NewReplacer("{", "{tier: Gold, name: ", ":", ", capacity:").Replace(sections)
+		return parseGala(t, oneDate+"tiers: [{name: Gold, price: 8}, {name: Silver, price: 3}]\nsections: ["+sections+"]")
+	}
+	loaded := parse("{Box: 99}, {A: 80}, {B: 30}")
 	for name, c := range map[string]struct {
-		tiers string // after the colleague's save
-		want  bool
+		sections string // after the colleague's save
+		want     bool
 	}{
-		"swap":            {"{name: Box, price: 99, quantity: 5}, {name: Silver, price: 80, quantity: 5}, " + cheap, true},
-		"takeover":        {"{name: Box, price: 99, quantity: 5}, " + cheap, true},
-		"with a new one":  {"{name: Box, price: 99, quantity: 5}, " + cheap + ", {name: Silver, price: 9, quantity: 5}", true},
-		"with new prices": {"{name: Silver, price: 81, quantity: 5}, {name: Gold, price: 31, quantity: 5}", true},
-		"another removed": {gold + ", " + silver, false},
-		"another renamed": {"{name: Loge, price: 99, quantity: 5}, " + gold + ", " + silver, false},
-		"another field":   {"{name: Box, price: 99, quantity: 5}, {name: Gold, price: 85, quantity: 5}, " + silver, false},
+		"swap":            {"{Box: 99}, {B: 80}, {A: 30}", true},
+		"takeover":        {"{Box: 99}, {A: 30}", true},
+		"with a new one":  {"{Box: 99}, {A: 30}, {B: 9}", true},
+		"with new sizes":  {"{B: 81}, {A: 31}", true},
+		"another removed": {"{A: 80}, {B: 30}", false},
+		"another renamed": {"{Loge: 99}, {A: 80}, {B: 30}", false},
+		"another field":   {"{Box: 99}, {A: 85}, {B: 30}", false},
 	} {
-		stored := parseGala(t, oneDate+"tiers: ["+c.tiers+"]")
-		for _, edit := range [][]string{{"tiers[Gold].quantity", "50"}, {"tiers[Gold].remove", "on"}} {
-			f := submit(Prices, loaded, stored, edit...)
+		for _, edit := range [][]string{{"sections[A].tier", "Silver"}, {"sections[A].remove", "on"}} {
+			f := submit(SeatingPlan, loaded, parse(c.sections), edit...)
 			if got := strings.Contains(fmt.Sprint(f.Mistakes()), "colleague"); got != c.want {
 				t.Errorf("%s, %v: the mistakes are %v, want a conflict: %t", name, edit, f.Mistakes(), c.want)
 			}
@@ -120,9 +119,38 @@ func TestAnEditOfARowWhoseNameHasPassedToAnotherIsAConflict(t *testing.T) {
 	}
 
 	// Their inputs do not tell these rows apart.
-	swapped := strings.NewReplacer("members", "sponsor", "sponsor", "members").Replace(kept)
-	f := submit(Allocations, parseGala(t, oneDate+seats+kept), parseGala(t, oneDate+seats+swapped), "allocations[members].owner", "Club")
-	if !f.Failed() {
-		t.Error("swapped allocations: no mistake, want a conflict")
+	if f := submit(SeatingPlan, parse("{A: 5}, {B: 5}"), parse("{B: 5}, {A: 5}"), "sections[A].tier", "Silver"); !f.Failed() {
+		t.Error("swapped sections: no mistake, want a conflict")
+	}
+}
+
+func TestAColleagueSwapsTheNamesOfEntriesWithIDs(t *testing.T) {
+	const file = "tiers: [{id: g, name: Gold, price: 80, quantity: 5}, {id: s, name: Silver, price: 30, quantity: 5}]\n" +
+		"entrances: [{name: Gate}]\nallocations: [{name: press}]\ndates: [{name: first, starts: 2041-01-01 20:00}]"
+	loaded := parseGala(t, file)
+	stored := parseGala(t, strings.NewReplacer("Gold", "Silver", "Silver", "Gold").Replace(file))
+	built, ok := submit(Prices, loaded, stored, "tiers[g].price", "90").Build()
+	if !ok || built.Spec.Tiers[0].Name != "Silver" || built.Spec.Tiers[0].PriceMinor != 90_00 {
+		t.Errorf("the tiers are %+v, want the new price for the one that was Gold", built.Spec.Tiers)
+	}
+	for step, edit := range map[*Step][]string{
+		Checkout:    {"entrances[Gate].admits", "Gold"},
+		Allocations: {"allocations[press].standing:Gold", "2"},
+		Details:     {"dates[first].price.Gold", "70"},
+	} {
+		if submit(step, loaded, loaded, edit...).Failed() || submit(step, loaded, stored).Failed() {
+			t.Errorf("%v: a mistake without the swap or without the edit, want none", edit)
+		}
+		if !submit(step, loaded, stored, edit...).Failed() {
+			t.Errorf("%v: no mistake, want a conflict", edit)
+		}
+	}
+}
+
+func TestADateThatIsNamedLikeAFieldKeepsItsTimeZoneToItself(t *testing.T) {
+	wording := Wording{TimeZone: "UTC", Zones: map[string]string{"doors": "Asia/Tokyo"}}
+	rows := wording.Changes([]organizer.Difference{{Field: "doors", After: "2041-01-01T10:00:00Z"}})
+	if !strings.Contains(rows[0].After, "10:00") {
+		t.Errorf("the doors open at %s, want 10:00", rows[0].After)
 	}
 }

@@ -39,7 +39,7 @@ type group struct {
 
 	list    string // path of the list
 	add     string // text of the button that adds an entry
-	key     string // the field that identifies an entry; empty means "name"
+	key     string // the field that identifies an entry; empty means its id, or else its name
 	sortBy  string // the field by which entries are sorted, if any
 	columns func(*Form) []field
 	// first has the names of the entries that the button adds to an empty list.
@@ -178,7 +178,6 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 		title:   "Early bird prices",
 		folded:  true,
 		list:    priceSteps,
-		key:     "id",
 		add:     "Add an early bird price",
 		columns: priceColumns,
 		intro:   "An early bird price applies until its end date or until its quantity is sold. If there are several, they apply in this order.",

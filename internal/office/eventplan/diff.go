@@ -21,13 +21,13 @@ type Difference = organizer.Difference
 
 // Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
 // A renamed entry is compared with itself, under its new name.
-func Diff(before, after *eventspec.Spec, renames ...eventspec.Rename) ([]Difference, error) {
-	changes, err := DiffFiles(&eventfile.File{Spec: *before}, &eventfile.File{Spec: *after}, renames...)
+func Diff(before, after *eventspec.Spec) ([]Difference, error) {
+	changes, err := DiffFiles(&eventfile.File{Spec: *before}, &eventfile.File{Spec: *after})
 	return append(changes, movedTimes(before, after)...), err
 }
 
 // DiffFiles is like Diff for two files, of which it compares only the text. Dates and plans are matched by their names.
-func DiffFiles(before, after *eventfile.File, renames ...eventspec.Rename) (changes []Difference, err error) {
+func DiffFiles(before, after *eventfile.File) (changes []Difference, err error) {
 	was := before.Describe()
 	now := after.Describe()
 	was.SkipDefaults = nil
@@ -36,7 +36,7 @@ func DiffFiles(before, after *eventfile.File, renames ...eventspec.Rename) (chan
 	spellOutQueue(now.Queue)
 	dropEqualSections(&was.Sections, &now.Sections)
 	comparePlans(was.Plans, now.Plans)
-	olds, err := fieldValues(&was, renames)
+	olds, err := fieldValues(&was, newLaterNames(&before.Spec, &after.Spec))
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func DiffFiles(before, after *eventfile.File, renames ...eventspec.Rename) (chan
 			changes = append(changes, f)
 		}
 	}
-	return append(changes, movedQuestions(before.Spec.Questions, after.Spec.Questions)...), nil
+	return append(changes, movedQuestions(&before.Spec, &after.Spec)...), nil
 }
 
 // spellOutQueue gives a waiting room a field that says that it exists, because all its other fields may have their defaults.
@@ -70,17 +70,21 @@ func spellOutQueue(q *eventfile.Queue) {
 }
 
 // movedQuestions returns a difference if the questions that stay are asked in another order.
-func movedQuestions(was, now []eventspec.Question) []Difference {
-	shared := func(questions, others []eventspec.Question) string {
-		var names []string
-		for _, q := range questions {
-			if slices.ContainsFunc(others, func(other eventspec.Question) bool { return other.Name == q.Name }) {
-				names = append(names, q.Name)
-			}
+func movedQuestions(before, after *eventspec.Spec) []Difference {
+	const list = "questions"
+	was, now := entriesOfBoth(before, after)
+	var oldOrder, newOrder []string
+	for _, q := range was[list] {
+		if at := q.indexIn(now[list]); at >= 0 {
+			oldOrder = append(oldOrder, now[list][at].name)
 		}
-		return strings.Join(names, ", ")
 	}
-	change := Difference{Field: "questions", Before: shared(was, now), After: shared(now, was)}
+	for _, q := range now[list] {
+		if q.indexIn(was[list]) >= 0 {
+			newOrder = append(newOrder, q.name)
+		}
+	}
+	change := Difference{Field: list, Before: strings.Join(oldOrder, ", "), After: strings.Join(newOrder, ", ")}
 	if change.Before == change.After {
 		return nil
 	}
@@ -122,17 +126,24 @@ func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 	text := func(f eventspec.TimeField, zone string) string {
 		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
 	}
-	olds := map[string]eventspec.TimeField{}
+	olds := map[string][]eventspec.TimeField{} // price steps can share a name
+	oldNames := entryNames(before, newLaterNames(before, after))
 	for _, f := range before.TimeFields() {
-		olds[f.Field] = f
+		field := oldNames.Replace(f.Field)
+		olds[field] = append(olds[field], f)
 	}
-	names := entryNames(after)
+	names := entryNames(after, nil)
 	for _, f := range after.TimeFields() {
-		old, ok := olds[f.Field]
-		if !ok || *old.Local != *f.Local {
+		field := names.Replace(f.Field)
+		if len(olds[field]) == 0 {
 			continue
 		}
-		change := Difference{Field: names.Replace(f.Field)}
+		old := olds[field][0]
+		olds[field] = olds[field][1:]
+		if *old.Local != *f.Local {
+			continue
+		}
+		change := Difference{Field: field}
 		switch {
 		case *f.Local != "" && *old.UnixMs != *f.UnixMs:
 			change.Before = text(old, before.TimeZone.Name)
@@ -151,10 +162,10 @@ func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 const localTimeLayout = "2006-01-02 15:04"
 
 // entryNames replaces the position in the path of a time field by the entry's name, which all other differences have.
-func entryNames(s *eventspec.Spec) *strings.Replacer {
+func entryNames(s *eventspec.Spec, later laterNames) *strings.Replacer {
 	var pairs []string
 	add := func(list string, index int, name string) {
-		pairs = append(pairs, fmt.Sprintf("%s[%d]", list, index), list+"["+name+"]")
+		pairs = append(pairs, fmt.Sprintf("%s[%d]", list, index), list+"["+later.of(list, name)+"]")
 	}
 	for i, phase := range s.Phases {
 		add("phases", i, phase.Name)
@@ -172,8 +183,8 @@ func entryNames(s *eventspec.Spec) *strings.Replacer {
 }
 
 // fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
-// Before. The paths have the names that the entries get by the renames.
-func fieldValues(s *eventfile.Event, renames eventspec.Renames) (all []Difference, err error) {
+// Before. The paths have the later names of the entries, which stand for their ids.
+func fieldValues(s *eventfile.Event, later laterNames) (all []Difference, err error) {
 	var doc yaml.Node
 	if err := doc.Encode(s); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
@@ -183,13 +194,16 @@ func fieldValues(s *eventfile.Event, renames eventspec.Renames) (all []Differenc
 		switch {
 		case n.Kind == yaml.MappingNode:
 			for i := 0; i+1 < len(n.Content); i += 2 {
-				key := nameAfter(renames, listOfKeys(field), n.Content[i].Value)
+				if n.Content[i].Value == "id" && strings.HasSuffix(field, "]") {
+					continue
+				}
+				key := later.of(listOfKeys(field), n.Content[i].Value)
 				walk(strings.TrimPrefix(field+"."+key, "."), n.Content[i+1])
 			}
 		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode:
 			list := field[strings.LastIndex(field, ".")+1:]
 			for i, e := range n.Content {
-				walk(fmt.Sprintf("%s[%s]", field, nameAfter(renames, list, elementName(e, i))), e)
+				walk(fmt.Sprintf("%s[%s]", field, later.of(list, elementName(e, i))), e)
 			}
 		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.SequenceNode:
 			sum := crc32.NewIEEE() // a list of points is too long to print, so show its checksum
@@ -220,27 +234,9 @@ func listOfKeys(path string) string {
 	case !strings.HasSuffix(path, "].prices"):
 		return ""
 	case strings.HasPrefix(path, "dates["):
-		return eventspec.ListTiers
+		return "tiers"
 	}
-	return eventspec.ListPriceTypes
-}
-
-// nameAfter returns the name under which an entry of the earlier version is compared. A removed entry is not compared
-// with the one that takes its name.
-func nameAfter(renames eventspec.Renames, list, name string) string {
-	after := name
-	for _, r := range renames {
-		if r.List != list || r.To == "" {
-			continue
-		}
-		if r.From == name {
-			return r.To
-		}
-		if r.To == name {
-			after = name + " (removed)"
-		}
-	}
-	return after
+	return "price_types"
 }
 
 // elementName returns the name that identifies a list element in a diff, or its index if it has no name.

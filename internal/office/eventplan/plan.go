@@ -22,9 +22,9 @@ import (
 
 // Make asks the cluster what Apply would do with this description. It changes nothing. It fails if the event was
 // described with newer time zone rules than this program has.
-func Make(ctx context.Context, c *client.Client, spec eventspec.Spec, opts ...Option) (view.Plan, error) {
+func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
 	spec.Status = eventspec.StatusDraft
-	plan, err := Preview(ctx, c, spec, opts...)
+	plan, err := Preview(ctx, c, spec)
 	if err != nil {
 		return view.Plan{}, err
 	}
@@ -138,7 +138,7 @@ func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef, by 
 		err = eventcheck.MayOpen(&e, by)
 	}
 	if err == nil && len(e.Dates) > 0 { // an apply may have been interrupted before it had copied all codes
-		err = accesscode.Inherit(ctx, c, event, nil)
+		err = accesscode.Inherit(ctx, c, event)
 	}
 	if err == nil {
 		err = conn.Of(c).Send(ctx, event, &command.PublishEvent{})

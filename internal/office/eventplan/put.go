@@ -21,7 +21,6 @@ type Option func(*changeOptions)
 type changeOptions struct {
 	confirm bool
 	version uint32
-	renames eventspec.Renames
 }
 
 // Confirm allows a change that affects people who have tickets, and that may send each of them an email. Without it, such
@@ -31,12 +30,6 @@ func Confirm() Option { return func(o *changeOptions) { o.confirm = true } }
 // IfVersion makes Put fail with holdfast.EventChanged if the event's spec no longer has this
 // version. Pass the version that was shown to the person who confirms, such as that of a plan. 0 means any version.
 func IfVersion(version uint32) Option { return func(o *changeOptions) { o.version = version } }
-
-// Renaming says which entries a description renames or removes. They refer to one version of the event, so Put also needs
-// IfVersion.
-func Renaming(renames eventspec.Renames) Option {
-	return func(o *changeOptions) { o.renames = renames }
-}
 
 func changeOptionsOf(opts []Option) (o changeOptions) {
 	for _, opt := range opts {
@@ -55,14 +48,14 @@ type Applied struct {
 // Preview reports what Put would change, without changing anything. A later Put may have a different
 // result if the event changes in between: see IfVersion. Like Put, it fails with holdfast.NameTaken if another show
 // has reserved the name of a new event, or that of its show.
-func Preview(ctx context.Context, c *client.Client, spec eventspec.Spec, opts ...Option) (view.Plan, error) {
+func Preview(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
 	if err := spec.ValidateNew(); err != nil {
 		return view.Plan{}, err
 	}
 	event, err := conn.Of(c).Resolve(ctx, client.Named(spec.Name))
 	var plan view.Plan
 	if err == nil {
-		request := query.PlanRequest{Spec: spec.WithoutRemoved(), Renames: changeOptionsOf(opts).renames}
+		request := query.PlanRequest{Spec: spec.WithoutRemoved()}
 		plan, err = conn.Ask(ctx, c, event, query.Plan, request)
 	}
 	if errors.Is(err, holdfast.NotFound) {
@@ -117,7 +110,7 @@ func Put(ctx context.Context, c *client.Client, spec eventspec.Spec, opts ...Opt
 	// new event from shard 0 and created it.
 	o := changeOptionsOf(opts)
 	put := func(version uint32) (conn.EventResult, error) {
-		cmd := &command.PutEvent{ExpectedVersion: version, Spec: spec, Confirm: o.confirm, Renames: o.renames}
+		cmd := &command.PutEvent{ExpectedVersion: version, Spec: spec, Confirm: o.confirm}
 		return conn.Of(c).Submit(ctx, event, cmd)
 	}
 	result, err := put(o.version)

@@ -28,8 +28,6 @@ type FilePlan struct {
 	Before eventfile.File
 	// Version is that of the show's record or, without one, of the event. It is 0 if there is neither yet.
 	Version uint32
-	// Renames are the entries that the organizer has stated to be renamed or removed.
-	Renames eventspec.Renames
 
 	recordVersion uint32
 	existing      []holdfast.EventRef // all dates of the show
@@ -46,9 +44,9 @@ func (s *Step) Deletes() bool { return s.Next.Status == eventspec.StatusDeleted 
 
 // PlanFile asks the cluster what a file would do, and changes nothing. Dates that are over or cancelled stay as they are,
 // and so do those with a file of their own, unless this one lists them.
-func PlanFile(ctx context.Context, c *client.Client, f eventfile.File, renames ...eventspec.Rename) (FilePlan, error) {
+func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
 	if len(f.Dates) == 0 {
-		return planEvent(ctx, c, f, renames)
+		return planEvent(ctx, c, f)
 	}
 	existing, err := Dates(ctx, c, f.Spec.ShowKey())
 	if err != nil {
@@ -58,10 +56,15 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File, renames .
 	if err != nil {
 		return FilePlan{}, err
 	}
+	var current *eventspec.Spec
+	if record.Version != 0 {
+		current = &record.Spec
+	}
+	f.Spec = f.Spec.WithIDs(storedOf(current, existing)) // once, because the dates are planned and created one by one
 	f.Dates = slices.Clone(f.Dates)
 	nameByStart(f.Dates, existing)
 	f.NameNewDates(nil)
-	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version, Renames: renames}
+	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version}
 	before := record.Show
 	for i := range existing {
 		p.existing = append(p.existing, existing[i].EventRef)
@@ -79,7 +82,7 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File, renames .
 			p.Steps = append(p.Steps, Step{Plan: view.Plan{Current: existing[i], Next: existing[i].Spec}, Untouched: true})
 			continue
 		}
-		plan, err := Make(ctx, c, spec, Renaming(renames))
+		plan, err := Make(ctx, c, spec)
 		if err != nil {
 			return FilePlan{}, err
 		}
@@ -100,8 +103,13 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File, renames .
 }
 
 // planEvent plans the file of one event. That must not follow a show's record, whose next change would undo it.
-func planEvent(ctx context.Context, c *client.Client, f eventfile.File, renames eventspec.Renames) (FilePlan, error) {
-	plan, err := Make(ctx, c, f.Spec, Renaming(renames))
+func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
+	plan, err := Make(ctx, c, f.Spec)
+	if err == nil && plan.IsNew() && f.Spec.Details.Show != "" {
+		var dates []view.Event // the shard does not load offloaded ones for a new date
+		dates, err = Dates(ctx, c, f.Spec.ShowKey())
+		f.Spec = f.Spec.WithIDs(storedOf(nil, dates))
+	}
 	if err == nil && !plan.IsNew() && plan.Changes() && plan.Current.Spec.Details.Show != "" {
 		var record view.Show
 		record, err = Record(ctx, c, []view.Event{plan.Current})
@@ -111,7 +119,7 @@ func planEvent(ctx context.Context, c *client.Client, f eventfile.File, renames 
 					f.Spec.Name, record.Spec.ShowName())}
 		}
 	}
-	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version, Renames: renames}, err
+	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version}, err
 }
 
 // ShowOfOne returns the show whose only date is an event that was described by itself. That date overrides nothing.
@@ -182,9 +190,9 @@ func (p *FilePlan) step(name string) *Step {
 // is of the kind holdfast.Unknown. It is safe to plan and apply the file again.
 func (p *FilePlan) Apply(ctx context.Context, c *client.Client, opts ...Option) (holdfast.EventRef, error) {
 	if len(p.File.Dates) == 0 {
-		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version), Renaming(p.Renames))...)
+		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version))...)
 		if err == nil && p.Steps[0].IsNew() && p.File.Spec.Details.Show != "" {
-			err = accesscode.Inherit(ctx, c, applied.EventRef, nil)
+			err = accesscode.Inherit(ctx, c, applied.EventRef)
 		}
 		return applied.EventRef, err
 	}
@@ -224,7 +232,7 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		if version == 0 && len(part.Dates) == 0 {
 			break // all dates are past, and there is no record to change
 		}
-		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm, Renames: a.plan.Renames}
+		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm}
 		for _, d := range part.Dates {
 			put.Events = append(put.Events, command.DateEvent{Event: a.events[d.Name].ID, ExpectedVersion: a.events[d.Name].Version})
 		}
@@ -299,20 +307,13 @@ func (a *application) createDates(ctx context.Context, show *eventspec.Show) err
 	return nil
 }
 
-// inheritCodes gives the access codes to the dates that have joined the show. It runs after the other dates have
-// changed, so that the codes' terms have the file's names.
+// inheritCodes gives the access codes to the dates that have joined the show.
 func (a *application) inheritCodes(ctx context.Context, show *eventspec.Show) error {
-	missed := map[holdfast.EventID]eventspec.Renames{}
-	for _, date := range a.plan.existing {
-		if !hasDate(show.Dates, date.Name) {
-			missed[date.ID] = a.plan.Renames
-		}
-	}
 	for _, d := range show.Dates {
 		if hasDate(a.plan.Before.Dates, d.Name) {
 			continue
 		}
-		if err := accesscode.Inherit(ctx, a.c, a.events[d.Name].EventRef, missed); err != nil {
+		if err := accesscode.Inherit(ctx, a.c, a.events[d.Name].EventRef); err != nil {
 			return err
 		}
 	}

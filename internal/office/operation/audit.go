@@ -99,10 +99,23 @@ func NewAuditRecord(r AuditRecord) (out organizer.AuditRecord, err error) {
 		Outcome:  r.Outcome.String(),
 		LogIndex: r.LogPosition.Index,
 	}
-	if out.After, err = describeChange(r.Command); err == nil && r.Before != nil {
+	if out.After, err = describeChange(withIDsOf(r.Command, r.Before)); err == nil && r.Before != nil {
 		out.Before, err = describeChange(r.Before)
 	}
 	return out, err
+}
+
+// withIDsOf gives a written description the ids of the one that it replaces, so that they do not show as a change. It
+// returns other commands as they are.
+func withIDsOf(c, before command.Command) command.Command {
+	put, isPut := c.(*command.PutEvent)
+	old, hasOld := before.(*command.PutEvent)
+	if !isPut || !hasOld {
+		return c
+	}
+	shown := *put
+	shown.Spec = put.Spec.WithIDs(eventspec.Stored{Current: &old.Spec})
+	return &shown
 }
 
 // describeChange returns the values that a command sets, in the form that people know from event files and flags.

@@ -141,11 +141,11 @@ func Impacts(p *view.Plan) (all []organizer.Impact) {
 }
 
 // NewPlan returns the JSON form of a plan.
-func NewPlan(p *view.Plan, renames ...eventspec.Rename) (organizer.Plan, error) {
-	return newPlan(p, renames, true)
+func NewPlan(p *view.Plan) (organizer.Plan, error) {
+	return newPlan(p, true)
 }
 
-func newPlan(p *view.Plan, renames eventspec.Renames, withChanges bool) (organizer.Plan, error) {
+func newPlan(p *view.Plan, withChanges bool) (organizer.Plan, error) {
 	out := organizer.Plan{
 		Name:     p.Next.Name,
 		Action:   "none",
@@ -191,7 +191,7 @@ func newPlan(p *view.Plan, renames eventspec.Renames, withChanges bool) (organiz
 	if !withChanges {
 		return out, nil
 	}
-	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next, renames...)
+	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
 }
@@ -210,7 +210,7 @@ func newShowPlan(file *eventplan.FilePlan) (organizer.Plan, error) {
 	var added, derived []eventplan.Difference
 	for i := range file.Steps {
 		step := &file.Steps[i]
-		p, err := newPlan(&step.Plan, file.Renames, len(written) == 0)
+		p, err := newPlan(&step.Plan, len(written) == 0)
 		if err != nil {
 			return out, err
 		}
@@ -268,7 +268,7 @@ func changesOfShow(p *eventplan.FilePlan) ([]eventplan.Difference, error) {
 		both.Spec.Details.Ends = eventspec.LocalTime{}
 		return &both
 	}
-	return eventplan.DiffFiles(inBoth(&p.Before, &p.File), inBoth(&p.File, &p.Before), p.Renames...)
+	return eventplan.DiffFiles(inBoth(&p.Before, &p.File), inBoth(&p.File, &p.Before))
 }
 
 // appendNew appends the items that the list does not have yet.

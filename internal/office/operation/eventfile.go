@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"slices"
@@ -26,9 +27,6 @@ import (
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
 		p, err := c.plan(in)
-		if err == nil {
-			err = p.CheckRenames()
-		}
 		if err == nil && p.Steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large seating plan
 			err = c.takeTurn(budget.File, showBytes(&p.Steps[0].Current)+eventfile.DescribeBytes(&p.File.Spec))
 		}
@@ -43,9 +41,6 @@ func init() {
 			return apierror.Invalid("version", "send the version that you have read; nothing was changed")
 		}
 		p, err := c.plan(&in.EventFile)
-		if err == nil && in.Version == p.Version { // the old names of a retry are those of an earlier version
-			err = p.CheckRenames()
-		}
 		if err == nil {
 			err = p.check(in.Version, in.Confirm)
 		}
@@ -97,9 +92,9 @@ func (p *filePlan) show() (out organizer.Plan, err error) {
 	if len(p.File.Dates) > 0 {
 		out, err = newShowPlan(&p.FilePlan)
 	} else {
-		out, err = NewPlan(&p.Steps[0].Plan, p.Renames...)
+		out, err = NewPlan(&p.Steps[0].Plan)
 	}
-	out.Warnings = append(out.Warnings, p.warnings...)
+	out.Warnings = slices.Concat(p.Replacements(), out.Warnings, p.warnings)
 	return out, err
 }
 
@@ -113,7 +108,7 @@ func (p *filePlan) changesExisting() bool {
 func (p *filePlan) check(version uint32, confirm bool) error {
 	for _, step := range p.Steps {
 		if err := eventplan.Refusal(&step.Plan); err != nil {
-			return err
+			return p.withReplacements(err)
 		}
 	}
 	if version != p.Version && p.Changes() {
@@ -121,11 +116,25 @@ func (p *filePlan) check(version uint32, confirm bool) error {
 	}
 	for _, step := range p.Steps {
 		if len(step.Impacts) > 0 && !confirm {
-			return &holdfast.Refusal{Op: "apply event", Outcome: holdfast.ConfirmationRequired, Field: step.Impacts[0].Field,
-				Reason: "this change needs a confirmation" + becauseOfTickets(&step) + ": " + step.Impacts[0].Text}
+			return p.withReplacements(&holdfast.Refusal{Op: "apply event", Outcome: holdfast.ConfirmationRequired,
+				Field:  step.Impacts[0].Field,
+				Reason: "this change needs a confirmation" + becauseOfTickets(&step) + ": " + step.Impacts[0].Text})
 		}
 	}
 	return nil
+}
+
+// withReplacements adds to a refusal how to rename the entries that the file replaces.
+func (p *filePlan) withReplacements(err error) error {
+	refusal, ok := errors.AsType[*holdfast.Refusal](err)
+	if !ok {
+		return err
+	}
+	explained := *refusal
+	for _, sentence := range p.Replacements() {
+		explained.Reason += "; " + sentence
+	}
+	return &explained
 }
 
 func becauseOfTickets(step *eventplan.Step) string {
@@ -175,18 +184,11 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 	if err != nil {
 		return p, cmp.Or(failure, err)
 	}
-	var renames eventspec.Renames
-	for _, r := range in.Renames {
-		renames = append(renames, eventspec.Rename(r))
-	}
-	if err := renames.Validate(); err != nil {
-		return p, err
-	}
-	return c.planFile(file, renames...)
+	return c.planFile(file)
 }
 
 // planFile is plan for a file that has been read. It adds the organization's defaults.
-func (c *Call) planFile(file eventfile.File, renames ...eventspec.Rename) (p filePlan, err error) {
+func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 	spec := &file.Spec
 	spec.Organization = cmp.Or(spec.Organization, c.User.Organization)
 	switch {
@@ -200,7 +202,7 @@ func (c *Call) planFile(file eventfile.File, renames ...eventspec.Rename) (p fil
 	if p.warnings, err = c.fillDefaults(&file); err != nil {
 		return p, err
 	}
-	p.FilePlan, err = eventplan.PlanFile(c, c.Client, file, renames...)
+	p.FilePlan, err = eventplan.PlanFile(c, c.Client, file)
 	for i := 0; err == nil && i < len(p.Steps); i++ {
 		if err = c.checkIsOurs(&p.Steps[i]); err == nil {
 			err = c.checkAccountIsConfirmed(&p.Steps[i])
@@ -236,9 +238,6 @@ func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
 	p, err := c.plan(in)
 	if err == nil && p.changesExisting() {
 		err = errNameTaken
-	}
-	if err == nil {
-		err = p.CheckRenames()
 	}
 	if err == nil {
 		err = c.apply(&p, false)

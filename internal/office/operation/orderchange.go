@@ -251,10 +251,10 @@ func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets 
 // the same add-ons.
 func completeSelection(s *organizer.Selection, from, to *view.Event, tickets []holdfast.Ticket) error {
 	var same []string
-	addOns := map[string]int{}
+	var addOns []holdfast.TierIndex
 	for _, t := range tickets {
 		if t.AddOn {
-			addOns[from.Spec.Tiers[t.Tier].Name]++
+			addOns = append(addOns, t.Tier)
 		} else {
 			same = append(same, from.Layout.Label(t.Seat))
 		}
@@ -263,7 +263,14 @@ func completeSelection(s *organizer.Selection, from, to *view.Event, tickets []h
 		s.Seats = same
 	}
 	if from.ID != to.ID && len(s.AddOns) == 0 {
-		s.AddOns = addOns
+		s.AddOns = map[string]int{}
+		for _, tier := range addOns {
+			name, err := to.Spec.NameOfAddOn(&from.Spec.Tiers[tier])
+			if err != nil {
+				return err
+			}
+			s.AddOns[name]++
+		}
 	}
 	switch count := len(s.Seats) + s.Best + s.Wheelchair + s.General; {
 	case count != len(same):

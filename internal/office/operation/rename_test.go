@@ -21,13 +21,13 @@ dates:
   - {name: d1, starts: 2091-05-01 20:00}
 `
 
-func (s *shop) tourUpdate(file string, renames ...organizer.Rename) organizer.EventUpdate {
+func (s *shop) tourUpdate(file string) organizer.EventUpdate {
 	return organizer.EventUpdate{EventAction: organizer.EventAction{Event: "tour"}, Confirm: true,
-		EventFile: organizer.EventFile{File: file, Renames: renames},
+		EventFile: organizer.EventFile{File: file},
 		Version:   do(s, organizer.ExportEvent, organizer.EventRef{Event: "tour"}).Version}
 }
 
-func TestNewDatesInheritCodesByTheStatedRenames(t *testing.T) {
+func TestNewDatesInheritCodesByIDs(t *testing.T) {
 	const added = "  - {name: d2, starts: 2091-05-02 20:00}\n  - {name: d3, starts: 2091-05-03 20:00}\n"
 	for _, sponsorsName := range []string{"press", "partner"} {
 		for _, isCancelled := range []bool{false, true} { // a cancelled date keeps the old names
@@ -40,9 +40,10 @@ func TestNewDatesInheritCodesByTheStatedRenames(t *testing.T) {
 				if isCancelled {
 					s.cancel("d1")
 				}
-				file := strings.NewReplacer("press", "sponsor", "sponsor", sponsorsName).Replace(tourFile) + added
-				do(s, organizer.UpdateEvent, s.tourUpdate(file, organizer.Rename{List: "allocations", From: "press", To: "sponsor"},
-					organizer.Rename{List: "allocations", From: "sponsor", To: sponsorsName}))
+				file := strings.NewReplacer("press", "sponsor, id: press", "sponsor", sponsorsName+", id: sponsor").
+					Replace(tourFile)
+				do(s, organizer.UpdateEvent, s.tourUpdate(file)) // the dates come with a later update
+				do(s, organizer.UpdateEvent, s.tourUpdate(file+added))
 				for _, date := range []string{"d2", "d3"} {
 					var unlocked []string
 					for _, group := range do(s, organizer.CountCodes, organizer.EventRef{Event: date}).Items {
@@ -55,21 +56,51 @@ func TestNewDatesInheritCodesByTheStatedRenames(t *testing.T) {
 	}
 }
 
-func TestRenamesMustNameEntriesOfBothVersions(t *testing.T) {
+func TestANewAllocationGetsNoCodesFromACancelledDate(t *testing.T) {
 	s := newShop(t)
 	do(s, organizer.CreateEvent, organizer.EventFile{File: tourFile})
-	file := strings.ReplaceAll(tourFile, "Gold", "Premium")
-	for rename, field := range map[organizer.Rename]string{
-		{List: "tiers", From: "Bronze", To: "Premium"}: "renames[0].from",
-		{List: "add_ons", From: "Gold", To: "Premium"}: "renames[0].from",
-		{List: "phases", From: "Presale"}:              "renames[0].from",
-		{List: "tiers", From: "Gold", To: "Platinum"}:  "renames[0].to",
-	} {
-		update := s.tourUpdate(file, rename)
-		s.refuses(s.owner, stepOf(organizer.PlanEvent, update.EventFile), holdfast.Invalid, field)
-		s.refuses(s.owner, stepOf(organizer.UpdateEvent, update), holdfast.Invalid, field)
+	do(s, organizer.PublishEvent, organizer.EventAction{Event: "tour"})
+	do(s, organizer.PutCodes, organizer.CodesRequest{EventRef: organizer.EventRef{Event: "d1"},
+		Codes: []string{"REPORTER"}, Allocation: "press"})
+	s.cancel("d1")
+	do(s, organizer.UpdateEvent, s.tourUpdate(strings.Replace(tourFile, "press", "artist", 1)))
+	do(s, organizer.UpdateEvent, s.tourUpdate(tourFile+"  - {name: d2, starts: 2091-05-02 20:00}\n"))
+	s.equal("groups of codes", len(do(s, organizer.CountCodes, organizer.EventRef{Event: "d2"}).Items), "0")
+}
+
+func TestTheOwnPriceOfACancelledDateStaysWithItsTier(t *testing.T) {
+	s := newShop(t)
+	file := strings.Replace(tourFile, "20:00}", "20:00, prices: {Gold: 99}}", 1)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: file})
+	do(s, organizer.PublishEvent, organizer.EventAction{Event: "tour"})
+	s.cancel("d1")
+	swap := strings.NewReplacer("name: Gold", "id: gold, name: Silver", "name: Silver", "id: silver, name: Gold",
+		"Gold", "Silver", "Silver", "Gold")
+	do(s, organizer.UpdateEvent, s.tourUpdate(swap.Replace(file)))
+	exported := do(s, organizer.ExportEvent, organizer.EventRef{Event: "tour"}).File
+	if !strings.Contains(exported, `Silver: "99.00"`) {
+		t.Errorf("got\n%s\nwant the date's own price for Silver", exported)
 	}
-	update := s.tourUpdate(file, organizer.Rename{List: "tiers", From: "Gold", To: "Premium"})
+}
+
+func TestThePlanSaysHowToRenameWhatAFileReplaces(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: tourFile})
+	do(s, organizer.PublishEvent, organizer.EventAction{Event: "tour"})
+	do(s, organizer.PutCodes, organizer.CodesRequest{EventRef: organizer.EventRef{Event: "d1"},
+		Codes: []string{"REPORTER"}, Allocation: "press"})
+	update := s.tourUpdate(strings.Replace(tourFile, "press", "media", 1))
+	s.equal("warnings", do(s, organizer.PlanEvent, update.EventFile).Warnings, `[this removes "press" and adds "media"; `+
+		`to rename "press" instead, change the name in its row of the editor, `+
+		`or write "id: press" beside its new name in the file]`)
+
+	twice := s.tourUpdate(strings.NewReplacer("press", "press, id: a", "sponsor", "sponsor, id: a").Replace(tourFile))
+	s.refuses(s.owner, stepOf(organizer.UpdateEvent, twice), holdfast.Invalid, "allocations[1].id")
+
+	update = s.tourUpdate(strings.Replace(tourFile, "press", "media, id: press", 1))
+	plan := do(s, organizer.PlanEvent, update.EventFile)
+	s.equal("warnings with the id", plan.Warnings, "[]")
+	s.equal("changes", plan.Changes, "[{allocations[media].name press media}]")
 	do(s, organizer.UpdateEvent, update)
-	do(s, organizer.UpdateEvent, update) // a retry, when Gold is gone
+	do(s, organizer.UpdateEvent, update) // a retry
 }

@@ -59,8 +59,9 @@ dates: [{name: home, starts: 2091-05-01 20:00}, {name: away, starts: 2091-05-02 
 	do(s, organizer.PublishEvent, organizer.EventAction{Event: "run"})
 	s.cancel("away")
 	s.edit("run", func(e *eventfile.Event) {
-		e.Tiers[0].Name = "renamed"
-		e.Sections[0].Tier = "renamed"
+		e.Tiers[0].ID = ""
+		e.Tiers[0].Name = "other"
+		e.Sections[0].Tier = "other"
 	})
 	repeat := organizer.Repetition{EventRef: organizer.EventRef{Event: "away"}, Weeks: 1}
 	s.refuses(s.owner, stepOf(organizer.RepeatDate, repeat), holdfast.EventConflict, "seating plan of this date")

@@ -22,7 +22,7 @@ func namesOf(spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) string {
 	}
 	for _, answer := range holder.Answers.For(t.Number) {
 		isInWords := func(q eventspec.Question) bool {
-			return q.Name == answer.Question && q.PerTicket && q.Kind == eventspec.AskText
+			return q.ID == answer.Question && q.PerTicket && q.Kind == eventspec.AskText
 		}
 		if slices.ContainsFunc(spec.Questions, isInWords) {
 			names = append(names, answer.Value)

@@ -234,7 +234,7 @@ func (o *Order) appendAnswers(row []any, e *view.Event, tickets ...holdfast.Tick
 	for _, q := range e.Spec.AllQuestions() {
 		var values []string
 		for _, a := range answers {
-			if a.Question == q.Name {
+			if a.Question == q.ID {
 				values = append(values, a.Value)
 			}
 		}

@@ -20,11 +20,9 @@ type PutEvent struct {
 	Spec            eventspec.Spec `cbor:"2,keyasint"` // as the organizer wrote it
 	// Confirm allows changes that affect people who have tickets.
 	Confirm bool `cbor:"3,keyasint,omitzero" audit:"-"`
-	// Renames refer to the names of the version ExpectedVersion.
-	Renames eventspec.Renames `cbor:"4,keyasint,omitempty" audit:"-"`
 }
 
-func (c *PutEvent) Validate() error { return cmp.Or(c.Spec.Validate(), c.Renames.Validate()) }
+func (c *PutEvent) Validate() error { return c.Spec.Validate() }
 
 // PutShow stores the record of a show, and gives each listed date the description that follows from it: all or none.
 // Header.Event is any date of the show. All dates must exist: see AssignDates. Dates that are not listed stay as they are,
@@ -38,8 +36,6 @@ type PutShow struct {
 	Events []DateEvent `cbor:"3,keyasint,omitempty" audit:"-"`
 	// Confirm allows changes that affect people who have tickets.
 	Confirm bool `cbor:"4,keyasint,omitzero" audit:"-"`
-	// Renames apply to each listed date.
-	Renames eventspec.Renames `cbor:"5,keyasint,omitempty" audit:"-"`
 }
 
 // DateEvent names the event of a date, with the version of its spec that the sender has seen.
@@ -55,7 +51,7 @@ const ShowBytesMax = holdfast.SpecBytesMax - eventspec.DatesMax*16
 func (c *PutShow) ForEachDate() (all []*PutEvent) {
 	for i, date := range c.Events {
 		put := &PutEvent{Header: Header{ID: c.ID, Event: date.Event}, ExpectedVersion: date.ExpectedVersion,
-			Spec: c.Show.Event(&c.Show.Dates[i]), Confirm: c.Confirm, Renames: c.Renames}
+			Spec: c.Show.Event(&c.Show.Dates[i]), Confirm: c.Confirm}
 		all = append(all, put)
 	}
 	return all
@@ -72,7 +68,7 @@ func (c *PutShow) Validate() error {
 		}
 		seen[date.Event] = true
 	}
-	return cmp.Or(c.Show.Validate(), c.Renames.Validate())
+	return c.Show.Validate()
 }
 
 // AuditValues names the show.

@@ -217,7 +217,7 @@ func TestBatchesAreBounded(t *testing.T) {
 // The largest valid event spec must fit in both commands that create an event: AssignEvent, which chooses its shard,
 // and PutEvent, which stores it there. Otherwise an event could get a shard but never be created.
 func TestTheLargestDescriptionFitsABatch(t *testing.T) {
-	s := spectest.Wide(0, eventspec.RowsMax)
+	s := spectest.Wide(0, eventspec.RowsMax).WithIDs(eventspec.Stored{})
 	rows := s.Sections[0].Rows
 	// Pad labels and the title so that the encoded spec has exactly the maximum size.
 	s.Title = "x"
@@ -239,5 +239,9 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	}
 	if _, err := d.CheckBatch(command.Append(nil, &command.AssignEvent{Spec: tooLong})); fieldOf(err) != "sections" {
 		t.Errorf("one byte more: %v", err)
+	}
+	tooLong.Tiers[0].ID = "" // it fits now, but would not with the id that the shard adds
+	if err := tooLong.Validate(); fieldOf(err) != "sections" {
+		t.Errorf("without room for an id: %v", err)
 	}
 }

@@ -17,18 +17,10 @@ import (
 type WatchRequest struct{ From holdfast.Revision }
 
 // PlanRequest asks what applying a description, as the organizer wrote it, would do to the event.
-type PlanRequest struct {
-	Spec    eventspec.Spec
-	Renames eventspec.Renames `cbor:",omitempty"`
-}
+type PlanRequest struct{ Spec eventspec.Spec }
 
 // Validate checks the description.
-func (q *PlanRequest) Validate() error {
-	if err := q.Spec.Validate(); err != nil {
-		return err
-	}
-	return q.Renames.Validate()
-}
+func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
 
 // CashReportRequest asks for the cashiers' totals of one day in the event's time zone.
 type CashReportRequest struct {

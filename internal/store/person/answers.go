@@ -18,7 +18,7 @@ type Answers struct {
 // Answer is the answer of a buyer, or of a friend who has accepted a ticket, to one checkout question. It names its
 // ticket by the number, which never changes, so a new seat needs no change of personal data.
 type Answer struct {
-	Question string                // the Name of the eventspec.Question that is answered
+	Question string                // the ID of the eventspec.Question that is answered
 	Ticket   holdfast.TicketNumber // or WholeOrder
 	Value    string                // the entered text, the selected option, or the constant Yes
 }

@@ -177,7 +177,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#continue", "Price types")
 
 	o.press(`[name=add][value=price_types]`, "Child")
-	o.fill("tiers[Stalls].prices.#2", "19", "tiers[Rear%20stalls].prices.#2", "15", "tiers[Balcony].prices.#2", "9,50")
+	o.fill("tiers[stalls].prices.#2", "19", "tiers[rear-stalls].prices.#2", "15", "tiers[balcony].prices.#2", "9,50")
 	o.fill("seller.name", "City Theatre Ltd", "seller.address", "1 Market Street, London", "seller.tax_id",
 		"GB123456789")
 	o.look("4-prices")

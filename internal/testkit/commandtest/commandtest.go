@@ -86,11 +86,6 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 	case *eventspec.Show:
 		*p = showOf(rapid.Custom(spectest.Any).Example(int(random.Int32())))
 		return
-	case *eventspec.Renames:
-		if random.Float64() >= empty {
-			*p = eventspec.Renames{{List: oneOf(random, eventspec.RenamableLists...), From: "a", To: oneOf(random, "", "b")}}
-		}
-		return
 	case *organization.SavedPlan:
 		*p = organization.NewSavedPlan("Seated", new(rapid.Custom(spectest.Any).Example(int(random.Int32()))))
 		return

@@ -405,9 +405,10 @@ func (e *modelEvent) ballotsConflict(next *eventspec.Spec) bool {
 		return eventspec.Spec{Sections: s.Sections, Removed: s.Removed, Allocations: s.Allocations, Accessible: s.Accessible,
 			Tiers: s.Tiers, Prices: s.Prices, Currency: s.Currency}
 	}
-	sameName := func(a, b eventspec.Phase) bool { return a.Name == b.Name } // codes refer to phases by their numbers
+	// Codes refer to phases by their numbers, and the record by their names.
+	samePhase := func(a, b eventspec.Phase) bool { return a.ID == b.ID && a.Name == b.Name }
 	sameCapacity := func(a, b eventspec.Day) bool { return a.Capacity == b.Capacity }
-	sameSeatingPlan := eventspec.Equal(seatingPlanOf(&e.spec), seatingPlanOf(next)) && slices.EqualFunc(e.spec.Phases, next.Phases, sameName) &&
+	sameSeatingPlan := eventspec.Equal(seatingPlanOf(&e.spec), seatingPlanOf(next)) && slices.EqualFunc(e.spec.Phases, next.Phases, samePhase) &&
 		slices.EqualFunc(e.spec.Days, next.Days, sameCapacity)
 	return e.isSealed() && !sameSeatingPlan
 }

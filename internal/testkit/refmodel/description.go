@@ -11,9 +11,10 @@ import (
 
 // This file applies an organizer's description to an event, and keeps seats off sale: see docs/reference/rules.md.
 //
-// The model knows descriptions whose sections, rows and allocations come and go under names of their own, and whose
-// tiers and price types are added or dropped at the end. It does not know rows that change their seats, parts that are
-// renamed, or questions.
+// The model knows descriptions whose sections and rows come and go under names of their own, whose phases and
+// allocations are also renamed, and whose tiers and price types are added or dropped at the end. It does not know rows
+// that change their seats, renamed tiers and price types, or questions. It takes its ids from eventspec.Spec.WithIDs,
+// which the dashboard's tests compare with a model of identity.
 
 // seatName identifies a seat or a general-admission ticket across descriptions.
 type seatName struct {
@@ -127,13 +128,22 @@ func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _
 // anew is true if its seats would be numbered from scratch.
 func (m *model) specAfter(e *modelEvent, written *eventspec.Spec) (next eventspec.Spec, anew bool) {
 	anew = m.isUnused(e) && len(e.spec.Removed) == 0
-	next = written.Clone()
+	next = m.withIDs(e, written.Clone(), &e.spec)
 	next.Status = e.spec.Status
 	next.Postponed = e.spec.Postponed
 	if len(written.Removed) == 0 && !anew {
 		next = merged(e.spec.Clone(), next)
 	}
 	return next, anew
+}
+
+// withIDs gives ids to a description for the event or its show. current is the one that it replaces, or nil.
+func (m *model) withIDs(e *modelEvent, written eventspec.Spec, current *eventspec.Spec) eventspec.Spec {
+	stored := eventspec.Stored{Current: current}
+	for _, date := range m.datesOf(e) {
+		stored.AddDate(&date.spec, date.over || date.isCancelled())
+	}
+	return written.WithIDs(stored)
 }
 
 // merged returns the written description with all sections, rows, tiers and price types at their stored units.
@@ -149,7 +159,8 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 		}
 	}
 	for k := len(next.Prices.Types); k < len(stored.Prices.Types); k++ { // a dropped type costs what the default does
-		t := eventspec.PriceType{Name: stored.Prices.Types[k].Name, NeedsCode: k > 0, Removed: true}
+		dropped := stored.Prices.Types[k]
+		t := eventspec.PriceType{ID: dropped.ID, Name: dropped.Name, NeedsCode: k > 0, Removed: true}
 		for i := 0; k > 0 && i < len(next.Tiers); i++ {
 			t.TierMinor = append(t.TierMinor, next.Tiers[i].PriceMinor)
 		}
@@ -251,11 +262,14 @@ func (e *modelEvent) codesAfter(
 	codes = map[holdfast.AccessCode]holdfast.CodeTerms{}
 	names, at := seatsOf(next, true)
 	for code, terms := range e.codes {
-		gone := int(terms.Phase) > len(next.Phases) ||
-			terms.PriceType > 0 &&
-				(int(terms.PriceType) >= len(next.Prices.Types) || next.Prices.Types[terms.PriceType].Removed)
+		gone := terms.PriceType > 0 &&
+			(int(terms.PriceType) >= len(next.Prices.Types) || next.Prices.Types[terms.PriceType].Removed)
+		if terms.Phase > 0 {
+			terms.Phase = uint8(1 + eventspec.IndexOfID(next.Phases, e.spec.Phases[terms.Phase-1].ID))
+			gone = gone || terms.Phase == 0
+		}
 		if terms.Allocation != holdfast.Public {
-			terms.Allocation = allocationNamed(next, e.spec.Allocations[terms.Allocation-1].Name)
+			terms.Allocation = allocationWithID(next, e.spec.Allocations[terms.Allocation-1].ID)
 			gone = gone || terms.Allocation == holdfast.Public
 		}
 		terms.Seats = slices.Clone(terms.Seats)
@@ -333,6 +347,11 @@ func allocationNamed(s *eventspec.Spec, name string) holdfast.AllocationIndex {
 		1 + slices.IndexFunc(s.Allocations, func(a eventspec.Allocation) bool { return a.Name == name }))
 }
 
+// allocationWithID returns the allocation with this id, or Public if there is none.
+func allocationWithID(s *eventspec.Spec, id string) holdfast.AllocationIndex {
+	return holdfast.AllocationIndex(1 + eventspec.IndexOfID(s.Allocations, id))
+}
+
 // keepAllocated changes a description so that the seats which Allocate has moved stay where they are. It returns the
 // seats to remember from now on, and those whose allocation is gone.
 func (e *modelEvent) keepAllocated(next *eventspec.Spec) (allocated map[seatName]string, toBlock map[seatName]bool) {
@@ -340,9 +359,9 @@ func (e *modelEvent) keepAllocated(next *eventspec.Spec) (allocated map[seatName
 	toBlock = map[seatName]bool{}
 	_, at := seatsOf(next, true)
 	moves := map[seatName]holdfast.AllocationIndex{}
-	for seat, name := range e.allocated {
+	for seat, id := range e.allocated {
 		unit, described := at[seat]
-		switch in, to := allocationIn(next, unit), allocationNamed(next, name); {
+		switch in, to := allocationIn(next, unit), allocationWithID(next, id); {
 		case !described, in == to && to != holdfast.Public:
 		case in != holdfast.Public, slices.Contains(next.AddOns(), holdfast.SectionIndex(unit.section)):
 			delete(allocated, seat)
@@ -416,7 +435,7 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 		return holdfast.SeatTaken
 	}
 	for seat := range moves {
-		e.allocated[seat] = c.Allocation
+		e.allocated[seat] = e.spec.AllocationID(to)
 		if to == holdfast.Public {
 			delete(e.allocated, seat)
 		}

@@ -103,8 +103,9 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		allocated:     map[seatName]string{},
 		removedBlocks: map[seatName]int{},
 	}
+	spec := m.withIDs(&modelEvent{spec: c.Spec.AsNew()}, c.Spec, nil)
 	m.addEvent(e)
-	e.setSpec(c.Spec)
+	e.setSpec(spec)
 	e.season = seasonOf(e)
 	e.spec.Postponed = (eventspec.Postponement{})
 	if e.spec.Status != eventspec.StatusUnset {

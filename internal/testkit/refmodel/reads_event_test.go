@@ -208,8 +208,7 @@ func (r *reader) comparePlan(e *modelEvent) {
 	})
 	want.Reallocated = e.unitsWhere(func(u holdfast.SeatIndex) bool {
 		unit := e.units[u]
-		return e.isTaken(u) && e.spec.AllocationName(unit.specAllocation) != next.AllocationName(allocationIn(&next,
-			unit))
+		return e.isTaken(u) && e.spec.AllocationID(unit.specAllocation) != next.AllocationID(allocationIn(&next, unit))
 	})
 	want.LostBlocks = e.unitsWhere(func(u holdfast.SeatIndex) bool {
 		unit := e.units[u]

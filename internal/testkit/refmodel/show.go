@@ -126,6 +126,12 @@ func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
 	if c.Show.Spec.ShowKey() != e.spec.ShowKey() || len(c.Events) == 0 && old.version == 0 {
 		return holdfast.EventConflict
 	}
+	var current *eventspec.Spec
+	if old.version != 0 {
+		current = &old.spec
+	}
+	c = new(*c)
+	c.Show.Spec = m.withIDs(e, c.Show.Spec, current)
 	same := old.version != 0 && eventspec.SameShared(old.spec, c.Show.Spec)
 	var changes []func()
 	refusal := holdfast.OK

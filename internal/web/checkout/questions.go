@@ -15,7 +15,7 @@ import (
 // This file validates buyers' answers to the organizer's checkout questions. The shard cannot do that, because it only
 // sees the answers encrypted.
 
-// AnswerFieldPrefix is put before an AnswerKey to form the field name used in forms and errors, such as
+// AnswerFieldPrefix is put before an AnswerKey to form the field name used in errors, such as
 // "answers.terms".
 const AnswerFieldPrefix = "answers."
 
@@ -35,6 +35,12 @@ func AnswerKey(question string, about Subject) string {
 		return question
 	}
 	return fmt.Sprintf("%s.%d", question, *about.Seat)
+}
+
+// AnswerInput returns the name of a question's input in a form. It has the question's id, so that a form which was loaded
+// before the question was renamed still answers it.
+func AnswerInput(q *eventspec.Question, about Subject) string {
+	return AnswerFieldPrefix + AnswerKey(q.ID, about)
 }
 
 // Asked yields questions, each with what it is about.
@@ -77,8 +83,7 @@ func ask(event *view.Event, about Subject, yield func(eventspec.Question, Subjec
 func FormAnswers(asked Asked, form func(field string) string) map[string]string {
 	values := map[string]string{}
 	for q, about := range asked {
-		key := AnswerKey(q.Name, about)
-		values[key] = form(AnswerFieldPrefix + key)
+		values[AnswerKey(q.Name, about)] = form(AnswerInput(&q, about))
 	}
 	return values
 }
@@ -98,7 +103,7 @@ func CheckAnswers(asked Asked, values map[string]string) (person.Answers, error)
 			return person.Answers{}, err
 		}
 		if value != "" {
-			list = append(list, person.Answer{Question: q.Name, Ticket: about.Ticket, Value: value})
+			list = append(list, person.Answer{Question: q.ID, Ticket: about.Ticket, Value: value})
 		}
 	}
 	if recognized < len(values) {

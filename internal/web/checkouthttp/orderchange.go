@@ -86,11 +86,11 @@ func (s *Service) postChange(r *server.Request, order holdfast.Order) error {
 
 // holdChange makes the hold of a change, and returns it with Change set. It makes r a request about the new date.
 func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *ChangeRequest) (h holdfast.Hold, _ error) {
-	request, err := in.resolve(&order, r.Event.Spec())
+	date, err := s.dateOfShow(r, in.Date)
 	if err != nil {
 		return h, err
 	}
-	date, err := s.dateOfShow(r, in.Date)
+	request, err := in.resolve(&order, r.Event.Spec(), date.Spec())
 	if err != nil {
 		return h, err
 	}
@@ -130,8 +130,8 @@ func ticketsAmong(order *holdfast.Order, numbers []holdfast.TicketNumber) (count
 	return count
 }
 
-// resolve returns the request without its date. spec is that of the order's event.
-func (in *ChangeRequest) resolve(order *holdfast.Order, spec *eventspec.Spec) (out client.ChangeRequest, _ error) {
+// resolve returns the request without its date. spec is that of the order's event, and next that of the new date.
+func (in *ChangeRequest) resolve(order *holdfast.Order, spec, next *eventspec.Spec) (out client.ChangeRequest, _ error) {
 	out.Order = order.ID
 	addOns := map[string]int{}
 	maps.Copy(addOns, in.AddOns)
@@ -143,7 +143,11 @@ func (in *ChangeRequest) resolve(order *holdfast.Order, spec *eventspec.Spec) (o
 		t := order.Tickets[number-1]
 		out.Replaces = append(out.Replaces, t.Number)
 		if t.AddOn {
-			addOns[spec.Tiers[t.Tier].Name]++
+			name, err := next.NameOfAddOn(&spec.Tiers[t.Tier])
+			if err != nil {
+				return out, err
+			}
+			addOns[name]++
 		} else {
 			count++
 		}

@@ -135,8 +135,7 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 		v.Stock = v.Stock.plus(holdfast.Counts{Held: other.Stock.Held, Paying: other.Stock.Paying, Sold: other.Stock.Sold})
 		v.Available.Total.Tickets += other.AvailableTickets()
 		for i, tier := range event.Spec.Tiers {
-			isSame := func(t eventspec.Tier) bool { return t.Name == tier.Name }
-			at := slices.IndexFunc(other.Event.Spec.Tiers, isSame)
+			at := eventspec.IndexOfID(other.Event.Spec.Tiers, tier.ID)
 			if at < 0 || other.Available.Tiers[at].Tickets == 0 {
 				continue
 			}

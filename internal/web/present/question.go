@@ -10,7 +10,7 @@ import (
 // Question returns the field for one of the organizer's questions, with what the request has entered. wrong has the
 // messages by field.
 func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subject, wrong map[string]string) page.Question {
-	field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, about)
+	field := checkout.AnswerInput(&q, about)
 	return page.Question{
 		Field:     field,
 		Label:     q.Label,
@@ -20,6 +20,6 @@ func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subjec
 		Consent:   q.Kind == eventspec.AskConsent,
 		Required:  q.Required,
 		Value:     p.PostFormValue(field),
-		Error:     wrong[field],
+		Error:     wrong[checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, about)],
 	}
 }

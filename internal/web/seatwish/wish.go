@@ -83,7 +83,7 @@ func (w Wish) On(from, to *eventspec.Spec) (_ Wish, ok bool) {
 		if section >= len(from.Sections) {
 			return -1
 		}
-		return sectionNamed(to, from.Sections[section].Name)
+		return to.SameSection(from, &from.Sections[section])
 	}
 	if w.Wheelchairs > 0 && to.Accessible.Allocation == holdfast.Public && from != to {
 		return w, false
