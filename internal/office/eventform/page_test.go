@@ -233,6 +233,9 @@ func (p *page) editWith(to place, v value) {
 		last = to.Options[len(to.Options)-1].Text
 	}
 	expand := func(s string) string {
+		if strings.Contains(s, "{list}") { // a new name must be unused, because the model knows entries by their names
+			s = strings.ReplaceAll(s, "{n}", text(10+*p.numbers))
+		}
 		s = strings.ReplaceAll(s, "{n}", text(10+*p.numbers%19))
 		s = strings.ReplaceAll(s, "{list}", to.list)
 		s = strings.ReplaceAll(s, lastOption, last)
