@@ -2563,7 +2563,6 @@ components:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
-        renames: {items: {$ref: '#/components/schemas/Rename'}, type: array, description: 'All entries that the file renames or removes, by their names in the current version. Without any, a new name in the place of one that is gone counts as a rename.'}
       additionalProperties: false
       type: object
       description: EventFile describes an event, either as the text of an event file or as a JSON object with the same fields.
@@ -2594,7 +2593,6 @@ components:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
-        renames: {items: {$ref: '#/components/schemas/Rename'}, type: array, description: 'All entries that the file renames or removes, by their names in the current version. Without any, a new name in the place of one that is gone counts as a rename.'}
         version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed. For the file of a show, take it from the export or the plan.'}
         confirm: {type: boolean, description: 'allow a change for people who have tickets, which may email them'}
       additionalProperties: false
@@ -3314,7 +3312,8 @@ components:
       properties:
         account: {type: string, description: 'the provider''s id, such as acct_1abc'}
         source: {type: string, enum: [owner, settings, site], description: 'source says who has the keys: owner, settings (the operator''s, for this organization) or site (the site''s own account).'}
-        mode: {type: string, enum: [test, live], description: The next fields are empty for the site's own account.}
+        provider: {type: string, description: 'stripe, or sandbox for holdfast''s test provider'}
+        mode: {type: string, enum: [test, live]}
         publishable_key: {type: string}
         methods: {items: {type: string}, type: array}
         requests_per_second: {type: integer}
@@ -3773,15 +3772,6 @@ components:
       type: object
       required: [hold, state]
       description: ReleasedHold is a hold that has ended.
-    Rename:
-      properties:
-        list: {type: string, description: 'tiers, add_ons, price_types, phases or allocations'}
-        from: {type: string}
-        to: {type: string, description: absent if the entry is removed}
-      additionalProperties: false
-      type: object
-      required: [list, from]
-      description: Rename says what a file does to an entry of one of its lists.
     Repetition:
       properties:
         weeks: {type: integer, description: for how many weeks after the date}
