@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/cluster/admission"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/node"
 )
@@ -315,7 +316,10 @@ func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 		for term := range 10 {
 			dead := c.awaitLeader(cr.shard)
 			c.Kill(dead)
-			c.awaitLeader(cr.shard)
+			c.await("the new leader has a frontend's report", func() bool { // without one, it waits for firstReportWait
+				leader := c.Leader(cr.shard)
+				return leader >= 0 && c.Nodes[leader].ReportLatency(cr.shard, cr.event, "web", admission.Report{}) == nil
+			})
 			before, _ := cr.queueView()
 			if v := cr.live(2); v.CalledUpTo <= before.CalledUpTo {
 				t.Errorf("leader %d called no visitor in two seconds: %d of %d, want v.CalledUpTo > %v",
