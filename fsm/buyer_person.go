@@ -25,7 +25,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
-	// For an order this is a step of a change that has its own record: of its address, or of its seats.
+	// For an order this is a step of the change of its address, which has its own record.
 	if slot := m.findHold(c.Hold); slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
 		m.orderChanged(m.state.holds.At(slot).Order)
 	}

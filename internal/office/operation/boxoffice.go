@@ -246,12 +246,8 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		}
 		sale.EmailHash = c.Vault.EmailHash(c.Event.Spec.Organization, customer.Email)
 	}
-	if customer != (person.Person{}) && !isSold {
-		blob, err := c.Vault.Encrypt(c, c.Event.ID, h.ID, customer)
-		if err == nil {
-			err = person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, h.ID, blob)
-		}
-		if err != nil {
+	if !isSold {
+		if err := c.storeCustomer(h.ID, customer); err != nil {
 			return err
 		}
 	}
@@ -262,6 +258,25 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.EmailHash)
 	_, err = c.Client.Sell(c, sale)
 	return err
+}
+
+// storeCustomer stores the personal data of a sale. If staff have entered none, the buyer of an unfinished checkout
+// stays, but without the answers for tickets: the hold's seats, and so the tickets' numbers, may have changed since.
+func (c *Call) storeCustomer(hold holdfast.HoldID, entered person.Person) error {
+	if entered != (person.Person{}) {
+		return c.storeBuyer(hold, entered)
+	}
+	if c.Vault == nil || len(c.Event.Spec.AllQuestions()) == 0 {
+		return nil
+	}
+	earlier, _, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), c.Event.EventRef, hold)
+	if err != nil {
+		return err
+	}
+	if kept := earlier.AfterChange(nil); kept.Answers != earlier.Answers {
+		return c.storeBuyer(hold, kept)
+	}
+	return nil
 }
 
 // totalOf returns what a hold costs in a sale or, if it is sold, what it was sold for.

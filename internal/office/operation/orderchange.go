@@ -159,7 +159,7 @@ func explainChange(err error) error {
 	return err
 }
 
-// storeBuyer stores personal data that follows from a change of seats, which has its own record.
+// storeBuyer stores the personal data of a hold that is about to be sold.
 func (c *Call) storeBuyer(hold holdfast.HoldID, buyer person.Person) error {
 	blob, err := c.Vault.Encrypt(c, c.Event.ID, hold, buyer)
 	if err != nil {

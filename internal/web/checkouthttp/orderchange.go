@@ -155,7 +155,7 @@ func (in *ChangeRequest) resolve(order *holdfast.Order, spec, next *eventspec.Sp
 	switch {
 	case count == 0:
 	case len(in.Seats) > 0:
-		out.Selections = append(out.Selections, client.SeatIndexes(in.Seats))
+		out.Selections = append(out.Selections, in.seatsByTicketNumber(order))
 	case in.Section != "":
 		out.Selections = append(out.Selections, client.General{Count: count, Section: in.Section})
 	case in.Tier != "":
@@ -172,6 +172,23 @@ func (in *ChangeRequest) resolve(order *holdfast.Order, spec, next *eventspec.Sp
 		return out, apierror.InvalidInput("tickets", "change_incomplete", "choose tickets to exchange, or add-ons to buy")
 	}
 	return out, nil
+}
+
+// seatsByTicketNumber returns the seats in the order in which the shard gives them to the tickets, which must exist.
+func (in *ChangeRequest) seatsByTicketNumber(order *holdfast.Order) (seats client.SeatIndexes) {
+	var named []int
+	for _, number := range in.Tickets {
+		if !order.Tickets[number-1].AddOn && !slices.Contains(named, number) {
+			named = append(named, number)
+		}
+	}
+	if len(named) != len(in.Seats) { // the shard refuses that
+		return in.Seats
+	}
+	for _, number := range slices.Sorted(slices.Values(named)) {
+		seats = append(seats, in.Seats[slices.Index(named, number)])
+	}
+	return seats
 }
 
 // dateOfShow returns a date of the show that r is about. The empty name stands for r's own.

@@ -98,3 +98,27 @@ func TestAnswersFollowTheirTicketsAndNotTheirSeats(t *testing.T) {
 	p.wantGuests(next, seatsByGuest{"Dee": "A3", "Eve": "A2"})
 	p.wantGuests(p.order, seatsByGuest{"Ada": "A1"})
 }
+
+func TestABuyersExchangeGivesEachTicketTheSeatInItsPlace(t *testing.T) {
+	p := newParty(t)
+	request := checkouthttp.ChangeRequest{Tickets: []int{3, 1, 2}, Seats: []holdfast.SeatIndex{4, 5, 6}}
+	p.Change(p.buyer, p.order, request, "pm_card_visa")
+	order := p.Order(p.order)
+	p.wantGuests(order.LinkTo(holdfast.Successor).Order.String(), seatsByGuest{"Cy": "A5", "Ada": "A6", "Ben": "A7"})
+}
+
+func TestStaffDoNotSellAChangedHoldWithTheAnswersOfAnEarlierCheckout(t *testing.T) {
+	p := newParty(t)
+	b := webtest.NewBrowser(t)
+	h := b.API(p.Frontend, "POST", "/api/v1/events/first/holds", webtest.TheSeats(4, 5)).Want(201).Hold()
+	b.Checkout(p.Frontend, h, checkouthttp.CheckoutRequest{Email: "dee@example.org", Name: "Dee",
+		Answers: map[string]string{"guest.4": "Dee", "guest.5": "Eve"}})
+	b.API(p.Frontend, "PATCH", "/api/v1/holds/"+h.ID, webtest.TheSeats(5)).Want(200)
+
+	sale := organizer.SellRequest{EventAction: organizer.EventAction{Event: "first"}, Hold: h.ID, By: "cash"}
+	order := webtest.StaffCall(p.FullShop, organizer.Sell, sale).Order
+	p.wantGuests(order, nil)
+	if name := p.Show(order).Name; name != "Dee" {
+		t.Errorf("the buyer is %q, want Dee", name)
+	}
+}
