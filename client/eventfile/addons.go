@@ -51,6 +51,7 @@ func (f *reader) readAddOns(in []AddOn) {
 	for i, x := range in {
 		field := fmt.Sprintf("add_ons[%d]", i)
 		f.fileFields[fmt.Sprintf("tiers[%d]", len(f.spec.Tiers))] = field
+		f.fileFields[fmt.Sprintf("tiers[%d].id", len(f.spec.Tiers))] = field + ".id"
 		f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
 		f.spec.AddAddOn(x.Name, f.price(x.Price, field+".price"), x.Stock, cmp.Or(x.PerOrder, addOnsPerOrderDefault))
 		f.spec.Tiers[len(f.spec.Tiers)-1].ID = x.ID

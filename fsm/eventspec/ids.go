@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -174,24 +173,29 @@ func (l *idList) assign(written *Spec, upToDate, past []*Spec) {
 	}
 }
 
-// idStem turns "Friday ticket" into friday-ticket. It leaves characters beyond ASCII as they are, because the tables of
-// Unicode differ between builds.
+// idStem turns "Friday ticket" into friday-ticket, and "Été" into ete. An id has only ASCII, so that anyone can type it,
+// and no two look the same.
 func idStem(name string) string {
 	const stemBytes = holdfast.NameBytesMax - len("-99999") // all dates of a show have fewer entries
-	lower := strings.Map(func(r rune) rune {
-		if r >= 'A' && r <= 'Z' {
-			return r - 'A' + 'a'
-		}
-		return r
-	}, name)
-	stem := strings.Join(strings.FieldsFunc(lower, func(r rune) bool { return !isIDLetter(r) }), "-")
-	stem = strings.ToValidUTF8(stem[:min(len(stem), stemBytes)], "")
-	return cmp.Or(stem, "entry")
+	plain := strings.Map(plainLetter, strings.ReplaceAll(name, "ß", "ss"))
+	stem := strings.Join(strings.FieldsFunc(plain, func(r rune) bool { return !isIDLetter(r) }), "-")
+	return cmp.Or(stem[:min(len(stem), stemBytes)], "entry")
 }
 
-func isIDLetter(r rune) bool {
-	return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r >= utf8.RuneSelf
+// plainLetter returns a letter of Latin-1 in lower case and without its accent. It does not use the tables of Unicode,
+// which differ between builds.
+func plainLetter(r rune) rune {
+	const fromAGrave = "aaaaaaaceeeeiiiidnooooo-ouuuuyts" + "aaaaaaaceeeeiiiidnooooo-ouuuuyty"
+	switch {
+	case r >= 'A' && r <= 'Z':
+		return r - 'A' + 'a'
+	case r >= 'À' && r <= 'ÿ':
+		return rune(fromAGrave[r-'À'])
+	}
+	return r
 }
+
+func isIDLetter(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' }
 
 // encodedIDBytes is the most that an id adds to an encoded spec, with its key and its length.
 const encodedIDBytes = holdfast.NameBytesMax + 3
@@ -226,8 +230,8 @@ func validIDs(list string, entries []idEntry) error {
 		switch {
 		case len(id) > holdfast.NameBytesMax:
 			return invalid(field, "%d bytes, at most %d", len(id), holdfast.NameBytesMax)
-		case !utf8.ValidString(id) || strings.ContainsFunc(id, isForbidden):
-			return invalid(field, "%q: lower-case letters, digits and dashes only", id)
+		case strings.ContainsFunc(id, isForbidden):
+			return invalid(field, "%+q: the letters a to z, digits and dashes only", id)
 		case id != "" && names[id] != "":
 			return invalid(field, "%q is the id of %q: leave it out for a new entry", id, names[id])
 		}

@@ -24,8 +24,9 @@ func ticketTypes(list string) *eventspec.Spec {
 
 func TestWhichIDAnEntryGets(t *testing.T) {
 	for _, c := range []struct{ written, current, coming, past, want string }{
-		{written: "Friday ticket,Ermäßigt,A+,A,+", want: "[friday-ticket ermäßigt a a-2 entry]"},
-		{written: strings.Repeat("席", holdfast.LabelMax), want: "[" + strings.Repeat("席", 19) + "]"},
+		{written: "Friday ticket,Ermäßigt,A+,A,+", want: "[friday-ticket ermassigt a a-2 entry]"},
+		{written: "Àÿ Zoo 90,Été – Früh,席,立見", want: "[ay-zoo-90 ete-fruh entry entry-2]"},
+		{written: strings.Repeat("ß", holdfast.LabelMax), want: "[" + strings.Repeat("s", 58) + "]"},
 		{written: "B,A", current: "A=x,B=y", want: "[y x]"},
 		{written: "A,B=a", current: "A=a", want: "[a-2 a]"},
 		{written: "A", current: "B=a", coming: "A=a", want: "[a-2]"},
@@ -56,7 +57,7 @@ func TestWhichIDAnEntryGets(t *testing.T) {
 }
 
 func TestABadIDIsRefusedWithItsField(t *testing.T) {
-	for _, id := range []string{"a", "Gold", "a b", "\xff", strings.Repeat("x", holdfast.NameBytesMax+1)} {
+	for _, id := range []string{"a", "Gold", "a b", "\xff", "é", "a\u200b", strings.Repeat("x", holdfast.NameBytesMax+1)} {
 		err := ticketTypes("A=a,B=" + id).Validate()
 		if invalid, ok := errors.AsType[*holdfast.Error](err); !ok || invalid.Field != "tiers[1].id" {
 			t.Errorf("%q: got %v, want an error about tiers[1].id", id, err)

@@ -95,13 +95,21 @@ func (p *FilePlan) Replacements() (sentences []string) {
 		removed := lacking(was[list], now[list])
 		added := lacking(now[list], was[list])
 		if len(removed) > 0 && len(added) > 0 {
-			sentences = append(sentences, fmt.Sprintf(
-				`this removes %s and adds %s; to rename %q instead, change the name in its row of the editor, `+
-					`or write "id: %s" beside its new name in the file`,
-				quoted(removed), quoted(added), removed[0].name, removed[0].id))
+			sentences = append(sentences,
+				fmt.Sprintf("this removes %s and adds %s; %s", quoted(removed), quoted(added), howToKeep(removed[0], added)))
 		}
 	}
 	return sentences
+}
+
+func howToKeep(removed entry, added []entry) string {
+	for _, e := range added {
+		if e.name == removed.name {
+			return fmt.Sprintf(`to keep %q, write "id: %s" instead of "id: %s"`, e.name, removed.id, e.id)
+		}
+	}
+	return fmt.Sprintf(`to rename %q instead, change the name in its row of the editor, `+
+		`or write "id: %s" beside its new name in the file`, removed.name, removed.id)
 }
 
 // lacking returns the entries that the other list lacks.

@@ -94,6 +94,10 @@ func TestThePlanSaysHowToRenameWhatAFileReplaces(t *testing.T) {
 		`to rename "press" instead, change the name in its row of the editor, `+
 		`or write "id: press" beside its new name in the file]`)
 
+	mistyped := s.tourUpdate(strings.Replace(tourFile, "press", "press, id: pres", 1))
+	s.equal("warnings", do(s, organizer.PlanEvent, mistyped.EventFile).Warnings,
+		`[this removes "press" and adds "press"; to keep "press", write "id: press" instead of "id: pres"]`)
+
 	twice := s.tourUpdate(strings.NewReplacer("press", "press, id: a", "sponsor", "sponsor, id: a").Replace(tourFile))
 	s.refuses(s.owner, stepOf(organizer.UpdateEvent, twice), holdfast.Invalid, "allocations[1].id")
 

@@ -115,6 +115,9 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	s.HideStock = rapid.Bool().Draw(t, "hidden stock")
 	days(t, &s)
+	if rapid.Bool().Draw(t, "ids") {
+		return s.WithIDs(eventspec.Stored{})
+	}
 	return s
 }
 
