@@ -363,8 +363,12 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 }
 
 // TestWaitingRoomShowsPauseAndOutage pauses the queue, and later stalls a quorum of the nodes. The waiting room page
-// must report both the pause and the outage within 2 s.
+// must report both at its next poll.
 func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
+	const (
+		untilInStatus = 2 * time.Second
+		pollInterval  = 3 * time.Second // of a small crowd before the draw: see docs/concepts/admission.md
+	)
 	s := startDemo(t)
 	s.openQueue("rows", rowsFile)
 	v := visit(t, s.Addresses[0], phone)
@@ -376,7 +380,7 @@ func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 		do()
 		from := time.Now()
 		v.until(what, holds)
-		if took := time.Since(from); took > 2*time.Second {
+		if took := time.Since(from); took > untilInStatus+pollInterval {
 			t.Errorf("%s after %v", what, took)
 		} else {
 			t.Logf("%s after %v", what, took.Round(time.Millisecond))
