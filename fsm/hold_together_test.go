@@ -254,6 +254,7 @@ func TestIDsDecideWhichPartIsWhich(t *testing.T) {
 		{[]string{"Programme", "Parking"}, []string{"", ""}, "[Parking Programme]"},
 		{[]string{"Parking", "Programme"}, []string{"other", ""}, "[Parking (2) Programme Parking]"},
 		{[]string{"Parking", "Bar"}, []string{"programme", ""}, "[Parking (2) Parking Bar]"},
+		{[]string{"Parking", "Parking (2)"}, []string{"other", "programme"}, "[Parking (3) Parking (2) Parking]"},
 	} {
 		spec := before.Spec.Clone()
 		for i, name := range c.written {
