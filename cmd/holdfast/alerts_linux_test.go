@@ -385,7 +385,7 @@ func (d *alertDrill) outages() {
 		d.restart(d.frontends[1], d.self, "--settings", "tiny.yaml")
 		go func() {
 			for ; d.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
-				localcluster.RespondsOK(d.Context(), d.frontends[1].URL()+"/api/v1/events/queued/queue/entry")
+				localcluster.RespondsOK(d.Context(), d.frontends[1].URL()+"/api/v1/events/queued/queue")
 			}
 		}()
 	})
