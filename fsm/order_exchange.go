@@ -620,6 +620,7 @@ func (m *Machine) completeChange(
 	if plan.waiver == waivedByStaff && plan.newMinor > plan.oldMinor {
 		s.markAsGifts(s.orders.At(order))
 	}
+	s.continueTickets(&origin, plan.tickets, s.orders.At(order))
 	m.giveOrderTo(e, slot, s.buyerIDOf(plan.order))
 	m.joinPurchase(order, plan.order, plan.tickets)
 	m.passFunds(plan.order, order, plan.credit)

@@ -187,6 +187,10 @@ func (t *ticketRecord) write(f *frame.Writer) {
 	f.U8(uint8(t.Type))
 	f.Bool(t.AddOn)
 	f.Bool(t.IsGift)
+	f.U8(uint8(t.Continues))
+	if t.Continues != 0 {
+		f.U8(uint8(t.Original))
+	}
 	f.U64(uint64(t.PriceMinor))
 	onlyPrice := t.Line == eventspec.Line{PriceMinor: t.PriceMinor}
 	f.Bool(onlyPrice)
@@ -205,6 +209,10 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 	t.Type = holdfast.PriceTypeIndex(f.U8())
 	t.AddOn = f.Bool()
 	t.IsGift = f.Bool()
+	t.Continues = holdfast.TicketNumber(f.U8())
+	if t.Continues != 0 {
+		t.Original = holdfast.TicketNumber(f.U8())
+	}
 	t.PriceMinor = int64(f.U64())
 	if onlyPrice := f.Bool(); !onlyPrice {
 		readAmounts(f, &t.DiscountMinor, &t.FeeMinor, &t.TaxMinor, &t.FeeTaxMinor)

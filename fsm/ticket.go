@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -26,6 +27,8 @@ type ticketRecord struct {
 	// or a guest's ticket, by waiving what an exchange costs, or by reseating. See planResale.
 	IsGift  bool
 	Returns uint8 // how often it was returned for resale
+
+	Continues, Original holdfast.TicketNumber // see holdfast.Ticket
 }
 
 // ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.
@@ -131,6 +134,24 @@ func (m *Machine) issueTickets(e *event, h *holdRecord, q *eventspec.Quote) tick
 	return list.first
 }
 
+// continueTickets records which of the ending tickets of the order from each ticket of the new order to replaces. They are
+// paired in the order of their numbers, without add-ons.
+func (s *state) continueTickets(from *orderRecord, ending ticketSet, to *orderRecord) {
+	slot := to.Tickets
+	for index, old := range s.ticketsOf(from) {
+		if !ending.has(index) || old.AddOn {
+			continue
+		}
+		for s.tickets.At(slot).AddOn {
+			slot = s.tickets.At(slot).Next
+		}
+		t := s.tickets.Edit(slot)
+		t.Continues = holdfast.TicketNumber(index + 1)
+		t.Original = cmp.Or(old.Original, t.Continues)
+		slot = t.Next
+	}
+}
+
 // ticketList has the slots of the first and the last ticket of a list that is being built.
 type ticketList struct{ first, last ticketSlot }
 
@@ -233,6 +254,8 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 	v := t.view(index, &details.Quote)
 	v.Status = s.ticketStatus(o, details, index)
 	v.Version = t.Version
+	v.Continues = t.Continues
+	v.Original = t.Original
 	v.Refunded = details.Refunded.has(index)
 	v.SeatReturned = details.Returned.has(index)
 	v.Ended = details.endedTickets().has(index)

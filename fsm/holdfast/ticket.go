@@ -30,6 +30,10 @@ type Ticket struct {
 	// Ended is true if the ticket is gone for good: refunded, exchanged, or cancelled with its order. A ticket that is
 	// suspended, or waits for its resale, has not ended.
 	Ended bool `cbor:",omitzero"`
+	// Continues is the number of the ticket that this one has replaced in an exchange, in the order that is linked as its
+	// Origin. Original is the number, in the purchase's first order, of the ticket with which that chain of exchanges began.
+	// Both are 0 in a first order, and for add-ons.
+	Continues, Original TicketNumber `cbor:",omitzero"`
 
 	// Days has the days on each of which the ticket enters once, and DaysEntered those on which it has. Both are empty if
 	// it enters once in all.

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 
@@ -377,6 +378,7 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 		o.ref = p.ref
 	}
 	m.makeOrder(h, o, price.bill)
+	continueTickets(c.tickets, o.tickets)
 	h.event.holdsOf[h.buyer] = without(h.event.holdsOf[h.buyer], h)
 	h.event.holdsOf[from.buyer] = append(h.event.holdsOf[from.buyer], h)
 	h.buyer = from.buyer
@@ -403,6 +405,17 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	if back := -price.difference(); back > 0 {
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationRefundGranted, amount: back, refund: 1})
 		m.send(m.grant(h, firstOf(funds, back, how), nil, how))
+	}
+}
+
+// continueTickets pairs the admission tickets that end with the new ones, by their numbers.
+func continueTickets(ending, issued []*modelTicket) {
+	admits := func(t *modelTicket) bool { return !t.AddOn }
+	ending = filter(ending, admits)
+	slices.SortFunc(ending, func(a, b *modelTicket) int { return cmp.Compare(a.Number, b.Number) })
+	for i, t := range filter(issued, admits) {
+		t.Continues = ending[i].Number
+		t.Original = cmp.Or(ending[i].Original, ending[i].Number)
 	}
 }
 
