@@ -17,6 +17,15 @@ func (c *Client) GetOrder(
 	return conn.Ask(ctx, c, event, query.Order, query.OrderRequest{Order: id}, conn.ReadOptions(opts)...)
 }
 
+// GetPurchase reads the purchase to which an order belongs, with all its exchanges and add-ons, at one log position. id may
+// be that of any of its orders, and event is the date of that order. It returns an error of kind holdfast.NotFound if the
+// event has no such order.
+func (c *Client) GetPurchase(
+	ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, opts ...ReadOption,
+) (holdfast.Purchase, error) {
+	return conn.Ask(ctx, c, event, query.Purchase, query.OrderRequest{Order: id}, conn.ReadOptions(opts)...)
+}
+
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
 // listing is incomplete.
 func (c *Client) Orders(

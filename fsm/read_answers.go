@@ -83,6 +83,7 @@ var machineAnswers = query.Table(
 		o, ok := m.Order(q.Order)
 		return o, found(ok && o.Event.ID == c.Event, "order", q.Order)
 	}),
+	query.Answer(query.Purchase, answerPurchase),
 	query.Answer(query.OrderByCode, func(m *Machine, c *query.Call, q query.OrderCodeRequest) (holdfast.Order, error) {
 		o, ok := m.OrderByCode(c.Event, q.Code)
 		return o, found(ok, "order", q.Code)

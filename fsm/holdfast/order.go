@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Order is a purchase, which is created when a hold is sold. Amounts are in minor units (such as cents) of
+// Order is one sale of a Purchase, for one date. It is created when a hold is sold. Amounts are in minor units (such as cents) of
 // Amount.Currency.
 type Order struct {
 	ID       OrderID

@@ -13,7 +13,8 @@ import (
 
 // This file groups the shard's amounts into the rows that pages and emails print. The rows always add up.
 
-// Bill is the price of a hold or an order, as a buyer sees it.
+// Bill is the price of a hold or a purchase, as buyers and staff see it. Texts are in English; pass them to
+// locale.Locale.Text.
 type Bill struct {
 	LineItems []LineItem     `json:"line_items"` // they add up to the total
 	Total     holdfast.Money `json:"total"`
@@ -27,103 +28,61 @@ type Bill struct {
 // LineItem is one line of a quote or an order.
 type LineItem struct {
 	Text        string `json:"text"`
+	Date        string `json:"date,omitempty"`  // set only if a purchase has tickets for several dates; already translated
 	Count       int    `json:"count,omitempty"` // the number of tickets, which all have one price; 0 for other items
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-// NewBill returns one line item for each tier, price type and price among the tickets, at the price that the shop
-// advertised: that of an order of one ticket, with fees and tax. Further items lead from there to the total: the
-// discount, the fee per order being due only once, rounding, and the credit of an unpaid order or of an exchange. tickets are in the order
-// of their numbers. Texts are in English; pass them to locale.Locale.Text.
+// NewBill returns the bill of one sale, such as that of a hold at the checkout. tickets are in the order of their numbers. If
+// the total is less than their sum, as for an exchange, a last line item has the credit.
 func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
 	total holdfast.Money) Bill {
-	type group struct {
-		tier  holdfast.TierIndex
-		kind  holdfast.PriceTypeIndex
-		price int64
-	}
-	var groups []group
-	bill := Bill{LineItems: []LineItem{}, Total: total}
 	all := orderFee
-	listed := int64(0)
-	orderFeeLeft := orderFee.Total()
-	sameFees := soldWithFeesOf(spec, tickets, orderFee)
-	for _, t := range tickets {
-		g := group{t.Tier, t.Type, t.Amounts.PriceMinor}
-		if !slices.Contains(groups, g) {
-			groups = append(groups, g)
-			bill.LineItems = append(bill.LineItems, LineItem{Text: TicketText(spec, t.Tier, layout.PriceType(t.Type))})
-		}
-		price := totalAlone(t, orderFee) - t.Amounts.DiscountMinor
-		if sameFees {
-			price = spec.FullPrice(t.Tier, t.Amounts.PriceMinor)
-		}
-		item := &bill.LineItems[slices.Index(groups, g)]
-		item.Count = item.Count + 1
-		item.AmountMinor = item.AmountMinor + price
-		all = all.Plus(t.Amounts)
-		listed = listed + price
-		orderFeeLeft -= totalAlone(t, orderFee) - t.Amounts.Total()
+	sold := slices.Clone(tickets)
+	for i := range sold {
+		sold[i].Ended = false
+		all = all.Plus(sold[i].Amounts)
 	}
-	orderFeeText := locale.Message("Order fee")
-	restText := locale.Message("Rounding")
-	if orderFeeLeft < 0 {
-		orderFeeText = locale.Message("Order fee already charged")
+	b := holdfast.Breakdown{OrderFeeMinor: orderFee.Total(), Total: total}
+	spec.Itemize(&b, 0, sold, orderFee)
+	credit := total.AmountMinor - all.Total()
+	if credit == 0 { // the shard does not say what a credit contains
+		b.FeesMinor = all.FeesMinor
+		b.TaxMinor = all.Tax()
 	}
-	if all.DiscountMinor != 0 {
-		restText = locale.Message("Discount") // with the fees and the tax that it saves
+	items := make([]LineItem, len(b.Items))
+	for i, item := range b.Items {
+		items[i] = newLineItem(spec, layout, item)
 	}
-	for _, item := range []LineItem{
-		{Text: restText, AmountMinor: all.Total() - listed - orderFeeLeft},
-		{Text: orderFeeText, AmountMinor: orderFeeLeft},
-		{Text: locale.Message("Credit"), AmountMinor: total.AmountMinor - all.Total()},
-	} {
-		if item.AmountMinor != 0 {
-			bill.LineItems = append(bill.LineItems, item)
-		}
-	}
-	if total.AmountMinor == all.Total() { // the shard does not say what a credit contains
-		bill.TaxIncludedMinor = all.Tax()
-		bill.FeesIncludedMinor = all.FeesMinor
-	}
+	bill := billOf(&b, items, spec)
+	bill.add(locale.Message("Credit"), credit)
+	return bill
+}
+
+func newLineItem(spec *eventspec.Spec, layout *eventspec.Layout, item holdfast.BreakdownItem) LineItem {
+	return LineItem{Text: TicketText(spec, item.Tier, layout.PriceType(item.Type)), Count: item.Count, AmountMinor: item.AmountMinor}
+}
+
+// billOf names the amounts of a breakdown. tickets are the line items of b.Items.
+func billOf(b *holdfast.Breakdown, tickets []LineItem, spec *eventspec.Spec) Bill {
+	bill := Bill{LineItems: tickets, Total: b.Total, FeesIncludedMinor: b.FeesMinor, TaxIncludedMinor: b.TaxMinor}
+	bill.add(locale.Message("Discount"), b.DiscountMinor)
+	bill.add(locale.Message("Order fee"), b.OrderFeeMinor)
+	bill.add(locale.Message("Rounding"), b.RoundingMinor)
+	bill.add(locale.Message("Non-refunded amount"), b.KeptMinor)
+	bill.add(locale.Message("Partial refund"), b.RefundedMinor)
+	bill.add(locale.Message("Charged back"), b.ChargedBackMinor)
 	if bill.FeesIncludedMinor != 0 {
 		bill.FeeName = cmp.Or(spec.PaymentRules.FeeName, locale.Message("Fees"))
 	}
 	return bill
 }
 
-// totalAlone returns what a ticket cost, with the fee per order if its advertised price contains that.
-func totalAlone(t holdfast.Ticket, orderFee holdfast.Amounts) int64 {
-	if t.AddOn || t.Amounts.PriceMinor == 0 {
-		return t.Amounts.Total()
+// add adds a line item, unless its amount is 0.
+func (b *Bill) add(text string, minor int64) {
+	if minor != 0 {
+		b.LineItems = append(b.LineItems, LineItem{Text: text, AmountMinor: minor})
 	}
-	return t.Amounts.Total() + orderFee.Total()
-}
-
-// soldWithFeesOf reports whether the event's fees and tax give exactly the amounts at which the tickets were sold. Only
-// then do they give the advertised prices. Otherwise the organizer has changed them since, or spec is a moment behind.
-func soldWithFeesOf(spec *eventspec.Spec, tickets []holdfast.Ticket, orderFee holdfast.Amounts) bool {
-	basket := eventspec.Basket{Currency: spec.Currency}
-	lines := make([]eventspec.Line, len(tickets))
-	var discount eventspec.Promo
-	var addOns uint64
-	for i, t := range tickets {
-		if int(t.Tier) >= len(spec.Tiers) {
-			return false
-		}
-		basket.Add(t.Amounts.PriceMinor, t.AddOn)
-		lines[i].PriceMinor = t.Amounts.PriceMinor
-		discount.AmountMinor -= t.Amounts.DiscountMinor
-		if t.AddOn {
-			addOns |= 1 << i
-		}
-	}
-	quote := spec.PaymentRules.Quote(basket, &discount)
-	quote.Split(lines, addOns, spec.Currency)
-	return quote.AmountsOf(quote.OrderFee()) == orderFee &&
-		slices.EqualFunc(lines, tickets, func(l eventspec.Line, t holdfast.Ticket) bool {
-			return quote.AmountsOf(l) == t.Amounts
-		})
 }
 
 // TicketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish

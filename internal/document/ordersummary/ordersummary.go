@@ -117,6 +117,10 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 	if err != nil {
 		return Summary{}, err
 	}
+	return reader.summarize(ctx, ref, order)
+}
+
+func (reader *OrderReader) summarize(ctx context.Context, ref holdfast.EventRef, order holdfast.Order) (Summary, error) {
 	event, err := reader.event(ctx, ref, false)
 	if err == nil && event.Version < order.EventVersion {
 		event, err = reader.event(ctx, ref, true) // bypass the cache: its version of the event is out of date

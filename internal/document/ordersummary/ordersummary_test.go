@@ -30,13 +30,13 @@ func TestBillAddsUp(t *testing.T) {
 	}
 	bill := ordersummary.NewBill(&spec, event.Layout, tickets, holdfast.Amounts{FeesMinor: 70, TaxMinor: 7},
 		holdfast.Money{AmountMinor: 1900})
-	const want = "[{A 2 1176} {B 1 588} {A 1 388} {Order fee already charged 0 -231} {Credit 0 -21}]"
+	const want = "[{A  2 1022} {B  1 511} {A  1 311} {Order fee  0 77} {Credit  0 -21}]"
 	if got := fmt.Sprint(bill.LineItems); got != want {
 		t.Errorf("the rows are %s, want %s", got, want)
 	}
 }
 
-// Tickets are listed at their advertised prices however the amounts were rounded. If the organizer then changes a fee,
+// Tickets are listed at their advertised prices, less the order fee, however the amounts were rounded. If the organizer then changes a fee,
 // even by little, an old order does not get the new price with the difference as "Rounding".
 func TestBillKnowsItsFeesExactly(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
@@ -69,7 +69,7 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 		var tickets []holdfast.Ticket
 		for _, line := range lines {
 			tickets = append(tickets, holdfast.Ticket{Amounts: quote.AmountsOf(line)})
-			charged += quote.AmountsOf(line).Total() + fee.Total()
+			charged += quote.AmountsOf(line).Total()
 		}
 		check := func(when string, want int64) {
 			bill := ordersummary.NewBill(&spec, event.Layout, tickets, fee,
@@ -78,7 +78,8 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 				t.Fatalf("%s, with %+v: the rows are %v, want %d first", when, spec.PaymentRules, bill.LineItems, want)
 			}
 		}
-		check("at the sale", int64(len(lines))*spec.FullPrice(0, price))
+		alone := spec.PaymentRules.Quote(eventspec.Basket{PriceMinor: price, PricedTickets: 1, Currency: spec.Currency}, nil)
+		check("at the sale", int64(len(lines))*(spec.FullPrice(0, price)-alone.AmountsOf(alone.OrderFee()).Total()))
 		spec.PaymentRules.FeePerUnitMinor += 5
 		check("after a change of the fee", charged)
 	}
@@ -144,7 +145,7 @@ func TestSummary(t *testing.T) {
 		s.LogIndex == 0 ||
 		s.SoldAt.IsZero() ||
 		s.Total.AmountMinor != 10_000 ||
-		fmt.Sprint(s.Bill.LineItems) != "[{Tickets 2 10100} {Order fee already charged 0 -100}]" {
+		fmt.Sprint(s.Bill.LineItems) != "[{Tickets  2 9900} {Order fee  0 100}]" {
 		t.Errorf("the summary is %+v", s)
 	}
 	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" ||

@@ -93,6 +93,8 @@ func completerOf(t reflect.Type) completer {
 		return completing(completeRef)
 	case reflect.TypeFor[view.Event]():
 		return completing(completeEvent)
+	case reflect.TypeFor[holdfast.Purchase]():
+		return completing(completePurchase)
 	}
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice:
@@ -112,6 +114,19 @@ func completeRef(ref *holdfast.EventRef, from *Origin) error {
 		*ref = from.Event
 	} else if ref.Shard == holdfast.Directory {
 		ref.Shard = from.At.Shard
+	}
+	return nil
+}
+
+// completePurchase gives each order its own date.
+func completePurchase(p *holdfast.Purchase, from *Origin) error {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		o.LogPosition = from.At
+		o.Event = from.Event
+		if date := o.ID.Event(); len(p.Orders) > 1 && date != from.Event.ID {
+			o.Event = holdfast.EventRef{ID: date, Shard: from.At.Shard}
+		}
 	}
 	return nil
 }

@@ -36,6 +36,8 @@ func (c *Call) HideHashes(answer any) {
 		for i := range *a {
 			c.HideHashes(&(*a)[i])
 		}
+	case *holdfast.Purchase:
+		c.HideHashes(&a.Orders)
 	case *OrderPage:
 		c.HideHashes(&a.Orders)
 	}

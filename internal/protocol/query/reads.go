@@ -45,6 +45,7 @@ var (
 	Hold     = define[HoldRequest, HoldAnswer]("hold", programs|office, Short)
 	Quote    = define[QuoteRequest, holdfast.Quote]("quote", programs|role.Owner|role.BoxOffice, Short)
 	Order    = define[OrderRequest, holdfast.Order]("order", programs|office, Short)
+	Purchase = define[OrderRequest, holdfast.Purchase]("purchase", programs|office, Short)
 	OrdersOf = define[OrdersOfRequest, []holdfast.Order]("orders_of", programs|office, FromView|Paged)
 	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
 	Report   = define[Range, OrderPage]("report", trusted|office, FromView|Paged|Paced)

@@ -47,6 +47,7 @@ var reportTwins = map[*query.Row]eventTwin{
 	query.Audit.Row:    (*reader).compareAudit,
 
 	query.Order.Row:             (*reader).compareOrder,
+	query.Purchase.Row:          (*reader).comparePurchase,
 	query.OrderByCode.Row:       (*reader).compareOrderByCode,
 	query.OrderPosition.Row:     (*reader).compareOrderPosition,
 	query.OrderHistory.Row:      (*reader).compareOrderHistories,

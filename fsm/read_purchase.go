@@ -1,0 +1,82 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file adds up the orders of a purchase to what buyers and staff see: one status, one balance and one price breakdown.
+
+// answerPurchase may show orders of other dates than c.Event. Those belong to the same show, and so to the same organization.
+func answerPurchase(m *Machine, c *query.Call, q query.OrderRequest) (holdfast.Purchase, error) {
+	p, ok := m.PurchaseView(c.Event, q.Order)
+	return p, found(ok, "order", q.Order)
+}
+
+// PurchaseView returns the purchase to which an order belongs. ok is false if the event has no such order.
+func (m *Machine) PurchaseView(event holdfast.EventID, id holdfast.OrderID) (p holdfast.Purchase, ok bool) {
+	_, hold, outcome := m.findOrder(event, id)
+	if outcome != holdfast.OK {
+		return p, false
+	}
+	s := &m.state
+	p.Status = holdfast.StatusCancelled // the last in the list
+	for _, slot := range m.ordersOldestFirst(s.holds.At(hold).Order) {
+		order := s.orderView(slot)
+		if order.Status != holdfast.StatusExchanged {
+			p.Status = min(p.Status, order.Status)
+		}
+		addToBalance(&p.Balance, &order.Balance)
+		s.addToBreakdown(&p.Breakdown, s.orders.At(slot), &order)
+		p.Orders = append(p.Orders, order)
+	}
+	p.ID = p.Orders[0].ID
+	p.Code = p.Orders[0].Code
+	p.Breakdown.Total = m.event(event).money(p.Balance.TotalMinor)
+	return p, true
+}
+
+// ordersOldestFirst returns all orders of an order's purchase.
+func (m *Machine) ordersOldestFirst(order orderSlot) []orderSlot {
+	for _, link := range m.state.linksOf(m.state.orders.At(order)) {
+		if link.Relation == holdfast.Origin {
+			return m.ordersOldestFirst(m.orderSlot(link.Order))
+		}
+	}
+	return append([]orderSlot{order}, m.linkedOrders(order)...)
+}
+
+// addToBalance adds the balance of an order to that of its purchase.
+func addToBalance(sum, b *holdfast.Balance) {
+	sum.TotalMinor += b.TotalMinor
+	sum.KeptMinor += b.KeptMinor
+	sum.PaidMinor += b.PaidMinor
+	sum.DueMinor += b.DueMinor
+	sum.RefundedMinor += b.RefundedMinor
+	sum.RefundPendingMinor += b.RefundPendingMinor
+	sum.RefundDueMinor += b.RefundDueMinor
+	sum.RefundFailedMinor += b.RefundFailedMinor
+	sum.ChargedBackMinor += b.ChargedBackMinor
+}
+
+// addToBreakdown adds what an order is worth now. view is its orderView.
+func (s *state) addToBreakdown(b *holdfast.Breakdown, o *orderRecord, view *holdfast.Order) {
+	e := s.eventOf(o)
+	e.spec.Itemize(b, e.id, view.Tickets, view.OrderFee)
+
+	value := s.valueOf(o)
+	tickets, _ := s.sumLines(o, &value.quote, value.open, false)
+	b.OrderFeeMinor += value.lines.Total() - tickets.Total()
+
+	kept := value.kept.total()
+	b.KeptMinor += kept.Minor
+
+	credit := value.lines.Total() - value.remaining
+	chargedBack := min(credit, view.Balance.ChargedBackMinor)
+	b.ChargedBackMinor -= chargedBack
+	b.RefundedMinor -= credit - chargedBack
+
+	remaining := value.remainingAmounts()
+	b.FeesMinor += remaining.FeesMinor + kept.fees(&value.quote).FeesMinor
+	b.TaxMinor += remaining.Tax() + kept.TaxMinor
+}
