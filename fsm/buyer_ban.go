@@ -85,18 +85,18 @@ func (s *state) strictestBan(e *event, traits *holdfast.Traits) (ban decision) {
 	return ban
 }
 
-// strictestBanOfPurchase is strictestBan for an order and its linked orders, which other cards may have paid for.
-func (m *Machine) strictestBanOfPurchase(e *event, order orderSlot) (ban decision) {
-	s := &m.state
-	for _, slot := range append(m.linkedOrdersInMemory(order), order) {
-		if d := s.strictestBan(e, s.traitsOf(s.orders.At(slot))); d.Decision >= ban.Decision {
+// strictestBanOfPurchase is strictestBan for a purchase with all its cards.
+func (s *state) strictestBanOfPurchase(e *event, p *purchaseRecord) decision {
+	ban := s.strictestBan(e, &p.Traits)
+	for card := range s.cards.Backward(p.OtherCards) {
+		if d := s.strictestBan(e, new(withCard(p.Traits, *card))); d.Decision > ban.Decision {
 			ban = d
 		}
 	}
 	return ban
 }
 
-// isBanned reports whether a person belongs to a banned group, or has the mailbox or the card of an order that does. So a
+// isBanned reports whether a person belongs to a banned group, or has the mailbox or a card of a purchase that does. So a
 // script with a new domain cannot use its old cards.
 func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 	s := &m.state
@@ -107,8 +107,8 @@ func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 		return true
 	}
 	for _, kind := range personalKinds {
-		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}, 0) {
-			if s.strictestBan(e, s.traitsOf(s.orders.At(order))).Decision.Bans() {
+		for p := range m.purchasesWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}) {
+			if s.strictestBanOfPurchase(e, p).Decision.Bans() {
 				return true
 			}
 		}
@@ -205,7 +205,7 @@ func (s *state) ticketsToCancel(o *orderRecord) ticketSet {
 func (m *Machine) cancelIfBanned(e *event, order orderSlot) bool {
 	o := m.state.orders.At(order)
 	tickets := m.state.ticketsToCancel(o)
-	if tickets == 0 || m.strictestBanOfPurchase(e, order).Decision != holdfast.BannedAndCancelled {
+	if tickets == 0 || m.state.strictestBanOfPurchase(e, new(m.state.purchaseOf(o))).Decision != holdfast.BannedAndCancelled {
 		return false
 	}
 	m.refundInFull(order, tickets, true)

@@ -40,9 +40,9 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 
 	m.setPerson(c.Order.Hold(), c.Ciphertext)
 	m.personChanged(c.Order.Hold(), changeDetails)
-	for _, order := range m.linkedOrders(m.orderSlot(c.Order)) {
+	for _, order := range m.state.ordersOfPurchase(m.state.orders.At(m.state.holds.At(m.findHold(c.Order.Hold())).Order)) {
 		id := m.state.orderID(order)
-		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == id }); at >= 0 {
+		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == id }); at >= 0 && id != c.Order {
 			m.setPerson(id.Hold(), c.Linked[at].Ciphertext)
 			m.personChanged(id.Hold(), changeDetails)
 		}
@@ -230,7 +230,7 @@ func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.Pe
 	}
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
-		hashed(s.holds.At(o.Hold).ID, details.EmailHash, o.Person)
+		hashed(s.holds.At(o.Hold).ID, s.purchaseOf(o).EmailHash, o.Person)
 		for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
 			x := s.transfers.At(slot)
 			hashed(x.ID.Hold(), x.EmailHash, x.Person)

@@ -27,7 +27,7 @@ type reviewItem struct {
 	date   *event
 	order  *orderRecord
 
-	otherCards []holdfast.Trait // those of its linked orders, each once and without its own
+	otherCards []holdfast.Trait // see purchaseRecord
 
 	tickets, entries, refusals int
 	isNewPerson                bool // no earlier order has its card, or its mailbox if it has no card
@@ -44,34 +44,12 @@ func (item *reviewItem) groups(to []holdfast.Group) []holdfast.Group {
 	return to
 }
 
-// otherCardsInShow returns reviewItem.otherCards for the orders of a show that have any.
-func (s *state) otherCardsInShow(e *event) map[holdfast.OrderID][]holdfast.Trait {
-	own := map[holdfast.OrderID]holdfast.Trait{}
-	others := map[holdfast.OrderID][]holdfast.Trait{}
-	for _, date := range s.showOf(e) {
-		for _, o := range s.ordersOf(date) {
-			card := s.traitsOf(o)[holdfast.Card]
-			for _, link := range s.linksOf(o) {
-				own[s.idOf(o)] = card
-				if !slices.Contains(others[link.Order], card) {
-					others[link.Order] = append(others[link.Order], card)
-				}
-			}
-		}
-	}
-	for id, cards := range others {
-		others[id] = slices.DeleteFunc(cards, func(card holdfast.Trait) bool { return card.IsZero() || card == own[id] })
-	}
-	return others
-}
-
 // eachReviewItem calls visit for the orders of all dates of a show, and then for the other items. The sequence decides
 // a group's example, its listed members, and where a person counts, so it is the same for every date e.
 func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 	dates := s.showOf(e)
 	slices.SortFunc(dates, func(a, b *event) int { return cmp.Compare(a.id, b.id) })
 	var item reviewItem
-	otherCards := s.otherCardsInShow(e)
 	people := map[holdfast.Trait]bool{}
 	for _, date := range dates {
 		for _, o := range s.ordersOf(date) {
@@ -87,7 +65,7 @@ func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 				item.isNewPerson = !people[person]
 				people[person] = true
 			}
-			item.otherCards = otherCards[item.id.Order()]
+			item.otherCards = s.cards.Values(s.purchaseOf(o).OtherCards)
 			visit(&item)
 		}
 	}

@@ -16,102 +16,133 @@ import (
 // personalKinds are the traits that stand for one person.
 var personalKinds = [...]holdfast.TraitKind{holdfast.Mailbox, holdfast.Card}
 
-// traitIndex finds an event's orders by their personalKinds. It only grows, so an order may have lost the trait since.
+// traitIndex finds the purchases that began on a date by their personalKinds. It only grows, so a purchase
+// may have lost the trait since.
 type traitIndex struct {
 	newest map[holdfast.Group]uint32 // position in links, from 1
 	links  []traitLink
 }
 
 type traitLink struct {
-	order orderSlot
-	older uint32 // position in links, from 1; 0: none
+	purchase purchaseSlot
+	older    uint32 // position in links, from 1; 0: none
 }
 
-// add lists an order that is new to the index.
-func (x *traitIndex) add(order orderSlot, traits *holdfast.Traits) {
+// add lists a purchase that is new to the index.
+func (x *traitIndex) add(purchase purchaseSlot, traits *holdfast.Traits) {
 	for _, kind := range personalKinds {
-		x.link(holdfast.Group{Kind: kind, Trait: traits[kind]}, order)
+		x.link(holdfast.Group{Kind: kind, Trait: traits[kind]}, purchase)
 	}
 }
 
-// update lists an order under the traits of a later payment, unless an earlier one had them. An order that was listed twice
+// update lists a purchase under the traits of a later payment, unless an earlier one had them. A purchase that was listed twice
 // would count twice, but only on the nodes that have not rebuilt the index since.
-func (x *traitIndex) update(order orderSlot, traits *holdfast.Traits) {
+func (x *traitIndex) update(purchase purchaseSlot, traits *holdfast.Traits) {
 	for _, kind := range personalKinds {
-		if g := (holdfast.Group{Kind: kind, Trait: traits[kind]}); !x.has(g, order) {
-			x.link(g, order)
+		if g := (holdfast.Group{Kind: kind, Trait: traits[kind]}); !x.has(g, purchase) {
+			x.link(g, purchase)
 		}
 	}
 }
 
-func (x *traitIndex) link(g holdfast.Group, order orderSlot) {
+func (x *traitIndex) link(g holdfast.Group, purchase purchaseSlot) {
 	if g.Trait.IsZero() {
 		return
 	}
 	if x.newest == nil {
 		x.newest = map[holdfast.Group]uint32{}
 	}
-	x.links = append(x.links, traitLink{order, x.newest[g]})
+	x.links = append(x.links, traitLink{purchase, x.newest[g]})
 	x.newest[g] = uint32(len(x.links))
 }
 
-func (x *traitIndex) has(g holdfast.Group, order orderSlot) bool {
+func (x *traitIndex) has(g holdfast.Group, purchase purchaseSlot) bool {
 	for at := x.newest[g]; at != 0; at = x.links[at-1].older {
-		if x.links[at-1].order == order {
+		if x.links[at-1].purchase == purchase {
 			return true
 		}
 	}
 	return false
 }
 
-// traitsOf returns the traits of an order. They must not be changed.
+// traitsOf returns the traits of an order's purchase. They must not be changed.
 func (s *state) traitsOf(o *orderRecord) *holdfast.Traits {
-	if o.Details == 0 {
+	if o.Purchase == 0 {
 		return &noTraits
 	}
-	return &s.orderDetails.At(o.Details).Traits
+	return &s.purchases.At(o.Purchase).Traits
 }
 
 var noTraits holdfast.Traits
 
-// ordersWithTrait yields the slots of the orders, on all dates of the event's show, whose purchase has a trait of
-// personalKinds. The orders of a purchase differ in their cards if another one has paid for an exchange. own is an order
-// whose linked orders are yielded in any case, or 0. The sequence differs between replicas, so no result may depend
-// on it.
-func (m *Machine) ordersWithTrait(e *event, g holdfast.Group, own orderSlot) iter.Seq[orderSlot] {
-	hasTrait := func(order orderSlot) bool { return m.state.traitsOf(m.state.orders.At(order)).IsIn(g) }
-	return func(yield func(orderSlot) bool) {
-		linked := m.linkedOrdersInMemory(own)
+func withCard(traits holdfast.Traits, card holdfast.Trait) holdfast.Traits {
+	traits[holdfast.Card] = card
+	return traits
+}
+
+// cardsOf returns the cards that have paid for the tickets of a purchase, oldest first, or only the zero trait.
+func (s *state) cardsOf(p *purchaseRecord) []holdfast.Trait {
+	return slices.Insert(s.cards.Values(p.OtherCards), 0, p.Traits[holdfast.Card])
+}
+
+// hasTrait reports whether a purchase belongs to a group, by any of its cards or by another trait.
+func (s *state) hasTrait(p *purchaseRecord, g holdfast.Group) bool {
+	return p.Traits.IsIn(g) || g.Kind == holdfast.Card && slices.Contains(s.cards.Values(p.OtherCards), g.Trait)
+}
+
+// traitIndexOf returns the index that lists a purchase.
+func (s *state) traitIndexOf(p *purchaseRecord) *traitIndex {
+	return &s.eventOf(s.orders.At(p.First)).purchasesByTrait
+}
+
+// setTraits replaces the traits of an order's purchase.
+func (m *Machine) setTraits(order orderSlot, traits holdfast.Traits) {
+	p := m.editPurchase(order)
+	p.Traits = traits
+	m.state.traitIndexOf(p).update(m.state.orders.At(order).Purchase, &traits)
+}
+
+// addCard notes that a card, which may be unknown, has paid for tickets of an order's purchase.
+func (m *Machine) addCard(order orderSlot, card holdfast.Trait) {
+	s := &m.state
+	p := m.editPurchase(order)
+	switch {
+	case card.IsZero(), slices.Contains(s.cardsOf(p), card):
+		return
+	case p.Traits[holdfast.Card].IsZero():
+		p.Traits[holdfast.Card] = card
+	default:
+		s.cards.Append(&p.OtherCards, card)
+	}
+	s.traitIndexOf(p).update(s.orders.At(order).Purchase, &holdfast.Traits{holdfast.Card: card})
+}
+
+// purchasesWithTrait yields the purchases of the event's show that have a trait of personalKinds. The sequence differs
+// between replicas, so no result may depend on it.
+func (m *Machine) purchasesWithTrait(e *event, g holdfast.Group) iter.Seq[*purchaseRecord] {
+	return func(yield func(*purchaseRecord) bool) {
 		for _, date := range m.state.showOf(e) {
-			x := &date.ordersByTrait
+			x := &date.purchasesByTrait
 			for at := x.newest[g]; at != 0; at = x.links[at-1].older {
-				order := x.links[at-1].order
-				if !hasTrait(order) {
-					continue
-				}
-				if !yield(order) {
+				p := m.state.purchases.At(x.links[at-1].purchase)
+				if m.state.hasTrait(p, g) && !yield(p) {
 					return
 				}
-				linked = append(linked, m.linkedOrdersInMemory(order)...)
-			}
-		}
-		slices.Sort(linked)
-		for _, order := range slices.Compact(linked) {
-			if !hasTrait(order) && !yield(order) {
-				return
 			}
 		}
 	}
 }
 
 // checkTraits returns OK if a person with these traits may have an order of this many tickets. own is the slot of that order if
-// it exists already, and otherwise 0. The tickets count for the whole purchase, so the traits of own's linked orders, which other
-// cards may have paid for, must pass too.
+// it exists already, and otherwise 0. The tickets count for the whole purchase, so its other cards must pass too, unless
+// the order is unpaid, and gets a new card in place of the one that has failed.
 func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets uint32, own orderSlot) holdfast.Outcome {
 	purchase := []holdfast.Traits{*traits}
-	for _, order := range m.linkedOrdersInMemory(own) {
-		if linked := *m.state.traitsOf(m.state.orders.At(order)); !slices.Contains(purchase, linked) {
-			purchase = append(purchase, linked)
+	if s := &m.state; own != 0 && s.orders.At(own).State != holdfast.OrderUnpaid {
+		for _, card := range s.cardsOf(new(s.purchaseOf(s.orders.At(own)))) {
+			if card != traits[holdfast.Card] {
+				purchase = append(purchase, withCard(*traits, card))
+			}
 		}
 	}
 	isBanned := func(t holdfast.Traits) bool { return m.isBanned(e, &t) }
@@ -138,10 +169,14 @@ func (m *Machine) exceedsLimit(e *event, g holdfast.Group, tickets uint32, own o
 		return false
 	}
 	others := uint32(0)
-	for order := range m.ordersWithTrait(e, g, own) {
-		if order != own {
-			h := m.state.holds.At(m.state.orders.At(order).Hold)
-			others += m.state.events[h.Event].ticketCount(h)
+	var owned purchaseRecord // it counts even if it does not have the trait yet
+	if own != 0 {
+		owned = m.state.purchaseOf(m.state.orders.At(own))
+		others = m.state.ticketsInPurchase(&owned, own)
+	}
+	for p := range m.purchasesWithTrait(e, g) {
+		if p.First != owned.First {
+			others += m.state.ticketsInPurchase(p, 0)
 		}
 	}
 	return others > 0 && tickets > e.remainingLimit(others)
@@ -168,25 +203,33 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 
 // traitsToPayAgain returns the traits that an unpaid order would have after a payment with a card.
 func (s *state) traitsToPayAgain(h *holdRecord, card holdfast.Trait) holdfast.Traits {
-	traits := *s.traitsOf(s.orders.At(h.Order))
-	traits[holdfast.Card] = card
-	return traits
+	return withCard(*s.traitsOf(s.orders.At(h.Order)), card)
 }
 
 // eraseTraits erases the traits of a hold or an order and of its payments, and the decisions that name its buyer.
 func (m *Machine) eraseTraits(e *event, id holdfast.HoldID) {
 	if slot, _ := m.findEventHold(e, id); slot != 0 && m.state.holds.At(slot).Order != 0 {
-		order := m.state.holds.At(slot).Order
-		if traits := *m.state.traitsOf(m.state.orders.At(order)); traits != noTraits {
-			m.eraseDecisionsOn(e, &traits)
-			m.state.orderDetails.Edit(m.state.orders.At(order).Details).Traits = noTraits
-		}
+		m.eraseTraitsOfPurchase(m.state.orders.At(m.state.holds.At(slot).Order))
 	}
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
 		if slot := m.findAttempt(id, attempt); slot != 0 && m.state.payments.At(slot).Event == e.index {
 			m.state.payments.Edit(slot).Traits = noTraits
 		}
 	}
+}
+
+// eraseTraitsOfPurchase erases the traits and cards of an order's purchase, and the decisions that name them.
+func (m *Machine) eraseTraitsOfPurchase(o *orderRecord) {
+	s := &m.state
+	if *s.traitsOf(o) == noTraits {
+		return
+	}
+	p := s.purchases.Edit(o.Purchase)
+	for _, card := range s.cardsOf(p) {
+		m.eraseDecisionsOn(s.eventOf(o), new(withCard(p.Traits, card)))
+	}
+	p.Traits = noTraits
+	s.cards.Replace(&p.OtherCards, nil)
 }
 
 // writeTraits writes one byte for a trait that is not known.

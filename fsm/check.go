@@ -21,10 +21,11 @@ func (m *Machine) Check() []Violation {
 	c.checkImages()
 	c.checkEntitlements()
 	c.checkQueues()
+	c.checkPurchaseRecords()
 	c.checkDerived()
 	c.checkTransfers()
 	c.checkShows()
-	c.checkBalances()
+	c.checkPurchases()
 	c.checkDedupTable()
 	c.require(c.state.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")
 	c.checkBallots()
@@ -66,7 +67,7 @@ const (
 	RuleEntersOnce   = "I17 enters once"            // the shard has admitted no ticket that was inside
 	RuleHolder       = "I18 one holder"             // a ticket has one holder, whose version no earlier holder had
 	RuleResale       = "I18 returns are refunded"   // a returned ticket is refunded as soon as its seat is sold again
-	RuleLinks        = "I15 one ticket"             // an exchanged ticket has one successor, and linked orders agree about their money
+	RulePurchase     = "I15 one ticket"             // an exchanged ticket has one successor, and a purchase names only its own orders
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

@@ -60,8 +60,8 @@ func (m *Machine) acceptLeftoversOf(live *Machine) {
 		if !slices.Equal(slices.Collect(m.state.changesAfter(e, 0)), latest) {
 			e.changes = latest
 		}
-		if maps.Equal(m.state.listingsIn(&liveEvent.ordersByTrait), m.state.listingsIn(&e.ordersByTrait)) {
-			e.ordersByTrait = liveEvent.ordersByTrait
+		if maps.Equal(m.state.listingsIn(&liveEvent.purchasesByTrait), m.state.listingsIn(&e.purchasesByTrait)) {
+			e.purchasesByTrait = liveEvent.purchasesByTrait
 		}
 	}
 }
@@ -97,18 +97,18 @@ func (s *state) acceptErasedPersonsOf(live *state) {
 }
 
 type traitListing struct {
-	group holdfast.Group
-	order orderSlot
+	group    holdfast.Group
+	purchase purchaseSlot
 }
 
-// listingsIn counts how often an index lists each order under a trait that it still has. The order within a list does
-// not matter: see ordersWithTrait.
+// listingsIn counts how often an index lists each purchase under a trait that it still has. The order within a list does
+// not matter: see purchasesWithTrait.
 func (s *state) listingsIn(x *traitIndex) map[traitListing]int {
 	counts := make(map[traitListing]int, len(x.links))
 	for group, at := range x.newest {
 		for ; at != 0; at = x.links[at-1].older {
-			if order := x.links[at-1].order; s.traitsOf(s.orders.At(order)).IsIn(group) {
-				counts[traitListing{group, order}]++
+			if slot := x.links[at-1].purchase; s.hasTrait(s.purchases.At(slot), group) {
+				counts[traitListing{group, slot}]++
 			}
 		}
 	}

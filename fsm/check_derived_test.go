@@ -23,8 +23,11 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	drawn.decide()
 	drawn.authored([]string{"operator/anna"}, &command.SetSale{State: holdfast.SalePaused})
 	sold := usedOrder(t).m
-	sold.state.manualPayments.Append(&sold.editDetails(1).Payments, manualPayment{})
-	sold.state.links.Append(&sold.editDetails(1).Links, linkRecord{})
+	sold.state.manualPayments.Append(&sold.editPurchase(1).Payments, manualPayment{})
+	sold.state.changes.Append(&sold.editPurchase(1).Changes, changeRecord{})
+	sold.state.credits.Append(&sold.editPurchase(1).Credits, creditRecord{})
+	sold.addCard(1, holdfast.Trait{8})
+	sold.beginChange(sold.state.orderID(2).Hold(), changeRequest{order: 1})
 	queued, _ := randomQueue(t)
 	e := queued.m.event(theEvent)
 	e.show = &showRecord{Spec: hall()}
@@ -127,9 +130,7 @@ func usedOrder(t *testing.T) *shard {
 	s := newHandovers(t)
 	order := s.paidOrder("pi_1", 10, 11)
 	s.m.setPerson(order.Hold(), []byte("Ann"))
-	traits := holdfast.Traits{holdfast.Card: {7}}
-	s.m.editDetails(1).Traits = traits
-	s.m.event(theEvent).ordersByTrait.add(1, &traits)
+	s.m.addCard(1, holdfast.Trait{7})
 	s.applied = nil
 	s.transferTicket(7, order, 2)
 	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(order, 1), Door: "North"})

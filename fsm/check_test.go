@@ -70,14 +70,13 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			m.orderByProviderPaymentID = container.Index[orderSlot]{}
 		}},
 		"an order is not listed under its card": {RuleIndex, func(m *Machine, e *event, slots []holdSlot) {
-			m.editDetails(m.state.holds.At(slots[sold]).Order).Traits[holdfast.Card] = holdfast.Trait{7}
+			m.editPurchase(m.state.holds.At(slots[sold]).Order).Traits[holdfast.Card] = holdfast.Trait{7}
 		}},
 		"an order is listed twice under its card": {RuleIndex, func(m *Machine, e *event, slots []holdSlot) {
 			order := m.state.holds.At(slots[sold]).Order
 			traits := holdfast.Traits{holdfast.Card: {7}}
-			m.editDetails(order).Traits = traits
-			e.ordersByTrait.add(order, &traits)
-			e.ordersByTrait.add(order, &traits)
+			m.setTraits(order, traits)
+			e.purchasesByTrait.add(m.state.orders.At(order).Purchase, &traits)
 		}},
 		"an order belongs to another hold": {RuleHold, func(m *Machine, e *event, slots []holdSlot) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Hold = slots[open]

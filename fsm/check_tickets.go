@@ -123,7 +123,7 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	if o.Payment != 0 {
 		p := s.ledgerOf(s.payments.At(o.Payment))
 		earned := p.Captured + p.Capturing + p.ChargebackLoss - p.Owed - p.Refunded - p.ChargedBack - p.Exchanged
-		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) && s.sumLinks(details).CreditMinor == 0 {
+		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) && s.creditOf(o) == 0 {
 			c.require(false, RulePrice,
 				"the ledger of %s adds up to %d after chargebacks of %d, but its payment has %+v",
 				id, sum.Total(), chargedBack, p)
@@ -136,9 +136,9 @@ func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderD
 	wrong := ""
 	switch {
 	case int(o.Cashier) > len(c.state.events[h.Event].Cashiers),
-		o.Cashier != 0 && !o.Kind.ByStaff() && details.Links == 0:
+		o.Cashier != 0 && !o.Kind.ByStaff() && c.state.changeThatMade(o).Origin == 0:
 		wrong = "an invalid cashier"
-	case details.Invoiced && o.Kind != holdfast.SoldByInvoice, details.Payments != 0 && !o.Kind.ByStaff():
+	case details.Invoiced && o.Kind != holdfast.SoldByInvoice, len(c.state.manualPaymentsOf(o)) > 0 && !o.Kind.ByStaff():
 		wrong = "payments that it cannot have"
 	case o.Kind == holdfast.SoldComplimentary && details.Quote.TotalMinor != 0:
 		wrong = "a total above 0"

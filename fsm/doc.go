@@ -13,6 +13,11 @@
 // Besides numbered seats, an event can sell general-admission tickets and add-ons such as parking. The code calls all
 // three "units", and numbers them with one type, holdfast.SeatIndex.
 //
+// # Purchases
+//
+// An order is one sale for one date. An exchange or a later add-on adds another order to the same purchase, which has the
+// buyer, the cards, the payments and the refunds of them all: see purchase.go.
+//
 // # Time
 //
 // Log entries carry two kinds of time. The hold clock counts elapsed time, and stops while the shard has no leader.
@@ -49,6 +54,7 @@
 //	hold       reserving seats, expiry, wishes, codes; hold_entitlement.go decides who may buy what, at which price
 //	payment    the checkout, Sell, manual and unmatched payments, disputes, balances, the outbox, accounts
 //	order      the box office, the cash report, exchanges, reseating, the ledger, receipts, history, emails
+//	purchase   what the orders of a sale and its exchanges share: the buyer, the funds, the pending change
 //	refund     what a refund gives back, and its record
 //	ticket     status, transfers, resale, check-in
 //	read       the answer to each query, and the indexes that only queries use

@@ -85,7 +85,8 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transfe
 		details := s.detailsOf(o)
 		held := s.openTickets(o) &^ details.ForResale
 		buyerHolds := held&^s.transferred(&details) != 0
-		if buyerHolds && isKnown(details.EmailHash, o.Person, s.holds.At(o.Hold).ID) && !yield(details.EmailHash, nil) {
+		address := s.purchaseOf(o).EmailHash
+		if buyerHolds && isKnown(address, o.Person, s.holds.At(o.Hold).ID) && !yield(address, nil) {
 			return
 		}
 		for _, x := range s.transfersOf(&details) {
@@ -154,7 +155,7 @@ func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 	case x.Reason == holdfast.NotificationEventCancelled:
 		v.Text = notices.CancellationText
 	case x.Reason == holdfast.NotificationBanned:
-		v.Text = m.strictestBanOfPurchase(s.events[x.Event], x.Order).Appeal
+		v.Text = s.strictestBanOfPurchase(s.events[x.Event], new(s.purchaseOf(s.orders.At(x.Order)))).Appeal
 	}
 	return v
 }

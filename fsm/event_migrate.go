@@ -390,6 +390,7 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	}
 	c.copyRecords()
 	c.linkHolds()
+	c.copyPurchases()
 	c.linkPayments()
 	c.copyPersons()
 	for _, e := range events {
@@ -489,18 +490,47 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	for _, x := range history {
 		c.to.appendHistory(&details, *x)
 	}
-	details.Refunds = c.copyRefunds(details.Refunds)
-	details.Payments = c.to.manualPayments.Add(c.from.manualPayments.Values(details.Payments))
-	details.Links = c.to.links.Add(c.from.links.Values(details.Links))
 	o.Details = c.to.orderDetails.Add(details)
 }
 
-func (c *eventCopy) copyRefunds(list container.Chain[refundRecord]) container.Chain[refundRecord] {
-	refunds := c.from.refunds.Values(list)
-	for i := range refunds {
-		refunds[i].Effect = c.effects.Of(refunds[i].Effect)
+// copyPurchases copies the purchases of the copied orders, with their lists.
+func (c *eventCopy) copyPurchases() {
+	slots := container.CopySlab(&c.to.purchases, &c.from.purchases, func(p *purchaseRecord) bool {
+		return c.orders.Of(p.First) != 0
+	})
+	for o := range container.EditEach(&c.to.orders, c.orders) {
+		invariant.Require(o.Purchase == 0 || slots.Of(o.Purchase) != 0, "an order is copied without its purchase")
+		o.Purchase = slots.Of(o.Purchase)
 	}
-	return c.to.refunds.Add(refunds)
+	for p := range container.EditEach(&c.to.purchases, slots) {
+		c.renumberOrders(&p.First, &p.FeeOrder)
+		p.OtherCards = c.to.cards.Add(c.from.cards.Values(p.OtherCards))
+		p.Changes = c.to.changes.Copy(&c.from.changes, p.Changes, func(x *changeRecord) { c.renumberOrders(&x.Order, &x.Origin) })
+		p.Credits = c.to.credits.Copy(&c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
+		p.Payments = c.to.manualPayments.Copy(&c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
+		p.Refunds = c.copyRefunds(p.Refunds)
+		if p.Pending != 0 {
+			pending := *c.from.pending.At(p.Pending)
+			pending.Hold = c.holds.Of(pending.Hold)
+			c.renumberOrders(&pending.Origin)
+			p.Pending = c.to.pending.Add(pending)
+		}
+	}
+}
+
+// renumberOrders gives the orders that a purchase names their new slots.
+func (c *eventCopy) renumberOrders(slots ...*orderSlot) {
+	for _, slot := range slots {
+		invariant.Require(*slot == 0 || c.orders.Of(*slot) != 0, "a purchase is copied without one of its orders")
+		*slot = c.orders.Of(*slot)
+	}
+}
+
+func (c *eventCopy) copyRefunds(list container.Chain[refundRecord]) container.Chain[refundRecord] {
+	return c.to.refunds.Copy(&c.from.refunds, list, func(r *refundRecord) {
+		c.renumberOrders(&r.Order, &r.Payer)
+		r.Effect = c.effects.Of(r.Effect)
+	})
 }
 
 // firstOrderFrom translates an index in the source shard's order table to one in the target's. It returns the new index

@@ -212,7 +212,8 @@ func TestMigrationRefusesDamagedData(t *testing.T) {
 // test fails when a field is added, as a reminder to handle it there.
 func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		events images holds orders orderDetails tickets entries transfers history refunds manualPayments links
+		events images holds orders orderDetails tickets entries transfers history refunds manualPayments
+		purchases pending changes cards credits
 		buyers waitlist payments effects promos accessCodes persons chunks requestOutcomes recordsDerived
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)
 	for field := range reflect.TypeFor[eventRecords]().Fields() {

@@ -30,12 +30,12 @@ type machineDerived struct {
 	paymentByAttempt           container.Index[paymentSlot] // by hold and attempt number
 	emailsByOffer              container.Index[effectSlot]  // the effects that are emails about a hold, by hashOffer
 	effectByID                 container.Index[effectSlot]
-	promoByCode                container.Index[promoSlot]    // by event and promotion code
-	orderByTransfer            container.Index[orderSlot]    // by the id of a transfer
-	personByHold               container.Index[personSlot]   // the personal data of a hold or order
-	personByOfferedTo          container.Index[personSlot]   // the personal data of a waitlist's offer, by its mailbox
-	pendingChanges             map[holdfast.HoldID]orderSlot // the order that a hold changes
-	resales                    map[resaleSeat]orderSlot      // the order that has returned a seat, and waits for its refund
+	promoByCode                container.Index[promoSlot]      // by event and promotion code
+	orderByTransfer            container.Index[orderSlot]      // by the id of a transfer
+	personByHold               container.Index[personSlot]     // the personal data of a hold or order
+	personByOfferedTo          container.Index[personSlot]     // the personal data of a waitlist's offer, by its mailbox
+	pendingChanges             map[holdfast.HoldID]pendingSlot // the change that a hold is for
+	resales                    map[resaleSeat]orderSlot        // the order that has returned a seat, and waits for its refund
 
 	holdTimers      container.Wheel[holdSlot]           // the deadlines of holds
 	sessionTimers   container.Wheel[buyerSlot]          // expiry timers of shopping sessions: see queue_session.go
@@ -101,7 +101,7 @@ type eventDerived struct {
 	waitlist          []waitlistSlot // in the order in which the entries get offers
 	waitlistByMailbox map[holdfast.Trait]waitlistSlot
 	scanByID          container.Index[scanSlot]
-	ordersByTrait     traitIndex
+	purchasesByTrait  traitIndex
 	problems          openProblems
 	emailed           map[holdfast.EmailHash]bool // the addresses in Notices.Emailed
 }
@@ -156,6 +156,7 @@ func (m *Machine) rebuildDerived(scope rebuildScope) {
 	m.rebuildWaitlists()
 	m.rebuildHolds()
 	m.rebuildOrders()
+	m.rebuildPurchases()
 	m.rebuildPayments()
 	m.rebuildOutbox()
 	m.rebuildPersons()
@@ -271,7 +272,6 @@ func (m *Machine) rebuildOrders() {
 	for slot, o := range s.orders.All() {
 		e := s.eventOf(o)
 		e.orders = append(e.orders, slot)
-		e.ordersByTrait.add(slot, s.traitsOf(o))
 		s.putOrderInto(&e.problems, slot)
 		m.indexOrderCode(slot)
 		if o.Kind == holdfast.SoldByPayment {
@@ -280,7 +280,21 @@ func (m *Machine) rebuildOrders() {
 	}
 	m.indexTransfers()
 	m.indexResales()
-	m.indexPendingChanges()
+}
+
+func (m *Machine) rebuildPurchases() {
+	s := &m.state
+	for slot, p := range s.purchases.All() {
+		index := s.traitIndexOf(p)
+		index.add(slot, &p.Traits)
+		for card := range s.cards.Backward(p.OtherCards) {
+			index.link(holdfast.Group{Kind: holdfast.Card, Trait: *card}, slot)
+		}
+	}
+	m.pendingChanges = map[holdfast.HoldID]pendingSlot{}
+	for slot, c := range s.pending.All() {
+		m.pendingChanges[s.holds.At(c.Hold).ID] = slot
+	}
 }
 
 func (m *Machine) rebuildPayments() {

@@ -12,6 +12,8 @@ type (
 	holdSlot        = seating.HoldSlot // in state.holds
 	orderSlot       uint32             // in state.orders
 	detailsSlot     uint32             // in state.orderDetails
+	purchaseSlot    uint32             // in state.purchases
+	pendingSlot     uint32             // in state.pending
 	ticketSlot      uint32             // in state.tickets
 	ledgerSlot      uint32             // in state.entries
 	transferSlot    uint32             // in state.transfers

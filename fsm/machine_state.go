@@ -64,22 +64,27 @@ type state struct {
 
 // eventRecords has the events that are in memory, and their records. takeEvents must copy each of its tables.
 //
-// A record refers by slot only to records of its own event, so an event can leave with all of them.
+// A record refers by slot only to records of its own show, so a show can leave with all of them.
 type eventRecords struct {
-	events         []*event // in order of creation or arrival
-	images         images.Store
-	holds          container.Slab[holdSlot, holdRecord]
-	orders         container.Slab[orderSlot, orderRecord]
-	orderDetails   container.Slab[detailsSlot, orderDetails] // only for orders that need them
-	tickets        container.Slab[ticketSlot, ticketRecord]
-	entries        container.Slab[ledgerSlot, entryRecord] // the ledgers of orders
-	transfers      container.Slab[transferSlot, transferRecord]
-	history        container.Slab[historySlot, historyRecord]
-	refunds        container.Chains[refundRecord]
+	events       []*event // in order of creation or arrival
+	images       images.Store
+	holds        container.Slab[holdSlot, holdRecord]
+	orders       container.Slab[orderSlot, orderRecord]
+	orderDetails container.Slab[detailsSlot, orderDetails] // only for orders that need them
+	tickets      container.Slab[ticketSlot, ticketRecord]
+	entries      container.Slab[ledgerSlot, entryRecord] // the ledgers of orders
+	transfers    container.Slab[transferSlot, transferRecord]
+	history      container.Slab[historySlot, historyRecord]
+	buyers       container.Slab[buyerSlot, buyerRecord]
+	waitlist     container.Slab[waitlistSlot, waitlistEntry]
+
+	purchases      container.Slab[purchaseSlot, purchaseRecord] // only for orders that need them
+	pending        container.Slab[pendingSlot, pendingChange]
+	changes        container.Chains[changeRecord]
+	cards          container.Chains[holdfast.Trait]
+	credits        container.Chains[creditRecord]
 	manualPayments container.Chains[manualPayment]
-	links          container.Chains[linkRecord]
-	buyers         container.Slab[buyerSlot, buyerRecord]
-	waitlist       container.Slab[waitlistSlot, waitlistEntry]
+	refunds        container.Chains[refundRecord]
 
 	payments    container.Slab[paymentSlot, paymentRecord]
 	effects     container.Slab[effectSlot, effectRecord] // the outbox
@@ -151,7 +156,11 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.refunds = s.refunds.Freeze(pin)
 	view.manualPayments = s.manualPayments.Freeze(pin)
-	view.links = s.links.Freeze(pin)
+	view.purchases = s.purchases.Freeze(pin)
+	view.pending = s.pending.Freeze(pin)
+	view.changes = s.changes.Freeze(pin)
+	view.cards = s.cards.Freeze(pin)
+	view.credits = s.credits.Freeze(pin)
 	view.requestOutcomes = s.requestOutcomes.Freeze(pin)
 	return view
 }
@@ -198,14 +207,15 @@ type holdRecord struct {
 // Orders are never deleted, and an event's orders have rising slots in the order of sale. An order and its hold refer
 // to each other. Its code is unique in its event, and its payment has bought no other order.
 type orderRecord struct {
-	SoldAtMs int64       // time of the sale, in Unix milliseconds
-	Change   uint64      // number of the latest change: see order_feed.go
-	Hold     holdSlot    // the hold that was sold
-	Details  detailsSlot // 0 if the details equal defaultDetails
-	Payment  paymentSlot // 0 if the order has no payment record
-	Tickets  ticketSlot  // the first ticket
-	Receipt  uint32      // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
-	Person   personSlot  // the buyer's data; derived, see personAt
+	SoldAtMs int64        // time of the sale, in Unix milliseconds
+	Change   uint64       // number of the latest change: see order_feed.go
+	Hold     holdSlot     // the hold that was sold
+	Details  detailsSlot  // 0 if the details equal defaultDetails
+	Purchase purchaseSlot // 0 if the purchase equals defaultPurchase
+	Payment  paymentSlot  // 0 if the order has no payment record
+	Tickets  ticketSlot   // the first ticket
+	Receipt  uint32       // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
+	Person   personSlot   // the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
 	Cashier  uint16            // who sold the order: see state.cashierNumber
 	Kind     holdfast.SaleKind // how it was paid
@@ -218,7 +228,7 @@ type orderRecord struct {
 	Ref [holdfast.PaymentRefBytesMax]byte // the provider's id of the payment, or an invoice's reference
 }
 
-// orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's email hash. An
+// orderDetails stores the fields that many orders do not need: fees, discounts, ended tickets and a history. An
 // order without any of them has no such record.
 //
 // It belongs to exactly one order, and is never deleted. Quote is the sum of the order's tickets and its fee.
@@ -231,11 +241,7 @@ type orderDetails struct {
 	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled
 	Returned          ticketSet // tickets whose seats went back on sale
 	ForResale         ticketSet // part of Returned: not refunded until their seats are sold again
-	Exchanged         ticketSet // part of Returned: replaced by tickets of a linked order
-
-	Refunds  container.Chain[refundRecord] // those that were granted on this order
-	Payments container.Chain[manualPayment]
-	Links    container.Chain[linkRecord]
+	Exchanged         ticketSet // part of Returned: replaced by tickets of a later order
 
 	NewestTransfer transferSlot // the latest transfer of a ticket; 0: none
 
@@ -245,17 +251,8 @@ type orderDetails struct {
 	NewestEntry ledgerSlot // the latest ledger entry; 0 if there is only the sale
 	EntryCount  uint16     // length of that list
 
-	Promo     holdfast.PromoCode // hash of the promotion code, or zero
-	EmailHash holdfast.EmailHash // keyed hash of the buyer's email address, or zero
-	Traits    holdfast.Traits    // of the buyer at the sale; a corrected address does not change them
-
-	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
-	// it, and the buyer's tickets get new versions, so the links and codes that were emailed to the old address stop working.
-	TicketVersion uint16
-	Invoiced      bool   // it was sold with an open invoice: see invoiceDue
-	ChangeHolds   uint8  // how often its buyer has held seats for a change
-	EmailRound    uint16 // see holdfast.Order; it wraps around
-	EmailFailed   bool
+	Promo    holdfast.PromoCode // hash of the promotion code, or zero
+	Invoiced bool               // it was sold with an open invoice: see invoiceDue
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
@@ -495,7 +492,7 @@ type paymentRecord struct {
 	// Effect is the payment's current effect; 0: none. Earlier refunds that are pending at
 	// the bank, or have failed, have further ones.
 	Effect  effectSlot
-	Refunds container.Chain[refundRecord] // those from this payment that its own order does not list
+	Refunds container.Chain[refundRecord] // only if it has bought nothing; otherwise the purchase has them
 	// Seats says which units the payment is for: it is the slot of their list in state.chunks. It is set only if the
 	// provider captures automatically. Such a payment can arrive after the hold has ended, and may then still buy these
 	// units.

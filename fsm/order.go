@@ -15,7 +15,7 @@ import (
 //	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
 //	cancelled  the order was never paid, and its seats are available again
 //	refunded   no valid ticket is left
-//	exchanged  no valid ticket is left, and linked orders replace some
+//	exchanged  no valid ticket is left, and later orders replace some
 
 // findOrder looks up an order and its event. The result slot is that of its hold, because a hold keeps its
 // record there after it becomes an order.
@@ -27,6 +27,20 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 		return e, 0, holdfast.OrderUnknown
 	}
 	return e, slot, holdfast.OK
+}
+
+func (s *state) eventOf(o *orderRecord) *event { return s.events[s.holds.At(o.Hold).Event] }
+
+func (s *state) idOf(o *orderRecord) holdfast.OrderID { return s.holds.At(o.Hold).ID.Order() }
+
+func (s *state) slotOf(o *orderRecord) orderSlot { return s.holds.At(o.Hold).Order }
+
+// orderID returns the id of the order in a slot; zero for the slot 0.
+func (s *state) orderID(order orderSlot) holdfast.OrderID {
+	if order == 0 {
+		return holdfast.OrderID{}
+	}
+	return s.idOf(s.orders.At(order))
 }
 
 // markUnpaid runs when the capture of an order's payment has failed permanently. It suspends the tickets and gives the
@@ -161,7 +175,7 @@ func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
 	}
 }
 
-// defaultDetails returns the details of an order with no fees, email address or refunds. To save space, such details
+// defaultDetails returns the details of an order with no fees, discount or refunds. To save space, such details
 // are not stored but derived from the hold's amount. Call editDetails to store them before that amount changes, for
 // example when seats are released.
 func defaultDetails(amount int64) orderDetails {
@@ -188,9 +202,14 @@ func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) 
 // until the next order is created. The call counts as a change of the order.
 func (m *Machine) editDetails(order orderSlot) *orderDetails {
 	m.orderChanged(order)
-	if o := m.state.orders.At(order); o.Details == 0 {
-		details := m.state.orderDetails.Add(m.state.detailsOf(o))
-		m.state.orders.Edit(order).Details = details
+	return m.state.storeDetails(order)
+}
+
+// storeDetails is editDetails for what the feed of orders does not show.
+func (s *state) storeDetails(order orderSlot) *orderDetails {
+	if o := s.orders.At(order); o.Details == 0 {
+		details := s.orderDetails.Add(s.detailsOf(o))
+		s.orders.Edit(order).Details = details
 	}
-	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
+	return s.orderDetails.Edit(s.orders.At(order).Details)
 }

@@ -48,7 +48,7 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
 	if change.order != 0 {
-		m.beginChange(e, id, change)
+		m.beginChange(id, change)
 	}
 	return holdfast.OK
 }

@@ -3,7 +3,6 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file has the cash report: what each cashier has taken and paid out.
@@ -19,9 +18,9 @@ func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all
 			all.Add(total)
 		}
 	}
-	addPayouts := func(refunds container.Chain[refundRecord], order holdfast.OrderID) {
-		for r := range s.refunds.Backward(refunds) {
-			if r.isPaidOut() && r.Order == order {
+	addPayouts := func(refunds []refundRecord) {
+		for _, r := range refunds {
+			if r.isPaidOut() {
 				add(r.PaidMs, view.CashierTotal{Cashier: e.cashier(r.Cashier), By: r.Method.String(), RefundedMinor: r.AmountMinor})
 			}
 		}
@@ -31,10 +30,10 @@ func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all
 		if o.Kind.ByStaff() {
 			s.addSaleToCashReport(o, &details, add)
 		}
-		addPayouts(details.Refunds, s.idOf(o))
+		addPayouts(s.refundsOf(o))
 	}
 	for _, p := range s.paymentsOf(e) {
-		addPayouts(p.Refunds, holdfast.OrderID{})
+		addPayouts(s.refunds.Values(p.Refunds))
 	}
 	return all
 }
@@ -42,7 +41,7 @@ func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all
 // addSaleToCashReport calls add for an order that staff have sold, and for each later payment, with the time at which it counts.
 func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
 	e := s.eventOf(o)
-	credit := s.sumLinks(details).CreditMinor
+	credit := s.creditOf(o)
 	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: 1,
 		SoldMinor: details.Quote.TotalMinor - credit}
 	for _, t := range s.ticketsOf(o) {

@@ -12,12 +12,11 @@ import (
 
 // hasAddress reports whether an order's buyer has given an email address.
 func (m *Machine) hasAddress(o *orderRecord) bool {
-	return m.state.detailsOf(o).EmailHash != holdfast.EmailHash{}
+	return m.state.purchaseOf(o).EmailHash != holdfast.EmailHash{}
 }
 
 // emailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
-// address of the order and its linked orders is replaced with it,
-// and the previous address gets a notice.
+// address of the purchase is replaced with it, and the previous address gets a notice.
 func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -30,24 +29,20 @@ func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 	}
 
 	var alsoEmailed []orderSlot // their codes change too
-	if old := m.state.detailsOf(o).EmailHash; c.EmailHash != (holdfast.EmailHash{}) && c.EmailHash != old {
+	if old := m.state.purchaseOf(o).EmailHash; c.EmailHash != (holdfast.EmailHash{}) && c.EmailHash != old {
 		m.changeBuyersAddress(order, c.EmailHash)
 		if old != (holdfast.EmailHash{}) {
 			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
 				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
 		}
-		for _, linked := range m.linkedOrders(order) {
-			if m.state.detailsOf(m.state.orders.At(linked)).EmailHash != old {
-				continue
-			}
-			m.changeBuyersAddress(linked, c.EmailHash)
-			if m.state.openTickets(m.state.orders.At(linked)) != 0 {
-				alsoEmailed = append(alsoEmailed, linked)
+		for _, other := range m.state.ordersOfPurchase(m.state.orders.At(order)) {
+			if other != order && m.state.openTickets(m.state.orders.At(other)) != 0 {
+				alsoEmailed = append(alsoEmailed, other)
 			}
 		}
 	}
+	m.beginEmailRound(order)
 	for _, emailed := range append(alsoEmailed, order) {
-		m.beginEmailRound(emailed)
 		m.addHistory(emailed, historyRecord{Kind: holdfast.HistoryEmailRequested})
 		date := m.state.eventOf(m.state.orders.At(emailed))
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: emailed, Event: date.index,
@@ -56,21 +51,21 @@ func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// beginEmailRound clears an order's mark of a failed email, and makes the bounces of its earlier emails stale.
+// beginEmailRound clears the mark of a failed email from an order's purchase, and makes the bounces of earlier emails stale.
 func (m *Machine) beginEmailRound(order orderSlot) {
-	details := m.editDetails(order)
-	details.EmailRound++
-	details.EmailFailed = false
-	m.state.eventOf(m.state.orders.At(order)).problems.failedAddresses.put(order, false)
+	p := m.editPurchase(order)
+	p.EmailRound++
+	p.EmailFailed = false
+	m.purchaseChanged(order)
 }
 
 // markEmailFailed records that an order's buyer has not got an email. It reports whether that changes the order.
 func (m *Machine) markEmailFailed(order orderSlot) bool {
-	if o := m.state.orders.At(order); !m.hasAddress(o) || m.state.detailsOf(o).EmailFailed {
+	if o := m.state.orders.At(order); !m.hasAddress(o) || m.state.purchaseOf(o).EmailFailed {
 		return false
 	}
-	m.editDetails(order).EmailFailed = true
-	m.state.eventOf(m.state.orders.At(order)).problems.failedAddresses.put(order, true)
+	m.editPurchase(order).EmailFailed = true
+	m.purchaseChanged(order)
 	return true
 }
 
@@ -88,7 +83,7 @@ func (m *Machine) reportBounce(c *command.ReportBounce) holdfast.Outcome {
 		return outcome
 	}
 	order := m.state.holds.At(hold).Order
-	if m.state.detailsOf(m.state.orders.At(order)).EmailRound != c.Round {
+	if m.state.purchaseOf(m.state.orders.At(order)).EmailRound != c.Round {
 		return holdfast.OK
 	}
 	if m.markEmailFailed(order) {
@@ -97,17 +92,22 @@ func (m *Machine) reportBounce(c *command.ReportBounce) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// changeBuyersAddress gives an order another address. If it had one, its links and codes end.
+// changeBuyersAddress gives an order's purchase another address. If it had one, its links and codes end.
 func (m *Machine) changeBuyersAddress(order orderSlot, mail holdfast.EmailHash) {
 	m.releasePendingChange(order) // its hold may have the old address
-	corrected := m.hasAddress(m.state.orders.At(order))
+	o := m.state.orders.At(order)
+	reissues := m.hasAddress(o) && m.state.purchaseOf(o).TicketVersion < math.MaxUint16
 	m.setEmailHash(order, mail)
-	var reissued ticketSet
-	if details := m.editDetails(order); corrected && details.TicketVersion < math.MaxUint16 {
-		details.TicketVersion++
-		reissued = m.reissueTickets(order)
+	if reissues {
+		m.editPurchase(order).TicketVersion++
 	}
-	m.record(order, changeAddress.of(reissued, 0))
+	for _, each := range m.state.ordersOfPurchase(m.state.orders.At(order)) {
+		var reissued ticketSet
+		if reissues {
+			reissued = m.reissueTickets(each)
+		}
+		m.record(each, changeAddress.of(reissued, 0))
+	}
 }
 
 // reasonToEmailAgain returns the email that describes an order as it is now.

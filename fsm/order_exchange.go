@@ -14,7 +14,7 @@ import (
 
 // This file changes orders: it exchanges tickets, and adds add-ons. docs/concepts/money.md has the rules in words.
 //
-// A change begins as a hold for what is new, to which the order has a pending link. Nothing else happens to the order until
+// A change begins as a hold for what is new, which the purchase has as its pending change. Nothing else happens to the order until
 // the difference is settled. Then one command ends the old tickets and makes the hold a linked order. The order can have
 // changed meanwhile, so each step plans the change anew.
 
@@ -76,64 +76,6 @@ func (p *changePlan) chooseWaiver(s *state, e *event) waiver {
 	return waivedAsUnchargeable
 }
 
-// pendingChangeOf returns the change for which a hold was made, and false if there is none.
-func (m *Machine) pendingChangeOf(hold holdfast.HoldID) (changeRequest, bool) {
-	if len(m.pendingChanges) == 0 {
-		return changeRequest{}, false
-	}
-	order := m.pendingChanges[hold]
-	if order == 0 {
-		return changeRequest{}, false
-	}
-	link := m.state.linkTo(m.state.detailsOf(m.state.orders.At(order)).Links, hold.Order())
-	return changeRequest{order: order, tickets: link.Tickets, byStaff: link.ByStaff}, true
-}
-
-func (m *Machine) isForChange(hold holdfast.HoldID) bool {
-	return len(m.pendingChanges) > 0 && m.pendingChanges[hold] != 0
-}
-
-// beginChange makes a new hold that of a change, and ends the hold of the order's earlier one.
-func (m *Machine) beginChange(e *event, hold holdfast.HoldID, r changeRequest) {
-	m.releasePendingChange(r.order)
-	m.state.links.Append(&m.editDetails(r.order).Links, linkRecord{Order: hold.Order(), AtMs: m.state.wallMs,
-		Tickets: r.tickets, Event: e.id, Relation: holdfast.PendingChange, ByStaff: r.byStaff})
-	m.pendingChanges[hold] = r.order
-}
-
-// releasePendingChange ends the hold of an order's pending change, if it has one.
-func (m *Machine) releasePendingChange(order orderSlot) {
-	for _, link := range m.state.links.Values(m.state.detailsOf(m.state.orders.At(order)).Links) {
-		if link.Relation == holdfast.PendingChange {
-			m.endHold(m.findHold(link.Order.Hold()), holdfast.HoldReleased)
-		}
-	}
-}
-
-// endChange removes the pending link to a hold that ends or is sold, if there is one.
-func (m *Machine) endChange(hold holdfast.HoldID) {
-	if r, ok := m.pendingChangeOf(hold); ok {
-		delete(m.pendingChanges, hold)
-		links := m.state.linksOf(m.state.orders.At(r.order))
-		m.state.links.Replace(&m.editDetails(r.order).Links, links)
-	}
-}
-
-// indexPendingChanges recomputes Machine.pendingChanges.
-func (m *Machine) indexPendingChanges() {
-	m.pendingChanges = map[holdfast.HoldID]orderSlot{}
-	for slot, o := range m.state.orders.All() {
-		if o.Details == 0 {
-			continue
-		}
-		for link := range m.state.links.Backward(m.state.orderDetails.At(o.Details).Links) {
-			if link.Relation == holdfast.PendingChange {
-				m.pendingChanges[link.Order.Hold()] = slot
-			}
-		}
-	}
-}
-
 // findOrderToChange looks for the order on all dates of the show of e, which is the date of the new seats.
 func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bool) (changeRequest, holdfast.Outcome) {
 	r := changeRequest{byStaff: byStaff}
@@ -172,7 +114,7 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 			return holdfast.TicketUsed
 		}
 	}
-	if tickets&s.transferred(&details) != 0 || len(s.linksOf(o)) >= s.limits.LinksPerOrderMax {
+	if tickets&s.transferred(&details) != 0 || !s.hasRoomForChange(o) {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK
@@ -234,13 +176,7 @@ func (m *Machine) replacedTypes(e *event, r *changeRequest) (types []holdfast.Pr
 // validUnitsOn returns the units of the valid tickets and add-ons that a purchase keeps on the date e after a change.
 func (m *Machine) validUnitsOn(e *event, r *changeRequest) (units []holdfast.SeatIndex) {
 	s := &m.state
-	orders := []orderSlot{r.order}
-	for _, link := range s.linksOf(s.orders.At(r.order)) {
-		if link.Event == e.id {
-			orders = append(orders, m.orderSlot(link.Order))
-		}
-	}
-	for _, order := range orders {
+	for _, order := range s.ordersOfPurchase(s.orders.At(r.order)) {
 		o := s.orders.At(order)
 		details := s.detailsOf(o)
 		for index, t := range s.ticketsOf(o) {
@@ -274,7 +210,7 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 	}
 	plan.price(s, e, prices)
 	how := payoutChoice{byStaff: r.byStaff, manual: r.method != 0, method: r.method}
-	plan.credit = takeFunds(m.fundsToRefund(o), plan.old.owed, how.manual)
+	plan.credit = takeFunds(m.state.fundsOf(o), plan.old.owed, how.manual)
 	back := takeFunds(plan.credit, max(-plan.difference(), 0), how.manual)
 	plan.refunds = s.planPayouts(back, how)
 	if r.byStaff {
@@ -291,10 +227,10 @@ func (p *changePlan) price(s *state, e *event, prices []int64) {
 	o := s.orders.At(p.order)
 	p.old = s.planRefund(p.order, p.tickets, 0, false)
 	rules := e.paymentRules
-	if sold := &p.old.after.quote; sold.FeeMinor == 0 && sold.TotalMinor > 0 {
+	if s.isWithoutFees(o) {
 		rules = *rules.WithoutFees()
 	}
-	if !p.old.entry.OrderFee { // a purchase pays it once
+	if !s.passesOrderFee(p.order, &p.old) {
 		rules.FeePerOrderMinor = 0
 	}
 	basket := eventspec.Basket{Currency: e.spec.Currency}
@@ -399,8 +335,8 @@ func (m *Machine) holdChange(c *command.HoldChange) holdfast.Outcome {
 	}
 	slot := m.addPlannedHold(e, id, m.addBuyer(e, id.StaffBuyer()), m.state.clock+clockFromMs(e.rules.HoldTTLMs))
 	m.state.holds.Edit(slot).TermsVersion = 0
-	m.editDetails(r.order).ChangeHolds++
-	m.beginChange(e, id, r)
+	m.editPurchase(r.order).ChangeHolds++
+	m.beginChange(id, r)
 	return holdfast.OK
 }
 
@@ -423,7 +359,7 @@ func (m *Machine) planHoldOfChange(e *event, c *command.HoldChange) (r changeReq
 	o := m.state.orders.At(r.order)
 	from := m.state.eventOf(o)
 	if r.tickets != 0 && (!from.spec.Exchanges.IsOpen(from.spec, m.state.wallMs) || !e.spec.Exchanges.Enabled) ||
-		int(m.state.detailsOf(o).ChangeHolds) >= m.state.limits.ChangeHoldsMax || m.findBuyer(e, buyer) != 0 {
+		!m.state.hasChangeHoldsLeft(o) || m.findBuyer(e, buyer) != 0 {
 		return r, holdfast.ChangeNotAllowed
 	}
 	if r.tickets != 0 && asksMoreOfBuyers(&e.spec.Queue, &from.spec.Queue) {
@@ -531,23 +467,13 @@ func (m *Machine) completePaidChange(e *event, slot holdSlot, payment paymentSlo
 	if e.units.TicketsAmong(plan.units) > 0 {
 		origin := m.state.orders.At(plan.order)
 		tickets := m.state.eventOf(origin).ticketCount(m.state.holds.At(origin.Hold))
-		traits := m.state.traitsAfterChange(e, &plan, payment)
+		traits := withCard(*m.state.traitsOf(origin), m.state.payments.At(payment).Traits[holdfast.Card])
 		if outcome := m.checkTraits(e, &traits, tickets, plan.order); outcome != holdfast.OK {
 			return outcome
 		}
 	}
 	m.completeChange(e, slot, &plan, holdfast.SoldByPayment, payment)
 	return holdfast.OK
-}
-
-// traitsAfterChange returns the traits of a change's new order: those of the old one, with the card that has paid for
-// new tickets. The old card still counts, because the orders are linked. payment may be 0.
-func (s *state) traitsAfterChange(e *event, plan *changePlan, payment paymentSlot) holdfast.Traits {
-	traits := *s.traitsOf(s.orders.At(plan.order))
-	if payment != 0 && e.units.TicketsAmong(plan.units) > 0 {
-		traits[holdfast.Card] = cmp.Or(s.payments.At(payment).Traits[holdfast.Card], traits[holdfast.Card])
-	}
-	return traits
 }
 
 // changeOrder completes a change at the box office.
@@ -596,9 +522,7 @@ func (m *Machine) completeChange(
 	id := s.holds.At(slot).ID
 	m.endChange(id)
 	origin := *s.orders.At(plan.order)
-	old := s.detailsOf(&origin)
-	details := orderDetails{Quote: plan.quote, EmailHash: old.EmailHash, Traits: s.traitsAfterChange(e, plan, payment)}
-	details.TicketVersion = old.TicketVersion // whoever has lost the purchase to a new address does not get it back
+	details := orderDetails{Quote: plan.quote}
 	var cashier uint16
 	if plan.byStaff {
 		cashier = m.state.cashierNumber(e, m.author)
@@ -616,14 +540,17 @@ func (m *Machine) completeChange(
 	if payment != 0 {
 		ref = string(s.payments.At(payment).ref())
 	}
-	order := m.makeOrder(e, slot, orderRecord{Cashier: cashier, Kind: kind, State: holdfast.OrderPaid}, details, ref)
+	sold := orderRecord{Purchase: s.storePurchase(plan.order), Cashier: cashier, Kind: kind, State: holdfast.OrderPaid}
+	order := m.makeOrder(e, slot, sold, details, ref)
 	if plan.waiver == waivedByStaff && plan.newMinor > plan.oldMinor {
 		s.markAsGifts(s.orders.At(order))
 	}
 	s.continueTickets(&origin, plan.tickets, s.orders.At(order))
 	m.giveOrderTo(e, slot, s.buyerIDOf(plan.order))
-	m.joinPurchase(order, plan.order, plan.tickets)
-	m.passFunds(plan.order, order, plan.credit)
+	m.joinPurchase(order, plan)
+	if payment != 0 && e.units.TicketsAmong(plan.units) > 0 {
+		m.addCard(order, s.payments.At(payment).Traits[holdfast.Card])
+	}
 	m.grantRefunds(order, plan.refunds, 0)
 	if payment != 0 {
 		m.attachPaymentToOrder(order, payment)
@@ -691,7 +618,7 @@ func (m *Machine) changeView(e *event, plan *changePlan, outcome holdfast.Outcom
 	v.NewMinor = plan.newMinor
 	v.OldMinor = plan.oldMinor
 	v.DifferenceMinor = plan.difference()
-	v.Payouts = m.payoutViews(e, plan.refunds)
+	v.Payouts = m.state.payoutViews(plan.refunds)
 	return v
 }
 

@@ -35,13 +35,10 @@ func (m *Machine) addHistory(order orderSlot, x historyRecord) {
 		return
 	}
 	s := &m.state
-	if s.orders.At(order).Details == 0 {
-		m.editDetails(order)
-	}
 	o := s.orders.At(order)
 	x.AtMs = s.wallMs
 	x.Author = s.cashierNumber(s.eventOf(o), m.auditedAuthor)
-	details := s.orderDetails.Edit(o.Details)
+	details := s.storeDetails(order)
 	s.appendHistory(details, x)
 	if details.HistoryCount > holdfast.HistoryMax {
 		s.trimHistory(details)

@@ -625,7 +625,7 @@ func firstRefund(m *Machine, payment paymentSlot) *refundRecord {
 	p := m.state.payments.At(payment)
 	list := p.Refunds
 	if p.Order != 0 {
-		list = m.state.detailsOf(m.state.orders.At(p.Order)).Refunds
+		list = m.state.purchaseOf(m.state.orders.At(p.Order)).Refunds
 	}
 	return m.state.refunds.Edit(list, func(*refundRecord) bool { return true })
 }

@@ -142,7 +142,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		if a.Emails == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
-		if s.detailsOf(o).EmailHash != (holdfast.EmailHash{}) {
+		if s.purchaseOf(o).EmailHash != (holdfast.EmailHash{}) {
 			a.Emails++
 		}
 		for address := range s.holdersOf(o) {

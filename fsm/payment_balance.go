@@ -6,98 +6,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file says whose money an order has, and adds up its payments and refunds. docs/concepts/money.md has the rules.
-
-// A fund is money that one order, the payer, was paid. Exchanges carry it over, and refunds return it to where it came from.
-type fund struct {
-	payer  holdfast.OrderID
-	method holdfast.PaymentMethod
-	minor  int64
-	// unbookedMinor was refunded from the payer's payment directly at the provider: see Machine.fundsToRefund.
-	unbookedMinor int64
-}
+// This file pays out refunds, and adds up an order's payments and refunds. docs/concepts/money.md has the rules.
 
 // worth returns the order's revenue, which is also the most that can still be refunded.
 func (d *orderDetails) worth() int64 { return d.RemainingMinor + d.Kept.minor() }
-
-// fundsOf returns the money that an order has, in the order in which it leaves: the latest payer's first.
-func (s *state) fundsOf(o *orderRecord) (funds []fund) {
-	if o.State == holdfast.OrderUnpaid {
-		return nil
-	}
-	details := s.detailsOf(o)
-	if own := s.ownFundOf(o, &details); own > 0 {
-		funds = append(funds, fund{payer: s.idOf(o), method: s.methodOf(o, &details), minor: own})
-	}
-	for link := range s.links.Backward(details.Links) {
-		if link.HeldMinor > 0 {
-			funds = append(funds, fund{payer: link.Order, method: link.Method, minor: link.HeldMinor})
-		}
-	}
-	return funds
-}
-
-// ownFundOf returns what an order still has of its own payments.
-func (s *state) ownFundOf(o *orderRecord, details *orderDetails) int64 {
-	return details.worth() - s.sumLinks(details).HeldMinor - s.invoiceDue(o, details)
-}
-
-// fundsToRefund is fundsOf with what the buyer has got back of each fund already, directly from the provider. A refund
-// must take that first, because only the worker that refunds the same payment counts it and sends no money.
-func (m *Machine) fundsToRefund(o *orderRecord) []fund {
-	funds := m.state.fundsOf(o)
-	for i, f := range funds {
-		if m.findHold(f.payer.Hold()) == 0 { // its date is offloaded, which only a preview can meet
-			continue
-		}
-		if payment := m.paymentOf(f.payer); payment != 0 {
-			funds[i].unbookedMinor = m.state.unbookedRefundsOf(m.state.payments.At(payment))
-		}
-	}
-	return funds
-}
-
-// unbookedRefundsOf returns what the provider has refunded of a payment beyond the refunds that the shard has granted.
-func (s *state) unbookedRefundsOf(p *paymentRecord) int64 {
-	if p.ReportedRefunds == 0 {
-		return 0
-	}
-	l := s.ledgerOf(p)
-	return max(p.ReportedRefunds-(l.Refunded-l.ManuallyRefunded)-l.Owed, 0)
-}
-
-// takeFunds returns parts of the first funds that add up to an amount. It begins with their unbooked refunds, unless staff
-// pay the amount out: that money really leaves, so it takes those last.
-func takeFunds(funds []fund, minor int64, isPaidOut bool) (taken []fund) {
-	first := make([]int64, len(funds))
-	for i, f := range funds {
-		preferred := min(f.unbookedMinor, f.minor)
-		if isPaidOut {
-			preferred = f.minor - preferred
-		}
-		first[i] = min(preferred, minor)
-		minor -= first[i]
-	}
-	for i, f := range funds {
-		more := min(f.minor-first[i], minor)
-		minor -= more
-		f.minor = first[i] + more
-		if f.minor > 0 {
-			taken = append(taken, f)
-		}
-	}
-	return taken
-}
-
-// areOnline reports whether the provider can refund all the funds.
-func areOnline(funds []fund) bool {
-	for _, f := range funds {
-		if f.method != holdfast.Online {
-			return false
-		}
-	}
-	return true
-}
 
 // refundsOnline reports whether a refund of the order would need no staff, and no invoice is open.
 func (s *state) refundsOnline(o *orderRecord) bool {
@@ -106,8 +18,8 @@ func (s *state) refundsOnline(o *orderRecord) bool {
 
 // refundsWait reports whether a dispute keeps some of the order's money from being refunded.
 func (s *state) refundsWait(o *orderRecord) bool {
-	for link := range s.links.Backward(s.detailsOf(o).Links) {
-		if link.RefundsWait && link.HeldMinor > 0 {
+	for c := range s.creditsOf(o) {
+		if payment := s.paymentOf(c.Payer); payment != 0 && c.HeldMinor > 0 && s.payments.At(payment).refundsWait() {
 			return true
 		}
 	}
@@ -139,23 +51,19 @@ func (s *state) planPayouts(funds []fund, how payoutChoice) (refunds []refundRec
 	return refunds
 }
 
-// payoutViews describes the planned refunds of an order of the event e. It joins those that look the same.
-func (m *Machine) payoutViews(e *event, refunds []refundRecord) (views []holdfast.Payout) {
+// payoutViews describes planned refunds. It joins those that look the same.
+func (s *state) payoutViews(refunds []refundRecord) (views []holdfast.Payout) {
 	for _, r := range refunds {
 		v := holdfast.Payout{Method: r.Method, AmountMinor: r.AmountMinor, State: holdfast.RefundIsPending}
-		payersDate := e
-		isChargedBack := false // the provider then refuses every refund, even of the rest
-		if hold := m.findHold(r.Payer.Hold()); hold != 0 {
-			payersDate = m.state.events[m.state.holds.At(hold).Event]
-			payment := m.paymentOf(r.Payer)
-			isChargedBack = payment != 0 && m.state.payments.At(payment).hasDispute(holdfast.DisputeLost)
-		}
+		payer := s.orders.At(r.Payer)
+		// The provider then refuses every refund, even of the rest.
+		isChargedBack := payer.Payment != 0 && s.payments.At(payer.Payment).hasDispute(holdfast.DisputeLost)
 		switch {
 		case r.Stage == refundPaid:
 			v.State = holdfast.RefundIsPaid
 		case r.waitsForStaff():
 			v.State = holdfast.RefundIsDue
-		case m.state.lacksAccount(payersDate), isChargedBack:
+		case s.lacksAccount(s.eventOf(payer)), isChargedBack:
 			v.State = holdfast.RefundHasFailed
 		}
 		if n := len(views); n > 0 && views[n-1].Method == v.Method && views[n-1].State == v.State {
@@ -171,13 +79,13 @@ func (m *Machine) payoutViews(e *event, refunds []refundRecord) (views []holdfas
 func (m *Machine) grantRefunds(order orderSlot, refunds []refundRecord, tickets ticketSet) {
 	for i := range refunds {
 		r := &refunds[i]
-		r.Order = m.state.orderID(order)
+		r.Order = order
 		r.Tickets = tickets
 		m.changeHeld(order, r.Payer, -r.AmountMinor)
 		if r.Stage == refundPaid {
-			m.markRefundPaid(m.paymentOf(r.Payer), r)
+			m.markRefundPaid(m.state.paymentOf(r.Payer), r)
 		} else {
-			m.storeRefund(m.paymentOf(r.Payer), r)
+			m.storeRefund(m.state.paymentOf(r.Payer), r)
 		}
 	}
 }
@@ -188,16 +96,11 @@ func (m *Machine) sendRefunds(refunds []refundRecord) {
 		if r.Stage == refundPaid {
 			m.announceRefund(&r, changeRefundPaid)
 		}
-		if payment := m.paymentOf(r.Payer); payment != 0 {
+		if payment := m.state.paymentOf(r.Payer); payment != 0 {
 			m.enqueueRefund(payment)
 			m.requireBalance(payment)
 		}
 	}
-}
-
-// paymentOf returns the slot of an order's payment at the provider, or 0.
-func (m *Machine) paymentOf(id holdfast.OrderID) paymentSlot {
-	return m.state.orders.At(m.orderSlot(id)).Payment
 }
 
 // exchangedOf returns what has gone from an order to those that replace its tickets.
@@ -216,7 +119,7 @@ func (s *state) exchangedOf(details *orderDetails) (minor int64) {
 // balanceOf adds up an order's money. refunds are its refundViews.
 func (s *state) balanceOf(o *orderRecord, details *orderDetails, refunds []holdfast.Refund) holdfast.Balance {
 	b := holdfast.Balance{TotalMinor: details.worth(), KeptMinor: details.Kept.minor(), PaidMinor: s.paidFor(o, details),
-		CreditMinor: s.sumLinks(details).CreditMinor, DueMinor: s.invoiceDue(o, details),
+		CreditMinor: s.creditOf(o), DueMinor: s.invoiceDue(o, details),
 		ExchangedMinor: s.exchangedOf(details)}
 	if o.State == holdfast.OrderUnpaid {
 		b.DueMinor = b.TotalMinor

@@ -86,7 +86,9 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	p.Disputes[at] = disputeRecord{AmountMinor: c.Amount.AmountMinor, ID: c.Dispute, State: c.State,
 		Refundable: c.Refundable && c.State.IsUndecided()}
 	e.problems.disputes.put(slot, p.hasUndecidedDispute())
-	m.sharePayerFacts(p.Order)
+	for _, credit := range m.state.creditsFrom(p.Order) {
+		m.orderChanged(credit.Order)
+	}
 	switch {
 	case p.Effect == 0:
 	case p.refundsWait():
@@ -115,7 +117,7 @@ func (m *Machine) bookDispute(payment paymentSlot, at int, old disputeRecord) ch
 		d.ValueMinor = taken.remainingMinor
 		d.LinkedMinor = taken.linkedMinor()
 		for _, part := range taken.linked {
-			m.editLink(part.order, m.state.orderID(p.Order)).ChargedBackMinor += part.minor
+			m.editCredit(part.order, p.Order).ChargedBackMinor += part.minor
 		}
 	case old.State == holdfast.DisputeLost:
 		m.reverseChargeback(payment, old)
@@ -138,14 +140,13 @@ func (m *Machine) reverseChargeback(payment paymentSlot, lost disputeRecord) {
 		}
 	}
 	linked := lost.LinkedMinor
-	for _, order := range m.ordersPaidBy(payer) {
-		minor := min(linked, s.linkTo(s.detailsOf(s.orders.At(order)).Links, s.orderID(payer)).ChargedBackMinor)
-		if minor > 0 {
+	for _, credit := range s.creditsFrom(payer) {
+		if minor := min(linked, credit.ChargedBackMinor); minor > 0 {
 			linked -= minor
-			m.editLink(order, s.orderID(payer)).ChargedBackMinor -= minor
-			restored := m.restoreValue(order, minor, minor, minor)
-			m.changeHeld(order, s.orderID(payer), restored)
-			owe(order, minor-restored)
+			m.editCredit(credit.Order, payer).ChargedBackMinor -= minor
+			restored := m.restoreValue(credit.Order, minor, minor, minor)
+			m.changeHeld(credit.Order, payer, restored)
+			owe(credit.Order, minor-restored)
 		}
 	}
 	rest := lost.AmountMinor - lost.LinkedMinor
@@ -219,7 +220,10 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 func (m *Machine) shareDispute(payer orderSlot, c change) {
 	s := &m.state
 	hasTickets := func(order orderSlot) bool { return s.openTickets(s.orders.At(order)) != 0 }
-	orders := append([]orderSlot{payer}, m.ordersPaidBy(payer)...)
+	orders := []orderSlot{payer}
+	for _, credit := range s.creditsFrom(payer) {
+		orders = append(orders, credit.Order)
+	}
 	anyHasTickets := slices.ContainsFunc(orders, hasTickets)
 	for _, order := range orders {
 		own := c

@@ -15,7 +15,8 @@ import (
 // says all that it would.
 type manualPayment struct {
 	AtMs, AmountMinor int64
-	Cashier           uint16 // see state.cashierNumber
+	Order             orderSlot // that it pays for
+	Cashier           uint16    // see state.cashierNumber
 	Corrects          uint16
 	Method            holdfast.PaymentMethod
 	Reference         reference
@@ -27,7 +28,7 @@ const manualPaymentsMax = holdfast.PaymentsPerOrderMax + 1
 // paymentAtSale returns what was paid for an order when it was sold, or paid again. Its amount is 0 if nothing was.
 func (s *state) paymentAtSale(o *orderRecord, details *orderDetails) manualPayment {
 	p := manualPayment{AtMs: o.SoldAtMs, Cashier: o.Cashier, Method: holdfast.External,
-		AmountMinor: max(details.Quote.TotalMinor-s.sumLinks(details).CreditMinor, 0)}
+		AmountMinor: max(details.Quote.TotalMinor-s.creditOf(o), 0)}
 	switch {
 	case o.Payment != 0:
 		p.Method = holdfast.Online
@@ -43,9 +44,15 @@ func (s *state) paymentAtSale(o *orderRecord, details *orderDetails) manualPayme
 	return p
 }
 
+// manualPaymentsOf returns the payments that staff have recorded for an order after its sale, oldest first.
+func (s *state) manualPaymentsOf(o *orderRecord) []manualPayment {
+	all := s.manualPayments.Values(s.purchaseOf(o).Payments)
+	return slices.DeleteFunc(all, func(p manualPayment) bool { return p.Order != s.slotOf(o) })
+}
+
 // paymentsFor returns all payments of an order. The one at the index i has the number i+1.
 func (s *state) paymentsFor(o *orderRecord, details *orderDetails) []manualPayment {
-	all := s.manualPayments.Values(details.Payments)
+	all := s.manualPaymentsOf(o)
 	if first := s.paymentAtSale(o, details); first.AmountMinor > 0 {
 		return slices.Insert(all, 0, first)
 	}
@@ -55,7 +62,7 @@ func (s *state) paymentsFor(o *orderRecord, details *orderDetails) []manualPayme
 // paidFor returns the sum of an order's payments.
 func (s *state) paidFor(o *orderRecord, details *orderDetails) int64 {
 	minor := s.paymentAtSale(o, details).AmountMinor
-	for p := range s.manualPayments.Backward(details.Payments) {
+	for _, p := range s.manualPaymentsOf(o) {
 		minor += p.AmountMinor
 	}
 	return minor
@@ -89,7 +96,7 @@ func (s *state) invoiceDue(o *orderRecord, details *orderDetails) int64 {
 		return 0
 	}
 	due := details.worth() + s.exchangedOf(details) - s.paidFor(o, details)
-	for r := range s.refunds.Backward(details.Refunds) {
+	for _, r := range s.refundsOf(o) {
 		due += r.AmountMinor
 	}
 	return due
@@ -140,10 +147,11 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 func (m *Machine) addManualPayment(order orderSlot, p manualPayment) {
 	o := m.state.orders.At(order)
 	e := m.state.eventOf(o)
+	p.Order = order
 	p.AtMs = m.state.wallMs
 	p.Cashier = m.state.cashierNumber(e, m.author)
 	indexCashReport(&m.state.orderIndex, e, o.Kind, p.AtMs)
-	m.state.manualPayments.Append(&m.editDetails(order).Payments, p)
+	m.state.manualPayments.Append(&m.editPurchase(order).Payments, p)
 	m.updateAttention(order)
 }
 
@@ -157,7 +165,7 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 	o := m.state.orders.At(order)
 	details := m.state.detailsOf(o)
 	all := m.state.paymentViews(o, &details)
-	hasLeft := details.Refunds != 0 || details.Exchanged != 0
+	hasLeft := len(m.state.refundsOf(o)) > 0 || details.Exchanged != 0
 	if c.Payment == 0 || int(c.Payment) > len(all) || !all[c.Payment-1].CanBeCorrected() ||
 		c.Method == 0 && (!details.Invoiced || hasLeft) {
 		return holdfast.PaymentFixed
@@ -174,7 +182,6 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 		m.addManualPayment(order, manualPayment{AmountMinor: wrong.AmountMinor, Method: c.Method, Corrects: c.Payment,
 			Reference: newReference(wrong.Reference)})
 	}
-	m.sharePayerFacts(order)
 	m.record(order, changePaymentCorrected.of(0, wrong.AmountMinor))
 	return holdfast.OK
 }

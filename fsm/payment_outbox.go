@@ -124,7 +124,7 @@ func (m *Machine) unscheduleEffect(slot effectSlot) {
 	if effect := m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
 		m.orderChanged(m.state.payments.At(effect.Payment).Order)
 		for _, r := range m.state.refundsIn(slot) {
-			m.orderChanged(m.orderSlot(r.Order))
+			m.orderChanged(r.Order)
 		}
 	}
 	m.state.events[m.state.effects.At(slot).Event].problems.putEffect(slot, m.state.effects.At(slot), false)

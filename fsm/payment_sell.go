@@ -46,7 +46,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 
 	switch {
 	case h.State == holdfast.HoldSold:
-		m.replacePayment(e, slot, payment, c.Payment)
+		m.replacePayment(slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
 	case c.SaleKind == holdfast.SoldByPayment && e.paymentRules.Enabled():
 		m.sellPaid(e, slot, payment, c.Payment)
@@ -155,13 +155,13 @@ func (m *Machine) quoteOfSale(e *event, h *holdRecord, promo *eventspec.Promo, w
 func (m *Machine) sellPaid(e *event, slot holdSlot, payment paymentSlot, ref string) {
 	m.attachRef(payment, ref)
 	p := m.state.payments.At(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(p), ref)
+	order := m.makePaidOrder(e, slot, p, ref)
 	m.attachPaymentToOrder(order, payment)
 	m.record(order, changeSold.of(0, 0))
 }
 
 // replacePayment attaches another payment to an order whose capture failed.
-func (m *Machine) replacePayment(e *event, slot holdSlot, payment paymentSlot, ref string) {
+func (m *Machine) replacePayment(slot holdSlot, payment paymentSlot, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
 	m.orderByProviderPaymentID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
@@ -172,12 +172,11 @@ func (m *Machine) replacePayment(e *event, slot holdSlot, payment paymentSlot, r
 	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
 	// corrected. A payment that began before the correction still has the wrong address.
 	if c := m.state.payments.At(payment).EmailHash; c != (holdfast.EmailHash{}) &&
-		m.state.detailsOf(o).TicketVersion == 0 {
+		m.state.purchaseOf(o).TicketVersion == 0 {
 		m.setEmailHash(order, c)
 	}
 	if traits := m.state.payments.At(payment).Traits; traits != *m.state.traitsOf(o) {
-		m.editDetails(order).Traits = traits
-		e.ordersByTrait.update(order, &traits)
+		m.setTraits(order, traits)
 	}
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
@@ -220,17 +219,21 @@ func (m *Machine) markPaid(order orderSlot) {
 func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlot, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, EmailHash: c.EmailHash}
+	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo}
+	address := c.EmailHash
+	var traits holdfast.Traits
 	if c.SaleKind.ByStaff() {
 		o.Cashier = m.state.cashierNumber(e, m.author)
 		details.Invoiced = c.InvoiceOpen && details.Quote.TotalMinor > 0
 	} else {
-		details.Traits = m.traitsOfBuyer(e, h.ID, c.Traits)
+		traits = m.traitsOfBuyer(e, h.ID, c.Traits)
 	}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)
 		details = detailsFromPayment(&p)
+		address = p.EmailHash
+		traits = p.Traits
 		o.CountsPromo = p.CountsPromo
 		// The promotion code's use now belongs to the order instead of the payment. Clear the payment's flag, so that
 		// deleting the payment does not lower the code's use count.
@@ -241,6 +244,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 		m.incrementPromo(e.index, c.Promo)
 		o.CountsPromo = true
 	}
+	o.Purchase = m.beginPurchase(e, address, traits)
 	order := m.makeOrder(e, slot, o, details, c.Payment)
 	kind := changeSold
 	if details.Invoiced {
@@ -251,7 +255,13 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 }
 
 func detailsFromPayment(p *paymentRecord) orderDetails {
-	return orderDetails{Quote: p.Quote, Promo: p.Promo, EmailHash: p.EmailHash, Traits: p.Traits}
+	return orderDetails{Quote: p.Quote, Promo: p.Promo}
+}
+
+// makePaidOrder is makeOrder for the first order of a purchase, which a payment at the provider buys.
+func (m *Machine) makePaidOrder(e *event, slot holdSlot, p *paymentRecord, ref string) orderSlot {
+	o := orderRecord{Purchase: m.beginPurchase(e, p.EmailHash, p.Traits), Kind: holdfast.SoldByPayment}
+	return m.makeOrder(e, slot, o, detailsFromPayment(p), ref)
 }
 
 // makeOrder turns a hold into an order with tickets, and marks its seats as sold.
@@ -325,7 +335,6 @@ func (m *Machine) addOrder(e *event, o orderRecord) orderSlot {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orders = append(e.orders, slot)
-	e.ordersByTrait.add(slot, m.state.traitsOf(&o))
 	m.state.indexNewOrder(slot)
 	m.orderChanged(slot)
 	buyer := m.state.holds.At(o.Hold).Buyer

@@ -810,7 +810,7 @@ func TestOrderIsEmailedAgain(t *testing.T) {
 	s.must(holdfast.OK, &command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{7}})
 	s.must(holdfast.OK, &command.EmailOrder{Order: order})
 	equalAll(t, "receipts", receipts(), holdfast.NotificationPaid, holdfast.NotificationPaid)
-	equal(t, "contact", s.m.state.detailsOf(s.m.state.orders.At(1)).EmailHash, holdfast.EmailHash{7})
+	equal(t, "contact", s.m.state.purchaseOf(s.m.state.orders.At(1)).EmailHash, holdfast.EmailHash{7})
 	s.must(holdfast.OrderUnknown, &command.EmailOrder{Order: holdfast.OrderID{1}})
 }
 

@@ -166,7 +166,7 @@ func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 func (m *Machine) sellCaptured(e *event, slot holdSlot, payment paymentSlot) {
 	m.addPromoUse(payment)
 	p := *m.state.payments.At(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
+	order := m.makePaidOrder(e, slot, &p, string(p.ref()))
 	m.editPayment(payment).Order = order
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)

@@ -315,10 +315,7 @@ func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
 		details := s.detailsOf(s.orders.At(p.Order))
 		l.NetSales = details.RemainingMinor
 		l.RetainedFees = details.Kept.minor()
-		if details.Links != 0 {
-			links := s.sumLinks(&details)
-			l.Exchanged = links.LentMinor - links.HeldMinor
-		}
+		l.Exchanged = s.heldFrom(p.Order) - s.heldBy(s.orders.At(p.Order))
 	}
 	return l
 }
@@ -413,7 +410,7 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 // addProgress counts one order by the state of its refunds.
 func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord) {
 	var minor [holdfast.RefundIsVoid + 1]int64
-	for _, r := range s.refundViews(o, new(s.detailsOf(o))) {
+	for _, r := range s.refundViews(o) {
 		minor[r.State] += r.AmountMinor
 	}
 	p.RefundedMinor += minor[holdfast.RefundIsPaid]

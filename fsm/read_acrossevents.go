@@ -54,10 +54,10 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 		for _, entry := range s.entriesOf(&details) {
 			s.indexEntry(x, e, o, &details.Quote, entry)
 		}
-		for p := range s.manualPayments.Backward(details.Payments) {
+		for _, p := range s.manualPaymentsOf(o) {
 			indexCashReport(x, e, o.Kind, p.AtMs)
 		}
-		for r := range s.refunds.Backward(details.Refunds) {
+		for _, r := range s.refundsOf(o) {
 			if r.isPaidOut() {
 				indexCashReport(x, e, o.Kind, r.PaidMs)
 			}
@@ -69,7 +69,7 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 	}
 	for _, p := range s.paymentsOf(e) {
 		for r := range s.refunds.Backward(p.Refunds) {
-			if r.isPaidOut() && p.Order == 0 {
+			if r.isPaidOut() {
 				indexCashReport(x, e, 0, r.PaidMs)
 			}
 		}
@@ -79,11 +79,11 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 
 // emailHashesOf calls visit for the address of an order's buyer, and for each to which one of its tickets was sent in a transfer.
 func (s *state) emailHashesOf(o *orderRecord, visit func(holdfast.EmailHash)) {
+	visit(s.purchaseOf(o).EmailHash)
 	if o.Details == 0 {
 		return
 	}
 	details := s.orderDetails.At(o.Details)
-	visit(details.EmailHash)
 	for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
 		visit(s.transfers.At(slot).EmailHash)
 	}
@@ -93,20 +93,28 @@ func (s *state) indexAddresses(x *orderindex.Index, o *orderRecord, name orderin
 	s.emailHashesOf(o, func(mail holdfast.EmailHash) { x.AddAddress(mail, name) })
 }
 
-// changeAddresses calls change, and updates the index. Every change of an order's email hashes must go through it.
+// changeAddresses calls change, and updates the index. Every change of the email hashes of an order or of its purchase must
+// go through it.
 func (s *state) changeAddresses(order orderSlot, change func()) {
-	_, name := s.orderIn(order)
-	s.emailHashesOf(s.orders.At(order), func(mail holdfast.EmailHash) { s.orderIndex.RemoveAddress(mail, name) })
+	orders := s.ordersOfPurchase(s.orders.At(order))
+	for _, each := range orders {
+		_, name := s.orderIn(each)
+		s.emailHashesOf(s.orders.At(each), func(mail holdfast.EmailHash) { s.orderIndex.RemoveAddress(mail, name) })
+	}
 	change()
-	s.indexAddresses(&s.orderIndex, s.orders.At(order), name)
+	for _, each := range orders {
+		_, name := s.orderIn(each)
+		s.indexAddresses(&s.orderIndex, s.orders.At(each), name)
+	}
 }
 
-// setEmailHash replaces the address of an order's buyer.
+// setEmailHash replaces the address of an order's purchase.
 func (m *Machine) setEmailHash(order orderSlot, mail holdfast.EmailHash) {
-	if o := m.state.orders.At(order); m.hasAddress(o) && m.state.detailsOf(o).EmailHash != mail {
+	if o := m.state.orders.At(order); m.hasAddress(o) && m.state.purchaseOf(o).EmailHash != mail {
 		m.beginEmailRound(order)
 	}
-	m.state.changeAddresses(order, func() { m.editDetails(order).EmailHash = mail })
+	m.state.changeAddresses(order, func() { m.editPurchase(order).EmailHash = mail })
+	m.purchaseChanged(order)
 }
 
 func (s *state) indexSale(x *orderindex.Index, e *event, o *orderRecord) {

@@ -58,18 +58,14 @@ func (m *Machine) updateAttention(order orderSlot) {
 
 func (s *state) putOrderInto(p *openProblems, order orderSlot) {
 	o := s.orders.At(order)
-	if o.Details == 0 {
-		return
-	}
-	details := s.orderDetails.At(o.Details)
 	isDue := false
-	for r := range s.refunds.Backward(details.Refunds) {
+	for _, r := range s.refundsOf(o) {
 		isDue = isDue || r.waitsForStaff()
 	}
 	p.refundsDue.put(order, isDue)
-	p.failedAddresses.put(order, details.EmailFailed)
+	p.failedAddresses.put(order, s.purchaseOf(o).EmailFailed)
 	delete(p.invoices, order)
-	if s.invoiceDue(o, details) > 0 {
+	if s.invoiceDue(o, new(s.detailsOf(o))) > 0 {
 		if p.invoices == nil {
 			p.invoices = map[orderSlot]int64{}
 		}

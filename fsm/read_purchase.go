@@ -21,7 +21,7 @@ func (m *Machine) PurchaseView(event holdfast.EventID, id holdfast.OrderID) (p h
 	}
 	s := &m.state
 	p.Status = holdfast.StatusCancelled // the last in the list
-	for _, slot := range m.ordersOldestFirst(s.holds.At(hold).Order) {
+	for _, slot := range m.state.ordersOfPurchase(m.state.orders.At(s.holds.At(hold).Order)) {
 		order := s.orderView(slot)
 		if order.Status != holdfast.StatusExchanged {
 			p.Status = min(p.Status, order.Status)
@@ -34,16 +34,6 @@ func (m *Machine) PurchaseView(event holdfast.EventID, id holdfast.OrderID) (p h
 	p.Code = p.Orders[0].Code
 	p.Breakdown.Total = m.event(event).money(p.Balance.TotalMinor)
 	return p, true
-}
-
-// ordersOldestFirst returns all orders of an order's purchase.
-func (m *Machine) ordersOldestFirst(order orderSlot) []orderSlot {
-	for _, link := range m.state.linksOf(m.state.orders.At(order)) {
-		if link.Relation == holdfast.Origin {
-			return m.ordersOldestFirst(m.orderSlot(link.Order))
-		}
-	}
-	return append([]orderSlot{order}, m.linkedOrders(order)...)
 }
 
 // addToBalance adds the balance of an order to that of its purchase.

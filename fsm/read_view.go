@@ -195,6 +195,7 @@ func (s *state) orderView(slot orderSlot) holdfast.Order {
 	h := s.holds.At(o.Hold)
 	e := s.events[h.Event]
 	details := s.detailsOf(o)
+	purchase := s.purchaseOf(o)
 	v := holdfast.Order{
 		ID:             h.ID.Order(),
 		Event:          e.ref(),
@@ -208,21 +209,21 @@ func (s *state) orderView(slot orderSlot) holdfast.Order {
 		SoldAt:         holdfast.WallTime(o.SoldAtMs),
 		State:          o.State,
 		Promo:          details.Promo,
-		EmailHash:      details.EmailHash,
+		EmailHash:      purchase.EmailHash,
 		Deadline:       h.Deadline,
 		RemainingMinor: details.RemainingMinor,
 		EventVersion:   e.version,
-		TicketVersion:  details.TicketVersion,
-		EmailRound:     details.EmailRound,
-		EmailFailed:    details.EmailFailed,
+		TicketVersion:  purchase.TicketVersion,
+		EmailRound:     purchase.EmailRound,
+		EmailFailed:    purchase.EmailFailed,
 		Code:           o.Code,
 		Tickets:        s.ticketViews(o, &details),
 		Entries:        s.entryViews(o, &details),
 		Transfers:      s.transferViews(&details),
 		Disputed:       s.isDisputed(o),
-		Links:          s.linkViews(&details),
+		Links:          s.linkViews(o),
 		Payments:       s.paymentViews(o, &details),
-		Refunds:        s.refundViews(o, &details),
+		Refunds:        s.refundViews(o),
 		Amounts:        details.Quote.Amounts(),
 		OrderFee:       details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}
@@ -449,9 +450,9 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 	paidOnline := int64(0) // what orders without a payment have got of those of linked orders
 	for slot, o := range s.ordersOf(e) {
 		tally.AddOrder(new(s.orderView(slot)), dayOf)
-		for link := range s.links.Backward(s.detailsOf(o).Links) {
-			if o.Payment == 0 && link.Method == holdfast.Online {
-				paidOnline += link.HeldMinor
+		for credit := range s.creditsOf(o) {
+			if o.Payment == 0 && s.paymentOf(credit.Payer) != 0 {
+				paidOnline += credit.HeldMinor
 			}
 		}
 	}

@@ -83,7 +83,7 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	case amount != 0 && selected == 0 && s.isLedgerFull(o):
 		return plan, holdfast.LedgerFull
 	case c.IsManual() && amount == 0 && selected&s.openTickets(o) == 0 &&
-		slices.ContainsFunc(s.refundViews(o, &details), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() }):
+		slices.ContainsFunc(s.refundViews(o), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() }):
 		return plan, holdfast.RefundOwed
 	case o.State == holdfast.OrderExchanged && amount == 0 && len(c.Seats) == 0: // staff mean the tickets of another order
 		return plan, holdfast.TicketNotValid
@@ -91,8 +91,8 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 
 	plan = s.planRefund(s.holds.At(slot).Order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
 	how := payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
-	plan.payOut(s, m.fundsToRefund(o), how)
-	method := holdfast.ManualMethodOf(m.payoutViews(e, plan.refunds))
+	plan.payOut(s, m.state.fundsOf(o), how)
+	method := holdfast.ManualMethodOf(m.state.payoutViews(plan.refunds))
 	if c.ExpectedMinor != 0 && (c.ExpectedMinor != plan.owed || c.ExpectedMethod != method) {
 		return plan, holdfast.AmountMismatch
 	}
@@ -194,7 +194,7 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 // taken becomes due. If returnSeats is set, the seats go back on sale.
 func (m *Machine) refundInFull(order orderSlot, tickets ticketSet, returnSeats bool) refundPlan {
 	plan := m.state.planRefund(order, tickets, 0, false)
-	plan.payOut(&m.state, m.fundsToRefund(m.state.orders.At(order)), payoutChoice{})
+	plan.payOut(&m.state, m.state.fundsOf(m.state.orders.At(order)), payoutChoice{})
 	m.applyRefund(&plan, returnSeats)
 	return plan
 }
@@ -214,7 +214,7 @@ func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
 		Inside:      (plan.tickets & inside).numbers(),
 		Transferred: (plan.tickets & m.state.transferred(new(m.state.detailsOf(o)))).numbers(),
 		KeptMinor:   plan.kept,
-		Payouts:     m.payoutViews(m.event(c.Event), plan.refunds),
+		Payouts:     m.state.payoutViews(plan.refunds),
 		Currency:    m.event(c.Event).spec.Currency,
 	}
 }
@@ -322,12 +322,11 @@ func (m *Machine) deductFromPayment(payment paymentSlot, kind holdfast.LedgerEnt
 		d.remainingMinor = m.lowerValue(payer, kind, own, amount)
 		rest -= own
 	}
-	for _, order := range m.ordersPaidBy(payer) {
-		minor := min(rest, s.linkTo(s.detailsOf(s.orders.At(order)).Links, s.orderID(payer)).HeldMinor)
-		if minor > 0 {
-			m.lowerValue(order, kind, minor, minor)
-			m.changeHeld(order, s.orderID(payer), -minor)
-			d.linked = append(d.linked, deducted{order, minor})
+	for _, credit := range s.creditsFrom(payer) {
+		if minor := min(rest, credit.HeldMinor); minor > 0 {
+			m.lowerValue(credit.Order, kind, minor, minor)
+			m.changeHeld(credit.Order, payer, -minor)
+			d.linked = append(d.linked, deducted{credit.Order, minor})
 			rest -= minor
 		}
 	}

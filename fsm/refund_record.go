@@ -18,19 +18,18 @@ import (
 //	due, sent, paid ──▶ offset   a chargeback has returned the money instead; due again if that is reversed
 //	due ──▶ void                 the capture has failed
 
-// refundRecord is money that goes back from one payer by one method. It is stored with the order on which it was granted.
-// If it comes from the provider's payment of another order, that payment has a copy, because each date is offloaded and
-// read by itself. Only storeRefund writes either.
+// refundRecord is money that goes back from one payer by one method. It is stored with its purchase or, if the payment
+// has bought nothing, with that payment. Only storeRefund writes it.
 type refundRecord struct {
-	Order       holdfast.OrderID // zero for a payment without an order
-	Payer       holdfast.OrderID // the order that was paid this money
+	Order       orderSlot // on which it was granted; 0 for a payment without an order
+	Payer       orderSlot // the order that was paid this money
 	GrantedMs   int64
 	PaidMs      int64
 	AmountMinor int64
 	Tickets     ticketSet  // of Order
 	Effect      effectSlot // while the stage is refundSent
-	Number      uint16
-	Cashier     uint16 // who has paid it out: see state.cashierNumber
+	Number      uint16     // among those of Order, from 1
+	Cashier     uint16     // who has paid it out: see state.cashierNumber
 	Method      holdfast.PaymentMethod
 	Stage       refundStage
 	Reference   reference
@@ -73,17 +72,20 @@ func (r *refundRecord) waitsForStaff() bool {
 	return r.Stage == refundDue && r.Method != holdfast.Online
 }
 
+// refundsOf returns copies of the refunds that were granted on an order, by their numbers.
+func (s *state) refundsOf(o *orderRecord) []refundRecord {
+	all := s.refunds.Values(s.purchaseOf(o).Refunds)
+	return slices.DeleteFunc(all, func(r refundRecord) bool { return r.Order != s.slotOf(o) })
+}
+
 // refundsFrom returns copies of the refunds that come from a payment, oldest first.
 func (s *state) refundsFrom(p *paymentRecord) []refundRecord {
-	all := s.refunds.Values(p.Refunds)
-	if p.Order == 0 || s.orders.At(p.Order).Details == 0 {
-		return all
+	if p.Order == 0 {
+		return s.refunds.Values(p.Refunds)
 	}
-	for _, r := range s.refunds.Values(s.orderDetails.At(s.orders.At(p.Order).Details).Refunds) {
-		if r.Payer == r.Order {
-			all = append(all, r)
-		}
-	}
+	all := s.refunds.Values(s.purchaseOf(s.orders.At(p.Order)).Refunds)
+	all = slices.DeleteFunc(all, func(r refundRecord) bool { return r.Payer != p.Order })
+	// A part that takeRefunds has split off is as old as its whole.
 	slices.SortStableFunc(all, func(a, b refundRecord) int { return cmp.Compare(a.GrantedMs, b.GrantedMs) })
 	return all
 }
@@ -117,25 +119,28 @@ func sumOfRefunds(all []refundRecord) (minor int64) {
 
 // storeRefund replaces a refund or, if it has no number, adds it. payment is the slot of the payer's payment, or 0.
 func (m *Machine) storeRefund(payment paymentSlot, r *refundRecord) {
-	put := func(list *container.Chain[refundRecord]) {
-		if r.Number == 0 {
-			r.Number = uint16(len(m.state.refunds.Values(*list)) + 1)
-		}
+	if r.Order == 0 {
+		m.state.putRefund(&m.editPayment(payment).Refunds, r)
+		return
+	}
+	m.state.putRefund(&m.editPurchase(r.Order).Refunds, r)
+	m.updateAttention(r.Order)
+	m.orderChanged(r.Payer) // the ledger of its payment shows the refund
+}
+
+func (s *state) putRefund(list *container.Chain[refundRecord], r *refundRecord) {
+	if r.Number != 0 {
 		isSame := func(other *refundRecord) bool { return other.Order == r.Order && other.Number == r.Number }
-		if stored := m.state.refunds.Edit(*list, isSame); stored != nil {
-			*stored = *r
-		} else {
-			m.state.refunds.Append(list, *r)
+		*s.refunds.Edit(*list, isSame) = *r
+		return
+	}
+	r.Number = 1
+	for other := range s.refunds.Backward(*list) {
+		if other.Order == r.Order {
+			r.Number++
 		}
 	}
-	order := m.orderSlot(r.Order)
-	if order != 0 {
-		put(&m.editDetails(order).Refunds)
-		m.updateAttention(order)
-	}
-	if payment != 0 && (order == 0 || r.Payer != r.Order) {
-		put(&m.editPayment(payment).Refunds)
-	}
+	s.refunds.Append(list, *r)
 }
 
 // setRefundState gives refunds of a payment another stage. effect is 0 unless that is refundSent.
@@ -171,7 +176,7 @@ func (m *Machine) takeRefunds(payment paymentSlot, all []refundRecord, minor int
 
 // newProviderRefund returns a refund from a payment that is due. order is the slot of the order that gets it, or 0.
 func (s *state) newProviderRefund(payment paymentSlot, order orderSlot, minor int64) *refundRecord {
-	return &refundRecord{Order: s.orderID(order), Payer: s.orderID(s.payments.At(payment).Order), GrantedMs: s.wallMs,
+	return &refundRecord{Order: order, Payer: s.payments.At(payment).Order, GrantedMs: s.wallMs,
 		AmountMinor: minor, Method: holdfast.Online, Stage: refundDue}
 }
 
@@ -181,7 +186,7 @@ func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 	r.Effect = 0
 	r.PaidMs = m.state.wallMs
 	if r.Method.IsManual() {
-		e, kind := m.cashReportOf(payment, m.orderSlot(r.Order))
+		e, kind := m.cashReportOf(payment, r.Order)
 		r.Cashier = m.state.cashierNumber(e, m.author)
 		indexCashReport(&m.state.orderIndex, e, kind, r.PaidMs)
 	}
@@ -192,13 +197,13 @@ func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 func (m *Machine) announceRefund(r *refundRecord, kind changeKind) {
 	c := kind.of(r.Tickets, r.AmountMinor)
 	c.refund = r.Number
-	m.record(m.orderSlot(r.Order), c)
+	m.record(r.Order, c)
 }
 
 // announceFailure books and announces that the refunds of an effect have failed.
 func (m *Machine) announceFailure(effect effectSlot) {
 	for _, r := range m.state.refundsIn(effect) {
-		m.bookNote(m.orderSlot(r.Order), holdfast.LedgerRefundFailed, r.AmountMinor)
+		m.bookNote(r.Order, holdfast.LedgerRefundFailed, r.AmountMinor)
 		m.announceRefund(&r, changeRefundFailed)
 	}
 }
@@ -312,7 +317,6 @@ func (m *Machine) findRefundsToPayOut(
 	s := &m.state
 	e, hold, outcome := m.findOrder(c.Event, c.Order)
 	var named []refundRecord
-	var links container.Chain[linkRecord]
 	switch {
 	case e == nil, c.Effect == 0 && outcome != holdfast.OK:
 		return 0, nil, outcome
@@ -325,15 +329,14 @@ func (m *Machine) findRefundsToPayOut(
 		named = s.refundsIn(effect)
 		invariant.Require(len(named) > 0, "%s sends no refund", c.Effect)
 	default:
-		details := s.detailsOf(s.orders.At(s.holds.At(hold).Order))
-		named = slices.DeleteFunc(s.refunds.Values(details.Refunds), func(r refundRecord) bool { return r.Number != c.Refund })
+		all := s.refundsOf(s.orders.At(s.holds.At(hold).Order))
+		named = slices.DeleteFunc(all, func(r refundRecord) bool { return r.Number != c.Refund })
 		if len(named) == 0 {
 			return 0, nil, holdfast.RefundUnknown
 		}
-		payment = s.orders.At(m.orderSlot(named[0].Payer)).Payment
-		links = details.Links
+		payment = s.paymentOf(named[0].Payer)
 	}
-	switch s.refundState(&named[0], payment, links) {
+	switch s.refundState(&named[0], payment) {
 	case holdfast.RefundIsDue, holdfast.RefundHasFailed:
 		return payment, named, holdfast.OK
 	case holdfast.RefundIsOnHold:
@@ -348,10 +351,8 @@ func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Out
 	m.output.result.Effect = c.Effect
 }
 
-// refundState says where the money of a refund is. payment and links are those of its order.
-func (s *state) refundState(
-	r *refundRecord, payment paymentSlot, links container.Chain[linkRecord],
-) holdfast.RefundState {
+// refundState says where the money of a refund is. payment is the slot of the payer's payment, or 0.
+func (s *state) refundState(r *refundRecord, payment paymentSlot) holdfast.RefundState {
 	switch {
 	case r.Stage == refundPaid:
 		return holdfast.RefundIsPaid
@@ -363,8 +364,7 @@ func (s *state) refundState(
 		return holdfast.RefundIsDue
 	case r.Stage == refundSent:
 		return s.stateOfRefundEffect(s.effects.At(r.Effect))
-	case r.Payer == r.Order && s.payments.At(payment).refundsWait(),
-		r.Payer != r.Order && s.linkTo(links, r.Payer).RefundsWait:
+	case s.payments.At(payment).refundsWait():
 		return holdfast.RefundIsOnHold
 	}
 	return holdfast.RefundIsPending
@@ -383,13 +383,13 @@ func (s *state) stateOfRefundEffect(x *effectRecord) holdfast.RefundState {
 }
 
 // refundViews returns the refunds that were granted on an order, oldest first.
-func (s *state) refundViews(o *orderRecord, details *orderDetails) (views []holdfast.Refund) {
-	for _, r := range s.refunds.Values(details.Refunds) {
-		v := holdfast.Refund{Number: r.Number, State: s.refundState(&r, o.Payment, details.Links), Method: r.Method,
+func (s *state) refundViews(o *orderRecord) (views []holdfast.Refund) {
+	for _, r := range s.refundsOf(o) {
+		v := holdfast.Refund{Number: r.Number, State: s.refundState(&r, s.paymentOf(r.Payer)), Method: r.Method,
 			AmountMinor: r.AmountMinor, Tickets: r.Tickets.numbers(), GrantedAt: holdfast.WallTime(r.GrantedMs),
 			PaidAt: holdfast.WallTime(r.PaidMs), Author: s.eventOf(o).cashier(r.Cashier), Reference: r.Reference.String()}
 		if r.Payer != r.Order {
-			v.Payer = r.Payer
+			v.Payer = s.orderID(r.Payer)
 		}
 		if v.State == holdfast.RefundHasFailed {
 			v.Effect = s.effects.At(r.Effect).ID

@@ -76,6 +76,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.Begin(partImages)
 	s.images.Write(f)
 	writeSlab(f, partOrders, &s.orders, s.writeOrder)
+	s.writePurchases(f)
 	writeSlab(f, partBuyers, &s.buyers, (*buyerRecord).write)
 	f.Begin(partMigrations)
 	s.migrations.Write(f)
@@ -202,6 +203,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partImages)
 	s.images.Read(f)
 	readSlab(f, partOrders, &s.orders, s.readOrder)
+	s.readPurchases(f)
 	readSlab(f, partBuyers, &s.buyers, (*buyerRecord).read)
 	f.Begin(partMigrations)
 	s.migrations = migrations.Read(f)
@@ -312,7 +314,10 @@ func (s *state) validate() error {
 	if err := s.accessCodes.Validate(units); err != nil {
 		return err
 	}
-	return s.validatePayments()
+	if err := s.validatePayments(); err != nil {
+		return err
+	}
+	return s.validatePurchases()
 }
 
 func (s *state) validHold(slot holdSlot, h *holdRecord) bool {

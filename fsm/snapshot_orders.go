@@ -128,16 +128,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 		f.U64(uint64(set))
 	}
 	f.Bytes(d.Promo[:])
-	f.Bytes(d.EmailHash[:])
-	writeTraits(f, d.Traits[:])
-	f.U16(d.TicketVersion)
 	f.Bool(d.Invoiced)
-	f.U8(d.ChangeHolds)
-	f.U16(d.EmailRound)
-	f.Bool(d.EmailFailed)
-	s.refunds.Write(f, d.Refunds, (*refundRecord).write)
-	s.manualPayments.Write(f, d.Payments, (*manualPayment).write)
-	s.links.Write(f, d.Links, (*linkRecord).write)
 	f.U32(uint32(d.EntryCount))
 	for _, entry := range s.entriesOf(d) {
 		entry.write(f)
@@ -155,16 +146,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 		*set = ticketSet(f.U64())
 	}
 	d.Promo = f.ID()
-	d.EmailHash = f.ID()
-	readTraits(f, d.Traits[:])
-	d.TicketVersion = f.U16()
 	d.Invoiced = f.Bool()
-	d.ChangeHolds = f.U8()
-	d.EmailRound = f.U16()
-	d.EmailFailed = f.Bool()
-	d.Refunds = s.refunds.Read(f, "refunds", refundsMax, (*refundRecord).read)
-	d.Payments = s.manualPayments.Read(f, "manual payments", manualPaymentsMax, (*manualPayment).read)
-	d.Links = s.links.Read(f, "links", holdfast.LinksPerOrderMax+1, (*linkRecord).read)
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord
 		entry.read(f)

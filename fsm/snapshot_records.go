@@ -30,6 +30,7 @@ const (
 	partRequests   uint8 = 8
 	partAudit      uint8 = 9
 	partImages     uint8 = 10
+	partPurchases  uint8 = 11
 	partQueue      uint8 = 16 // written once per event that has a queue
 	partWaitlist   uint8 = 17
 	partCodes      uint8 = 18
@@ -54,6 +55,7 @@ var partNames = map[uint8]string{
 	partEvent:      "event",
 	partHolds:      "holds",
 	partOrders:     "orders",
+	partPurchases:  "purchases",
 	partBuyers:     "buyers",
 	partOutcomes:   "outcomes",
 	partEndedHolds: "ended holds",
@@ -420,8 +422,10 @@ func (s *state) validatePayments() error {
 			p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}
-		if err := s.validateRefundEffects(p.Refunds); err != nil {
-			return err
+		for r := range s.refunds.Backward(p.Refunds) {
+			if cmp.Or(p.Order, r.Order, r.Payer) != 0 || !s.hasValidEffect(r) {
+				return fmt.Errorf("invalid refund of the payment in slot %d: %+v", slot, *r)
+			}
 		}
 		n, ok := s.validChunks(p.Seats)
 		chunks += n
@@ -459,9 +463,6 @@ func (s *state) validatePayments() error {
 	for slot, o := range s.orders.All() {
 		if o.Payment != 0 && !s.payments.Has(o.Payment) {
 			return fmt.Errorf("the order in slot %d has the invalid payment %d", slot, o.Payment)
-		}
-		if err := s.validateMoney(o); err != nil {
-			return err
 		}
 	}
 	if chunks != s.chunks.Len() {

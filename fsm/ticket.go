@@ -219,11 +219,9 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 
 // isDisputed reports whether a dispute of a payment that has paid for the order is open or was lost.
 func (s *state) isDisputed(o *orderRecord) bool {
-	if o.Details != 0 {
-		for link := range s.links.Backward(s.orderDetails.At(o.Details).Links) {
-			if link.Suspends {
-				return true
-			}
+	for c := range s.creditsOf(o) {
+		if payment := s.paymentOf(c.Payer); payment != 0 && s.payments.At(payment).suspendsTickets() {
+			return true
 		}
 	}
 	return o.Payment != 0 && s.payments.At(o.Payment).suspendsTickets()

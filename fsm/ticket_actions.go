@@ -60,13 +60,13 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 		allow(holdfast.MayWithdrawResale, details.ForResale.has(index) && !e.isCalledOff())
 		allow(holdfast.MayReturn, returnable.has(index) && !refundsWait)
 		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&
-			int(details.ChangeHolds) < s.limits.ChangeHoldsMax)
+			s.hasChangeHoldsLeft(o))
 		allow(holdfast.StaffMayExchange, isExchangeable)
 		allow(holdfast.StaffMayReseat, (open&^details.ForResale).has(index) && !t.AddOn && !e.isCalledOff())
 		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
 	}
 	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&
-		int(details.ChangeHolds) < s.limits.ChangeHoldsMax && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
+		s.hasChangeHoldsLeft(o) && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
 		s.checkExchange(o, 0) == holdfast.OK
 	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(e.spec))
 	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(e.spec))

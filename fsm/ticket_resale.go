@@ -167,7 +167,7 @@ func (m *Machine) endResales(order orderSlot, tickets ticketSet) {
 func (m *Machine) hasReturnedAny(order orderSlot, e *event, seats []holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(seats, func(seat holdfast.SeatIndex) bool {
 		seller := m.resales[resaleSeat{e.index, seat}]
-		return seller != 0 && (seller == order || slices.Contains(m.linkedOrdersInMemory(order), seller))
+		return seller != 0 && m.state.isSamePurchase(seller, order)
 	})
 }
 
@@ -226,7 +226,7 @@ func (m *Machine) refundResales() {
 			continue
 		}
 		plan := m.state.planResale(e, order, index, t)
-		plan.payOut(&m.state, m.fundsToRefund(o), payoutChoice{})
+		plan.payOut(&m.state, m.state.fundsOf(o), payoutChoice{})
 		m.applyRefund(&plan, false)
 		m.notifyOfRefundWithoutMoney(&plan)
 	}

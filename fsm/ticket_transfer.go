@@ -266,7 +266,7 @@ func (m *Machine) acceptTransfer(c *command.AcceptTransfer) holdfast.Outcome {
 	if len(c.Person) > 0 {
 		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
-	if x.EmailHash == t.details.EmailHash && x.EmailHash != (holdfast.EmailHash{}) {
+	if x.EmailHash == m.state.purchaseOf(m.state.orders.At(t.order)).EmailHash && x.EmailHash != (holdfast.EmailHash{}) {
 		x.State = holdfast.TransferPast
 		m.emailFriend(t.order, previous, holdfast.NotificationTransferred)
 		m.record(t.order, changeRecalled.of(1<<t.index, 0))

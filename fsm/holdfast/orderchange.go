@@ -8,7 +8,7 @@ import "time"
 const (
 	// LinksPerOrderMax limits the other orders that changes can link to an order.
 	LinksPerOrderMax = 15
-	// ChangeHoldsMax is how often a buyer can hold seats for a change of one order.
+	// ChangeHoldsMax is how often a buyer can hold seats for a change of one purchase.
 	ChangeHoldsMax = 20
 )
 
@@ -31,7 +31,7 @@ const (
 	Origin    Relation = 1 // a change of it has made this order
 	Successor Relation = 2 // a change of this order has made it
 	Relative  Relation = 3 // further changes lie between the two
-	// PendingChange: the link's Order is still a hold. An order has at most one.
+	// PendingChange: the link's Order is still a hold. A purchase has at most one.
 	PendingChange Relation = 4
 )
 

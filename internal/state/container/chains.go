@@ -72,6 +72,15 @@ func (t *Chains[T]) Add(records []T) (c Chain[T]) {
 	return c
 }
 
+// Copy stores a copy of a list of another table. change gets each record first.
+func (t *Chains[T]) Copy(from *Chains[T], c Chain[T], change func(*T)) Chain[T] {
+	records := from.Values(c)
+	for i := range records {
+		change(&records[i])
+	}
+	return t.Add(records)
+}
+
 // Len returns the number of records in all lists.
 func (t *Chains[T]) Len() int { return t.nodes.Len() }
 

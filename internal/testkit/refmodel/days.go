@@ -129,7 +129,7 @@ func (e *modelEvent) oversells(next *eventspec.Spec) bool {
 func (e *modelEvent) ticketsInBothOf(day int) (n int) {
 	counts := func(u holdfast.SeatIndex) bool { return !e.isAddOn(u) && e.daysOf(u).Has(day) }
 	for _, from := range e.orders {
-		if h := from.order.pending; h != nil && h.event == e {
+		if h := from.order.pending; h != nil && h.event == e && h.change.from == from {
 			old := filter(h.change.tickets, func(t *modelTicket) bool { return counts(t.Seat) })
 			n += min(len(old), len(filter(h.units, counts)))
 		}

@@ -84,10 +84,7 @@ var irregularOrders = map[string]func(*modelOrder) bool{
 		held := filter(o.transfers, func(x *holdfast.Transfer) bool { return x.State == holdfast.TransferAccepted })
 		return differ(held, func(x *holdfast.Transfer) holdfast.EmailHash { return x.EmailHash })
 	},
-	"two cards": func(o *modelOrder) bool {
-		cards := mapped(o.linked, func(h *modelHold) holdfast.Trait { return h.order.traits[holdfast.Card] })
-		return len(without(distinct(append(cards, o.traits[holdfast.Card])), holdfast.Trait{})) > 1
-	},
+	"two cards": func(o *modelOrder) bool { return len(o.otherCards) > 0 },
 	"two refunds in different states": func(o *modelOrder) bool {
 		return differ(o.refunds, func(r *modelRefund) holdfast.RefundState { return r.view().State })
 	},

@@ -50,7 +50,7 @@ func (h *modelHold) funds() (funds []modelFund) {
 	if h.order.state != holdfast.OrderUnpaid {
 		funds = append(funds, modelFund{h, h.ownFund()})
 	}
-	for _, other := range slices.Backward(h.order.linked) {
+	for _, other := range slices.Backward(h.linked()) {
 		if c := h.order.creditOf(other); c != nil {
 			funds = append(funds, modelFund{other, c.has})
 		}
@@ -105,7 +105,7 @@ func (p *modelPayment) paidFor() []*modelHold {
 	if p.order == nil {
 		return nil
 	}
-	return filter(p.order.order.linked, func(h *modelHold) bool { return h.order.creditOf(p.order) != nil })
+	return filter(p.order.linked(), func(h *modelHold) bool { return h.order.creditOf(p.order) != nil })
 }
 
 // allPayments returns what the provider has of the order, or else what staff have recorded.
@@ -222,14 +222,12 @@ func (p *modelPayment) failedRefunds() []*modelRefund {
 	return p.refundsByAge(func(r *modelRefund) bool { return r.view().State == holdfast.RefundHasFailed })
 }
 
-// refundsByAge returns some of the payment's refunds. Within a millisecond, those of linked orders come first.
+// refundsByAge returns some of the payment's refunds.
 func (p *modelPayment) refundsByAge(keep func(*modelRefund) bool) []*modelRefund {
 	found := filter(p.refunded, keep)
 	if p.order == nil {
 		return found
 	}
-	isOwn := func(r *modelRefund) bool { return r.order == p.order }
-	found = append(filter(found, func(r *modelRefund) bool { return !isOwn(r) }), filter(found, isOwn)...)
 	slices.SortStableFunc(found, func(a, b *modelRefund) int { return a.GrantedAt.Compare(b.GrantedAt) })
 	return found
 }

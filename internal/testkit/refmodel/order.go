@@ -13,25 +13,21 @@ import (
 
 // modelOrder is what a hold gains when it is sold.
 type modelOrder struct {
-	event       *modelEvent
-	kind        holdfast.SaleKind
-	state       holdfast.OrderState
-	ref         string
-	payment     *modelPayment // nil if the provider has no money for it
-	promo       holdfast.PromoCode
-	mail        holdfast.EmailHash
-	traits      holdfast.Traits
-	corrections uint16 // of the email address
-	soldMs      int64
-	cashier     string
-	invoiced    bool // sold with an open invoice
-	writeOffs   []modelWriteOff
-	history     []holdfast.HistoryEntry // without the sale and the scans
+	*modelPurchase
 
-	linked      []*modelHold // the other orders of its purchase
-	origin      *modelChange // that has made it, or nil
-	pending     *modelHold   // the hold of its pending change, or nil
-	changeHolds int
+	event     *modelEvent
+	kind      holdfast.SaleKind
+	state     holdfast.OrderState
+	ref       string
+	payment   *modelPayment // nil if the provider has no money for it
+	promo     holdfast.PromoCode
+	soldMs    int64
+	cashier   string
+	invoiced  bool // sold with an open invoice
+	writeOffs []modelWriteOff
+	history   []holdfast.HistoryEntry // without the sale and the scans
+
+	origin *modelChange // that has made it, or nil
 
 	bill      modelBill
 	tickets   []*modelTicket
@@ -48,8 +44,6 @@ type modelOrder struct {
 	credits   []*modelCredit
 	exchanged int64 // what it has given to the orders that replace its tickets
 
-	emailRound  uint16
-	emailFailed bool
 }
 
 // modelWriteOff is a part of an open invoice that the buyer no longer has to pay.
@@ -113,6 +107,7 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 		t.forGuest = t.Amounts.PriceMinor == 0 && t.Type != 0 && e.spec.Prices.Types[t.Type].NeedsCode
 	}
 	h.order = o
+	o.orders = append(o.orders, h)
 	h.state = holdfast.HoldSold
 	h.deadline = 0
 	m.book(o, holdfast.LedgerSale, o.remaining)
@@ -224,18 +219,6 @@ func (m *model) findOrder(e *modelEvent, id holdfast.OrderID) *modelHold {
 
 func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.EmailHash{} }
 
-func (o *modelOrder) setAddress(mail holdfast.EmailHash) {
-	if o.mail != mail && o.mail != (holdfast.EmailHash{}) {
-		o.nextEmailRound()
-	}
-	o.mail = mail
-}
-
-func (o *modelOrder) nextEmailRound() {
-	o.emailRound++
-	o.emailFailed = false
-}
-
 func (m *model) reportBounce(e *modelEvent, c *command.ReportBounce) holdfast.Outcome {
 	h := m.findOrder(e, c.Order)
 	if h == nil {
@@ -263,13 +246,9 @@ func (m *model) emailOrder(e *modelEvent, c *command.EmailOrder) holdfast.Outcom
 		if old != (holdfast.EmailHash{}) {
 			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
 		}
-		for _, other := range filter(h.order.linked, func(other *modelHold) bool { return other.order.mail == old }) {
-			m.changeAddress(other, c.EmailHash)
-			if len(other.order.openTickets()) > 0 {
-				alsoEmailed = append(alsoEmailed, other)
-			}
-		}
+		alsoEmailed = filter(h.linked(), func(other *modelHold) bool { return len(other.order.openTickets()) > 0 })
 	}
+	h.order.nextEmailRound()
 	for _, emailed := range append(alsoEmailed, h) {
 		m.emailAgain(emailed)
 	}
@@ -281,17 +260,21 @@ func (m *model) changeAddress(h *modelHold, mail holdfast.EmailHash) {
 	if o.pending != nil {
 		m.endHold(o.pending, holdfast.HoldReleased)
 	}
-	var own []*modelTicket
-	if h.hasAddress() {
-		o.corrections++
-		own = filter(o.tickets, func(t *modelTicket) bool { return t.Holder.IsZero() })
+	for _, each := range o.orders {
+		var own []*modelTicket
+		if h.hasAddress() {
+			own = filter(each.order.tickets, func(t *modelTicket) bool { return t.Holder.IsZero() })
+		}
 		for _, t := range own {
 			t.Version++
 		}
-		h.endTransfers(own)
+		each.endTransfers(own)
+		m.remember(each, holdfast.HistoryEntry{Kind: holdfast.HistoryAddressChanged, Tickets: numbersOf(own)})
+		m.callWebhook(each, modelEffect{reason: holdfast.NotificationAddressChanged})
 	}
-	m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryAddressChanged, Tickets: numbersOf(own)})
-	m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
+	if h.hasAddress() {
+		o.corrections++
+	}
 	o.setAddress(mail)
 }
 
@@ -317,7 +300,6 @@ func (m *model) emailAgain(h *modelHold) {
 	case o.state == holdfast.OrderCancelled:
 		reason = holdfast.NotificationCancelled
 	}
-	o.nextEmailRound()
 	m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryEmailRequested})
 	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
 }

@@ -54,7 +54,7 @@ func (h *modelHold) mayGiveUp(tickets []*modelTicket) holdfast.Outcome {
 			return outcome
 		}
 	}
-	if len(o.linked) == h.event.shard.limits.LinksPerOrderMax ||
+	if len(h.linked()) == h.event.shard.limits.LinksPerOrderMax ||
 		slices.ContainsFunc(tickets, func(t *modelTicket) bool { return !t.Holder.IsZero() }) {
 		return holdfast.ChangeNotAllowed
 	}
@@ -90,7 +90,7 @@ func (c *modelChange) typesOn(e *modelEvent) (types []holdfast.PriceTypeIndex) {
 
 // keptOn returns the units of the valid tickets that the purchase has on a date, apart from those that end.
 func (c *modelChange) keptOn(e *modelEvent) (units []holdfast.SeatIndex) {
-	for _, h := range append([]*modelHold{c.from}, c.from.order.linked...) {
+	for _, h := range c.from.order.orders {
 		for _, t := range h.order.tickets {
 			if h.event == e && h.statusOf(t) == holdfast.TicketValid && !slices.Contains(c.tickets, t) {
 				units = append(units, t.Seat)
@@ -117,10 +117,10 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	last := len(c.tickets) > 0 && len(c.tickets) == len(o.openTickets())
 	_, lines, _ := o.lines(c.tickets, last)
 	rules := e.spec.PaymentRules
-	if o.bill.fees == 0 && o.bill.totals().Total() > 0 {
+	if sold := o.orders[0].order.bill; sold.fees == 0 && sold.totals().Total() > 0 {
 		rules = *rules.WithoutFees()
 	}
-	if !last {
+	if !last || o.feeOrder != c.from {
 		rules.FeePerOrderMinor = 0
 	}
 	p.old = min(lines.sum(), o.remaining)
@@ -254,7 +254,7 @@ func (h *modelHold) chooser() holdfast.BuyerID {
 	return h.buyer
 }
 
-// beginChange ends the order's earlier change.
+// beginChange ends the purchase's earlier change.
 func (m *model) beginChange(h *modelHold) {
 	o := h.change.from.order
 	if o.pending != nil {
@@ -301,21 +301,12 @@ func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outco
 	}
 	if len(h.event.withoutAddOns(h.units)) > 0 {
 		from := h.change.from
-		outcome = m.checkPerson(h.event, h.traitsAfterChange(p), len(from.event.withoutAddOns(from.units)), from)
+		outcome = m.checkPerson(h.event, from.order.payingWith(p.traits[holdfast.Card]), len(from.event.withoutAddOns(from.units)), from)
 	}
 	if outcome == holdfast.OK {
 		m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
 	}
 	return outcome
-}
-
-// traitsAfterChange returns the old order's traits, with the card that pays for new tickets. p may be nil.
-func (h *modelHold) traitsAfterChange(p *modelPayment) holdfast.Traits {
-	traits := h.change.from.order.traits
-	if p != nil && !p.traits[holdfast.Card].IsZero() && len(h.event.withoutAddOns(h.units)) > 0 {
-		traits[holdfast.Card] = p.traits[holdfast.Card]
-	}
-	return traits
 }
 
 func (m *model) changeOrder(e *modelEvent, c *command.ChangeOrder) holdfast.Outcome {
@@ -349,18 +340,20 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	c := h.change
 	from := c.from
 	old := from.order
-	traits := h.traitsAfterChange(p)
 	h.change = nil
 	old.pending = nil
 	funds := firstOf(from.funds(), price.moves, how)
-	o := &modelOrder{kind: kind, mail: old.mail, traits: traits, linked: append(slices.Clone(old.linked), from), origin: c,
-		corrections: old.corrections}
+	o := &modelOrder{modelPurchase: old.modelPurchase, kind: kind, origin: c}
 	if c.byStaff {
 		o.cashier = m.author
 		c.isFreeUpgrade = price.full > price.old && price.difference() <= 0
 	}
 	if len(c.tickets) > 0 {
 		m.exchangeTickets(c, price)
+		keepsAll := price.old > 0 && price.moves == 0
+		if old.feeOrder == from && len(old.openTickets()) == 0 && !keepsAll {
+			old.feeOrder = h
+		}
 		if price.difference() <= 0 {
 			o.kind = holdfast.SoldByExchange
 		}
@@ -382,8 +375,8 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	h.event.holdsOf[h.buyer] = without(h.event.holdsOf[h.buyer], h)
 	h.event.holdsOf[from.buyer] = append(h.event.holdsOf[from.buyer], h)
 	h.buyer = from.buyer
-	for _, other := range o.linked {
-		other.order.linked = append(other.order.linked, h)
+	if p != nil && len(h.event.withoutAddOns(h.units)) > 0 {
+		o.addCard(p.traits[holdfast.Card])
 	}
 	if p != nil {
 		dropEffect(p.current)

@@ -388,10 +388,10 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		return holdfast.OK
 	case p != nil: // the attempt costs nothing
 		e.payments = without(e.payments, p)
-		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, mail: p.mail, traits: traits}, p.bill)
+		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, modelPurchase: h.newPurchase(p.mail, traits)}, p.bill)
 	default:
 		h.usesPromo = c.Promo
-		o := &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.EmailHash, traits: traits,
+		o := &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, modelPurchase: h.newPurchase(c.EmailHash, traits),
 			invoiced: c.InvoiceOpen}
 		if c.SaleKind.ByStaff() {
 			o.cashier = m.author
@@ -470,7 +470,7 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 // sellPaid makes an order of the hold with an authorised or captured payment, or gives an unpaid order a new one.
 func (m *model) sellPaid(h *modelHold, p *modelPayment) {
 	if h.order == nil {
-		m.makeOrder(h, &modelOrder{kind: holdfast.SoldByPayment, ref: p.ref, promo: p.promo, mail: p.mail, traits: p.traits}, p.bill)
+		m.makeOrder(h, &modelOrder{kind: holdfast.SoldByPayment, ref: p.ref, promo: p.promo, modelPurchase: h.newPurchase(p.mail, p.traits)}, p.bill)
 	} else {
 		m.paidAgain(h, p)
 	}

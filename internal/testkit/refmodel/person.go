@@ -24,7 +24,7 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 	}
 	e.persons[c.Order.Hold()] = c.Ciphertext
 	m.callWebhook(m.findOrder(e, c.Order), modelEffect{reason: holdfast.NotificationDetailsChanged})
-	for _, h := range m.findOrder(e, c.Order).order.linked {
+	for _, h := range m.findOrder(e, c.Order).linked() {
 		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == h.id.Order() }); at >= 0 {
 			h.event.persons[h.id] = c.Linked[at].Ciphertext
 			m.callWebhook(h, modelEffect{reason: holdfast.NotificationDetailsChanged})
@@ -55,7 +55,11 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		b.withdraw(x)
 	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil {
-		m.eraseTraits(e, &h.order.traits)
+		for _, payer := range h.order.payers() {
+			m.eraseTraits(e, &payer)
+		}
+		h.order.traits = holdfast.Traits{}
+		h.order.otherCards = nil
 	}
 	for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == c.Hold }) {
 		p.traits = holdfast.Traits{}

@@ -22,9 +22,8 @@ type suspect struct {
 
 // isIn counts an order for each card that has paid for its purchase.
 func (s suspect) isIn(g holdfast.Group) bool {
-	hasTrait := func(h *modelHold) bool { return h.order.traits[g.Kind] == g.Trait }
 	return s.traits[g.Kind] == g.Trait ||
-		g.Kind == holdfast.Card && s.order != nil && slices.ContainsFunc(s.order.order.linked, hasTrait)
+		g.Kind == holdfast.Card && s.order != nil && slices.Contains(s.order.order.otherCards, g.Trait)
 }
 
 // person returns what tells the buyers of orders apart.
@@ -72,6 +71,11 @@ func (r *reader) compareReview(e *modelEvent) {
 		want.Entries += s.entries
 		for kind, trait := range s.traits {
 			groups = append(groups, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
+		}
+		if s.order != nil {
+			for _, card := range s.order.order.otherCards {
+				groups = append(groups, holdfast.Group{Kind: holdfast.Card, Trait: card})
+			}
 		}
 	}
 	for _, date := range r.model.datesOf(e) {

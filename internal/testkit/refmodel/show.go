@@ -69,7 +69,7 @@ func (m *model) needsColdDates(e *modelEvent, c command.Command) bool {
 		return true
 	}
 	hasLinks := slices.ContainsFunc(e.orders, func(h *modelHold) bool {
-		return slices.ContainsFunc(h.order.linked, func(other *modelHold) bool { return other.event != e })
+		return slices.ContainsFunc(h.linked(), func(other *modelHold) bool { return other.event != e })
 	})
 	return e.sale != holdfast.SaleClosed || hasLinks && !command.KindOfCommand(c).IsShopping()
 }

@@ -32,15 +32,12 @@ func shares(a, b holdfast.Traits, kind holdfast.TraitKind) bool {
 	return !a[kind].IsZero() && a[kind] == b[kind]
 }
 
-// purchaseOf returns an order and its linked orders, without those of offloaded dates.
-func (m *model) purchaseOf(h *modelHold) []*modelHold {
-	isInMemory := func(other *modelHold) bool { return m.holds[other.id] != nil }
-	return append(filter(h.order.linked, isInMemory), h)
-}
-
-// purchaseShares is shares for a person and any order of a purchase.
-func (m *model) purchaseShares(traits holdfast.Traits, h *modelHold, kind holdfast.TraitKind) bool {
-	return slices.ContainsFunc(m.purchaseOf(h), func(other *modelHold) bool { return shares(traits, other.order.traits, kind) })
+// decisionsOnPurchase is decisionsOn for a purchase with all its cards.
+func (m *model) decisionsOnPurchase(h *modelHold) (all []holdfast.Decision) {
+	for _, payer := range h.order.payers() {
+		all = append(all, m.decisionsOn(h.event, payer)...)
+	}
+	return all
 }
 
 // decisionsOn returns the show's decisions about the groups of a person. One with an allowed mailbox has none.
@@ -67,20 +64,20 @@ func (m *model) isAllowed(e *modelEvent, traits holdfast.Traits) bool {
 func (m *model) isBanned(e *modelEvent, traits holdfast.Traits) bool {
 	decisions := m.decisionsOn(e, traits)
 	for _, h := range m.ordersInShow(e) {
-		if m.purchaseShares(traits, h, holdfast.Mailbox) || m.purchaseShares(traits, h, holdfast.Card) {
-			decisions = append(decisions, m.decisionsOn(e, h.order.traits)...)
+		if h.order.shares(traits, holdfast.Mailbox) || h.order.shares(traits, holdfast.Card) {
+			decisions = append(decisions, m.decisionsOnPurchase(h)...)
 		}
 	}
 	return !m.isAllowed(e, traits) && slices.ContainsFunc(decisions, holdfast.Decision.Bans)
 }
 
 // checkPerson returns OK if a person may have this many tickets beside their orders other than own, which may be nil. So
-// must everyone who has paid for an order that is linked to own.
+// must each card of own's purchase, unless its payment has failed.
 func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, own *modelHold) holdfast.Outcome {
 	outcomes := []holdfast.Outcome{m.checkPayer(e, traits, tickets, own)}
-	if own != nil && own.order != nil {
-		for _, h := range without(m.purchaseOf(own), own) {
-			outcomes = append(outcomes, m.checkPayer(e, h.order.traits, tickets, own))
+	if own != nil && own.order != nil && own.order.state != holdfast.OrderUnpaid {
+		for _, payer := range own.order.payers() {
+			outcomes = append(outcomes, m.checkPayer(e, payer, tickets, own))
 		}
 	}
 	for _, refusal := range []holdfast.Outcome{holdfast.BuyerBanned, holdfast.MailboxOverLimit, holdfast.CardOverLimit} {
@@ -96,7 +93,7 @@ func (m *model) checkPayer(e *modelEvent, traits holdfast.Traits, tickets int, o
 	exceeds := func(kind holdfast.TraitKind) bool {
 		has := 0
 		for _, h := range without(m.ordersInShow(e), own) {
-			if m.purchaseShares(traits, h, kind) || !traits[kind].IsZero() && slices.Contains(h.order.linked, own) {
+			if h.order.shares(traits, kind) || !traits[kind].IsZero() && slices.Contains(h.linked(), own) {
 				has += len(h.event.withoutAddOns(h.units))
 			}
 		}
@@ -189,9 +186,7 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 func (m *model) cancelBannedOrders(e *modelEvent) {
 	for _, h := range e.orders[:e.toTell[holdfast.NotificationBanned]] {
 		tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Door == "" })
-		isCancelled := slices.ContainsFunc(m.purchaseOf(h), func(other *modelHold) bool {
-			return slices.Contains(m.decisionsOn(e, other.order.traits), holdfast.BannedAndCancelled)
-		})
+		isCancelled := slices.Contains(m.decisionsOnPurchase(h), holdfast.BannedAndCancelled)
 		if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
 			continue
 		}

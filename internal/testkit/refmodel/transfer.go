@@ -280,7 +280,7 @@ func (e *modelEvent) isReturnedSeat(seat holdfast.SeatIndex) bool {
 
 // hasReturnedAny reports whether a ticket of the order's purchase waits for the resale of one of some seats of a date.
 func (h *modelHold) hasReturnedAny(e *modelEvent, seats []holdfast.SeatIndex) bool {
-	return slices.ContainsFunc(append([]*modelHold{h}, h.order.linked...), func(seller *modelHold) bool {
+	return slices.ContainsFunc(h.order.orders, func(seller *modelHold) bool {
 		isOneOfThem := func(t *modelTicket) bool { return seller.awaitsResale(t) && slices.Contains(seats, t.Seat) }
 		return seller.event == e && slices.ContainsFunc(seller.order.tickets, isOneOfThem)
 	})

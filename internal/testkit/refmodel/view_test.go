@@ -323,7 +323,7 @@ func (m *model) addActions(h *modelHold, v *holdfast.Order) {
 }
 
 func linksView(h *modelHold) (links []holdfast.OrderLink) {
-	for _, other := range h.order.linked {
+	for _, other := range h.linked() {
 		link := holdfast.OrderLink{Relation: holdfast.Relative, Event: other.event.id, Order: other.id.Order(),
 			Code: other.shortCode(), At: holdfast.WallTime(max(h.order.soldMs, other.order.soldMs))}
 		if c := h.order.origin; c != nil && c.from == other {
@@ -335,7 +335,7 @@ func linksView(h *modelHold) (links []holdfast.OrderLink) {
 		}
 		links = append(links, link)
 	}
-	if held := h.order.pending; held != nil {
+	if held := h.order.pending; held != nil && held.change.from == h {
 		links = append(links, holdfast.OrderLink{Relation: holdfast.PendingChange, Event: held.event.id, Order: held.id.Order(),
 			Tickets: numbersOf(held.change.tickets), At: holdfast.WallTime(held.change.atMs)})
 	}

@@ -1,0 +1,166 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file has the record of a purchase. purchase_change.go adds orders to it, and purchase_funds.go says whose money
+// each of them has.
+
+// purchaseRecord is what one buyer has bought in a sale and in all its changes, such as exchanges. It has what is true of
+// the whole: the buyer, the cards and the money. Each of its orders is one sale for one date, with tickets and a ledger.
+//
+// Every order belongs to exactly one purchase, for good. The orders are for dates of one show, so they enter and leave
+// memory together, and their slots rise in the order of sale. A record that equals defaultPurchase need not be stored.
+type purchaseRecord struct {
+	EmailHash holdfast.EmailHash // keyed hash of the buyer's email address, or zero
+	// Traits are those of the buyer at the first sale, with the first card that has paid for tickets. A corrected address
+	// does not change them.
+	Traits     holdfast.Traits
+	OtherCards container.Chain[holdfast.Trait] // further cards that have paid for tickets, each once
+
+	First    orderSlot                     // its id and its code are those of the purchase
+	Changes  container.Chain[changeRecord] // one for each later order
+	Pending  pendingSlot                   // the change that is still a hold; 0: none
+	FeeOrder orderSlot                     // the order that carries the fee per order: see passesOrderFee
+
+	Credits  container.Chain[creditRecord]
+	Payments container.Chain[manualPayment] // for those at the provider, see orderRecord.Payment
+	Refunds  container.Chain[refundRecord]
+
+	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on it, and
+	// the buyer's tickets get new versions, so the links and codes that were emailed to the old address stop working.
+	TicketVersion uint16
+	EmailRound    uint16 // see holdfast.Order; it wraps around
+	EmailFailed   bool
+	ChangeHolds   uint8 // how often the buyer has held seats for a change
+}
+
+// defaultPurchase returns the purchase of a single order with an unknown buyer and no refunds.
+func defaultPurchase(first orderSlot) purchaseRecord {
+	return purchaseRecord{First: first, FeeOrder: first}
+}
+
+// purchaseOf returns the purchase that an order belongs to.
+func (s *state) purchaseOf(o *orderRecord) purchaseRecord {
+	if o.Purchase == 0 {
+		return defaultPurchase(s.slotOf(o))
+	}
+	return *s.purchases.At(o.Purchase)
+}
+
+// beginPurchase returns orderRecord.Purchase for the next order, which must be for the date e.
+func (m *Machine) beginPurchase(e *event, address holdfast.EmailHash, traits holdfast.Traits) purchaseSlot {
+	p := defaultPurchase(m.nextOrderSlot())
+	p.EmailHash = address
+	p.Traits = traits
+	if p == defaultPurchase(p.First) {
+		return 0
+	}
+	slot := m.state.purchases.Add(p)
+	e.purchasesByTrait.add(slot, &traits)
+	return slot
+}
+
+// storePurchase returns the slot of an order's purchase, creating the record if needed.
+func (s *state) storePurchase(order orderSlot) purchaseSlot {
+	if s.orders.At(order).Purchase == 0 {
+		s.orders.Edit(order).Purchase = s.purchases.Add(defaultPurchase(order))
+	}
+	return s.orders.At(order).Purchase
+}
+
+// editPurchase returns an order's purchase for writing. The pointer is valid until the next purchase is stored. The call
+// counts as a change of that order. If the other orders show what is written, call purchaseChanged too.
+func (m *Machine) editPurchase(order orderSlot) *purchaseRecord {
+	m.orderChanged(order)
+	return m.state.purchases.Edit(m.state.storePurchase(order))
+}
+
+// purchaseChanged puts all orders of an order's purchase into the feed, and updates what waits for staff.
+func (m *Machine) purchaseChanged(order orderSlot) {
+	for _, each := range m.state.ordersOfPurchase(m.state.orders.At(order)) {
+		m.orderChanged(each)
+		m.updateAttention(each)
+	}
+}
+
+// ordersOfPurchase returns the slots of all orders of an order's purchase, oldest first.
+func (s *state) ordersOfPurchase(o *orderRecord) (slots []orderSlot) {
+	p := s.purchaseOf(o)
+	for c := range s.changes.Backward(p.Changes) {
+		slots = append(slots, c.Order)
+	}
+	slots = append(slots, p.First)
+	slices.Reverse(slots)
+	return slots
+}
+
+// isSamePurchase reports whether two orders belong to one purchase.
+func (s *state) isSamePurchase(a, b orderSlot) bool {
+	return s.purchaseOf(s.orders.At(a)).First == s.purchaseOf(s.orders.At(b)).First
+}
+
+// ticketsInPurchase counts the tickets that have a seat, on all dates. It leaves out the order `except`, which may be 0.
+func (s *state) ticketsInPurchase(p *purchaseRecord, except orderSlot) (tickets uint32) {
+	count := func(order orderSlot) {
+		if h := s.holds.At(s.orders.At(order).Hold); order != except {
+			tickets += s.events[h.Event].ticketCount(h)
+		}
+	}
+	count(p.First)
+	for c := range s.changes.Backward(p.Changes) {
+		count(c.Order)
+	}
+	return tickets
+}
+
+// passesOrderFee reports whether an exchange takes the fee per order along to its new order. leaving is what the old
+// order gives up. A purchase pays that fee once, and it moves with the last ticket of the order that carries it.
+func (s *state) passesOrderFee(order orderSlot, leaving *refundPlan) bool {
+	return s.purchaseOf(s.orders.At(order)).FeeOrder == order && leaving.entry.OrderFee
+}
+
+// isWithoutFees reports whether an order's purchase cost something and had no fees, as when staff waived them. Its
+// changes then have none either.
+func (s *state) isWithoutFees(o *orderRecord) bool {
+	sold := s.detailsOf(s.orders.At(s.purchaseOf(o).First)).Quote
+	return sold.FeeMinor == 0 && sold.TotalMinor > 0
+}
+
+// linkViews says how the other orders of its purchase relate to an order, oldest first. A pending change of the order
+// comes last.
+func (s *state) linkViews(o *orderRecord) (views []holdfast.OrderLink) {
+	p := s.purchaseOf(o)
+	if p.Changes == 0 && p.Pending == 0 {
+		return nil
+	}
+	own := s.slotOf(o)
+	madeOwn := s.changeThatMade(o)
+	for _, slot := range s.ordersOfPurchase(o) {
+		other := s.orders.At(slot)
+		v := holdfast.OrderLink{Relation: holdfast.Relative, Event: s.eventOf(other).id, Order: s.idOf(other),
+			Code: other.Code, At: holdfast.WallTime(max(o.SoldAtMs, other.SoldAtMs))}
+		switch madeOther := s.changeThatMade(other); {
+		case slot == own:
+			continue
+		case madeOwn.Origin == slot:
+			v.Relation = holdfast.Origin
+			v.Tickets = madeOwn.Tickets.numbers()
+		case madeOther.Origin == own:
+			v.Relation = holdfast.Successor
+			v.Tickets = madeOther.Tickets.numbers()
+		}
+		views = append(views, v)
+	}
+	if p.Pending == 0 || s.pending.At(p.Pending).Origin != own {
+		return views
+	}
+	pending := s.pending.At(p.Pending)
+	h := s.holds.At(pending.Hold)
+	return append(views, holdfast.OrderLink{Relation: holdfast.PendingChange, Event: s.events[h.Event].id,
+		Order: h.ID.Order(), Tickets: pending.Tickets.numbers(), At: holdfast.WallTime(pending.AtMs)})
+}

@@ -1,0 +1,94 @@
+package fsm
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// This file stores the changes of a purchase: the one that is pending, and those that have added an order.
+// order_exchange.go decides whether a change is allowed, and what it costs.
+
+// changeRecord says where a later order of a purchase has come from. It never changes.
+type changeRecord struct {
+	Tickets ticketSet // those of Origin that Order replaces; none if it only adds add-ons
+	Order   orderSlot
+	Origin  orderSlot // an earlier order of the purchase
+}
+
+// pendingChange is a change whose new seats are held. It is deleted when that hold ends or is sold.
+type pendingChange struct {
+	AtMs    int64
+	Tickets ticketSet // those of Origin that will end
+	Hold    holdSlot
+	Origin  orderSlot
+	ByStaff bool // it was begun at the box office
+}
+
+// changeThatMade returns the change that has added an order to its purchase, or the zero value for the first order.
+func (s *state) changeThatMade(o *orderRecord) changeRecord {
+	for c := range s.changes.Backward(s.purchaseOf(o).Changes) {
+		if c.Order == s.slotOf(o) {
+			return *c
+		}
+	}
+	return changeRecord{}
+}
+
+// hasRoomForChange reports whether an order's purchase can take another order.
+func (s *state) hasRoomForChange(o *orderRecord) bool {
+	return len(s.changes.Values(s.purchaseOf(o).Changes)) < s.limits.LinksPerOrderMax
+}
+
+// hasChangeHoldsLeft reports whether the buyer of an order's purchase may hold seats for a change once more.
+func (s *state) hasChangeHoldsLeft(o *orderRecord) bool {
+	return int(s.purchaseOf(o).ChangeHolds) < s.limits.ChangeHoldsMax
+}
+
+// pendingChangeOf returns the change for which a hold was made, and false if there is none.
+func (m *Machine) pendingChangeOf(hold holdfast.HoldID) (changeRequest, bool) {
+	if !m.isForChange(hold) {
+		return changeRequest{}, false
+	}
+	pending := m.state.pending.At(m.pendingChanges[hold])
+	return changeRequest{order: pending.Origin, tickets: pending.Tickets, byStaff: pending.ByStaff}, true
+}
+
+func (m *Machine) isForChange(hold holdfast.HoldID) bool {
+	return len(m.pendingChanges) > 0 && m.pendingChanges[hold] != 0
+}
+
+// beginChange makes a new hold that of a change, and ends the hold of the purchase's earlier one.
+func (m *Machine) beginChange(hold holdfast.HoldID, r changeRequest) {
+	m.releasePendingChange(r.order)
+	slot := m.state.pending.Add(pendingChange{AtMs: m.state.wallMs, Tickets: r.tickets, Hold: m.findHold(hold),
+		Origin: r.order, ByStaff: r.byStaff})
+	m.editPurchase(r.order).Pending = slot
+	m.pendingChanges[hold] = slot
+}
+
+// releasePendingChange ends the hold of the pending change of an order's purchase, if there is one.
+func (m *Machine) releasePendingChange(order orderSlot) {
+	if slot := m.state.purchaseOf(m.state.orders.At(order)).Pending; slot != 0 {
+		m.endHold(m.state.pending.At(slot).Hold, holdfast.HoldReleased)
+	}
+}
+
+// endChange deletes the pending change of a hold that ends or is sold, if it has one.
+func (m *Machine) endChange(hold holdfast.HoldID) {
+	if !m.isForChange(hold) {
+		return
+	}
+	slot := m.pendingChanges[hold]
+	m.editPurchase(m.state.pending.At(slot).Origin).Pending = 0
+	m.state.pending.Remove(slot)
+	delete(m.pendingChanges, hold)
+}
+
+// joinPurchase lists the new order of a change in its purchase, and gives it the money of the old tickets.
+func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
+	p := m.editPurchase(order)
+	m.state.changes.Append(&p.Changes, changeRecord{Tickets: plan.tickets, Order: order, Origin: plan.order})
+	isFeeKept := plan.old.kept > 0 && plan.quote.TotalMinor == 0 // a free ticket, for which nothing was refunded
+	if m.state.passesOrderFee(plan.order, &plan.old) && !isFeeKept {
+		p.FeeOrder = order
+	}
+	m.passFunds(plan.order, order, plan.credit)
+	m.purchaseChanged(order)
+}
