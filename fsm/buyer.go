@@ -59,13 +59,22 @@ func (m *Machine) mayTakeOver(e *event, buyer holdfast.BuyerID, tickets uint32) 
 func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	switch {
 	case m.state.buyers.At(h.Buyer).ID != buyer:
-		return holdfast.HoldNotYours
+		return h.refusalOfOtherBuyer(buyer)
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold
 	case h.State != holdfast.HoldHeld:
 		return holdfast.HoldInPayment
 	}
 	return holdfast.OK
+}
+
+// refusalOfOtherBuyer answers a buyer who does not own the hold. The hold of a change has a buyer of its own until its sale
+// gives it to the buyer of the purchase. A request that the sale has overtaken still names the first.
+func (h *holdRecord) refusalOfOtherBuyer(buyer holdfast.BuyerID) holdfast.Outcome {
+	if h.State == holdfast.HoldSold && buyer == h.ID.StaffBuyer() {
+		return holdfast.HoldAlreadySold
+	}
+	return holdfast.HoldNotYours
 }
 
 // checkMaySwap is checkMayChange for a command that gives the hold other units. A change of an order needs a new hold for that.

@@ -27,7 +27,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	case e.Life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
 		return holdfast.EventClosed // all holds have ended
 	case m.state.buyers.At(h.Buyer).ID != c.Buyer:
-		return holdfast.HoldNotYours
+		return h.refusalOfOtherBuyer(c.Buyer)
 	case h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling:
 		return holdfast.HoldInPayment
 	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:

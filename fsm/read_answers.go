@@ -332,6 +332,14 @@ func (m *Machine) quoteFor(c *query.Call, q query.QuoteRequest) holdfast.Quote {
 	if outcome != holdfast.OK {
 		quote.Refused = outcome
 	}
+	if e := m.event(c.Event); e != nil && q.Attempt != 0 {
+		quote.Mode = e.paymentRules.Mode
+		quote.Account = e.paymentRules.Account
+		quote.CaptureMethod = 0
+		if slot := m.findAttempt(q.Hold, q.Attempt); slot != 0 && m.state.payments.At(slot).Event == e.index {
+			quote.CaptureMethod = m.state.payments.At(slot).Capture
+		}
+	}
 	quote.Cluster = c.Cluster
 	quote.RestoreEpoch = m.state.restoreEpoch
 	return quote

@@ -52,6 +52,9 @@ type QuoteRequest struct {
 	Hold        holdfast.HoldID
 	Promo       holdfast.PromoCode
 	WithoutFees bool `cbor:",omitzero"` // see command.Sell
+	// Attempt, if not 0, asks for the account and the capture method of that payment attempt. The answer has them even if
+	// the hold has no price any more. Its CaptureMethod is 0 if the shard does not know the attempt.
+	Attempt holdfast.Attempt `cbor:",omitzero"`
 }
 
 // WishChoicesRequest has the fields of a command.Hold with a wish.

@@ -282,7 +282,7 @@ func (s *changeScene) refuseAtTheBoxOffice() {
 	complete(holdfast.HoldInPayment, held, holdfast.InCash, 1500)
 	held = s.staffHold(ok, 2, order, placesOf(passSection, 1), 3)
 	complete(ok, held, holdfast.ByCard, 1500)
-	complete(holdfast.HoldNotYours, held, holdfast.ByCard, 1500)
+	complete(holdfast.HoldAlreadySold, held, holdfast.ByCard, 1500)
 	sold := s.do(ok, 2, &command.StaffHold{Selections: placesOf(daySection, 1)})
 	s.do(ok, 2, &command.Sell{Hold: sold, SaleKind: holdfast.SoldComplimentary, Amount: s.money(0)})
 	complete(holdfast.HoldAlreadySold, sold, 0, 0)

@@ -303,6 +303,8 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 	switch {
 	case o != holdfast.OK:
 		return nil, o
+	case h.order != nil && buyer == h.id.StaffBuyer():
+		return nil, holdfast.HoldAlreadySold
 	case h.buyer != buyer:
 		return nil, holdfast.HoldNotYours
 	case h.state == holdfast.HoldSold:

@@ -174,6 +174,8 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 	switch {
 	case h.order != nil && h.order.state == holdfast.OrderUnpaid && m.isOver(e):
 		return holdfast.EventClosed
+	case h.buyer != c.Buyer && h.order != nil && c.Buyer == h.id.StaffBuyer():
+		return holdfast.HoldAlreadySold
 	case h.buyer != c.Buyer:
 		return holdfast.HoldNotYours
 	case h.state == holdfast.HoldClosing || h.state == holdfast.HoldCancelling:

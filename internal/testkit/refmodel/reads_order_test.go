@@ -149,6 +149,12 @@ func (r *reader) compareQuotes(e *modelEvent) {
 		q := query.QuoteRequest{Hold: id, Promo: drawPromo(r.dice), WithoutFees: often(r.dice, "without fees", 1, 8)}
 		wantAnswer(r, e.id, query.Quote, q, r.quoteView(e, q))
 	}
+	for _, p := range e.payments {
+		if found, _ := r.machine.Attempt(p.hold, p.attempt); found.Ref == p.ref && found.CaptureMethod != 0 {
+			got := ask(r, e.id, query.Quote, query.QuoteRequest{Hold: p.hold, Attempt: p.attempt})
+			must(r.dice, "the capture method of an attempt", got.CaptureMethod, paymentView(p).CaptureMethod)
+		}
+	}
 }
 
 func (r *reader) quoteView(e *modelEvent, q query.QuoteRequest) holdfast.Quote {

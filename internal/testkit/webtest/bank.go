@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -107,6 +108,12 @@ func (b *Bank) DirectPayments() *checkout.DirectPayments {
 		checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
 			SandboxURL: "http://bank", Methods: b.Methods})
 	return b.shared
+}
+
+// OtherPayments is like DirectPayments for another frontend, which has its own client and knows no payment yet.
+func (b *Bank) OtherPayments(c *client.Client) *checkout.DirectPayments {
+	info := b.DirectPayments().ProviderInfo()
+	return checkout.NewDirectPayments(c, b.Provider, b.worker, info)
 }
 
 // Configure configures a frontend to use this simulated payment provider.

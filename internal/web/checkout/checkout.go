@@ -273,13 +273,18 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun",
 func (s *Service) Status(
 	ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID,
 ) (PaymentStatus, time.Time, error) {
-	requestedAt := s.Now()
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
-	expires := requestedAt.Add(h.TimeLeft())
+	if err != nil {
+		return PaymentStatus{}, s.Now(), err
+	}
+	return s.StatusOf(ctx, event, h)
+}
+
+// StatusOf is Status for a hold that the caller has just read, and may see. The hold may have been sold since.
+func (s *Service) StatusOf(ctx context.Context, event *eventcache.Event, h holdfast.Hold) (PaymentStatus, time.Time, error) {
+	expires := s.Now().Add(h.TimeLeft())
 	payments := s.Accounts.For(event)
 	switch {
-	case err != nil:
-		return PaymentStatus{}, expires, err
 	case h.State == holdfast.HoldSold:
 		return PaymentStatus{State: PaymentSold}, expires, nil
 	case h.PaymentRefusal != 0:

@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // DirectPayments implements Payments by calling the payment provider directly, with its secret key. It shares the
@@ -118,6 +120,9 @@ func (s *DirectPayments) createAtProvider(
 		})
 		return err
 	})
+	if quote.CaptureMethod == 0 && payment.KindOf(err) == payment.IdempotencyConflict {
+		err = ErrAttemptFailed // the shard deletes an attempt once its payment is cancelled
+	}
 	return p, quote.ClusterIdentity, err
 }
 
@@ -136,16 +141,13 @@ func (s *DirectPayments) checkAccount(event holdfast.EventRef, quote holdfast.Qu
 	return nil
 }
 
-// quoteOf returns the price that was fixed when the payment attempt began. It reads it from the shard if necessary.
+// quoteOf returns the account and the capture method with which the payment attempt began. It reads them from the shard if
+// necessary. It names the attempt, because the hold may have been sold, or have ended, since the caller read it.
 func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (holdfast.Quote, error) {
 	if a.quote != nil {
 		return *a.quote, nil
 	}
-	q, err := s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
-	if errors.Is(err, holdfast.HoldUnknown) { // the quote still identifies the cluster
-		err = nil
-	}
-	return q, err
+	return conn.Ask(ctx, s.client, a.Event, query.Quote, query.QuoteRequest{Hold: a.Hold, Attempt: a.Number})
 }
 
 // findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is neither
@@ -178,6 +180,9 @@ func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, h
 // CheckStatus reads the payment from the provider and records its status in the shard.
 func (s *DirectPayments) CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error) {
 	ref, cluster, err := s.findRef(ctx, a)
+	if errors.Is(err, ErrAttemptFailed) {
+		return PaymentStatus{State: PaymentFailed}, nil
+	}
 	if err != nil {
 		return PaymentStatus{}, buyerError(err)
 	}

@@ -254,8 +254,7 @@ func errorOfChange(err error) error {
 // confirmChange also returns the order if an earlier request has completed the change.
 func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (p checkout.BeginResult, err error) {
 	if c.Change == nil {
-		order, err := s.cfg.Checkout.Client.GetOrder(r.Context(), r.Event.Ref, c.ID.Order())
-		return checkout.BeginResult{Order: &order}, err
+		return s.completedChange(r, c)
 	}
 	if err := s.limitPayments(r); err != nil {
 		return p, err
@@ -268,7 +267,15 @@ func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (
 	if p, err = s.cfg.Checkout.ConfirmChange(r.Context(), r.Event, c.Hold, shownMinor); err == nil {
 		s.paymentBegun(r, &p, false)
 	}
+	if errors.Is(err, holdfast.HoldAlreadySold) { // since c was read
+		return s.completedChange(r, c)
+	}
 	return p, errorOfChange(err)
+}
+
+func (s *Service) completedChange(r *server.Request, c change) (checkout.BeginResult, error) {
+	order, err := s.cfg.Checkout.Client.GetOrder(r.Context(), r.Event.Ref, c.ID.Order())
+	return checkout.BeginResult{Order: &order}, err
 }
 
 func (s *Service) postChangeCheckout(r *server.Request, c change) error {
@@ -289,7 +296,7 @@ func (s *Service) changeStatus(r *server.Request, c change) (PaymentStatusRespon
 	var expires time.Time
 	if c.Change != nil {
 		var err error
-		if status, expires, err = s.cfg.Checkout.Status(r.Context(), r.Event, c.Buyer, c.ID); err != nil {
+		if status, expires, err = s.cfg.Checkout.StatusOf(r.Context(), r.Event, c.Hold); err != nil {
 			return PaymentStatusResponse{}, err
 		}
 		s.paymentChecked(c.ID, status)
