@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file stores buyers' personal data, which frontends encrypt, and erases it.
+// This file stores buyers' personal data, which frontends encrypt, and erases it. A purchase has one buyer, who is stored
+// under the id of its first order. Its later orders and the holds of its changes resolve to that.
 
 // findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
 func (m *Machine) findPerson(hold holdfast.HoldID) personSlot {
@@ -18,34 +19,79 @@ func (m *Machine) findPerson(hold holdfast.HoldID) personSlot {
 	})
 }
 
+// firstOrderFor returns the first order of the purchase that a hold changes, has changed or was meant to change. It returns 0
+// for any other id, which has personal data of its own.
+func (m *Machine) firstOrderFor(id holdfast.HoldID) orderSlot {
+	s := &m.state
+	if slot := m.findPerson(id); slot != 0 {
+		return s.persons.At(slot).BuyerOf
+	}
+	hold := m.findHold(id)
+	if hold == 0 || s.holds.At(hold).Order == 0 {
+		return 0
+	}
+	order := s.holds.At(hold).Order
+	if first := s.purchaseOf(s.orders.At(order)).First; first != order {
+		return first
+	}
+	return 0
+}
+
+// resolvePerson is findPerson, except that it returns the purchase's buyer for a change and its order.
+func (m *Machine) resolvePerson(id holdfast.HoldID) personSlot {
+	if first := m.firstOrderFor(id); first != 0 {
+		id = m.state.orderID(first).Hold()
+	}
+	return m.findPerson(id)
+}
+
+// referToBuyer makes the hold of a change resolve to the buyer of the order that it changes.
+func (m *Machine) referToBuyer(hold holdfast.HoldID, order orderSlot) {
+	s := &m.state
+	slot := m.setPerson(hold, nil)
+	s.persons.Edit(slot).BuyerOf = s.purchaseOf(s.orders.At(order)).First
+}
+
+// personForOrder returns orderRecord.Person for a hold that is being sold. It deletes what referToBuyer has stored, because an
+// order finds its buyer through its purchase.
+func (m *Machine) personForOrder(hold holdfast.HoldID) personSlot {
+	slot := m.findPerson(hold)
+	if slot != 0 && m.state.persons.At(slot).BuyerOf != 0 {
+		m.deletePerson(hold)
+		return 0
+	}
+	return slot
+}
+
 // putPerson stores or replaces the buyer's encrypted personal data for a hold or order.
 func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	if _, _, o := m.findCommandHold(c.Event, c.Hold); o != holdfast.OK {
 		return o
 	}
+	if m.firstOrderFor(c.Hold) != 0 {
+		return holdfast.ChangeNotAllowed
+	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
 	// For an order this is a step of the change of its address, which has its own record.
 	if slot := m.findHold(c.Hold); slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
-		m.orderChanged(m.state.holds.At(slot).Order)
+		m.purchaseChanged(m.state.holds.At(slot).Order)
 	}
 	return holdfast.OK
 }
 
-// correctPerson replaces the personal data of an order's buyer, also in its linked orders.
+// correctPerson replaces the personal data of a purchase's buyer.
 func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
-	if _, _, o := m.findOrder(c.Event, c.Order); o != holdfast.OK {
-		return o
+	_, hold, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 
-	m.setPerson(c.Order.Hold(), c.Ciphertext)
-	m.personChanged(c.Order.Hold(), changeDetails)
-	for _, order := range m.state.ordersOfPurchase(m.state.orders.At(m.state.holds.At(m.findHold(c.Order.Hold())).Order)) {
-		id := m.state.orderID(order)
-		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == id }); at >= 0 && id != c.Order {
-			m.setPerson(id.Hold(), c.Linked[at].Ciphertext)
-			m.personChanged(id.Hold(), changeDetails)
-		}
+	s := &m.state
+	orders := s.ordersOfPurchase(s.orders.At(s.holds.At(hold).Order))
+	m.setPerson(s.orderID(orders[0]).Hold(), c.Ciphertext)
+	for _, order := range orders {
+		m.record(order, changeDetails.of(0, 0))
 	}
 	if c.Email { // an order without an address gets none
 		m.emailOrder(&command.EmailOrder{Header: c.Header, Order: c.Order, EmailHash: c.EmailHash})
@@ -90,17 +136,16 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		m.eraseDecisionsOn(e, b.entries.At(entry).Traits.all())
 		m.withdrawEntry(b, entry)
 	}
-	m.eraseTraits(e, c.Hold)
-	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id || m.eventNeedingPerson(c.Hold) == e {
-		if m.findPerson(c.Hold) != 0 || m.isOrderWithAddress(slot) {
-			m.personChanged(c.Hold, changeErased)
-		}
+	m.eraseTraitsOfAttempts(e, c.Hold)
+	switch {
+	case slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold:
+		m.eraseBuyer(m.state.holds.At(slot).Order)
+	case c.Hold.IsTransfer() && c.Hold.Event() == e.id:
 		m.deletePerson(c.Hold)
-	}
-	if slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
-		m.eraseBuyersHash(m.state.holds.At(slot).Order)
-	} else if c.Hold.IsTransfer() && c.Hold.Event() == e.id {
 		m.eraseFriendsHash(holdfast.TransferID(c.Hold))
+	case m.firstOrderFor(c.Hold) != 0: // a change only refers to its buyer
+	case slot != 0 || m.eventNeedingPerson(c.Hold) == e:
+		m.deletePerson(c.Hold)
 	}
 	return holdfast.OK
 }
@@ -119,18 +164,34 @@ func (m *Machine) releaseOfferTo(e *event, person holdfast.HoldID) {
 	}
 }
 
-// isOrderWithAddress takes the slot of a hold, or 0.
-func (m *Machine) isOrderWithAddress(slot holdSlot) bool {
-	return slot != 0 && m.state.holds.At(slot).Order != 0 && m.hasAddress(m.state.orders.At(m.state.holds.At(slot).Order))
-}
-
-// eraseBuyersHash erases the hash of the address of an order's buyer. It is the same in all events of the organization, so
-// it would lead to the buyer's other orders, and to their name.
-func (m *Machine) eraseBuyersHash(order orderSlot) {
-	if m.hasAddress(m.state.orders.At(order)) {
+// eraseBuyer erases all personal data of an order's purchase. That includes the hash of the address, which is the same in all
+// events of the organization, and so would lead to the buyer's other purchases and to their name.
+func (m *Machine) eraseBuyer(order orderSlot) {
+	s := &m.state
+	o := *s.orders.At(order)
+	purchase := s.purchaseOf(&o)
+	hasAddress := m.hasAddress(&o)
+	wasKnown := hasAddress || s.hasBuyer(&o)
+	for _, each := range s.ordersOfPurchase(&o) {
+		m.erasePayer(s.holds.At(s.orders.At(each).Hold))
+		if wasKnown {
+			m.record(each, changeErased.of(0, 0))
+		}
+	}
+	if purchase.Pending != 0 {
+		m.erasePayer(s.holds.At(s.pending.At(purchase.Pending).Hold))
+	}
+	m.eraseTraitsOfPurchase(s.orders.At(order))
+	m.deletePerson(s.orderID(purchase.First).Hold())
+	s.eraseNotes(order)
+	if hasAddress {
 		m.setEmailHash(order, holdfast.EmailHash{})
 	}
-	h := *m.state.holds.At(m.state.orders.At(order).Hold)
+}
+
+// erasePayer erases the traits and the hash of the address from the payments of a hold.
+func (m *Machine) erasePayer(h *holdRecord) {
+	m.eraseTraitsOfAttempts(m.state.events[h.Event], h.ID)
 	for attempt := holdfast.Attempt(1); attempt <= h.Attempt; attempt++ {
 		if slot := m.findAttempt(h.ID, attempt); slot != 0 {
 			m.state.payments.Edit(slot).EmailHash = holdfast.EmailHash{}
@@ -138,7 +199,7 @@ func (m *Machine) eraseBuyersHash(order orderSlot) {
 	}
 }
 
-// eraseFriendsHash is eraseBuyersHash for a transfer. It announces that, if the friend had accepted.
+// eraseFriendsHash erases the hash of the address of a transfer. It announces that, if the friend had accepted.
 func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 	s := &m.state
 	transfer, order := m.findTransferByID(id)
@@ -205,12 +266,13 @@ func (p *paymentRecord) isUndecided() bool {
 	return p.State == holdfast.PaymentCaptured && p.Order == 0 && p.Refunds == 0
 }
 
-// Person returns the encrypted personal data of a hold, an order or a ballot's entry.
+// Person returns the encrypted personal data of a hold, an order or a ballot's entry. For a change and its order, that is the
+// purchase's buyer.
 func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	if blob := m.entrantOf(hold); len(blob) > 0 {
 		return blob, true
 	}
-	slot := m.findPerson(hold)
+	slot := m.resolvePerson(hold)
 	if slot == 0 {
 		return nil, false
 	}
@@ -218,22 +280,38 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	return readChunks(&m.state.chunks, p.First, int(p.Bytes), nil), true
 }
 
+func answerPerson(m *Machine, c *query.Call, q query.HoldRequest) (answer query.EncryptedPerson, _ error) {
+	s := &m.state
+	if slot := m.findHold(q.Hold); slot != 0 && s.events[s.holds.At(slot).Event].id != c.Event {
+		return answer, nil
+	}
+	if q.Hold.IsTransfer() && q.Hold.Event() != c.Event {
+		return answer, nil
+	}
+	answer.Ciphertext, _ = m.Person(q.Hold)
+	if first := m.firstOrderFor(q.Hold); first != 0 {
+		answer.FirstEvent = s.eventOf(s.orders.At(first)).id
+		answer.FirstOrder = s.orderID(first)
+	}
+	return answer, nil
+}
+
 // personsOf returns whose personal data in an event has this hash of an address, and whose has no hash. An id may occur
 // twice.
 func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.PersonMatch) {
-	hashed := func(id holdfast.HoldID, hash holdfast.EmailHash, person personSlot) {
+	hashed := func(id holdfast.HoldID, hash holdfast.EmailHash, isStored bool) {
 		if hash != (holdfast.EmailHash{}) && hash == mail {
 			matches = append(matches, query.PersonMatch{Hold: id, Certain: true})
-		} else if hash == (holdfast.EmailHash{}) && s.personAt(person, id) != nil {
+		} else if hash == (holdfast.EmailHash{}) && isStored {
 			matches = append(matches, query.PersonMatch{Hold: id})
 		}
 	}
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
-		hashed(s.holds.At(o.Hold).ID, s.purchaseOf(o).EmailHash, o.Person)
+		hashed(s.holds.At(o.Hold).ID, s.purchaseOf(o).EmailHash, s.hasBuyer(o))
 		for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
 			x := s.transfers.At(slot)
-			hashed(x.ID.Hold(), x.EmailHash, x.Person)
+			hashed(x.ID.Hold(), x.EmailHash, s.hasPersonAt(x.Person, x.ID.Hold()))
 		}
 	}
 	for h := range s.unsoldHoldsOf(e) {

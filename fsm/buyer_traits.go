@@ -206,11 +206,8 @@ func (s *state) traitsToPayAgain(h *holdRecord, card holdfast.Trait) holdfast.Tr
 	return withCard(*s.traitsOf(s.orders.At(h.Order)), card)
 }
 
-// eraseTraits erases the traits of a hold or an order and of its payments, and the decisions that name its buyer.
-func (m *Machine) eraseTraits(e *event, id holdfast.HoldID) {
-	if slot, _ := m.findEventHold(e, id); slot != 0 && m.state.holds.At(slot).Order != 0 {
-		m.eraseTraitsOfPurchase(m.state.orders.At(m.state.holds.At(slot).Order))
-	}
+// eraseTraitsOfAttempts erases the traits in the payments of a hold, which may have ended.
+func (m *Machine) eraseTraitsOfAttempts(e *event, id holdfast.HoldID) {
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
 		if slot := m.findAttempt(id, attempt); slot != 0 && m.state.payments.At(slot).Event == e.index {
 			m.state.payments.Edit(slot).Traits = noTraits

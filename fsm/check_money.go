@@ -202,6 +202,9 @@ func (c *checker) checkPromos() {
 			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
 		chunks += chunksFor(int(p.Bytes))
 	}
+	for _, note := range c.state.allNotes() {
+		chunks += chunksFor(note.size())
+	}
 	for _, p := range c.state.payments.All() {
 		if p.Seats != 0 {
 			chunks += chunksFor(4 * int(p.SeatCount))

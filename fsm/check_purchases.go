@@ -15,9 +15,9 @@ func (c *checker) checkPurchaseRecords() {
 		c.require(false, RulePurchase, "%v", err)
 		return
 	}
-	type counts struct{ orders, pending, cards, changes, credits, payments, refunds int }
+	type counts struct{ orders, pending, cards, changes, credits, payments, refunds, notes int }
 	stored := counts{pending: s.pending.Len(), cards: s.cards.Len(), changes: s.changes.Len(), credits: s.credits.Len(),
-		payments: s.manualPayments.Len(), refunds: s.refunds.Len()}
+		payments: s.manualPayments.Len(), refunds: s.refunds.Len(), notes: s.notes.Len()}
 	for _, o := range s.orders.All() {
 		if o.Purchase != 0 {
 			stored.orders++
@@ -28,6 +28,11 @@ func (c *checker) checkPurchaseRecords() {
 		if p.Pending != 0 {
 			listed.pending++
 		}
+		for change := range s.changes.Backward(p.Changes) {
+			id := s.orderID(change.Order)
+			c.require(c.findPerson(id.Hold()) == 0, RulePerson, "%s has a buyer beside that of its purchase", id)
+		}
+		listed.notes += len(s.notes.Values(p.Notes))
 		listed.cards += len(s.cards.Values(p.OtherCards))
 		listed.changes += len(s.changes.Values(p.Changes))
 		listed.credits += len(s.credits.Values(p.Credits))

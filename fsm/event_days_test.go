@@ -165,7 +165,8 @@ const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_
 	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_bounce report_refunds subscribe retry_effect set_restore_epoch mark_refunded
 	refund reseat_order email_order return_order undo_scan give_out_tickets start_transfer cancel_transfer accept_transfer recall_ticket
-	return_ticket put_person correct_person erase_person migrate_event hash_state offload_event finish_offload reload_event`
+	return_ticket put_person correct_person erase_person add_note remove_note
+	migrate_event hash_state offload_event finish_offload reload_event`
 
 func TestEveryCommandTakesAPlaceOrDoesNot(t *testing.T) {
 	for _, kind := range command.Kinds() {

@@ -79,19 +79,19 @@ func (e *event) messageSweep() orderSweep {
 // for the buyer. It leaves out people without an address and those who were erased. An address may come more than once.
 func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transferRecord] {
 	return func(yield func(holdfast.EmailHash, *transferRecord) bool) {
-		isKnown := func(address holdfast.EmailHash, person personSlot, id holdfast.HoldID) bool {
-			return address != holdfast.EmailHash{} && s.persons.Has(person) && s.persons.At(person).Hold == id
+		isKnown := func(address holdfast.EmailHash, isStored bool) bool {
+			return address != holdfast.EmailHash{} && isStored
 		}
 		details := s.detailsOf(o)
 		held := s.openTickets(o) &^ details.ForResale
 		buyerHolds := held&^s.transferred(&details) != 0
 		address := s.purchaseOf(o).EmailHash
-		if buyerHolds && isKnown(address, o.Person, s.holds.At(o.Hold).ID) && !yield(address, nil) {
+		if buyerHolds && isKnown(address, s.hasBuyer(o)) && !yield(address, nil) {
 			return
 		}
 		for _, x := range s.transfersOf(&details) {
 			friendHolds := x.State == holdfast.TransferAccepted && held.has(int(x.Index))
-			if friendHolds && isKnown(x.EmailHash, x.Person, x.ID.Hold()) && !yield(x.EmailHash, x) {
+			if friendHolds && isKnown(x.EmailHash, s.hasPersonAt(x.Person, x.ID.Hold())) && !yield(x.EmailHash, x) {
 				return
 			}
 		}

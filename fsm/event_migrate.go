@@ -509,6 +509,7 @@ func (c *eventCopy) copyPurchases() {
 		p.Credits = c.to.credits.Copy(&c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
 		p.Payments = c.to.manualPayments.Copy(&c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
 		p.Refunds = c.copyRefunds(p.Refunds)
+		p.Notes = c.copyNotes(p.Notes)
 		if p.Pending != 0 {
 			pending := *c.from.pending.At(p.Pending)
 			pending.Hold = c.holds.Of(pending.Hold)
@@ -584,6 +585,7 @@ func (c *eventCopy) copyPersons() {
 	}
 	container.CopySlab(&c.to.persons, &c.from.persons, func(p *personRecord) bool {
 		if copied[p.Hold] {
+			p.BuyerOf = c.orders.Of(p.BuyerOf)
 			p.First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.First, int(p.Bytes), nil))
 		}
 		return copied[p.Hold]

@@ -212,7 +212,7 @@ func TestMigrationRefusesDamagedData(t *testing.T) {
 // test fails when a field is added, as a reminder to handle it there.
 func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		events images holds orders orderDetails tickets entries transfers history refunds manualPayments
+		events images holds orders orderDetails tickets entries transfers history refunds manualPayments notes
 		purchases pending changes cards credits
 		buyers waitlist payments effects promos accessCodes persons chunks requestOutcomes recordsDerived
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)

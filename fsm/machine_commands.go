@@ -84,6 +84,8 @@ var handlers = byKind(
 	newHandler((*Machine).putPerson, nil),
 	newHandler((*Machine).correctPerson, nil),
 	newHandler((*Machine).erasePerson, nil),
+	newHandler((*Machine).addNote, nil),
+	newHandler((*Machine).removeNote, nil),
 	newHandler((*Machine).emailOrder, nil),
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
 	newHandler((*Machine).holdChange, (*Machine).fillHoldChangeResult),

@@ -84,6 +84,7 @@ type eventRecords struct {
 	cards          container.Chains[holdfast.Trait]
 	credits        container.Chains[creditRecord]
 	manualPayments container.Chains[manualPayment]
+	notes          container.Chains[noteRecord]
 	refunds        container.Chains[refundRecord]
 
 	payments    container.Slab[paymentSlot, paymentRecord]
@@ -156,6 +157,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.refunds = s.refunds.Freeze(pin)
 	view.manualPayments = s.manualPayments.Freeze(pin)
+	view.notes = s.notes.Freeze(pin)
 	view.purchases = s.purchases.Freeze(pin)
 	view.pending = s.pending.Freeze(pin)
 	view.changes = s.changes.Freeze(pin)
@@ -215,7 +217,7 @@ type orderRecord struct {
 	Payment  paymentSlot  // 0 if the order has no payment record
 	Tickets  ticketSlot   // the first ticket
 	Receipt  uint32       // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
-	Person   personSlot   // the buyer's data; derived, see personAt
+	Person   personSlot   // the buyer's data, in a purchase's first order; derived, see personAt
 	Code     holdfast.OrderCode
 	Cashier  uint16            // who sold the order: see state.cashierNumber
 	Kind     holdfast.SaleKind // how it was paid
@@ -578,6 +580,9 @@ type personRecord struct {
 	Hold holdfast.HoldID
 	// OfferedTo is the mailbox of the waitlist entry that got the hold as its offer, or zero. It is erased with the data.
 	OfferedTo holdfast.Trait
+	// BuyerOf is set for the hold of a change, whose record has no data: it is the first order of the purchase. If a payment
+	// arrives after that hold has ended, this says whom to email about its refund.
+	BuyerOf orderSlot
 
 	First chunkSlot // where the encrypted data starts
 	Bytes uint16

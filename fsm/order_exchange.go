@@ -533,9 +533,6 @@ func (m *Machine) completeChange(
 			kind = holdfast.SoldByExchange
 		}
 	}
-	if s.buyerOf(&origin) == nil { // the buyer was erased meanwhile
-		m.deletePerson(id)
-	}
 	ref := ""
 	if payment != 0 {
 		ref = string(s.payments.At(payment).ref())

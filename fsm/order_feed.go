@@ -76,13 +76,6 @@ func (m *Machine) editPayment(slot paymentSlot) *paymentRecord {
 	return m.state.payments.Edit(slot)
 }
 
-// personChanged counts a change of a hold's personal data as a change of its order, if it has one.
-func (m *Machine) personChanged(hold holdfast.HoldID, kind changeKind) {
-	if slot := m.findHold(hold); slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
-		m.record(m.state.holds.At(slot).Order, kind.of(0, 0))
-	}
-}
-
 // OrderFeed returns one page of an event's orders, with their buyers' encrypted data. The callback `step` runs for each
 // order, so that the caller can throttle the read.
 func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step func()) (page query.FeedPage) {

@@ -144,14 +144,14 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 		}
 	}
 
-	person, hasPerson := m.Person(c.Hold)
+	person := m.state.personAt(m.findPerson(c.Hold), c.Hold)
 	for _, slot := range ended {
 		m.endHold(slot, holdfast.HoldExpired)
 	}
 	m.dropOfferOf(c.Hold)
 	slot := m.holdPurchase(e, c.Hold, &bought)
 	m.state.holds.Edit(slot).Attempt = c.Attempt
-	if hasPerson {
+	if person != nil {
 		m.setPerson(c.Hold, person)
 	}
 	payment := m.addPayment(p)

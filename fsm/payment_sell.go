@@ -328,7 +328,7 @@ func (m *Machine) findOrderByPayment(ref []byte) orderSlot {
 // addOrder stores a new order and returns its slot. It also ends the buyer's queue and waitlist
 // entries.
 func (m *Machine) addOrder(e *event, o orderRecord) orderSlot {
-	o.Person = m.findPerson(m.state.holds.At(o.Hold).ID)
+	o.Person = m.personForOrder(m.state.holds.At(o.Hold).ID)
 	slot := m.state.orders.Add(o)
 	m.indexOrderCode(slot)
 	if o.Kind == holdfast.SoldByPayment {

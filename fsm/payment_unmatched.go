@@ -105,7 +105,7 @@ func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 	if m.sellFromLatePayment(payment) {
 		return
 	}
-	if !p.Unmatched && m.findPerson(p.Hold) != 0 {
+	if !p.Unmatched && m.resolvePerson(p.Hold) != 0 {
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationPaymentReturned,
 			Subject: aboutEndedHold(p.Hold), Amount: amount, Event: p.Event, State: holdfast.EffectPending})
 	}

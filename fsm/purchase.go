@@ -31,6 +31,8 @@ type purchaseRecord struct {
 	Payments container.Chain[manualPayment] // for those at the provider, see orderRecord.Payment
 	Refunds  container.Chain[refundRecord]
 
+	Notes container.Chain[noteRecord]
+
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on it, and
 	// the buyer's tickets get new versions, so the links and codes that were emailed to the old address stop working.
 	TicketVersion uint16

@@ -61,6 +61,7 @@ func (m *Machine) beginChange(hold holdfast.HoldID, r changeRequest) {
 		Origin: r.order, ByStaff: r.byStaff})
 	m.editPurchase(r.order).Pending = slot
 	m.pendingChanges[hold] = slot
+	m.referToBuyer(hold, r.order)
 }
 
 // releasePendingChange ends the hold of the pending change of an order's purchase, if there is one.

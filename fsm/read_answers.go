@@ -60,7 +60,7 @@ var machineAnswers = query.Table(
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, query.QuoteRequest{Hold: q.Hold}); quote.Mode != 0 {
 				h.Quote = &quote
-				h.HasPerson = m.findPerson(q.Hold) != 0
+				h.HasPerson = m.resolvePerson(q.Hold) != 0
 			}
 		} else if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
 			h.Payment = string(m.state.payments.At(slot).ref())
@@ -112,16 +112,8 @@ var machineAnswers = query.Table(
 			all, ok := m.OrderReceipts(c.Event, q.Order)
 			return all, found(ok, "order", q.Order)
 		}),
-	query.Answer(query.Person, func(m *Machine, c *query.Call, q query.HoldRequest) ([]byte, error) {
-		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {
-			return nil, nil
-		}
-		if q.Hold.IsTransfer() && q.Hold.Event() != c.Event {
-			return nil, nil
-		}
-		blob, _ := m.Person(q.Hold)
-		return blob, nil
-	}),
+	query.Answer(query.Person, answerPerson),
+	query.Answer(query.Notes, answerNotes),
 	query.Answer(query.StoredPersons,
 		func(m *Machine, _ *query.Call, q query.StoredPersonsRequest) (stored []bool, _ error) {
 			for _, id := range q.IDs {

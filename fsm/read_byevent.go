@@ -42,21 +42,32 @@ func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {
 	}
 }
 
-// personAt returns the encrypted personal data in a slot if it is that of this hold or transfer, and otherwise nil. The
-// slot comes from the field Person of an order or a transfer, which is not cleared when the data is erased.
+// hasPersonAt reports whether a slot has the personal data of this hold or transfer. The slot comes from the field Person of an
+// order or a transfer, which is not cleared when the data is erased.
+func (s *state) hasPersonAt(slot personSlot, id holdfast.HoldID) bool {
+	return s.persons.Has(slot) && s.persons.At(slot).Hold == id
+}
+
+// personAt returns the encrypted personal data in a slot if hasPersonAt, and otherwise nil.
 func (s *state) personAt(slot personSlot, id holdfast.HoldID) []byte {
-	if !s.persons.Has(slot) {
+	if !s.hasPersonAt(slot, id) {
 		return nil
 	}
 	p := s.persons.At(slot)
-	if p.Hold != id {
-		return nil
-	}
 	return readChunks(&s.chunks, p.First, int(p.Bytes), nil)
 }
 
-// buyerOf returns the encrypted personal data of an order's buyer, or nil if there is none.
-func (s *state) buyerOf(o *orderRecord) []byte { return s.personAt(o.Person, s.holds.At(o.Hold).ID) }
+// hasBuyer reports whether the purchase of an order has personal data.
+func (s *state) hasBuyer(o *orderRecord) bool {
+	first := s.orders.At(s.purchaseOf(o).First)
+	return s.hasPersonAt(first.Person, s.idOf(first).Hold())
+}
+
+// buyerOf returns the encrypted personal data of the purchase of an order, or nil if there is none.
+func (s *state) buyerOf(o *orderRecord) []byte {
+	first := s.orders.At(s.purchaseOf(o).First)
+	return s.personAt(first.Person, s.idOf(first).Hold())
+}
 
 // holderOf returns the encrypted personal data of the friend in one of an order's transfers, or nil if there is none.
 func (s *state) holderOf(o *orderRecord, id holdfast.TransferID) []byte {

@@ -70,6 +70,7 @@ func (s *state) writePurchase(p *purchaseRecord, f *frame.Writer) {
 	s.credits.Write(f, p.Credits, (*creditRecord).write)
 	s.manualPayments.Write(f, p.Payments, (*manualPayment).write)
 	s.refunds.Write(f, p.Refunds, (*refundRecord).write)
+	s.notes.Write(f, p.Notes, (*noteRecord).write)
 }
 
 func (s *state) readPurchase(first orderSlot, f *frame.Reader) purchaseRecord {
@@ -95,6 +96,7 @@ func (s *state) readPurchase(first orderSlot, f *frame.Reader) purchaseRecord {
 	p.Credits = s.credits.Read(f, "credits", orders*changes/2, (*creditRecord).read)
 	p.Payments = s.manualPayments.Read(f, "manual payments", orders*manualPaymentsMax, (*manualPayment).read)
 	p.Refunds = s.refunds.Read(f, "refunds", orders*refundsMax, (*refundRecord).read)
+	p.Notes = s.notes.Read(f, "notes", holdfast.NotesPerPurchaseMax, (*noteRecord).read)
 	return p
 }
 

@@ -381,6 +381,9 @@ func (p *personRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
 	f.U32(uint32(p.First))
 	f.U16(p.Bytes)
+	if p.Bytes == 0 {
+		f.U32(uint32(p.BuyerOf))
+	}
 	if p.Hold.IsEmailedOffer() {
 		writeTraits(f, []holdfast.Trait{p.OfferedTo})
 	}
@@ -390,6 +393,9 @@ func (p *personRecord) read(f *frame.Reader) {
 	p.Hold = f.ID()
 	p.First = chunkSlot(f.U32())
 	p.Bytes = f.U16()
+	if p.Bytes == 0 {
+		p.BuyerOf = orderSlot(f.U32())
+	}
 	if p.Hold.IsEmailedOffer() {
 		var mailbox [1]holdfast.Trait
 		readTraits(f, mailbox[:])
@@ -458,6 +464,16 @@ func (s *state) validatePayments() error {
 		chunks += n
 		if !ok || n != chunksFor(int(p.Bytes)) {
 			return fmt.Errorf("the personal data in slot %d has %d chunks", slot, n)
+		}
+		if p.Bytes == 0 && !s.orders.Has(p.BuyerOf) {
+			return fmt.Errorf("the personal data in slot %d refers to the invalid order %d", slot, p.BuyerOf)
+		}
+	}
+	for _, note := range s.allNotes() {
+		n, ok := s.validChunks(note.First)
+		chunks += n
+		if !ok || n != chunksFor(note.size()) {
+			return fmt.Errorf("a note of %d bytes has %d chunks", note.size(), n)
 		}
 	}
 	for slot, o := range s.orders.All() {

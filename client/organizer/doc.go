@@ -31,7 +31,8 @@
 //   - Find the order: [FindOrders], [GetOrder], [GetOrderHistory]
 //   - Resend or print tickets: [EmailOrder], [PrintTickets]
 //   - Refund, reseat or exchange: [PreviewRefund], [Refund], [Reseat], [PreviewChange], [ChangeOrder]
-//   - Correct or erase personal data: [ChangeBuyer], [EraseBuyer]
+//   - Correct, export or erase personal data: [ChangeBuyer], [ExportBuyer], [EraseBuyer]
+//   - Keep notes: [ListNotes], [AddNote], [RemoveNote]
 //
 // # Check guests in
 //

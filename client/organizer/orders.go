@@ -199,7 +199,7 @@ var EmailOrder = define[OrderAction, Order](Row{Name: "emailOrder", Route: "POST
 	Needs:   MasterKeys,
 })
 
-// ChangeBuyer corrects the buyer, also in linked orders, and emails the order.
+// ChangeBuyer corrects the buyer of the whole purchase, and emails the order.
 // A new address makes earlier links and codes invalid.
 var ChangeBuyer = define[BuyerChange, Order](
 	Row{Name: "changeBuyer", Route: "POST /events/{event}/orders/{order}/buyer",
@@ -216,7 +216,37 @@ type BuyerChange struct {
 	Billing *Billing `json:"billing,omitempty" cli:"-"`
 }
 
-// EraseBuyer erases the name, address and answers of an order's buyer for good: in this order, in its linked orders, and
+// ExportBuyer answers a buyer's request for a copy of their personal data. It returns what an erasure would erase, with staff's
+// notes. Tickets and amounts are in the orders that it names.
+var ExportBuyer = define[OrderRef, PersonalData](Row{Name: "exportBuyer", Route: "GET /events/{event}/orders/{order}/personal-data",
+	Roles: Owners, Command: "order export-buyer",
+	Summary: "Export a buyer's personal data, from all of their orders with you",
+	Help:    "The table is an overview. Use -o json for all of the data.",
+	Example: "holdfast order export-buyer hamlet K7M3QXA -o json",
+	Columns: "kind event code name email",
+	Needs:   MasterKeys,
+})
+
+// PersonalData is what an organization stores about one person.
+type PersonalData struct {
+	Items []PersonalRecord `json:"items"`
+}
+
+// PersonalRecord is what a person has entered in one place, and what staff have noted there.
+type PersonalRecord struct {
+	Kind          string   `json:"kind"`           // purchase, hold, transfer, waitlist_entry or ballot_entry
+	Event         string   `json:"event"`          // for a purchase, the date on which it began
+	Code          string   `json:"code,omitempty"` // of a purchase
+	Name          string   `json:"name,omitempty"`
+	Email         string   `json:"email,omitempty"`
+	PreviousEmail string   `json:"previous_email,omitempty"` // before the latest correction
+	Language      string   `json:"language,omitempty"`
+	Billing       *Billing `json:"billing,omitempty"`
+	Answers       []Answer `json:"answers,omitempty"`
+	Notes         []Note   `json:"notes,omitempty"`
+}
+
+// EraseBuyer erases the name, address and answers of an order's buyer, and staff's notes, for good: in this purchase, and
 // wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay.
 // It is safe to repeat.
 var EraseBuyer = define[OrderRef, Erasure](Row{Name: "eraseBuyer", Route: "POST /events/{event}/orders/{order}/erase-buyer",
@@ -227,7 +257,7 @@ var EraseBuyer = define[OrderRef, Erasure](Row{Name: "eraseBuyer", Route: "POST 
 
 // Erasure says what was erased.
 type Erasure struct {
-	Records int `json:"records"` // orders, holds, transfers, and entries of waitlists and ballots
+	Records int `json:"records"` // purchases, holds, transfers, and entries of waitlists and ballots
 	Events  int `json:"events"`
 	// False if a node is down. It destroys its keys when it is back.
 	Complete bool `json:"complete"`

@@ -181,6 +181,10 @@ const (
 	MailboxHasEntry Outcome = 36
 	// DecisionsFull: staff have decided about DecisionsMax groups on this date.
 	DecisionsFull Outcome = 38
+	// NotesFull: the purchase has had NotesPerPurchaseMax notes.
+	NotesFull Outcome = 250
+	// NoteUnknown: the purchase has never had a note with this number, or its buyer was erased.
+	NoteUnknown Outcome = 251
 
 	// BallotOnly: the current phase is a ballot, so buyers can neither choose seats nor join the waitlist.
 	BallotOnly Outcome = 86
@@ -363,7 +367,7 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending,
-		RefundTooLarge, LedgerFull, RefundOwed,
+		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
 		ReseatChangesDays, SeatTaken,
@@ -505,6 +509,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the organizer has excluded you from this sale; nothing is charged: if that is a mistake, contact the organizer"},
 	MailboxHasEntry: {"mailbox_has_entry",
 		"this email address, or a variant of it, already has an entry; no other was made: use that entry"},
+	NotesFull:   {"notes_full", "the purchase has had the maximum number of notes, removed ones included; this one was not saved"},
+	NoteUnknown: {"note_unknown", "the purchase has no note with this number; nothing was changed"},
 	DecisionsFull: {"decisions_full",
 		"the event has the maximum number of decisions about groups; nothing was changed: clear one that you no longer need"},
 	TurnDeferred: {"turn_deferred",

@@ -130,6 +130,8 @@ const pinnedOutcomes = `
 108 refund_too_large
 109 ledger_full
 156 refund_owed
+250 notes_full
+251 note_unknown
 150 return_not_allowed
 190 scan_unknown
 191 scan_id_reused

@@ -2,7 +2,7 @@ package holdfast
 
 import "errors"
 
-// PersonKey is the key that encrypts a buyer's name and email address for one hold, and later for the resulting order.
+// PersonKey is the key that encrypts a buyer's name and email address for one hold, and later for the resulting purchase.
 // A PersonKey never changes.
 //
 // Nodes store these keys outside the Raft log, where they can be deleted. Deleting a key makes the encrypted data in
@@ -20,6 +20,16 @@ type PersonKey struct {
 const (
 	PersonSaltBytes    = 8
 	PersonWrappedBytes = 64
+)
+
+// NoteNumber is the position of a note that staff have written on a purchase, from 1. It never changes.
+type NoteNumber uint8
+
+const (
+	// NotesPerPurchaseMax limits the notes on a purchase, removed ones included.
+	NotesPerPurchaseMax = 50
+	// NoteBytesMax is the maximum size of a note's encrypted text.
+	NoteBytesMax = 4200
 )
 
 // ErrErased says that the personal data was erased: its keys were destroyed and cannot be recovered.

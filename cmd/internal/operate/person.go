@@ -40,8 +40,8 @@ func (a *app) personErase() *cobra.Command {
 		Use:   "erase [EVENT] [ORDER...]",
 		Short: "Erase buyers' names and addresses for good",
 		Long: `Erase buyers' names and addresses permanently, by destroying the keys that decrypt them on all nodes. The data is then
-unreadable in logs, snapshots and backups too. Orders, seats and payments do not change. An ORDER stands also for the orders
-that exchanges and add-ons have linked to it.
+unreadable in logs, snapshots and backups too. Orders, seats and payments do not change. An ORDER stands for its whole
+purchase, with staff's notes. --all keeps a buyer with a ticket for a later or upcoming date, until that date is erased.
 
 With --email and without EVENT, it erases the address in all events: in orders, tickets that were transferred to it, open
 holds, waitlists and ballots. Of the offloaded events, it opens only those that have the address.
@@ -131,7 +131,6 @@ func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 func (f eraseFlags) find(
 	cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string,
 ) (found person.Records, err error) {
-	var holds []holdfast.HoldID
 	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
 		if given {
@@ -147,29 +146,31 @@ func (f eraseFlags) find(
 		if err != nil {
 			return nil, err
 		}
-		if holds, err = vault.FindByEmail(ctx, c, event, mail); err != nil {
+		return vault.FindByEmail(ctx, c, event, mail)
+	case f.abandoned:
+		holds, err := person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
+		found.Add(event.ID, holds...)
+		return found, err
+	case f.all:
+		all, err := person.RecordsOfEvent(ctx, c, event)
+		if err != nil {
 			return nil, err
 		}
-	case f.abandoned:
-		holds, err = person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
-	case f.all:
-		var complete bool
-		holds, complete, err = person.StoreOf(c).PersonHolds(ctx, event.ID)
-		if err == nil && !complete {
+		if !all.IsComplete {
 			cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
 		}
+		if all.Kept > 0 {
+			cmd.PrintErrf("Buyers who are kept for another date of the show, and are erased with it: %d\n", all.Kept)
+		}
+		return all.ToErase, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	found.Add(event.ID, holds...)
 	for _, text := range orders {
 		if code, err := holdfast.ParseOrderCode(text); err == nil {
 			o, err := conn.Ask(cmd.Context(), c, event, query.OrderByCode, query.OrderCodeRequest{Code: code})
 			if err != nil {
 				return nil, err
 			}
-			found.AddOrder(&o)
+			found.Include(person.BuyerOf(&o))
 			continue
 		}
 		id, err := holdfast.ParseOrderID(text)
@@ -180,7 +181,7 @@ func (f eraseFlags) find(
 		if err != nil {
 			return nil, err
 		}
-		found.AddOrder(&o)
+		found.Include(person.BuyerOf(&o))
 	}
 	return found, nil
 }

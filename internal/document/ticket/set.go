@@ -91,7 +91,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
 		if !t.SeatReturned {
-			p.Answers = answers(order.Spec.Questions, holder, t.Number)
+			p.Answers = answers(order.Spec.Questions, holder, t.Ticket)
 		}
 		if holder.Only == 0 && !t.Holder.IsZero() {
 			p.Code = ""
@@ -127,8 +127,8 @@ func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
 	return codes
 }
 
-func answers(questions []eventspec.Question, holder Holder, ticket holdfast.TicketNumber) (list []Field) {
-	for _, a := range holder.Person.Answers.For(ticket) {
+func answers(questions []eventspec.Question, holder Holder, ticket holdfast.Ticket) (list []Field) {
+	for _, a := range holder.Person.AnswersFor(ticket) {
 		at := eventspec.IndexOfID(questions, a.Question)
 		if at >= 0 && questions[at].Kind != eventspec.AskConsent {
 			if questions[at].Kind == eventspec.AskChoice && holder.Translate != nil {

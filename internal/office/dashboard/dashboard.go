@@ -196,6 +196,8 @@ func (d *Dashboard) routes() []route {
 		{"GET /events/{event}/orders/{order}/change", orderEditors, d.changeOrder},
 		{"POST /events/{event}/orders/{order}/change", orderEditors, d.changeOrder},
 		{"POST /events/{event}/orders/{order}/erase", owners, orderForm(eraseBuyer)},
+		{"POST /events/{event}/orders/{order}/notes", orderEditors, orderForm(addNote)},
+		{"POST /events/{event}/orders/{order}/remove-note", orderEditors, orderForm(removeNote)},
 		{"POST /events/{event}/orders/{order}/recall", orderEditors, orderForm(recallTicket)},
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},

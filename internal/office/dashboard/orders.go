@@ -89,6 +89,7 @@ func (d *Dashboard) orderPage(req *request) error {
 		NewTotal                  holdfast.Money
 		History                   []organizer.HistoryEntry
 		Linked                    []linkView
+		Notes                     notesView
 	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
 		CanResolveRefund: req.hasRole(refundManagers)}
 	page.Changes, page.NewTotal = page.Summary.Changes(locale.English)
@@ -98,6 +99,9 @@ func (d *Dashboard) orderPage(req *request) error {
 		return err
 	}
 	if page.Linked, err = req.linksOf(page.orderView); err != nil {
+		return err
+	}
+	if page.Notes, err = req.notesOn(o.ID); err != nil {
 		return err
 	}
 	page.History = history.Items

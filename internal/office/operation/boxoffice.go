@@ -273,7 +273,9 @@ func (c *Call) storeCustomer(hold holdfast.HoldID, entered person.Person) error 
 	if err != nil {
 		return err
 	}
-	if kept := earlier.AfterChange(nil); kept.Answers != earlier.Answers {
+	kept := earlier
+	kept.Answers, _ = person.NewAnswers(earlier.Answers.For(person.WholeOrder)) // cannot fail: they are no more than before
+	if kept != earlier {
 		return c.storeBuyer(hold, kept)
 	}
 	return nil

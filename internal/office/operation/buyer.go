@@ -3,7 +3,6 @@ package operation
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file corrects or erases the buyer of an order.
+// This file stores, corrects and erases the buyer of a purchase.
 
 func init() {
 	handleChange(organizer.ChangeBuyer, changeBuyer, showOrder)
@@ -64,29 +63,13 @@ func corrected(buyer, correction person.Person) person.Person {
 	return buyer
 }
 
-// correctLinked returns the corrected buyers of the orders that are linked to o, as far as they have its address.
-func (c *Call) correctLinked(o *report.Order, correction person.Person) (all []command.LinkedPerson, _ error) {
-	for _, link := range o.Links {
-		if link.Relation == holdfast.PendingChange {
-			continue
-		}
-		date := holdfast.EventRef{ID: link.Event, Shard: c.Event.Shard}
-		buyer, found, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), date, link.Order.Hold())
-		if err != nil {
-			return nil, err
-		}
-		if buyer.Email != o.Person.Email || corrected(buyer, correction) == buyer || !found && o.Person != (person.Person{}) {
-			continue
-		}
-		blob, err := c.Vault.Encrypt(c, link.Event, link.Order.Hold(), corrected(buyer, correction))
-		if errors.Is(err, holdfast.ErrErased) {
-			continue
-		} else if err != nil {
-			return nil, err
-		}
-		all = append(all, command.LinkedPerson{Order: link.Order, Ciphertext: blob})
+// storeBuyer stores the personal data of a hold that is about to be sold.
+func (c *Call) storeBuyer(hold holdfast.HoldID, buyer person.Person) error {
+	blob, err := c.Vault.Encrypt(c, c.Event.ID, hold, buyer)
+	if err != nil {
+		return err
 	}
-	return all, nil
+	return person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, hold, blob)
 }
 
 func (c *Call) correctBuyer(o *report.Order, correction person.Person) error {
@@ -117,45 +100,46 @@ func (c *Call) correctBuyer(o *report.Order, correction person.Person) error {
 	case buyer.Email.IsZero() && correction == person.Person{}:
 		return invalidOrder("email", "the order has no email address; nothing was sent")
 	case buyer != o.Person:
-		blob, err := c.Vault.Encrypt(c, c.Event.ID, o.ID.Hold(), buyer)
+		record := person.BuyerOf(&o.Order)
+		blob, err := c.Vault.Encrypt(c, record.Event, record.Hold, buyer)
 		if err != nil {
 			return err
 		}
-		linked, err := c.correctLinked(o, correction)
-		if err != nil {
-			return err
-		}
-		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Email: !buyer.Email.IsZero(), EmailHash: emailHash,
-			Linked: linked})
+		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Email: !buyer.Email.IsZero(), EmailHash: emailHash})
 	case buyer.Email.IsZero():
 		return nil
 	}
-	// Skip a needless write. Each write creates a new encryption key, and the number of keys per order is limited.
+	// Skip a needless write. Each write creates a new encryption key, and the number of keys per purchase is limited.
 	return c.send(&command.EmailOrder{Order: o.ID, EmailHash: emailHash})
 }
 
 // eraseTimeout is how long an erasure waits for a node that is down.
 const eraseTimeout = 5 * time.Second
 
-// eraseBuyer erases the named order last, so that a retry still finds the address in it.
+// recordsOfBuyer returns the record of an order's buyer, and the organization's other records with the same address.
+func (c *Call) recordsOfBuyer(order string) (named person.Record, others person.Records, _ error) {
+	o, err := c.Order(order)
+	if err != nil {
+		return named, nil, err
+	}
+	if c.Vault == nil {
+		return named, nil, errNoVault
+	}
+	named = person.BuyerOf(&o.Order)
+	if !o.Person.Email.IsZero() {
+		others, err = c.Vault.FindEverywhere(c, c.DataClient, o.Person.Email, c.Event.Spec.Organization)
+	}
+	return named, slices.DeleteFunc(others, func(r person.Record) bool { return r == named }), err
+}
+
+// eraseBuyer erases the named purchase last, so that a retry still finds the address in it.
 func eraseBuyer(c *Call, in *organizer.OrderRef) (out organizer.Erasure, _ error) {
-	o, err := c.Order(in.Order)
+	named, others, err := c.recordsOfBuyer(in.Order)
 	if err != nil {
 		return out, err
 	}
-	if c.Vault == nil {
-		return out, errNoVault
-	}
-	var found person.Records
-	if !o.Person.Email.IsZero() {
-		if found, err = c.Vault.FindEverywhere(c, c.DataClient, o.Person.Email, c.Event.Spec.Organization); err != nil {
-			return out, err
-		}
-	}
-	found.AddOrder(&o.Order)
-	out = organizer.Erasure{Events: len(found.Events()), Complete: true}
-	named := person.Record{Event: c.Event.ID, Hold: o.ID.Hold()}
-	others := slices.DeleteFunc(found, func(r person.Record) bool { return r == named })
+	all := append(person.Records{named}, others...)
+	out = organizer.Erasure{Events: len(all.Events()), Complete: true}
 	for _, records := range []person.Records{others, {named}} {
 		isComplete, err := c.erase(records)
 		if err != nil {

@@ -116,6 +116,7 @@ func (s *shop) state() string {
 	})
 	for _, o := range orders.Items {
 		all = append(all, o, do(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: o.Order}))
+		add(organizer.ListNotes.Call(ctx, s.owner, organizer.OrderRef{Event: "gala", Order: o.Order}))
 	}
 	text, err := json.Marshal(all)
 	s.must(err)
@@ -274,6 +275,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	s.interrupt(stepOf(organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order}))
 	s.interrupt(stepOf(organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: sell("Stalls/B/1")}))
 	s.interrupt(stepOf(organizer.EmailOrder, order))
+	s.interrupt(stepOf(organizer.AddNote, organizer.NoteRequest{OrderAction: order, Text: "Pays on Friday"}))
 	s.interrupt(stepOf(organizer.EmailHolders, holderEmail("gala", "Rain")),
 		stepOf(organizer.EmailHolders, holderEmail("gala", "Sun")))
 	address := func(mail string) step {

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // This file changes orders at the box office: it exchanges tickets, and sells add-ons.
@@ -89,13 +88,10 @@ func changeOrder(c *Call, row *organizer.Row, in *organizer.ChangeRequest) (out 
 	return out, recordedButUnread(row, err)
 }
 
-// completeChange holds what is new, stores the buyer with that hold, and then sends the one command that changes tickets
+// completeChange holds what is new, and then sends the one command that changes tickets
 // and money. So after any error the buyer has either the old tickets or the new ones. The call is about the new date.
 func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) (made holdfast.OrderID, err error) {
 	o := &change.order
-	if c.Vault == nil && (o.EmailHash != holdfast.EmailHash{} || len(c.Event.Spec.AllQuestions()) > 0) {
-		return made, errNoVault
-	}
 	change.hold.IdempotencyKey = c.key(in.IdempotencyKey)
 	h, err := c.Client.StaffHold(c, change.hold)
 	if err != nil || h.State == holdfast.HoldSold {
@@ -109,9 +105,6 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 	}
 	if err == nil && (cmd.DifferenceMinor > 0 || len(in.AddOns) > 0) && !c.May(organizer.SeatManagers) {
 		err = errOnlyCashiersSell
-	}
-	if buyer := o.Person.AfterChange(change.tickets); err == nil && buyer != (person.Person{}) {
-		err = c.storeBuyer(h.ID, buyer)
 	}
 	if err == nil {
 		err = c.send(cmd)
@@ -157,15 +150,6 @@ func explainChange(err error) error {
 		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it"
 	}
 	return err
-}
-
-// storeBuyer stores the personal data of a hold that is about to be sold.
-func (c *Call) storeBuyer(hold holdfast.HoldID, buyer person.Person) error {
-	blob, err := c.Vault.Encrypt(c, c.Event.ID, hold, buyer)
-	if err != nil {
-		return err
-	}
-	return person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, hold, blob)
 }
 
 // resolveChange reads the order, and finds the tickets and seats that a request names. there is the call for the new date.

@@ -20,7 +20,7 @@ func namesOf(spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) string {
 	if o.SaleKind.ByStaff() {
 		names = append(names, o.Payment)
 	}
-	for _, answer := range holder.Answers.For(t.Number) {
+	for _, answer := range holder.AnswersFor(t) {
 		isInWords := func(q eventspec.Question) bool {
 			return q.ID == answer.Question && q.PerTicket && q.Kind == eventspec.AskText
 		}

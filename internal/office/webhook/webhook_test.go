@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -88,8 +89,8 @@ type shop struct {
 // people is a fake of the shard's store of encrypted personal data.
 type people map[holdfast.HoldID][]byte
 
-func (p people) Person(_ context.Context, _ holdfast.EventRef, hold holdfast.HoldID) ([]byte, error) {
-	return p[hold], nil
+func (p people) EncryptedPerson(_ context.Context, _ holdfast.EventRef, hold holdfast.HoldID) (query.EncryptedPerson, error) {
+	return query.EncryptedPerson{Ciphertext: p[hold]}, nil
 }
 
 func newShop(t *testing.T) *shop {

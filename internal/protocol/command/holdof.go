@@ -31,6 +31,8 @@ func (c *AcceptTransfer) hold() holdfast.HoldID         { return c.Order.Hold() 
 func (c *RecallTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *GiveOutTickets) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *CorrectPerson) hold() holdfast.HoldID          { return c.Order.Hold() }
+func (c *AddNote) hold() holdfast.HoldID                { return c.Order.Hold() }
+func (c *RemoveNote) hold() holdfast.HoldID             { return c.Order.Hold() }
 func (c *ReturnTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *WithdrawReturn) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *ClaimOffer) hold() holdfast.HoldID             { return c.Hold }

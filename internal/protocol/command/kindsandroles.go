@@ -109,6 +109,9 @@ var table = [256]row{
 	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, long|audited|keyed),
 	79: define[ErasePerson]("erase_person", paymentFrontends|owners, audited),
 
+	103: define[AddNote]("add_note", owners|role.BoxOffice|role.Support, long|audited|keyed),
+	104: define[RemoveNote]("remove_note", owners|role.BoxOffice|role.Support, audited),
+
 	64: define[AssignEvent]("assign_event", owners, directory|long),
 	95: define[AssignDates]("assign_dates", owners, directory|long),
 	29: define[FinishEvents]("finish_events", role.Leader, directory),

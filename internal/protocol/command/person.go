@@ -1,14 +1,13 @@
 package command
 
 import (
-	"cmp"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file has the commands for buyers' personal data.
 
 // PutPerson stores the buyer's encrypted personal data for a hold or order. The data is deleted with the hold.
+// A purchase has its buyer with its first order, so a change and its order are refused with holdfast.ChangeNotAllowed.
 type PutPerson struct {
 	Header `cbor:"-"`
 	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero"`
@@ -20,7 +19,8 @@ func (c *PutPerson) Validate() error {
 	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
 }
 
-// CorrectPerson replaces the encrypted personal data of an order's buyer, and names the colleague who did it.
+// CorrectPerson replaces the encrypted personal data of an order's buyer, and names the colleague who did it. Order is any order
+// of the purchase, but the data is encrypted for the first.
 type CorrectPerson struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
@@ -29,14 +29,6 @@ type CorrectPerson struct {
 	// Email does what EmailOrder does with EmailHash, in the same step, so that no other correction comes between.
 	Email     bool               `cbor:"3,keyasint,omitzero"`
 	EmailHash holdfast.EmailHash `cbor:"4,keyasint,omitzero" audit:"-"`
-	// Linked has the data of linked orders, which changes in the same step. Entries for other orders are ignored.
-	Linked []LinkedPerson `cbor:"5,keyasint,omitempty" audit:"secret"`
-}
-
-// LinkedPerson is the encrypted personal data of an order's buyer.
-type LinkedPerson struct {
-	Order      holdfast.OrderID `cbor:"1,keyasint,omitzero"`
-	Ciphertext []byte           `cbor:"2,keyasint,omitempty"`
 }
 
 // AuditValues shows the same as for an EmailOrder.
@@ -45,16 +37,32 @@ func (c *CorrectPerson) AuditValues() map[string]any {
 }
 
 func (c *CorrectPerson) Validate() error {
-	err := cmp.Or(inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax),
-		inRange("linked", len(c.Linked), 0, holdfast.LinksPerOrderMax))
-	for _, linked := range c.Linked {
-		err = cmp.Or(err, inRange("linked", len(linked.Ciphertext), 1, holdfast.PersonBytesMax))
-	}
-	return err
+	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
 }
 
-// ErasePerson deletes the personal data of a hold or order.
+// ErasePerson deletes the personal data of a hold, or that of the whole purchase of an order, with its notes.
 type ErasePerson struct {
 	Header `cbor:"-"`
 	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero" audit:"order"`
+}
+
+// AddNote adds a note by the command's author to the purchase of an order.
+type AddNote struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	// KeySalt names the holdfast.PersonKey of the purchase's first order that has encrypted the text.
+	KeySalt [holdfast.PersonSaltBytes]byte `cbor:"2,keyasint,omitzero" audit:"-"`
+	// Ciphertext: the encrypted text, 1 to NoteBytesMax bytes.
+	Ciphertext []byte `cbor:"3,keyasint,omitempty" audit:"secret"`
+}
+
+func (c *AddNote) Validate() error {
+	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.NoteBytesMax)
+}
+
+// RemoveNote deletes the text of a note on the purchase of an order. It succeeds if the note is removed already.
+type RemoveNote struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID    `cbor:"1,keyasint,omitzero"`
+	Note   holdfast.NoteNumber `cbor:"2,keyasint,omitzero"`
 }

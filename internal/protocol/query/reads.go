@@ -110,7 +110,8 @@ var (
 
 // Buyers' personal data, encrypted.
 var (
-	Person            = define[HoldRequest, []byte]("person", trusted, Short)
+	Person            = define[HoldRequest, EncryptedPerson]("person", trusted, Short)
+	Notes             = define[OrderRequest, []EncryptedNote]("notes", trusted, 0)
 	StoredPersons     = define[StoredPersonsRequest, []bool]("stored_persons", trusted, NeverStale)
 	PersonsOf         = define[PersonsOfRequest, []PersonMatch]("persons_of", trusted, FromView|Paged)
 	OrderFeed         = define[FeedRequest, FeedPage]("order_feed", trusted, FromView|NeverStale)

@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -166,6 +167,23 @@ type AuditRequest struct {
 	Organization string `cbor:",omitzero"` // of the directory's log; a user always gets their own
 	FromMs       int64  `cbor:",omitzero"` // only records of this Unix time in milliseconds, or later ones
 	Limit        uint32 `cbor:",omitzero"` // 0: no limit
+}
+
+// EncryptedPerson is the personal data of a hold, an order, a transfer, or an entry of a waitlist or a ballot.
+type EncryptedPerson struct {
+	Ciphertext []byte // nil if there is none
+	// For a change and its order, these name the purchase's first order, for which the data is encrypted. Otherwise they are zero.
+	FirstEvent holdfast.EventID `cbor:",omitzero"`
+	FirstOrder holdfast.OrderID `cbor:",omitzero"`
+}
+
+// EncryptedNote is a note on a purchase: see command.AddNote. Its number is its position in the list, from 1. A note that was
+// removed has only KeySalt.
+type EncryptedNote struct {
+	At         time.Time `cbor:",omitzero"` // by the shard's wall clock
+	Author     string
+	KeySalt    [holdfast.PersonSaltBytes]byte
+	Ciphertext []byte
 }
 
 // PersonsOfRequest asks whose personal data in an event may have an email address.

@@ -70,7 +70,8 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 		return h.ID
 	}
 	erase := func(organization, mail string, orders int) {
-		holds, err := vault.FindByEmail(ctx, s.Client, events[organization], email.MustParse(mail))
+		found, err := vault.FindByEmail(ctx, s.Client, events[organization], email.MustParse(mail))
+		holds := found.Holds()
 		if err != nil || len(holds) != orders {
 			t.Fatalf("%s has the holds %v at %s: %v, want len(holds) = %v", mail, holds, organization, err, orders)
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -16,7 +17,7 @@ type Answers struct {
 }
 
 // Answer is the answer of a buyer, or of a friend who has accepted a ticket, to one checkout question. It names its
-// ticket by the number, which never changes, so a new seat needs no change of personal data.
+// ticket by the number that this had when the answer was given, so neither a new seat nor an exchange changes personal data.
 type Answer struct {
 	Question string                // the ID of the eventspec.Question that is answered
 	Ticket   holdfast.TicketNumber // or WholeOrder
@@ -57,8 +58,13 @@ func NewAnswers(list []Answer) (_ Answers, ok bool) {
 	return Answers{string(b)}, true
 }
 
-// For returns the answers for one ticket, or those for the WholeOrder.
-func (a Answers) For(ticket holdfast.TicketNumber) (list []Answer) {
+// For returns the answers that are stored under a ticket number, or those for the WholeOrder. See Person.AnswersFor.
+func (a Answers) For(ticket holdfast.TicketNumber) []Answer {
+	return slices.DeleteFunc(a.All(), func(answer Answer) bool { return answer.Ticket != ticket })
+}
+
+// All returns every answer.
+func (a Answers) All() (list []Answer) {
 	for rest := a.packed; rest != ""; {
 		answer := Answer{Ticket: holdfast.TicketNumber(rest[0])}
 		rest = rest[1:]
@@ -73,9 +79,7 @@ func (a Answers) For(ticket holdfast.TicketNumber) (list []Answer) {
 			*text = rest[2:end]
 			rest = rest[end:]
 		}
-		if answer.Ticket == ticket {
-			list = append(list, answer)
-		}
+		list = append(list, answer)
 	}
 	return list
 }
@@ -92,28 +96,24 @@ func AnswersOf(tickets []holdfast.Ticket, buyer Person, friends map[holdfast.Tra
 		if !t.Holder.IsZero() {
 			holder = friends[t.Holder]
 		}
-		list = append(list, holder.Answers.For(t.Number)...)
+		list = append(list, holder.AnswersFor(t)...)
 	}
 	return append(list, buyer.Answers.For(WholeOrder)...)
 }
 
-// AfterChange returns the buyer of the order that a change makes. old has the tickets that end. The new order begins
-// with one ticket for each of them that is no add-on, which gets its answers.
-func (p Person) AfterChange(old []holdfast.Ticket) Person {
-	var answers []Answer
-	var number holdfast.TicketNumber
-	for _, t := range old {
-		if t.AddOn {
-			continue
-		}
-		number++
-		for _, answer := range p.Answers.For(t.Number) {
-			answer.Ticket = number
-			answers = append(answers, answer)
-		}
+// AnswersFor returns the answers of a ticket's holder for it, under its present number. A buyer's answers follow the ticket
+// through exchanges. Add-ons have none.
+func (p Person) AnswersFor(t holdfast.Ticket) []Answer {
+	if t.AddOn {
+		return nil
 	}
-	answers = append(answers, p.Answers.For(WholeOrder)...)
-	buyer := Person{Email: p.Email, Name: p.Name, Language: p.Language, Billing: p.Billing}
-	buyer.Answers, _ = NewAnswers(answers) // cannot fail: they are no more than before
-	return buyer
+	answered := t.Number
+	if t.Holder.IsZero() && t.Original != 0 {
+		answered = t.Original
+	}
+	list := p.Answers.For(answered)
+	for i := range list {
+		list[i].Ticket = t.Number
+	}
+	return list
 }

@@ -16,12 +16,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// FindByEmail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
+// FindByEmail returns the holds and purchases of an event whose buyer gave this email address, and the transfers of
 // tickets to it (see holdfast.TransferID.Hold). Most orders are found by their EmailHash, a hash of the address.
 // Open holds and the entries of waitlists and ballots lack that hash, so their addresses are decrypted and compared.
+// The record of a purchase may be of another date: see BuyerOf.
 func (v *Vault) FindByEmail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address,
-) (found []holdfast.HoldID, err error) {
+) (found Records, err error) {
 	want, err := v.emailHashIn(ctx, c, event, mail)
 	if err != nil {
 		return nil, err
@@ -38,27 +39,40 @@ func (v *Vault) FindByEmail(
 			continue
 		}
 		seen[match.Hold] = true
+		r, blob, err := readRecord(ctx, StoreOf(c), event, match.Hold)
+		if err != nil {
+			return nil, err
+		}
 		if !match.Certain {
-			p, _, err := v.Lookup(ctx, StoreOf(c), event, match.Hold)
+			p, _, err := v.decryptIfKept(ctx, r, blob)
 			if err != nil {
 				return nil, err
 			}
 			if p.Email != mail {
 				continue
 			}
+			found.Include(Record{event.ID, match.Hold}) // the payments of a change that has ended have traits of their own
 		}
-		found = append(found, match.Hold)
+		found.Include(r)
 	}
 	return found, nil
 }
 
-// Record names the personal data of an order, a hold, a transfer, or an entry of a waitlist or a ballot.
+// Record names the personal data of a purchase, a hold, a transfer, or an entry of a waitlist or a ballot.
 type Record struct {
 	Event holdfast.EventID
 	Hold  holdfast.HoldID
 }
 
-// Records lists what is to be erased.
+// BuyerOf returns the record of an order's buyer: that of the first order of its purchase. The order must have its links.
+func BuyerOf(o *holdfast.Order) Record {
+	if o.LinkTo(holdfast.Origin) == nil {
+		return Record{o.Event.ID, o.ID.Hold()}
+	}
+	return Record{o.Links[0].Event, o.Links[0].Order.Hold()}
+}
+
+// Records is a list of personal data, such as what is to be erased.
 type Records []Record
 
 // ErasuresPerCallMax is how many holds Store.ErasePersons takes.
@@ -71,11 +85,11 @@ func (all *Records) Add(event holdfast.EventID, holds ...holdfast.HoldID) {
 	}
 }
 
-// AddOrder adds an order, and all orders and the hold that changes have linked to it, unless they are listed already.
-func (all *Records) AddOrder(o *holdfast.Order) {
-	for _, link := range append(slices.Clone(o.Links), holdfast.OrderLink{Event: o.Event.ID, Order: o.ID}) {
-		if !slices.Contains(*all, Record{link.Event, link.Order.Hold()}) {
-			all.Add(link.Event, link.Order.Hold())
+// Include appends those records that are not listed yet.
+func (all *Records) Include(records ...Record) {
+	for _, r := range records {
+		if !slices.Contains(*all, r) {
+			*all = append(*all, r)
 		}
 	}
 }
@@ -107,11 +121,11 @@ func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email
 		return nil, err
 	}
 	for _, event := range events {
-		holds, err := v.FindByEmail(ctx, c, event, mail)
+		records, err := v.FindByEmail(ctx, c, event, mail)
 		if err != nil {
 			return nil, err
 		}
-		found.Add(event.ID, holds...)
+		found.Include(records...)
 	}
 	return found, nil
 }

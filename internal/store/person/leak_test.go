@@ -105,7 +105,7 @@ func (w *world) disks(t *testing.T) string {
 }
 
 // TestNoPersonalDataInLogsAndErrors buys a ticket and sends the receipt and the webhook, with debug logging on. The
-// buyer's name and address must not appear in any log or file. Finally, the test checks that they can be erased.
+// buyer's name and address, and a note, must not appear in any log or file. Finally, the test checks that they can be erased.
 func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	w := newWorld(t)
 	defer w.close()
@@ -130,12 +130,17 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 		w.ack(t, e, holdfast.Money{Currency: e.Amount.Currency})
 	}
 
+	note := writeNote(t, w, vault, event, order, "Quirina brings a Blindenhund")
+
 	written := w.disks(t)
+	if !strings.Contains(written, string(note.Ciphertext)) || note.KeySalt != [8]byte(blob[1:]) {
+		t.Fatal("the note is in no file, or does not use the buyer's key")
+	}
 	if !strings.Contains(written, string(blob[len(blob)-40:])) {
 		t.Fatalf("the ciphertext is in no file: the test reads the wrong files; got %.2000q, want it to contain %q",
 			written, string(blob[len(blob)-40:]))
 	}
-	for _, secret := range []string{"Quirina", "quirina", "Zwetschge", "zwetschge", "obstgarten"} {
+	for _, secret := range []string{"Quirina", "quirina", "Zwetschge", "zwetschge", "obstgarten", "Blindenhund"} {
 		if i := strings.Index(w.said.text(), secret); i >= 0 {
 			t.Errorf("%s is in the logs: …%s…", secret, w.said.text()[max(i-200, 0):min(i+100, len(w.said.text()))])
 		}
@@ -167,6 +172,25 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	if _, err := vault.Decrypt(ctx, event.ID, order.Hold(), blob); !errors.Is(err, holdfast.ErrErased) {
 		t.Errorf("decrypting erased data returned %v, want %v", err, holdfast.ErrErased)
 	}
+	if notes, err := vault.Notes(ctx, w.client, &holdfast.Order{ID: order, Event: event}); err != nil || len(notes) > 0 {
+		t.Errorf("without the key there are %d notes, %v; want none", len(notes), err)
+	}
+}
+
+// writeNote adds a note, and prints it, its values in the audit log, and the error for an invalid one.
+func writeNote(t *testing.T, w *world, vault *person.Vault, event holdfast.EventRef, id holdfast.OrderID, text string) *command.AddNote {
+	t.Helper()
+	order := &holdfast.Order{ID: id, Event: event}
+	add, err := vault.EncryptNote(t.Context(), w.client, order, text)
+	must(t, err)
+	must(t, conn.Of(w.client).Send(t.Context(), event, add))
+	notes, err := vault.Notes(t.Context(), w.client, order)
+	if err != nil || len(notes) != 1 || notes[0].Text != text {
+		t.Fatalf("%d notes, %v; want the one that was written", len(notes), err)
+	}
+	_, refusal := vault.EncryptNote(t.Context(), w.client, order, text+"\x00")
+	fmt.Fprintf(&w.said, "noted %+v %s %v\n", notes, command.AuditValues(add), refusal)
+	return add
 }
 
 // lease takes pending effects of the given kinds from the outbox, as a payment worker would.

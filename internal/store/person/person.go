@@ -166,8 +166,11 @@ func (p Person) pack() []byte {
 	if p == (Person{Email: p.Email, Language: p.Language}) && len(b) <= padBytes/2 {
 		size = padBytes / 2
 	}
-	return append(b, make([]byte, (size-len(b)%size)%size)...)
+	return pad(b, size)
 }
+
+// pad appends zeros up to a multiple of size.
+func pad(b []byte, size int) []byte { return append(b, make([]byte, (size-len(b)%size)%size)...) }
 
 func unpack(b []byte) (p Person, err error) {
 	errMalformed := errors.New("the decrypted data is not a person")

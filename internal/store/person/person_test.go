@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -128,8 +129,8 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 
 type oneCiphertext []byte
 
-func (c oneCiphertext) Person(context.Context, holdfast.EventRef, holdfast.HoldID) ([]byte, error) {
-	return c, nil
+func (c oneCiphertext) EncryptedPerson(context.Context, holdfast.EventRef, holdfast.HoldID) (query.EncryptedPerson, error) {
+	return query.EncryptedPerson{Ciphertext: c}, nil
 }
 
 // A restore without the personal key brings back the ciphertexts, but not their keys.

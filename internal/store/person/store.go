@@ -22,8 +22,8 @@ type Store struct{ client *client.Client }
 // StoreOf returns the store of the cluster that c is connected to. It costs nothing to make.
 func StoreOf(c *client.Client) Store { return Store{c} }
 
-// PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
-// that the caller has stored with PutPersonKey.
+// PutPerson stores the buyer's personal data for a hold, or for the first order of a purchase. The blob must already be
+// encrypted, with a key that the caller has stored with PutPersonKey.
 func (s Store) PutPerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, blob []byte) error {
 	_, err := conn.Of(s.client).Submit(ctx, event, &command.PutPerson{Hold: hold, Ciphertext: blob})
 	return err
@@ -35,8 +35,14 @@ func (s Store) ErasePerson(ctx context.Context, event holdfast.EventRef, hold ho
 	return err
 }
 
-// Person returns the encrypted personal data of a hold or an order, or nil if there is none.
+// Person returns only the ciphertext of EncryptedPerson.
 func (s Store) Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error) {
+	stored, err := s.EncryptedPerson(ctx, event, hold)
+	return stored.Ciphertext, err
+}
+
+// EncryptedPerson returns the personal data of a hold or an order. Its ciphertext is nil if there is none.
+func (s Store) EncryptedPerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (query.EncryptedPerson, error) {
 	return conn.Ask(ctx, s.client, event, query.Person, query.HoldRequest{Hold: hold})
 }
 

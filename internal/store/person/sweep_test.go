@@ -161,7 +161,7 @@ func TestEntrantsAreFoundAndSwept(t *testing.T) {
 		}
 		ids = append(ids, enter.Entry)
 	}
-	if got, err := vault.FindByEmail(ctx, c, event, email.MustParse("Ben@example.org")); err != nil || !slices.Equal(got, ids[1:2]) {
+	if got, err := vault.FindByEmail(ctx, c, event, email.MustParse("Ben@example.org")); err != nil || !slices.Equal(got.Holds(), ids[1:2]) {
 		t.Errorf("Ben's entries: %v, %v", got, err)
 	}
 	if err := conn.Of(c).Send(ctx, event, &command.LeaveBallot{Buyer: holdfast.BuyerID{1}}); err != nil {

@@ -2,6 +2,7 @@ package person
 
 import (
 	"context"
+	"crypto/cipher"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
@@ -52,7 +53,7 @@ const (
 
 // Encrypt encrypts a buyer's personal data with a new data key, and stores that key on a quorum of the nodes. It
 // returns the ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be
-// unreadable without it.
+// unreadable without it. For the buyer of an order, event and hold must be those of BuyerOf.
 func (v *Vault) Encrypt(
 	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person,
 ) (blob []byte, err error) {
@@ -63,24 +64,70 @@ func (v *Vault) Encrypt(
 	if p, err = clean(p); err != nil {
 		return nil, err
 	}
-	key := make([]byte, dataKeyBytes)
-	rand.Read(key)
-	defer clear(key)
-	stored := holdfast.PersonKey{Event: event, Hold: hold}
-	rand.Read(stored.Salt[:])
-	v.masterKeys.wrap(&stored, key)
-	if err := v.keys.PutPersonKey(ctx, stored); err != nil {
-		return nil, err
-	}
-	aead, err := newGCM(key)
+	stored, err := v.newKey(ctx, Record{event, hold})
 	if err != nil {
 		return nil, err
 	}
-	blob = append([]byte{blobVersion}, stored.Salt[:]...)
-	blob = append(blob, make([]byte, nonceBytes)...)
-	nonce := blob[len(blob)-nonceBytes:]
+	return v.seal(purposePerson, stored, p.pack())
+}
+
+// What a ciphertext contains: see associatedData.
+const (
+	purposePerson = "holdfast person v1"
+	purposeNote   = "holdfast note v1"
+)
+
+// newKey creates a data key, and stores it on a quorum of the nodes.
+func (v *Vault) newKey(ctx context.Context, r Record) (holdfast.PersonKey, error) {
+	key := make([]byte, dataKeyBytes)
+	rand.Read(key)
+	defer clear(key)
+	stored := holdfast.PersonKey{Event: r.Event, Hold: r.Hold}
+	rand.Read(stored.Salt[:])
+	v.masterKeys.wrap(&stored, key)
+	return stored, v.keys.PutPersonKey(ctx, stored)
+}
+
+func (v *Vault) cipherOf(stored *holdfast.PersonKey) (cipher.AEAD, error) {
+	key, err := v.masterKeys.unwrap(stored)
+	if err != nil {
+		return nil, unreadable(stored.Hold, err.Error())
+	}
+	defer clear(key)
+	return newGCM(key)
+}
+
+// seal encrypts with a stored key.
+func (v *Vault) seal(purpose string, stored holdfast.PersonKey, plain []byte) ([]byte, error) {
+	aead, err := v.cipherOf(&stored)
+	if err != nil {
+		return nil, err
+	}
+	blob := make([]byte, blobHeadBytes, blobHeadBytes+len(plain)+authTagBytes)
+	blob[0] = blobVersion
+	copy(blob[1:], stored.Salt[:])
+	nonce := blob[blobHeadBytes-nonceBytes:]
 	rand.Read(nonce)
-	return aead.Seal(blob, nonce, p.pack(), associatedData("holdfast person v1", &stored)), nil
+	return aead.Seal(blob, nonce, plain, associatedData(purpose, &stored)), nil
+}
+
+// unseal reverses seal.
+func (v *Vault) unseal(purpose string, event holdfast.EventID, stored holdfast.PersonKey, blob []byte) ([]byte, error) {
+	if _, err := keyRefOf(stored.Hold, blob); err != nil {
+		return nil, err
+	}
+	if stored.Event != event {
+		return nil, unreadable(stored.Hold, "the data key belongs to another event")
+	}
+	aead, err := v.cipherOf(&stored)
+	if err != nil {
+		return nil, err
+	}
+	plain, err := aead.Open(nil, blob[blobHeadBytes-nonceBytes:blobHeadBytes], blob[blobHeadBytes:], associatedData(purpose, &stored))
+	if err != nil {
+		return nil, unreadable(stored.Hold, "the ciphertext was modified, or belongs to another hold")
+	}
+	return plain, nil
 }
 
 // Decrypt decrypts a buyer's personal data. The error wraps holdfast.ErrErased if that data was erased.
@@ -101,11 +148,11 @@ func (v *Vault) Decrypt(
 // DecryptPage returns the buyer of each order in the page, fetching all keys in one request. An entry is the zero
 // Person if the order has no personal data, or its key was erased or lost in a restore.
 func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page query.OrderPage) ([]Person, error) {
-	ids := make([]holdfast.HoldID, len(page.Orders))
-	for i := range ids {
-		ids[i] = page.Orders[i].ID.Hold()
+	records := make(Records, len(page.Orders))
+	for i := range records {
+		records[i] = BuyerOf(&page.Orders[i])
 	}
-	return v.decryptAll(ctx, c, page, ids, page.Persons)
+	return v.decryptAll(ctx, c, records, page.Persons)
 }
 
 // DecryptHolders is like DecryptPage, for the friends who hold tickets of the page's orders.
@@ -114,13 +161,13 @@ func (v *Vault) DecryptHolders(ctx context.Context, c *client.Client,
 	if len(page.Holders) == 0 {
 		return nil, nil
 	}
-	var ids []holdfast.HoldID
+	var records Records
 	var blobs [][]byte
 	for _, h := range page.Holders {
-		ids = append(ids, h.Transfer.Hold())
+		records.Add(page.Orders[0].Event.ID, h.Transfer.Hold())
 		blobs = append(blobs, h.Person)
 	}
-	persons, err := v.decryptAll(ctx, c, page, ids, blobs)
+	persons, err := v.decryptAll(ctx, c, records, blobs)
 	holders := make(map[holdfast.TransferID]Person, len(persons))
 	for i, p := range persons {
 		holders[page.Holders[i].Transfer] = p
@@ -140,27 +187,26 @@ func (v *Vault) LookupHolders(ctx context.Context, from CiphertextReader, event 
 	return holders, err
 }
 
-// decryptAll decrypts blobs[i], which belongs to ids[i] and to the event of the page.
-func (v *Vault) decryptAll(ctx context.Context, c *client.Client, page query.OrderPage, ids []holdfast.HoldID,
-	blobs [][]byte) ([]Person, error) {
+// decryptAll decrypts blobs[i], which belongs to records[i].
+func (v *Vault) decryptAll(ctx context.Context, c *client.Client, records Records, blobs [][]byte) ([]Person, error) {
 	var keys []holdfast.PersonKey
 	var places []int // for each key, the index of its blob
 	for i, blob := range blobs {
 		if len(blob) == 0 {
 			continue
 		}
-		key, err := keyRefOf(ids[i], blob)
+		key, err := keyRefOf(records[i].Hold, blob)
 		if err != nil {
 			return nil, err
 		}
 		keys = append(keys, key)
 		places = append(places, i)
 	}
-	persons := make([]Person, len(ids))
+	persons := make([]Person, len(records))
 	err := StoreOf(c).FillPersonKeys(ctx, keys)
 	for k, i := range places {
 		if err == nil && keys[k].Event != 0 {
-			persons[i], err = v.open(page.Orders[0].Event.ID, keys[k], blobs[i])
+			persons[i], err = v.open(records[i].Event, keys[k], blobs[i])
 		}
 	}
 	return persons, err
@@ -178,52 +224,53 @@ func unreadable(hold holdfast.HoldID, message string) error {
 	return &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
 }
 
-// open decrypts blob with the given stored key. The caller must first validate blob's format by calling keyRefOf.
+// open decrypts a person with the given stored key.
 func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []byte) (Person, error) {
-	broken := func(message string) (Person, error) { return Person{}, unreadable(stored.Hold, message) }
-	if stored.Event != event {
-		return broken("the data key belongs to another event")
-	}
-	key, err := v.masterKeys.unwrap(&stored)
-	if err != nil {
-		return broken(err.Error())
-	}
-	defer clear(key)
-	aead, err := newGCM(key)
+	plain, err := v.unseal(purposePerson, event, stored, blob)
 	if err != nil {
 		return Person{}, err
 	}
-	plain, err := aead.Open(nil, blob[blobHeadBytes-nonceBytes:blobHeadBytes], blob[blobHeadBytes:],
-		associatedData("holdfast person v1", &stored))
-	if err != nil {
-		return broken("the ciphertext was modified, or belongs to another hold")
-	}
 	p, err := unpack(plain)
 	if err != nil {
-		return broken(err.Error())
+		return Person{}, unreadable(stored.Hold, err.Error())
 	}
 	return p, nil
 }
 
-// CiphertextReader reads a hold's encrypted personal data from its shard. The blob is empty if the hold has no personal
-// data. *client.Client implements this interface.
+// CiphertextReader reads a hold's encrypted personal data from its shard. Store implements it.
 type CiphertextReader interface {
-	Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error)
+	EncryptedPerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (query.EncryptedPerson, error)
 }
 
-// Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
-// was erased, or its key was lost in a restore.
+// Lookup reads and decrypts the buyer of a hold or an order. For any order of a purchase, and for the hold of a change, that is
+// the purchase's buyer. found is false if there is no personal data, or it was erased, or its key was lost in a restore.
 func (v *Vault) Lookup(
 	ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID,
 ) (p Person, found bool, err error) {
-	blob, err := from.Person(ctx, event, hold)
-	if err != nil || len(blob) == 0 {
+	r, blob, err := readRecord(ctx, from, event, hold)
+	if err != nil {
 		return Person{}, false, err
 	}
-	if hold.IsBallotEntry() { // any date of the show can answer for it
-		event.ID = hold.Event()
+	return v.decryptIfKept(ctx, r, blob)
+}
+
+// readRecord returns the record under which the personal data of a hold is encrypted, and its ciphertext, which may be nil.
+func readRecord(ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID) (Record, []byte, error) {
+	stored, err := from.EncryptedPerson(ctx, event, hold)
+	r := Record{event.ID, hold}
+	if stored.FirstEvent != 0 {
+		r = Record{stored.FirstEvent, stored.FirstOrder.Hold()}
+	} else if hold.IsBallotEntry() { // any date of the show can answer for it
+		r.Event = hold.Event()
 	}
-	p, err = v.Decrypt(ctx, event.ID, hold, blob)
+	return r, stored.Ciphertext, err
+}
+
+func (v *Vault) decryptIfKept(ctx context.Context, r Record, blob []byte) (p Person, found bool, err error) {
+	if len(blob) == 0 {
+		return Person{}, false, nil
+	}
+	p, err = v.Decrypt(ctx, r.Event, r.Hold, blob)
 	if errors.Is(err, holdfast.ErrErased) || errors.Is(err, holdfast.NotFound) {
 		return Person{}, false, nil
 	}
@@ -255,11 +302,16 @@ func (v *Vault) ChangeEmail(
 	if old.Email == p.Email {
 		p.PreviousEmail = old.PreviousEmail // a retry
 	}
-	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)
+	o, err := c.GetOrder(ctx, event, order)
 	if err != nil {
 		return contact, err
 	}
-	return contact, StoreOf(c).PutPerson(ctx, event, order.Hold(), blob)
+	buyer := BuyerOf(&o)
+	blob, err := v.Encrypt(ctx, buyer.Event, buyer.Hold, p)
+	if err != nil {
+		return contact, err
+	}
+	return contact, StoreOf(c).PutPerson(ctx, holdfast.EventRef{ID: buyer.Event, Shard: event.Shard}, buyer.Hold, blob)
 }
 
 // EmailHash returns a keyed hash of an email address, by which its orders are found in all events of an organization. The

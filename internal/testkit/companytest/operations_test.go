@@ -214,7 +214,7 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 	file := fmt.Sprintf("{name: new-%d, title: New, currency: eur, tiers: [{name: all, price: 0}], "+
 		"sections: [{name: Floor, tier: all, capacity: 9}]}", c.made)
 	samples := map[string]any{
-		"event": e.Name, "order": order.ID.String(), "date": s.Show[1].Name, "ticket": 2,
+		"event": e.Name, "order": order.ID.String(), "date": s.Show[1].Name, "ticket": 2, "note": "1",
 		"day": time.Now().Format(time.DateOnly), "period": s.Finished.Starts.Format("2006"), "report": "guests",
 		"language": "de", "email": "anna@example.org", "role": "viewer", "name": fmt.Sprint("name-", c.made),
 		"seats": []string{"Gallery/A/9"}, "to": "public", "codes": []string{"CODE-123456"}, "text": "Zwirnemann",

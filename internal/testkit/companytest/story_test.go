@@ -415,6 +415,12 @@ func (t *transcript) workAtBoxOffice() {
 		PrintRequest: organizer.PrintRequest{OrderRef: refOf(moved), Language: "de"}})
 	call(t.support, organizer.GetOrderHistory, refOf(sold))
 
+	// The purchase now spans three dates, and still has one buyer and one list of notes.
+	call(t.cashier, organizer.AddNote, organizer.NoteRequest{OrderAction: sold, Text: "Collects at the stage door."})
+	call(t.support, organizer.AddNote, organizer.NoteRequest{OrderAction: lisbon, Text: "Collects at the box office after all."})
+	call(t.support, organizer.RemoveNote, organizer.NoteRef{OrderRef: refOf(moved), Note: "1"})
+	call(t.owner, organizer.ExportBuyer, refOf(lisbon))
+
 	invoice := actionOn(call(t.cashier, organizer.Sell, organizer.SellRequest{EventAction: helsinki, By: "invoice",
 		Selection: organizer.Selection{Best: 2, Section: "Boxes"}, Reference: "PO 7731", Name: "Fatima Haddad",
 		Email: "fatima@example.org", Billing: &organizer.Billing{Name: "Haddad & Sons", Address: "Mole 4, Kiel"}}))
@@ -430,7 +436,9 @@ func (t *transcript) workAtBoxOffice() {
 		Refund: "1", By: "card", Reference: "Terminal 2"})
 	call(t.support, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: invoice, Name: "Fatima Haddad-Berg"})
 	call(t.support, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: invoice, Email: "berg@example.org"})
+	call(t.support, organizer.AddNote, organizer.NoteRequest{OrderAction: invoice, Text: "Has asked us to erase her data."})
 	call(t.owner, organizer.EraseBuyer, refOf(invoice))
+	call(t.support, organizer.ListNotes, refOf(invoice))
 	call(t.cashier, organizer.CancelInvoice,
 		organizer.InvoiceCancellation{OrderAction: orderOf(t.Everything, company.InvoiceOpen)})
 

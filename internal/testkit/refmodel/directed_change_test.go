@@ -306,8 +306,14 @@ func (s *changeScene) chargeBackAChain() {
 	third := s.hold(ok, 1, second, placesOf(daySection, 1), 1)
 	s.free(ok, third)
 	s.do(ok, 2, &command.EmailOrder{Order: second.Order(), EmailHash: holdfast.EmailHash{2}})
-	s.do(ok, 2, &command.CorrectPerson{Order: second.Order(), Ciphertext: []byte{1},
-		Linked: []command.LinkedPerson{{Order: first.Order(), Ciphertext: []byte{2}}}})
+	s.do(ok, 2, &command.CorrectPerson{Order: second.Order(), Ciphertext: []byte{1}})
+	s.do(holdfast.ChangeNotAllowed, 2, &command.PutPerson{Hold: second, Ciphertext: []byte{2}})
+	for i := range byte(holdfast.NotesPerPurchaseMax) {
+		s.do(ok, 2, &command.AddNote{Order: second.Order(), Ciphertext: []byte{i}})
+	}
+	s.do(ok, 1, &command.RemoveNote{Order: third.Order(), Note: holdfast.NotesPerPurchaseMax})
+	s.do(holdfast.NoteUnknown, 1, &command.RemoveNote{Order: third.Order(), Note: holdfast.NotesPerPurchaseMax + 1})
+	s.do(holdfast.NotesFull, 1, &command.AddNote{Order: first.Order(), Ciphertext: []byte{1}})
 	dispute := func(state holdfast.DisputeState) {
 		s.do(ok, 1, &command.Dispute{Payment: "pi_1", Dispute: 1, State: state, Amount: s.money(2000)})
 	}

@@ -37,6 +37,7 @@ type modelEvent struct {
 	payments      []*modelPayment
 	effects       []*modelEffect
 	persons       map[holdfast.HoldID][]byte
+	changeOf      map[holdfast.HoldID]*modelHold // the first order for the hold of a change, while a payment may need its buyer
 	dropOuts      []modelDropOut
 	scans         []*modelScan // in the order of arrival
 	emptiedMs     int64        // when a postponement last sent the guests home
@@ -96,6 +97,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{},
 		paidWith:      map[string]bool{},
 		persons:       map[holdfast.HoldID][]byte{},
+		changeOf:      map[holdfast.HoldID]*modelHold{},
 		codes:         map[holdfast.AccessCode]holdfast.CodeTerms{},
 		decisions:     map[holdfast.Group]holdfast.Decision{},
 		decidedMs:     map[holdfast.Group]int64{},

@@ -374,6 +374,16 @@ func (d *driver) correctPerson(t *dice, h command.Header, e *modelEvent) command
 		Email: often(t, "email", 1, 2), EmailHash: drawEmail(t)}
 }
 
+func (d *driver) addNote(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.AddNote{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Ciphertext: drawPerson(t),
+		KeySalt: [holdfast.PersonSaltBytes]byte{between[byte](t, "salt", 0, 2)}}
+}
+
+func (d *driver) removeNote(t *dice, h command.Header, e *modelEvent) command.Command {
+	hasNotes := func(held *modelHold) bool { return isOrder(held) && len(held.order.notes) > 0 }
+	return &command.RemoveNote{Header: h, Order: d.holdOf(t, e, hasNotes).id.Order(), Note: one[holdfast.NoteNumber](t, "note", 1, 1, 2, 0)}
+}
+
 func (d *driver) erasePerson(t *dice, h command.Header, e *modelEvent) command.Command {
 	if id, ok := preferring(t, d.holdIDs, func(id holdfast.HoldID) bool { return d.model.person(id) != nil }); ok {
 		return &command.ErasePerson{Header: h, Hold: id}

@@ -111,6 +111,8 @@ var generators = []generator{
 	{command.KindFor[command.Scan](), "orders", 5, (*driver).scan},
 	{command.KindFor[command.UndoScan](), "orders", 1, (*driver).undoScan},
 	{command.KindFor[command.CorrectPerson](), "orders", 1, (*driver).correctPerson},
+	{command.KindFor[command.AddNote](), "orders", 1, (*driver).addNote},
+	{command.KindFor[command.RemoveNote](), "orders", 1, (*driver).removeNote},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 
 	{command.KindFor[command.StartTransfer](), "tickets", 6, (*driver).startTransfer},

@@ -38,7 +38,7 @@ func (m *model) sweepMessage(e *modelEvent) {
 		for _, t := range h.order.openTickets() {
 			holds[t.Holder] = holds[t.Holder] || !h.awaitsResale(t)
 		}
-		if holds[holdfast.TransferID{}] && e.persons[h.id] != nil && !emailed[h.order.mail] {
+		if holds[holdfast.TransferID{}] && h.buyersData() != nil && !emailed[h.order.mail] {
 			emailed[h.order.mail] = true
 			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
 		}

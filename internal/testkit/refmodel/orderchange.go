@@ -261,6 +261,7 @@ func (m *model) beginChange(h *modelHold) {
 		m.endHold(o.pending, holdfast.HoldReleased)
 	}
 	o.pending = h
+	h.event.changeOf[h.id] = o.orders[0]
 }
 
 func (m *model) sellChange(h *modelHold, c *command.Sell) holdfast.Outcome {
@@ -363,9 +364,6 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 		if f.payer != from {
 			old.creditOf(f.payer).has -= f.amount
 		}
-	}
-	if from.event.persons[from.id] == nil {
-		delete(h.event.persons, h.id)
 	}
 	if p != nil {
 		o.ref = p.ref

@@ -70,8 +70,10 @@ var possibleOutcomes = map[string]string{
 		add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down`,
 	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required",
 	"email_order":    ofEvent + "order_unknown order_without_email",
-	"put_person":     ofHold,
+	"put_person":     ofHold + " change_not_allowed",
 	"correct_person": ofEvent + "order_unknown",
+	"add_note":       ofEvent + "order_unknown notes_full",
+	"remove_note":    ofEvent + "order_unknown note_unknown",
 	"erase_person":   ofEvent,
 
 	"scan":             ofEvent + "scan_id_reused scans_full",

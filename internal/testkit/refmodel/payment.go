@@ -544,7 +544,7 @@ func (m *model) capturedWithoutOrder(p *modelPayment, amount int64) {
 		m.sellPaid(h, p)
 		return
 	}
-	if !p.unmatched && p.event.persons[p.hold] != nil {
+	if !p.unmatched && m.person(p.hold) != nil {
 		m.addEffect(p.event,
 			modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationPaymentReturned, offer: p.hold, amount: amount})
 	}

@@ -6,12 +6,16 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has the rules for personal data: see docs/operating/personal-data.md.
 
 func (m *model) putPerson(e *modelEvent, c *command.PutPerson) holdfast.Outcome {
 	_, outcome := m.findHold(e, c.Hold)
+	if outcome == holdfast.OK && m.firstOrderFor(c.Hold) != nil {
+		return holdfast.ChangeNotAllowed
+	}
 	if outcome == holdfast.OK {
 		e.persons[c.Hold] = c.Ciphertext
 	}
@@ -22,13 +26,10 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 	if m.findOrder(e, c.Order) == nil {
 		return holdfast.OrderUnknown
 	}
-	e.persons[c.Order.Hold()] = c.Ciphertext
-	m.callWebhook(m.findOrder(e, c.Order), modelEffect{reason: holdfast.NotificationDetailsChanged})
-	for _, h := range m.findOrder(e, c.Order).linked() {
-		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == h.id.Order() }); at >= 0 {
-			h.event.persons[h.id] = c.Linked[at].Ciphertext
-			m.callWebhook(h, modelEffect{reason: holdfast.NotificationDetailsChanged})
-		}
+	orders := m.findOrder(e, c.Order).order.orders
+	orders[0].event.persons[orders[0].id] = c.Ciphertext
+	for _, h := range orders {
+		m.callWebhook(h, modelEffect{reason: holdfast.NotificationDetailsChanged})
 	}
 	if c.Email {
 		m.emailOrder(e, &command.EmailOrder{Header: c.Header, Order: c.Order, EmailHash: c.EmailHash})
@@ -55,17 +56,10 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		b.withdraw(x)
 	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil {
-		for _, payer := range h.order.payers() {
-			m.eraseTraits(e, &payer)
-		}
-		h.order.traits = holdfast.Traits{}
-		h.order.otherCards = nil
+		m.eraseBuyer(h)
 	}
 	for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == c.Hold }) {
 		p.traits = holdfast.Traits{}
-	}
-	if h := m.findOrder(e, c.Hold.Order()); h != nil && (h.hasAddress() || e.persons[c.Hold] != nil) {
-		m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased})
 	}
 	byID := func(a, b *modelHold) int { return bytes.Compare(a.id[:], b.id[:]) }
 	for _, h := range slices.SortedFunc(slices.Values(e.orders), byID) {
@@ -79,30 +73,104 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		h.offeredTo = holdfast.Trait{}
 	}
 	delete(e.persons, c.Hold)
-	e.eraseEmailHash(c.Hold)
+	e.eraseFriendsHash(c.Hold)
 	return holdfast.OK
 }
 
-// eraseEmailHash erases the hash of the address of an order's buyer, or of a transfer's friend.
-func (e *modelEvent) eraseEmailHash(id holdfast.HoldID) {
+// eraseBuyer erases all that the purchase of an order knows of its buyer.
+func (m *model) eraseBuyer(named *modelHold) {
+	purchase := named.order
+	for _, payer := range purchase.payers() {
+		m.eraseTraits(named.event, &payer)
+	}
+	purchase.traits = holdfast.Traits{}
+	purchase.otherCards = nil
+	purchase.notes = nil
+	if named.hasAddress() || named.buyersData() != nil {
+		for _, h := range purchase.orders {
+			m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased})
+		}
+	}
+	purchase.setAddress(holdfast.EmailHash{})
+	holds := slices.Clone(purchase.orders)
+	if purchase.pending != nil {
+		holds = append(holds, purchase.pending)
+	}
+	for _, h := range holds {
+		h.offeredTo = holdfast.Trait{}
+		delete(h.event.persons, h.id)
+		for _, p := range filter(h.event.payments, func(p *modelPayment) bool { return p.hold == h.id }) {
+			p.mail = holdfast.EmailHash{}
+			p.traits = holdfast.Traits{}
+		}
+	}
+}
+
+// eraseFriendsHash erases the hash of the address of a transfer.
+func (e *modelEvent) eraseFriendsHash(id holdfast.HoldID) {
 	for _, h := range e.orders {
 		if x := first(h.order.transfers, func(x *holdfast.Transfer) bool { return x.ID.Hold() == id }); x != nil {
 			x.EmailHash = holdfast.EmailHash{}
 		}
-		if h.id != id {
-			continue
-		}
-		h.order.setAddress(holdfast.EmailHash{})
-		for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == id }) {
-			p.mail = holdfast.EmailHash{}
+	}
+}
+
+func (m *model) addNote(e *modelEvent, c *command.AddNote) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	switch {
+	case h == nil:
+		return holdfast.OrderUnknown
+	case len(h.order.notes) == holdfast.NotesPerPurchaseMax:
+		return holdfast.NotesFull
+	}
+	h.order.notes = append(h.order.notes,
+		query.EncryptedNote{At: holdfast.WallTime(m.wallMs), Author: m.author, KeySalt: c.KeySalt, Ciphertext: c.Ciphertext})
+	return holdfast.OK
+}
+
+func (m *model) removeNote(e *modelEvent, c *command.RemoveNote) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil {
+		return holdfast.OrderUnknown
+	}
+	for i, note := range h.order.notes {
+		if i+1 == int(c.Note) {
+			h.order.notes[i] = query.EncryptedNote{KeySalt: note.KeySalt}
+			return holdfast.OK
 		}
 	}
+	return holdfast.NoteUnknown
+}
+
+// buyersData returns the personal data of an order's purchase, or nil.
+func (h *modelHold) buyersData() []byte {
+	oldest := h.order.orders[0]
+	return oldest.event.persons[oldest.id]
+}
+
+// firstOrderFor returns the first order of the purchase for a later order or the hold of a change, and otherwise nil.
+func (m *model) firstOrderFor(id holdfast.HoldID) *modelHold {
+	if h := m.holds[id]; h != nil && h.order != nil {
+		if h == h.order.orders[0] {
+			return nil
+		}
+		return h.order.orders[0]
+	}
+	for _, e := range m.arrived {
+		if oldest := e.changeOf[id]; oldest != nil {
+			return oldest
+		}
+	}
+	return nil
 }
 
 // person returns the personal data of a hold, an order, or an entry of a waitlist or a ballot, or nil.
 func (m *model) person(id holdfast.HoldID) []byte {
 	if _, x := m.findEntry(id); x != nil {
 		return x.person
+	}
+	if oldest := m.firstOrderFor(id); oldest != nil {
+		return oldest.buyersData()
 	}
 	for _, e := range m.arrived {
 		if data := e.persons[id]; data != nil {
@@ -122,5 +190,6 @@ func (m *model) dropUnneededPerson(e *modelEvent, id holdfast.HoldID) {
 	tells := func(x *modelEffect) bool { return x.reason == holdfast.NotificationPaymentReturned && x.offer == id }
 	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, needsIt) && !slices.ContainsFunc(e.effects, tells) {
 		delete(e.persons, id)
+		delete(e.changeOf, id)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has what the orders of a sale and of its changes share: see "Purchases" in docs/concepts/money.md.
@@ -21,6 +22,8 @@ type modelPurchase struct {
 
 	traits     holdfast.Traits // with the first card
 	otherCards []holdfast.Trait
+
+	notes []query.EncryptedNote
 }
 
 // newPurchase returns the purchase that the sale of a hold begins.

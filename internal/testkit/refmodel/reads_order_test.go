@@ -110,7 +110,7 @@ func (r *reader) holdView(h *modelHold) holdfast.Hold {
 	v.OrderFee = orderFee
 	if quote := r.quoteView(e, query.QuoteRequest{Hold: h.id}); isOpen(h) && quote.Mode != 0 {
 		v.Quote = &quote
-		v.HasPerson = e.persons[h.id] != nil
+		v.HasPerson = r.model.person(h.id) != nil
 	}
 	return v
 }
@@ -316,7 +316,7 @@ func (r *reader) compareOrderFeed(e *modelEvent) {
 		page := query.FeedPage{More: len(positions) > int(q.Limit)}
 		for _, position := range positions[:min(len(positions), int(q.Limit))] {
 			page.Orders = append(page.Orders, r.ordersOf(e)[position])
-			page.Persons = append(page.Persons, e.persons[e.orders[position].id])
+			page.Persons = append(page.Persons, e.orders[position].buyersData())
 			page.Changes = append(page.Changes, numbers[position])
 		}
 		wantAnswer(r, e.id, query.OrderFeed, q, page)
@@ -347,7 +347,7 @@ func (r *reader) compareReportWithPersons(e *modelEvent) {
 	}
 	page := query.OrderPage{Orders: orders}
 	for _, o := range orders {
-		page.Persons = append(page.Persons, e.persons[o.ID.Hold()])
+		page.Persons = append(page.Persons, r.model.holds[o.ID.Hold()].buyersData())
 		for _, t := range o.Tickets {
 			if person := e.persons[t.Holder.Hold()]; person != nil {
 				page.Holders = append(page.Holders, query.Holder{Transfer: t.Holder, Person: person})
@@ -361,12 +361,22 @@ func (r *reader) compareReportWithPersons(e *modelEvent) {
 func (r *reader) comparePerson(e *modelEvent) {
 	for range 8 {
 		id := r.anyID()
-		want := r.model.person(id)
+		want := query.EncryptedPerson{Ciphertext: r.model.person(id)}
+		if first := r.model.firstOrderFor(id); first != nil {
+			want.FirstEvent = first.event.id
+			want.FirstOrder = first.id.Order()
+		}
 		if h := r.model.holds[id]; h != nil && h.event != e || id.IsTransfer() && id.Event() != e.id {
-			want = nil
+			want = query.EncryptedPerson{}
 		}
 		wantAnswer(r, e.id, query.Person, query.HoldRequest{Hold: id}, want)
 	}
+}
+
+func (r *reader) compareNotes(e *modelEvent) {
+	ids := mapped(e.orders, func(h *modelHold) holdfast.OrderID { return h.id.Order() })
+	wantOfOrders(r, e, append(ids, r.anyID().Order()), query.Notes,
+		func(h *modelHold) []query.EncryptedNote { return h.order.notes })
 }
 
 func (r *reader) compareStoredPersons(e *modelEvent) {
@@ -385,7 +395,7 @@ func (r *reader) comparePersonsOf(e *modelEvent) {
 		}
 	}
 	addHashed := func(id holdfast.HoldID, hash holdfast.EmailHash) {
-		addIf(hash == holdfast.EmailHash{} && e.persons[id] != nil, id)
+		addIf(hash == holdfast.EmailHash{} && r.model.person(id) != nil, id)
 		if hash == address {
 			want = append(want, query.PersonMatch{Hold: id, Certain: true})
 		}

@@ -205,7 +205,7 @@ func (r *reader) compareAffected(e *modelEvent) {
 		for _, t := range filter(o.openTickets(), func(t *modelTicket) bool { return !h.awaitsResale(t) }) {
 			if x := o.transfer(t.Holder); x != nil && e.persons[x.ID.Hold()] != nil {
 				holders[x.EmailHash] = true
-			} else if x == nil && e.persons[h.id] != nil {
+			} else if x == nil && h.buyersData() != nil {
 				holders[o.mail] = true
 			}
 		}

@@ -56,6 +56,7 @@ var reportTwins = map[*query.Row]eventTwin{
 	query.Report.Row:            (*reader).compareReport,
 	query.ReportWithPersons.Row: (*reader).compareReportWithPersons,
 	query.Person.Row:            (*reader).comparePerson,
+	query.Notes.Row:             (*reader).compareNotes,
 	query.StoredPersons.Row:     (*reader).compareStoredPersons,
 	query.PersonsOf.Row:         (*reader).comparePersonsOf,
 	query.KeyOutcome.Row:        (*reader).compareKeyOutcomes,

@@ -42,6 +42,8 @@ var ruleOf = byKind(
 	forEvent((*model).emailOrder),
 	forEvent((*model).putPerson),
 	forEvent((*model).correctPerson),
+	forEvent((*model).addNote),
+	forEvent((*model).removeNote),
 	forEvent((*model).erasePerson),
 
 	forLiveEvent((*model).scan),

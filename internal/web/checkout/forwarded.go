@@ -54,8 +54,6 @@ const (
 	actionWebhook   = "hint"
 	// ActionTickets asks for the codes of an order's tickets.
 	ActionTickets = "tickets"
-	// ActionCopyBuyer asks to store an order's buyer with the hold of its pending change.
-	ActionCopyBuyer = "copy-buyer"
 )
 
 // NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
@@ -189,13 +187,7 @@ func (c *ForwardedPayments) SignTickets(ctx context.Context, asked TicketsReques
 	return r, err
 }
 
-// CopyBuyer asks for ActionCopyBuyer.
-func (c *ForwardedPayments) CopyBuyer(ctx context.Context, asked TicketsRequest) error {
-	return c.call(ctx, ActionCopyBuyer, ticketsMessage{Event: uint32(asked.Event), Order: asked.Order.String()},
-		&ForwardedResponse{})
-}
-
-// ReadTicketsRequest verifies and decodes a request of SignTickets or CopyBuyer.
+// ReadTicketsRequest verifies and decodes a request of SignTickets.
 func ReadTicketsRequest(r *http.Request, keys mac.Keys, now time.Time) (TicketsRequest, error) {
 	body, err := readSigned(r, keys, now)
 	if err != nil {

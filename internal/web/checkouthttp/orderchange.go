@@ -259,11 +259,6 @@ func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (
 	if err := s.limitPayments(r); err != nil {
 		return p, err
 	}
-	if c.State == holdfast.HoldHeld {
-		if err := s.cfg.Orders.CopyBuyer(r, c.order.ID); err != nil {
-			return p, err
-		}
-	}
 	if p, err = s.cfg.Checkout.ConfirmChange(r.Context(), r.Event, c.Hold, shownMinor); err == nil {
 		s.paymentBegun(r, &p, false)
 	}

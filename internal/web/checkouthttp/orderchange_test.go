@@ -108,8 +108,8 @@ func TestLinkedOrdersHaveOneBuyer(t *testing.T) {
 	again := s.Buy(webtest.NewBrowser(t), 1, "anne@example.org")
 	stranger := s.Buy(webtest.NewBrowser(t), 1, "bob@example.org")
 	erased := webtest.StaffCall(s, organizer.EraseBuyer, organizer.OrderRef{Event: "second", Order: second})
-	if erased != (organizer.Erasure{Records: 3, Events: 2, Complete: true}) {
-		t.Errorf("the erasure is %+v, want %+v", erased, organizer.Erasure{Records: 3, Events: 2, Complete: true})
+	if erased != (organizer.Erasure{Records: 2, Events: 1, Complete: true}) {
+		t.Errorf("the erasure is %+v, want %+v", erased, organizer.Erasure{Records: 2, Events: 1, Complete: true})
 	}
 	for _, id := range []string{first, second, again, stranger} {
 		if o := s.Show(id); (o.Name+o.Email+o.Contact != "") != (id == stranger) {
@@ -295,17 +295,17 @@ func TestAnExchangeKeepsWhoHasThePurchase(t *testing.T) {
 	}
 }
 
-func TestACorrectionLeavesAnotherBuyerOfALinkedOrderAlone(t *testing.T) {
+func TestAnInterruptedCorrectionLeavesOneBuyer(t *testing.T) {
 	t.Parallel()
 	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
 	first, second := exchangedOrder(s, webtest.NewBrowser(t))
 	// As after a buyer's own correction that was interrupted.
-	_, err := s.Vault.ChangeEmail(t.Context(), s.Cluster.Client, s.Dates[0], webtest.MustOrder(t, first), email.MustParse("bob@example.org"))
+	_, err := s.Vault.ChangeEmail(t.Context(), s.Cluster.Client, s.Dates[1], webtest.MustOrder(t, second), email.MustParse("bob@example.org"))
 	must(t, err)
 	webtest.StaffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(second), Name: "Anne"})
-	if o := s.Show(first); o.Name != "Ann" || o.Email != "bob@example.org" {
+	if o := s.Show(first); o.Name != "Anne" || o.Email != "bob@example.org" {
 		t.Errorf("the first order is of %s, %s; want o.Name = %q, o.Email = %q",
-			o.Name, o.Email, "Ann", "bob@example.org")
+			o.Name, o.Email, "Anne", "bob@example.org")
 	}
 }
 

@@ -1,16 +1,10 @@
 package orders
 
 import (
-	"context"
-	"errors"
-	"net/http"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/store/person"
-	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -92,70 +86,4 @@ func (s *Service) openLinkedOrder(r *server.Request, order holdfast.Order) error
 // dateOf returns the event of a linked order. All dates of a show are in one shard.
 func dateOf(r *server.Request, link holdfast.OrderLink) holdfast.EventRef {
 	return holdfast.EventRef{ID: link.Event, Shard: r.Event.Ref.Shard}
-}
-
-// CopyBuyer stores an order's buyer with the hold of its pending change. An edge frontend asks a payment frontend.
-func (s *Service) CopyBuyer(r *server.Request, id holdfast.OrderID) error {
-	if s.cfg.PaymentFrontends != nil {
-		return s.Calls.Do(r.Context(), func(ctx context.Context) error {
-			return s.cfg.PaymentFrontends.CopyBuyer(ctx, checkout.TicketsRequest{Event: id.Event(), Order: id})
-		})
-	}
-	if s.cfg.Persons == nil {
-		return nil
-	}
-	ctx := r.Context()
-	order, err := s.cfg.Client.GetOrder(ctx, holdfast.EventRef{ID: id.Event()}, id)
-	pending := order.LinkTo(holdfast.PendingChange)
-	if err != nil || pending == nil {
-		return err
-	}
-	store := person.StoreOf(s.cfg.Client)
-	buyer, found, err := s.cfg.Persons.Lookup(ctx, store, order.Event, id.Hold())
-	if err != nil || !found {
-		return err
-	}
-	date := holdfast.EventRef{ID: pending.Event, Shard: order.Event.Shard}
-	h, err := s.cfg.Client.GetHold(ctx, date, pending.Order.Hold())
-	if err != nil {
-		return err
-	}
-	var ending []holdfast.Ticket
-	for _, number := range pending.Tickets {
-		ending = append(ending, order.Tickets[number-1])
-	}
-	blob, err := s.cfg.Persons.Encrypt(ctx, date.ID, h.ID, buyer.AfterChange(ending))
-	if err != nil {
-		return err
-	}
-	return store.PutPerson(ctx, date, h.ID, blob)
-}
-
-// copyBuyerForEdge answers CopyBuyer of an edge frontend, which learns nothing about the buyer.
-func (s *Service) copyBuyerForEdge(r *server.Request) error {
-	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.ForwardingKeys(), s.cfg.Now())
-	if err != nil {
-		return err
-	}
-	if s.cfg.PaymentFrontends != nil {
-		return checkout.ErrUnavailable
-	}
-	if err := s.CopyBuyer(r, asked.Order); err != nil {
-		return err
-	}
-	return r.JSON(http.StatusOK, checkout.ForwardedResponse{})
-}
-
-// changeLinkedAddresses stores a new address with the linked orders, to which the shard is about to give its hash.
-func (s *Service) changeLinkedAddresses(r *server.Request, order *holdfast.Order, address email.Address) error {
-	for _, link := range order.Links {
-		if link.Relation == holdfast.PendingChange {
-			continue
-		}
-		_, err := s.cfg.Persons.ChangeEmail(r.Context(), s.cfg.Client, dateOf(r, link), link.Order, address)
-		if err != nil && !errors.Is(err, holdfast.ErrErased) {
-			return err
-		}
-	}
-	return nil
 }

@@ -63,9 +63,6 @@ func (s *Service) emailOrder(r *server.Request, order *holdfast.Order) error {
 	if !address.IsZero() {
 		var err error
 		contact, err = s.cfg.Persons.ChangeEmail(r.Context(), s.cfg.Client, r.Event.Ref, order.ID, address)
-		if err == nil {
-			err = s.changeLinkedAddresses(r, order, address)
-		}
 		if err != nil {
 			return err
 		}

@@ -104,13 +104,13 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	order, err := s.Cluster.Client.GetOrder(t.Context(), s.Cluster.Event, w.Order)
 	must(t, err)
 	if !slices.Equal(abandoned, []holdfast.HoldID{order.Transfers[0].ID.Hold()}) ||
-		!slices.Contains(eve, order.Tickets[1].Holder.Hold()) {
+		!slices.Contains(eve.Holds(), order.Tickets[1].Holder.Hold()) {
 		t.Errorf("abandoned: %v, Eve's: %v, of %+v", abandoned, eve, order.Transfers)
 	}
 	_, err = conn.Of(s.Cluster.Client).Submit(t.Context(), s.Cluster.Event, &command.Refund{Order: w.Order, Reason: holdfast.RefundOrganizer})
 	must(t, err)
 	w.EmailTo("eve@example.org", "no longer valid")
-	_, err = person.StoreOf(s.Cluster.Client).ErasePersons(t.Context(), eve)
+	_, err = person.StoreOf(s.Cluster.Client).ErasePersons(t.Context(), eve.Holds())
 	must(t, err)
 	b.Get(s, strings.TrimPrefix(eves.URL, "http://shop.test")).WantText("Refunded").WantNoText("<bdi>Eve")
 }

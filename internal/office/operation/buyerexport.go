@@ -1,0 +1,67 @@
+package operation
+
+import (
+	"errors"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/store/person"
+)
+
+// This file answers a buyer's request for their personal data. It exports the same records that an erasure would erase.
+
+func init() { handle(organizer.ExportBuyer, exportBuyer) }
+
+func exportBuyer(c *Call, in *organizer.OrderRef) (out organizer.PersonalData, _ error) {
+	named, others, err := c.recordsOfBuyer(in.Order)
+	if err != nil {
+		return out, err
+	}
+	for _, r := range append(person.Records{named}, others...) {
+		item, err := c.exportRecord(r)
+		if err != nil {
+			return out, err
+		}
+		out.Items = append(out.Items, item)
+	}
+	return out, nil
+}
+
+func (c *Call) exportRecord(r person.Record) (out organizer.PersonalRecord, _ error) {
+	e, err := c.DataClient.Event(c, holdfast.EventRef{ID: r.Event})
+	if err != nil {
+		return out, err
+	}
+	p, _, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), e.EventRef, r.Hold)
+	if err != nil {
+		return out, err
+	}
+	out = organizer.PersonalRecord{Event: e.Name, Name: p.Name, Email: p.Email.String(),
+		PreviousEmail: p.PreviousEmail.String(), Language: p.Language}
+	if p.Billing != (person.Billing{}) {
+		out.Billing = new(organizer.Billing(p.Billing))
+	}
+	for _, a := range p.Answers.All() {
+		out.Answers = append(out.Answers, organizer.Answer{Question: e.Spec.QuestionName(a.Question), Answer: a.Value})
+	}
+
+	o, err := c.DataClient.GetOrder(c, e.EventRef, r.Hold.Order())
+	switch {
+	case err == nil:
+		out.Kind = "purchase"
+		out.Code = o.Code.String()
+		out.Notes, err = c.notesOn(&o)
+		return out, err
+	case !errors.Is(err, holdfast.NotFound):
+		return out, err
+	case r.Hold.IsTransfer():
+		out.Kind = "transfer"
+	case r.Hold.IsBallotEntry():
+		out.Kind = "ballot_entry"
+	case r.Hold.IsEmailedOffer():
+		out.Kind = "waitlist_entry"
+	default:
+		out.Kind = "hold"
+	}
+	return out, nil
+}
