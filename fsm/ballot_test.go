@@ -3,7 +3,6 @@ package fsm
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -489,8 +488,13 @@ func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
 	s.wait(100) // for the erasure
 	s.offload(theEvent)
 
-	if b, err := answerBallot(s.m, &query.Call{Event: second.Event}, query.BallotRequest{}); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("the other date shows %+v, %v, want %v", b, err, holdfast.NotFound)
+	cold := s.m.Cold(second.Event)
+	show, err := cold.Open(s.m.shard, cold.Data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if b, err := answerBallot(show, &query.Call{Event: second.Event}, query.BallotRequest{}); err != nil || b.Entries != 1 {
+		t.Errorf("the other date shows %+v, %v, want one entry", b, err)
 	}
 }
 

@@ -23,14 +23,9 @@ func (s *state) keyOfPhase(e *event, name string) (eventspec.BallotKey, error) {
 }
 
 // ballotOrEmpty returns the ballot with a key in the event's show. If that has no entries, it returns one that stands for it.
-// It fails if an offloaded date may store the ballot.
-func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) (*ballot, error) {
+func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) *ballot {
 	if b := findBallot(s.ballotsOfShow(e), key); b != nil {
-		return b, nil
-	}
-	if e.saleState == holdfast.SaleClosed && len(s.datesOf(e)) > 1+len(e.otherDates) {
-		return nil, &holdfast.Error{Kind: holdfast.NotFound,
-			Message: "the show is over: this date has only the ballot's record, and the date of the first entry has the rest"}
+		return b
 	}
 	b := newBallot(e.id, key, 0)
 	switch {
@@ -42,7 +37,7 @@ func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) (*ballot, error
 		b.state = holdfast.BallotUpcoming
 	}
 	b.ended = b.state >= holdfast.BallotDecided
-	return b, nil
+	return b
 }
 
 func (s *state) ballotView(e *event, b *ballot) holdfast.Ballot {
@@ -82,9 +77,7 @@ func answerBallotEntry(m *Machine, c *query.Call, q query.BallotEntryRequest) (s
 		if err != nil {
 			return status, err
 		}
-		if b, err = m.state.ballotOrEmpty(e, key); err != nil {
-			return status, err
-		}
+		b = m.state.ballotOrEmpty(e, key)
 		slot = b.entries.findBuyer(q.Buyer)
 	}
 	status.Ballot = m.state.ballotView(e, b)
@@ -152,10 +145,7 @@ func answerEntrants(m *Machine, c *query.Call, q query.EntrantsRequest) (page ho
 	if err != nil {
 		return page, err
 	}
-	b, err := m.state.ballotOrEmpty(e, key)
-	if err != nil {
-		return page, err
-	}
+	b := m.state.ballotOrEmpty(e, key)
 	if !q.Mailbox.IsZero() {
 		if slot := b.entries.findMailbox(q.Mailbox); slot != 0 {
 			page.Entrants = append(page.Entrants, m.entrantView(b, slot))
@@ -238,10 +228,8 @@ func answerBallotRecord(sv *StateView, c *query.Call, q query.BallotRequest, sen
 	if err != nil {
 		return err
 	}
-	for _, date := range sv.dates(append([]holdfast.EventID{e.id}, sv.state.datesOf(e)...)) {
-		if b := findBallot(date.ballots, key); b != nil && b.sealedMs != 0 {
-			return b.sendRecord(send)
-		}
+	if b := findBallot(sv.state.ballotsOfShow(e), key); b != nil && b.sealedMs != 0 {
+		return b.sendRecord(send)
 	}
 	return &holdfast.Error{Kind: holdfast.NotFound, Message: "the ballot has no record: it has not closed yet, or had no entries"}
 }
@@ -271,10 +259,7 @@ func answerBallotDemand(sv *StateView, c *query.Call, q query.BallotRequest) (ho
 	if err != nil {
 		return holdfast.BallotDemand{}, err
 	}
-	b, err := s.ballotOrEmpty(e, key)
-	if err != nil {
-		return holdfast.BallotDemand{}, err
-	}
+	b := s.ballotOrEmpty(e, key)
 	dates := slices.DeleteFunc(s.datesInBallot(e, &key), func(date *event) bool {
 		return date.spec.Status == eventspec.StatusCancelled
 	})

@@ -48,9 +48,6 @@ func (m *Machine) acceptLeftoversOf(live *Machine) {
 	if max(live.coolDownsEndAt, m.coolDownsEndAt) <= m.state.clock { // the buyer's record may be gone
 		m.coolDownsEndAt = live.coolDownsEndAt
 	}
-	if live.offloaded { // see ShareView
-		m.state.shows = live.state.shows
-	}
 	m.state.acceptListOrderOf(&live.state)
 	m.state.acceptErasedPersonsOf(&live.state)
 	for i, e := range m.state.events {

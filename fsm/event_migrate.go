@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"io"
 	"math"
 	"slices"
 
@@ -55,7 +56,7 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	dates := m.state.showOf(e)
+	dates := m.state.showByID(e)
 	records := 0
 	for _, date := range dates {
 		records += int(date.holdCount) + len(date.orders)
@@ -76,17 +77,26 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 			ofOthers.Add(r)
 		}
 	}
-	m.state.audit = ofOthers
 	migration.Organization = e.spec.Organization
 	var carried migrations.Table
 	for _, date := range dates {
-		m.state.orderIndex.Depart(m.state.indexOf(date, false))
 		if date != e {
 			carried = carried.With(migrations.Migration{Event: date.id, Number: m.state.migrations.Of(date.id).Number + 1, To: migration.To,
 				With: e.id, Organization: migration.Organization})
 		}
 	}
-	migration.Data = m.extractEvents(dates, migration.To, ofShow, carried)
+	exported := m.exportOf(dates)
+	exported.audit = ofShow
+	exported.migrations = carried
+	data, fits := exported.encodeFor(migration.To)
+	if !fits {
+		return holdfast.EventNotMigratable
+	}
+
+	migration.Data = data
+	m.state.audit = ofOthers
+	m.state.orderIndex.Depart(&exported.orderIndex)
+	m.dropExported(dates)
 	for _, date := range dates {
 		m.removeDate(date.spec.ShowKey(), date.id)
 	}
@@ -96,34 +106,55 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 	return holdfast.OK
 }
 
-// extractEvents removes events and their records from the shard, and returns their export: a snapshot of the shard `to`
-// that has only these events, the given audit log, and the migrations of those that the first one carries.
-func (m *Machine) extractEvents(events []*event, to holdfast.ShardID, audit auditlog.Log, carried migrations.Table) []byte {
-	m.publishQueueChanges()
-	for _, e := range events {
-		// Skip a revision number. The gap makes watchers reload the event, and so discover that it has left.
-		e.revision++
+// departureRevisions is by how much an event's revision rises when it leaves memory. The gap makes watchers reload the
+// event, and so discover that it has left.
+const departureRevisions = 2
+
+// exportOf returns a state that has only the dates of one show, with the revisions that dropExported will give them. It
+// leaves the show in the machine, and is valid until that changes.
+func (m *Machine) exportOf(dates []*event) *state {
+	m.publishQueueChanges() // they raise revisions too
+	s := &m.state
+	drafts := s.freezeRecords(container.DraftPin(), dates).events
+	var copies []*event
+	for _, e := range dates {
+		draft := drafts[e.index]
+		draft.revision += departureRevisions
+		copies = append(copies, draft)
+	}
+	exported := s.withoutEvents()
+	exported.commandOutcomes = dedup.NewTable(1)
+	exported.endedHolds = dedup.NewEndedHolds()
+	exported.orderIndex = *s.indexOf(dates...)
+	exported.takeEvents(s, copies...)
+	return &exported
+}
+
+// encodeFor returns the result of exportOf as a snapshot of a shard. fits is false if that would be too large for the
+// snapshots that must contain it.
+func (s *state) encodeFor(shard holdfast.ShardID) (data []byte, fits bool) {
+	write := func(w io.Writer) int64 {
+		size, err := (&StateView{shard: shard, state: *s, pin: &container.Pin{}}).WriteTo(w)
+		invariant.Require(err == nil, "a show cannot be exported: %v", err)
+		return size
+	}
+	size := write(io.Discard) // takes less time than a growing buffer
+	if size > int64(s.limits.ExportBytesMax) {
+		return nil, false
+	}
+	buffer := bytes.NewBuffer(make([]byte, 0, size))
+	write(buffer)
+	return buffer.Bytes(), true
+}
+
+// dropExported takes the dates of a show out of memory, and tells their watchers.
+func (m *Machine) dropExported(dates []*event) {
+	for _, e := range dates {
+		e.revision += departureRevisions - 1
 		m.publishEventChange(e)
 		m.noteDeparture(e)
 	}
-
-	old := m.state
-	exported := old.withoutEvents()
-	exported.commandOutcomes = dedup.NewTable(1)
-	exported.endedHolds = dedup.NewEndedHolds()
-	exported.audit = audit
-	exported.migrations = carried
-	exported.orderIndex = *old.indexOf(events[0], false)
-	for _, e := range events[1:] {
-		exported.orderIndex.Add(old.indexOf(e, false))
-	}
-	exported.takeEvents(&old, events...)
-	var data bytes.Buffer
-	_, err := (&StateView{shard: to, state: exported, pin: &container.Pin{}}).WriteTo(&data)
-	invariant.Require(err == nil, "an event cannot be exported: %v", err)
-
-	m.dropEvents(events...)
-	return data.Bytes()
+	m.dropEvents(dates...)
 }
 
 // dropEvents takes events and their records out of memory. It copies all other records, and rebuilds the indexes.
@@ -177,6 +208,9 @@ func (m *Machine) importEvent(migration migrations.Migration) holdfast.Outcome {
 	case !m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.canImport(from):
 		return holdfast.EventsFull
 	}
+	if cold := m.coldShowOf(from.Spec(migration.Event)); cold != nil { // a date follows the rest of its show
+		return m.askForReload(cold)
+	}
 
 	migration.Data = nil
 	m.state.migrations = m.state.migrations.With(migration)
@@ -188,6 +222,7 @@ func (m *Machine) importEvent(migration migrations.Migration) holdfast.Outcome {
 	for _, e := range from.state.events {
 		e.Residence.ArrivalChange = m.state.nextChange()
 	}
+	from.state.orderIndex = *from.state.indexOf(from.state.events...) // without the changes before the arrival
 	m.adoptEvents(from)
 	return holdfast.OK
 }
@@ -228,7 +263,9 @@ func (m *Machine) adoptEvents(from *Machine) {
 			from.state.effects.Edit(slot).ID = m.state.lastEffectID
 		}
 	}
-	from.rebuildDerived(afterRenumbering)
+	if from.state.effects.Len() > 0 {
+		from.rebuildDerived(afterRenumbering)
+	}
 	m.state.hasEmailWorker = m.state.hasEmailWorker || from.state.hasEmailWorker // workers serve all shards
 	// Set the wall clocks of both shards to the later of the two, so that the event neither returns to an earlier phase
 	// nor misses a change that became due during the migration.
@@ -248,8 +285,8 @@ func (m *Machine) adoptEvents(from *Machine) {
 		m.output.result.Effect = from.state.lastEffectID
 	}
 	m.state.lastEffectID = from.state.lastEffectID
+	m.state.orderIndex.Add(&from.state.orderIndex)
 	for _, e := range events {
-		m.state.orderIndex.Add(from.state.indexOf(e, false))
 		e.offersDue = false // this shard makes the offers, unless it is paused after a restore
 	}
 	m.changeBeforeEntry = m.state.orderIndex.LastChange // readers may have seen the numbers of the event's orders

@@ -112,5 +112,45 @@ func TestADeletedDraftMigratesWithoutTheOffloadedDatesOfItsShow(t *testing.T) {
 	s.finish(1)
 	s.offload(1)
 	equal(t, "the migration", migrate(s, shardWithNeighbour(t, 4)), holdfast.OK)
+	s.reload(1)
 	equal(t, "the show's first date", s.m.firstDateOf(show), 1)
+}
+
+func TestAShowIsDueAfterItsLastDate(t *testing.T) {
+	const day = 86_400_000
+	s := newShard(t)
+	for id := holdfast.EventID(1); id <= 2; id++ {
+		put := putSmall(id)
+		put.Spec.Details.Show = "run"
+		put.Spec.TimeZone.Name = "UTC"
+		put.Spec.Details.Starts = eventspec.LocalTime{UnixMs: int64(id) * 40 * day}
+		s.must(holdfast.OK, put)
+		s.finish(id)
+	}
+	s.pass(0, 82*day)
+	equal(t, "due a month after the first date", s.m.NextOffload(82*day, 30*day), 0)
+	equal(t, "due a month after the last", s.m.NextOffload(112*day, 30*day), 1)
+}
+
+func TestAShowThatIsTooLargeStaysUnharmed(t *testing.T) {
+	s := newShard(t)
+	s.addNeighbour() // so that an export gives the show's records other slots
+	seller := timedShard{shard: s}
+	first := command.Header{Event: 1}
+	s.finishEffects()
+	seller.sellOut(first, 100)
+	seller.sellOut(command.Header{Event: 2}, 100)
+	limits := s.m.state.limits
+	limits.OffloadRecordsMax = 199
+	s.must(holdfast.EventNotFinished, &command.OffloadEvent{Header: first})
+	limits.OffloadRecordsMax = 200
+	s.offload(1)
+	limits.ExportBytesMax = s.m.Cold(2).Bytes / 2
+	s.reload(2)
+
+	equal(t, "due", s.m.NextOffload(s.m.WallMs(), 0), 1)
+	s.must(holdfast.EventNotFinished, &command.OffloadEvent{Header: first})
+	equal(t, "due after a failed try", s.m.NextOffload(s.m.WallMs(), 0), 0)
+	s.must(holdfast.EventNotMigratable,
+		&command.MigrateEvent{Header: first, Step: command.MigrationExport, MigrationNumber: 1, To: 4})
 }

@@ -10,7 +10,7 @@ func (m *Machine) deleteRehearsal(e *event) {
 	dates := m.state.showOf(e)
 	m.publishQueueChanges()
 	for _, date := range dates {
-		m.state.orderIndex.Remove(m.state.indexOf(date, false))
+		m.state.orderIndex.Remove(m.state.indexOf(date))
 		m.removeDate(date.spec.ShowKey(), date.id)
 	}
 	m.dropEvents(dates...)

@@ -245,7 +245,7 @@ func (sv *StateView) Codes(event holdfast.EventID, q query.Range) iter.Seq[holdf
 		count := uint32(0)
 		for found := range sv.state.accessCodes.OfEvent(e.index, q.From) {
 			if elsewhere == nil {
-				elsewhere = sv.codeUsesOnOtherDates(e)
+				elsewhere = sv.state.accessCodes.UsesIn(e.otherDates)
 			}
 			found.Uses += elsewhere[found.Hash]
 			count++
@@ -254,16 +254,4 @@ func (sv *StateView) Codes(event holdfast.EventID, q query.Range) iter.Seq[holdf
 			}
 		}
 	}
-}
-
-// codeUsesOnOtherDates counts the uses of each access code on the other dates of the event's show, offloaded ones included.
-func (sv *StateView) codeUsesOnOtherDates(e *event) map[holdfast.AccessCode]uint32 {
-	uses := sv.state.accessCodes.UsesIn(e.otherDates)
-	inView := func(id holdfast.EventID) bool { return sv.event(id) != nil }
-	for s, date := range sv.dates(slices.DeleteFunc(slices.Clone(sv.state.datesOf(e)), inView)) {
-		for code, n := range s.accessCodes.UsesIn([]eventIndex{date.index}) {
-			uses[code] += n
-		}
-	}
-	return uses
 }

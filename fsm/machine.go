@@ -37,7 +37,7 @@ type Machine struct {
 // machineScratch has what can differ between replicas, or matters only while one log entry is applied. No result of a
 // later entry depends on it.
 type machineScratch struct {
-	offloaded        bool   // the machine has only an offloaded event: see ColdEvent.Open
+	offloaded        bool   // the machine has only an offloaded show: see ColdShow.Open
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
 	listingChanges  *changelog.Log                      // see read_listing.go
@@ -151,8 +151,6 @@ type StateView struct {
 	pin   *container.Pin
 	// main is the event that the view was made for, or nil if it has the whole shard. See StateViewOf.
 	main *event
-
-	openDate func(holdfast.EventID) *StateView // see OpenOtherDates; may be nil
 }
 
 // StateView returns a view of the current state. The caller must release it.
@@ -161,9 +159,9 @@ func (m *Machine) StateView() *StateView {
 	return &StateView{shard: m.shard, state: m.state.freeze(pin, m.state.events), pin: pin}
 }
 
-// StateViewOf returns a view for reads of one event. It has only the dates of that event's show, so its cost does not
-// depend on the shard's other events, and it cannot be written as a snapshot. For the id 0, or for an event that is not
-// in memory, it is the same as StateView.
+// StateViewOf returns a view for reads of one event. It has all dates of that event's show, and so every order of a
+// purchase. Its cost does not depend on the shard's other shows, and it cannot be written as a snapshot. For the id 0, or
+// for an event that is not in memory, it is the same as StateView.
 func (m *Machine) StateViewOf(id holdfast.EventID) *StateView {
 	e := m.event(id)
 	if e == nil {

@@ -283,7 +283,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
 	m.closedLongAgo = false
-	if len(m.state.cold) > 0 && m.refuseIfOffloaded(cmd) {
+	if len(m.state.coldShows) > 0 && m.refuseIfOffloaded(cmd) {
 		return
 	}
 	usesKey := command.HasKey(cmd) // an idempotency key

@@ -21,7 +21,7 @@ import (
 // machineDerived has the indexes, timers and counters of the whole shard. A StateView has none of them.
 type machineDerived struct {
 	eventByID                  map[holdfast.EventID]eventIndex
-	datesByShow                map[eventspec.ShowKey][]holdfast.EventID // as state.shows, but with the shows of one date too
+	datesByShow                map[eventspec.ShowKey][]holdfast.EventID // offloaded ones too: see datesOf
 	holdByID                   container.Index[holdSlot]
 	buyerByID                  container.Index[buyerSlot] // by event and buyer ID
 	orderByCode                container.Index[orderSlot] // by event and order code
@@ -61,9 +61,6 @@ type recordsDerived struct {
 	effectLists  container.Lists[effectSlot]
 }
 
-// showsDerived is what a StateView knows of the shard's shows, including their offloaded dates.
-type showsDerived struct{ shows showTable }
-
 // eventDerived is what follows from an event's description, the wall clock and the shard's records.
 type eventDerived struct {
 	index eventIndex
@@ -82,8 +79,7 @@ type eventDerived struct {
 	// sealedAtMs is set only in a ballot's copy of the event. Its seats have the prices of that time.
 	sealedAtMs int64
 
-	otherDates   []eventIndex // of its show: see linkDates
-	hasColdDates bool         // further dates are offloaded
+	otherDates []eventIndex // of its show, in the order of their ids: see linkDates
 
 	// The event's records: see read_byevent.go. A StateView shares the slices, so only append to them.
 	orders   []orderSlot   // in the order of sale
@@ -148,7 +144,7 @@ func (m *Machine) rebuildDerived(scope rebuildScope) {
 	m.machineDerived = machineDerived{datesByShow: m.datesByShow}
 	s.recordsDerived = recordsDerived{}
 	if scope == everything {
-		m.indexShows()
+		m.datesByShow = s.datesByShow()
 	}
 	s.accessCodes.Rebuild(m.hashSeed)
 	m.rebuildEvents()

@@ -3,6 +3,7 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/images"
+	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
 )
 
 // DefaultLimits returns the limits of production. Rules read them from state.limits. Only the readers of snapshots, and
@@ -33,7 +34,10 @@ func DefaultLimits() *holdfast.ShardLimits {
 		KeptOffMax:          keptOffMax,
 		CashiersMax:         cashiersMax,
 		LetterheadsMax:      letterheadsMax,
+
 		MigrationRecordsMax: migrationRecordsMax,
+		OffloadRecordsMax:   offloadRecordsMax,
+		ExportBytesMax:      migrations.DataBytesMax,
 
 		LedgerEntriesMax:      holdfast.LedgerEntriesMax,
 		PaymentsPerOrderMax:   holdfast.PaymentsPerOrderMax,

@@ -25,7 +25,7 @@ import (
 
 // state is a shard's replicated data: everything that a snapshot stores and a StateView can read.
 //
-// Its index and its clocks never go back. An event is in memory or offloaded, never both. A change never reaches an
+// Its index and its clocks never go back. A show is in memory or offloaded, never both. A change never reaches an
 // earlier view: tables are copy-on-write, and the slices and maps that a view reads are replaced or appended to.
 type state struct {
 	limits *holdfast.ShardLimits // from Config, not from the snapshot
@@ -41,8 +41,9 @@ type state struct {
 	// eventRecords has all that leaves the shard's memory with an event. The other fields stay.
 	eventRecords
 
-	migrations migrations.Table // events that have migrated to or from this shard
-	cold       coldEvents       // finished events that have left memory
+	migrations migrations.Table     // events that have migrated to or from this shard
+	coldShows  coldTable[*ColdShow] // finished shows that have left memory
+	coldDates  coldTable[*coldDate] // their dates
 
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
 	pausedAfterRestore bool                  // true from a restore until payments are reconciled with the provider
@@ -58,8 +59,6 @@ type state struct {
 	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
 	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
 	audit           auditlog.Log     // what organizers and operators changed
-
-	showsDerived
 }
 
 // eventRecords has the events that are in memory, and their records. takeEvents must copy each of its tables.
@@ -322,6 +321,7 @@ type event struct {
 type eventScratch struct {
 	offersDue         bool   // whether the event is listed in Machine.eventsWithOffersDue
 	letterheadVersion uint32 // the version of spec that nextReceipt has last seen; a cache
+	exportWasTooLarge bool   // of the show that begins with this date, so NextOffload does not propose it again
 }
 
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. The draw is the lottery that

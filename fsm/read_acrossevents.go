@@ -34,11 +34,17 @@ func (s *state) indexNewOrder(slot orderSlot) {
 	s.indexSale(&s.orderIndex, e, o)
 }
 
-// indexOf returns an index that has only this event. If the event is or will be offloaded, the index has its order codes
-// too. For an event in memory, Machine.orderByCode finds those, which saves each sale the work.
-func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
+// indexOf returns an index that has only these events.
+func (s *state) indexOf(events ...*event) *orderindex.Index {
 	x := new(orderindex.New())
-	x.LastChange = e.Residence.ArrivalChange
+	for _, e := range events {
+		s.indexEvent(x, e)
+	}
+	return x
+}
+
+func (s *state) indexEvent(x *orderindex.Index, e *event) {
+	x.LastChange = max(x.LastChange, e.Residence.ArrivalChange)
 	if len(e.orders) > 0 {
 		x.AddEvent(e.spec.Organization, e.id)
 	}
@@ -62,10 +68,6 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 				indexCashReport(x, e, o.Kind, r.PaidMs)
 			}
 		}
-		if offloaded {
-			x.AddCode(o.Code, e.id)
-			x.AddCode(candidateCode(s.holds.At(o.Hold).ID, 0), e.id) // for a search by id; nearly always the same code
-		}
 	}
 	for _, p := range s.paymentsOf(e) {
 		for r := range s.refunds.Backward(p.Refunds) {
@@ -74,7 +76,6 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 			}
 		}
 	}
-	return x
 }
 
 // emailHashesOf calls visit for the address of an order's buyer, and for each to which one of its tickets was sent in a transfer.
@@ -193,17 +194,32 @@ func (e *event) facts() eventFacts {
 		currency: e.spec.Currency, test: e.spec.PaymentRules.Mode == holdfast.ModeTest, orders: len(e.orders)}
 }
 
-// indexedEvent is what a ColdEvent keeps for the index across events.
+// indexedEvent is what a coldDate keeps for the index across events.
 type indexedEvent struct {
 	eventFacts
 	digest uint64 // of the event's records in the index, which Check cannot compute anew
 }
 
-// indexForOffload completes the index of an event that is about to be offloaded.
-func (s *state) indexForOffload(e *event) indexedEvent {
-	x := s.indexOf(e, true)
-	s.orderIndex.Add(x)
-	return indexedEvent{e.facts(), x.Digests()[e.id]}
+// indexOfCodes returns an index that has only the order codes of these events. The shard's index has them while the events
+// are offloaded. For an event in memory, Machine.orderByCode finds them, which saves each sale the work.
+func (s *state) indexOfCodes(events []*event) *orderindex.Index {
+	x := new(orderindex.New())
+	for _, e := range events {
+		for _, o := range s.ordersOf(e) {
+			x.AddCode(o.Code, e.id)
+			x.AddCode(candidateCode(s.holds.At(o.Hold).ID, 0), e.id) // for a search by id; nearly always the same code
+		}
+	}
+	return x
+}
+
+// indexForOffload completes the index for dates that are about to be offloaded, and returns the digest of each. own is
+// their indexOf, which is completed too.
+func (s *state) indexForOffload(dates []*event, own *orderindex.Index) map[holdfast.EventID]uint64 {
+	codes := s.indexOfCodes(dates)
+	s.orderIndex.Add(codes)
+	own.Add(codes)
+	return own.Digests()
 }
 
 func (x *indexedEvent) write(f *frame.Writer) {

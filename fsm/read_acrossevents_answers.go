@@ -44,7 +44,7 @@ func (s *state) factsOf(e *event, id holdfast.EventID) eventFacts {
 	if e != nil {
 		return e.facts()
 	}
-	if cold := s.cold.of(id); cold != nil {
+	if cold := s.coldDates.of(id); cold != nil {
 		return cold.indexed.eventFacts
 	}
 	return eventFacts{}

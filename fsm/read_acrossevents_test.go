@@ -24,8 +24,8 @@ func TestCheckFindsEachWrongTableOfTheIndex(t *testing.T) {
 			s.orderIndex.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: s.wallMs, Event: theEvent, SalesMinor: 1})
 		},
 		"changes kept without a migration": func(s *state, e *event) {
-			s.orderIndex.Depart(s.indexOf(e, false))
-			s.orderIndex.Add(s.indexOf(e, false))
+			s.orderIndex.Depart(s.indexOf(e))
+			s.orderIndex.Add(s.indexOf(e))
 		},
 	} {
 		s := besideOrders(t, 3)

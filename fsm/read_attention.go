@@ -129,7 +129,7 @@ func answerAttention(m *Machine, c *query.Call, q query.AttentionRequest) (query
 			add(e.id, e.spec.Name, e.listing(), a)
 		}
 	}
-	for _, cold := range s.cold {
+	for _, cold := range s.coldDates {
 		a := view.Attention{RefundsDue: int(cold.problems.refundsDue)}
 		if cold.problems.invoicesDueMs < q.NowMs {
 			a.OverdueInvoices = int(cold.problems.openInvoices)

@@ -23,7 +23,7 @@ func (m *Machine) Listing(id holdfast.EventID) (Listing, bool) {
 	if e := m.event(id); e != nil {
 		return e.listing(), true
 	}
-	if cold := m.Cold(id); cold != nil {
+	if cold := m.state.coldDates.of(id); cold != nil {
 		return cold.Listing, true
 	}
 	return Listing{}, false

@@ -109,9 +109,11 @@ func (m *Machine) eventView(e *event) view.Event {
 		EventRef: e.ref(), Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: *e.spec,
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
 		Holds: int(e.holdCount), Orders: len(e.orders), Waitlisted: len(e.waitlist), Over: e.Life.Over,
-		Offloaded: m.offloaded,
-		Dates:     m.state.datesOf(e), FirstDate: e.InShow.FirstDate,
+		Offloaded: m.offloaded, FirstDate: e.InShow.FirstDate,
 		Suspended: m.state.pausedAfterRestore, AccountDisconnected: m.state.lacksAccount(e),
+	}
+	if len(e.otherDates) > 0 {
+		v.Dates = m.datesOf(e.spec)
 	}
 	for i, price := range v.Prices {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))

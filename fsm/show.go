@@ -2,19 +2,16 @@ package fsm
 
 import (
 	"cmp"
-	"iter"
-	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file joins the dates of a show. Each date is an event of its own, and the directory puts them all on one shard.
-// They count a buyer's tickets and the uses of codes together. order_exchange.go exchanges tickets between them. See
-// docs/decisions/0076-dates-of-a-show.md.
+// They count a buyer's tickets and the uses of codes together. order_exchange.go exchanges tickets between them. All of
+// them are in memory, or all are offloaded. See docs/decisions/0076-dates-of-a-show.md.
 
 // showMembership relates an event to the other dates of its show.
 type showMembership struct {
@@ -23,31 +20,14 @@ type showMembership struct {
 	// Season is the first of the dates that were on sale together with this one; 0 if that is the show's first. Only they
 	// can share a waiting room, so that a revival gets a new draw.
 	Season holdfast.EventID `cbor:"2,keyasint,omitzero"`
-	// LinksToOtherDates is true once one of its orders has a link to an order of another date: see order_links.go.
-	LinksToOtherDates bool `cbor:"3,keyasint,omitzero"`
-}
-
-// showTable has the ids of the dates of each show that has several, in rising order. It includes offloaded dates, and
-// no deleted ones. It is replaced, never changed, so views can share it.
-type showTable map[eventspec.ShowKey][]holdfast.EventID
-
-// indexShows computes Machine.datesByShow and state.shows from the events. Call linkDates afterwards.
-func (m *Machine) indexShows() {
-	m.datesByShow = m.state.datesByShow()
-	m.state.showsDerived = showsDerived{shows: showTable{}}
-	for key, dates := range m.datesByShow {
-		if len(dates) > 1 {
-			m.state.shows[key] = dates
-		}
-	}
 }
 
 // datesByShow looks at every event of the shard, offloaded ones too.
 func (s *state) datesByShow() map[eventspec.ShowKey][]holdfast.EventID {
-	shows := make(map[eventspec.ShowKey][]holdfast.EventID, len(s.events)+len(s.cold))
-	for _, cold := range s.cold {
-		if cold.show.Name != "" {
-			shows[cold.show] = append(shows[cold.show], cold.Event)
+	shows := make(map[eventspec.ShowKey][]holdfast.EventID, len(s.events)+len(s.coldShows))
+	for _, date := range s.coldDates {
+		if key := s.coldShows.of(date.show).key; key.Name != "" {
+			shows[key] = append(shows[key], date.Event)
 		}
 	}
 	for _, e := range s.events {
@@ -82,16 +62,6 @@ func (m *Machine) setDates(key eventspec.ShowKey, dates []holdfast.EventID) {
 	if len(dates) == 0 {
 		delete(m.datesByShow, key)
 	}
-	if len(dates) <= 1 && m.state.shows[key] == nil {
-		return
-	}
-	shows := make(showTable, len(m.state.shows)+1)
-	maps.Copy(shows, m.state.shows)
-	shows[key] = dates
-	if len(dates) <= 1 {
-		delete(shows, key)
-	}
-	m.state.shows = shows
 	for _, id := range dates {
 		if e := m.event(id); e != nil {
 			m.linkDates(e)
@@ -99,33 +69,38 @@ func (m *Machine) setDates(key eventspec.ShowKey, dates []holdfast.EventID) {
 	}
 }
 
-// linkDates recomputes an event's otherDates and hasColdDates.
+// linkDates recomputes an event's otherDates.
 func (m *Machine) linkDates(e *event) {
 	e.otherDates = nil
-	e.hasColdDates = false
-	for _, id := range m.state.datesOf(e) {
-		if index, inMemory := m.eventByID[id]; !inMemory {
-			e.hasColdDates = true
-		} else if id != e.id {
+	for _, id := range m.datesOf(e.spec) {
+		if index, inMemory := m.eventByID[id]; inMemory && id != e.id {
 			e.otherDates = append(e.otherDates, index)
 		}
 	}
 }
 
-// datesOf returns the ids of all dates of the event's show, or nil if the event is the only one.
-func (s *state) datesOf(e *event) []holdfast.EventID {
-	if e.spec.Status == eventspec.StatusDeleted {
+// datesOf returns the ids of all dates of a description's show, in rising order. A deleted draft belongs to no show. The
+// slice never changes.
+func (m *Machine) datesOf(spec *eventspec.Spec) []holdfast.EventID {
+	if spec.Status == eventspec.StatusDeleted {
 		return nil
 	}
-	return s.shows[e.spec.ShowKey()]
+	return m.datesByShow[spec.ShowKey()]
 }
 
-// showOf returns the event, and the other dates of its show that are in memory.
+// showOf returns the event, and then the other dates of its show.
 func (s *state) showOf(e *event) []*event {
 	dates := []*event{e}
 	for _, index := range e.otherDates {
 		dates = append(dates, s.events[index])
 	}
+	return dates
+}
+
+// showByID is showOf in the order of the ids, which is the same for each date.
+func (s *state) showByID(e *event) []*event {
+	dates := s.showOf(e)
+	slices.SortFunc(dates, func(a, b *event) int { return cmp.Compare(a.id, b.id) })
 	return dates
 }
 
@@ -141,16 +116,14 @@ func (m *Machine) storedInShow(key eventspec.ShowKey, current *eventspec.Spec) e
 	return stored
 }
 
-// firstDateOf returns the event with which a show began, or 0 if the shard has no date of it.
+// firstDateOf returns the event with which a show began, or 0 if the shard has no date of it. The show must not be
+// offloaded.
 func (m *Machine) firstDateOf(key eventspec.ShowKey) holdfast.EventID {
 	dates := m.datesByShow[key]
 	if len(dates) == 0 {
 		return 0
 	}
-	if e := m.event(dates[0]); e != nil {
-		return cmp.Or(e.InShow.FirstDate, e.id)
-	}
-	return cmp.Or(m.Cold(dates[0]).firstDate, dates[0])
+	return cmp.Or(m.event(dates[0]).InShow.FirstDate, dates[0])
 }
 
 // ticketsOnOtherDates returns how many tickets a buyer holds, is paying for or has bought for the show's other dates.
@@ -174,59 +147,8 @@ func (m *Machine) codeOfShow(e *event, slot accesscode.Slot) accesscode.Code {
 	return code
 }
 
-// coldDatesFor returns the offloaded dates that must return to memory before a command of this kind can run for the
-// event. A date that may still sell needs their counts, linked orders need each other, and some commands are for all dates.
-func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
-	if e == nil || !e.hasColdDates {
-		return nil
-	}
-	isForShow := kind == command.KindFor[command.PutShow]() || kind == command.KindFor[command.MigrateEvent]()
-	if !isForShow && e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.InShow.LinksToOtherDates) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(m.state.datesOf(e)), func(id holdfast.EventID) bool {
-		return m.Cold(id) == nil
-	})
-}
-
 // showIsFinished reports whether every date of the event's show is finished.
 func (s *state) showIsFinished(e *event) bool {
 	goesOn := func(index eventIndex) bool { return !s.events[index].isFinished() }
 	return e.isFinished() && !slices.ContainsFunc(e.otherDates, goesOn)
-}
-
-// showCanBeOffloaded reports whether every date of the event's show is finished, and has no pending work.
-func (m *Machine) showCanBeOffloaded(e *event) bool {
-	return m.state.showIsFinished(e) && !slices.ContainsFunc(m.state.showOf(e), m.mustStayInMemory)
-}
-
-// OpenOtherDates tells the view how to reach a date that it lacks, because that date or the view's own is offloaded. open
-// returns a view that has the date, which this view releases, or nil if it fails. Without it, such dates are left out.
-func (sv *StateView) OpenOtherDates(open func(holdfast.EventID) *StateView) { sv.openDate = open }
-
-// dates yields each of the dates with the state that has it. That state is valid only until the next date.
-func (sv *StateView) dates(ids []holdfast.EventID) iter.Seq2[*state, *event] {
-	return func(yield func(*state, *event) bool) {
-		for _, id := range ids {
-			if e := sv.event(id); e != nil {
-				if !yield(&sv.state, e) {
-					return
-				}
-				continue
-			}
-			if sv.openDate == nil {
-				continue
-			}
-			other := sv.openDate(id)
-			if other == nil {
-				continue
-			}
-			e := other.event(id)
-			more := e == nil || yield(&other.state, e)
-			other.Release()
-			if !more {
-				return
-			}
-		}
-	}
 }

@@ -40,7 +40,7 @@ func newDateRecord(show *eventspec.Show, d eventspec.Date) *dateRecord {
 	return r
 }
 
-// recordOf returns the newest record that a date of the event's show has in memory, or nil.
+// recordOf returns the newest record that a date of the event's show has, or nil.
 func (s *state) recordOf(e *event) (newest *showRecord) {
 	for _, date := range s.showOf(e) {
 		if date.show != nil && (newest == nil || date.show.Version > newest.Version) {

@@ -80,7 +80,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	writeSlab(f, partBuyers, &s.buyers, (*buyerRecord).write)
 	f.Begin(partMigrations)
 	s.migrations.Write(f)
-	s.cold.write(f)
+	s.writeCold(f)
 	f.Begin(partOutcomes)
 	s.commandOutcomes.Write(f)
 	f.Begin(partRequests)
@@ -208,7 +208,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partMigrations)
 	s.migrations = migrations.Read(f)
 	if f.BeginEither(partOutcomes, partCold) == partCold {
-		s.readColdEvents(f)
+		s.readCold(f)
 		f.Begin(partOutcomes)
 	}
 	s.commandOutcomes.Read(f, s.clock)
@@ -266,7 +266,7 @@ func (s *state) validate() error {
 	}
 	seen := map[holdfast.EventID]bool{}
 	for _, e := range s.events {
-		if seen[e.id] || s.cold.of(e.id) != nil {
+		if seen[e.id] || s.coldDates.of(e.id) != nil {
 			return fmt.Errorf("%s exists twice", e.id)
 		}
 		seen[e.id] = true
@@ -302,7 +302,7 @@ func (s *state) validate() error {
 				slot, b.Event, b.NewestHold)
 		}
 	}
-	if err := cmp.Or(s.validateQueues(), s.validateBallots()); err != nil {
+	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold()); err != nil {
 		return err
 	}
 	units := func(event eventIndex) int {

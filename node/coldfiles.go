@@ -18,22 +18,23 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 )
 
-// This file keeps a node's cold files in step with its shard's list of offloaded events.
+// This file keeps a node's cold files in step with its shard's list of offloaded shows.
 
 const (
-	coldCacheBytes = 32 << 20 // of exports, for all shards of a node
+	coldCacheBytes = 32 << 20         // of exports, for all shards of a node
+	coldCacheIdle  = 15 * time.Minute // after which a show that is not read leaves the cache
 	// coldCheckInterval is how often a node checks the hash of one file, and looks for files to delete.
 	coldCheckInterval = time.Minute
-	// coldFileGrace is how long a file stays after its event was reloaded. A backup or a slow node may still want it.
+	// coldFileGrace is how long a file stays after its show was reloaded. A backup or a slow node may still want it.
 	coldFileGrace = time.Hour
-	reloadsMax    = 64 // events that wait for a reload; the clients of any others repeat their commands
+	reloadsMax    = 64 // shows that wait for a reload; the clients of any others repeat their commands
 )
 
 // coldTasks passes what log entries ask for from the applier to keepColdFiles and runOffloads.
 type coldTasks struct {
 	files                   *coldstore.Store
 	wakeFiles, wakeOffloads chan struct{}         // capacity 1
-	wanted                  chan holdfast.EventID // events to reload
+	wanted                  chan holdfast.EventID // shows to reload
 	droppedAt               atomic.Uint64         // index of the last entry that finished an offload
 }
 
@@ -65,11 +66,11 @@ func (t *coldTasks) entryApplied(index uint64, changes fsm.ColdChanges) error {
 	return nil
 }
 
-// coldEvents returns the shard's offloaded events; none for the directory or a halted shard.
-func (g *group) coldEvents() (all []*fsm.ColdEvent) {
+// coldShows returns the shard's offloaded shows; none for the directory or a halted shard.
+func (g *group) coldShows() (all []*fsm.ColdShow) {
 	_, _ = g.applier.withMachine(func(m machine) {
 		if sales, ok := m.(salesMachine); ok {
-			all = sales.ColdEvents()
+			all = sales.ColdShows()
 		}
 	})
 	return all
@@ -92,14 +93,15 @@ func (g *group) keepColdFiles(ctx context.Context) {
 		case <-retry:
 			pause = min(2*pause, 10*g.timing.PeerPoll)
 		case <-snapshot:
-			// Without a new snapshot, a restart would load the events and offload them again.
+			// Without a new snapshot, a restart would load the shows and offload them again.
 			g.applier.snapshotSchedule.requestUpTo(g.cold.droppedAt.Load())
 		case <-check.C:
-			if all := g.coldEvents(); len(all) > 0 {
+			if all := g.coldShows(); len(all) > 0 {
 				next++
 				_, _ = g.readColdFile(all[next%len(all)]) // if it is damaged, it counts as missing below
 			}
 			g.removeUnusedColdFiles(unusedSince)
+			g.coldCache.DropUnusedSince(time.Now().Add(-coldCacheIdle))
 		}
 		retry = nil
 		if missing, err := g.addMissingColdFiles(ctx); missing > 0 && ctx.Err() == nil {
@@ -114,7 +116,7 @@ func (g *group) keepColdFiles(ctx context.Context) {
 
 // addMissingColdFiles returns how many files are still missing afterwards, and the last reason.
 func (g *group) addMissingColdFiles(ctx context.Context) (missing int, failure error) {
-	for _, cold := range g.coldEvents() {
+	for _, cold := range g.coldShows() {
 		if g.cold.files.Has(cold.Hash) || ctx.Err() != nil {
 			continue
 		}
@@ -130,7 +132,7 @@ func (g *group) addMissingColdFiles(ctx context.Context) (missing int, failure e
 	return missing, failure
 }
 
-// removeUnusedColdFiles deletes the files that have belonged to no event for coldFileGrace.
+// removeUnusedColdFiles deletes the files that have belonged to no show for coldFileGrace.
 func (g *group) removeUnusedColdFiles(unusedSince map[coldstore.Hash]time.Time) {
 	// A replica that is halted or behind does not know which files are needed.
 	if silence := g.sinceLeaderContact(); g.applier.haltErr.Load() != nil || silence < 0 ||
@@ -143,7 +145,7 @@ func (g *group) removeUnusedColdFiles(unusedSince map[coldstore.Hash]time.Time) 
 	for _, hash := range g.cold.files.Hashes() {
 		unused[hash] = true
 	}
-	for _, cold := range g.coldEvents() {
+	for _, cold := range g.coldShows() {
 		delete(unused, cold.Hash)
 	}
 	maps.DeleteFunc(unusedSince, func(hash coldstore.Hash, _ time.Time) bool { return !unused[hash] })
@@ -158,7 +160,7 @@ func (g *group) removeUnusedColdFiles(unusedSince map[coldstore.Hash]time.Time) 
 	}
 }
 
-func (g *group) readColdFile(cold *fsm.ColdEvent) ([]byte, error) {
+func (g *group) readColdFile(cold *fsm.ColdShow) ([]byte, error) {
 	had := g.cold.files.Has(cold.Hash)
 	export, err := g.cold.files.Get(cold.Hash, cold.Bytes)
 	if err != nil && had {
@@ -169,8 +171,8 @@ func (g *group) readColdFile(cold *fsm.ColdEvent) ([]byte, error) {
 	return export, err
 }
 
-// exportOf returns an offloaded event's export: from the state, from this node's file, or from another node.
-func (g *group) exportOf(ctx context.Context, cold *fsm.ColdEvent) ([]byte, error) {
+// exportOf returns an offloaded show's export: from the state, from this node's file, or from another node.
+func (g *group) exportOf(ctx context.Context, cold *fsm.ColdShow) ([]byte, error) {
 	if export := cold.Export(); export != nil {
 		return export, nil
 	}
@@ -205,8 +207,8 @@ func (g *group) dialColdFiles(id raft.ServerID) (net.Conn, error) {
 	return g.mux.DialColdFiles(peer.ID, peer.Address, g.shard)
 }
 
-// hasColdFiles reports whether a node confirms that it has the files of all these events on disk.
-func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdEvent) bool {
+// hasColdFiles reports whether a node confirms that it has the files of all these shows on disk.
+func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdShow) bool {
 	var hashes []coldstore.Hash
 	for _, cold := range events {
 		hashes = append(hashes, cold.Hash)
@@ -241,8 +243,8 @@ func (n *Node) serveColdFiles(conn net.Conn, peerID string, shard holdfast.Shard
 	return g.cold.files.Serve(conn)
 }
 
-// ColdExport returns the export of one of a shard's offloaded events. If this node lacks the file, it asks the others.
-func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm.ColdEvent) ([]byte, error) {
+// ColdExport returns the export of one of a shard's offloaded shows. If this node lacks the file, it asks the others.
+func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm.ColdShow) ([]byte, error) {
 	g, err := n.group(shard)
 	if err != nil {
 		return nil, err
@@ -254,16 +256,16 @@ func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm
 	return export, nil
 }
 
-// ColdFiles returns how many of a shard's events are offloaded, and how many of their files this node lacks.
+// ColdFiles returns how many of a shard's events are offloaded, and for how many of them this node lacks the file.
 func (n *Node) ColdFiles(shard holdfast.ShardID) (offloaded, missing int) {
 	g, err := n.group(shard)
 	if err != nil {
 		return 0, 0
 	}
-	for _, cold := range g.coldEvents() {
-		offloaded++
+	for _, cold := range g.coldShows() {
+		offloaded += cold.Dates
 		if cold.Export() == nil && !g.cold.files.Has(cold.Hash) {
-			missing++
+			missing += cold.Dates
 		}
 	}
 	return offloaded, missing

@@ -42,7 +42,9 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 		if found {
 			continue
 		}
-		if err := g.createEvent(ctx, a); err != nil {
+		if err := g.createEvent(ctx, a); err == holdfast.EventOffloaded {
+			return // the earlier dates of its show are being reloaded
+		} else if err != nil {
 			g.log.Warn("could not create an assigned event yet", "shard", uint32(g.shard), "event", a.Event.String(),
 				"error", err)
 			return

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file has the leader's work for finished events: it offloads them, and reloads one when a command needs it. The
+// This file has the leader's work for finished shows: it offloads them, and reloads one when a command needs it. The
 // state says which step is next, so a new leader continues where the old one stopped. coldfiles.go has the work of
 // every node.
 
@@ -21,7 +21,7 @@ const (
 	// OffloadAfterDefault is the default of Config.OffloadAfter. Most refunds and reports come within a month.
 	OffloadAfterDefault = 30 * 24 * time.Hour
 
-	offloadCheckInterval = time.Minute // between two looks for events that are due
+	offloadCheckInterval = time.Minute // between two looks for shows that are due
 	// An offload stops its shard about as long as loading a snapshot takes. So the leader begins none while the shard has
 	// offloadHoldsMax holds, and pauses between two for offloadPauseFactor times as long as the last one took.
 	offloadHoldsMax    = 50
@@ -30,7 +30,7 @@ const (
 	coldRetryMin = 10 * time.Millisecond // first pause after a step has failed; it doubles up to Timing.PeerPoll
 )
 
-// runOffloads is the goroutine that offloads and reloads the shard's events while this node leads.
+// runOffloads is the goroutine that offloads and reloads the shard's shows while this node leads.
 func (g *group) runOffloads(ctx context.Context) {
 	interval := offloadCheckInterval
 	if g.offloadAfter > 0 {
@@ -68,7 +68,7 @@ func (g *group) runOffloads(ctx context.Context) {
 	}
 }
 
-// offloadNext offloads one event that is due, and returns how long that took.
+// offloadNext offloads one show that is due, and returns how long that took.
 func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool) {
 	if g.offloadAfter < 0 || !g.proposer.isServing() {
 		return 0, false
@@ -93,7 +93,7 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 // must be called again. On a follower that is so until the leader has finished, because the follower may become leader.
 func (g *group) finishOffloads(ctx context.Context) (done bool) {
 	done = true
-	for _, cold := range g.coldEvents() {
+	for _, cold := range g.coldShows() {
 		switch {
 		case len(cold.Data) == 0:
 		case !g.proposer.isServing(), !g.quorumHas(cold), g.execute(ctx, cold.Event,
@@ -101,19 +101,19 @@ func (g *group) finishOffloads(ctx context.Context) (done bool) {
 			done = false
 		default:
 			g.log.Info("offloaded an event", "shard", uint32(g.shard), "event", cold.Event.String(),
-				"bytes", cold.Bytes)
+				"dates", cold.Dates, "bytes", cold.Bytes)
 		}
 	}
 	return done
 }
 
-func (g *group) quorumHas(cold *fsm.ColdEvent) bool {
+func (g *group) quorumHas(cold *fsm.ColdShow) bool {
 	voters := 0
 	have := 0
 	for _, s := range g.servers() {
 		if s.Suffrage == raft.Voter {
 			voters++
-			if g.hasColdFiles(s.ID, []*fsm.ColdEvent{cold}) {
+			if g.hasColdFiles(s.ID, []*fsm.ColdShow{cold}) {
 				have++
 			}
 		}
@@ -121,9 +121,9 @@ func (g *group) quorumHas(cold *fsm.ColdEvent) bool {
 	return have > voters/2
 }
 
-// reload brings an offloaded event back through the log. It does nothing on a follower, or if the event is in memory.
+// reload brings an offloaded show back through the log. It does nothing on a follower, or if the show is in memory.
 func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
-	var cold *fsm.ColdEvent
+	var cold *fsm.ColdShow
 	if _, err := g.applier.withMachine(func(m machine) { cold = m.(salesMachine).Cold(event) }); err != nil ||
 		cold == nil || !g.proposer.isServing() {
 		return err
@@ -133,7 +133,7 @@ func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
 		end := min(at+command.MigrationPartBytesMax, len(export))
 		err = g.execute(ctx, event, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(at), Data: export[at:end]})
 		if err == nil && end == len(export) {
-			g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "bytes", cold.Bytes)
+			g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "dates", cold.Dates, "bytes", cold.Bytes)
 			return nil
 		}
 	}

@@ -71,7 +71,7 @@ func (f *finished) ordersOn(i int) []holdfast.Order {
 	return slices.Collect(view.Orders(f.event))
 }
 
-func (f *finished) coldOn(i int) (cold *fsm.ColdEvent) {
+func (f *finished) coldOn(i int) (cold *fsm.ColdShow) {
 	f.read(i, f.shard, true, func(m *fsm.Machine) { cold = m.Cold(f.event) })
 	return cold
 }

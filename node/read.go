@@ -122,7 +122,7 @@ func (g *group) withEvent(
 	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine),
 ) (holdfast.LogPosition, error) {
 	var migrated error
-	var cold *fsm.ColdEvent
+	var cold *fsm.ColdShow
 	var shared fsm.SharedView
 	at, err := withMachine(g.applier, func(m machine) {
 		if sales, ok := m.(salesMachine); ok {
@@ -150,7 +150,7 @@ func (g *group) withEvent(
 }
 
 // ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MigratedError if the event has left
-// the shard. If the event is offloaded, they get a machine that has only this event. Their views are
+// the shard. If the event is offloaded, they get a machine that has only its show. Their views are
 // those of fsm.Machine.StateViewOf.
 func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
 	return context.WithValue(ctx, eventKey{}, event)

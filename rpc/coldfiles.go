@@ -1,11 +1,9 @@
 package rpc
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 	"github.com/holdfast-db/holdfast/node"
@@ -13,15 +11,15 @@ import (
 
 // This file has what the server must know of offloaded events. For all other reads, the node loads them unnoticed.
 
-// coldFile sends the file of an offloaded event. Members keep it for a while after the event was reloaded.
+// coldFile sends the file of an offloaded show. Nodes keep it for a while after the show was reloaded.
 func (r *reading) coldFile(c *query.Call, q query.ColdFileID, send func([]byte) error) (err error) {
-	var cold *fsm.ColdEvent
+	var cold *fsm.ColdShow
 	if r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { cold = m.Cold(q.Event) }); err != nil {
 		return err
 	}
 	current := cold != nil && cold.Hash == q.Hash
 	if !current {
-		cold = &fsm.ColdEvent{Event: q.Event, Hash: q.Hash, Bytes: max(int(q.Bytes), 1)}
+		cold = &fsm.ColdShow{Event: q.Event, Hash: q.Hash, Bytes: max(int(q.Bytes), 1)}
 	}
 	export, err := r.node.ColdExport(r.ctx, c.Shard, cold)
 	if err != nil && !current {
@@ -51,20 +49,4 @@ func (r *reading) findsNoColdOrders(c *query.Call) (none bool) {
 		return none
 	}
 	return look(true) && (c.Stale || look(false))
-}
-
-// answerFromView answers a read from a view, which gets those of other dates of the show if it asks for them.
-func (r *reading) answerFromView(view *fsm.StateView, c *query.Call, send func(any) error) error {
-	var failed error
-	view.OpenOtherDates(func(date holdfast.EventID) *fsm.StateView {
-		other, _, err := r.node.StateView(node.ForEvent(r.ctx, date), c.Shard, true)
-		failed = cmp.Or(failed, err)
-		return other
-	})
-	return view.Answer(c, func(answer any) error {
-		if failed != nil {
-			return failed
-		}
-		return send(answer)
-	})
 }

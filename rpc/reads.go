@@ -178,7 +178,7 @@ func (r *reading) answer(c *query.Call, send func(any) error) (err error) {
 			return err
 		}
 		defer view.Release()
-		return r.answerFromView(view, c, send)
+		return view.Answer(c, send)
 	case c.Is(query.OfDirectory):
 		r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { answerErr = m.Answer(c, keep) })
 	default:

@@ -61,11 +61,11 @@ const (
 	// EventNotMigratable: the event's show cannot migrate to another shard, because the sale of a date is open, refunds are
 	// outstanding, it has more than 250,000 holds and orders, or its ballot has entries that can still get seats.
 	EventNotMigratable Outcome = 181
-	// EventOffloaded: the event is finished and has left the nodes' memory. The command was not executed. The leader
+	// EventOffloaded: the event's show is finished and has left the nodes' memory. The command was not executed. The leader
 	// now reloads the event, and the Go client repeats the command with the same id.
 	EventOffloaded Outcome = 182
-	// EventNotFinished: the event cannot leave memory, because it is not over, has pending work such as a refund or a
-	// dispute, or has more than 250,000 orders.
+	// EventNotFinished: the event's show cannot leave memory. A date is not over or has pending work, such as a refund or a
+	// dispute, or the show has more than 500,000 orders and ballot entries, or 2 GiB of data.
 	EventNotFinished Outcome = 183
 	// KeysFull: the cluster already stores the maximum number of public keys of frontends (see FrontendKey).
 	KeysFull Outcome = 130
@@ -434,7 +434,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	EventNotFinished: {
 		"event_not_finished",
-		"the event is not over, has pending work or an open dispute, or has more than 250,000 orders; it stays in memory: see holdfast payments status",
+		"a date of the show is not over or has pending work or an open dispute, or the show has more than 500,000 orders or 2 GiB of data; it stays in memory: see holdfast payments status",
 	},
 	ImagesFull: {
 		"images_full",

@@ -29,7 +29,11 @@ type ShardLimits struct {
 	KeptOffMax          int
 	CashiersMax         int
 	LetterheadsMax      int
+
+	// Of a show.
 	MigrationRecordsMax int
+	OffloadRecordsMax   int
+	ExportBytesMax      int // stands for migrations.DataBytesMax
 
 	// Of an order, a ticket or an effect.
 	LedgerEntriesMax      int

@@ -7,7 +7,6 @@ import "github.com/holdfast-db/holdfast/fsm/eventspec"
 type Show struct {
 	// Version rises with every change of what the record says.
 	Version uint32
-	// Show has the dates that follow the record and are not offloaded, ordered by their start. A read of an offloaded date
-	// has only that one. A date with a description of its own is not among them.
+	// Show has the dates that follow the record, ordered by their start. A date with a description of its own is not among them.
 	eventspec.Show
 }

@@ -16,10 +16,11 @@ func (a *app) eventOffload() *cobra.Command {
 		Use:     "offload EVENT",
 		Aliases: []string{"archive"},
 		Short:   "Move a finished event from the nodes' memory to their disks now",
-		Long: `Move a finished event from the nodes' memory to their disks now. Nodes do this automatically some time after the
-event's end: see --offload-after of "node run". Its orders can still be found, reported, refunded and erased.
+		Long: `Move a finished event, with all other dates of its show, from the nodes' memory to their disks now. Nodes do this
+automatically some time after the last date: see --offload-after of "node run". The orders can still be found, reported,
+refunded and erased.
 
-The event must be over or cancelled, or have no date and a closed sale. It must have no pending capture, refund or email,
+Each date must be over or cancelled, or have no time and a closed sale. It must have no pending capture, refund or email,
 and no open dispute. Other events of its shard pause for a moment, so do not run this during a large sale.`,
 		Example: "  holdfast event offload hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
@@ -31,17 +32,22 @@ and no open dispute. Other events of its shard pause for a moment, so do not run
 			if err != nil {
 				return err
 			}
-			return a.Print(offloadedOutput{Event: e.ID.String(), Name: e.Name, Orders: e.Orders})
+			return a.Print(offloadedOutput{Event: e.ID.String(), Name: e.Name, Orders: e.Orders,
+				OtherDates: max(len(e.Dates)-1, 0)})
 		}),
 	}
 }
 
 type offloadedOutput struct {
-	Event  string `json:"event"`
-	Name   string `json:"name"`
-	Orders int    `json:"orders"`
+	Event      string `json:"event"`
+	Name       string `json:"name"`
+	Orders     int    `json:"orders"`
+	OtherDates int    `json:"other_dates,omitempty"`
 }
 
 func (o offloadedOutput) Table(w io.Writer) {
 	fmt.Fprintf(w, "%s is offloaded; orders: %d\n", o.Name, o.Orders)
+	if o.OtherDates > 0 {
+		fmt.Fprintf(w, "other dates of its show, offloaded with it: %d\n", o.OtherDates)
+	}
 }

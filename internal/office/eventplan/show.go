@@ -105,11 +105,6 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan
 // planEvent plans the file of one event. That must not follow a show's record, whose next change would undo it.
 func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
 	plan, err := Make(ctx, c, f.Spec)
-	if err == nil && plan.IsNew() && f.Spec.Details.Show != "" {
-		var dates []view.Event // the shard does not load offloaded ones for a new date
-		dates, err = Dates(ctx, c, f.Spec.ShowKey())
-		f.Spec = f.Spec.WithIDs(storedOf(nil, dates))
-	}
 	if err == nil && !plan.IsNew() && plan.Changes() && plan.Current.Spec.Details.Show != "" {
 		var record view.Show
 		record, err = Record(ctx, c, []view.Event{plan.Current})
@@ -339,21 +334,12 @@ func Dates(ctx context.Context, c *client.Client, show eventspec.ShowKey) ([]vie
 	return nil, nil
 }
 
-// Record returns the record of the show to which some dates belong. It is zero if there is none. It asks a date that is in
-// memory, or else the last one.
-func Record(ctx context.Context, c *client.Client, dates []view.Event) (record view.Show, err error) {
-	for _, date := range slices.Backward(dates) {
-		if !date.Offloaded {
-			record, err = conn.Ask(ctx, c, date.EventRef, query.Show, query.None{})
-			break
-		}
+// Record returns the record of the show to which some dates belong. It is zero if there is none.
+func Record(ctx context.Context, c *client.Client, dates []view.Event) (view.Show, error) {
+	if len(dates) == 0 {
+		return view.Show{}, nil
 	}
-	for i := len(dates) - 1; i >= 0 && err == nil && record.Version == 0; i-- {
-		if dates[i].Offloaded && dates[i].Spec.Details.Show != "" {
-			record, err = conn.Ask(ctx, c, dates[i].EventRef, query.Show, query.None{})
-		}
-	}
-	return record, err
+	return conn.Ask(ctx, c, dates[len(dates)-1].EventRef, query.Show, query.None{})
 }
 
 // Export returns the file of an event and its version. For a date of a show, that is the show's file with the dates that are

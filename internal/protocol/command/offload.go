@@ -1,16 +1,16 @@
 package command
 
-// This file has the commands that take a finished event out of memory and bring it back: see
+// This file has the commands that take a finished show out of memory and bring it back. Each may name any of its dates. See
 // docs/decisions/0075-finished-events-are-offloaded.md.
 
-// OffloadEvent replaces a finished event by its export. Every member writes the export to a cold file.
+// OffloadEvent replaces a finished show by its export. Every member writes the export to a cold file.
 type OffloadEvent struct {
 	Header `cbor:"-"`
 }
 
 func (c *OffloadEvent) Validate() error { return nil }
 
-// FinishOffload deletes an event's export from the state. The leader sends it once a quorum has the cold file.
+// FinishOffload deletes a show's export from the state. The leader sends it once a quorum has the cold file.
 type FinishOffload struct {
 	Header `cbor:"-"`
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"` // SHA-256 of the export
@@ -18,7 +18,7 @@ type FinishOffload struct {
 
 func (c *FinishOffload) Validate() error { return nil }
 
-// ReloadEvent carries a part of an offloaded event's export. When the shard has all of it, the event is back in memory.
+// ReloadEvent carries a part of an offloaded show's export. When the shard has all of it, the show is back in memory.
 type ReloadEvent struct {
 	Header `cbor:"-"`
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"`  // SHA-256 of the whole export

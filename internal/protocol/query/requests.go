@@ -353,7 +353,7 @@ type VenueRequest struct {
 	Slug, Plan   string
 }
 
-// ColdFileID names the file of an offloaded event, and says how to check it.
+// ColdFileID names the file of an offloaded show, and says how to check it.
 type ColdFileID struct {
 	Event holdfast.EventID
 	Hash  [32]byte // SHA-256 of the event's export, which is the file's content after decompression

@@ -11,19 +11,19 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
-// This file checks the events that are offloaded at the end of a replay. Their orders are in cold files, not in the state.
+// This file checks the shows that are offloaded at the end of a replay. Their orders are in cold files, not in the state.
 
-// An ExportReader returns the export of an offloaded event.
-type ExportReader func(*fsm.ColdEvent) ([]byte, error)
+// An ExportReader returns the export of an offloaded show.
+type ExportReader func(*fsm.ColdShow) ([]byte, error)
 
 // VerifyWith is like Verify for an archive that has no folder of cold files beside it. It calls read for each offloaded
-// event whose export the replay has not seen.
+// show whose export the replay has not seen.
 func VerifyWith(path string, read ExportReader) (Report, error) {
 	v, err := newVerifier(disk.OSDir(path), "")
 	if err != nil {
 		return Report{}, err
 	}
-	v.exports = map[holdfast.EventID]*fsm.ColdEvent{}
+	v.exports = map[holdfast.EventID]*fsm.ColdShow{}
 	v.readExport = read
 	return v.verify(nil)
 }
@@ -35,7 +35,7 @@ func coldFilesBeside(path string) ExportReader {
 	if !dirExists(dir) {
 		return nil
 	}
-	return func(cold *fsm.ColdEvent) ([]byte, error) {
+	return func(cold *fsm.ColdShow) ([]byte, error) {
 		return coldstore.ReadFile(disk.OSDir(dir), cold.Hash, cold.Bytes)
 	}
 }
@@ -49,13 +49,13 @@ func (v *verifier) keepExports() {
 	}
 }
 
-// coldEvents returns the offloaded events, each with its export if the replay has seen it.
-func (v *verifier) coldEvents() (all []*fsm.ColdEvent) {
+// coldShows returns the offloaded shows, each with its export if the replay has seen it.
+func (v *verifier) coldShows() (all []*fsm.ColdShow) {
 	m, ok := v.machine.(replayShard)
 	if !ok {
 		return nil
 	}
-	for _, cold := range m.ColdEvents() {
+	for _, cold := range m.ColdShows() {
 		if seen := v.exports[cold.Event]; seen != nil && seen.Hash == cold.Hash {
 			cold = seen
 		}
@@ -64,9 +64,9 @@ func (v *verifier) coldEvents() (all []*fsm.ColdEvent) {
 	return all
 }
 
-// checkColdEvents loads each offloaded event, and checks its invariants.
-func (v *verifier) checkColdEvents() (err error) {
-	for _, cold := range v.coldEvents() {
+// checkColdShows loads each offloaded show, and checks its invariants.
+func (v *verifier) checkColdShows() (err error) {
+	for _, cold := range v.coldShows() {
 		export := cold.Export()
 		if export == nil && v.readExport == nil {
 			continue
@@ -87,7 +87,7 @@ func (v *verifier) checkColdEvents() (err error) {
 		if broken := m.Check(); len(broken) > 0 {
 			return damagedError(v.machine.Index(), "the offloaded %s: %s", cold.Event, broken[0])
 		}
-		v.report.ColdEvents++
+		v.report.ColdEvents += cold.Dates
 	}
 	return nil
 }

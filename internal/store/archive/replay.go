@@ -57,7 +57,7 @@ func (r replayShard) sold() (units uint64) {
 			units += uint64(section.Sold)
 		}
 	}
-	for _, cold := range r.ColdEvents() {
+	for _, cold := range r.ColdShows() {
 		units += uint64(cold.Sold)
 	}
 	return units

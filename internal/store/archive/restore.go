@@ -16,7 +16,7 @@ type State struct {
 	Shards      int // initial number of shards, not counting the directory
 	Index, Term uint64
 	Snapshot    []byte
-	Cold        []*fsm.ColdEvent // the offloaded events, each with its export if the replay has seen it
+	Cold        []*fsm.ColdShow // the offloaded shows, each with its export if the replay has seen it
 }
 
 // errTimeReached stops a replay when it reaches an entry written after the requested time.
@@ -31,7 +31,7 @@ func Replay(path string, until time.Time) (State, error) {
 		return State{}, err
 	}
 	v.until = until
-	v.exports = map[holdfast.EventID]*fsm.ColdEvent{}
+	v.exports = map[holdfast.EventID]*fsm.ColdShow{}
 	if err := v.run(nil); err != nil && !errors.Is(err, errTimeReached) {
 		return State{}, err
 	}
@@ -39,7 +39,7 @@ func Replay(path string, until time.Time) (State, error) {
 		return State{}, err
 	}
 	return State{Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot(),
-		Cold: v.coldEvents()}, nil
+		Cold: v.coldShows()}, nil
 }
 
 // checkTime returns errTimeReached if the entry was written after the requested point in time.

@@ -26,12 +26,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 )
 
-// This file backs up the files of offloaded events. They never change, so each is stored once, and backups share it.
-// Events that are offloaded after a backup need no copy: a replay of their log entries makes their files again.
+// This file backs up the files of offloaded shows. They never change, so each is stored once, and backups share it.
+// Shows that are offloaded after a backup need no copy: a replay of their log entries makes their files again.
 
 const (
 	coldDir = "cold/"
-	// coldListBytesMax limits a coldList. It has room for several hundred thousand offloaded events.
+	// coldListBytesMax limits a coldList. It has room for several hundred thousand offloaded shows.
 	coldListBytesMax = 256 << 20
 )
 
@@ -46,7 +46,7 @@ type coldList struct {
 type coldFile struct {
 	File        // Index is not used
 	Path string `json:"path"`
-	// Earlier is set if the event was reloaded after the previous backup. Only a restore to a time before that needs it.
+	// Earlier is set if the show was reloaded after the previous backup. Only a restore to a time before that needs it.
 	Earlier bool `json:"earlier,omitempty"`
 }
 
@@ -109,7 +109,7 @@ func newColdCopier(ctx context.Context, c *client.Client, to Location, name stri
 	return copier, nil
 }
 
-// copyCurrent stores the files of the events that are offloaded now, unless the backup has them. The state changes while
+// copyCurrent stores the files of the shows that are offloaded now, unless the backup has them. The state changes while
 // the shards are copied, so call it before and after that.
 func (b *coldCopier) copyCurrent(ctx context.Context) error {
 	for shard := holdfast.ShardID(1); int(shard) < b.shards; shard++ {
@@ -171,11 +171,11 @@ func (b *coldCopier) finish(ctx context.Context) error {
 	return nil
 }
 
-// exportReader returns a function that downloads and checks the export of an offloaded event.
+// exportReader returns a function that downloads and checks the export of an offloaded show.
 func (l coldList) exportReader(
 	ctx context.Context, from Location, key age.Identity,
-) func(*fsm.ColdEvent) ([]byte, error) {
-	return func(cold *fsm.ColdEvent) ([]byte, error) {
+) func(*fsm.ColdShow) ([]byte, error) {
+	return func(cold *fsm.ColdShow) ([]byte, error) {
 		f, ok := l.Files[coldstore.FileName(cold.Hash)]
 		if !ok {
 			return nil, invalid("location",

@@ -296,7 +296,7 @@ func (s *changeScene) refuseAtTheBoxOffice() {
 	must(s.t, "status", s.order(held).Status, holdfast.StatusRefundPending)
 }
 
-// chargeBackAChain takes back the first payment of a ticket that was exchanged twice, with one date offloaded in between.
+// chargeBackAChain takes back the first payment of a ticket that was exchanged twice, with its show offloaded in between.
 func (s *changeScene) chargeBackAChain() {
 	const ok = holdfast.OK
 	first := s.buy(daySection, 2, holdfast.Traits{})

@@ -137,7 +137,7 @@ func festivalRun(t *dice) (seen map[string]bool) {
 	return seen
 }
 
-// One queue admits buyers to three dates, which are paused, closed and changed meanwhile.
+// One queue admits buyers to three dates, which are paused, closed, changed and migrated meanwhile.
 func TestTourAgainstTheModel(t *testing.T) {
 	soldElsewhere, isComplete := playSeeds(t, soak.Pick(6, 300), tourRun)
 	if isComplete && slices.Max(soldElsewhere) == 0 {
@@ -164,8 +164,9 @@ func tourRun(t *dice) (soldElsewhere int) {
 	for range 50 {
 		t.wallMs += one[int64](t, "time of day", 0, 10, 100)
 		e := one(t, "date", d.events...)
+		d.goTo(e.shard)
 		d.keepSelling(t, e)
-		switch action := word(t, "action", "buy buy buy holds holds payments queue queue idle sale edit restore"); action {
+		switch action := word(t, "action", "buy buy buy holds holds payments queue queue idle sale edit restore migrate"); action {
 		case "buy":
 			d.purchases(t, e)
 		case "idle":
@@ -173,6 +174,8 @@ func tourRun(t *dice) (soldElsewhere int) {
 		case "sale":
 			state := one(t, "state", holdfast.SalePaused, holdfast.SalePaused, holdfast.SaleClosed)
 			d.send(t, &command.SetSale{Header: d.header(e.id), State: state})
+		case "migrate":
+			d.migrateAtOnce(t, e)
 		case "edit":
 			d.send(t, d.putShow(t, d.header(e.id), e))
 		case "restore":
@@ -188,6 +191,7 @@ func tourRun(t *dice) (soldElsewhere int) {
 			soldElsewhere += len(filter(e.orders, func(h *modelHold) bool { return h.order.kind == holdfast.SoldByPayment }))
 		}
 	}
+	d.offloadAtTheEnd(t, one(t, "date", d.events...))
 	return soldElsewhere
 }
 

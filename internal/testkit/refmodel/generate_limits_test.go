@@ -34,6 +34,7 @@ func lowerings(l *holdfast.ShardLimits) []lowering {
 		{&l.ReviewMembersMax, 1, 4, 3},
 		{&l.MessagesPerEventMax, 1, 2, 2},
 		{&l.MigrationRecordsMax, 1, 8, 4},
+		{&l.OffloadRecordsMax, 2, 12, 4},
 		{&l.LedgerEntriesMax, 2, 6, 2},
 		{&l.PaymentsPerOrderMax, 2, 5, 2},
 		{&l.LinksPerOrderMax, 1, 2, 2},

@@ -11,7 +11,7 @@ import (
 )
 
 func (m *model) datesView(e *modelEvent) []holdfast.EventID {
-	ids := m.coldDatesOf(e)
+	var ids []holdfast.EventID
 	for _, date := range m.datesOf(e) {
 		ids = append(ids, date.id)
 	}

@@ -285,7 +285,7 @@ func (d *driver) migrateEvent(t *dice, h command.Header, e *modelEvent) command.
 		c.To = last.to
 	}
 	switch {
-	case h.Event != e.id, e.hasOtherDates():
+	case h.Event != e.id:
 		c.Event = unknownEvent
 		c.Step = command.MigrationExport
 		c.MigrationNumber = 1
@@ -298,10 +298,6 @@ func (d *driver) migrateEvent(t *dice, h command.Header, e *modelEvent) command.
 		c.Data = slices.Repeat([]byte{0xAA}, 3)
 	}
 	return c
-}
-
-func (e *modelEvent) hasOtherDates() bool {
-	return len(e.shard.datesOf(e))+len(e.shard.coldDatesOf(e)) > 1
 }
 
 // newName returns a name that no other section or row has.

@@ -225,16 +225,22 @@ func (d *driver) offloadAndSellAgain(t *dice, e *modelEvent) bool {
 	return isOffloaded
 }
 
-// migrateAtOnce pauses the event's sale and, unless that is refused, migrates it to the other shard.
+// migrateAtOnce pauses the sales of the event's show and, unless that is refused, migrates it to the other shard.
 func (d *driver) migrateAtOnce(t *dice, e *modelEvent) {
 	source := e.shard
 	d.goTo(source)
-	d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SalePaused})
-	for step := 0; step < 6 && e.shard == source; step++ {
+	d.pauseShow(t, e)
+	for step := 0; step < 12 && e.shard == source; step++ {
 		d.continueMigration(t, e)
 	}
 	if e.shard != source {
 		d.noteInterruption("a migration with", e)
 		d.noteInterruption("a migration beside", slices.Concat(source.arrived, without(e.shard.arrived, e))...)
+	}
+}
+
+func (d *driver) pauseShow(t *dice, e *modelEvent) {
+	for _, date := range d.model.datesOf(e) {
+		d.send(t, &command.SetSale{Header: d.header(date.id), State: holdfast.SalePaused})
 	}
 }

@@ -3,6 +3,7 @@ package refmodel
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,29 +11,38 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
-// This file has the rules for migrating an event to another shard: see docs/decisions/0056-migrating-events.md.
+// This file has the rules for migrating a show to another shard: see docs/decisions/0056-migrating-events.md.
 
 // modelMigration is the latest migration of an event from or to this shard.
 type modelMigration struct {
 	number uint16
 	to     holdfast.ShardID
-	parcel *parcel // on the source, until the migration is finished
-	data   []byte  // on the target, the bytes received, until they are imported
+	with   holdfast.EventID // the date whose parcel has this event too; 0 if it has its own
+	parcel *parcel          // on the source, until the migration is finished
+	data   []byte           // on the target, the bytes received, until they are imported
 }
 
-// A parcel is an event on its way, with what it takes along from the source shard.
+func (m modelMigration) keepsData() bool { return m.parcel != nil || m.data != nil }
+
+// A parcel is a show on its way, with what it takes along from the source shard.
 type parcel struct {
-	event      *modelEvent
+	event      *modelEvent   // the date that the command has named
+	dates      []*modelEvent // all, by id
 	holds      []*modelHold
 	requests   map[modelKey]modelRequest
-	image      []byte
-	audit      []*auditlog.Record // only of a migration
+	images     map[imageName][]byte
+	carried    map[holdfast.EventID]modelMigration     // the migrations of the other dates
+	audit      map[holdfast.EventID][]*auditlog.Record // only of a migration
 	clock      holdfast.Clock
 	wallMs     int64
 	epoch      holdfast.RestoreEpoch
 	lastEffect holdfast.EffectID
 	sendsEmail bool
 	data       []byte // the bytes that the real machine has exported; see model.exports
+}
+
+func (p *parcel) date(id holdfast.EventID) *modelEvent {
+	return p.dates[slices.IndexFunc(p.dates, func(e *modelEvent) bool { return e.id == id })]
 }
 
 func (m *model) migrateEvent(e *modelEvent, c *command.MigrateEvent) holdfast.Outcome {
@@ -49,91 +59,119 @@ func (m *model) migrateEvent(e *modelEvent, c *command.MigrateEvent) holdfast.Ou
 	case c.Step == command.MigrationExport && c.MigrationNumber == last.number+1:
 		return m.export(e, c)
 	case c.Step == command.MigrationReceive && same:
-		return m.receive(last.data, c)
+		return m.receive(last, c)
 	case c.Step == command.MigrationReceive && c.MigrationNumber > last.number:
-		return m.receive(nil, c)
+		return m.receive(modelMigration{number: c.MigrationNumber, to: c.To}, c)
 	case c.Step == command.MigrationImport && same:
 		return m.unpack(m.exports[string(last.data)], c)
 	case c.Step == command.MigrationFinish && same:
-		m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To}
+		m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To, with: last.with}
 		return holdfast.OK
 	}
 	return holdfast.EventChanged
 }
 
-func (m *model) isTooLargeToExport(e *modelEvent) bool {
-	isTooLarge := func(b *modelBallot) bool { return len(b.entries()) > m.limits.MigrationRecordsMax }
-	return len(m.holdsIn(e)) > m.limits.MigrationRecordsMax || slices.ContainsFunc(e.ballots, isTooLarge)
+func (m *model) hasLargeBallot(e *modelEvent) bool {
+	return slices.ContainsFunc(e.ballots, func(b *modelBallot) bool { return len(b.entries()) > m.limits.MigrationRecordsMax })
 }
 
-// export does not know shows with several dates, which migrate together. Package fsm tests those.
 func (m *model) export(e *modelEvent, c *command.MigrateEvent) holdfast.Outcome {
+	mustStay := func(date *modelEvent) bool {
+		hasWork := slices.ContainsFunc(date.effects, isRefund) || date.keepsEntrants()
+		return date.sale == holdfast.SaleOpen || hasWork || m.hasLargeBallot(date)
+	}
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund), e.keepsEntrants(),
-		m.isTooLargeToExport(e):
+	case slices.ContainsFunc(m.datesOf(e), mustStay), len(m.holdsInShow(e)) > m.limits.MigrationRecordsMax:
 		return holdfast.EventNotMigratable
 	case m.suspended:
 		return holdfast.PaymentsPaused
 	}
-	e.parcel = m.pack(e)
-	e.parcel.audit = m.audit[e.id]
-	delete(m.audit, e.id)
-	m.migrations[e.id] = modelMigration{number: c.MigrationNumber, to: c.To, parcel: e.parcel}
+	p := m.pack(e)
+	p.audit = map[holdfast.EventID][]*auditlog.Record{}
+	p.carried = map[holdfast.EventID]modelMigration{}
+	for _, date := range p.dates {
+		date.parcel = p
+		p.audit[date.id] = m.audit[date.id]
+		delete(m.audit, date.id)
+		if date != e {
+			p.carried[date.id] = modelMigration{number: m.migrations[date.id].number + 1, to: c.To, with: e.id}
+		}
+	}
+	maps.Copy(m.migrations, p.carried)
+	m.migrations[e.id] = modelMigration{number: c.MigrationNumber, to: c.To, parcel: p}
 	return holdfast.OK
 }
 
-// pack takes an event off the shard.
+// pack takes an event's show off the shard.
 func (m *model) pack(e *modelEvent) *parcel {
 	for _, other := range m.arrived {
 		other.announceQueue()
 	}
-	p := &parcel{event: e, holds: m.holdsIn(e), requests: map[modelKey]modelRequest{},
-		image: m.images[e.imageName()], clock: m.clock, wallMs: m.wallMs, epoch: m.epoch,
+	p := &parcel{event: e, dates: m.datesOf(e), holds: m.holdsInShow(e), requests: map[modelKey]modelRequest{},
+		images: map[imageName][]byte{}, clock: m.clock, wallMs: m.wallMs, epoch: m.epoch,
 		lastEffect: m.lastEffect, sendsEmail: m.sendsEmail}
+	slices.SortFunc(p.dates, func(a, b *modelEvent) int { return cmp.Compare(a.id, b.id) })
 	for _, h := range p.holds {
 		delete(m.holds, h.id)
 	}
 	for key, request := range m.requests {
-		if key.event == e.id {
+		leaves := slices.Contains(p.dates, m.events[key.event])
+		if leaves {
 			p.requests[key] = request
 		}
-		if key.event == e.id || m.events[key.event] == nil { // the shard also forgets that it knew no such event
+		if leaves || m.events[key.event] == nil { // the shard also forgets that it knew no such event
 			delete(m.requests, key)
 		}
 	}
-	delete(m.events, e.id)
-	m.arrived = without(m.arrived, e)
+	for _, date := range p.dates {
+		if image := m.images[date.imageName()]; image != nil {
+			p.images[date.imageName()] = image
+		}
+		delete(m.events, date.id)
+		m.arrived = without(m.arrived, date)
+	}
 	m.dropUnusedImages()
 	return p
 }
 
 // receive stores a part of the exported bytes. A part that differs from what is there replaces it and all that follows.
-func (m *model) receive(data []byte, c *command.MigrateEvent) holdfast.Outcome {
-	if int(c.Offset) > len(data) {
+func (m *model) receive(migration modelMigration, c *command.MigrateEvent) holdfast.Outcome {
+	if int(c.Offset) > len(migration.data) {
 		return holdfast.EventChanged
 	}
-	if !bytes.HasPrefix(data[c.Offset:], c.Data) {
-		m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To, data: slices.Concat(data[:c.Offset], c.Data)}
+	if !bytes.HasPrefix(migration.data[c.Offset:], c.Data) {
+		migration.data = slices.Concat(migration.data[:c.Offset], c.Data)
+		m.migrations[c.Event] = migration
 	}
 	return holdfast.OK
 }
 
-// unpack imports an event. p is nil if the received bytes are not an exported event.
+// unpack imports a show. p is nil if the received bytes are not an exported show.
 func (m *model) unpack(p *parcel, c *command.MigrateEvent) holdfast.Outcome {
 	if p == nil || p.event.id != c.Event {
 		return holdfast.EventConflict
 	}
+	for id, carried := range p.carried {
+		if m.events[id] != nil || m.cold[id] != nil || m.migrations[id].number >= carried.number {
+			return holdfast.EventConflict
+		}
+	}
 	switch {
 	case m.sharesIDs(p):
 		return holdfast.EventConflict
-	case len(m.events) >= m.limits.EventsInMemoryMax, !m.hasRoomForImage():
+	case len(m.events)+len(p.dates) > m.limits.EventsInMemoryMax, !m.hasRoomForImage():
 		return holdfast.EventsFull
+	case m.hasColdShowOf(p.event):
+		return holdfast.EventOffloaded
 	}
 	m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To}
-	m.audit[c.Event] = append(m.audit[c.Event], p.audit...)
-	slices.SortStableFunc(m.audit[c.Event], func(a, b *auditlog.Record) int { return cmp.Compare(a.WallMs, b.WallMs) })
+	maps.Copy(m.migrations, p.carried)
+	for id, records := range p.audit {
+		m.audit[id] = append(m.audit[id], records...)
+		slices.SortStableFunc(m.audit[id], func(a, b *auditlog.Record) int { return cmp.Compare(a.WallMs, b.WallMs) })
+	}
 	m.adopt(p)
 	return holdfast.OK
 }
@@ -142,16 +180,21 @@ func (m *model) unpack(p *parcel, c *command.MigrateEvent) holdfast.Outcome {
 func (m *model) sharesIDs(p *parcel) bool {
 	sameHold := func(h *modelHold) bool { return m.holds[h.id] != nil }
 	sameRef := func(payment *modelPayment) bool { return m.paymentByRef(payment.ref) != nil }
-	return slices.ContainsFunc(p.holds, sameHold) || slices.ContainsFunc(p.event.payments, sameRef)
+	sharesPayment := func(e *modelEvent) bool { return slices.ContainsFunc(e.payments, sameRef) }
+	return slices.ContainsFunc(p.holds, sameHold) || slices.ContainsFunc(p.dates, sharesPayment)
 }
 
-// adopt puts the event of a parcel on the shard.
+// adopt puts the dates of a parcel on the shard.
 func (m *model) adopt(p *parcel) {
-	e := p.event
 	m.sendsEmail = m.sendsEmail || p.sendsEmail
 	m.advanceWallClock(p.wallMs)
 	m.lastEffect = max(m.lastEffect, p.lastEffect)
-	for _, x := range e.effects {
+	var effects []*modelEffect
+	for _, e := range p.dates {
+		effects = append(effects, e.effects...)
+	}
+	slices.SortFunc(effects, byEffectID)
+	for _, x := range effects {
 		if m.effectByID(x.id) != nil {
 			m.lastEffect++
 			x.id = m.lastEffect
@@ -167,8 +210,6 @@ func (m *model) adopt(p *parcel) {
 			x.dead = true
 		}
 	}
-	slices.SortFunc(e.effects, byEffectID)
-	m.adoptClock(p)
 	for _, h := range p.holds {
 		m.holds[h.id] = h
 	}
@@ -177,21 +218,29 @@ func (m *model) adopt(p *parcel) {
 			m.requests[key] = request
 		}
 	}
-	if p.image != nil {
-		m.images[e.imageName()] = p.image
+	maps.Copy(m.images, p.images)
+	for _, e := range p.dates {
+		slices.SortFunc(e.effects, byEffectID)
+		m.adoptClock(p, e)
+		m.addEvent(e)
 	}
-	m.addEvent(e)
-	for _, each := range append([]*modelEvent{e}, m.arrived...) { // the wall clock may have advanced
-		m.applySchedule(each)
-		each.announceQueue()
+	for _, events := range [][]*modelEvent{p.dates, m.arrived} { // the wall clock may have advanced
+		for _, e := range events {
+			m.applySchedule(e)
+		}
+		for _, e := range events {
+			e.announceQueue()
+		}
 	}
-	e.watchersReload = true
-	e.mayHaveOffers()
+	for _, e := range p.dates {
+		e.watchersReload = true
+		e.mayHaveOffers()
+	}
 }
 
 // adoptClock converts the times of an arriving event to this shard's hold clock, so that each is as far away as it was
 // at the export.
-func (m *model) adoptClock(p *parcel) {
+func (m *model) adoptClock(p *parcel, e *modelEvent) {
 	convert := func(times ...*holdfast.Clock) {
 		for _, t := range times {
 			if *t != 0 {
@@ -199,10 +248,11 @@ func (m *model) adoptClock(p *parcel) {
 			}
 		}
 	}
-	e := p.event
 	m.earliestDeadline = 0
 	for _, h := range p.holds {
-		convert(&h.deadline)
+		if h.event == e {
+			convert(&h.deadline)
+		}
 	}
 	for _, x := range e.effects {
 		convert(&x.notBefore)
@@ -228,7 +278,7 @@ func (m *model) migratedTo(id holdfast.EventID) (to holdfast.ShardID, migrated b
 	switch migration := m.migrations[id]; {
 	case migration.number == 0 || m.events[id] != nil || m.cold[id] != nil:
 		return 0, false
-	case migration.parcel != nil || migration.data != nil:
+	case migration.keepsData(), migration.with != 0 && m.migrations[migration.with].keepsData():
 		return m.shard, true
 	default:
 		return migration.to, true

@@ -45,7 +45,7 @@ type model struct {
 	arrived    []*modelEvent // the same events, in the order in which they were created or migrated here
 	offersDue  []*modelEvent // events that may have seats for their waitlists
 	migrations map[holdfast.EventID]modelMigration
-	cold       map[holdfast.EventID]*modelCold // offloaded events
+	cold       map[holdfast.EventID]*modelCold // offloaded shows, by each of their dates
 	images     map[imageName][]byte
 
 	holds            map[holdfast.HoldID]*modelHold       // open holds and orders
@@ -182,6 +182,9 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		defer m.offerWaitlists()
 		defer m.refundResalesOfShow(e)
 		if r.Outcome == holdfast.CommandReused { // the id of an offer, an entry or a transfer is in use
+			break
+		}
+		if r.Outcome == holdfast.EventOffloaded { // an import waits for the other dates of its show
 			break
 		}
 		m.dedupTable[id] = modelOutcome{contents, r.Outcome}

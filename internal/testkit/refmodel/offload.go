@@ -8,16 +8,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file has the rules for taking a finished event out of memory and bringing it back: see "Offloading" in
+// This file has the rules for taking a finished show out of memory and bringing it back: see "Offloading" in
 // docs/reference/rules.md.
 
-// modelCold is an offloaded event. The model cannot predict the export, so the test sets parcel.data, hash and inState
-// after the entry that has offloaded the event.
+// modelCold is an offloaded show. The model cannot predict the export, so the test sets parcel.data, hash and inState
+// after the entry that has offloaded the show.
 type modelCold struct {
-	parcel   *parcel
-	hash     [32]byte
-	inState  []byte // the bytes of the export that the shard's state has
-	closedMs int64
+	parcel  *parcel
+	hash    [32]byte
+	inState []byte // the bytes of the export that the shard's state has
 }
 
 func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Outcome {
@@ -28,17 +27,44 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 		return holdfast.EventUnknown
 	}
 	switch {
-	case slices.ContainsFunc(m.datesOf(e), m.goesOn):
+	case slices.ContainsFunc(m.datesOf(e), m.goesOn), m.recordsToOffload(e) > m.limits.OffloadRecordsMax:
 		return holdfast.EventNotFinished
 	case m.suspended:
 		return holdfast.PaymentsPaused
 	}
-	cold := &modelCold{parcel: m.pack(e), closedMs: m.wallMs}
-	if e.over {
-		cold.closedMs = e.spec.EndMs()
+	cold := &modelCold{parcel: m.pack(e)}
+	for _, date := range cold.parcel.dates {
+		m.cold[date.id] = cold
 	}
-	m.cold[e.id] = cold
 	return holdfast.OK
+}
+
+func (m *model) recordsToOffload(e *modelEvent) int {
+	records := len(m.holdsInShow(e))
+	for _, date := range m.datesOf(e) {
+		for _, b := range date.ballots {
+			records += len(b.entries())
+		}
+	}
+	return records
+}
+
+// closedMs returns since when the sale of a date is known to be closed.
+func (c *modelCold) closedMs(id holdfast.EventID) int64 {
+	if e := c.parcel.date(id); e.over {
+		return e.spec.EndMs()
+	}
+	return c.parcel.wallMs
+}
+
+// hasColdShowOf reports whether an event that is not on the shard yet would be a date of an offloaded show.
+func (m *model) hasColdShowOf(e *modelEvent) bool {
+	for _, cold := range m.cold {
+		if sameShow(e, cold.parcel.event) {
+			return true
+		}
+	}
+	return false
 }
 
 // isFinished reports whether an event sells nothing more.
@@ -56,7 +82,7 @@ func (m *model) goesOn(e *modelEvent) bool {
 		hasBuyersToTell = hasBuyersToTell || orders > 0
 	}
 	switch {
-	case !e.isFinished(), len(e.effects) > 0, hasBuyersToTell, e.keepsEntrants(), m.isTooLargeToExport(e),
+	case !e.isFinished(), len(e.effects) > 0, hasBuyersToTell, e.keepsEntrants(), m.hasLargeBallot(e),
 		slices.ContainsFunc(m.holdsIn(e), waits), slices.ContainsFunc(e.payments, disputed):
 		return true
 	}
@@ -99,7 +125,9 @@ func (m *model) reloadEvent(_ *modelEvent, c *command.ReloadEvent) holdfast.Outc
 	if p.wallMs+dayMs <= m.wallMs {
 		clear(p.requests)
 	}
-	delete(m.cold, c.Event)
+	for _, date := range p.dates {
+		delete(m.cold, date.id)
+	}
 	m.adopt(p)
 	return holdfast.OK
 }
@@ -107,14 +135,17 @@ func (m *model) reloadEvent(_ *modelEvent, c *command.ReloadEvent) holdfast.Outc
 // outcomeIfOffloaded returns what a command gets because its event is offloaded, or 0 if it runs as usual.
 func (m *model) outcomeIfOffloaded(c command.Command) holdfast.Outcome {
 	cold := m.cold[c.Head().Event]
-	if cold == nil && !m.needsColdDates(m.events[c.Head().Event], c) {
+	if put, ok := c.(*command.PutEvent); ok && m.events[put.Event] == nil && m.hasColdShowOf(&modelEvent{spec: put.Spec}) {
+		return holdfast.EventOffloaded
+	}
+	if cold == nil {
 		return 0
 	}
 	switch c.(type) {
 	case *command.OffloadEvent, *command.FinishOffload, *command.ReloadEvent:
 		return 0
 	}
-	if cold != nil && command.KindOfCommand(c).IsShopping() && cold.closedMs+dayMs <= m.wallMs {
+	if command.KindOfCommand(c).IsShopping() && cold.closedMs(c.Head().Event)+dayMs <= m.wallMs {
 		return holdfast.EventClosed
 	}
 	return holdfast.EventOffloaded

@@ -11,7 +11,7 @@ import (
 )
 
 // exportPair has the exports of one offload. That of the machine "singly" differs, because it has had other entries.
-type exportPair struct{ answering, singly *fsm.ColdEvent }
+type exportPair struct{ answering, singly *fsm.ColdShow }
 
 // firstPartBytes is the size of the first part of a reload in two parts.
 const firstPartBytes = 100
@@ -36,12 +36,31 @@ func (d *driver) learnColdExports(t *dice) {
 		}
 		m.ShareView(d.answering.SharedView()) // as a node does
 		r := d.newReader(t, m)
+		r.model = d.model.withOnly(cold.parcel)
 		for _, compare := range []eventTwin{(*reader).compareOrders, (*reader).compareScans, (*reader).compareReceipts,
-			(*reader).compareStatement, (*reader).compareCashReport, (*reader).compareOrdersOfAddress} {
-			compare(r, cold.parcel.event)
+			(*reader).compareStatement, (*reader).compareCashReport, (*reader).compareOrdersOfAddress, (*reader).comparePurchase,
+			(*reader).compareRefundPreview, (*reader).compareReview} {
+			for _, date := range cold.parcel.dates {
+				compare(r, date)
+			}
 		}
 		r.view.Release()
 	}
+}
+
+// withOnly returns a model for reads that has only the show of a parcel.
+func (m *model) withOnly(p *parcel) *model {
+	opened := *m
+	opened.arrived = p.dates
+	opened.events = map[holdfast.EventID]*modelEvent{}
+	opened.holds = map[holdfast.HoldID]*modelHold{}
+	for _, e := range p.dates {
+		opened.events[e.id] = e
+	}
+	for _, h := range p.holds {
+		opened.holds[h.id] = h
+	}
+	return &opened
 }
 
 // forSingly translates the hash and the bytes of an export for the machine d.singly.
@@ -129,18 +148,28 @@ func (d *driver) hasReloaded() bool {
 	return reloads && last.result.Outcome == holdfast.OK
 }
 
-// finishAndOffload ends the event and its pending work, and offloads it. It returns false if that was refused.
+// finishAndOffload ends the event's show and its pending work, and offloads it. It returns false if that was refused.
 func (d *driver) finishAndOffload(t *dice, e *modelEvent) bool {
-	d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SaleClosed})
-	if end := e.spec.EndMs(); end > t.wallMs {
-		d.send(t, &command.OffloadEvent{Header: d.header(e.id)})
-		d.letPass(t, end+100-t.wallMs)
+	for _, date := range d.model.datesOf(e) {
+		d.send(t, &command.SetSale{Header: d.header(date.id), State: holdfast.SaleClosed})
+		if end := date.spec.EndMs(); end > t.wallMs {
+			d.send(t, &command.OffloadEvent{Header: d.header(e.id)})
+			d.letPass(t, end+100-t.wallMs)
+		}
 	}
 	return d.drainAndOffload(t, e)
 }
 
-// drainAndOffload is finishAndOffload for an event that has ended.
+// drainAndOffload is finishAndOffload for a show that has ended.
 func (d *driver) drainAndOffload(t *dice, e *modelEvent) bool {
+	for _, date := range d.model.datesOf(e) {
+		d.drain(t, date)
+	}
+	return d.send(t, &command.OffloadEvent{Header: d.header(e.id)}) == holdfast.OK
+}
+
+// drain releases the holds of a date, and completes its effects.
+func (d *driver) drain(t *dice, e *modelEvent) {
 	for _, h := range filter(d.model.holdsIn(e), isOpen) {
 		d.send(t, &command.Release{Header: d.header(e.id), Buyer: h.buyer, Hold: h.id})
 	}
@@ -153,7 +182,6 @@ func (d *driver) drainAndOffload(t *dice, e *modelEvent) bool {
 		return &command.AckEffect{Header: d.header(e.id), Effect: x.id, Result: holdfast.EffectDone,
 			Amount: e.money(x.amount)}
 	})
-	return d.send(t, &command.OffloadEvent{Header: d.header(e.id)}) == holdfast.OK
 }
 
 // continueOffload does one thing to an offloaded event.

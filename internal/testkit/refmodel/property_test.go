@@ -225,7 +225,7 @@ func (d *driver) rareStep(t *dice, e *modelEvent) {
 	case "view":
 		d.takeView()
 	case "migration":
-		d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SalePaused})
+		d.pauseShow(t, e)
 		for range one(t, "steps", 1, 2, 6, 6) {
 			d.continueMigration(t, e)
 		}
@@ -520,14 +520,17 @@ func (d *driver) idle(t *dice, entries int) {
 	d.verify(t)
 }
 
-// continueMigration applies the step that is due to migrate the event to the other shard.
+// continueMigration applies the step that is due to migrate the event's show to the other shard.
 func (d *driver) continueMigration(t *dice, e *modelEvent) {
 	home := e.shard
 	away := d.other(e.shard).model
+	if p := e.parcel; p != nil && (home.migrations[p.event.id].parcel == p || away.migrations[p.event.id].parcel == p) {
+		e = p.event // the later steps name the same date as the export
+	}
 	c := &command.MigrateEvent{Step: command.MigrationExport, MigrationNumber: home.migrations[e.id].number, To: away.shard}
 	at := home
 	switch received := away.migrations[e.id]; {
-	case home.cold[e.id] != nil, e.hasOtherDates():
+	case home.cold[e.id] != nil:
 		return
 	case home.events[e.id] != nil && received.parcel != nil:
 		at = away
@@ -535,7 +538,7 @@ func (d *driver) continueMigration(t *dice, e *modelEvent) {
 		c.To = home.shard
 	case home.events[e.id] != nil:
 		c.MigrationNumber++
-	case e.parcel.data == nil: // the source was told to finish too early, so the event is lost
+	case e.parcel.data == nil, e.parcel.event != e: // the source was told to finish too early, so the event is lost
 		return
 	case bytes.Equal(received.data, e.parcel.data):
 		at = away

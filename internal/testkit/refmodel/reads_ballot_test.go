@@ -33,13 +33,11 @@ func (m *model) learnDigests(t *testing.T, machine *fsm.Machine) {
 	}
 }
 
-// ballotsOf yields the request for each ballot of an event, and the ballot. It yields none if an offloaded date may
-// store them.
+// ballotsOf yields the request for each ballot of an event, and the ballot.
 func (r *reader) ballotsOf(e *modelEvent) iter.Seq2[query.BallotRequest, *modelBallot] {
 	return func(yield func(query.BallotRequest, *modelBallot) bool) {
 		for i, phase := range e.spec.Phases {
-			if phase.IsBallot() && r.hasAllDates(e) &&
-				!yield(query.BallotRequest{Phase: phase.Name}, r.model.ballotOrEmpty(e, i)) {
+			if phase.IsBallot() && !yield(query.BallotRequest{Phase: phase.Name}, r.model.ballotOrEmpty(e, i)) {
 				return
 			}
 		}

@@ -86,12 +86,8 @@ func (m *model) payoutsOf(funds []modelFund, how modelPayout) (payouts []holdfas
 	return payouts
 }
 
-// hasAllDates reports whether no date of the event's show is offloaded. Otherwise the money of an order may be out of
-// reach.
-func (r *reader) hasAllDates(e *modelEvent) bool { return len(r.model.coldDatesOf(e)) == 0 }
-
 func (r *reader) compareRefundPreview(e *modelEvent) {
-	if len(e.orders) == 0 || !r.hasAllDates(e) {
+	if len(e.orders) == 0 {
 		return
 	}
 	for range previewsPerEvent {
@@ -145,9 +141,6 @@ func (h *modelHold) returnsAfter(c *command.PostponeEvent, nowMs int64) (v query
 }
 
 func (r *reader) comparePostponementPreview(e *modelEvent) {
-	if !r.hasAllDates(e) {
-		return
-	}
 	for _, id := range r.someOrders(e) {
 		c := r.d.postponeEvent(r.dice, command.Header{}, e).(*command.PostponeEvent)
 		q := query.PostponementRequest{Order: id, Postponement: *c,
@@ -180,7 +173,7 @@ func (m *model) changeView(h *modelHold, waive bool, method holdfast.PaymentMeth
 }
 
 func (r *reader) compareChangePreview(e *modelEvent) {
-	if len(e.units) == 0 || len(r.model.ordersInShow(e)) == 0 || !r.hasAllDates(e) {
+	if len(e.units) == 0 || len(r.model.ordersInShow(e)) == 0 {
 		return
 	}
 	for range previewsPerEvent {

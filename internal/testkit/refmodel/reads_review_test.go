@@ -59,9 +59,6 @@ func suspectsOf(e *modelEvent) (all []suspect) {
 }
 
 func (r *reader) compareReview(e *modelEvent) {
-	if !r.hasAllDates(e) {
-		return
-	}
 	all := suspectsOf(e)
 	want := holdfast.Review{Currency: e.spec.Currency}
 	var groups []holdfast.Group

@@ -29,9 +29,9 @@ var organizations = []string{"north", "south", ""}
 // eventsOf returns the shard's events of an organization, the newest first.
 func (r *reader) eventsOf(organization string) []*modelEvent {
 	events := slices.Clone(r.model.arrived)
-	for _, cold := range r.model.cold {
-		events = append(events, cold.parcel.event)
-		r.d.note("offloaded orders", len(cold.parcel.event.orders) > 0)
+	for id, cold := range r.model.cold {
+		events = append(events, cold.parcel.date(id))
+		r.d.note("offloaded orders", len(cold.parcel.date(id).orders) > 0)
 	}
 	slices.SortFunc(events, func(a, b *modelEvent) int { return cmp.Compare(b.id, a.id) })
 	return filter(events, func(e *modelEvent) bool { return organization == "" || e.spec.Organization == organization })
@@ -392,7 +392,8 @@ func (r *reader) compareMigrations() {
 		data = data[min(offset, len(data)):]
 		wantAnswer(r, 0, query.Migration, query.MigrationRequest{Event: e.id, Offset: uint32(offset)},
 			query.MigrationState{
-				Number: migration.number, To: migration.to, Data: data[:min(len(data), command.MigrationPartBytesMax)],
+				Number: migration.number, To: migration.to, With: migration.with,
+				Data:         data[:min(len(data), command.MigrationPartBytesMax)],
 				Full:         len(m.events) >= m.limits.EventsInMemoryMax || !m.hasRoomForImage(),
 				RestoreEpoch: m.epoch, Suspended: m.suspended, Progress: m.migrationSteps()})
 	}
@@ -402,6 +403,9 @@ func (r *reader) compareColdFiles() {
 	var want []query.ColdFileID
 	for _, id := range slices.Sorted(maps.Keys(r.model.cold)) {
 		cold := r.model.cold[id]
+		if id != cold.parcel.dates[0].id {
+			continue
+		}
 		want = append(want, query.ColdFileID{Event: id, Hash: cold.hash, Bytes: uint32(len(cold.parcel.data))})
 	}
 	wantAnswer(r, 0, query.ColdFiles, query.None{}, want)

@@ -21,22 +21,9 @@ func (m *model) datesOf(e *modelEvent) []*modelEvent {
 	return filter(m.arrived, func(other *modelEvent) bool { return sameShow(e, other) })
 }
 
-// coldDatesOf returns the ids of the show's offloaded dates.
-func (m *model) coldDatesOf(e *modelEvent) (ids []holdfast.EventID) {
-	for id, cold := range m.cold {
-		if sameShow(e, cold.parcel.event) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
 // firstDateOf returns the event with which the show of a new event began, or 0 if the show is new too.
 func (m *model) firstDateOf(e *modelEvent) holdfast.EventID {
 	dates := m.datesOf(e)
-	for _, id := range slices.Sorted(slices.Values(m.coldDatesOf(e))) {
-		dates = append(dates, m.cold[id].parcel.event)
-	}
 	if len(dates) == 0 {
 		return 0
 	}
@@ -57,21 +44,6 @@ func (m *model) ticketsInShow(e *modelEvent, buyer holdfast.BuyerID) (n int) {
 		n += m.ticketCount(date, buyer)
 	}
 	return n
-}
-
-// needsColdDates reports whether a command must wait for the offloaded dates of its event's show.
-func (m *model) needsColdDates(e *modelEvent, c command.Command) bool {
-	if e == nil || len(m.coldDatesOf(e)) == 0 {
-		return false
-	}
-	switch c.(type) {
-	case *command.PutShow, *command.MigrateEvent:
-		return true
-	}
-	hasLinks := slices.ContainsFunc(e.orders, func(h *modelHold) bool {
-		return slices.ContainsFunc(h.linked(), func(other *modelHold) bool { return other.event != e })
-	})
-	return e.sale != holdfast.SaleClosed || hasLinks && !command.KindOfCommand(c).IsShopping()
 }
 
 // refundResalesOfShow is refundResales for all dates, because a refund can concern another date. e may be nil.
