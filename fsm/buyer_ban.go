@@ -122,7 +122,7 @@ func (s *state) isNetworkBanned(e *event, network holdfast.Trait) bool {
 }
 
 // decideGroup records a decision. A ban ends the group's waitlist entries and unpaid ballot offers at once, and an order sweep
-// then cancels its orders.
+// then cancels its orders. Any other decision may end a ban, which a sweep tells the buyers whose orders were cancelled.
 func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 	e := m.liveEvent(c.Event)
 	if e == nil {
@@ -142,6 +142,9 @@ func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 		m.dropBannedFromWaitlist(date)
 		if c.Decision == holdfast.BannedAndCancelled {
 			m.startOrderSweep(date, holdfast.NotificationBanned, m.nextOrderSlot())
+		}
+		if !c.Decision.Bans() {
+			m.startOrderSweep(date, holdfast.NotificationBanLifted, m.nextOrderSlot())
 		}
 	}
 	for _, b := range m.state.ballotsOfShow(e) {
@@ -211,4 +214,28 @@ func (m *Machine) cancelIfBanned(e *event, order orderSlot) bool {
 	m.refundInFull(order, tickets, true)
 	m.record(order, changeBanned.of(tickets, 0))
 	return true
+}
+
+// announceLiftedBan tells the buyer of an order that a ban has cancelled if they may buy again. It reports whether it did.
+func (m *Machine) announceLiftedBan(e *event, order orderSlot) bool {
+	s := &m.state
+	o := s.orders.At(order)
+	if !s.wasLastToldOfBan(o) || !m.hasAddress(o) {
+		return false
+	}
+	if p := s.purchaseOf(o); s.strictestBanOfPurchase(e, &p).Decision.Bans() || m.isBanned(e, &p.Traits) {
+		return false
+	}
+	m.record(order, changeBanLifted.of(0, 0))
+	return true
+}
+
+// wasLastToldOfBan reports whether an order's history has a ban, and not its end.
+func (s *state) wasLastToldOfBan(o *orderRecord) bool {
+	for slot := s.detailsOf(o).NewestHistory; slot != 0; slot = s.history.At(slot).Older {
+		if kind := s.history.At(slot).Kind; kind == holdfast.HistoryBanned || kind == holdfast.HistoryBanLifted {
+			return kind == holdfast.HistoryBanned
+		}
+	}
+	return false
 }

@@ -197,6 +197,7 @@ func (s *state) judge(e *event, g *holdfast.ReviewedGroup, all *holdfast.Review)
 // addMembers lists the members of a review's only group, and computes what its cancellation would do.
 func (s *state) addMembers(e *event, review *holdfast.Review) {
 	g := &review.Groups[0]
+	purchases := map[purchaseSlot]bool{}
 	var ofItem []holdfast.Group
 	s.eachReviewItem(e, func(item *reviewItem) {
 		ofItem = item.groups(ofItem[:0])
@@ -209,7 +210,8 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 			member.Code = o.Code
 			// A decision about a mailbox replaces its exemption.
 			if tickets := s.ticketsToCancel(o); tickets != 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
-				g.CancelOrders++
+				purchases[o.Purchase] = true
+				g.CancelOrders = len(purchases)
 				g.CancelTickets += s.countAdmissions(o, tickets)
 				g.RefundMinor += s.planRefund(s.holds.At(o.Hold).Order, tickets, 0, false).owed
 			}

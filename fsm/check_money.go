@@ -191,6 +191,12 @@ func (c *checker) checkPromos() {
 		"%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
 	chunks := 0
 	waiting := c.state.transferIDs()
+	topics := 0
+	for _, x := range c.state.effects.All() {
+		topics += len(c.state.emailTopics.Values(x.Also))
+	}
+	c.require(topics == c.state.emailTopics.Len(), RuleIndex, "the emails have %d further topics, but %d are stored",
+		topics, c.state.emailTopics.Len())
 	for _, r := range c.state.waitlist.All() {
 		waiting[r.Offer] = true
 	}

@@ -480,3 +480,19 @@ func (f *festival) winBallot(wish holdfast.BallotWish) {
 	f.must(&command.DrawBallot{Secret: holdfast.QueueSecret{1}})
 	f.must(&command.HashState{})
 }
+
+func TestBuyersHearOfADayThatIsRestored(t *testing.T) {
+	f := newFestival(t, festivalSpec(), weekend)
+	f.must(&command.EmailOrder{Order: f.buy(ann, weekend), EmailHash: holdfast.EmailHash{1}})
+	for i, days := range []holdfast.DaySet{0b01, 0} {
+		spec := festivalSpec()
+		spec.Tiers[weekend].Days = days
+		f.must(&command.PutEvent{Spec: spec, ExpectedVersion: uint32(i + 1), Confirm: true})
+		emails := slices.DeleteFunc(f.machine.Effects(0, 100), func(x holdfast.Effect) bool {
+			return x.Reason != holdfast.NotificationEventChanged
+		})
+		if len(emails) != i+1 {
+			t.Fatalf("%d emails after %d edits", len(emails), i+1)
+		}
+	}
+}

@@ -44,6 +44,10 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		add(!slices.Contains(now.Performers, name), "performers", holdfast.NotificationEventChanged,
 			"%q no longer performs", name)
 	}
+	for _, name := range now.Performers {
+		add(slices.Contains(e.Notices.LostPerformers, name), "performers", holdfast.NotificationEventChanged,
+			"%q performs after all", name)
+	}
 	text("title", old.Title, next.Title, 0)
 
 	layout := e.units.Layout(old)
@@ -70,6 +74,8 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	for i, t := range old.Tiers {
 		if soldTiers[i] {
 			add(losesDay(old, next, i), "days", holdfast.NotificationEventChanged, "%q is for other days or times", t.Name)
+			regainsDay := slices.Contains(e.Notices.TiersWithLostDay, holdfast.TierIndex(i)) && dayCount(next, i) > dayCount(old, i)
+			add(regainsDay, "days", holdfast.NotificationEventChanged, "%q is for more days again", t.Name)
 			add(t.Days != 0 && next.Tiers[i].Days == 0 && !t.AddOn && len(next.Days) > 1, "days", 0,
 				"%q becomes a pass for all days, also for those who have bought it", t.Name)
 		}
@@ -186,6 +192,27 @@ func keepsMeaning(old, next *eventspec.Question) bool {
 	gone := func(choice string) bool { return !slices.Contains(next.Choices, choice) }
 	return old.Label == next.Label && old.Kind == next.Kind && old.PerTicket == next.PerTicket && old.URL == next.URL &&
 		!slices.ContainsFunc(old.Choices, gone)
+}
+
+// dayCount returns the number of a festival's days that a tier is for.
+func dayCount(spec *eventspec.Spec, tier int) int {
+	return len(slices.Collect(spec.Tiers[tier].DaysOf(len(spec.Days)).All()))
+}
+
+// rememberLosses notes the performers and days that the event's buyers lose with its next description.
+func (e *event) rememberLosses(next *eventspec.Spec) {
+	if len(e.orders) == 0 {
+		return
+	}
+	performs := func(name string) bool { return slices.Contains(next.Details.Performers, name) }
+	lost := slices.DeleteFunc(slices.Concat(e.Notices.LostPerformers, e.spec.Details.Performers), performs)
+	e.Notices.LostPerformers = append([]string(nil), lost[max(len(lost)-eventspec.PerformersMax, 0):]...)
+	for i := range min(len(e.spec.Tiers), len(next.Tiers)) {
+		tier := holdfast.TierIndex(i)
+		if dayCount(next, i) < dayCount(e.spec, i) && !slices.Contains(e.Notices.TiersWithLostDay, tier) {
+			e.Notices.TiersWithLostDay = append(slices.Clip(e.Notices.TiersWithLostDay), tier)
+		}
+	}
 }
 
 // notifyOf starts to notify the event's buyers of the impacts that concern their visit.

@@ -21,6 +21,10 @@ type holderNotices struct {
 	// The texts in the emails about the latest postponement, and about the cancellation.
 	PostponementText string `cbor:"3,keyasint,omitzero"`
 	CancellationText string `cbor:"4,keyasint,omitzero"`
+	// What the holders were told is called off, so that they hear of its return too: the latest eventspec.PerformersMax
+	// performers, and the tiers that have lost a day.
+	LostPerformers   []string             `cbor:"5,keyasint,omitempty"`
+	TiersWithLostDay []holdfast.TierIndex `cbor:"6,keyasint,omitempty"`
 }
 
 const (

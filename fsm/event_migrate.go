@@ -583,6 +583,9 @@ func (c *eventCopy) firstOrderFrom(old orderSlot) orderSlot {
 }
 
 func (c *eventCopy) linkPayments() {
+	for x := range container.EditEach(&c.to.effects, c.effects) {
+		x.Also = c.to.emailTopics.Add(c.from.emailTopics.Values(x.Also))
+	}
 	for p := range container.EditEach(&c.to.payments, c.payments) {
 		p.Order = c.orders.Of(p.Order)
 		p.Effect = c.effects.Of(p.Effect)

@@ -331,6 +331,7 @@ func (m *Machine) applyUpdate(e *event, u *update) {
 	if u.renumberCodes != nil {
 		u.renumberCodes()
 	}
+	e.rememberLosses(&u.next)
 	m.setSpec(e, new(u.next)) // a copy, so that the event does not keep u and the old spec in memory
 	for _, unit := range u.removal.Block {
 		m.transitionUnit(e, unit, holdfast.Available, holdfast.Blocked, 0)

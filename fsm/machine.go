@@ -50,6 +50,8 @@ type machineScratch struct {
 	auditedAuthor string      // author while an audited command is executed, and otherwise empty
 	closedLongAgo bool        // the current command is refused without its handler: see refuseIfOffloaded
 
+	emailsOfAction map[recipient]holdfast.EffectID // see order_emailtopics.go
+
 	changeBeforeEntry uint64 // the highest change number of an order before the current entry
 
 	searches, explanations searchShares // of the current entry

@@ -220,6 +220,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.state.wallMs = max(m.state.wallMs, entry.WallMs)
 
 	// First make the changes that are due because time has passed, so that the entry's commands see the updated state.
+	m.beginAction()
 	m.expireHolds()
 	m.expireSessions()
 	m.applyDueSchedules()
@@ -282,6 +283,7 @@ func (m *Machine) applyCommands(entry command.LogEntry, out *command.Output) {
 func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
+	m.beginAction()
 	m.closedLongAgo = false
 	if len(m.state.coldShows) > 0 && m.refuseIfOffloaded(cmd) {
 		return

@@ -88,7 +88,8 @@ type eventRecords struct {
 
 	payments    container.Slab[paymentSlot, paymentRecord]
 	effects     container.Slab[effectSlot, effectRecord] // the outbox
-	promos      container.Slab[promoSlot, promoRecord]   // promotion codes in use
+	emailTopics container.Chains[topicRecord]
+	promos      container.Slab[promoSlot, promoRecord] // promotion codes in use
 	accessCodes accesscode.Table
 	persons     container.Slab[personSlot, personRecord] // buyers' encrypted personal data
 	chunks      container.Slab[chunkSlot, chunkRecord]   // data of variable length, such as personal data
@@ -148,6 +149,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 	view.waitlist = s.waitlist.Freeze(pin)
 	view.payments = s.payments.Freeze(pin)
 	view.effects = s.effects.Freeze(pin)
+	view.emailTopics = s.emailTopics.Freeze(pin)
 	view.promos = s.promos.Freeze(pin)
 	view.persons = s.persons.Freeze(pin)
 	view.chunks = s.chunks.Freeze(pin)
@@ -541,6 +543,7 @@ type effectRecord struct {
 	Code        [command.ErrorCodeBytesMax]byte // error code of the last try
 
 	Subject effectSubject
+	Also    container.Chain[topicRecord] // the further topics of an email
 }
 
 const (

@@ -65,6 +65,7 @@ func (m *Machine) markUnpaid(payment paymentSlot) {
 		m.noteResalesOf(order)
 		failed.changeKind = failed.withoutEmail()
 		m.record(order, failed)
+		m.emailBuyer(order, changeCancelled.of(0, 0)) // they were promised a refund, but were never charged
 		return
 	}
 	o.State = holdfast.OrderUnpaid

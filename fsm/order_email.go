@@ -28,27 +28,41 @@ func (m *Machine) emailOrder(c *command.EmailOrder) holdfast.Outcome {
 		return holdfast.OrderWithoutEmail
 	}
 
-	var alsoEmailed []orderSlot // their codes change too
 	if old := m.state.purchaseOf(o).EmailHash; c.EmailHash != (holdfast.EmailHash{}) && c.EmailHash != old {
 		m.changeBuyersAddress(order, c.EmailHash)
 		if old != (holdfast.EmailHash{}) {
 			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
 				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
 		}
-		for _, other := range m.state.ordersOfPurchase(m.state.orders.At(order)) {
-			if other != order && m.state.openTickets(m.state.orders.At(other)) != 0 {
-				alsoEmailed = append(alsoEmailed, other)
-			}
+	}
+	m.emailAgain(order)
+	return holdfast.OK
+}
+
+// emailAgain sends one email that describes the purchase of an order as it is now.
+func (m *Machine) emailAgain(named orderSlot) {
+	s := &m.state
+	m.beginEmailRound(named)
+	m.addHistory(named, historyRecord{Kind: holdfast.HistoryEmailRequested})
+	order := s.orderToEmailAgain(s.ordersOfPurchase(s.orders.At(named)))
+	o := s.orders.At(order)
+	m.emailBuyer(order, unlisted(s.reasonToEmailAgain(s.eventOf(o), o), 0).of(0, 0))
+}
+
+// orderToEmailAgain returns the order whose state matters most to the buyer of a purchase: the oldest with a valid ticket,
+// or else with one that may become valid, or else the newest.
+func (s *state) orderToEmailAgain(orders []orderSlot) orderSlot {
+	for _, order := range orders {
+		if s.hasValidTicket(s.orders.At(order)) {
+			return order
 		}
 	}
-	m.beginEmailRound(order)
-	for _, emailed := range append(alsoEmailed, order) {
-		m.addHistory(emailed, historyRecord{Kind: holdfast.HistoryEmailRequested})
-		date := m.state.eventOf(m.state.orders.At(emailed))
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: emailed, Event: date.index,
-			Reason: m.state.reasonToEmailAgain(date, m.state.orders.At(emailed)), State: holdfast.EffectPending})
+	for _, order := range orders {
+		if s.openTickets(s.orders.At(order)) != 0 {
+			return order
+		}
 	}
-	return holdfast.OK
+	return orders[len(orders)-1]
 }
 
 // beginEmailRound clears the mark of a failed email from an order's purchase, and makes the bounces of earlier emails stale.
@@ -131,6 +145,5 @@ var emailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
 	holdfast.OrderPaid:      holdfast.NotificationPaid,
 	holdfast.OrderUnpaid:    holdfast.NotificationUnpaid,
 	holdfast.OrderRefunded:  holdfast.NotificationRefunded,
-	holdfast.OrderExchanged: holdfast.NotificationExchanged,
 	holdfast.OrderCancelled: holdfast.NotificationCancelled,
 }

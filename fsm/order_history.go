@@ -78,7 +78,11 @@ func (s *state) historyOf(details *orderDetails) (all []*historyRecord) {
 
 // addEmailToHistory records that an email was sent, or has failed for good. It ignores other effects.
 func (m *Machine) addEmailToHistory(effect *effectRecord, sent bool) {
-	x := historyRecord{AmountMinor: effect.Amount, Tickets: effect.Tickets, Detail: uint8(effect.Reason)}
+	x := historyRecord{Detail: uint8(effect.Reason)}
+	if effect.Also == 0 { // otherwise they are only a part of what it told
+		x.AmountMinor = effect.Amount
+		x.Tickets = effect.Tickets
+	}
 	switch {
 	case effect.Kind != holdfast.EffectReceipt:
 		return

@@ -50,6 +50,7 @@ var (
 	changePaidAgain        = booked(holdfast.LedgerSale, holdfast.NotificationPaid, emailsAll)
 	changeCancelled        = listed(holdfast.HistoryCancelled, holdfast.NotificationCancelled, emailsAll)
 	changeBanned           = listed(holdfast.HistoryBanned, holdfast.NotificationBanned, emailsBuyer|itemized)
+	changeBanLifted        = listed(holdfast.HistoryBanLifted, holdfast.NotificationBanLifted, emailsBuyer)
 	changeInvoicePaid      = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePaid, emailsBuyer|itemized)
 	changeInvoicePartPaid  = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePartPaid, emailsBuyer|itemized)
 	changePaymentCorrected = listed(holdfast.HistoryPaymentCorrected, holdfast.NotificationPaymentCorrected, itemized)
@@ -59,7 +60,7 @@ var (
 	changeRefundPaid     = listed(holdfast.HistoryRefundPaid, holdfast.NotificationRefunded, emailsBuyer|itemized)
 	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, emailsBuyer|itemized) // no money is on its way
 	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, emailsBuyer|itemized)
-	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, itemized)
+	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, emailsBuyer|itemized)
 	changeProviderRefund = booked(holdfast.LedgerProviderRefund, holdfast.NotificationRefunded, itemized)
 
 	changeDisputed = map[holdfast.DisputeState]changeKind{
@@ -117,6 +118,20 @@ func (k changeKind) of(tickets ticketSet, amountMinor int64) change {
 	return change{changeKind: k, tickets: tickets, amountMinor: amountMinor}
 }
 
+// ofRefund returns a change of this kind that is about one refund.
+func (k changeKind) ofRefund(r *refundRecord) change {
+	return change{changeKind: k, tickets: r.Tickets, amountMinor: r.AmountMinor, refund: r.Number}
+}
+
+// emailedIfStopped is for the progress of the refunds that an effect sends. Their buyer was told that the money is on its
+// way, and needs another email only if it has failed or was on hold since.
+func (k changeKind) emailedIfStopped(effect *effectRecord) changeKind {
+	if effect.State == holdfast.EffectDeadLettered {
+		return k
+	}
+	return k.withoutEmail()
+}
+
 // record announces a change of an order. It does nothing if order is 0.
 func (m *Machine) record(order orderSlot, c change) {
 	if order == 0 {
@@ -131,27 +146,31 @@ func (m *Machine) record(order orderSlot, c change) {
 			AmountMinor: c.amountMinor})
 	}
 
-	o := m.state.orders.At(order)
-	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	message := effectRecord{Order: order, Event: e.index, Reason: c.topic, State: holdfast.EffectPending}
-	friends := ^ticketSet(0)
+	if c.options&emailsBuyer != 0 {
+		m.emailBuyer(order, c)
+	}
+	if m.state.hasWebhooks(m.state.eventOf(m.state.orders.At(order))) {
+		m.addEffect(m.state.messageOf(holdfast.EffectNotify, order, c))
+	}
+	if c.options&emailsFriends != 0 {
+		tickets := ^ticketSet(0)
+		if c.options&itemized != 0 {
+			tickets = c.tickets
+		}
+		m.emailHolders(order, c.topic, tickets)
+	}
+}
+
+// messageOf returns the email or the webhook for a change of an order.
+func (s *state) messageOf(kind holdfast.EffectKind, order orderSlot, c change) effectRecord {
+	message := effectRecord{Kind: kind, State: holdfast.EffectPending, Reason: c.topic, Order: order,
+		Event: s.eventOf(s.orders.At(order)).index}
 	if c.options&itemized != 0 {
 		message.Tickets = c.tickets
 		message.Amount = c.amountMinor
 		message.Refund = c.refund
-		friends = c.tickets
 	}
-	if c.options&emailsBuyer != 0 && m.hasAddress(o) {
-		message.Kind = holdfast.EffectReceipt
-		m.addEffect(message)
-	}
-	if m.state.hasWebhooks(e) {
-		message.Kind = holdfast.EffectNotify
-		m.addEffect(message)
-	}
-	if c.options&emailsFriends != 0 {
-		m.emailHolders(order, c.topic, friends)
-	}
+	return message
 }
 
 // subscribersMax limits state.subscribers: every organization, and the operator.

@@ -4,12 +4,13 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file works through all orders of an event after a change: it notifies their buyers, and refunds them if the
 // event is cancelled. It handles a few orders in each log entry, and continues even if the organizer's client exits
-// (see decision 43).
+// (see decision 43). It handles all orders of a purchase when it reaches the first, so that their buyer gets one email.
 
 const (
 	orderSweepChangesMax = 256    // orders changed per log entry
@@ -28,7 +29,7 @@ func (a orderSweep) running() bool { return a.next < a.end }
 // sweepReasons lists what an event's sweeps tell the buyers, in the order in which they run.
 var sweepReasons = [...]holdfast.NotificationReason{holdfast.NotificationEventCancelled, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged, holdfast.NotificationBanned,
-	holdfast.NotificationMessage}
+	holdfast.NotificationBanLifted, holdfast.NotificationMessage}
 
 // orderSweeps has a sweep for each of sweepReasons.
 type orderSweeps [len(sweepReasons)]orderSweep
@@ -77,39 +78,111 @@ func (m *Machine) orderSweepMayContinue(e *event) bool {
 	return e.orderSweeps.running() && (backlog < m.state.limits.OrderSweepBacklogMax || !e.paymentRules.Enabled())
 }
 
+// A dateSweep is a running sweep with its date and its reason.
+type dateSweep struct {
+	*orderSweep
+	date   *event
+	reason holdfast.NotificationReason
+}
+
+// sharesEmailWith reports whether one command can start both sweeps: an edit or a decision for all dates of a show, or the
+// correction of one date's postponement.
+func (lead dateSweep) sharesEmailWith(other dateSweep) bool {
+	isEdit := other.reason == holdfast.NotificationVenueChanged || other.reason == holdfast.NotificationEventChanged
+	switch lead.reason {
+	case holdfast.NotificationPostponed:
+		return isEdit && other.date == lead.date
+	case holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged:
+		return isEdit
+	case holdfast.NotificationBanned: // the orders of a cancelled date are refunded by its own sweep
+		return other.reason == lead.reason && other.date.spec.Status != eventspec.StatusCancelled
+	case holdfast.NotificationBanLifted:
+		return other.reason == lead.reason
+	}
+	return false
+}
+
+// sweepsInStep returns a sweep, and those that share its emails and have come as far. They advance together.
+func (s *state) sweepsInStep(lead dateSweep) []dateSweep {
+	group := []dateSweep{lead}
+	for _, date := range s.showOf(lead.date) {
+		for i, reason := range sweepReasons {
+			other := dateSweep{&date.orderSweeps[i], date, reason}
+			isInStep := other != lead && other.running() && other.next == lead.next
+			if isInStep && lead.sharesEmailWith(other) {
+				group = append(group, other)
+			}
+		}
+	}
+	return group
+}
+
+// sweepBudget is the number of orders that the sweeps may still change and scan in the current log entry.
+type sweepBudget struct{ changes, scans int }
+
+func (b *sweepBudget) remains() bool { return b.changes > 0 && b.scans > 0 }
+
 // continueOrderSweeps processes the next batch of orders of all running sweeps.
 func (m *Machine) continueOrderSweeps() {
 	if !m.orderSweepRunning {
 		return
 	}
-	m.orderSweepRunning = false
-	changed := 0
-	scanned := 0
-	hasBudget := func() bool {
-		return changed < m.state.limits.OrderSweepChangesMax && scanned < m.state.limits.OrderSweepScansMax
-	}
+	budget := sweepBudget{changes: m.state.limits.OrderSweepChangesMax, scans: m.state.limits.OrderSweepScansMax}
 	for _, e := range m.state.events {
 		for i, reason := range sweepReasons {
-			a := &e.orderSweeps[i]
-			for ; a.running() && m.orderSweepMayContinue(e) && hasBudget(); a.next++ {
-				scanned++
-				if m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next, reason) {
-					changed++
-				}
+			if lead := (dateSweep{&e.orderSweeps[i], e, reason}); lead.running() && budget.remains() {
+				m.advanceSweeps(m.state.sweepsInStep(lead), &budget)
 			}
 		}
 		e.finishMessage()
-		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
+	}
+	m.orderSweepRunning = slices.ContainsFunc(m.state.events, func(e *event) bool { return e.orderSweeps.running() })
+}
+
+// advanceSweeps runs sweeps that are in step until they end, one must pause, or the budget is used up.
+func (m *Machine) advanceSweeps(group []dateSweep, budget *sweepBudget) {
+	mustPause := func(a dateSweep) bool { return !m.orderSweepMayContinue(a.date) }
+	for len(group) > 0 && budget.remains() && !slices.ContainsFunc(group, mustPause) {
+		budget.scans -= len(group)
+		if order := group[0].next; m.state.orders.Has(order) {
+			budget.changes -= m.sweepPurchase(group, order)
+		}
+		for _, a := range group {
+			a.next++
+		}
+		group = slices.DeleteFunc(group, func(a dateSweep) bool { return !a.running() })
 	}
 }
 
+// sweepPurchase applies sweeps to the purchase that begins with an order, if any, as one action. It returns the number of changes.
+func (m *Machine) sweepPurchase(group []dateSweep, first orderSlot) (changes int) {
+	s := &m.state
+	o := s.orders.At(first)
+	e := group[0].date
+	isInShow := s.eventOf(o) == e || slices.Contains(e.otherDates, s.eventOf(o).index)
+	if !isInShow || s.purchaseOf(o).First != first {
+		return 0
+	}
+	m.beginAction()
+	for _, order := range s.ordersOfPurchase(o) {
+		date := s.eventOf(s.orders.At(order))
+		for _, a := range group {
+			if a.date == date && order < a.end && m.notifyOrRefund(date, order, a.reason) {
+				changes++
+			}
+		}
+	}
+	return changes
+}
+
 // notifyOrRefund notifies one order's buyer of a change of the event, and refunds the order if the event or
-// its group is cancelled. It returns false if the order has no valid tickets for the event.
+// its group is cancelled. It returns false if the change does not concern the order.
 func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.NotificationReason) bool {
 	o := *m.state.orders.At(order)
-	h := m.state.holds.At(o.Hold)
 	switch {
-	case h.Event != e.index || m.state.openTickets(&o) == 0:
+	case reason == holdfast.NotificationBanLifted:
+		return m.announceLiftedBan(e, order)
+	case m.state.openTickets(&o) == 0:
 		return false
 	case reason == holdfast.NotificationBanned:
 		return m.cancelIfBanned(e, order)
@@ -132,6 +205,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 	s := &sv.state
 	e := sv.event(id)
 	holders := map[holdfast.EmailHash]bool{}
+	buyers := map[purchaseSlot]bool{}
 	for slot, o := range s.ordersOf(e) {
 		if s.openTickets(o) == 0 {
 			continue
@@ -139,11 +213,11 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		a.Orders++
 		used, _ := s.usedTickets(o)
 		a.Entered += int64(bits.OnesCount64(uint64(used & s.openTickets(o))))
-		if a.Emails == 0 {
+		if len(buyers) == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
 		if s.purchaseOf(o).EmailHash != (holdfast.EmailHash{}) {
-			a.Emails++
+			buyers[o.Purchase] = true
 		}
 		for address := range s.holdersOf(o) {
 			holders[address] = true
@@ -158,6 +232,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 			}
 		}
 	}
+	a.Emails = int64(len(buyers))
 	a.Holders = int64(len(holders))
 	return a
 }

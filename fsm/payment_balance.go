@@ -90,11 +90,12 @@ func (m *Machine) grantRefunds(order orderSlot, refunds []refundRecord, tickets 
 	}
 }
 
-// sendRefunds announces the granted refunds that staff have paid out, and asks the provider for those that are its task.
+// sendRefunds emails granted refunds, records those that staff have paid out, and asks the provider for those that are its task.
 func (m *Machine) sendRefunds(refunds []refundRecord) {
+	m.emailRefunds(refunds)
 	for _, r := range refunds {
 		if r.Stage == refundPaid {
-			m.announceRefund(&r, changeRefundPaid)
+			m.announceRefund(&r, changeRefundPaid.withoutEmail())
 		}
 		if payment := m.state.paymentOf(r.Payer); payment != 0 {
 			m.enqueueRefund(payment)

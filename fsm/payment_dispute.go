@@ -100,6 +100,12 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	if advances {
 		m.announceDispute(&before, slot, m.bookDispute(slot, at, old))
 	}
+	if !p.refundsWait() && (before.refundsWait() || old.State == holdfast.DisputeLost) { // its refunds are on their way again
+		if p.Effect != 0 {
+			m.emailRefunds(m.state.refundsIn(p.Effect))
+		}
+		m.emailRefunds(m.state.providerRefunds(slot, refundDue))
+	}
 	m.enqueueRefund(slot)
 	m.requireBalance(slot)
 	return holdfast.OK

@@ -183,6 +183,9 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 			Reference: newReference(wrong.Reference)})
 	}
 	m.record(order, changePaymentCorrected.of(0, wrong.AmountMinor))
+	if c.Method == 0 {
+		m.emailBuyer(order, unlisted(holdfast.NotificationPaymentReversed, itemized).of(0, wrong.AmountMinor))
+	}
 	return holdfast.OK
 }
 

@@ -110,6 +110,10 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	if effect.Kind == holdfast.EffectRefund {
 		if m.findEffect(c.Effect) != 0 { // a worker may report after its account was disconnected
 			m.failIfDisconnected(slot)
+			hasResumed := effect.State == holdfast.EffectDeadLettered && m.state.effects.At(slot).State != effect.State
+			if hasResumed {
+				m.emailRefunds(m.state.refundsIn(slot))
+			}
 		}
 		// A payment's refunds are requested one at a time, so start the next one if any is waiting.
 		m.enqueueRefund(effect.Payment)
@@ -165,7 +169,7 @@ func (m *Machine) completeEffect(slot effectSlot) {
 	case holdfast.EffectRefund:
 		for _, r := range refunds {
 			m.markRefundPaid(effect.Payment, &r)
-			m.announceRefund(&r, changeRefundPaid)
+			m.announceRefund(&r, changeRefundPaid.emailedIfStopped(&effect))
 		}
 		m.enqueueRefund(effect.Payment)
 		m.closeReturnedPayment(effect.Payment)
@@ -275,9 +279,10 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 }
 
 func (m *Machine) retryRefund(slot effectSlot) {
+	retried := changeRefundRetried.emailedIfStopped(m.state.effects.At(slot))
 	m.requeueEffect(slot)
 	for _, r := range m.state.refundsIn(slot) {
-		m.announceRefund(&r, changeRefundRetried)
+		m.announceRefund(&r, retried)
 	}
 }
 

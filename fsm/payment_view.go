@@ -241,6 +241,7 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 		Account:     e.paymentRules.Account,
 	}
 	v.Tickets = x.Tickets.numbers()
+	v.Also = s.topicViews(x)
 	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.endedHold())
 	v.Transfer = x.Subject.transfer()
 	v.BallotEntry = x.Subject.ballotEntry()

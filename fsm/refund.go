@@ -182,7 +182,7 @@ func refundGranted(tickets ticketSet, minor int64, refunds []refundRecord) chang
 }
 
 // notifyOfRefundWithoutMoney tells buyer and organizer of a refund for which no money is on its way, as for free tickets, an
-// open invoice, or money that staff have yet to pay out. Other refunds are notified when their money has gone back.
+// open invoice, or money that staff have yet to pay out. For other refunds see sendRefunds.
 func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 	movesMoney := slices.ContainsFunc(plan.refunds, func(r refundRecord) bool { return !r.waitsForStaff() })
 	if plan.entry.Kind != 0 && !movesMoney {

@@ -195,9 +195,7 @@ func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 
 // announceRefund records a change of a refund for its order.
 func (m *Machine) announceRefund(r *refundRecord, kind changeKind) {
-	c := kind.of(r.Tickets, r.AmountMinor)
-	c.refund = r.Number
-	m.record(r.Order, c)
+	m.record(r.Order, kind.ofRefund(r))
 }
 
 // announceFailure books and announces that the refunds of an effect have failed.
@@ -284,8 +282,9 @@ func (m *Machine) coverRefunds(payment paymentSlot, sent []refundRecord, minor i
 		if !slices.Contains(effects, r.Effect) {
 			effects = append(effects, r.Effect)
 		}
+		paid := changeRefundPaid.emailedIfStopped(m.state.effects.At(r.Effect))
 		m.markRefundPaid(payment, &r)
-		m.announceRefund(&r, changeRefundPaid)
+		m.announceRefund(&r, paid)
 	}
 	for _, effect := range effects {
 		m.replaceRefundEffect(effect)

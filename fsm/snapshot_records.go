@@ -186,7 +186,10 @@ func (s *state) writePayments(f *frame.Writer) {
 		p.write(f)
 		s.refunds.Write(f, p.Refunds, (*refundRecord).write)
 	})
-	writeSlab(f, partEffects, &s.effects, (*effectRecord).write)
+	writeSlab(f, partEffects, &s.effects, func(x *effectRecord, f *frame.Writer) {
+		x.write(f)
+		s.emailTopics.Write(f, x.Also, (*topicRecord).write)
+	})
 	writeSlab(f, partPromos, &s.promos, (*promoRecord).write)
 	writeSlab(f, partPersons, &s.persons, (*personRecord).write)
 	writeSlab(f, partChunks, &s.chunks, (*chunkRecord).write)
@@ -214,7 +217,10 @@ func (s *state) readPayments(f *frame.Reader) {
 		p.read(f)
 		p.Refunds = s.refunds.Read(f, "refunds", refundsMax, (*refundRecord).read)
 	})
-	readSlab(f, partEffects, &s.effects, (*effectRecord).read)
+	readSlab(f, partEffects, &s.effects, func(x *effectRecord, f *frame.Reader) {
+		x.read(f)
+		x.Also = s.emailTopics.Read(f, "topics of an email", refundsMax, (*topicRecord).read)
+	})
 	readSlab(f, partPromos, &s.promos, (*promoRecord).read)
 	readSlab(f, partPersons, &s.persons, (*personRecord).read)
 	readSlab(f, partChunks, &s.chunks, (*chunkRecord).read)

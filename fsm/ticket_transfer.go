@@ -229,13 +229,20 @@ func (m *Machine) cancelTransfer(c *command.CancelTransfer) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// cancelTransfers ends the transfers of these tickets, and deletes the friends' addresses.
+// cancelTransfers ends the transfers of these tickets. It tells the friends who could still have accepted, and deletes each
+// address as soon as no email needs it.
 func (m *Machine) cancelTransfers(order orderSlot, tickets ticketSet) {
 	details := m.state.detailsOf(m.state.orders.At(order))
 	for slot := details.NewestTransfer; slot != 0; slot = m.state.transfers.At(slot).Older {
 		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferPending && tickets.has(int(x.Index)) {
 			m.state.transfers.Edit(slot).State = holdfast.TransferCancelled
-			m.deletePerson(x.ID.Hold())
+			var email effectSlot
+			if m.state.hasEmailWorker && !x.hasExpired(m.state.wallMs) {
+				email = m.emailFriend(order, &x, holdfast.NotificationTransferCancelled)
+			}
+			if email == 0 {
+				m.deletePerson(x.ID.Hold())
+			}
 			m.record(order, changeTransferCancelled.of(1<<x.Index, 0))
 		}
 	}
@@ -326,13 +333,19 @@ func (m *Machine) reissueTickets(order orderSlot) ticketSet {
 	return own
 }
 
-// emailFriend adds an email to the friend of a transfer to the outbox. x may be nil.
-func (m *Machine) emailFriend(order orderSlot, x *transferRecord, reason holdfast.NotificationReason) {
-	if x != nil && x.EmailHash != (holdfast.EmailHash{}) {
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Reason: reason,
-			Order: order, Event: m.state.holds.At(m.state.orders.At(order).Hold).Event, Tickets: 1 << x.Index,
-			Subject: aboutTransfer(x)})
+// emailFriend emails the friend of a transfer. x may be nil. It returns what addEmail does.
+func (m *Machine) emailFriend(order orderSlot, x *transferRecord, reason holdfast.NotificationReason) effectSlot {
+	if x == nil || x.EmailHash == (holdfast.EmailHash{}) {
+		return 0
 	}
+	email := m.state.messageOf(holdfast.EffectReceipt, order, unlisted(reason, itemized).of(1<<x.Index, 0))
+	email.Subject = aboutTransfer(x)
+	return m.addEmail(x.EmailHash, email)
+}
+
+// isLastEmailToFriend reports whether a friend's personal data is kept only for this effect.
+func (x *effectRecord) isLastEmailToFriend() bool {
+	return x.Kind == holdfast.EffectReceipt && x.Reason == holdfast.NotificationTransferCancelled
 }
 
 // emailHolders tells the friends who hold some of these tickets of a change. Their tickets that the organizer has refunded
@@ -371,6 +384,11 @@ func (s *state) transferIDs() map[holdfast.HoldID]bool {
 	for _, x := range s.transfers.All() {
 		if x.State != holdfast.TransferCancelled {
 			ids[x.ID.Hold()] = true
+		}
+	}
+	for _, x := range s.effects.All() {
+		if x.isLastEmailToFriend() {
+			ids[x.Subject.transfer().Hold()] = true
 		}
 	}
 	return ids

@@ -18,6 +18,8 @@ type Effect struct {
 	// was sent again: it is about the whole order.
 	Tickets []TicketNumber `cbor:",omitzero"`
 	Refund  uint16         `cbor:",omitzero"` // the number of the refund that a message is about, or 0
+	// Also has what else the same action tells the recipient of an email, about any order of the purchase.
+	Also []EmailTopic `cbor:",omitempty"`
 	// Transfer is set if an email goes to the friend of this transfer, and not to the buyer.
 	Transfer TransferID `cbor:",omitzero"`
 	// BallotEntry is set if an email goes to the entrant of a ballot.
@@ -47,6 +49,15 @@ type Effect struct {
 	BlocksSeats bool      // true if seats stay unavailable until the effect is done
 	Tries       int
 	Code        string // the error code of the last try
+}
+
+// EmailTopic is one thing that an email tells. Its fields mean what those of an Effect do.
+type EmailTopic struct {
+	Reason      NotificationReason
+	Order       OrderID
+	Tickets     []TicketNumber `cbor:",omitempty"`
+	AmountMinor int64          `cbor:",omitzero"`
+	Refund      uint16         `cbor:",omitzero"`
 }
 
 // DeadLettered reports whether workers have given up on the effect.

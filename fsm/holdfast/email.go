@@ -17,7 +17,8 @@ func (t NotificationReason) EmailPriority() EmailPriority {
 	case NotificationOffered, NotificationBallotOffer:
 		return EmailOffer
 	case NotificationMessage, NotificationPostponed, NotificationVenueChanged, NotificationEventChanged,
-		NotificationEventCancelled, NotificationBanned, NotificationRefunded, NotificationBallotLost, NotificationBallotReminder:
+		NotificationEventCancelled, NotificationBanned, NotificationBanLifted, NotificationRefunded,
+		NotificationBallotLost, NotificationBallotReminder:
 		return EmailBulk
 	}
 	return EmailTransactional

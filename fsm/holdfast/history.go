@@ -58,13 +58,14 @@ const (
 	HistoryPaymentCorrected HistoryKind = 29
 	HistoryAddOnsBought     HistoryKind = 30 // in a linked order
 	HistoryEmailBounced     HistoryKind = 31 // an email to the buyer came back after the email server had accepted it
+	HistoryBanLifted        HistoryKind = 32 // the order stays cancelled, but its buyer may buy again
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "email_requested",
 	"email_sent", "email_failed", "friend_emailed", "address_changed", "details_changed", "erased", "reseated", "transfer_started",
 	"transfer_cancelled", "transferred", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
 	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
-	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced"}
+	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced", "ban_lifted"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

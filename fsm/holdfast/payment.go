@@ -205,7 +205,7 @@ type NotificationReason uint8
 
 const (
 	NotificationPaid      NotificationReason = 1 // the payment is authorised or made, and the tickets are valid
-	NotificationRefunded  NotificationReason = 2 // a refund was completed
+	NotificationRefunded  NotificationReason = 2 // a refund was completed; its email is sent when it is granted
 	NotificationUnpaid    NotificationReason = 3 // the capture failed; the buyer has to pay again
 	NotificationCancelled NotificationReason = 4 // never paid; the seats were released
 	NotificationDisputed  NotificationReason = 5 // the buyer's bank disputes the payment; the ticket is suspended
@@ -234,7 +234,7 @@ const (
 	NotificationDisputeWon  NotificationReason = 22 // the bank has decided for the organizer; the tickets are valid again
 	NotificationDisputeLost NotificationReason = 23 // the bank has taken the money back; the tickets stay invalid
 
-	// Only webhooks get the following.
+	// docs/developers/notifications.md says which of the following are emailed.
 	NotificationCaptured          NotificationReason = 24 // the provider has charged the buyer
 	NotificationRefundGranted     NotificationReason = 26 // its tickets are invalid; NotificationRefunded follows
 	NotificationRefundFailed      NotificationReason = 27
@@ -257,6 +257,10 @@ const (
 	NotificationAddOnsBought     NotificationReason = 39 // only for webhooks; the new order gets NotificationPaid
 
 	NotificationPaymentReturned NotificationReason = 40 // a payment has bought nothing, and is being refunded; no order
+
+	// NotificationPaymentReversed: a payment that staff had recorded never came. Webhooks get NotificationPaymentCorrected.
+	NotificationPaymentReversed NotificationReason = 41
+	NotificationBanLifted       NotificationReason = 42 // the buyer of an order that a ban has cancelled may buy again
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -264,16 +268,22 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"transfer_started", "ticket_received", "transferred", "recalled", "returned", "return_withdrawn", "exchanged",
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
 	"refund_retried", "details_changed", "erased", "transfer_cancelled", "dispute_inquiry", "ballot_offer", "ballot_lost",
-	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned"}
+	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned",
+	"payment_reversed", "ban_lifted"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
+// IsAboutRefund reports whether an email with this reason says where the money of a refund is.
+func (t NotificationReason) IsAboutRefund() bool {
+	return t == NotificationRefunded || t == NotificationRefundFailed || t == NotificationRefundRetried
+}
+
 // Affected says whom a message, a postponement, a new venue or a cancellation of an event would concern now.
 type Affected struct {
 	Orders  int64   // orders with a ticket that is not refunded
-	Emails  int64   // those of them that have an email address
+	Emails  int64   // the purchases of those orders that have an email address
 	Holders int64   // the addresses of buyers and friends who hold a ticket; those of erased people do not count
 	Entered int64   // tickets of those orders that have entered
 	Example OrderID // one of the orders, with an address if any has one; zero if there are none

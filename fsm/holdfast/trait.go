@@ -148,6 +148,7 @@ type ReviewedGroup struct {
 	Suspicious bool // it is undecided, and large enough for a warning
 
 	// What BannedAndCancelled would do now. It spares allowed mailboxes, and tickets that have entered.
+	// The orders of one purchase count as one.
 	CancelOrders, CancelTickets int
 	RefundMinor                 int64
 

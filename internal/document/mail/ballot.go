@@ -53,7 +53,6 @@ func (v *messageView) addBallotOffer(data *messageData) {
 	v.Paragraphs = append(v.Paragraphs, news,
 		tr.Text("These tickets are reserved for you until {time}. "+
 			"If you have not completed your order by then, they will go to the next entrant.", "time", until))
-	v.Order = ""
 	v.Footnote = tr.Text(ballotFootnote) + " " + tr.Text("Only you can buy these tickets, so the link may ask you to confirm this address.")
 }
 
@@ -61,7 +60,7 @@ func (v *messageView) addBallotOffer(data *messageData) {
 func ballotLost(data *messageData, tr *locale.Locale) (Message, error) {
 	data.link = data.ballot.link
 	v := newMessageView(data, "", tr)
-	v.Title = ""
+	v.Dates = nil
 	v.Subject = tr.Text("Your ballot result for {title}", "title", data.Title)
 	v.Buttons = []brand.Link{{Text: tr.Text("See the ballot"), URL: data.link}}
 	v.Footnote = tr.Text(ballotFootnote)

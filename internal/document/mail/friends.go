@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file writes the emails to friends: people to whom a ticket is being transferred or was transferred. They name that one ticket,
-// and nothing else of the order.
+// This file writes the emails to friends: people to whom a ticket is being transferred or was transferred. They name those tickets,
+// and nothing else of the purchase.
 
 // FriendLinks makes the paths that friends open. *clustersecret.Secrets implements it.
 type FriendLinks interface {
@@ -42,6 +42,8 @@ var (
 var friendTexts = map[holdfast.NotificationReason]friendText{
 	holdfast.NotificationTransferStarted: {locale.Message("A ticket for {title} is being transferred to you"),
 		locale.Message("There is no charge. If you do not want it, ignore this email.")},
+	holdfast.NotificationTransferCancelled: {locale.Message("The transfer of a ticket for {title} was cancelled"),
+		locale.Message("You can no longer accept this ticket. If you were expecting it, please ask the person who sent it.")},
 	holdfast.NotificationTicketReceived: received,
 	holdfast.NotificationPaid:           received,
 	holdfast.NotificationMessage:        {}, // it has only the organizer's words
@@ -72,50 +74,94 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 }
 
 // composeForFriend renders the email to the friend of a transfer. ok is false if it is no longer due: the transfer has ended,
-// or the ticket has changed hands since.
+// or the tickets have changed hands since.
 func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, tr *locale.Locale) (message Message, ok bool, err error) {
-	texts, known := friendTexts[n.Reason]
-	at := slices.IndexFunc(data.Transfers, func(t holdfast.Transfer) bool { return t.ID == n.Transfer })
-	if !known || at < 0 || r.cfg.FriendLinks == nil {
+	reason := data.topics[0].Reason
+	texts, known := friendTexts[reason]
+	transfer, found := data.transfer(n.Transfer)
+	if !known || !found || r.cfg.FriendLinks == nil {
 		return message, false, nil
 	}
-	transfer := data.Transfers[at]
-	t := data.Tickets[transfer.Ticket-1]
+	tickets := data.tickets(func(t orderTicket) bool { return data.names(reason, t) })
 	v := newMessageView(data, to.Name, tr)
-	if n.Reason != holdfast.NotificationMessage { // its reader may hold several tickets
-		v.Seats = []seatView{{Label: labelWithDays(t, data.Spec, tr)}}
-		v.days = t.Days
-		v.Paragraphs = []string{tr.Text(texts.paragraph)}
-	}
 	v.Footnote = tr.Text("You are receiving this email because a ticket was transferred to this address.")
-	button := func(text, path string) { v.Buttons = []brand.Link{{Text: text, URL: r.cfg.PublicURL + path}} }
-	holds := t.Holder == n.Transfer
-	switch {
-	case n.Reason == holdfast.NotificationTransferStarted && transfer.IsOpen(time.Now()):
+	switch reason {
+	case holdfast.NotificationTransferStarted:
+		if !transfer.IsOpen(time.Now()) {
+			return message, false, nil
+		}
 		// The sender's name is no reason to delay the transfer.
-		from, _, _ := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, n.Event, cmp.Or(t.Holder.Hold(), n.Order.Hold()))
+		sender := cmp.Or(data.Tickets[transfer.Ticket-1].Holder.Hold(), n.Order.Hold())
+		from, _, _ := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, n.Event, sender)
 		until := eventinfo.Date(ordersummary.AcceptUntil(transfer, data.Spec).UnixMilli(), data.Spec, tr)
-		v.Paragraphs = slices.Insert(v.Paragraphs, 0,
-			tr.Text("{name} wants to transfer a ticket to you. You can accept it until {time}.",
-				"name", cmp.Or(from.Name, tr.Text("Someone")), "time", until))
-		button(tr.Text("Accept the ticket"), r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Email))
+		v.Paragraphs = []string{tr.Text("{name} wants to transfer a ticket to you. You can accept it until {time}.",
+			"name", cmp.Or(from.Name, tr.Text("Someone")), "time", until)}
+		path := r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Email)
+		v.Buttons = []brand.Link{{Text: tr.Text("Accept the ticket"), URL: r.cfg.PublicURL + path}}
 		v.Footnote = tr.Text(
 			"You are receiving this email because the ticket's holder entered this address. If you do not accept, we will delete your address.")
-	case n.Reason == holdfast.NotificationTransferred || n.Reason == holdfast.NotificationRecalled:
-	case holds && n.Reason != holdfast.NotificationTransferStarted && !data.isOutdated(n.Reason):
-		v.tickets = []ordersummary.Ticket{t}
-		id := holdfast.TicketID{Order: n.Order, Number: t.Number}
-		button(tr.Text("View my ticket"), r.cfg.FriendLinks.HolderPath(id, n.Transfer))
-		v.Footnote += " " + tr.Text("Anyone with the link above can use the ticket, so please do not share it.")
+	case holdfast.NotificationTransferCancelled:
+		v.Footnote = tr.Text("You are receiving this email because the ticket's holder entered this address.")
+	case holdfast.NotificationTransferred, holdfast.NotificationRecalled:
 	default:
+		tickets = slices.DeleteFunc(tickets, func(t orderTicket) bool {
+			holder, found := data.transfer(t.Holder)
+			return !found || holder.EmailHash != transfer.EmailHash
+		})
+		r.addFriendsTickets(&v, data, tickets)
+	}
+	if len(tickets) == 0 {
 		return message, false, nil
 	}
-	if message, err = finish(v, data, n.Reason, texts.subject); err != nil {
-		return message, false, err
+	if reason != holdfast.NotificationMessage { // its reader may hold tickets of several purchases
+		v.Paragraphs = append(v.Paragraphs, tr.Text(texts.paragraph))
+		for _, t := range tickets {
+			v.addSeat(t, seatView{})
+		}
 	}
-	if holds && slices.Contains(reasonsWithTickets, n.Reason) {
-		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to, Only: t.Number}, tr)
+	if len(tickets) > 1 {
+		v.Paragraphs = append(v.Paragraphs, tr.Text("This applies to each of the tickets below."))
+	}
+	message, err = finish(v, data, reason, texts.subject)
+	if err == nil && slices.Contains(reasonsWithTickets, reason) {
+		var sets []ticket.Set
+		for _, t := range v.tickets {
+			holder := ticket.Holder{Person: to, Only: t.Number}
+			if t.Holder != n.Transfer { // each transfer has its own name and answers
+				holder.Person, _, err = r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, holdfast.EventRef{ID: t.order.Event}, t.Holder.Hold())
+				if err != nil {
+					return message, false, err
+				}
+			}
+			sets = append(sets, r.ticketSet(ctx, data, t.order, holder, tr))
+		}
+		err = r.attachTickets(&message, sets, tr)
 	}
 	return message, true, err
+}
+
+// addFriendsTickets gives the reader the links to tickets that they hold.
+func (r *Receipts) addFriendsTickets(v *messageView, data *messageData, tickets []orderTicket) {
+	tr := v.Locale
+	v.tickets = tickets
+	v.Footnote += " " + tr.Text("Anyone with the link above can use the ticket, so please do not share it.")
+	for _, t := range tickets {
+		text := tr.Text("View my ticket")
+		if len(tickets) > 1 {
+			text = tr.Text("View {ticket}", "ticket", data.label(t, tr))
+		}
+		path := r.cfg.FriendLinks.HolderPath(holdfast.TicketID{Order: t.order.Order, Number: t.Number}, t.Holder)
+		v.Buttons = append(v.Buttons, brand.Link{Text: text, URL: r.cfg.PublicURL + path})
+	}
+}
+
+// transfer looks for a transfer in all orders of the purchase.
+func (data *messageData) transfer(id holdfast.TransferID) (_ holdfast.Transfer, found bool) {
+	for _, order := range data.orders() {
+		if at := slices.IndexFunc(order.Transfers, func(t holdfast.Transfer) bool { return t.ID == id }); at >= 0 {
+			return order.Transfers[at], true
+		}
+	}
+	return holdfast.Transfer{}, false
 }

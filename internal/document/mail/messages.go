@@ -22,31 +22,43 @@ type messageView struct {
 	Letter
 	Look         lookView
 	Signature    string
-	Refund       []lineItemView // what was refunded
-	Title        string         // the event's title
-	When         string         // When, Doors and Where may be empty
-	Doors        string
-	Where        string
-	Image        string // URL of the event's image; may be empty
-	Performers   string
-	About        string // the event's description in Markdown; only receipts have it
+	Lists        []listView  // what has changed
+	Dates        []*dateView // the one that the email is about, and then the purchase's others; may be empty
+	Image        string      // URL of the event's image; may be empty
+	About        string      // the event's description in Markdown; only receipts have it
 	AboutHTML    html.HTML
 	Contact      string // the organizer's name and email address
-	Order        string // the order's code; empty for an offer
+	Order        string // the purchase's code; empty for an offer
 	ContactEmail string
-	Seats        []seatView
 	LineItems    []lineItemView
 	Total        string
-	TaxIncluded  string         // empty means none
-	Changes      []lineItemView // refunds and the like; with Total they add up to NewTotal
-	NewTotal     string
+	TaxIncluded  string // empty means none
 
 	FeeName, FeesIncluded string
 
-	Reservations []map[string]any      // see eventinfo.Reservation
-	tickets      []ordersummary.Ticket // the reader's
+	Reservations []map[string]any // see eventinfo.Reservation
+	tickets      []orderTicket    // the reader's
 	holder       string
-	days         holdfast.DaySet // of the tickets that the email is about
+}
+
+// dateView is one date of a show, with the tickets for it. All but Title may be empty.
+type dateView struct {
+	Title, When, Doors, Where, Performers string
+	Seats                                 []seatView
+
+	event   holdfast.EventID
+	spec    *eventspec.Spec
+	tickets []ordersummary.Ticket
+}
+
+// visit returns the event on the days of the tickets.
+func (d *dateView) visit() *eventspec.Spec {
+	return eventinfo.OnDays(d.spec, ordersummary.Summary{Tickets: d.tickets}.Days())
+}
+
+type listView struct {
+	Heading string
+	Rows    []lineItemView
 }
 
 // Words are what an organizer has written, as plain text. An email with a subject of its own has nothing else to say; in
@@ -70,11 +82,20 @@ type lineItemView struct{ What, Amount string }
 // seatView is a ticket. Status says why it is not valid for the reader. All but Label may be empty.
 type seatView struct{ Label, Name, Price, Status string }
 
-// messageTexts holds the wording of the email for each notification reason. Reasons that are not listed send no email.
-var messageTexts = map[holdfast.NotificationReason]struct {
+type messageText struct {
 	subject, linkText string
 	paragraphs        []string
-}{
+}
+
+// addOnsText replaces that of NotificationPaid for add-ons that were bought later.
+var addOnsText = messageText{
+	subject:    locale.Message("Your add-ons for {title}"),
+	linkText:   locale.Message("View my add-ons"),
+	paragraphs: []string{locale.Message("Thank you. Your add-ons are now part of your order.")},
+}
+
+// messageTexts holds the wording of the email for each notification reason. Reasons that are not listed send no email.
+var messageTexts = map[holdfast.NotificationReason]messageText{
 	holdfast.NotificationPaid: {
 		subject:    locale.Message("Your tickets for {title}"),
 		linkText:   locale.Message("View my tickets"),
@@ -109,6 +130,23 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("Your refund for {title} could not be sent"),
 		linkText: locale.Message("View my order"),
 	},
+	holdfast.NotificationRefundRetried: {
+		subject:    locale.Message("Your refund for {title} is on its way"),
+		linkText:   locale.Message("View my order"),
+		paragraphs: []string{locale.Message("Your refund could not be sent at first, so we have sent it again.")},
+	},
+	holdfast.NotificationPaymentReversed: {
+		subject:  locale.Message("Correction: your invoice for {title} is still open"),
+		linkText: locale.Message("View my order"),
+	},
+	holdfast.NotificationBanLifted: {
+		subject:  locale.Message("You can buy tickets for {title} again"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("The organizer has reviewed the cancellation of your order, and no longer excludes you from the sale."),
+			locale.Message("Your cancelled tickets stay invalid. You can order new ones while tickets are on sale."),
+		},
+	},
 	holdfast.NotificationUnpaid: {
 		subject:  locale.Message("Your payment for {title} failed"),
 		linkText: locale.Message("Pay again"),
@@ -138,12 +176,13 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("View my tickets"),
 		paragraphs: []string{
 			locale.Message(
-				"We have changed your seats. Please use your new tickets: the old ones are no longer valid."),
+				"We have changed your seats. Please use your new tickets: those that they replace are no longer valid."),
 		},
 	},
 	holdfast.NotificationExchanged: {
-		subject:  locale.Message("Your exchanged tickets for {title}"),
-		linkText: locale.Message("View my tickets"),
+		subject:    locale.Message("Your exchange for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("Your exchange is complete. Below you can see what has changed.")},
 	},
 	holdfast.NotificationInvoicePaid: {
 		subject:  locale.Message("Your invoice for {title} is paid"),
@@ -157,7 +196,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("{title} is cancelled"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
-			locale.Message("Unfortunately, the event has been cancelled. Your tickets are no longer valid."),
+			locale.Message("Unfortunately, the event has been cancelled. Your tickets for it are no longer valid."),
 		},
 	},
 	holdfast.NotificationPostponed: {
@@ -240,11 +279,14 @@ func compose(
 		return message, true, err
 	}
 	texts, ok := messageTexts[reason]
-	if !ok || data.isOutdated(reason) {
+	if !ok {
 		return Message{}, false, nil
 	}
 	if reason == holdfast.NotificationInvoiced && !data.InvoiceOpen { // it was paid meanwhile
 		texts = messageTexts[holdfast.NotificationPaid]
+	}
+	if reason == holdfast.NotificationPaid && data.isOfAddOns() {
+		texts = addOnsText
 	}
 	v := newMessageView(data, name, tr)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
@@ -253,50 +295,59 @@ func compose(
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
-	v.days = data.Days()
-	if reason != holdfast.NotificationMessage { // its reader may have several orders
-		v.Order = data.Code.String()
-		v.Total = tr.Money(data.Total)
+	if reason == holdfast.NotificationMessage { // its reader may have several purchases
+		v.Dates[0].tickets = data.Tickets
+	} else {
 		v.addDetails(data, reason)
-		order, _ := data.Source()
-		v.Paragraphs = append(v.Paragraphs, receipt.Reminder(&order, data.documents, tr)...)
-		v.addTicketsAndAmounts(data)
-		v.tickets = slices.DeleteFunc(slices.Clone(data.Tickets), func(t ordersummary.Ticket) bool { return !t.Holder.IsZero() })
+		for _, summary := range data.orders() {
+			order, _ := summary.Source()
+			v.Paragraphs = append(v.Paragraphs, receipt.Reminder(&order, data.documents[order.ID], tr)...)
+		}
+		v.addLinksToOtherOrders(data)
+		v.addTickets(data)
+		v.addBill(data)
 	}
 	message, err = finish(v, data, reason, texts.subject)
 	return message, true, err
 }
 
-// isOutdated reports whether the order has changed again, so that an email would be untrue. That later change has
+// isOutdated reports whether an order has changed again, so that a topic would be untrue. That later change has
 // an email of its own.
-func (data *messageData) isOutdated(reason holdfast.NotificationReason) bool {
-	hasEnded := data.State == holdfast.OrderCancelled || data.State == holdfast.OrderRefunded || data.State == holdfast.OrderExchanged
-	switch reason {
+func isOutdated(topic holdfast.EmailTopic, order *ordersummary.Summary) bool {
+	if order.EventCancelled() && !slices.Contains(reasonsAfterCancellation, topic.Reason) {
+		return topic.Reason != holdfast.NotificationCancelled || !slices.ContainsFunc(order.Refunds, isVoid)
+	}
+	hasEnded := order.State == holdfast.OrderCancelled || order.State == holdfast.OrderRefunded || order.State == holdfast.OrderExchanged
+	switch topic.Reason {
 	case holdfast.NotificationPaid:
-		return data.State == holdfast.OrderUnpaid || data.State == holdfast.OrderCancelled
+		return order.State == holdfast.OrderUnpaid || order.State == holdfast.OrderCancelled
 	case holdfast.NotificationInvoicePaid:
-		return data.InvoiceOpen || data.State == holdfast.OrderCancelled
+		return order.InvoiceOpen || order.State == holdfast.OrderCancelled
 	case holdfast.NotificationInvoicePartPaid:
-		return data.Balance.PaidMinor == 0 || hasEnded
+		return order.Balance.PaidMinor == 0 || hasEnded
 	case holdfast.NotificationUnpaid:
-		return data.State != holdfast.OrderUnpaid
+		return order.State != holdfast.OrderUnpaid
 	case holdfast.NotificationDisputed:
-		return !data.Disputed
+		return !order.Disputed
 	case holdfast.NotificationDisputeWon:
-		return data.Disputed || hasEnded
+		return order.Disputed || hasEnded
 	case holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationRecalled,
 		holdfast.NotificationReturnWithdrawn, holdfast.NotificationPostponed, holdfast.NotificationVenueChanged,
 		holdfast.NotificationEventChanged: // they say that tickets are valid
 		return hasEnded
 	case holdfast.NotificationRefundFailed:
-		return !slices.ContainsFunc(data.refundsOfMessage(), func(r holdfast.Refund) bool { return r.State == holdfast.RefundHasFailed })
+		return !slices.ContainsFunc(refundsOf(topic, order), hasFailed)
+	case holdfast.NotificationRefundRetried:
+		return slices.ContainsFunc(refundsOf(topic, order), hasFailed)
+	case holdfast.NotificationPaymentReversed:
+		return !order.InvoiceOpen
 	}
 	return false
 }
 
 func newMessageView(data *messageData, name string, tr *locale.Locale) messageView {
-	v := messageView{Letter: Letter{Brand: data.brand, Locale: tr, Greeting: tr.Text("Hello,")}, Title: data.Title,
-		holder: name}
+	v := messageView{Letter: Letter{Brand: data.brand, Locale: tr, Greeting: tr.Text("Hello,")}, holder: name}
+	v.dateOf(&data.Summary)
 	if u, err := url.Parse(data.link); err == nil && u.Host != "" {
 		v.Site = u.Scheme + "://" + u.Host
 	}
@@ -320,23 +371,23 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		v.Subject = tr.Text("{title} on {day} is cancelled", "title", data.Title,
 			"day", tr.Day(eventinfo.VenueTime(starts, data.Spec.TimeZone.Name)))
 	}
-	if reason == holdfast.NotificationEventChanged && len(data.Spec.Days) > 0 {
-		v.Paragraphs[0] = tr.Text("The days, times or line-up have changed. Please check below which days your tickets are valid for.")
-	}
+	v.addEventChanges(data, reason)
 	v.addWords(data.words)
 	if isCancellation || slices.Contains(reasonsWithTickets, reason) {
-		v.addReservations(data)
+		v.addReservations()
 	}
 	if atMs := data.Spec.CodesWithheldUntilMs(time.Now().UnixMilli()); atMs != 0 && slices.Contains(reasonsWithTickets, reason) {
 		v.Paragraphs = append(v.Paragraphs, tr.Text("Your QR codes will be available on {time}. Open the link below then.",
 			"time", eventinfo.Date(atMs, data.Spec, tr)))
 	}
-	visit := eventinfo.OnDays(data.Spec, v.days)
-	v.When = eventinfo.When(visit, tr)
-	v.Doors = eventinfo.TimeOfDay(visit.Details.Doors, visit, tr)
-	v.Where = eventinfo.Where(data.Spec)
+	for _, date := range v.Dates {
+		visit := date.visit()
+		date.When = eventinfo.When(visit, tr)
+		date.Doors = eventinfo.TimeOfDay(visit.Details.Doors, visit, tr)
+		date.Where = eventinfo.Where(date.spec)
+		date.Performers = strings.Join(date.spec.Details.Performers, ", ")
+	}
 	d := &data.Spec.Details
-	v.Performers = strings.Join(d.Performers, ", ")
 	isNew := reason == holdfast.NotificationPaid || reason == holdfast.NotificationInvoiced ||
 		reason == holdfast.NotificationTicketReceived
 	if isNew {
@@ -353,31 +404,65 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		return message, err
 	}
 	var entries []eventinfo.CalendarEntry
-	switch {
-	case isNew, reason == holdfast.NotificationExchanged, v.restoresTicket(reason):
-		entries = eventinfo.CalendarEntries(visit)
-	case isCancellation, reason == holdfast.NotificationPostponed, reason == holdfast.NotificationVenueChanged,
-		reason == holdfast.NotificationEventChanged:
-		entries = append(eventinfo.CalendarEntries(visit), eventinfo.CalledOffEntries(data.Spec)...)
+	for _, date := range v.Dates {
+		switch {
+		case isNew, reason == holdfast.NotificationExchanged, slices.Contains(reasonsThatRestoreTickets, reason):
+			if slices.ContainsFunc(date.tickets, func(t ordersummary.Ticket) bool { return t.Valid() && !t.AddOn }) {
+				entries = append(entries, eventinfo.CalendarEntries(date.visit())...)
+			}
+		case data.changesDate(date.event):
+			entries = slices.Concat(entries, eventinfo.CalendarEntries(date.visit()), eventinfo.CalledOffEntries(date.spec))
+		}
 	}
 	message.Calendar = eventinfo.Calendar(append(entries, data.withdrawn...), site, time.Now(), tr)
 	return message, nil
 }
 
-// restoresTicket reports whether the email says that its reader can attend after all. An earlier email may have
-// withdrawn the calendar entry.
-func (v *messageView) restoresTicket(reason holdfast.NotificationReason) bool {
-	restores := reason == holdfast.NotificationDisputeWon || reason == holdfast.NotificationReturnWithdrawn
-	return restores && slices.ContainsFunc(v.tickets, func(t ordersummary.Ticket) bool { return t.Valid() && !t.AddOn })
+// changesDate reports whether the email tells of a change of a date itself.
+func (data *messageData) changesDate(event holdfast.EventID) bool {
+	return slices.ContainsFunc(data.topics, func(t holdfast.EmailTopic) bool {
+		return t.Order.Event() == event && slices.Contains(reasonsOfEvents, t.Reason)
+	})
+}
+
+// addEventChanges completes the first paragraph, which tells the main topic, with what else one edit has changed.
+func (v *messageView) addEventChanges(data *messageData, main holdfast.NotificationReason) {
+	tr := v.Locale
+	tellsToo := func(reason holdfast.NotificationReason) bool {
+		return reason != main && slices.ContainsFunc(data.topics, func(t holdfast.EmailTopic) bool { return t.Reason == reason })
+	}
+	isFestival := len(data.Spec.Days) > 0
+	daysChanged := tr.Text("The days, times or line-up have changed. Please check below which days your tickets are valid for.")
+	switch {
+	case main == holdfast.NotificationEventChanged && isFestival:
+		v.Paragraphs[0] = daysChanged
+	case tellsToo(holdfast.NotificationEventChanged) && isFestival:
+		v.Paragraphs = append(v.Paragraphs, daysChanged)
+	case tellsToo(holdfast.NotificationEventChanged):
+		v.Paragraphs = append(v.Paragraphs, tr.Text("The event times or line-up have changed too."))
+	}
+	if tellsToo(holdfast.NotificationVenueChanged) {
+		v.Paragraphs = append(v.Paragraphs, tr.Text("The event has a new venue too."))
+	}
+	if len(v.Dates) == 1 || main == holdfast.NotificationEventCancelled {
+		return
+	}
+	for _, date := range v.Dates {
+		if data.changesDate(date.event) {
+			v.Paragraphs = append(v.Paragraphs, tr.Text("This is about your tickets for {date}.",
+				"date", cmp.Or(eventinfo.When(date.spec, tr), date.Title)))
+		}
+	}
 }
 
 // addReservations describes the reader's tickets to email programs.
-func (v *messageView) addReservations(data *messageData) {
+func (v *messageView) addReservations() {
 	for _, t := range v.tickets {
 		if t.AddOn || !t.Valid() && t.Status != holdfast.TicketEventCancelled {
 			continue
 		}
-		if r := eventinfo.Reservation(eventinfo.OnDays(data.Spec, t.Days), v.Site+"/e/"+data.EventName, t.Name, t.SeatName, v.holder); r != nil {
+		visit := eventinfo.OnDays(t.order.Spec, t.Days)
+		if r := eventinfo.Reservation(visit, v.Site+"/e/"+t.order.EventName, t.Name, t.SeatName, v.holder); r != nil {
 			v.Reservations = append(v.Reservations, r)
 		}
 	}
@@ -387,12 +472,12 @@ func (v *messageView) addReservations(data *messageData) {
 // link, and says nothing about the buyer or the tickets.
 func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
 	v := newMessageView(data, "", tr)
-	v.Title = ""
+	v.Dates = nil
 	v.Subject = tr.Text("Your order for {title} has a new email address", "title", data.Title)
 	v.Paragraphs = []string{
 		tr.Text(
 			"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
-			"order", data.Code.String(), "title", data.Title),
+			"order", data.purchase.Code.String(), "title", data.Title),
 		tr.Text("If you bought these tickets and did not ask for this, please contact the organizer."),
 	}
 	return render(v)
@@ -407,81 +492,33 @@ func labelWithDays(t ordersummary.Ticket, spec *eventspec.Spec, tr *locale.Local
 	return t.LabelIn(tr) + " · " + tr.Text("Valid on: {days}", "days", days)
 }
 
-func (v *messageView) addTicketsAndAmounts(data *messageData) {
-	tr := v.Locale
-	money := func(minor int64) string {
-		return tr.Money(holdfast.Money{AmountMinor: minor, Currency: data.Total.Currency})
-	}
-	for _, t := range slices.SortedStableFunc(slices.Values(data.Tickets), ordersummary.Ticket.Compare) {
-		seat := seatView{Label: labelWithDays(t, data.Spec, tr), Price: money(t.Amounts.Total())}
-		if data.Code != 0 { // an offer has none
-			seat.Name = t.Name
-		}
-		switch t.Status {
-		case holdfast.TicketRefunded:
-			seat.Status = tr.Text("refunded")
-		case holdfast.TicketEventCancelled:
-			seat.Status = tr.Text("cancelled")
-		case holdfast.TicketExchanged:
-			seat.Status = tr.Text("exchanged")
-		case holdfast.TicketReturned:
-			seat.Status = tr.Text("returned for resale")
-		default:
-			if !t.Holder.IsZero() {
-				seat.Status = tr.Text("transferred")
-			}
-		}
-		v.Seats = append(v.Seats, seat)
-	}
-	for _, item := range data.Bill.LineItems {
-		what := tr.Text(item.Text)
-		if item.Count > 0 {
-			what += " × " + tr.Count(int64(item.Count))
-		}
-		v.LineItems = append(v.LineItems, lineItemView{what, money(item.AmountMinor)})
-	}
-	if data.Bill.FeesIncludedMinor != 0 {
-		v.FeeName = tr.Text(data.Bill.FeeName)
-		v.FeesIncluded = money(data.Bill.FeesIncludedMinor)
-	}
-	if data.Bill.TaxIncludedMinor != 0 {
-		v.TaxIncluded = money(data.Bill.TaxIncludedMinor)
-	}
-	if data.State == holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
-		return
-	}
-	changes, newTotal := data.Changes(tr)
-	for _, c := range changes {
-		v.Changes = append(v.Changes, lineItemView{c.Text, tr.Money(c.Amount)})
-	}
-	v.NewTotal = tr.Money(newTotal)
-}
-
 // addDetails adds to an email the paragraphs that depend on the particular order or event, such as deadlines.
 func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
-	case holdfast.NotificationRefunded:
-		v.addRefund(data)
+	case holdfast.NotificationPaid:
+		if data.isOfAddOns() {
+			v.addChange(data)
+		}
+	case holdfast.NotificationReseated:
+		v.addNewAndKept(data, func(t orderTicket) bool { return data.names(reason, t) })
+	case holdfast.NotificationPaymentReversed:
+		add(tr.Text("We confirmed a payment of {amount} by mistake: it has not arrived. If you have paid, please contact the organizer.",
+			"amount", tr.Money(data.amount)))
 	case holdfast.NotificationTransferred, holdfast.NotificationRecalled, holdfast.NotificationReturned,
 		holdfast.NotificationReturnWithdrawn:
-		for _, number := range data.about {
-			add(tr.Text("This is about your ticket for {seat}.", "seat", data.Tickets[number-1].LabelIn(tr)))
+		for _, t := range data.tickets(func(t orderTicket) bool { return data.names(reason, t) }) {
+			add(tr.Text("This is about your ticket for {seat}.", "seat", t.LabelIn(tr)))
 		}
 	case holdfast.NotificationOffered:
 		add(tr.Text("Tickets have become available. They are reserved for you until {time}.", "time",
 			eventinfo.Deadline(data.offerEnds, data.Spec, tr)))
-		v.Order = ""
 		v.Footnote = tr.Text(
 			"You are receiving this email because this address was on the waitlist. If you do not buy, we will delete your address.")
-	case holdfast.NotificationBanned:
-		v.addRefundNotes(data, data.Refunds)
-	case holdfast.NotificationRefundFailed:
-		v.addRefundNotes(data, data.refundsOfMessage())
 	case holdfast.NotificationExchanged:
-		v.addExchange(data)
+		v.addChange(data)
 	case holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid:
 		add(tr.Text("Thank you. We have received {amount}.", "amount", tr.Money(data.amount)))
 		if !data.InvoiceOpen {
@@ -492,43 +529,31 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	case holdfast.NotificationPostponed:
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
 			date(data.Spec.Postponed.FromMs)))
-		order, _ := data.Source()
+		returnable := slices.DeleteFunc(slices.Clone(data.orders()), func(summary ordersummary.Summary) bool {
+			order, _ := summary.Source()
+			return !data.isAbout(order.ID) || !order.AllowsAny(holdfast.MayReturn, time.Now())
+		})
 		switch {
-		case !order.AllowsAny(holdfast.MayReturn, time.Now()):
+		case len(returnable) == 0:
 			add(tr.Text("If you cannot attend, please contact the organizer."))
-		case ordersummary.HasPaidForTickets(data.Balance):
+		case slices.ContainsFunc(returnable, func(o ordersummary.Summary) bool { return ordersummary.HasPaidForTickets(o.Balance) }):
 			add(tr.Text("If you cannot attend, you can return your tickets for a full refund until {time}.", "time",
-				date(data.ReturnUntil.UnixMilli())))
+				date(returnable[0].ReturnUntil.UnixMilli())))
 		default:
 			add(tr.Text("If you cannot attend, you can return your tickets until {time}.", "time",
-				date(data.ReturnUntil.UnixMilli())))
+				date(returnable[0].ReturnUntil.UnixMilli())))
 		}
 	case holdfast.NotificationEventCancelled:
 		if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {
 			add(tr.Text("Your invoice is cancelled. You owe nothing."))
 		}
-		v.addRefundNotes(data, data.Refunds)
 	case holdfast.NotificationCancelled:
 		if data.Balance.OwedMinor()+data.Balance.RefundedMinor > 0 { // a part of its invoice was paid
 			v.Paragraphs[0] = tr.Text("Your invoice was not paid in full, so we have cancelled your order.")
-			v.addRefundNotes(data, data.Refunds)
 		}
 	}
-}
-
-// addExchange says what became of the tickets and of the difference.
-func (v *messageView) addExchange(data *messageData) {
-	tr := v.Locale
-	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	if data.State == holdfast.OrderExchanged { // the email was asked for again
-		add(tr.Text("The tickets of this order were exchanged, and are no longer valid. You can find your new tickets on the order page."))
-		return
+	v.addRefunds(data, reason)
+	if slices.Contains(reasonsThatVoidAnOrder, reason) {
+		v.addUnaffected(data)
 	}
-	add(tr.Text("We have exchanged your tickets. Please use these new tickets: the old ones are no longer valid."))
-	if paid := data.Balance.PaidMinor; paid > 0 {
-		add(tr.Text("You have paid the difference of {amount}.", "amount", tr.Money(data.Money(paid))))
-	} else if len(data.Refunds) == 0 {
-		add(tr.Text("There is nothing to pay."))
-	}
-	v.addRefundNotes(data, data.Refunds)
 }

@@ -7,11 +7,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 )
 
-// Preview returns the email that an order's buyer would get for a reason, without their name and their tickets' codes.
-// link stands in for the order's link.
-func Preview(order ordersummary.Summary, reason holdfast.NotificationReason, words Words, link string,
-	b *brand.Brand, l *locale.Locale) (Message, error) {
-	data := &messageData{Summary: order.WithTexts(b.Spec(l, order.Spec)), brand: b, link: link, words: words}
+// Preview returns the email that a purchase's buyer would get about some of its orders, without their name and their tickets'
+// codes. It is empty if they would get none. link stands in for the orders' links.
+func Preview(p ordersummary.Purchase, about []holdfast.OrderID, reason holdfast.NotificationReason, words Words,
+	link string, b *brand.Brand, l *locale.Locale) (Message, error) {
+	var topics []holdfast.EmailTopic
+	for _, order := range about {
+		topics = append(topics, holdfast.EmailTopic{Reason: reason, Order: order})
+	}
+	data := newMessageData(p, topics, words, func(*ordersummary.Summary) string { return link })
+	if data == nil {
+		return Message{}, nil
+	}
+	data.brand = b
+	data.translate(l)
 	message, _, err := compose(data, reason, "", l)
 	return message, err
 }

@@ -115,12 +115,18 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	if data.brand, err = r.cfg.Brands.Of(ctx, data.Spec.Organization); err != nil {
 		return nil, err
 	}
-	data.Summary = data.WithTexts(data.brand.Spec(language, data.Spec))
-	compose := r.composeForBuyer
-	if !notification.Transfer.IsZero() {
-		compose = r.composeForFriend
+	data.translate(language)
+	reason := notification.Reason
+	if len(data.topics) > 0 {
+		reason = data.topics[0].Reason
 	}
-	message, ok, err := compose(ctx, notification, data, to, language)
+	var message Message
+	var ok bool
+	if notification.Transfer.IsZero() {
+		message, ok, err = r.composeForBuyer(ctx, reason, data, to, language)
+	} else {
+		message, ok, err = r.composeForFriend(ctx, notification, data, to, language)
+	}
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -137,51 +143,82 @@ func (r *Receipts) bounceToken(n ordersummary.Notification, data *messageData) s
 	if r.cfg.BounceKeys == nil || toOthers || order.EmailHash == (holdfast.EmailHash{}) {
 		return ""
 	}
-	origin := Origin{Order: n.Order, Round: order.EmailRound, Reason: n.Reason, SentUnix: uint32(time.Now().Unix())}
+	origin := Origin{Order: order.ID, Round: order.EmailRound, Reason: n.Reason, SentUnix: uint32(time.Now().Unix())}
 	return origin.Token(r.cfg.BounceKeys())
 }
 
 // composeForBuyer renders the email to an order's buyer. ok is false if this kind of notification has no email.
-func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notification, data *messageData,
+func (r *Receipts) composeForBuyer(ctx context.Context, reason holdfast.NotificationReason, data *messageData,
 	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
-	order, _ := data.Source()
-	attachesInvoice := slices.Contains(reasonsWithInvoice, n.Reason) && receipt.IsInvoice(order.SaleKind, to)
-	if attachesInvoice || order.InvoiceOpen { // every email that shows the order says what is due
-		if data.documents, err = r.cfg.Orders.Receipts(ctx, n.Event, n.Order); err != nil {
-			return message, false, err
-		}
-	}
-	if data.withdrawn, err = r.withdrawnEntries(ctx, n, data); err != nil {
+	invoices, err := r.readDocuments(ctx, reason, data, to)
+	if err != nil {
 		return message, false, err
 	}
-	message, ok, err = compose(data, n.Reason, to.Name, l)
-	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
-		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to}, l)
+	for _, order := range data.purchase.Summaries {
+		if !data.endsTicketsOf(&order) {
+			continue
+		}
+		withdrawn, err := r.withdrawnEntries(ctx, &order)
+		if err != nil {
+			return message, false, err
+		}
+		data.withdrawn = append(data.withdrawn, withdrawn...)
 	}
-	if err == nil && attachesInvoice && len(data.documents) > 0 {
+	message, ok, err = compose(data, reason, to.Name, l)
+	if err == nil && ok && slices.Contains(reasonsWithTickets, reason) {
+		var sets []ticket.Set
+		for _, order := range data.orders() {
+			sets = append(sets, r.ticketSet(ctx, data, &order, ticket.Holder{Person: to}, l))
+		}
+		err = r.attachTickets(&message, sets, l)
+	}
+	if err == nil && len(invoices) > 0 {
 		var file receipt.File
-		file, err = r.cfg.Printer.Receipts(data.documents, "", to, l)
+		file, err = r.cfg.Printer.Receipts(invoices, "", to, l)
 		message.Invoice = file.Content
 		message.InvoiceName = file.Name
 	}
 	return message, ok, err
 }
 
-// withdrawnEntries returns the calendar entries of the tickets whose end a notification tells of, except those for which the
-// buyer has another ticket, in any order.
-func (r *Receipts) withdrawnEntries(ctx context.Context, n ordersummary.Notification, data *messageData) (
-	withdrawn []eventinfo.CalendarEntry, err error) {
-	ended := data.Summary
-	order, _ := data.Source()
-	switch origin := order.LinkTo(holdfast.Origin); {
-	case n.Reason == holdfast.NotificationExchanged && origin != nil:
-		if ended, err = r.cfg.Orders.Summary(ctx, holdfast.EventRef{ID: origin.Event}, origin.Order); err != nil {
+// readDocuments sets data.documents, and returns the invoices and credit notes that the email has attached.
+func (r *Receipts) readDocuments(ctx context.Context, reason holdfast.NotificationReason, data *messageData,
+	to person.Person) (attached []holdfast.Receipt, _ error) {
+	data.documents = map[holdfast.OrderID][]holdfast.Receipt{}
+	for _, summary := range data.purchase.Summaries {
+		order, _ := summary.Source()
+		attaches := slices.Contains(reasonsWithInvoice, reason) && receipt.IsInvoice(order.SaleKind, to)
+		if !attaches && !order.InvoiceOpen { // every email that shows the purchase says what is due
+			continue
+		}
+		documents, err := r.cfg.Orders.Receipts(ctx, order.Event, order.ID)
+		if err != nil {
 			return nil, err
 		}
-		order, _ = ended.Source()
-	case !slices.Contains(reasonsThatEndTickets, n.Reason):
-		return nil, nil
+		data.documents[order.ID] = documents
+		if attaches {
+			attached = append(attached, documents...)
+		}
 	}
+	return attached, nil
+}
+
+// endsTicketsOf reports whether the email may tell that tickets of an order are void for good, while their date takes place.
+func (data *messageData) endsTicketsOf(order *ordersummary.Summary) bool {
+	origin := data.origin()
+	return !order.EventCancelled() && slices.ContainsFunc(data.topics, func(t holdfast.EmailTopic) bool {
+		if t.Reason == holdfast.NotificationExchanged {
+			return origin != nil && origin.Order == order.Order
+		}
+		return t.Order == order.Order && slices.Contains(reasonsThatEndTickets, t.Reason)
+	})
+}
+
+// withdrawnEntries returns the calendar entries of an order's invalid tickets, except those for which the buyer has another
+// ticket, in any order.
+func (r *Receipts) withdrawnEntries(ctx context.Context, ended *ordersummary.Summary) (
+	withdrawn []eventinfo.CalendarEntry, err error) {
+	order, _ := ended.Source()
 	entriesOf := func(t holdfast.Ticket) []eventinfo.CalendarEntry {
 		if t.AddOn {
 			return nil
@@ -213,6 +250,26 @@ var reasonsThatEndTickets = []holdfast.NotificationReason{
 	holdfast.NotificationRefunded, holdfast.NotificationCancelled, holdfast.NotificationBanned, holdfast.NotificationDisputeLost,
 }
 
+// reasonsThatRestoreTickets are the emails that bring back a calendar entry which an earlier one may have withdrawn.
+var reasonsThatRestoreTickets = []holdfast.NotificationReason{holdfast.NotificationDisputeWon, holdfast.NotificationReturnWithdrawn}
+
+// reasonsThatVoidAnOrder are the emails that say "your tickets are not valid", although the purchase may have others.
+var reasonsThatVoidAnOrder = []holdfast.NotificationReason{
+	holdfast.NotificationEventCancelled, holdfast.NotificationCancelled, holdfast.NotificationBanned,
+	holdfast.NotificationUnpaid, holdfast.NotificationDisputed, holdfast.NotificationDisputeLost,
+}
+
+// reasonsWithRefunds are the emails that say what goes back even if they name no refund.
+var reasonsWithRefunds = []holdfast.NotificationReason{
+	holdfast.NotificationRefunded, holdfast.NotificationEventCancelled, holdfast.NotificationCancelled,
+}
+
+// reasonsOfEvents are the emails about a change of a date itself.
+var reasonsOfEvents = []holdfast.NotificationReason{
+	holdfast.NotificationEventCancelled, holdfast.NotificationPostponed, holdfast.NotificationVenueChanged,
+	holdfast.NotificationEventChanged,
+}
+
 // reasonsWithTickets are the emails that have the tickets as a PDF, because what is printed on them is new.
 var reasonsWithTickets = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationPostponed,
@@ -225,46 +282,88 @@ var reasonsWithInvoice = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationRefunded,
 	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled, holdfast.NotificationBanned,
 	holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid, holdfast.NotificationExchanged,
+	holdfast.NotificationPaymentReversed,
 }
 
 // reasonsAfterCancellation are the emails that the buyers of a cancelled event still get.
 var reasonsAfterCancellation = []holdfast.NotificationReason{
 	holdfast.NotificationEventCancelled, holdfast.NotificationRefunded, holdfast.NotificationRefundFailed,
+	holdfast.NotificationRefundRetried, holdfast.NotificationAddressChanged,
 }
 
-// attachTickets adds a holder's valid tickets to a message, if there are any.
-func (r *Receipts) attachTickets(ctx context.Context, message *Message, event holdfast.EventRef, data *messageData,
-	holder ticket.Holder, l *locale.Locale) error {
+// ticketSet returns what is printed of an order for a holder. It is empty if tickets are not attached.
+func (r *Receipts) ticketSet(ctx context.Context, data *messageData, summary *ordersummary.Summary, holder ticket.Holder,
+	l *locale.Locale) ticket.Set {
 	if r.cfg.Signer == nil {
-		return nil
+		return ticket.Set{}
 	}
+	order, _ := summary.Source()
 	holder.Translate = func(choice string) string { return data.brand.Text(l, choice) }
 	holder.Now = time.Now()
-	set := ticket.For(data.Summary, holder, ticket.Codes(r.cfg.Signer, data.Summary))
-	if len(set.Usable()) == 0 {
+	set := ticket.For(*summary, holder, ticket.Codes(r.cfg.Signer, *summary))
+	set.Code = data.purchase.Code
+	set.Brand = data.brand
+	set.Image = func() ([]byte, error) { return r.cfg.Orders.Image(ctx, order.Event) }
+	return set
+}
+
+// attachTickets adds the usable tickets of some sets to a message as one file, if there are any.
+func (r *Receipts) attachTickets(message *Message, sets []ticket.Set, l *locale.Locale) (err error) {
+	sets = slices.DeleteFunc(sets, func(set ticket.Set) bool { return len(set.Usable()) == 0 })
+	if len(sets) == 0 {
 		return nil
 	}
-	set.Brand = data.brand
-	set.Image = func() ([]byte, error) { return r.cfg.Orders.Image(ctx, event) }
-	var err error
-	message.TicketsName = set.FileName()
-	message.Tickets, err = r.cfg.Printer.PDF(set, ticket.A4, l)
+	message.TicketsName = sets[0].FileName()
+	message.Tickets, err = r.cfg.Printer.CombinedPDF(sets, ticket.A4, l)
 	return err
 }
 
-// messageData is the order or waitlist offer that a message describes.
+// messageData is the purchase or the offer that a message describes.
 type messageData struct {
-	ordersummary.Summary
-	brand     *brand.Brand
-	link      string
-	offerEnds time.Time
-	ballot    ballotResult
-	about     []holdfast.TicketNumber // see ordersummary.Notification
-	amount    holdfast.Money
-	refund    uint16
-	words     Words
-	documents []holdfast.Receipt        // the invoice and its credit notes, if they are attached
-	withdrawn []eventinfo.CalendarEntry // those for which the buyer has no ticket any more
+	ordersummary.Summary // the order of the main topic, or the offer
+	brand                *brand.Brand
+	link                 string
+	offerEnds            time.Time
+	ballot               ballotResult
+	amount               holdfast.Money // of the main topic
+	words                Words
+
+	// Only an email about an order has the following.
+	purchase  ordersummary.Purchase
+	topics    []holdfast.EmailTopic // those that are still true, the main one first
+	linkTo    func(*ordersummary.Summary) string
+	documents map[holdfast.OrderID][]holdfast.Receipt // invoices and their credit notes, if they are open or attached
+	withdrawn []eventinfo.CalendarEntry               // those for which the buyer has no ticket any more
+}
+
+// newMessageData returns the data of an email about a purchase, or nil if none of its topics is true any more.
+func newMessageData(p ordersummary.Purchase, topics []holdfast.EmailTopic, words Words,
+	linkTo func(*ordersummary.Summary) string) *messageData {
+	data := &messageData{purchase: p, linkTo: linkTo}
+	for _, topic := range topics {
+		if order := p.Summary(topic.Order); order != nil && !isOutdated(topic, order) {
+			data.topics = append(data.topics, topic)
+		}
+	}
+	if len(data.topics) == 0 {
+		return nil
+	}
+	main := data.topics[0]
+	data.Summary = *p.Summary(main.Order)
+	data.link = linkTo(&data.Summary)
+	data.amount = data.Money(main.AmountMinor)
+	if main.Reason == topics[0].Reason {
+		data.words = words
+	}
+	return data
+}
+
+// translate gives the events the organizer's texts in a language. data.brand must be set.
+func (data *messageData) translate(l *locale.Locale) {
+	data.Summary = data.WithTexts(data.brand.Spec(l, data.Spec))
+	for i, order := range data.purchase.Summaries {
+		data.purchase.Summaries[i] = order.WithTexts(data.brand.Spec(l, order.Spec))
+	}
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no email should be
@@ -279,13 +378,13 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
 		return &messageData{Summary: event, link: r.cfg.PublicURL, amount: notification.Amount}, err
 	}
-	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
-	if err != nil || data.EventCancelled() && !slices.Contains(reasonsAfterCancellation, notification.Reason) {
+	purchase, err := r.cfg.Orders.Purchase(ctx, notification.Event, notification.Order)
+	if err != nil {
 		return nil, err
 	}
-	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),
-		about: notification.Tickets, amount: notification.Amount, refund: notification.Refund,
-		words: Words{Subject: notification.Subject, Text: notification.Text}}, nil
+	words := Words{Subject: notification.Subject, Text: notification.Text}
+	linkTo := func(o *ordersummary.Summary) string { return r.cfg.OrderLink(o.Event, o.Order, o.TicketVersion) }
+	return newMessageData(purchase, notification.Topics(), words, linkTo), nil
 }
 
 // readOffer is readMessageData for seats that are held for someone who waited.

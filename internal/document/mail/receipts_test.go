@@ -268,8 +268,9 @@ func TestEveryReasonHasMessage(t *testing.T) {
 
 func TestAnEmailIsSentOnlyWhileItIsTrue(t *testing.T) {
 	s := newShop(t, anna)
-	order, err := ordersummary.NewOrderReader(s.client).Summary(t.Context(), s.cause.Event, s.cause.Order)
+	purchase, err := ordersummary.NewOrderReader(s.client).Purchase(t.Context(), s.cause.Event, s.cause.Order)
 	must(t, err)
+	order := &purchase.Summaries[0]
 	look, err := brand.NewCache(s.client, brand.Theme{}).Of(t.Context(), "acme")
 	must(t, err)
 	order.Balance.PaidMinor = 40_00
@@ -299,7 +300,8 @@ func TestAnEmailIsSentOnlyWhileItIsTrue(t *testing.T) {
 		subjectIn := func(now state) string {
 			order.State = now.state
 			order.Disputed = now.disputed
-			m, err := mail.Preview(order, c.reason, mail.Words{}, "https://tickets.example/o", look, locale.English)
+			m, err := mail.Preview(purchase, []holdfast.OrderID{order.Order}, c.reason, mail.Words{},
+				"https://tickets.example/o", look, locale.English)
 			must(t, err)
 			return m.Subject
 		}

@@ -12,7 +12,7 @@ import (
 // have tried to change an order.
 func paymentReturned(data *messageData, name string, tr *locale.Locale) (Message, error) {
 	v := newMessageView(data, name, tr)
-	v.Title = ""
+	v.Dates = nil
 	v.Subject = tr.Text("We are refunding your payment for {title}", "title", data.Title)
 	v.Paragraphs = []string{
 		tr.Text("Your payment of {amount} for {title} arrived, but we could not complete the purchase. You have no valid tickets from it.",
@@ -24,22 +24,37 @@ func paymentReturned(data *messageData, name string, tr *locale.Locale) (Message
 	return render(v)
 }
 
-// addRefund says how much went back, and for what.
-func (v *messageView) addRefund(data *messageData) {
+// addRefunds says where the money of the email's refunds is.
+func (v *messageView) addRefunds(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
-	about := data.about
-	amount := data.amount
-	if amount.AmountMinor == 0 && len(about) == 0 { // an email that is sent again is about the whole order
-		amount = data.Money(data.Balance.RefundedMinor)
-		for _, t := range data.Tickets {
-			if t.Refunded {
-				about = append(about, t.Number)
-			}
+	refunds := data.namedRefunds()
+	tickets := data.tickets(func(t orderTicket) bool { return data.names(holdfast.NotificationRefunded, t) })
+	// An email that is sent again names nothing, and is about the whole purchase.
+	if len(refunds) == 0 && len(tickets) == 0 && slices.Contains(reasonsWithRefunds, reason) {
+		for _, order := range data.orders() {
+			refunds = append(refunds, order.Refunds...)
+		}
+		tickets = data.tickets(func(t orderTicket) bool { return t.Refunded })
+	}
+	for _, note := range ordersummary.RefundNotes(refunds, data.Total.Currency, tr) {
+		v.Paragraphs = append(v.Paragraphs, note.Text)
+	}
+	switch reason {
+	case holdfast.NotificationRefunded:
+		v.explainRefund(data, tickets)
+		v.itemizeRefund(data, tickets, refunds)
+	case holdfast.NotificationUnpaid, holdfast.NotificationCancelled:
+		if slices.ContainsFunc(data.Refunds, isVoid) {
+			v.Paragraphs = append(v.Paragraphs, tr.Text("Because your payment failed, the refund that we announced is no longer needed."))
 		}
 	}
+}
+
+// explainRefund says what a refund of some tickets, or of none, means for the rest of the purchase.
+func (v *messageView) explainRefund(data *messageData, about []orderTicket) {
+	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	v.addRefundNotes(data, data.refundsOfMessage())
-	if slices.ContainsFunc(data.about, data.hasKeptMoney) && !data.InvoiceOpen {
+	if slices.ContainsFunc(about, orderTicket.hasKeptMoney) && !data.InvoiceOpen {
 		add(tr.Text("Part of your payment is not refunded, for example fees, or the difference if a returned ticket was resold for less."))
 	}
 	if data.InvoiceOpen {
@@ -48,67 +63,93 @@ func (v *messageView) addRefund(data *messageData) {
 	if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {
 		add(tr.Text("Your invoice is cancelled. You owe nothing."))
 	}
+	hasValidTickets := len(data.tickets(orderTicket.Valid)) > 0
 	switch {
-	case len(about) > 0 && data.TicketsValid():
+	case len(about) > 0 && hasValidTickets:
 		add(tr.Text("Refunded tickets are no longer valid. Your other tickets stay valid."))
 	case len(about) > 0:
 		add(tr.Text("Refunded tickets are no longer valid."))
-	case data.TicketsValid():
+	case hasValidTickets:
 		add(tr.Text("This refund does not change your tickets."))
 	}
+}
 
-	money := func(minor int64) string {
-		return tr.Money(holdfast.Money{AmountMinor: minor, Currency: amount.Currency})
-	}
-	rest := amount.AmountMinor
-	var parts []int64
-	for _, t := range data.Tickets {
-		if slices.Contains(about, t.Number) {
-			_, booked := data.refundOfTicket(t.Number)
-			part := -booked.Amounts.Total()
-			v.Refund = append(v.Refund, lineItemView{What: t.LabelIn(tr)})
-			parts = append(parts, part)
-			rest = rest - part
+// itemizeRefund lists what the money of some refunds is for.
+func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, refunds []holdfast.Refund) {
+	tr := v.Locale
+	var total int64
+	for _, r := range refunds {
+		if !isVoid(r) && r.State != holdfast.RefundIsOffset {
+			total += r.AmountMinor
 		}
 	}
-	if rest < 0 || amount.AmountMinor == 0 { // the money came in several steps, or not from us, so no rows would add up
-		return
+	var rows []lineItemView
+	rest := total
+	for _, t := range tickets {
+		_, booked := t.refund()
+		minor := -booked.Amounts.Total()
+		rows = append(rows, lineItemView{data.label(t, tr), tr.Money(data.Money(minor))})
+		rest -= minor
 	}
-	for i, part := range parts {
-		v.Refund[i].Amount = money(part)
-	}
-	if rest > 0 && len(about) == 0 {
-		v.Refund = append(v.Refund, lineItemView{tr.Text("Partial refund"), money(rest)})
-	} else if rest > 0 {
-		v.Refund = append(v.Refund, lineItemView{tr.Text("Fees and other charges"), money(rest)})
-	}
-}
-
-// refundsOfMessage returns the refunds that an email about a refund is for, in their current states.
-func (data *messageData) refundsOfMessage() []holdfast.Refund {
-	return slices.DeleteFunc(slices.Clone(data.Refunds), func(r holdfast.Refund) bool {
-		switch {
-		case data.refund != 0:
-			return r.Number != data.refund
-		case len(data.about) > 0: // no money has moved for them yet
-			return !slices.Equal(r.Tickets, data.about)
+	switch {
+	case rest < 0 || total == 0: // a part was kept, or is not paid by these refunds, so the rows would not add up
+		for i := range rows {
+			rows[i].Amount = ""
 		}
-		return false
-	})
-}
-
-func (v *messageView) addRefundNotes(data *messageData, refunds []holdfast.Refund) {
-	for _, note := range ordersummary.RefundNotes(refunds, data.Total.Currency, v.Locale) {
-		v.Paragraphs = append(v.Paragraphs, note.Text)
+	case rest > 0 && len(tickets) == 0:
+		rows = append(rows, lineItemView{tr.Text("Partial refund"), tr.Money(data.Money(rest))})
+	case rest > 0:
+		rows = append(rows, lineItemView{tr.Text("Fees and other charges"), tr.Money(data.Money(rest))})
+	}
+	if len(rows) > 0 {
+		v.Lists = append(v.Lists, listView{tr.Text("What was refunded"), rows})
 	}
 }
 
-// refundOfTicket returns the ledger entry that has refunded a ticket, and the ticket's part of it. A ticket is refunded
+func hasFailed(r holdfast.Refund) bool { return r.State == holdfast.RefundHasFailed }
+func isVoid(r holdfast.Refund) bool    { return r.State == holdfast.RefundIsVoid }
+
+// namedRefunds returns each refund that a topic of the email names, once, in its current state.
+func (data *messageData) namedRefunds() (all []holdfast.Refund) {
+	for _, order := range data.orders() {
+		seen := map[uint16]bool{}
+		for _, topic := range data.topics {
+			for _, r := range refundsOf(topic, &order) {
+				if !seen[r.Number] {
+					seen[r.Number] = true
+					all = append(all, r)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// refundsOf returns the order's refund that a topic names, if any, with the parts that the shard has split off since.
+func refundsOf(topic holdfast.EmailTopic, order *ordersummary.Summary) []holdfast.Refund {
+	at := slices.IndexFunc(order.Refunds, func(r holdfast.Refund) bool { return r.Number == topic.Refund })
+	if topic.Order != order.Order || at < 0 {
+		return nil
+	}
+	named := order.Refunds[at]
+	parts := []holdfast.Refund{named}
+	missing := topic.AmountMinor - named.AmountMinor
+	for _, r := range slices.Backward(order.Refunds[at+1:]) {
+		isPart := r.GrantedAt.Equal(named.GrantedAt) && r.Payer == named.Payer && slices.Equal(r.Tickets, named.Tickets)
+		if isPart && r.AmountMinor <= missing {
+			parts = append(parts, r)
+			missing -= r.AmountMinor
+		}
+	}
+	return parts
+}
+
+// refund returns the ledger entry that has refunded a ticket, and the ticket's part of it. A ticket is refunded
 // once, so later refunds do not change the result. Both are zero if the order was unpaid, and nothing was booked.
-func (data *messageData) refundOfTicket(ticket holdfast.TicketNumber) (holdfast.LedgerEntry, holdfast.LedgerPart) {
-	for _, entry := range data.Entries {
+func (t orderTicket) refund() (holdfast.LedgerEntry, holdfast.LedgerPart) {
+	for _, entry := range t.order.Entries {
 		for _, part := range entry.Parts {
-			if entry.Kind == holdfast.LedgerRefund && part.Kind == holdfast.PartTicket && part.Ticket == ticket {
+			if entry.Kind == holdfast.LedgerRefund && part.Kind == holdfast.PartTicket && part.Ticket == t.Number {
 				return entry, part
 			}
 		}
@@ -117,8 +158,8 @@ func (data *messageData) refundOfTicket(ticket holdfast.TicketNumber) (holdfast.
 }
 
 // hasKeptMoney reports whether the organizer has kept a part of the money when it refunded a ticket.
-func (data *messageData) hasKeptMoney(ticket holdfast.TicketNumber) bool {
-	entry, _ := data.refundOfTicket(ticket)
+func (t orderTicket) hasKeptMoney() bool {
+	entry, _ := t.refund()
 	return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
 		return (part.Kind == holdfast.PartKeptFees || part.Kind == holdfast.PartKeptPrice) && part.Amounts.Total() > 0
 	})

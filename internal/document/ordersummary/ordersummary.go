@@ -275,7 +275,8 @@ type Notification struct {
 	// payment. A refund may have no tickets. Both are zero if the notification is about the whole order.
 	Tickets []holdfast.TicketNumber
 	Amount  holdfast.Money
-	Refund  uint16 // the number of the refund that it is about, or 0
+	Refund  uint16                // the number of the refund that it is about, or 0
+	Also    []holdfast.EmailTopic // see holdfast.Effect
 	// Transfer is set if the notification is an email to the friend of that transfer.
 	Transfer holdfast.TransferID
 	// Subject and Text are the organizer's own words: see holdfast.Effect.
@@ -287,8 +288,15 @@ type Notification struct {
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Order, Hold: e.Hold, BallotEntry: e.BallotEntry,
-		Reason: e.Reason, Tickets: e.Tickets, Amount: e.Amount, Refund: e.Refund, Transfer: e.Transfer,
+		Reason: e.Reason, Tickets: e.Tickets, Amount: e.Amount, Refund: e.Refund, Also: e.Also, Transfer: e.Transfer,
 		Subject: e.Subject, Text: e.Text, OfferMs: e.OfferMs}
+}
+
+// Topics returns all that an email about an order tells, the main topic first.
+func (n Notification) Topics() []holdfast.EmailTopic {
+	main := holdfast.EmailTopic{Reason: n.Reason, Order: n.Order, Tickets: n.Tickets, AmountMinor: n.Amount.AmountMinor,
+		Refund: n.Refund}
+	return append([]holdfast.EmailTopic{main}, n.Also...)
 }
 
 // Recipient returns the id under which the personal data of an email's recipient is stored.

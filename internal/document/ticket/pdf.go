@@ -64,16 +64,35 @@ func ParsePaper(name string) (Paper, error) {
 
 // PDF returns a file with one page for each usable ticket, or Set.ErrUnusable. The same tickets give the same bytes.
 func (p *Printer) PDF(set Set, paper Paper, l *locale.Locale) ([]byte, error) {
+	return p.CombinedPDF([]Set{set}, paper, l)
+}
+
+// CombinedPDF is PDF for one or more orders of a purchase, each of which must have a usable ticket. The first names the file.
+func (p *Printer) CombinedPDF(sets []Set, paper Paper, l *locale.Locale) ([]byte, error) {
+	var document *pdf.Document
+	if paper == Stock {
+		document = pdf.New(stockWidth, stockHeight)
+	} else {
+		document = pdf.New(pdf.PageWidth, pdf.PageHeight)
+	}
+	for _, set := range sets {
+		if err := p.addPages(document, set, paper, l); err != nil {
+			return nil, err
+		}
+	}
+	file, missing := document.Finish(eventinfo.Title(sets[0].Spec)+" · "+sets[0].Code.String(), l.Tag)
+	p.report(sets[0].Order, missing)
+	return file, nil
+}
+
+func (p *Printer) addPages(document *pdf.Document, set Set, paper Paper, l *locale.Locale) error {
 	tickets := set.Usable()
 	if len(tickets) == 0 {
-		return nil, set.ErrUnusable()
+		return set.ErrUnusable()
 	}
-	s := sheet{Set: set, l: l}
+	s := sheet{Document: document, Set: set, l: l}
 	draw := s.drawStock
-	if paper == Stock {
-		s.Document = pdf.New(stockWidth, stockHeight)
-	} else {
-		s.Document = pdf.New(pdf.PageWidth, pdf.PageHeight)
+	if paper != Stock {
 		s.logo = p.logo(set.Brand)
 		needsRoom := slices.ContainsFunc(tickets, func(t Printable) bool { return len(t.Answers) > 1 })
 		if !needsRoom {
@@ -83,13 +102,11 @@ func (p *Printer) PDF(set Set, paper Paper, l *locale.Locale) ([]byte, error) {
 	}
 	for _, t := range tickets {
 		if err := draw(t); err != nil {
-			return nil, err
+			return err
 		}
 		s.EndPage()
 	}
-	file, missing := s.Finish(eventinfo.Title(set.Spec)+" · "+set.Code.String(), l.Tag)
-	p.report(set.Order, missing)
-	return file, nil
+	return nil
 }
 
 // Receipts is receipt.PDF, with a report of the characters that cannot be printed.

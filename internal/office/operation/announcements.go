@@ -83,7 +83,6 @@ func init() {
 		const change = "The sale closes permanently, and every order is refunded, including fees."
 		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Status = eventspec.StatusCancelled
-			o.Ledger.Owed = o.Ledger.Owed + o.RemainingMinor
 			for i, t := range o.Tickets {
 				if !t.Ended {
 					o.Tickets[i].Status = holdfast.TicketEventCancelled
@@ -137,14 +136,10 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change, typed st
 	if err != nil || affected.Emails == 0 {
 		return out, err
 	}
-	o, err := c.Client.GetOrder(c, c.Event.EventRef, affected.Example)
+	purchase, changed, err := c.pretendChange(affected.Example, c.Event.ID, pretend)
 	if err != nil {
 		return out, err
 	}
-	spec := c.Event.Spec
-	if err := pretend(&spec, &o); err != nil {
-		return out, err
-	}
-	err = c.previewEmail(&out, o, spec, reason, mail.Words{Text: text})
+	err = c.previewEmail(&out, purchase, changed, reason, mail.Words{Text: text})
 	return out, err
 }

@@ -90,6 +90,7 @@ var historyTexts = map[string]string{
 	"invoice_cancelled":   "Invoice cancelled",
 	"cancelled":           "Cancelled, because it was not paid in time",
 	"banned":              "Cancelled with its group, after a review",
+	"ban_lifted":          "Ban lifted: the buyer may buy again",
 	"email_requested":     "Tickets requested again",
 	"email_sent":          "Email to the buyer",
 	"email_failed":        "Email could not be delivered",

@@ -4,6 +4,7 @@ package operation
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -62,19 +63,45 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 	out.Change = "Each person who holds a ticket gets this email once."
 	out.Orders = affected.Orders
 	out.Emails = affected.Holders
-	err = c.previewEmail(&out, holdfast.Order{}, c.Event.Spec, holdfast.NotificationMessage, words)
+	anyone := ordersummary.New(holdfast.Order{}, c.Event.Spec, c.Event.Layout)
+	purchase := ordersummary.Purchase{Summaries: []ordersummary.Summary{anyone}}
+	err = c.previewEmail(&out, purchase, []holdfast.OrderID{anyone.Order}, holdfast.NotificationMessage, words)
 	return out, err
 }
 
-// previewEmail sets the email of an announcement to that for the buyer of an order.
-func (c *Call) previewEmail(out *organizer.Announcement, o holdfast.Order, spec eventspec.Spec,
+// pretendChange reads the purchase of an order, and lets pretend change copies of each order that has open tickets, and of its
+// event. It returns the orders that were changed. If date is not 0, the orders of other dates are left alone.
+func (c *Call) pretendChange(example holdfast.OrderID, date holdfast.EventID,
+	pretend func(*eventspec.Spec, *holdfast.Order) error) (p ordersummary.Purchase, changed []holdfast.OrderID, err error) {
+	p.Purchase, err = c.Client.GetPurchase(c, holdfast.EventRef{ID: example.Event()}, example)
+	if err != nil {
+		return p, nil, err
+	}
+	for _, o := range p.Orders {
+		event, err := c.DataClient.Event(c, holdfast.EventRef{ID: o.Event.ID})
+		if err != nil {
+			return p, nil, err
+		}
+		isOpen := slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })
+		if isOpen && (date == 0 || date == o.Event.ID) {
+			if err := pretend(&event.Spec, &o); err != nil {
+				return p, nil, err
+			}
+			changed = append(changed, o.ID)
+		}
+		p.Summaries = append(p.Summaries, ordersummary.New(o, event.Spec, event.Layout))
+	}
+	return p, changed, nil
+}
+
+// previewEmail sets the email of an announcement to that about some orders of a purchase.
+func (c *Call) previewEmail(out *organizer.Announcement, p ordersummary.Purchase, about []holdfast.OrderID,
 	reason holdfast.NotificationReason, words mail.Words) error {
-	b, err := c.Brands.Of(c, spec.Organization)
+	b, err := c.Brands.Of(c, c.Event.Spec.Organization)
 	if err != nil {
 		return err
 	}
-	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, words, c.PublicURL+"/o/…", b,
-		cmp.Or(c.Locale, locale.English))
+	message, err := mail.Preview(p, about, reason, words, c.PublicURL+"/o/…", b, cmp.Or(c.Locale, locale.English))
 	out.Subject = message.Subject
 	out.Text = message.Text
 	return err

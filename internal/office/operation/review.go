@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -240,21 +241,18 @@ func previewGroupCancellation(c *Call, in *organizer.GroupCancellation) (out org
 	if at < 0 {
 		return out, nil
 	}
-	date, err := c.DataClient.Event(c, holdfast.EventRef{ID: review.Members[at].Event.ID})
+	purchase, changed, err := c.pretendChange(review.Members[at].ID.Order(), 0, func(_ *eventspec.Spec, o *holdfast.Order) error {
+		for i, t := range o.Tickets {
+			if !t.Ended {
+				o.Tickets[i].Status = holdfast.TicketRefunded
+			}
+		}
+		return nil
+	})
 	if err != nil {
 		return out, err
 	}
-	o, err := c.Client.GetOrder(c, date.EventRef, review.Members[at].ID.Order())
-	if err != nil {
-		return out, err
-	}
-	o.Ledger.Owed += o.RemainingMinor
-	for i := range o.Tickets {
-		o.Tickets[i].Status = holdfast.TicketRefunded
-	}
-	there := *c
-	there.Event = &date
-	err = there.previewEmail(&out, o, date.Spec, holdfast.NotificationBanned, mail.Words{Text: appeal})
+	err = c.previewEmail(&out, purchase, changed, holdfast.NotificationBanned, mail.Words{Text: appeal})
 	return out, err
 }
 

@@ -107,6 +107,7 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationTransferStarted,
 	holdfast.NotificationTransferCancelled,
 	holdfast.NotificationBanned,
+	holdfast.NotificationBanLifted,
 }
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.

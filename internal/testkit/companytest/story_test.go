@@ -429,6 +429,8 @@ func (t *transcript) workAtBoxOffice() {
 	refused(t.cashier, organizer.RecordPayment,
 		organizer.InvoicePayment{OrderAction: invoice, AmountMinor: minor(60_00)})
 	call(t.cashier, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: invoice, Reference: "SEPA 0112"})
+	call(t.cashier, organizer.CorrectPayment, organizer.PaymentCorrection{OrderAction: invoice, Payment: "2", By: "none"})
+	call(t.cashier, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: invoice, Reference: "SEPA 0113"})
 	refund := organizer.RefundRequest{OrderAction: invoice, Tickets: []string{"2"}, AmountMinor: minor(44_00)}
 	call(t.support, organizer.PreviewRefund, refund)
 	call(t.support, organizer.Refund, refund)
@@ -502,6 +504,7 @@ func (t *transcript) announceChanges() {
 	call(t.owner, organizer.PreviewGroupCancellation, organizer.GroupCancellation{GroupRef: group, Appeal: appeal})
 	call(t.owner, organizer.DecideGroup,
 		organizer.GroupDecision{EventAction: third, Group: group.Group, Decision: "cancelled", Appeal: appeal, Confirm: true})
+	call(t.owner, organizer.DecideGroup, organizer.GroupDecision{EventAction: third, Group: group.Group, Decision: "undecided"})
 
 	message := organizer.HolderEmail{EventAction: third, Subject: "Take tram 15", Text: "The quay is closed.",
 		Confirm: true}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
@@ -33,6 +34,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
@@ -86,8 +89,9 @@ type transcript struct {
 	handlers map[holdfast.EffectKind]paymentworker.EffectHandler
 	leases   uint64 // so far
 
-	seen      map[string]bool   // operations that have succeeded, emails and webhooks
-	lastEmail map[string]string // by address
+	seen      map[string]bool     // operations that have succeeded, emails and webhooks
+	lastEmail map[string]string   // by address
+	told      map[string][]string // by address: the reasons of all emails from the outbox
 	guests    int
 
 	mu     sync.Mutex
@@ -99,7 +103,7 @@ type transcript struct {
 func newTranscript(t *testing.T, r *receiver) *transcript {
 	s := newSite(t, Small, true)
 	tr := &transcript{T: t, Site: s, receiver: r, notation: newNotation(s, r.URL), worker: s.client(s.paymentFrontend),
-		seen: map[string]bool{}, lastEmail: map[string]string{}}
+		seen: map[string]bool{}, lastEmail: map[string]string{}, told: map[string][]string{}}
 	time.Sleep(time.Until(storyBegins.Add(37 * time.Millisecond))) // so that no ticker of the frontend fires with a step
 	hookRules := webhook.Config{AllowPrivate: true}
 	tr.handlers = tr.messageHandlers(hookRules)
@@ -140,6 +144,8 @@ func (t *transcript) messageHandlers(hookRules webhook.Config) map[holdfast.Effe
 		PersonalData: person.StoreOf(c)})
 	s.must(err)
 	t.Cleanup(hooks.Close)
+	_, err = conn.Of(c).SubmitToShard(t.Context(), s.Everything.Shard, &command.Subscribe{Emails: true})
+	s.must(err)
 	return map[holdfast.EffectKind]paymentworker.EffectHandler{
 		holdfast.EffectReceipt: receipts.Handle,
 		holdfast.EffectNotify:  hooks.Handle,
@@ -228,6 +234,7 @@ func (t *transcript) step(heading string, do func()) {
 	time.Sleep(stepTime * 9 / 10)
 	synctest.Wait()
 	t.writeMessages("")
+	defer t.checkOneEmailEach(heading, maps.Clone(t.told))
 	for due := t.leaseMessages(); len(due) > 0; due = t.leaseMessages() {
 		for _, e := range due {
 			t.must(t.handlers[e.Kind](t.Context(), e))
@@ -275,6 +282,9 @@ func (t *transcript) writeMessages(reason string) {
 		t.seen["email "+reason] = true
 		t.seen["subject "+m.Subject] = true
 		t.lastEmail[m.To.Email.String()] = m.Text
+		if reason != "" {
+			t.told[m.To.Email.String()] = append(t.told[m.To.Email.String()], reason)
+		}
 		t.notation.email(reason, m)
 	}
 	for _, body := range take(&t.receiver.mu, &t.receiver.bodies) {
@@ -459,8 +469,8 @@ var notInTranscript = map[string]string{
 	"request beginDeviceLogin":     "it needs a provider of OpenID Connect",
 	"request finishDeviceLogin":    "it needs a provider of OpenID Connect",
 
-	"email captured": onlyWebhook, "email refund_granted": onlyWebhook, "email refund_retried": onlyWebhook,
-	"email details_changed": onlyWebhook, "email erased": onlyWebhook, "email transfer_cancelled": onlyWebhook,
+	"email captured": onlyWebhook, "email refund_granted": onlyWebhook,
+	"email details_changed": onlyWebhook, "email erased": onlyWebhook,
 	"email dispute_inquiry": onlyWebhook, "email payment_corrected": onlyWebhook, "email add_ons_bought": onlyWebhook,
 }
 
@@ -468,6 +478,7 @@ const onlyWebhook = "only webhooks get it"
 
 // checkNothingIsMissing fails for each operation, request of buyers, email and webhook that no chapter has.
 func (t *transcript) checkNothingIsMissing() {
+	t.checkReversals()
 	var wanted []string
 	for _, row := range organizer.All() {
 		wanted = append(wanted, "operation "+row.Name)

@@ -185,6 +185,9 @@ func (m *model) correctPayment(e *modelEvent, c *command.CorrectPayment) holdfas
 			Reference: wrong.Reference, Author: m.author})
 	}
 	m.callWebhook(h, modelEffect{reason: holdfast.NotificationPaymentCorrected, amount: wrong.AmountMinor})
+	if c.Method == 0 {
+		m.emailBuyer(h, modelEffect{reason: holdfast.NotificationPaymentReversed, amount: wrong.AmountMinor})
+	}
 	return holdfast.OK
 }
 

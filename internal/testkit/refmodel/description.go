@@ -118,6 +118,11 @@ func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _
 		e.codes = codes
 		e.allocated = allocated
 		e.watchersReload = true
+		if len(e.orders) > 0 {
+			e.lostPerformers = filter(slices.Concat(e.lostPerformers, e.spec.Details.Performers), func(name string) bool {
+				return !slices.Contains(next.Details.Performers, name)
+			})
+		}
 		e.changeSeats(next, anew, toBlock)
 		e.tellBuyers(notices...)
 		m.specChanged(e)

@@ -166,6 +166,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	var cmds []command.Command
 	var authors []string
 	var want []command.Result
+	var beforeLast holdfast.EffectID // the newest effect before the last command
 	// A pass over an event's orders, a ballot's step and the deletion of visitors run when the entry ends,
 	// which is after each command for the machine d.singly.
 	for len(cmds) < count && (len(cmds) == 0 || !d.model.sweepIsDue() && !d.model.deletionIsDue() && !d.hasReloaded()) {
@@ -174,12 +175,17 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 			break
 		}
 		d.model.author = one(t.aside(), "author", staff...)
+		beforeLast = d.model.lastEffect
 		r := d.decide(t, c)
+		d.checkOneEmailEach(t, c, beforeLast)
 		cmds = append(cmds, c)
 		authors = append(authors, d.model.author)
 		want = append(want, r)
 	}
 	d.model.finishEntry()
+	if len(cmds) > 0 {
+		d.checkOneEmailEach(t, cmds[len(cmds)-1], beforeLast) // with its sweeps
+	}
 	d.past = append(d.past, cmds...)
 
 	entry := pack(stepMicros, wallMs, cmds, authors)
@@ -218,6 +224,20 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 				t.Fatalf("the exported %s: %s", id, v)
 			}
 			d.model.exports[string(migration.parcel.data)] = migration.parcel
+		}
+	}
+}
+
+// checkOneEmailEach fails the test if a command has caused two emails to one person of a purchase. The machines must have the
+// model's outbox, so this holds for them too.
+func (d *driver) checkOneEmailEach(t *dice, c command.Command, before holdfast.EffectID) {
+	if _, bringsOldEmails := c.(*command.MigrateEvent); bringsOldEmails || d.model.lastEffect == before {
+		return
+	}
+	added := filter(d.model.allEffects(), func(x *modelEffect) bool { return x.id > before })
+	for i, x := range added {
+		if other := first(added[:i], func(other *modelEffect) bool { return goesToSamePerson(x, other) }); other != nil {
+			t.Fatalf("%s emails one person twice: %s and %s", formatCommand(c), other.reason, x.reason)
 		}
 	}
 }

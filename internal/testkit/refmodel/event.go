@@ -52,15 +52,16 @@ type modelEvent struct {
 
 	offersMade uint64 // to the waitlist, without those by email
 
-	over          bool
-	saleAtEnd     holdfast.SaleState
-	postponements []modelPostponement
-	messages      []modelMessage
-	decisions     map[holdfast.Group]holdfast.Decision
-	decidedMs     map[holdfast.Group]int64
-	toTell        map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
-	allocated     map[seatName]string                 // the seats that Allocate has put into an allocation
-	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them
+	over           bool
+	saleAtEnd      holdfast.SaleState
+	postponements  []modelPostponement
+	messages       []modelMessage
+	decisions      map[holdfast.Group]holdfast.Decision
+	decidedMs      map[holdfast.Group]int64
+	lostPerformers []string                            // buyers were told that they do not perform
+	toTell         map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
+	allocated      map[seatName]string                 // the seats that Allocate has put into an allocation
+	removedBlocks  map[seatName]int                    // seats that were blocked when a description removed them
 }
 
 // modelRow is a row of seats, or all units of a general-admission section.

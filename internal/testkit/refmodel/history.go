@@ -12,6 +12,7 @@ import (
 // historyOfTopic has the changes whose history entry says what their webhook says. The rules add all other entries.
 var historyOfTopic = map[holdfast.NotificationReason]holdfast.HistoryEntry{
 	holdfast.NotificationBanned:            {Kind: holdfast.HistoryBanned},
+	holdfast.NotificationBanLifted:         {Kind: holdfast.HistoryBanLifted},
 	holdfast.NotificationInvoicePaid:       {Kind: holdfast.HistoryPaymentRecorded},
 	holdfast.NotificationInvoicePartPaid:   {Kind: holdfast.HistoryPaymentRecorded},
 	holdfast.NotificationPaymentCorrected:  {Kind: holdfast.HistoryPaymentCorrected},
@@ -75,7 +76,9 @@ func (m *model) rememberEmail(x *modelEffect, kind holdfast.HistoryKind) {
 	if kind == holdfast.HistoryEmailSent && !x.transfer.IsZero() {
 		kind = holdfast.HistoryFriendEmailed
 	}
-	if x.kind == holdfast.EffectReceipt {
+	if len(x.also) > 0 {
+		m.remember(x.order, holdfast.HistoryEntry{Kind: kind, Email: x.reason})
+	} else if x.kind == holdfast.EffectReceipt {
 		m.rememberMessage(x.order, holdfast.HistoryEntry{Kind: kind, Email: x.reason}, x)
 	}
 }

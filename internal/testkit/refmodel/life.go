@@ -262,6 +262,7 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 	}
 	if was.Doors.IsSet() && was.Doors != is.Doors || was.Ends.IsSet() && was.Ends != is.Ends ||
 		changes(old.TimeZone.Name, next.TimeZone.Name) ||
+		slices.ContainsFunc(is.Performers, func(name string) bool { return slices.Contains(e.lostPerformers, name) }) ||
 		slices.ContainsFunc(was.Performers, func(name string) bool { return !slices.Contains(is.Performers, name) }) {
 		notices = append(notices, holdfast.NotificationEventChanged)
 	}
@@ -289,23 +290,76 @@ func (e *modelEvent) tellBuyers(reasons ...holdfast.NotificationReason) {
 	}
 }
 
-// sweepOrders notifies the orders that still have a ticket, and refunds them if the event is cancelled.
+// sweepOrders tells each purchase of the event's changes. Edits and decisions are told for all dates of the show at once.
 func (m *model) sweepOrders(e *modelEvent) {
-	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationEventCancelled,
-		holdfast.NotificationPostponed, holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged} {
-		for _, h := range e.orders[:e.toTell[reason]] {
-			if len(h.order.openTickets()) == 0 {
-				continue
-			}
-			if reason == holdfast.NotificationEventCancelled {
-				m.refundBy(h, refundTerms{tickets: h.order.openTickets(), most: math.MaxInt64})
-			}
-			m.notify(h, modelEffect{reason: reason})
-		}
+	if len(e.toTell) == 0 {
+		return
 	}
-	m.cancelBannedOrders(e)
+	const venue, details = holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged
+	own := []*modelEvent{e}
+	show := m.datesOf(e)
+	m.sweep(e, own, holdfast.NotificationEventCancelled)
+	m.sweep(e, own, holdfast.NotificationPostponed, venue, details)
+	if e.toTell[venue]+e.toTell[details] > 0 {
+		m.sweepDates(show, venue, details)
+	}
+	m.sweep(e, show, holdfast.NotificationBanned)
+	m.sweep(e, show, holdfast.NotificationBanLifted)
 	m.sweepMessage(e)
 	clear(e.toTell)
+}
+
+// sweep calls sweepDates if the event has to tell of the first reason.
+func (m *model) sweep(e *modelEvent, dates []*modelEvent, reasons ...holdfast.NotificationReason) {
+	if e.toTell[reasons[0]] > 0 {
+		m.sweepDates(dates, reasons...)
+	}
+}
+
+func (m *model) sweepDates(dates []*modelEvent, reasons ...holdfast.NotificationReason) {
+	for _, purchase := range m.purchasesInShow(dates[0]) {
+		m.beginAction()
+		for _, h := range purchase {
+			for _, reason := range reasons {
+				if slices.Contains(dates, h.event) && h.isToBeTold(reason) {
+					m.sweepOrder(h, reason)
+				}
+			}
+		}
+	}
+	for _, date := range dates {
+		for _, reason := range reasons {
+			delete(date.toTell, reason)
+		}
+	}
+}
+
+// purchasesInShow returns the orders of each purchase. Both are sorted by age.
+func (m *model) purchasesInShow(e *modelEvent) (all [][]*modelHold) {
+	for _, h := range oldestFirst(m.ordersInShow(e)) {
+		if orders := h.order.orders; orders[0] == h {
+			all = append(all, orders)
+		}
+	}
+	return all
+}
+
+func (h *modelHold) isToBeTold(reason holdfast.NotificationReason) bool {
+	return slices.Contains(h.event.orders[:h.event.toTell[reason]], h)
+}
+
+func (m *model) sweepOrder(h *modelHold, reason holdfast.NotificationReason) {
+	switch {
+	case reason == holdfast.NotificationBanLifted:
+		m.tellOfLiftedBan(h)
+	case reason == holdfast.NotificationBanned:
+		m.cancelIfBanned(h)
+	case len(h.order.openTickets()) > 0:
+		if reason == holdfast.NotificationEventCancelled {
+			m.refundBy(h, refundTerms{tickets: h.order.openTickets(), most: math.MaxInt64})
+		}
+		m.notify(h, modelEffect{reason: reason})
+	}
 }
 
 // returnable returns the tickets that the buyer can return because of a postponement.

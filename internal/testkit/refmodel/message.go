@@ -1,6 +1,8 @@
 package refmodel
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -33,7 +35,11 @@ func (m *model) emailHolders(e *modelEvent, c *command.EmailHolders) holdfast.Ou
 func (m *model) sweepMessage(e *modelEvent) {
 	const reason = holdfast.NotificationMessage
 	emailed := map[holdfast.EmailHash]bool{{}: true}
-	for _, h := range e.orders[:e.toTell[reason]] {
+	for _, h := range slices.Concat(m.purchasesInShow(e)...) {
+		if h.event != e || !h.isToBeTold(reason) {
+			continue
+		}
+		m.beginAction()
 		holds := map[holdfast.TransferID]bool{} // the buyer has the id zero
 		for _, t := range h.order.openTickets() {
 			holds[t.Holder] = holds[t.Holder] || !h.awaitsResale(t)

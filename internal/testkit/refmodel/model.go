@@ -53,6 +53,7 @@ type model struct {
 	endReasons       map[holdfast.HoldID]holdfast.Outcome // why each expired or released hold ended
 	lastEffect       holdfast.EffectID
 	newEffect        holdfast.EffectID // the last effect that the current command has added
+	lastBeforeAction holdfast.EffectID // see beginAction
 
 	dedupTable map[holdfast.CommandID]modelOutcome // outcomes of recent commands, to answer retries
 	requests   map[modelKey]modelRequest           // outcomes by idempotency key
@@ -101,6 +102,7 @@ func newModel(shard holdfast.ShardID, limits *holdfast.ShardLimits) *model {
 func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 	m.index = index
 	m.hashRequested = false
+	m.beginAction()
 	m.clock += holdfast.Clock(
 		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
 	m.advanceWallClock(wallMs)
@@ -201,6 +203,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 // execute applies the rule of a new command.
 func (m *model) execute(c command.Command) holdfast.Outcome {
 	m.newEffect = 0
+	m.beginAction()
 	if outcome := m.outcomeIfOffloaded(c); outcome != 0 {
 		return outcome
 	}

@@ -170,9 +170,10 @@ func (m *model) grant(h *modelHold, funds []modelFund, tickets []*modelTicket, h
 
 // send announces the refunds that are paid out, and asks the provider for the others.
 func (m *model) send(refunds []*modelRefund) {
+	m.emailRefunds(refunds)
 	for _, r := range refunds {
 		if r.State == holdfast.RefundIsPaid {
-			m.tellOfRefund(r, holdfast.NotificationRefunded, true)
+			m.tellOfRefund(r, holdfast.NotificationRefunded, false)
 		}
 		if r.payment != nil {
 			m.payOut(r.payment)
@@ -260,19 +261,14 @@ func (m *model) latest(refunds []*modelRefund, amount int64) []*modelRefund {
 }
 
 func (m *model) tellOfRefund(r *modelRefund, reason holdfast.NotificationReason, emails bool) {
-	message := modelEffect{reason: reason, amount: r.AmountMinor, tickets: r.Tickets, refund: r.Number}
+	message := r.message(reason)
 	if reason == holdfast.NotificationRefunded {
-		entry := holdfast.HistoryEntry{Kind: holdfast.HistoryRefundPaid}
-		if !emails { // it was made at the provider
-			entry = holdfast.HistoryEntry{Kind: holdfast.HistoryBooked, Ledger: holdfast.LedgerProviderRefund}
-		}
-		m.rememberMessage(r.order, entry, &message)
+		m.rememberMessage(r.order, holdfast.HistoryEntry{Kind: holdfast.HistoryRefundPaid}, &message)
 	}
-	if emails && r.order != nil {
-		m.notifyBuyer(r.order, message)
-	} else {
-		m.callWebhook(r.order, message)
+	if emails {
+		m.emailBuyer(r.order, message)
 	}
+	m.callWebhook(r.order, message)
 }
 
 // sendInOneEffect adds an effect for refunds. It becomes the payment's current one if there is none.
@@ -416,8 +412,9 @@ func (m *model) paidAtProvider(refunds []*modelRefund) {
 		if !slices.Contains(effects, r.effect) {
 			effects = append(effects, r.effect)
 		}
+		hadStopped := r.effect.dead
 		m.paidOut(r, holdfast.Online, "")
-		m.tellOfRefund(r, holdfast.NotificationRefunded, true)
+		m.tellOfRefund(r, holdfast.NotificationRefunded, hadStopped)
 	}
 	for _, x := range effects {
 		m.sendRestAnew(x)

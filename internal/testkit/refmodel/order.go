@@ -27,7 +27,9 @@ type modelOrder struct {
 	writeOffs []modelWriteOff
 	history   []holdfast.HistoryEntry // without the sale and the scans
 
-	origin *modelChange // that has made it, or nil
+	origin       *modelChange // that has made it, or nil
+	numberInShow int          // how many orders of the show are older
+	knowsOfBan   bool         // a ban has cancelled it, and its buyer has not heard of that ban's end
 
 	bill      modelBill
 	tickets   []*modelTicket
@@ -120,6 +122,7 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 		m.addPayment(o, holdfast.OrderPayment{Method: cmp.Or(method, holdfast.External), AmountMinor: due,
 			Author: o.cashier})
 	}
+	o.numberInShow = len(m.ordersInShow(e))
 	e.orders = append(e.orders, h)
 	if o.kind == holdfast.SoldByPayment {
 		e.paidWith[o.ref] = true
@@ -162,6 +165,7 @@ func (m *model) captureFailed(p *modelPayment) {
 			h.usesPromo = holdfast.PromoCode{}
 		}
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationUnpaid})
+		m.emailBuyer(h, modelEffect{reason: holdfast.NotificationCancelled})
 		return
 	}
 	m.setDeadline(h, m.clock.Add(ms(cmp.Or(h.event.spec.PaymentRules.PayAgainMs, eventspec.PayAgainMsDefault))))
@@ -240,18 +244,13 @@ func (m *model) emailOrder(e *modelEvent, c *command.EmailOrder) holdfast.Outcom
 	case !h.hasAddress() && !given:
 		return holdfast.OrderWithoutEmail
 	}
-	var alsoEmailed []*modelHold
 	if old := h.order.mail; given && old != c.EmailHash {
 		m.changeAddress(h, c.EmailHash)
 		if old != (holdfast.EmailHash{}) {
 			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
 		}
-		alsoEmailed = filter(h.linked(), func(other *modelHold) bool { return len(other.order.openTickets()) > 0 })
 	}
-	h.order.nextEmailRound()
-	for _, emailed := range append(alsoEmailed, h) {
-		m.emailAgain(emailed)
-	}
+	m.emailAgain(h)
 	return holdfast.OK
 }
 
@@ -278,7 +277,15 @@ func (m *model) changeAddress(h *modelHold, mail holdfast.EmailHash) {
 	o.setAddress(mail)
 }
 
-func (m *model) emailAgain(h *modelHold) {
+func (m *model) emailAgain(named *modelHold) {
+	orders := named.order.orders
+	named.order.nextEmailRound()
+	m.remember(named, holdfast.HistoryEntry{Kind: holdfast.HistoryEmailRequested})
+	open := filter(orders, func(h *modelHold) bool { return len(h.order.openTickets()) > 0 })
+	valid := filter(open, func(h *modelHold) bool {
+		return slices.ContainsFunc(h.order.openTickets(), func(t *modelTicket) bool { return h.statusOf(t) == holdfast.TicketValid })
+	})
+	h := slices.Concat(valid, open, orders[len(orders)-1:])[0]
 	e := h.event
 	o := h.order
 	reason := holdfast.NotificationPaid
@@ -295,13 +302,10 @@ func (m *model) emailAgain(h *modelHold) {
 		reason = holdfast.NotificationUnpaid
 	case o.state == holdfast.OrderRefunded:
 		reason = holdfast.NotificationRefunded
-	case o.state == holdfast.OrderExchanged:
-		reason = holdfast.NotificationExchanged
 	case o.state == holdfast.OrderCancelled:
 		reason = holdfast.NotificationCancelled
 	}
-	m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryEmailRequested})
-	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
+	m.emailBuyer(h, modelEffect{reason: reason})
 }
 
 func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outcome {

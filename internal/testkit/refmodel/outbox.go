@@ -30,6 +30,7 @@ type modelEffect struct {
 	amount   int64
 	tickets  []holdfast.TicketNumber
 	refund   uint16
+	also     []holdfast.EmailTopic
 	urgent   bool // seats wait for it
 
 	dead      bool // dead-lettered
@@ -122,6 +123,7 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		return holdfast.EffectNotFound
 	}
 	p := x.payment
+	wasDead := x.dead
 	movesMoney := x.kind == holdfast.EffectCapture || isRefund(x)
 	switch {
 	case c.Result == holdfast.EffectDone && movesMoney && c.Amount != e.money(x.amount),
@@ -161,6 +163,9 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 	if isRefund(x) {
 		if e.effect(x.id) != nil {
 			m.failIfDisconnected(x)
+			if wasDead && !x.dead {
+				m.emailRefunds(x.refunds())
+			}
 		}
 		m.payOut(p)
 	}
@@ -197,7 +202,7 @@ func (m *model) effectDone(x *modelEffect) {
 	case holdfast.EffectRefund:
 		for _, r := range x.refunds() {
 			m.paidOut(r, holdfast.Online, "")
-			m.tellOfRefund(r, holdfast.NotificationRefunded, true)
+			m.tellOfRefund(r, holdfast.NotificationRefunded, x.dead)
 		}
 		m.refundEnded(p)
 	}
@@ -207,6 +212,9 @@ func (m *model) effectDone(x *modelEffect) {
 func (m *model) emailEnded(x *modelEffect) {
 	if x.reason == holdfast.NotificationPaymentReturned {
 		m.dropUnneededPerson(x.event, x.offer)
+	}
+	if x.reason == holdfast.NotificationTransferCancelled {
+		delete(x.event.persons, x.transfer.Hold())
 	}
 }
 
@@ -257,10 +265,11 @@ func (m *model) retry(x *modelEffect) {
 	if x.emailsBuyer() && x.dead {
 		x.order.order.nextEmailRound()
 	}
+	wasDead := x.dead
 	m.revive(x)
 	if isRefund(x) {
 		for _, r := range x.refunds() {
-			m.tellOfRefund(r, holdfast.NotificationRefundRetried, false)
+			m.tellOfRefund(r, holdfast.NotificationRefundRetried, wasDead)
 		}
 	}
 }
@@ -294,11 +303,7 @@ func (m *model) notify(h *modelHold, message modelEffect) {
 
 // notifyBuyer is like notify, but leaves out the friends who hold tickets.
 func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
-	message.order = h
-	if h.hasAddress() {
-		message.kind = holdfast.EffectReceipt
-		m.addEffect(h.event, message)
-	}
+	m.emailBuyer(h, message)
 	m.callWebhook(h, message)
 }
 

@@ -212,7 +212,11 @@ func (r *reader) compareAffected(e *modelEvent) {
 	}
 	delete(holders, holdfast.EmailHash{})
 	want.Orders = int64(len(orders))
-	want.Emails = int64(count(orders, (*modelHold).hasAddress))
+	buyers := map[*modelPurchase]bool{}
+	for _, h := range filter(orders, (*modelHold).hasAddress) {
+		buyers[h.order.modelPurchase] = true
+	}
+	want.Emails = int64(len(buyers))
 	want.Holders = int64(len(holders))
 	if len(orders) > 0 {
 		want.Example = cmp.Or(first(orders, (*modelHold).hasAddress), orders[len(orders)-1]).id.Order()

@@ -357,6 +357,12 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 			m.tellOfDispute(p, holdfast.NotificationDisputed, false)
 		}
 	}
+	if !p.isDisputed() && (refundsWaited || was.State == holdfast.DisputeLost) {
+		if p.current != nil {
+			m.emailRefunds(p.current.refunds())
+		}
+		m.emailRefunds(p.atProvider(holdfast.RefundIsDue, nil))
+	}
 	m.payOut(p)
 	return holdfast.OK
 }
@@ -457,7 +463,8 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 		for _, h := range filter(append([]*modelHold{p.order}, p.paidFor()...), func(h *modelHold) bool { return parts[h] > 0 }) {
 			r := m.addRefund(p, h, parts[h])
 			m.paidOut(r, holdfast.Online, "")
-			m.tellOfRefund(r, holdfast.NotificationRefunded, false)
+			m.rememberBooking(r.order, holdfast.LedgerProviderRefund, nil, r.AmountMinor)
+			m.callWebhook(r.order, r.message(holdfast.NotificationRefunded))
 		}
 		return holdfast.OK
 	}

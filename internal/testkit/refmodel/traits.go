@@ -168,6 +168,9 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 		if c.Decision == holdfast.BannedAndCancelled && len(date.orders) > 0 {
 			date.toTell[holdfast.NotificationBanned] = len(date.orders)
 		}
+		if !c.Decision.Bans() && len(date.orders) > 0 {
+			date.tellBuyers(holdfast.NotificationBanLifted)
+		}
 	}
 	for _, b := range e.ballotsOfShow() {
 		for _, x := range b.drawn {
@@ -182,16 +185,25 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 	return holdfast.OK
 }
 
-// cancelBannedOrders refunds the unused tickets of cancelled groups, and puts their seats on sale.
-func (m *model) cancelBannedOrders(e *modelEvent) {
-	for _, h := range e.orders[:e.toTell[holdfast.NotificationBanned]] {
-		tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Door == "" })
-		isCancelled := slices.Contains(m.decisionsOnPurchase(h), holdfast.BannedAndCancelled)
-		if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
-			continue
-		}
-		m.refundBy(h, refundTerms{tickets: tickets, most: math.MaxInt64, returnsSeats: true})
-		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationBanned, tickets: numbersOf(tickets)})
+// cancelIfBanned refunds the unused tickets of an order of a cancelled group, and puts their seats on sale.
+func (m *model) cancelIfBanned(h *modelHold) {
+	tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Door == "" })
+	isCancelled := slices.Contains(m.decisionsOnPurchase(h), holdfast.BannedAndCancelled)
+	if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
+		return
+	}
+	m.refundBy(h, refundTerms{tickets: tickets, most: math.MaxInt64, returnsSeats: true})
+	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationBanned, tickets: numbersOf(tickets)})
+	h.order.knowsOfBan = true
+}
+
+func (m *model) tellOfLiftedBan(h *modelHold) {
+	if !h.order.knowsOfBan || !h.hasAddress() {
+		return
+	}
+	if !slices.ContainsFunc(m.decisionsOnPurchase(h), holdfast.Decision.Bans) && !m.isBanned(h.event, h.order.traits) {
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationBanLifted})
+		h.order.knowsOfBan = false
 	}
 }
 

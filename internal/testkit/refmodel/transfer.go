@@ -109,9 +109,18 @@ func (h *modelHold) endTransfers(tickets []*modelTicket) {
 func (h *modelHold) endTransfer(t *modelTicket) {
 	for _, x := range h.order.transfersOf(t) {
 		if x.State == holdfast.TransferPending {
+			m := h.event.shard
+			if m.sendsEmail && m.wallMs < holdfast.WallMs(x.StartedAt)+7*dayMs {
+				m.tellFriend(h, x, holdfast.NotificationTransferCancelled)
+			}
 			x.State = holdfast.TransferCancelled
-			delete(h.event.persons, x.ID.Hold())
-			h.event.shard.callWebhook(h, about(t, holdfast.NotificationTransferCancelled))
+			needsAddress := func(email *modelEffect) bool {
+				return email.transfer == x.ID && email.reason == holdfast.NotificationTransferCancelled
+			}
+			if !slices.ContainsFunc(h.event.effects, needsAddress) {
+				delete(h.event.persons, x.ID.Hold())
+			}
+			m.callWebhook(h, about(t, holdfast.NotificationTransferCancelled))
 		}
 	}
 }
@@ -206,8 +215,7 @@ func (m *model) recallTicket(e *modelEvent, c *command.RecallTicket) holdfast.Ou
 // tellFriend emails the friend of a transfer, which may be nil.
 func (m *model) tellFriend(h *modelHold, x *holdfast.Transfer, reason holdfast.NotificationReason) {
 	if x != nil && x.EmailHash != (holdfast.EmailHash{}) {
-		m.addEffect(h.event, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason, transfer: x.ID,
-			tickets: []holdfast.TicketNumber{x.Ticket}})
+		m.email(h, modelEffect{reason: reason, transfer: x.ID, tickets: []holdfast.TicketNumber{x.Ticket}})
 	}
 }
 

@@ -390,6 +390,7 @@ func effectView(x *modelEffect) holdfast.Effect {
 		Amount:      e.money(x.amount),
 		Tickets:     x.tickets,
 		Refund:      x.refund,
+		Also:        x.also,
 		Mode:        e.spec.PaymentRules.Mode,
 		Account:     e.spec.PaymentRules.Account,
 		NotBefore:   x.notBefore,

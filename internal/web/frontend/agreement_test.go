@@ -65,17 +65,18 @@ var historySteps = []historyStep{
 	{payInvoiceStep, (*history).payInvoice, "invoice_part_paid invoice_paid", "? invoice_part_paid invoice_paid"},
 	{"correct the payment method", (*history).correctPayment, "", "payment_corrected"},
 	{"pay out", (*history).payOut, "refunded", "refunded"},
-	{"staff exchange", (*history).exchangeAtCounter, "exchanged refunded", "exchanged" + refundHooks},
+	{"staff exchange", (*history).exchangeAtCounter, "exchanged", "exchanged" + refundHooks},
 	{"staff sell an add-on", (*history).sellAddOn, "paid", "add_ons_bought paid"},
-	{"the buyer exchanges", (*history).exchangeOnline, "exchanged refunded", "exchanged" + refundHooks},
+	{"the buyer exchanges", (*history).exchangeOnline, "exchanged", "exchanged" + refundHooks},
 	{"the buyer adds an add-on", (*history).buyAddOn, "paid", "add_ons_bought paid"},
 	{"the bank returns refunds", (*history).bounce, "refund_failed", "refund_failed"},
-	{"disconnect, refund, reconnect", (*history).refundWithoutAccount, "refunded refund_failed", refundHooks + " refund_retried"},
+	{"disconnect, refund, reconnect", (*history).refundWithoutAccount, "refunded refund_failed refund_retried",
+		refundHooks + " refund_retried"},
 	{"dispute", (*history).dispute, "disputed dispute_won dispute_lost refunded",
 		"disputed dispute_won dispute_lost" + refundHooks},
 	{"a chargeback is reversed", (*history).reverseChargeback, "dispute_won refunded", "dispute_won" + refundHooks},
 	{"postpone twice", (*history).postponeTwice, "", "?"},
-	{"cancel the date", (*history).cancelDate, "event_cancelled refunded cancelled", "? event_cancelled cancelled" + refundHooks},
+	{"cancel the date", (*history).cancelDate, "event_cancelled", "? event_cancelled cancelled" + refundHooks},
 }
 
 var salesChannels = []string{"online", "cash", "online", "invoice", "card", "online", "complimentary"}
@@ -339,7 +340,7 @@ func (h *history) postponeTwice(o *holdfast.Order) error {
 		webtest.StaffCall(h.FullShop, organizer.PostponeEvent, in)
 		want := ""
 		for _, email := range h.compareMessages(historyStep{name: "postpone", emails: "postponed", hooks: "postponed"}) {
-			if strings.Contains(preview, h.Order(email.Hold.Order().String()).Code.String()) {
+			if strings.Contains(preview, "Order "+h.Order(h.orders[0]).Code.String()) {
 				want = returnParagraph.FindString(email.Message.Text)
 			}
 		}
@@ -398,13 +399,10 @@ func (h *history) compareMessages(step historyStep) []webtest.SentEmail {
 			t.Errorf("%s: the buyer got the email %q", step.name, email.Message.Subject)
 		}
 		text := email.Message.Text
-		at := slices.IndexFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Number == email.Refund })
-		isOvertaken := email.Reason == holdfast.NotificationRefundFailed && at >= 0 && o.Refunds[at].State != holdfast.RefundHasFailed
-		if at >= 0 && !isOvertaken && !strings.Contains(text, sentenceOf(o.Refunds[at].State, o.Refunds[at].Method, o.Refunds[at].AmountMinor)) {
-			t.Errorf("%s: the email about %+v says:\n%s", step.name, o.Refunds[at], text)
-		}
+		h.compareRefundsIn(email, step)
+		isOnline := func(r holdfast.Refund) bool { return r.Method == holdfast.Online }
 		claimsMoney := strings.Contains(text, "We have refunded") || strings.Contains(text, "We are refunding")
-		if claimsMoney && !slices.ContainsFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Method == holdfast.Online }) {
+		if claimsMoney && !slices.ContainsFunc(slices.Concat(o.Refunds, h.refundsIn(email)), isOnline) {
 			t.Errorf("%s: the provider refunds nothing, but the email says:\n%s", step.name, text)
 		}
 		if o.InvoiceOpen && !strings.Contains(text, "Please pay "+webtest.Euros(o.Balance.DueMinor)) {
@@ -415,6 +413,47 @@ func (h *history) compareMessages(step historyStep) []webtest.SentEmail {
 		}
 	}
 	return emails
+}
+
+// refundsIn returns the refunds that the topics of an email name, each once.
+func (h *history) refundsIn(email webtest.SentEmail) (all []holdfast.Refund) {
+	seen := map[string]bool{}
+	for _, topic := range append(email.Also, holdfast.EmailTopic{Order: email.Order, Refund: email.Refund}) {
+		if id := fmt.Sprint(topic.Order, topic.Refund); topic.Refund != 0 && !seen[id] {
+			seen[id] = true
+			all = append(all, h.Order(topic.Order.String()).Refunds[topic.Refund-1])
+		}
+	}
+	return all
+}
+
+var onlineRefundSentence = regexp.MustCompile(`(?:We have refunded|We are refunding|Your refund of|A refund of) €([\d,]+)\.(\d\d)`)
+
+// compareRefundsIn checks that an email tells the whole amount of its refunds. It is written while the provider works on
+// them, so only the manual ones are sure to be in their present state.
+func (h *history) compareRefundsIn(email webtest.SentEmail, step historyStep) {
+	refunds := h.refundsIn(email)
+	text := email.Message.Text
+	var untold int64
+	manual := map[holdfast.RefundState]int64{}
+	for _, r := range refunds {
+		if r.Method != holdfast.Online {
+			manual[r.State] += r.AmountMinor
+		} else if r.State != holdfast.RefundIsOffset {
+			untold += r.AmountMinor
+		}
+	}
+	for _, amount := range onlineRefundSentence.FindAllStringSubmatch(text, -1) {
+		minor, _ := strconv.ParseInt(strings.ReplaceAll(amount[1], ",", "")+amount[2], 10, 64)
+		untold -= minor
+	}
+	isRight := len(refunds) == 0 || untold == 0
+	for state, minor := range manual {
+		isRight = isRight && strings.Contains(text, sentenceOf(state, holdfast.InCash, minor))
+	}
+	if !isRight {
+		h.T.Errorf("%s: the email about %+v says:\n%s", step.name, refunds, text)
+	}
 }
 
 var calendarEntry = regexp.MustCompile(`(?s)UID:(.*?)@.*?END:VEVENT`)
