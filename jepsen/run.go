@@ -162,6 +162,8 @@ type runResult struct {
 	// the kinds that are not there.
 	Commands  map[string]int `json:"commands"`
 	NeverSent []string       `json:"never_sent"`
+	// Exchanges says what the workload of that name has reached: see history.Books.Coverage.
+	Exchanges map[string]int `json:"exchanges,omitempty"`
 	// LongestGapMs is the longest time in which a shard answered no command, during or just after a fault that
 	// affected only one node.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`

@@ -5,6 +5,8 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,4 +53,7 @@ func (r *runResult) printCommands(to io.Writer) {
 		fmt.Fprintf(to, "  %-25s %9d", kind, r.Commands[kind.String()])
 	}
 	fmt.Fprintln(to)
+	for _, name := range slices.Sorted(maps.Keys(r.Exchanges)) {
+		fmt.Fprintf(to, "  %-40s %9d\n", name, r.Exchanges[name])
+	}
 }

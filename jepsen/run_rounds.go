@@ -76,6 +76,7 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 		Members:   o.members,
 		Shards:    o.shards,
 		Commands:  map[string]int{},
+		Exchanges: map[string]int{},
 		NeverSent: []string{},
 		Network:   "loopback",
 		Nemeses:   []faultStats{},

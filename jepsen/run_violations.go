@@ -45,6 +45,9 @@ func (r *runner) checkHistory(env *workload.Env, h *history.History) {
 	r.mu.Lock()
 	r.result.Histories++
 	r.result.Operations += h.Count()
+	for name, n := range h.Books.Coverage() {
+		r.result.Exchanges[name] += n
+	}
 	file := filepath.Join(r.options.dir, fmt.Sprintf("%s-%03d%s", h.Workload, r.result.Histories, history.Suffix))
 	r.mu.Unlock()
 	if len(found) == 0 && !r.options.keep {

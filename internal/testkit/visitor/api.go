@@ -249,6 +249,41 @@ func (v *Visitor) Order(ctx context.Context, id string) (Order, error) {
 	return o, v.call(ctx, http.MethodGet, "/api/v1/orders/"+url.PathEscape(id), "", nil, &o)
 }
 
+// ChangeRequest asks to exchange tickets of an order, or to add add-ons.
+type ChangeRequest struct {
+	Tickets []int          `json:"tickets,omitempty"`
+	Date    string         `json:"date,omitempty"`
+	Section string         `json:"section,omitempty"`
+	AddOns  map[string]int `json:"add_ons,omitempty"`
+}
+
+// Change is a change of an order that is held, and not yet confirmed.
+type Change struct {
+	ID              string `json:"id"`
+	DifferenceMinor int64  `json:"difference_minor"`
+	path            string
+}
+
+// HoldChange reserves what a change asks for.
+func (v *Visitor) HoldChange(ctx context.Context, order string, request ChangeRequest) (c Change, _ error) {
+	path := "/api/v1/orders/" + url.PathEscape(order) + "/changes"
+	err := v.call(ctx, http.MethodPost, path, NewKey(), request, &c)
+	c.path = path + "/" + url.PathEscape(c.ID)
+	return c, err
+}
+
+// CheckoutChange accepts the difference of a change. That completes it, or starts its payment.
+func (v *Visitor) CheckoutChange(ctx context.Context, change Change) (c Checkout, _ error) {
+	err := v.call(ctx, http.MethodPost, change.path+"/checkout", NewKey(), fields{"difference_minor": change.DifferenceMinor}, &c)
+	return c, err
+}
+
+// ConfirmChange asks for the state of a change's payment.
+func (v *Visitor) ConfirmChange(ctx context.Context, change Change) (c Confirmation, _ error) {
+	err := v.call(ctx, http.MethodPost, change.path+"/confirm", "", struct{}{}, &c)
+	return c, err
+}
+
 // Event returns the event's JSON document.
 func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
 	var doc json.RawMessage

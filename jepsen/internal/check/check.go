@@ -38,6 +38,9 @@ const expiringTTLMax = 5 * time.Minute
 
 // Check runs every check for which the history has data.
 func Check(h *history.History) []Violation {
+	if h.Books != nil {
+		return Books(h)
+	}
 	if len(h.Visits) > 0 {
 		_, violations := ordersAndOwners(h.Final)
 		return slices.Concat(violations, Money(h), QueueFairness(h))

@@ -29,6 +29,7 @@ import (
 //	{"private": …}        an operation on personal data
 //	{"staff": …}          a request with a user's token
 //	{"draw": …}           the public record of the draw
+//	{"books": …}          purchases, the till and the reports
 //	{"differs": …}        a difference that reconciliation found
 //	{"fault": …}          an injected fault
 //	{"final": …}          the final state without orders
@@ -57,6 +58,7 @@ type line struct {
 	Ticket       *TicketOp       `json:"ticket,omitempty"`
 	Staff        *StaffRequest   `json:"staff,omitempty"`
 	Draw         *Draw           `json:"draw,omitempty"`
+	Books        *Books          `json:"books,omitempty"`
 	Difference   *string         `json:"differs,omitempty"`
 	Fault        *Fault          `json:"fault,omitempty"`
 	Final        *finalLine      `json:"final,omitempty"`
@@ -224,6 +226,9 @@ func (h *History) Write(to io.Writer) error {
 	for i := range h.StaffRequests {
 		put(line{Staff: &h.StaffRequests[i]})
 	}
+	if h.Books != nil {
+		put(line{Books: h.Books})
+	}
 	if h.Draw != nil {
 		put(line{Draw: h.Draw})
 	}
@@ -386,6 +391,8 @@ func (h *History) addLine(n int, l *line) error {
 		h.Tickets = append(h.Tickets, *l.Ticket)
 	case l.PersonalData != nil:
 		h.PersonalData = append(h.PersonalData, *l.PersonalData)
+	case l.Books != nil:
+		h.Books = l.Books
 	case l.Draw != nil:
 		h.Draw = l.Draw
 	case l.Difference != nil:

@@ -176,6 +176,12 @@ func fullHistory() *History {
 				Members:   3,
 			},
 		},
+		Books: &Books{
+			OrderFee: 200, Till: ByMethod{"cash": 1}, OutcomeLost: true,
+			Purchases: []Purchase{{ID: "o1", Tickets: 2, Refunded: 1, Valid: 1, OrderFees: 200,
+				Steps: []PurchaseStep{{Order: "o1", What: "sale", Agreed: 1, Done: true}}, Paid: map[string]int64{"o1": 1}}},
+			Ledger: ByMethod{"cash": 1}, Sales: ByMethod{"cash": 1}, CashReport: ByMethod{"cash": 1}, Statement: 1, Payout: 1,
+		},
 		Draw: &Draw{
 			Event:               6,
 			PublishedCommitment: "aa",

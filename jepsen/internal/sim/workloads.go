@@ -59,6 +59,7 @@ var workloadWeights = []struct {
 	{"door", 15, 0.1},
 	{"ballot", 10, 0.03},
 	{"staff", 50, 0.2},
+	{"exchanges", 20, 0.6},
 }
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
@@ -317,6 +318,9 @@ func (sim *simulation) checkWorkloads(r *Report) {
 		}
 		r.WorkloadHistories = append(r.WorkloadHistories, h)
 		r.Counters[run.Name] += h.Count()
+		for name, n := range h.Books.Coverage() {
+			r.Counters[name] += n
+		}
 		for _, v := range check.Check(h) {
 			r.violation(v.Check, "%s: %s", run.Name, v.Message)
 		}

@@ -434,7 +434,7 @@ func (load *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
 
 // awaitSettled waits until no seat is held, no order is unpaid and no payment work is pending. It reports false after
 // settleTimeout.
-func (load *visitLoad) awaitSettled(ctx context.Context) bool {
+func (load *eventLoad) awaitSettled(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
@@ -449,7 +449,7 @@ func (load *visitLoad) awaitSettled(ctx context.Context) bool {
 }
 
 // awaitReconciled gives the frontends up to settleTimeout to learn of disputes whose webhooks are late or lost.
-func (load *visitLoad) awaitReconciled(ctx context.Context) {
+func (load *eventLoad) awaitReconciled(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for ; ctx.Err() == nil; time.Sleep(time.Second) {
@@ -459,7 +459,7 @@ func (load *visitLoad) awaitReconciled(ctx context.Context) {
 	}
 }
 
-func (load *visitLoad) hasUnpaidOrders(ctx context.Context) bool {
+func (load *eventLoad) hasUnpaidOrders(ctx context.Context) bool {
 	for o, err := range load.Client.Orders(ctx, load.event) {
 		if err != nil || o.State == holdfast.OrderUnpaid || o.State == holdfast.OrderCapturing {
 			return true
@@ -468,7 +468,7 @@ func (load *visitLoad) hasUnpaidOrders(ctx context.Context) bool {
 	return false
 }
 
-func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
+func (load *eventLoad) hasPendingEffects(ctx context.Context) bool {
 	for e, err := range conn.Of(load.Client).Effects(ctx, load.event.Shard) {
 		isEmail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
 		if err != nil || e.Event.ID == load.event.ID && !isEmail {

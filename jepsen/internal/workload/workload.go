@@ -48,7 +48,7 @@ type Job interface {
 func All() []Workload {
 	return []Workload{
 		seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queueWorkload,
-		checkout, boxOffice, directSale, door, eventLife, pairs, ballots, staff, wholeShards,
+		checkout, boxOffice, exchanges, directSale, door, eventLife, pairs, ballots, staff, wholeShards,
 	}
 }
 
