@@ -3,6 +3,7 @@ package fsm
 import (
 	"maps"
 	"math"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
@@ -42,7 +43,7 @@ func (c *checker) checkAcrossEvents() {
 // checkSums checks that the sums of an event, which x has, equal those of its documents.
 func (c *checker) checkSums(e *event, x *orderindex.Index) {
 	type key struct {
-		by       holdfast.SaleKind
+		by       holdfast.Tender
 		taxBps   uint16
 		test     bool
 		timeZone string
@@ -54,10 +55,15 @@ func (c *checker) checkSums(e *event, x *orderindex.Index) {
 		d := differences[k]
 		differences[k] = amounts{d.sales + sum.SalesMinor, d.credits + sum.CreditsMinor, d.tax + sum.TaxMinor}
 	}
-	for _, o := range c.state.ordersOf(e) {
+	for slot, o := range c.state.ordersOf(e) {
+		if c.state.purchaseOf(o).First == slot {
+			c.checkTenders(o)
+		}
 		for _, r := range c.state.receiptsOf(o) {
-			for _, taxed := range r.Taxes() {
-				k := key{r.SaleKind, taxed.TaxBps, r.Test, r.TimeZone}
+			rest := r.Taxes()
+			for _, taxed := range r.Shares {
+				rest.Add(holdfast.Taxed{TaxBps: taxed.TaxBps, GrossMinor: -taxed.GrossMinor, TaxMinor: -taxed.TaxMinor})
+				k := key{taxed.Tender, taxed.TaxBps, r.Test, r.TimeZone}
 				d := differences[k]
 				d.tax -= taxed.TaxMinor
 				if r.IsCreditNote() {
@@ -67,8 +73,42 @@ func (c *checker) checkSums(e *event, x *orderindex.Index) {
 				}
 				differences[k] = d
 			}
+			rest = slices.DeleteFunc(rest, holdfast.Taxed.IsZero)
+			c.require(len(rest) == 0, RuleReceipts, "the payment methods of %s leave %+v of its lines", r.Number, rest)
 		}
 	}
 	maps.DeleteFunc(differences, func(_ key, d amounts) bool { return d == amounts{} })
 	c.require(len(differences) == 0, RuleReceipts, "the sums of %s differ from its documents: %+v", e.id, differences)
+}
+
+// checkTenders checks that the revenue of a purchase by payment method equals its payments less its refunds. The provider has
+// the rest, and exchanges nothing.
+func (c *checker) checkTenders(first *orderRecord) {
+	s := &c.state
+	var booked, money tenderSums
+	var revenue int64
+	for _, slot := range s.ordersOfPurchase(first) {
+		o := s.orders.At(slot)
+		details := s.detailsOf(o)
+		booked.add(s.revenueByTender(o))
+		if o.State != holdfast.OrderUnpaid {
+			revenue += details.worth()
+		}
+		money[holdfast.TenderInvoice] += s.invoiceDue(o, &details)
+		for _, p := range s.paymentsFor(o, &details) {
+			if p.Method == holdfast.External {
+				money[o.tenderAtSale()] += p.AmountMinor
+			} else {
+				money[p.Method.Tender()] += p.AmountMinor
+			}
+		}
+		for _, r := range s.refundsOf(o) {
+			money[r.tender()] -= r.AmountMinor
+		}
+	}
+	money[holdfast.TenderOnline] += revenue - money.total()
+	if booked != money {
+		c.require(false, RuleReceipts, "the purchase %s has booked %v by payment method, but its money is %v",
+			s.idOf(first), booked, money)
+	}
 }

@@ -41,9 +41,8 @@ func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all
 // addSaleToCashReport calls add for an order that staff have sold, and for each later payment, with the time at which it counts.
 func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
 	e := s.eventOf(o)
-	credit := s.creditOf(o)
 	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: 1,
-		SoldMinor: details.Quote.TotalMinor - credit}
+		SoldMinor: s.tendersOfSale(o, details)[o.tenderAtSale()]}
 	for _, t := range s.ticketsOf(o) {
 		if !t.AddOn {
 			sale.Tickets++
@@ -51,8 +50,8 @@ func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add f
 	}
 	add(o.SoldAtMs, sale)
 	for _, entry := range s.entriesOf(details) {
-		if entry.UnpaidMinor > 0 {
-			add(entry.AtMs, view.CashierTotal{Cashier: sale.Cashier, By: sale.By, RefundedMinor: entry.UnpaidMinor})
+		if unpaid := entry.Tenders[holdfast.TenderInvoice]; unpaid > 0 {
+			add(entry.AtMs, view.CashierTotal{Cashier: sale.Cashier, By: sale.By, RefundedMinor: unpaid})
 		}
 	}
 	payments := s.paymentsFor(o, details)
@@ -71,11 +70,10 @@ func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add f
 	}
 }
 
-// cashReportOf returns the event in whose cash report a payout counts, and how its order, if any, was sold.
-func (m *Machine) cashReportOf(payment paymentSlot, order orderSlot) (*event, holdfast.SaleKind) {
+// cashReportOf returns the event in whose cash report a payout counts. order may be 0.
+func (m *Machine) cashReportOf(payment paymentSlot, order orderSlot) *event {
 	if order == 0 {
-		return m.state.events[m.state.payments.At(payment).Event], 0
+		return m.state.events[m.state.payments.At(payment).Event]
 	}
-	o := m.state.orders.At(order)
-	return m.state.eventOf(o), o.Kind
+	return m.state.eventOf(m.state.orders.At(order))
 }

@@ -572,6 +572,7 @@ func (m *Machine) endExchangedTickets(plan *changePlan) {
 	hold := m.state.orders.At(plan.order).Hold
 	m.cancelTransfers(plan.order, plan.tickets)
 	m.editDetails(plan.order).Exchanged |= plan.tickets
+	plan.old.entry.setTenders(plan.refunds, holdfast.TenderExchange)
 	m.book(plan.order, plan.old.entry)
 	m.setValue(plan.order, &plan.old.after)
 	m.returnSeats(hold, plan.tickets)

@@ -15,7 +15,8 @@ import (
 type entryRecord struct {
 	AtMs        int64 // wall clock
 	AmountMinor int64 // see holdfast.LedgerEntry
-	UnpaidMinor int64 // the part of AmountMinor that has only lowered an open invoice
+	// Tenders divides the AmountMinor of a refund, an exchange or a cancelled invoice: see setTenders.
+	Tenders tenderSums
 
 	// A sale adds the amounts of Tickets to the revenue, and those of the fee per order if OrderFee is set. Every other
 	// entry subtracts them. Kept and Credit have their own signs: they are added.

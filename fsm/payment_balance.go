@@ -81,6 +81,7 @@ func (m *Machine) grantRefunds(order orderSlot, refunds []refundRecord, tickets 
 		r := &refunds[i]
 		r.Order = order
 		r.Tickets = tickets
+		r.GrantedAs = r.tender()
 		m.changeHeld(order, r.Payer, -r.AmountMinor)
 		if r.Stage == refundPaid {
 			m.markRefundPaid(m.state.paymentOf(r.Payer), r)

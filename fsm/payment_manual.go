@@ -150,7 +150,7 @@ func (m *Machine) addManualPayment(order orderSlot, p manualPayment) {
 	p.Order = order
 	p.AtMs = m.state.wallMs
 	p.Cashier = m.state.cashierNumber(e, m.author)
-	indexCashReport(&m.state.orderIndex, e, o.Kind, p.AtMs)
+	m.state.indexReclassification(&m.state.orderIndex, e, order, p.reclassification())
 	m.state.manualPayments.Append(&m.editPurchase(order).Payments, p)
 	m.updateAttention(order)
 }
@@ -203,7 +203,7 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	refunds := m.state.planPayouts(m.state.fundsOf(&o), payoutChoice{})
 	worth := value.remaining + value.kept.minor()
 	entry := m.state.newEntry(order, holdfast.LedgerInvoiceCancelled, worth, &value, &orderValue{})
-	entry.UnpaidMinor = due
+	entry.setTenders(refunds, holdfast.TenderInvoice)
 	m.book(order, entry)
 	m.setValue(order, &orderValue{})
 	m.grantRefunds(order, refunds, 0)

@@ -91,5 +91,6 @@ func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
 		p.FeeOrder = order
 	}
 	m.passFunds(plan.order, order, plan.credit)
+	m.state.indexSale(&m.state.orderIndex, m.state.orders.At(order))
 	m.purchaseChanged(order)
 }

@@ -31,7 +31,9 @@ func (s *state) indexNewOrder(slot orderSlot) {
 	}
 	o := s.orders.At(slot)
 	s.indexAddresses(&s.orderIndex, o, name)
-	s.indexSale(&s.orderIndex, e, o)
+	if s.purchaseOf(o).First == slot { // joinPurchase adds a later sale, once it has its credit
+		s.indexSale(&s.orderIndex, o)
+	}
 }
 
 // indexOf returns an index that has only these events.
@@ -55,26 +57,17 @@ func (s *state) indexEvent(x *orderindex.Index, e *event) {
 			x.AddChange(e.spec.Organization, orderindex.Change{Number: o.Change, Order: name})
 		}
 		s.indexAddresses(x, o, name)
-		s.indexSale(x, e, o)
+		s.indexSale(x, o)
 		details := s.detailsOf(o)
 		for _, entry := range s.entriesOf(&details) {
 			s.indexEntry(x, e, o, &details.Quote, entry)
 		}
-		for _, p := range s.manualPaymentsOf(o) {
-			indexCashReport(x, e, o.Kind, p.AtMs)
-		}
-		for _, r := range s.refundsOf(o) {
-			if r.isPaidOut() {
-				indexCashReport(x, e, o.Kind, r.PaidMs)
-			}
+		for _, moved := range s.reclassificationsOf(o) {
+			s.indexReclassification(x, e, slot, moved)
 		}
 	}
-	for _, p := range s.paymentsOf(e) {
-		for r := range s.refunds.Backward(p.Refunds) {
-			if r.isPaidOut() {
-				indexCashReport(x, e, 0, r.PaidMs)
-			}
-		}
+	for _, moved := range s.payoutsWithoutOrder(e) {
+		s.indexReclassification(x, e, 0, moved)
 	}
 }
 
@@ -118,10 +111,10 @@ func (m *Machine) setEmailHash(order orderSlot, mail holdfast.EmailHash) {
 	m.purchaseChanged(order)
 }
 
-func (s *state) indexSale(x *orderindex.Index, e *event, o *orderRecord) {
+func (s *state) indexSale(x *orderindex.Index, o *orderRecord) {
 	details := s.detailsOf(o)
 	sale := s.saleEntry(o, &details)
-	s.addToSums(x, e, o, &details.Quote, &sale, orderindex.Sum{Orders: 1})
+	s.addToSums(x, s.eventOf(o), o, &details.Quote, &sale, orderindex.Sum{Orders: 1})
 }
 
 func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord) {
@@ -130,16 +123,35 @@ func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eve
 	}
 }
 
-// indexCashReport leaves a sign that a cashier has taken or paid out money for an order that was sold with the given payment method.
-func indexCashReport(x *orderindex.Index, e *event, by holdfast.SaleKind, atMs int64) {
-	if !by.ByStaff() {
-		by = holdfast.SoldForCash // the sum is 0, and any sale by staff is a sign
+// indexReclassification adds to the sums of the order's receipt, at the tickets' tax rate. order may be 0. Even if no sum
+// changes, it leaves a sign for the cash report.
+func (s *state) indexReclassification(x *orderindex.Index, e *event, order orderSlot, moved reclassification) {
+	sum := orderindex.Sum{AtMs: moved.atMs, Event: e.id, ByStaff: true}
+	if order != 0 {
+		o := s.orders.At(order)
+		sum.TaxBps = s.detailsOf(o).Quote.Rates[eventspec.TaxClassOf(false)]
+		e.setLetterhead(&sum, o.Receipt)
 	}
-	x.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: atMs, Event: e.id, By: by})
+	sum.By = moved.from
+	sum.ReclassifiedMinor = -moved.minor
+	x.AddSum(e.spec.Organization, &sum)
+	sum.By = moved.to
+	sum.ReclassifiedMinor = moved.minor
+	x.AddSum(e.spec.Organization, &sum)
 }
 
-// addToSums adds a ledger entry to one sum for each of its tax rates. That of the tickets' rate gets the counts too,
-// starting from those of `first`.
+// setLetterhead gives a sum the time zone and the mode of a document, unless its serial is 0.
+func (e *event) setLetterhead(sum *orderindex.Sum, serial uint32) {
+	if serial != 0 {
+		l := e.letterheadFor(serial)
+		sum.HasDocuments = true
+		sum.TimeZone = l.TimeZone
+		sum.Test = l.Test
+	}
+}
+
+// addToSums adds a ledger entry to one sum for each of its tenders and tax rates. The first with the tickets' rate gets
+// the counts too, starting from those of `first`.
 func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord,
 	first orderindex.Sum) {
 	isSale := entry.Kind == holdfast.LedgerSale
@@ -152,31 +164,30 @@ func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *even
 			first.TicketsBack++
 		}
 	}
-	for class, amount := range s.sumsOf(o, q, entry) {
-		var sum orderindex.Sum
-		if eventspec.TaxClass(class) == eventspec.TaxClassOf(false) {
-			sum = first
-		} else if amount == (taxedSum{}) {
-			continue
-		}
-		sum.AtMs = entry.AtMs
-		sum.Event = e.id
-		sum.By = o.Kind
-		sum.TaxBps = q.Rates[class]
-		if entry.Receipt != 0 {
-			l := e.letterheadFor(entry.Receipt)
-			sum.HasDocuments = true
-			sum.TimeZone = l.TimeZone
-			sum.Test = l.Test
+	s.sharesOf(o, q, entry, func(tender holdfast.Tender, share taxedSums) {
+		for class, amount := range share {
+			var sum orderindex.Sum
+			if eventspec.TaxClass(class) == eventspec.TaxClassOf(false) {
+				sum = first
+				first = orderindex.Sum{}
+			} else if amount == (taxedSum{}) {
+				continue
+			}
+			sum.AtMs = entry.AtMs
+			sum.Event = e.id
+			sum.By = tender
+			sum.ByStaff = o.Kind.ByStaff()
+			sum.TaxBps = q.Rates[class]
 			sum.TaxMinor = amount.TaxMinor
-			sum.SalesMinor = amount.Minor
+			if entry.Kind.HasReceipt() {
+				sum.SalesMinor = amount.Minor
+			} else {
+				sum.CreditsMinor = amount.Minor
+			}
+			e.setLetterhead(&sum, entry.Receipt)
+			x.AddSum(e.spec.Organization, &sum)
 		}
-		if !entry.Kind.HasReceipt() {
-			sum.CreditsMinor = sum.SalesMinor
-			sum.SalesMinor = 0
-		}
-		x.AddSum(e.spec.Organization, &sum)
-	}
+	})
 }
 
 // eventFacts is what the reads across events need to know of an event.

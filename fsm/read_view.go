@@ -449,26 +449,30 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 			tally.HoldsPaying++
 		}
 	}
-	paidOnline := int64(0) // what orders without a payment have got of those of linked orders
+	var revenue tenderSums
+	var outside int64
 	for slot, o := range s.ordersOf(e) {
 		tally.AddOrder(new(s.orderView(slot)), dayOf)
-		for credit := range s.creditsOf(o) {
-			if o.Payment == 0 && s.paymentOf(credit.Payer) != 0 {
-				paidOnline += credit.HeldMinor
-			}
+		revenue.add(s.revenueByTender(o))
+		if p := s.paymentAtSale(o, new(s.detailsOf(o))); p.Method == holdfast.External && o.Kind == holdfast.SoldByPayment {
+			outside += p.AmountMinor // online, but with the provider of another shop
 		}
 	}
+	revenue.reclassify(s.payoutsWithoutOrder(e))
+	for tender, minor := range revenue {
+		tally.AddToMethod(view.MethodTotal{By: holdfast.Tender(tender).String(), RevenueMinor: minor})
+	}
 	ledger := s.eventLedger(e)
-	tally.Balance = view.Balance{
+	b := view.Balance{
 		KeptMinor:      tally.KeptMinor(),
 		PendingMinor:   ledger.Owed,
-		ManualMinor:    ledger.ManuallyRefunded,
-		OutsideMinor:   ledger.PaidElsewhere - paidOnline,
-		ExchangedMinor: ledger.Exchanged - paidOnline,
+		OutsideMinor:   outside + revenue.total() - revenue[holdfast.TenderOnline] - revenue[holdfast.TenderExchange],
 		CapturingMinor: ledger.Capturing,
 		OverdrawnMinor: ledger.ChargebackLoss,
 		ProviderMinor:  ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack,
 	}
+	b.ExchangedMinor = b.ProviderMinor - (revenue.total() + b.PendingMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor)
+	tally.Balance = b
 	s.countProblems(e, &tally.Problems)
 	return tally
 }

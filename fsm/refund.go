@@ -142,8 +142,9 @@ func (s *state) planRefund(order orderSlot, selected ticketSet, amount int64, ke
 // payOut decides how the money of a plan goes back from the funds of its order. It first lowers an open invoice.
 func (p *refundPlan) payOut(s *state, funds []fund, how payoutChoice) {
 	o := s.orders.At(p.order)
-	p.entry.UnpaidMinor = min(p.owed, s.invoiceDue(o, new(s.detailsOf(o))))
-	p.refunds = s.planPayouts(takeFunds(funds, p.owed-p.entry.UnpaidMinor, how.manual), how)
+	unpaid := min(p.owed, s.invoiceDue(o, new(s.detailsOf(o))))
+	p.refunds = s.planPayouts(takeFunds(funds, p.owed-unpaid, how.manual), how)
+	p.entry.setTenders(p.refunds, holdfast.TenderInvoice)
 }
 
 // applyRefund books a refund, marks its tickets as refunded, and sends its money. If returnSeats is set, their seats go back

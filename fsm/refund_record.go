@@ -32,6 +32,7 @@ type refundRecord struct {
 	Cashier     uint16     // who has paid it out: see state.cashierNumber
 	Method      holdfast.PaymentMethod
 	Stage       refundStage
+	GrantedAs   holdfast.Tender // its tender in the credit note
 	Reference   reference
 }
 
@@ -186,9 +187,9 @@ func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 	r.Effect = 0
 	r.PaidMs = m.state.wallMs
 	if r.Method.IsManual() {
-		e, kind := m.cashReportOf(payment, r.Order)
+		e := m.cashReportOf(payment, r.Order)
 		r.Cashier = m.state.cashierNumber(e, m.author)
-		indexCashReport(&m.state.orderIndex, e, kind, r.PaidMs)
+		m.state.indexReclassification(&m.state.orderIndex, e, r.Order, r.reclassification())
 	}
 	m.storeRefund(payment, r)
 }

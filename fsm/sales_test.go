@@ -32,8 +32,8 @@ func (s *shard) salesAddUp(atProvider int64) {
 		s.Fatalf("entry %d: the rows add up to %d, the total is %+v, the days %+v", s.index, revenue, t.Total, t.Days)
 	}
 	b := t.Balance
-	payout := revenue + b.PendingMinor + b.ManualMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
-	if payout != b.ProviderMinor || payout-b.ManualMinor != atProvider {
+	payout := revenue + b.PendingMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
+	if payout != b.ProviderMinor || payout-s.m.Ledger(theEvent).ManuallyRefunded != atProvider {
 		s.Fatalf("entry %d: revenue %d and %+v do not lead to %d", s.index, revenue, b, atProvider)
 	}
 	for unit, heat := range t.Seats {

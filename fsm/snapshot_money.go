@@ -31,6 +31,7 @@ func (r *refundRecord) write(f *frame.Writer) {
 	f.U16(r.Cashier)
 	f.U8(uint8(r.Method))
 	f.U8(uint8(r.Stage))
+	f.U8(uint8(r.GrantedAs))
 	r.Reference.write(f)
 }
 
@@ -44,6 +45,10 @@ func (r *refundRecord) read(f *frame.Reader) {
 	r.Cashier = f.U16()
 	r.Method = holdfast.PaymentMethod(f.U8())
 	r.Stage = refundStage(f.U8())
+	r.GrantedAs = holdfast.Tender(f.U8())
+	if r.GrantedAs >= holdfast.TenderCount {
+		f.Fail("a refund with the unknown tender %d", r.GrantedAs)
+	}
 	r.Reference.read(f)
 	if r.Method == 0 || r.Method > holdfast.External || r.Stage == 0 || r.Stage > refundVoid || r.AmountMinor <= 0 {
 		f.Fail("a refund of %d by the method %d in the stage %d", r.AmountMinor, r.Method, r.Stage)

@@ -207,7 +207,8 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 
 func (x *entryRecord) write(f *frame.Writer) {
 	f.Record()
-	writeAmounts(f, x.AtMs, x.AmountMinor, x.UnpaidMinor)
+	writeAmounts(f, x.AtMs, x.AmountMinor)
+	writeAmounts(f, x.Tenders[:]...)
 	x.Kept.write(f)
 	x.Credit.write(f)
 	f.U32(x.Receipt)
@@ -220,7 +221,10 @@ func (x *entryRecord) write(f *frame.Writer) {
 }
 
 func (x *entryRecord) read(f *frame.Reader) {
-	readAmounts(f, &x.AtMs, &x.AmountMinor, &x.UnpaidMinor)
+	readAmounts(f, &x.AtMs, &x.AmountMinor)
+	for t := range x.Tenders {
+		readAmounts(f, &x.Tenders[t])
+	}
 	x.Kept.read(f)
 	x.Credit.read(f)
 	x.Receipt = f.U32()

@@ -58,15 +58,17 @@ func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (query.Part[query
 	shows := map[holdfast.EventID]string{}
 	part, wallMs, err := addUpBookings(r, c, q.Organization, from, until, func(l *query.LedgerPart, b *fsm.Booking) {
 		month := holdfast.Period(months.nameOf(b.AtMs, b.TimeZone))
-		if !b.HasDocuments || !q.Period.Has(month) || cmp.Or(q.Show, b.Show) != b.Show {
+		isInLedger := b.HasDocuments || b.ReclassifiedMinor != 0
+		if !isInLedger || !q.Period.Has(month) || cmp.Or(q.Show, b.Show) != b.Show {
 			return
 		}
 		shows[b.Event] = b.Show
-		if b.SalesMinor != 0 || b.CreditsMinor != 0 || b.TaxMinor != 0 {
+		if b.SalesMinor != 0 || b.CreditsMinor != 0 || b.TaxMinor != 0 || b.ReclassifiedMinor != 0 {
 			gross := b.SalesMinor + b.CreditsMinor
 			l.Totals.Add(view.LedgerTotal{Month: month, Test: b.Test, Currency: b.Currency, By: b.By.String(),
 				TaxBps: b.TaxBps, SalesMinor: b.SalesMinor, CreditsMinor: b.CreditsMinor, NetMinor: gross - b.TaxMinor,
-				TaxMinor: b.TaxMinor, GrossMinor: gross})
+				TaxMinor: b.TaxMinor, GrossMinor: gross, ReclassifiedMinor: b.ReclassifiedMinor,
+				BalanceMinor: gross + b.ReclassifiedMinor})
 		}
 	})
 	part.Answer.WallMs = wallMs
@@ -112,7 +114,7 @@ func (r *reading) dailySales(c *query.Call, q query.DaysRequest) (query.Part[vie
 func (r *reading) eventsWithCashReport(c *query.Call, q query.DaysRequest) (query.Part[[]holdfast.EventID], error) {
 	asInCashReport := func(b *fsm.Booking) string { return b.EventTimeZone }
 	part, err := addUpDays(r, c, q, asInCashReport, func(events *[]holdfast.EventID, b *fsm.Booking, _ string) {
-		if b.By.ByStaff() {
+		if b.ByStaff {
 			*events = append(*events, b.Event)
 		}
 	})

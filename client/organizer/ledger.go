@@ -97,10 +97,17 @@ type Receipt struct {
 	PayTo         string `json:"pay_to,omitempty"`
 
 	Title    string        `json:"title"` // of the event
-	By       string        `json:"by"`    // the payment method: payment (online), cash, card or invoice
 	Currency string        `json:"currency"`
 	Lines    []ReceiptLine `json:"lines"`
 	Taxes    []TaxTotal    `json:"taxes"` // the sums of the lines
+	// PaymentMethods divides the same sums by how the money moved when the document was issued.
+	PaymentMethods []ReceiptShare `json:"payment_methods"`
+}
+
+// ReceiptShare is the part of a document that has one payment method and one tax rate.
+type ReceiptShare struct {
+	By string `json:"by"` // payment (online), cash, card, transfer, invoice, exchange or refund_due
+	TaxTotal
 }
 
 // ReceiptLine is the sum of things of one kind, name and tax rate, after any discount.

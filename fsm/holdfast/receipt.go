@@ -39,6 +39,8 @@ type Receipt struct {
 	SaleKind SaleKind
 	Currency Currency
 	Lines    []ReceiptLine // money that goes back is negative
+	// Shares divides the lines by payment method and then by tax rate, as the money moved when the document was issued.
+	Shares []TenderShare `cbor:",omitempty"`
 }
 
 // IsCreditNote reports whether the document takes money back.

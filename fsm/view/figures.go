@@ -31,9 +31,8 @@ type Figures struct {
 	// Days has one group for each day with ledger entries (venue's time zone), named like 2027-03-12. A refund belongs
 	// to its own day, so amounts can be negative.
 	Days []Group `json:"days,omitempty"`
-	// SaleKinds has one group for each payment method that was used, named like holdfast.SaleKind. Like Days, it has
-	// only what the ledgers have booked.
-	SaleKinds []Group `json:"sale_kinds,omitempty"`
+	// PaymentMethods splits the total by how it is paid now, sorted by name.
+	PaymentMethods []MethodTotal `json:"payment_methods,omitempty"`
 	// OpenInvoices lists the orders whose invoices are not paid yet, and OpenInvoicesMinor is their part of the revenue.
 	OpenInvoices      Problem `json:"open_invoices"`
 	OpenInvoicesMinor int64   `json:"open_invoices_minor"`
@@ -81,16 +80,45 @@ func (g *Group) add(other Group) {
 	g.TaxMinor += other.TaxMinor
 }
 
+// MethodTotal is the part of the revenue that one payment method has: its payments less its refunds.
+type MethodTotal struct {
+	// By is payment (online), cash, card, transfer, invoice, exchange, refund_due, free or complimentary.
+	By string `json:"by"`
+	// Tickets counts those that are sold and not refunded, under the first method that has paid for their order.
+	Tickets      int   `json:"tickets"`
+	RevenueMinor int64 `json:"revenue_minor"`
+}
+
+// AddToMethod adds t to the total of its payment method, unless it has neither tickets nor money.
+func (f *Figures) AddToMethod(t MethodTotal) {
+	at, found := slices.BinarySearchFunc(f.PaymentMethods, t, func(a, b MethodTotal) int { return cmp.Compare(a.By, b.By) })
+	if found {
+		f.PaymentMethods[at].Tickets += t.Tickets
+		f.PaymentMethods[at].RevenueMinor += t.RevenueMinor
+	} else if t.Tickets != 0 || t.RevenueMinor != 0 {
+		f.PaymentMethods = slices.Insert(f.PaymentMethods, at, t)
+	}
+}
+
+// RevenueOf returns the part of the revenue that a tender has.
+func (f *Figures) RevenueOf(tender holdfast.Tender) int64 {
+	for _, t := range f.PaymentMethods {
+		if t.By == tender.String() {
+			return t.RevenueMinor
+		}
+	}
+	return 0
+}
+
 // Balance explains the difference between an event's revenue and the money at the payment provider, before the
 // provider's own fees. Its fields satisfy this equation, in which their suffix "Minor" is omitted:
 //
-//	revenue + Pending + Manual + Exchanged − Outside − Capturing − Overdrawn = Provider
+//	revenue + Pending + Exchanged − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
 	KeptMinor      int64 `json:"kept_minor"`      // kept of refunded tickets; part of the revenue
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
-	ManualMinor    int64 `json:"manual_minor"`    // refunds that the organizer made outside the provider
 	ExchangedMinor int64 `json:"exchanged_minor"` // payments that exchanges have taken to other dates, less those that they have brought
-	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices
+	OutsideMinor   int64 `json:"outside_minor"`   // payments less refunds that bypass the provider, and open invoices
 	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
 	OverdrawnMinor int64 `json:"overdrawn_minor"` // chargebacks of money that was already refunded
 	ProviderMinor  int64 `json:"provider_minor"`  // captures less the provider's refunds and chargebacks
@@ -241,7 +269,7 @@ func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice)
 func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	soldAtMs := holdfast.WallMs(o.SoldAt)
 	sold := 0
-	saleKind := groupNamed(&t.SaleKinds, o.SoldAs().String())
+	method := MethodTotal{By: o.PaidBy()[0]}
 	for _, entry := range o.Entries {
 		if len(entry.Parts) == 0 {
 			continue
@@ -250,9 +278,10 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		for _, part := range entry.Parts {
 			added := t.addPart(o, entry.Kind, part)
 			day.add(added)
-			saleKind.add(added)
+			method.Tickets += added.NetSold()
 		}
 	}
+	t.AddToMethod(method)
 	if o.InvoiceOpen {
 		t.OpenInvoices.Add(o.ID)
 		t.OpenInvoicesMinor += o.Balance.DueMinor

@@ -14,7 +14,7 @@ type LedgerTotal struct {
 	Month    holdfast.Period   `json:"month"` // such as 2027-03, in the time zone of each venue
 	Test     bool              `json:"test"`  // of events whose payments are in test mode
 	Currency holdfast.Currency `json:"currency"`
-	By       string            `json:"by"`      // the payment method: payment (online), cash, card or invoice
+	By       string            `json:"by"`      // payment (online), cash, card, transfer, invoice, exchange or refund_due
 	TaxBps   uint16            `json:"tax_bps"` // the rate, in hundredths of a percent
 
 	SalesMinor   int64 `json:"sales_minor"`   // the receipts, with tax
@@ -22,6 +22,11 @@ type LedgerTotal struct {
 	NetMinor     int64 `json:"net_minor"`     // both together, without tax
 	TaxMinor     int64 `json:"tax_minor"`
 	GrossMinor   int64 `json:"gross_minor"` // both together, with tax
+
+	// ReclassifiedMinor is money that moved in this month, after its document: payments of invoices, corrected payment methods
+	// and payouts of earlier refunds. Its sum over all methods is 0.
+	ReclassifiedMinor int64 `json:"reclassified_minor"`
+	BalanceMinor      int64 `json:"balance_minor"` // gross and reclassified together: what the method has gained
 }
 
 // AddAmounts adds the amounts of other to those of t.
@@ -31,6 +36,8 @@ func (t *LedgerTotal) AddAmounts(other LedgerTotal) {
 	t.NetMinor = t.NetMinor + other.NetMinor
 	t.TaxMinor = t.TaxMinor + other.TaxMinor
 	t.GrossMinor += other.GrossMinor
+	t.ReclassifiedMinor += other.ReclassifiedMinor
+	t.BalanceMinor += other.BalanceMinor
 }
 
 // LedgerTotals is sorted by month, real money first, and then by currency, payment method and rate.

@@ -14,10 +14,11 @@ const quarterMs = 15 * 60 * 1000
 
 // Sum is what one event has booked in one quarter of an hour, with one payment method and at one tax rate.
 type Sum struct {
-	AtMs   int64 // the beginning of the quarter, in Unix milliseconds
-	Event  holdfast.EventID
-	By     holdfast.SaleKind
-	TaxBps uint16
+	AtMs    int64 // the beginning of the quarter, in Unix milliseconds
+	Event   holdfast.EventID
+	By      holdfast.Tender
+	TaxBps  uint16
+	ByStaff bool // the cash report of that day may have something of the event
 	// HasDocuments is true for a sum of receipts and credit notes. TimeZone and Test are then what those show.
 	HasDocuments bool
 	TimeZone     string
@@ -27,6 +28,8 @@ type Sum struct {
 	TicketsBack     uint32 // refunded, or never paid
 	// The receipts and the credit notes, both with tax, and the tax in the two together. Money that goes back is negative.
 	SalesMinor, CreditsMinor, TaxMinor int64
+	// ReclassifiedMinor has come from other tenders, as when an invoice is paid. It is negative for those.
+	ReclassifiedMinor int64
 }
 
 // The places of a Sum's fields in its record. The key begins with the number of the organization.
@@ -39,16 +42,18 @@ const (
 	atFlags     = 19
 	sumKeyBytes = 20
 
-	atOrders      = 0
-	atTickets     = 4
-	atTicketsBack = 8
-	atSales       = 12
-	atCredits     = 20
-	atTax         = 28
-	sumValueBytes = 36
+	atOrders       = 0
+	atTickets      = 4
+	atTicketsBack  = 8
+	atSales        = 12
+	atCredits      = 20
+	atTax          = 28
+	atReclassified = 36
+	sumValueBytes  = 44
 
 	flagDocuments = 1
 	flagTest      = 2
+	flagByStaff   = 4
 )
 
 func quarterOf(ms int64) uint32 { return uint32(min(max(ms/quarterMs, 0), math.MaxUint32)) }
@@ -68,6 +73,9 @@ func (x *Index) AddSum(organization string, s *Sum) {
 	if s.Test {
 		key[atFlags] |= flagTest
 	}
+	if s.ByStaff {
+		key[atFlags] |= flagByStaff
+	}
 	value := x.sums.Put(key[:])
 	add32(value[atOrders:], s.Orders)
 	add32(value[atTickets:], s.Tickets)
@@ -75,6 +83,7 @@ func (x *Index) AddSum(organization string, s *Sum) {
 	add64(value[atSales:], s.SalesMinor)
 	add64(value[atCredits:], s.CreditsMinor)
 	add64(value[atTax:], s.TaxMinor)
+	add64(value[atReclassified:], s.ReclassifiedMinor)
 }
 
 func add32(to []byte, n uint32) { bigEndian.PutUint32(to, bigEndian.Uint32(to)+n) }
@@ -97,8 +106,9 @@ func (x *Index) sumOf(record []byte) Sum {
 	return Sum{
 		AtMs:         int64(bigEndian.Uint32(record[atQuarter:])) * quarterMs,
 		Event:        holdfast.EventID(bigEndian.Uint32(record[atEvent:])),
-		By:           holdfast.SaleKind(record[atBy]),
+		By:           holdfast.Tender(record[atBy]),
 		TaxBps:       bigEndian.Uint16(record[atTaxBps:]),
+		ByStaff:      record[atFlags]&flagByStaff != 0,
 		HasDocuments: record[atFlags]&flagDocuments != 0,
 		TimeZone:     x.zones.list[bigEndian.Uint32(record[atZone:])-1],
 		Test:         record[atFlags]&flagTest != 0,
@@ -108,5 +118,7 @@ func (x *Index) sumOf(record []byte) Sum {
 		SalesMinor:   int64(bigEndian.Uint64(value[atSales:])),
 		CreditsMinor: int64(bigEndian.Uint64(value[atCredits:])),
 		TaxMinor:     int64(bigEndian.Uint64(value[atTax:])),
+
+		ReclassifiedMinor: int64(bigEndian.Uint64(value[atReclassified:])),
 	}
 }

@@ -120,7 +120,7 @@ func (s *sheet) draw() {
 		s.fact(l.Text("Event date"), l.Date(timezone.In(r.Starts.UnixMilli(), r.TimeZone)))
 	}
 	s.fact(l.Text("Order code"), r.Code.String())
-	s.fact(l.Text("Payment method"), l.Text(methodText(r)))
+	s.fact(l.Text("Payment method"), methodText(r, l))
 
 	taxes := r.Taxes()
 	if sentences := paymentTexts(r, s.isInvoice, l); len(sentences) > 0 && !r.IsCreditNote() {

@@ -4,6 +4,8 @@ package receipt
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -91,12 +93,19 @@ var reasons = map[holdfast.LedgerEntryKind]string{
 	holdfast.LedgerChargeback:       locale.Message("Charged back"),
 }
 
-// methodText says how the sale of a document is paid, or returns "".
-func methodText(r *holdfast.Receipt) string {
-	if r.SaleKind != holdfast.SoldByInvoice && r.Method != 0 {
-		return methodTexts[r.Method]
+// methodText says how the money of a document has moved, or returns "". A receipt follows a correction of its payment.
+func methodText(r *holdfast.Receipt, l *locale.Locale) string {
+	var texts []string
+	for _, share := range r.Shares {
+		tender := share.Tender
+		if r.Method != 0 && (tender == holdfast.TenderCash || tender == holdfast.TenderCard) {
+			tender = r.Method.Tender()
+		}
+		if text, ok := tenderTexts[tender]; ok {
+			texts = append(texts, l.Text(text))
+		}
 	}
-	return saleKindTexts[r.SaleKind]
+	return strings.Join(slices.Compact(texts), ", ")
 }
 
 // paymentTexts returns the sentences that say how far the sale of a receipt is paid.
@@ -126,16 +135,12 @@ func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (senten
 	return sentences
 }
 
-var methodTexts = map[holdfast.PaymentMethod]string{
-	holdfast.InCash:         locale.Message("Cash"),
-	holdfast.ByCard:         locale.Message("Card at the box office"),
-	holdfast.ByBankTransfer: locale.Message("Bank transfer"),
-}
-
-var saleKindTexts = map[holdfast.SaleKind]string{
-	holdfast.SoldByPayment:  locale.Message("Online"),
-	holdfast.SoldByInvoice:  locale.Message("By invoice"),
-	holdfast.SoldByExchange: locale.Message("Exchange"),
-	holdfast.SoldForCash:    locale.Message("Cash"),
-	holdfast.SoldByCard:     locale.Message("Card at the box office"),
+// tenderTexts lacks a refund that is due, whose method is not known yet.
+var tenderTexts = map[holdfast.Tender]string{
+	holdfast.TenderOnline:   locale.Message("Online"),
+	holdfast.TenderInvoice:  locale.Message("By invoice"),
+	holdfast.TenderExchange: locale.Message("Exchange"),
+	holdfast.TenderTransfer: locale.Message("Bank transfer"),
+	holdfast.TenderCash:     locale.Message("Cash"),
+	holdfast.TenderCard:     locale.Message("Card at the box office"),
 }

@@ -66,7 +66,8 @@ func (req *request) LedgerRow(by string, t view.LedgerTotal, withRate bool) ledg
 	if withRate {
 		row.Rate = locale.English.Percent(t.TaxBps)
 	}
-	for _, minor := range []int64{t.NetMinor, t.TaxMinor, t.GrossMinor, t.SalesMinor, t.CreditsMinor} {
+	for _, minor := range []int64{t.NetMinor, t.TaxMinor, t.GrossMinor, t.SalesMinor, t.CreditsMinor, t.ReclassifiedMinor,
+		t.BalanceMinor} {
 		row.Amounts = append(row.Amounts, holdfast.Money{AmountMinor: minor, Currency: t.Currency})
 	}
 	return row

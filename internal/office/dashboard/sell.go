@@ -461,9 +461,9 @@ func (d *Dashboard) showTickets(req *request) error {
 }
 
 var saleKindTexts = map[string]string{"payment": "Online", "card": "Card terminal", "free": "Free of charge",
-	"transfer": "Bank transfer"}
+	"transfer": "Bank transfer", "refund_due": "Refunds to pay out"}
 
-// PaidBy returns the label of a payment method, given the name of its holdfast.SaleKind.
+// PaidBy returns the label of a payment method, given the name of its holdfast.Tender or SaleKind.
 func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[name], capitalize(name)) }
 
 // Sells reports whether the user may sell tickets, and settle invoices.

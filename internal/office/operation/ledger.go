@@ -126,12 +126,15 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 			SellerTaxID:   r.SellerTaxID,
 			PayTo:         r.PayTo,
 			Title:         r.Title,
-			By:            r.SaleKind.String(),
 			Currency:      string(r.Currency),
 			Taxes:         orderjson.Taxes(r.Taxes()),
 		}
 		if !r.Due.IsZero() {
 			one.DueOn = receipt.DueAt(&r).Format(time.DateOnly)
+		}
+		one.PaymentMethods = make([]organizer.ReceiptShare, len(r.Shares))
+		for i, share := range r.Shares {
+			one.PaymentMethods[i] = organizer.ReceiptShare{By: share.Tender.String(), TaxTotal: orderjson.Taxed(share.Taxed)}
 		}
 		for _, line := range r.Lines {
 			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(r.Kind, line, locale.English),

@@ -24,19 +24,19 @@ func LedgerTable(ledger organizer.Ledger) sheet.Table {
 		for _, t := range month.Totals {
 			row := []any{first.Year(), int(first.Month()), state, modeName(t.Test), string(t.Currency), t.By,
 				float64(t.TaxBps) / 100}
-			rows = append(rows,
-				appendAmounts(row, t.Currency, t.SalesMinor, t.CreditsMinor, t.NetMinor, t.TaxMinor, t.GrossMinor))
+			rows = append(rows, appendAmounts(row, t.Currency, t.SalesMinor, t.CreditsMinor, t.NetMinor, t.TaxMinor,
+				t.GrossMinor, t.ReclassifiedMinor, t.BalanceMinor))
 		}
 	}
 	return sheet.Table{
 		Name: "Ledger",
 		Rows: rowSeq(rows),
 		Columns: []string{"year", "month", "state", "mode", "currency",
-			"sold_by", "tax_percent", "sales", "credits", "net", "tax", "gross"},
+			"sold_by", "tax_percent", "sales", "credits", "net", "tax", "gross", "reclassified", "balance"},
 	}
 }
 
-// ReceiptTable has one row for each receipt or credit note and each of its tax rates.
+// ReceiptTable has one row for each receipt or credit note and each of its payment methods and tax rates.
 func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 	rows := func(yield func([]any, error) bool) {
 		for r, err := range all {
@@ -48,10 +48,10 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 			if !r.Starts.IsZero() {
 				starts = timezone.In(r.Starts.UnixMilli(), r.TimeZone)
 			}
-			for _, t := range r.Taxes() {
+			for _, t := range r.Shares {
 				row := []any{r.Number, receipt.Kind(&r), r.Kind.String(), r.Corrects, receipt.IssuedAt(&r),
 					r.Title, starts, r.Order.String(), r.Code.String(), r.SellerName, r.SellerTaxID, modeName(r.Test),
-					string(r.Currency), r.SaleKind.String(), float64(t.TaxBps) / 100}
+					string(r.Currency), t.Tender.String(), float64(t.TaxBps) / 100}
 				if !yield(appendAmounts(row, r.Currency, t.NetMinor(), t.TaxMinor, t.GrossMinor), nil) {
 					return
 				}

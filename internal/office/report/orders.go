@@ -102,7 +102,7 @@ func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) [
 	}
 	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
 		o.Person.Name, o.Person.Email.String())
-	row = append(append(row, middle...), phase, o.SoldAs().String(), o.Payment, string(e.Spec.Currency))
+	row = append(append(row, middle...), phase, strings.Join(o.PaidBy(), "; "), o.Payment, string(e.Spec.Currency))
 	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
 		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
 }

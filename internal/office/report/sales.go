@@ -65,7 +65,9 @@ func salesTable(s *view.Sales) sheet.Table {
 	if len(s.PriceTypes) > 0 {
 		add("price type", slices.Concat(s.PriceTypes, otherGroups(s))...)
 	}
-	add("payment method", s.SaleKinds...)
+	for _, t := range s.PaymentMethods {
+		rows = append(rows, appendMoney([]any{"payment method", t.By, t.Tickets, currency, nil, nil}, &s.Event, t.RevenueMinor))
+	}
 	add("phase", s.Phases...)
 	add("day", s.Days...)
 	add("total", s.Total)
@@ -97,19 +99,21 @@ type Adjustment struct {
 // payment provider.
 func Adjustments(f *view.Figures) (all []Adjustment) {
 	b := f.Balance
-	atCounter := map[string]int64{}
-	for _, g := range f.SaleKinds {
-		atCounter[g.Name] = g.RevenueMinor
-	}
-	cash := atCounter[holdfast.SoldForCash.String()]
-	card := atCounter[holdfast.SoldByCard.String()]
+	cash := f.RevenueOf(holdfast.TenderCash)
+	card := f.RevenueOf(holdfast.TenderCard)
+	transfers := f.RevenueOf(holdfast.TenderTransfer)
+	due := f.RevenueOf(holdfast.TenderRefundDue)
 	for _, a := range []Adjustment{
-		{"taken in cash", -cash}, {"taken on your own card terminal", -card}, {"open invoices", -f.OpenInvoicesMinor},
-		{"paid by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},
+		{"taken in cash", -cash},
+		{"taken on your own card terminal", -card},
+		{"taken by bank transfer", -transfers},
+		{"open invoices", -f.OpenInvoicesMinor},
+		{"paid outside the shop", cash + card + transfers + due + f.OpenInvoicesMinor - b.OutsideMinor},
+		{"refunds for you to pay out", -due},
 		{"payments still processing", -b.CapturingMinor},
 		{"refunds not completed", b.PendingMinor},
 		{"went to other dates in exchanges", b.ExchangedMinor},
-		{"refunded manually", b.ManualMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
+		{"chargebacks after a refund", -b.OverdrawnMinor},
 	} {
 		if a.Minor != 0 {
 			all = append(all, a)

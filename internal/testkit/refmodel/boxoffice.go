@@ -200,10 +200,11 @@ func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.
 		due := h.order.worth()
 		h.order.writeOffs = append(h.order.writeOffs, modelWriteOff{m.wallMs, h.order.invoiceDue()})
 		m.rememberBooking(h, holdfast.LedgerInvoiceCancelled, h.order.openTickets(), h.order.invoiceDue())
-		m.grant(h, h.funds(), nil, modelPayout{})
+		refunds := m.grant(h, h.funds(), nil, modelPayout{})
 		m.cancelUnpaid(h)
 		h.order.kept = nil
 		m.book(h.order, holdfast.LedgerInvoiceCancelled, due)
+		h.order.noteTenders(refunds, holdfast.TenderInvoice, due-sumOf(refunds))
 	}
 	return outcome
 }

@@ -17,6 +17,7 @@ type modelRefund struct {
 	order, payer *modelHold    // nil for a payment without an order
 	payment      *modelPayment // nil if the provider has never had the money
 	effect       *modelEffect  // that sends it
+	grantedAs    holdfast.Tender
 }
 
 // modelCredit is money of one payer that an exchange has brought to an order.

@@ -37,7 +37,8 @@ type modelOrder struct {
 	orderFee  holdfast.Amounts
 	remaining int64
 	kept      byRate
-	lostFees  byRate // what chargebacks have taken from kept
+	tenders   map[int]byTender // of some credit notes, by their index in entries
+	lostFees  byRate           // what chargebacks have taken from kept
 	entries   []holdfast.LedgerEntry
 	booked    map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
 

@@ -395,7 +395,9 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	m.notify(h, modelEffect{reason: holdfast.NotificationExchanged})
 	if back := -price.difference(); back > 0 {
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationRefundGranted, amount: back, refund: 1})
-		m.send(m.grant(h, firstOf(funds, back, how), nil, how))
+		refunds := m.grant(h, firstOf(funds, back, how), nil, how)
+		old.noteTenders(refunds, holdfast.TenderExchange, price.moves-back)
+		m.send(refunds)
 	}
 }
 
@@ -422,6 +424,7 @@ func (m *model) exchangeTickets(c *modelChange, price changePrice) {
 	o.exchanged += price.moves
 	o.kept.addAll(o.partOf(lines, price.old-price.moves, feesFirst), +1)
 	m.book(o, holdfast.LedgerExchange, price.moves)
+	o.noteTenders(nil, holdfast.TenderExchange, price.moves)
 	m.returnSeats(c.from, c.tickets)
 	m.afterRefund(c.from)
 }

@@ -291,7 +291,7 @@ func receiptView(doc modelDocument) holdfast.Receipt {
 		SellerName: cmp.Or(spec.Seller.Name, spec.Details.Contact.Name), SellerAddress: spec.Seller.Address,
 		SellerTaxID: spec.Seller.TaxID, Title: cmp.Or(spec.Title, spec.Name),
 		Starts: holdfast.WallTime(o.startsMs(spec)), Order: h.id.Order(), Code: h.shortCode(), SaleKind: o.kind,
-		Currency: spec.Currency, Lines: o.receiptLines(entry)}
+		Currency: spec.Currency, Lines: o.receiptLines(entry), Shares: o.sharesOf(doc.entry)}
 	switch entry.Kind {
 	case holdfast.LedgerSale:
 		o.addPaymentsTo(&v)

@@ -16,8 +16,8 @@ import (
 // salesRow is a count or a sum of money, with the groups in which it appears. An empty name stands for none.
 type salesRow struct {
 	view.Group
-	tier, priceType, other, phase, day, saleKind string
-	isAddOn                                      bool
+	tier, priceType, other, phase, day string
+	isAddOn                            bool
 }
 
 // shortDay stands in for the node's calendar. Its days last a second, so that a run has many.
@@ -86,7 +86,6 @@ func (h *modelHold) salesRows() (rows []salesRow) {
 	for _, entry := range o.entries {
 		row := ofOrder
 		row.day = shortDay(holdfast.WallMs(entry.At))
-		row.saleKind = o.soldAs().String()
 		for _, part := range entry.Parts {
 			money := view.Group{RevenueMinor: part.Amounts.Total(), FeesMinor: part.Amounts.FeesMinor,
 				TaxMinor: part.Amounts.Tax()}
@@ -124,15 +123,6 @@ var countsByEntry = map[holdfast.LedgerEntryKind]view.Group{
 	holdfast.LedgerRefund:           {Refunded: 1},
 }
 
-// soldAs returns the kind of the sale. One for cash or by card follows the corrections of its payment.
-func (o *modelOrder) soldAs() holdfast.SaleKind {
-	if o.kind != holdfast.SoldForCash && o.kind != holdfast.SoldByCard || len(o.payments) == 0 {
-		return o.kind
-	}
-	return map[holdfast.PaymentMethod]holdfast.SaleKind{holdfast.InCash: holdfast.SoldForCash,
-		holdfast.ByCard: holdfast.SoldByCard, holdfast.ByBankTransfer: holdfast.SoldByInvoice}[o.method()]
-}
-
 func (m *model) addGroups(e *modelEvent, f *view.Figures) {
 	var rows []salesRow
 	for _, h := range m.holdsIn(e) {
@@ -164,7 +154,7 @@ func (m *model) addGroups(e *modelEvent, f *view.Figures) {
 		func(row salesRow) string { return row.phase }, false)
 	f.Other = usedGroups(func(row salesRow) string { return row.other })
 	f.Days = usedGroups(func(row salesRow) string { return row.day })
-	f.SaleKinds = usedGroups(func(row salesRow) string { return row.saleKind })
+	f.PaymentMethods = paymentMethodsOf(e)
 }
 
 func sumOfRows(name string, rows []salesRow, countsAddOns bool) view.Group {
@@ -242,7 +232,7 @@ func heatOf(e *modelEvent) []view.Heat {
 // balanceOfSales follows the money from the payments. Exchanges are what is left of the equation of view.Balance.
 func balanceOfSales(e *modelEvent) view.Balance {
 	ledger := ledgerView(e)
-	b := view.Balance{PendingMinor: ledger.Owed, ManualMinor: ledger.ManuallyRefunded, CapturingMinor: ledger.Capturing,
+	b := view.Balance{PendingMinor: ledger.Owed, CapturingMinor: ledger.Capturing,
 		OverdrawnMinor: ledger.ChargebackLoss}
 	for _, p := range e.payments {
 		b.ProviderMinor += p.ledger.Captured - p.refundedByProvider() - p.ledger.ChargedBack
@@ -252,16 +242,17 @@ func balanceOfSales(e *modelEvent) view.Balance {
 		o := h.order
 		revenue += o.bookedSum().Total()
 		b.KeptMinor += o.kept.sum()
-		if o.payment != nil || o.state == holdfast.OrderUnpaid {
-			continue
+		if o.kind == holdfast.SoldByPayment && o.payment == nil {
+			b.OutsideMinor += o.paid()
 		}
-		b.OutsideMinor += o.worth()
-		for _, c := range filter(o.credits, func(c *modelCredit) bool { return c.payer.order.payment != nil }) {
-			b.OutsideMinor -= c.has
+	}
+	for tender, amount := range e.revenueByTender() {
+		if tender != holdfast.TenderOnline && tender != holdfast.TenderExchange {
+			b.OutsideMinor += amount
 		}
 	}
 	b.ExchangedMinor = b.ProviderMinor + b.OutsideMinor + b.CapturingMinor + b.OverdrawnMinor -
-		revenue - b.PendingMinor - b.ManualMinor
+		revenue - b.PendingMinor
 	return b
 }
 

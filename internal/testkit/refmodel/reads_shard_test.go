@@ -123,11 +123,17 @@ func (r *reader) compareDocumentSums() {
 		got.add(b.SalesMinor, group, "sales")
 		got.add(b.CreditsMinor, group, "credits")
 		got.add(b.TaxMinor, group, "tax")
+		got.add(b.ReclassifiedMinor, fmt.Sprintln(b.Event, b.AtMs, b.By), "reclassified")
 	}, func(want totals, e *modelEvent, isAsked func(int64) bool) {
+		e.eachReclassified(func(atMs int64, tender holdfast.Tender, amount int64) {
+			if isAsked(atMs) {
+				want.add(amount, fmt.Sprintln(e.id, quarterOf(atMs), tender), "reclassified")
+			}
+		})
 		all := mapped(e.documents, receiptView)
 		for _, x := range filter(all, func(x holdfast.Receipt) bool { return isAsked(x.At.UnixMilli()) }) {
-			for _, line := range x.Lines {
-				group := fmt.Sprintln(e.id, e.showName(), quarterOf(x.At.UnixMilli()), x.SaleKind, line.TaxBps, x.Test,
+			for _, line := range x.Shares {
+				group := fmt.Sprintln(e.id, e.showName(), quarterOf(x.At.UnixMilli()), line.Tender, line.TaxBps, x.Test,
 					x.TimeZone, x.Currency, true)
 				want.add(line.TaxMinor, group, "tax")
 				if x.Corrects != "" {
@@ -188,7 +194,7 @@ func (r *reader) compareSignsOfCashReports() {
 	if err != nil { // see compareBookings
 		return
 	}
-	signs := filter(slices.Collect(bookings), func(b fsm.Booking) bool { return b.By.ByStaff() })
+	signs := filter(slices.Collect(bookings), func(b fsm.Booking) bool { return b.ByStaff })
 	for _, e := range r.eventsOf("") {
 		book := cashBookOf(e)
 		for _, x := range book {

@@ -108,6 +108,7 @@ func (m *model) refundBy(h *modelHold, terms refundTerms) {
 		o.writeOffs = append(o.writeOffs, modelWriteOff{m.wallMs, unpaid})
 	}
 	refunds := m.grant(h, firstOf(funds, max(gets-due, 0), terms.how), tickets, terms.how)
+	o.noteTenders(refunds, holdfast.TenderInvoice, min(gets, due))
 	granted := modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets}
 	if len(refunds) > 0 {
 		granted.refund = refunds[0].Number

@@ -1,0 +1,189 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file divides revenue by payment method, for receipts, the ledger and the reports.
+//
+// A ledger entry is divided as its money moves at that moment: see tendersOf. Money that moves later is a reclassification,
+// with a time of its own. Neither ever changes, so a closed month stays as it is. Together they equal the purchase's payments
+// less its refunds, which Check verifies.
+
+// tenderSums has an amount in minor units for each holdfast.Tender.
+type tenderSums [holdfast.TenderCount]int64
+
+func (a tenderSums) total() (minor int64) {
+	for _, part := range a {
+		minor += part
+	}
+	return minor
+}
+
+func (a *tenderSums) add(b tenderSums) {
+	for t := range a {
+		a[t] += b[t]
+	}
+}
+
+// tender returns where the refund counts now.
+func (r *refundRecord) tender() holdfast.Tender {
+	if r.waitsForStaff() {
+		return holdfast.TenderRefundDue
+	}
+	return r.Method.Tender()
+}
+
+// setTenders records how the amount of a credit note goes back: in these refunds, and what they leave as the tender rest.
+func (x *entryRecord) setTenders(refunds []refundRecord, rest holdfast.Tender) {
+	x.Tenders = tenderSums{}
+	x.Tenders[rest] = x.AmountMinor - sumOfRefunds(refunds)
+	for i := range refunds {
+		x.Tenders[refunds[i].tender()] += refunds[i].AmountMinor
+	}
+}
+
+// tenderAtSale returns the tender of what the buyer paid, or was invoiced, at the sale. That payment has no record.
+func (o *orderRecord) tenderAtSale() holdfast.Tender {
+	switch o.Kind {
+	case holdfast.SoldForCash:
+		return holdfast.TenderCash
+	case holdfast.SoldByCard:
+		return holdfast.TenderCard
+	case holdfast.SoldByInvoice:
+		return holdfast.TenderInvoice
+	case holdfast.SoldByExchange:
+		return holdfast.TenderExchange
+	}
+	return holdfast.TenderOnline
+}
+
+// tendersOf divides minor, by which a ledger entry changes the revenue. All parts have its sign.
+func (s *state) tendersOf(o *orderRecord, entry *entryRecord, minor int64) (parts tenderSums) {
+	switch entry.Kind {
+	case holdfast.LedgerSale:
+		credit := min(s.creditOf(o), minor) // the old order's credit note has refunded the rest
+		parts[holdfast.TenderExchange] = credit
+		parts[o.tenderAtSale()] += minor - credit
+	case holdfast.LedgerRefund, holdfast.LedgerExchange, holdfast.LedgerInvoiceCancelled:
+		for t, back := range entry.Tenders {
+			parts[t] = -back
+		}
+	default: // the provider has reported it
+		parts[holdfast.TenderOnline] = minor
+	}
+	return parts
+}
+
+// sharesOf calls visit for each tender of a ledger entry, and at least once. Each gets its proportion of every tax rate,
+// and the last what is left, so that they add up to the entry exactly.
+func (s *state) sharesOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord, visit func(holdfast.Tender, taxedSums)) {
+	rest := s.sumsOf(o, q, entry)
+	last := o.tenderAtSale()
+	for t, minor := range s.tendersOf(o, entry, rest.minor()) {
+		switch minor {
+		case 0:
+		case rest.minor():
+			last = holdfast.Tender(t)
+		default:
+			share := rest.signedPart(minor, q)
+			visit(holdfast.Tender(t), share)
+			rest = rest.minus(share)
+		}
+	}
+	visit(last, rest)
+}
+
+// signedPart is like part for an amount of either sign. It takes nothing from rates that have the other sign.
+func (a taxedSums) signedPart(minor int64, q *eventspec.Quote) taxedSums {
+	var zero taxedSums
+	if minor < 0 {
+		return zero.minus(zero.minus(a).signedPart(-minor, q))
+	}
+	for c := range a {
+		if a[c].Minor <= 0 {
+			a[c] = taxedSum{}
+		}
+	}
+	return a.part(minor, q, priceFirst)
+}
+
+// shareViews returns the shares of an entry's document.
+func (s *state) shareViews(o *orderRecord, q *eventspec.Quote, entry *entryRecord) (views []holdfast.TenderShare) {
+	s.sharesOf(o, q, entry, func(tender holdfast.Tender, sums taxedSums) {
+		var byRate holdfast.Taxes
+		for c, sum := range sums {
+			byRate.Add(holdfast.Taxed{TaxBps: q.Rates[c], GrossMinor: sum.Minor, TaxMinor: sum.TaxMinor})
+		}
+		for _, taxed := range byRate {
+			views = append(views, holdfast.TenderShare{Tender: tender, Taxed: taxed})
+		}
+	})
+	return views
+}
+
+// A reclassification moves an amount from one tender to another, when staff take or pay out money. It changes no revenue.
+type reclassification struct {
+	atMs, minor int64
+	from, to    holdfast.Tender
+}
+
+// A correction is two payments at one time, so its amount only passes through TenderInvoice.
+func (p *manualPayment) reclassification() reclassification {
+	return reclassification{atMs: p.AtMs, minor: p.AmountMinor, from: holdfast.TenderInvoice, to: p.Method.Tender()}
+}
+
+// The refund must be paid out. If that happened when it was granted, both tenders are the same.
+func (r *refundRecord) reclassification() reclassification {
+	return reclassification{atMs: r.PaidMs, minor: -r.AmountMinor, from: r.GrantedAs, to: r.tender()}
+}
+
+// reclassificationsOf returns one for each payment and each payout that staff have recorded for an order.
+func (s *state) reclassificationsOf(o *orderRecord) []reclassification {
+	all := payoutsAmong(s.refundsOf(o))
+	for _, p := range s.manualPaymentsOf(o) {
+		all = append(all, p.reclassification())
+	}
+	return all
+}
+
+// payoutsWithoutOrder returns what staff have paid out for those of an event's payments that have bought nothing.
+func (s *state) payoutsWithoutOrder(e *event) (all []reclassification) {
+	for _, p := range s.paymentsOf(e) {
+		all = append(all, payoutsAmong(s.refunds.Values(p.Refunds))...)
+	}
+	return all
+}
+
+func payoutsAmong(refunds []refundRecord) (all []reclassification) {
+	for i := range refunds {
+		if refunds[i].isPaidOut() {
+			all = append(all, refunds[i].reclassification())
+		}
+	}
+	return all
+}
+
+func (a *tenderSums) reclassify(all []reclassification) {
+	for _, x := range all {
+		a[x.from] -= x.minor
+		a[x.to] += x.minor
+	}
+}
+
+// revenueByTender divides what an order has earned so far.
+func (s *state) revenueByTender(o *orderRecord) (sums tenderSums) {
+	details := s.detailsOf(o)
+	sums = s.tendersOfSale(o, &details)
+	for _, entry := range s.entriesOf(&details) {
+		sums.add(s.tendersOf(o, entry, s.sumsOf(o, &details.Quote, entry).minor()))
+	}
+	sums.reclassify(s.reclassificationsOf(o))
+	return sums
+}
+
+// tendersOfSale is tendersOf for an order's first sale.
+func (s *state) tendersOfSale(o *orderRecord, details *orderDetails) tenderSums {
+	return s.tendersOf(o, new(s.saleEntry(o, details)), details.Quote.TotalMinor)
+}
