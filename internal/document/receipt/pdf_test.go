@@ -32,6 +32,7 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 	sale := holdfast.Receipt{Number: "E7-000012", Kind: holdfast.LedgerSale, At: time.UnixMilli(1_800_000_000_000),
 		TimeZone: "Europe/Berlin", SellerName: "Stadttheater GmbH", SellerAddress: "Theaterplatz 1, 12345 Neustadt",
 		SellerTaxID: "DE123456789", Title: "Hamlet", Starts: time.UnixMilli(1_804_876_200_000), Code: 123456789,
+		Shares:   []holdfast.TenderShare{{Tender: holdfast.TenderOnline}},
 		SaleKind: holdfast.SoldByPayment, Currency: "eur", Lines: []holdfast.ReceiptLine{
 			line(holdfast.PartTicket, "Stalls, Adult", 2, 700, 9800, 641),
 			line(holdfast.PartTicket, "Parking", 1, 1900, 800, 128), line(holdfast.PartOrderFee, "", 0, 1900, 400, 64)}}
@@ -78,6 +79,7 @@ func invoice() (holdfast.Receipt, person.Person) {
 		TimeZone: "Europe/Berlin", SellerName: "Stadttheater GmbH", SellerAddress: "Theaterplatz 1, 12345 Neustadt",
 		SellerTaxID: "DE123456789", Due: time.UnixMilli(1_801_263_600_000), PayTo: "IBAN DE02 1203 0000 0000 2020 51",
 		Title: "Hamlet", Starts: time.UnixMilli(1_804_876_200_000), Code: 123456789, SaleKind: holdfast.SoldByInvoice,
+		Shares:   []holdfast.TenderShare{{Tender: holdfast.TenderInvoice}},
 		Currency: "eur", Lines: []holdfast.ReceiptLine{
 			{Kind: holdfast.PartTicket, Name: "Stalls, Pupil", Count: 28,
 				Taxed: holdfast.Taxed{TaxBps: 700, GrossMinor: 33600, TaxMinor: 2198}},
@@ -133,6 +135,7 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 	online := open
 	online.DueMinor = 0
 	online.SaleKind = holdfast.SoldByPayment
+	online.Shares = []holdfast.TenderShare{{Tender: holdfast.TenderOnline}}
 	online.Due = time.Time{}
 	online.PayTo = ""
 	credit := online
@@ -171,5 +174,13 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 				t.Errorf("%s: %q should be there: %t; %v\n%s", name, part, want, err, text)
 			}
 		}
+	}
+}
+
+func TestADocumentNamesHowItsOwnMoneyMoved(t *testing.T) {
+	r := holdfast.Receipt{SaleKind: holdfast.SoldByCard, Kind: holdfast.LedgerRefund, Shares: []holdfast.TenderShare{
+		{Tender: holdfast.TenderOnline}, {Tender: holdfast.TenderCash}, {Tender: holdfast.TenderCash}, {Tender: holdfast.TenderRefundDue}}}
+	if got := methodText(&r, locale.English); got != "Online, Cash" {
+		t.Errorf("the credit note says %q, want %q", got, "Online, Cash")
 	}
 }

@@ -1,6 +1,7 @@
 package frontend_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -39,7 +40,8 @@ type history struct {
 	orders []string
 	latest map[string]organizer.Order // from the newest webhook of each order
 	steps  int
-	isOver bool // a date is cancelled
+	isOver bool     // a date is cancelled
+	till   byMethod // what the steps have taken and paid out as cashiers
 
 	calendar map[string]bool // by UID: whether the buyer's calendar shows the entry, after all emails so far
 }
@@ -108,12 +110,11 @@ func TestEverythingAgreesAboutAnOrder(t *testing.T) {
 	}
 }
 
-func playHistory(t *testing.T, seed int) (played []string) {
-	random := rand.New(rand.NewPCG(uint64(seed), 67))
-	file := []string{webtest.TwoDatesFile, webtest.FestivalFile}[seed%2] + []string{webtest.WithFees, webtest.WithFees, webtest.WithoutFees}[seed%3]
-	h := &history{FullShop: webtest.NewFullShop(t, file), random: random, latest: map[string]organizer.Order{}}
-	h.calendar = map[string]bool{}
-	if channel := salesChannels[seed%len(salesChannels)]; channel == "online" {
+// newHistory sells three tickets.
+func newHistory(t *testing.T, seed int, file, channel string) *history {
+	h := &history{FullShop: webtest.NewFullShop(t, file), random: rand.New(rand.NewPCG(uint64(seed), 67)),
+		latest: map[string]organizer.Order{}, calendar: map[string]bool{}, till: byMethod{}}
+	if channel == "online" {
 		h.buyer = webtest.NewBrowser(t)
 		h.orders = []string{h.Buy(h.buyer, 3, "ann@example.org")}
 	} else {
@@ -121,31 +122,47 @@ func playHistory(t *testing.T, seed int) (played []string) {
 			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{General: 3, Section: "Good"},
 			By: channel, Name: "Ann", Email: "ann@example.org"}).Order}
 	}
+	if channel == "cash" || channel == "card" {
+		h.till.add(channel, h.Order(h.orders[0]).Amount.AmountMinor)
+	}
 	h.compareMessages(historyStep{name: "the sale", emails: "paid invoiced", hooks: "? paid invoiced captured"})
 	h.compareAll()
+	return h
+}
+
+func playHistory(t *testing.T, seed int) (played []string) {
+	file := []string{webtest.TwoDatesFile, webtest.FestivalFile}[seed%2] + []string{webtest.WithFees, webtest.WithFees, webtest.WithoutFees}[seed%3]
+	h := newHistory(t, seed, file, salesChannels[seed%len(salesChannels)])
 	for tries := 0; tries < 60 && len(played) < 9 && !t.Failed(); tries++ {
-		step := oneOf(random, historySteps...)
+		step := oneOf(h.random, historySteps...)
 		if tries == 0 { // each step gets its turn on a fresh order
 			step = historySteps[(seed+7)%len(historySteps)]
 		}
 		if tries == 1 && h.Order(h.orders[0]).InvoiceOpen { // few histories have an invoice
-			step = historySteps[slices.IndexFunc(historySteps, func(s historyStep) bool { return s.name == payInvoiceStep })]
+			step = stepNamed(payInvoiceStep)
 		}
-		err := step.play(h, new(h.Order(oneOf(random, h.orders...))))
-		if err != nil {
-			if err != errSkipped && !errors.As(err, new(*holdfast.Refusal)) && !errors.Is(err, holdfast.Invalid) {
-				t.Fatalf("%s: %v", step.name, err)
-			}
-			h.compareMessages(historyStep{name: step.name + ", refused", hooks: "?"})
-			continue
+		if h.try(step, oneOf(h.random, h.orders...)) {
+			played = append(played, step.name)
 		}
-		t.Log(step.name)
-		h.steps++
-		played = append(played, step.name)
-		h.compareMessages(step)
-		h.compareAll()
 	}
+	t.Logf("a chain of %d changes", len(h.orders)-1)
 	return played
+}
+
+// try plays a step on an order, compares everything, and reports whether the step has happened.
+func (h *history) try(step historyStep, order string) bool {
+	if err := step.play(h, new(h.Order(order))); err != nil {
+		if err != errSkipped && !errors.As(err, new(*holdfast.Refusal)) && !errors.Is(err, holdfast.Invalid) {
+			h.T.Fatalf("%s: %v", step.name, err)
+		}
+		h.compareMessages(historyStep{name: step.name + ", refused", hooks: "?"})
+		return false
+	}
+	h.T.Log(step.name)
+	h.steps++
+	h.compareMessages(step)
+	h.compareAll()
+	return true
 }
 
 func oneOf[T any](random *rand.Rand, all ...T) T { return all[random.IntN(len(all))] }
@@ -171,18 +188,34 @@ func (h *history) refundTicket(o *holdfast.Order) error {
 	if t.Actions&holdfast.StaffMayRefund == 0 {
 		return errSkipped
 	}
-	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.Action(o.ID.String()),
+	return h.refund(organizer.RefundRequest{OrderAction: h.Action(o.ID.String()),
 		Tickets: []string{strconv.Itoa(int(t.Number))}, AmountMinor: oneOf(h.random, nil, nil, new(int64(5_00))),
 		By: oneOf(h.random, "", "", "", "cash"), Reason: oneOf(h.random, "buyer", "organizer")})
 }
 
 func (h *history) refundAmount(o *holdfast.Order) error {
-	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.Action(o.ID.String()), AmountMinor: new(int64(3_33))})
+	return h.refund(organizer.RefundRequest{OrderAction: h.Action(o.ID.String()), AmountMinor: new(int64(3_33))})
+}
+
+func (h *history) refund(in organizer.RefundRequest) error {
+	preview, err := organizer.PreviewRefund.Call(h.T.Context(), h.Staff, in)
+	if err == nil {
+		err = tryCall(h, organizer.Refund, in)
+	}
+	if err == nil {
+		h.payFromTill(preview.Payouts)
+	}
+	return err
 }
 
 func (h *history) payInvoice(o *holdfast.Order) error {
-	return tryCall(h, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: h.Action(o.ID.String()),
-		AmountMinor: oneOf(h.random, nil, new(o.Balance.DueMinor/2)), By: oneOf(h.random, "cash", "transfer")})
+	in := organizer.InvoicePayment{OrderAction: h.Action(o.ID.String()),
+		AmountMinor: oneOf(h.random, nil, new(o.Balance.DueMinor/2)), By: oneOf(h.random, "cash", "transfer")}
+	err := tryCall(h, organizer.RecordPayment, in)
+	if err == nil {
+		h.till.add(in.By, *cmp.Or(in.AmountMinor, &o.Balance.DueMinor))
+	}
+	return err
 }
 
 func (h *history) correctPayment(o *holdfast.Order) error {
@@ -190,8 +223,14 @@ func (h *history) correctPayment(o *holdfast.Order) error {
 	if len(o.Payments) == 0 || o.Payments[len(o.Payments)-1].Method.String() == by {
 		return errSkipped
 	}
-	return tryCall(h, organizer.CorrectPayment, organizer.PaymentCorrection{OrderAction: h.Action(o.ID.String()),
+	err := tryCall(h, organizer.CorrectPayment, organizer.PaymentCorrection{OrderAction: h.Action(o.ID.String()),
 		Payment: strconv.Itoa(len(o.Payments)), By: by})
+	if err == nil {
+		wrong := o.Payments[len(o.Payments)-1]
+		h.till.add(wrong.Method.String(), -wrong.AmountMinor)
+		h.till.add(by, wrong.AmountMinor)
+	}
+	return err
 }
 
 func (h *history) payOut(o *holdfast.Order) error {
@@ -199,8 +238,10 @@ func (h *history) payOut(o *holdfast.Order) error {
 	if len(owed) == 0 {
 		return errSkipped
 	}
+	by := oneOf(h.random, "cash", "transfer")
+	h.till.add(by, -owed[0].AmountMinor)
 	webtest.StaffCall(h.FullShop, organizer.PayOutRefund, organizer.RefundPayout{OrderAction: h.Action(o.ID.String()),
-		Refund: strconv.Itoa(int(owed[0].Number)), By: oneOf(h.random, "cash", "transfer")})
+		Refund: strconv.Itoa(int(owed[0].Number)), By: by})
 	return nil
 }
 
@@ -244,6 +285,8 @@ func (h *history) changeAtCounter(in organizer.ChangeRequest) error {
 		return err
 	}
 	h.orders = append(h.orders, made.Order)
+	h.till.add(in.By, max(preview.DifferenceMinor, 0))
+	h.payFromTill(preview.Payouts)
 	if moved := made.PaidMinor - made.RefundedMinor - made.OwedMinor(); moved != preview.DifferenceMinor {
 		h.T.Errorf("the difference was %d, and its preview %d", moved, preview.DifferenceMinor)
 	}
@@ -489,7 +532,8 @@ func sentenceOf(state holdfast.RefundState, method holdfast.PaymentMethod, minor
 func (h *history) compareAll() {
 	t := h.T
 	var sum holdfast.Balance
-	byMethod := map[string]int64{}
+	recorded := byMethod{}
+	var orderFees int64
 	valid := 0
 	for _, id := range h.orders {
 		o := h.Order(id)
@@ -499,13 +543,14 @@ func (h *history) compareAll() {
 			t.Errorf("the last webhook of %s has %s %+v, want %s %+v", o.Code, sent.Status, sent.Balance, o.Status, o.Balance)
 		}
 		sum.TotalMinor += o.Balance.TotalMinor
+		orderFees += orderFeesOf(&o)
 		sum.DueMinor += o.Balance.DueMinor
 		sum.CreditMinor += o.Balance.CreditMinor - o.Balance.ExchangedMinor
 		for _, p := range o.Payments {
-			byMethod[p.Method.String()] += p.AmountMinor
+			recorded.add(p.Method.String(), p.AmountMinor)
 		}
 		for _, r := range o.RefundsIn(holdfast.RefundIsPaid) {
-			byMethod[r.Method.String()] -= r.AmountMinor
+			recorded.add(r.Method.String(), -r.AmountMinor)
 		}
 		for _, ticket := range o.Tickets {
 			if !ticket.AddOn && ticket.Status != holdfast.TicketExchanged {
@@ -518,19 +563,22 @@ func (h *history) compareAll() {
 			valid, sum.CreditMinor)
 	}
 	for _, p := range h.Bank.Payments() {
-		byMethod["online"] -= p.CapturedMinor - p.RefundedMinor
+		recorded.add("online", p.RefundedMinor-p.CapturedMinor)
 	}
+	reported := byMethod{}
 	for _, day := range []time.Time{time.Now().Add(-24 * time.Hour), time.Now()} { // the test may pass midnight
 		for _, total := range webtest.StaffCall(h.FullShop, organizer.GetCashReport,
 			organizer.CashReportRequest{Day: day.UTC().Format(time.DateOnly)}).Totals {
 			if total.By != "invoice" {
-				byMethod[total.By] -= total.NetMinor()
+				reported.add(total.By, total.NetMinor())
 			}
 		}
 	}
-	maps.DeleteFunc(byMethod, func(_ string, minor int64) bool { return minor == 0 })
-	if len(byMethod) > 0 {
-		t.Errorf("the orders have %v more than the provider and the cash reports", byMethod)
+	if !maps.Equal(recorded, h.till) || !maps.Equal(reported, h.till) {
+		t.Errorf("the till has %v, the cash reports %v, and the orders %v more than the provider", h.till, reported, recorded)
+	}
+	if orderFees > orderFeeMinor {
+		t.Errorf("the purchase was charged %d in fees per order", orderFees)
 	}
 	h.compareStatement(sum)
 }
@@ -549,6 +597,7 @@ func (h *history) compareStatement(sum holdfast.Balance) {
 		h.T.Errorf("the orders are worth %d with %d due; the sales report has %d with %d tax, and the statement %+v",
 			sum.TotalMinor, sum.DueMinor, revenue, tax, s.Statement)
 	}
+	h.compareBooks(s.GrossMinor)
 	var subtotal int64
 	for _, price := range s.Prices {
 		subtotal += price.PriceMinor * int64(price.Count)
@@ -621,8 +670,11 @@ func (h *history) compareReport(o *holdfast.Order) {
 	}
 	want := map[string]any{"state": o.Status.String(), "tickets": strconv.Itoa(tickets)}
 	if len(o.Payments) > 0 && o.SaleKind != holdfast.SoldByInvoice {
-		want["sold_by"] = map[holdfast.PaymentMethod]string{holdfast.InCash: "cash", holdfast.ByCard: "card",
-			holdfast.ByBankTransfer: "invoice", holdfast.Online: "payment"}[o.Payments[len(o.Payments)-1].Method]
+		by := strings.Replace(o.Payments[len(o.Payments)-1].Method.String(), "online", "payment", 1)
+		if b.CreditMinor > 0 {
+			by += "; exchange"
+		}
+		want["sold_by"] = by
 	}
 	var fees int64
 	for _, entry := range h.Show(o.ID.String()).Ledger {
