@@ -31,7 +31,7 @@ func (s *state) indexNewOrder(slot orderSlot) {
 	}
 	o := s.orders.At(slot)
 	s.indexAddresses(&s.orderIndex, o, name)
-	if s.purchaseOf(o).First == slot { // joinPurchase adds a later sale, once it has its credit
+	if o.Purchase == 0 || s.purchases.At(o.Purchase).First == slot { // joinPurchase adds a later sale, once it has its credit
 		s.indexSale(&s.orderIndex, o)
 	}
 }
