@@ -31,6 +31,7 @@ import (
 //	refunds pi_1 2000 0 expired_card                            reports refunds: recorded, refunded, error code
 //	returned 3 SEPA-7                                           marks the failed refund 3 as returned by other means
 //	refund h1 organizer return 1, dispute pi_1 lost 2000
+//	resell h1 2, withdraw h1 2                                  returns ticket 2 for resale; takes it back
 //	incarnation 2 reconciled                                    sets the restore epoch
 //	wait 10s, restart
 var rewriteMoney = flag.Bool("rewrite-payments", false,
@@ -186,6 +187,8 @@ func (s *paymentTranscript) rules(words []string) string {
 			c.KeepFees = true
 		case "invoices":
 			c.AllowInvoices = true
+		case "resale":
+			spec.Resale.Enabled = true
 		case "notify":
 			s.must(holdfast.OK, &command.Subscribe{})
 		case "live":
@@ -340,6 +343,10 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 			}
 		}
 		return c
+	case "resell":
+		return &command.ReturnTicket{Order: hold.Order(), Ticket: holdfast.TicketNumber(s.number(at(1)))}
+	case "withdraw":
+		return &command.WithdrawReturn{Order: hold.Order(), Ticket: holdfast.TicketNumber(s.number(at(1)))}
 	case "dispute":
 		c := &command.Dispute{Payment: at(0), Amount: s.amount(at(2)), Refundable: has(words, "refundable")}
 		for c.State.String() != at(1) {
@@ -375,6 +382,9 @@ func (s *paymentTranscript) showState() (lines []string) {
 		for _, t := range o.Tickets {
 			if t.Refunded && !t.SeatReturned {
 				refunded = append(refunded, t.Seat)
+			}
+			if t.Status == holdfast.TicketReturned {
+				line += fmt.Sprintf(", seat %d for resale", t.Seat)
 			}
 		}
 		if len(refunded) > 0 {
