@@ -124,7 +124,7 @@ var waysToAPlace = []wayToAPlace{
 		order := lost.buy(ann, f.wanted)
 		return func() {
 			f.must(&command.SetRestoreEpoch{RestoreEpoch: 1})
-			f.send(captureOf(order.Hold(), lost.machine.Purchase(order)))
+			f.send(captureOf(order.Hold(), lost.machine.SaleRecord(order)))
 			f.must(&command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
 		}
 	}},

@@ -22,7 +22,7 @@ import (
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	id := holdfast.HoldID(c.ID)
 	if m.findHold(id) != 0 {
-		return holdfast.CommandExpired // it was executed before a restore, and recoverPurchase has made its order
+		return holdfast.CommandExpired // it was executed before a restore, and recoverSale has made its order
 	}
 
 	e := m.event(c.Event)

@@ -10,7 +10,7 @@ import (
 // The restored state may lack what buyers did in its last moments. While sales are suspended, nothing new can take a
 // seat: holds, payment attempts, waitlist offers and calls from the queue are refused. Nothing is lost either: no hold
 // expires, and the leader hands out no effects. Only money that was paid before the restore still buys seats, because
-// finding those buyers is what the suspension is for: see sell, sellFromLatePayment and recoverPurchase.
+// finding those buyers is what the suspension is for: see sell, sellFromLatePayment and recoverSale.
 
 // suspendedHoldExtensionMs is how far the deadline of a hold moves when it is reached while sales are suspended.
 const suspendedHoldExtensionMs = 60_000

@@ -9,16 +9,16 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file gives buyers back the orders that a restore has lost. Each capture stores a short record of its order, the
-// purchase, with the payment at the provider. It has no name or address, which could not be erased there.
+// This file gives buyers back the orders that a restore has lost. Each capture stores a short record of its sale
+// with the payment at the provider. It has no name or address, which could not be erased there.
 //
 //	buyer [16] | promotion: its position in the event's list + 1, or 0 | for each unit: unit, price type, price
 //
 // The numbers are varints.
 
-// Purchase returns the record of an order that lets recoverPurchase make it again. It returns nil if there is no such
+// SaleRecord returns the record of an order that lets recoverSale make it again. It returns nil if there is no such
 // order, or if the record would be longer than holdfast.PurchaseBytesMax.
-func (m *Machine) Purchase(id holdfast.OrderID) []byte {
+func (m *Machine) SaleRecord(id holdfast.OrderID) []byte {
 	slot := m.findHold(id.Hold())
 	if slot == 0 || m.state.holds.At(slot).State != holdfast.HoldSold {
 		return nil
@@ -40,8 +40,8 @@ func (m *Machine) Purchase(id holdfast.OrderID) []byte {
 	return b
 }
 
-// purchase is a decoded record of Machine.Purchase.
-type purchase struct {
+// lostSale is a decoded Machine.SaleRecord.
+type lostSale struct {
 	buyer  holdfast.BuyerID
 	promo  *eventspec.Promo
 	units  []holdfast.SeatIndex
@@ -50,8 +50,8 @@ type purchase struct {
 	quote  eventspec.Quote // with the event's present fees and tax
 }
 
-// parsePurchase returns false if the record is malformed, or names what the event does not have.
-func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
+// parseSaleRecord returns false if the record is malformed, or names what the event does not have.
+func (e *event) parseSaleRecord(b []byte) (p lostSale, ok bool) {
 	if len(b) < len(p.buyer) {
 		return p, false
 	}
@@ -91,17 +91,17 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 	return p, ok && len(p.units) > 0 && p.buyer != holdfast.BuyerID{}
 }
 
-// recoverPurchase makes the order of a captured payment that the shard does not know, while sales are suspended after a
+// recoverSale makes the order of a captured payment that the shard does not know, while sales are suspended after a
 // restore. The order gets the id, seats and prices that it had, so the buyer's link and tickets work again. The rules
 // for new holds do not apply, because the buyer has passed them once. It returns false and changes nothing if a seat is
-// sold or blocked, a day is full, or the amount is not the one that the purchase costs.
-func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) bool {
+// sold or blocked, a day is full, or the amount is not the one that the sale costs.
+func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool {
 	if !m.state.pausedAfterRestore || !c.Captured || e.Life.Over || e.spec.Status == eventspec.StatusCancelled ||
 		e.saleState == holdfast.SaleDraft || c.Hold.IsZero() || c.Attempt > holdfast.AttemptsMax ||
 		m.findAttempt(c.Hold, c.Attempt) != 0 {
 		return false
 	}
-	bought, ok := e.parsePurchase(c.Purchase)
+	bought, ok := e.parseSaleRecord(c.Purchase)
 	if !ok || bought.quote.TotalMinor != c.Amount.AmountMinor {
 		return false
 	}
@@ -149,7 +149,7 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 		m.endHold(slot, holdfast.HoldExpired)
 	}
 	m.dropOfferOf(c.Hold)
-	slot := m.holdPurchase(e, c.Hold, &bought)
+	slot := m.holdLostSale(e, c.Hold, &bought)
 	m.state.holds.Edit(slot).Attempt = c.Attempt
 	if person != nil {
 		m.setPerson(c.Hold, person)
@@ -170,7 +170,7 @@ func (m *Machine) creditEntryOf(e *event, buyer holdfast.BuyerID) {
 	}
 }
 
-// creditRecoveredOrder notes that a waiting entry has had its offer, if recoverPurchase has made its order on one of the
+// creditRecoveredOrder notes that a waiting entry has had its offer, if recoverSale has made its order on one of the
 // dates. The entrant is then neither told that they have lost, nor offered more seats.
 func (m *Machine) creditRecoveredOrder(b *ballot, slot ballotEntrySlot, dates ...*event) {
 	for _, date := range dates {
@@ -187,8 +187,8 @@ func (m *Machine) creditRecoveredOrder(b *ballot, slot ballotEntrySlot, dates ..
 	}
 }
 
-// holdPurchase creates a hold with the purchase's units, which must be available, and returns its slot.
-func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) holdSlot {
+// holdLostSale creates a hold with the sale's units, which must be available, and returns its slot.
+func (m *Machine) holdLostSale(e *event, id holdfast.HoldID, bought *lostSale) holdSlot {
 	buyer := m.findBuyer(e, bought.buyer)
 	if buyer == 0 {
 		buyer = m.addBuyer(e, bought.buyer)

@@ -29,7 +29,7 @@ func lostOrder(t *testing.T) (holdfast.Order, func() *command.ReportUnmatchedPay
 	s.finishEffects()
 	return s.orderOf(r.Hold.Order()), func() *command.ReportUnmatchedPayment {
 		return &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: r.Amount, Captured: true,
-			Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_lost", Purchase: s.m.Purchase(r.Hold.Order())}
+			Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_lost", Purchase: s.m.SaleRecord(r.Hold.Order())}
 	}
 }
 
@@ -169,7 +169,7 @@ func TestAnEntrantWhoseOrderIsMadeAgainHasBought(t *testing.T) {
 		}
 		s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
 		s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: h.ID, Attempt: 1, Amount: h.Amount, Captured: true,
-			Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_lost", Purchase: lost.m.Purchase(h.ID.Order())})
+			Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_lost", Purchase: lost.m.SaleRecord(h.ID.Order())})
 		s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
 		s.decide()
 		s.wait(500)

@@ -27,7 +27,7 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 		return holdfast.PaymentInUse
 	}
 
-	if payment == 0 && m.recoverPurchase(e, c) {
+	if payment == 0 && m.recoverSale(e, c) {
 		return holdfast.OK
 	}
 	if payment == 0 {

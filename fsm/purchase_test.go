@@ -56,6 +56,17 @@ func TestAPurchaseHasOnePendingChange(t *testing.T) {
 	equal(t, "holds of the purchase", s.m.state.purchaseOf(s.m.state.orders.At(1)).ChangeHolds, 3)
 }
 
+func TestAPurchaseHasALimitedNumberOfOrders(t *testing.T) {
+	s := newExchangesWithFees(t)
+	order := s.paidOrder("pi_1", 10)
+	for i := range holdfast.SeatIndex(holdfast.LinksPerOrderMax) {
+		order = s.exchangeAtNoCost(order, 1, 11-i%2)
+	}
+	s.m = restored(t, snapshot(t, s.m))
+	change := command.OrderChange{Order: order, Tickets: []holdfast.TicketNumber{1}}
+	s.must(holdfast.ChangeNotAllowed, &command.HoldChange{Change: change, Selections: seatsWanted(12)})
+}
+
 func TestAPlainPurchaseNeedsNoRecord(t *testing.T) {
 	s := newSale(t)
 	hold := s.hold(1, 1)

@@ -387,7 +387,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	for {
 		e.Serials.Offer++
-		// An order that recoverPurchase has made can have the next number already.
+		// An order that recoverSale has made can have the next number already.
 		id := offerID(e.id, e.Serials.Offer)
 		id[6] = byte(m.state.restoreEpoch)
 		if m.findHold(id) == 0 {

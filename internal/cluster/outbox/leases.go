@@ -139,7 +139,7 @@ func (l *Leases) LeaseDueEffects(
 	visit := func(e holdfast.Effect) bool {
 		if slices.Contains(request.Kinds, e.Kind) && l.Acquire(now, e.ID, request.Worker) {
 			if e.Kind == holdfast.EffectCapture {
-				e.Purchase = m.Purchase(e.Order)
+				e.Purchase = m.SaleRecord(e.Order)
 			}
 			leased = append(leased, e)
 		}
