@@ -16,8 +16,11 @@ func sameShow(a, b *modelEvent) bool {
 		cmp.Or(a.spec.Details.Show, a.spec.Name) == cmp.Or(b.spec.Details.Show, b.spec.Name)
 }
 
-// datesOf returns the dates of the event's show that are in memory, with the event itself.
+// datesOf returns the dates of the event's show, with the event itself.
 func (m *model) datesOf(e *modelEvent) []*modelEvent {
+	if cold := m.cold[e.id]; cold != nil {
+		return slices.Clone(cold.parcel.dates)
+	}
 	return filter(m.arrived, func(other *modelEvent) bool { return sameShow(e, other) })
 }
 
