@@ -28,7 +28,8 @@ type StaffHoldRequest struct {
 	// An empty or missing name means the event's first type.
 	PriceTypes []string
 	// Order, if set, makes a new hold that of a change of this order, which is of any date of the show. The hold replaces
-	// the tickets Replaces, whose price types are the default. Without any, it has only add-ons.
+	// the tickets Replaces, in the order of their numbers. Their seats, price types and add-ons are the default. Without any,
+	// it has only add-ons.
 	Order    holdfast.OrderID
 	Replaces []holdfast.TicketNumber
 }
@@ -47,12 +48,14 @@ func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.
 }
 
 func (req *StaffHoldRequest) command(head command.Header, e *view.Event) (*command.StaffHold, error) {
-	s, err := resolve(e, req.Allocation, req.Selections)
+	s, err := resolveChange(e, req.Allocation, req.Selections, req.Replaces)
 	cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: countSeats(s.selections),
 		SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes)),
 		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}}
 	for i, name := range req.PriceTypes {
-		if name != "" && err == nil {
+		if name == "" && cmd.Change.IsSet() {
+			cmd.Types[i] = command.KeepPriceType
+		} else if name != "" && err == nil {
 			cmd.Types[i], err = e.Spec.FindPriceType(name)
 		}
 	}

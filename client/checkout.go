@@ -84,6 +84,9 @@ type SellRequest struct {
 	Payment          string // the provider's id of the payment, or an optional reference, such as an invoice's number
 	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see organizer.RecordPayment
 	WithoutFees      bool   // for a sale by staff: leave out the event's fees
+	// RefundMinor is what the buyer has agreed to get back for a change that is sold without charge, in minor units. If the
+	// change would refund another amount, the error matches holdfast.AmountMismatch.
+	RefundMinor int64
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
 	// needs them if the event has payment settings (eventspec.PaymentRules).
 	Mode    holdfast.PaymentMode
@@ -120,6 +123,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 		Payment:         req.Payment,
 		InvoiceOpen:     req.InvoiceOpen,
 		WithoutFees:     req.WithoutFees,
+		RefundMinor:     req.RefundMinor,
 		Mode:            req.Mode,
 		Account:         req.Account,
 		CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),

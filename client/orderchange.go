@@ -14,7 +14,8 @@ import (
 type ChangeRequest struct {
 	Event holdfast.EventRef // the date of the new seats: the order's, or another of its show
 	Order holdfast.OrderID
-	// Replaces are the tickets that end. Selections must have as many tickets, and can have add-ons.
+	// Replaces are the tickets that end. Selections has as many tickets, or none for the same seats on another date. It
+	// can have further add-ons; those in Replaces are kept in any case.
 	Replaces   []holdfast.TicketNumber
 	Selections []Selection
 	Network    holdfast.Trait // see HoldRequest.Network
@@ -25,7 +26,7 @@ type ChangeRequest struct {
 // Hold.Change. The hold is paid and sold like any other, with automatic capture; the old tickets are valid until that sale.
 func (c *Client) HoldChange(ctx context.Context, req ChangeRequest) (holdfast.Hold, error) {
 	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
-		s, err := resolve(e, "", req.Selections)
+		s, err := resolveChange(e, "", req.Selections, req.Replaces)
 		return &command.HoldChange{Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces},
 			Selections: countSeats(s.selections), SpecVersion: s.specVersion, Network: req.Network}, err
 	})
@@ -50,4 +51,12 @@ func (c *Client) PreviewChange(ctx context.Context, req StaffHoldRequest, method
 		err = &holdfast.Refusal{Op: "change order", Outcome: quote.Refused}
 	}
 	return quote, err
+}
+
+// resolveChange is resolve, except that an exchange needs no selection.
+func resolveChange(e *view.Event, allocation string, selections []Selection, replaces []holdfast.TicketNumber) (selected, error) {
+	if len(selections) == 0 && len(replaces) > 0 && allocation == "" {
+		return selected{specVersion: e.Version}, nil
+	}
+	return resolve(e, allocation, selections)
 }

@@ -221,13 +221,11 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot ballotEntrySlot, c *comma
 	isFull := slot == 0 && b.entries.Len() >= m.state.limits.BallotEntriesMax ||
 		len(b.sections)+b.newSections(w) > m.state.limits.BallotSectionsMax ||
 		b.entries.Len() == 0 && len(e.ballots) >= ballotsPerEventMax
-	switch {
+	switch limits := m.askGate(e, gateRequest{rules: rulesOfPath[pathBallotWin] & countRules, buyer: c.Buyer, tickets: count}); {
 	case !m.isPossibleWish(e, b, w):
 		return holdfast.SelectionInvalid
-	case count > uint32(e.rules.SeatsPerHold):
-		return holdfast.HoldTooLarge
-	case count > e.remainingLimit(m.ticketsInShow(e, c.Buyer)):
-		return holdfast.BuyerOverLimit
+	case limits != holdfast.OK:
+		return limits
 	case isFull:
 		return holdfast.BallotFull
 	case int(w.Wheelchairs) > e.spacesPerOrder():
@@ -239,7 +237,7 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot ballotEntrySlot, c *comma
 	if slot != 0 {
 		traits = b.entries.At(slot).Traits
 	}
-	outcome := m.checkTraits(e, traits.all(), count, 0)
+	outcome := m.askGate(e, gateRequest{rules: rulesOfPath[pathBallotWin] & traitRules, traits: *traits.all(), tickets: count})
 	if outcome != holdfast.BuyerBanned && slot == 0 && b.entries.findMailbox(traits[holdfast.Mailbox]) != 0 {
 		return holdfast.MailboxHasEntry
 	}

@@ -77,7 +77,7 @@ func (s *entrySearch) firstDate(w *entryWish, fits func(i int) bool) (found *sea
 }
 
 // plan reports whether a date has seats for a wish. If so, they are in Machine.plan.
-func (s *entrySearch) plan(d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code accesscode.Slot) bool {
+func (s *entrySearch) plan(path gatePath, d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code accesscode.Slot) bool {
 	requested := holdfast.Public
 	if w.wheelchairs > 0 {
 		requested = d.seatingPlan.spec.Accessible.Allocation
@@ -85,7 +85,8 @@ func (s *entrySearch) plan(d *searchedDate, buyer holdfast.BuyerID, w *entryWish
 	if !s.selectOn(d, w) || !d.seatingPlan.validSelections(requested, s.selections) {
 		return false
 	}
-	p := s.machine.beginPlan(d.seatingPlan, buyer, 0, code, requested)
+	p := s.machine.beginPlan(d.seatingPlan, gateRequest{rules: rulesOfPath[path] & searchRules, buyer: buyer}, 0, requested)
+	p.code = code
 	p.steps = s.entrySteps
 	outcome := s.machine.planSelections(d.seatingPlan, s.selections)
 	s.entrySteps = p.steps
@@ -131,7 +132,7 @@ func (s *entrySearch) award(index uint32) {
 		} else if len(w.terms) > 0 && w.terms[i].usesCode {
 			code = m.state.accessCodes.Find(s.dates[i].event.index, w.code)
 		}
-		return s.plan(&s.dates[i], entry.Buyer, w, code)
+		return s.plan(pathBallotWin, &s.dates[i], entry.Buyer, w, code)
 	})
 	if d == nil {
 		return
@@ -142,7 +143,7 @@ func (s *entrySearch) award(index uint32) {
 		b.awards.Grow(b.awards.Len() + 1)
 		*b.awards.Edit(uint32(b.awards.Len() - 1)) = awardedSeat{index, d.event.id, unit}
 	}
-	if entry.State == entryWaiting && m.mayOffer(d.event, &entry, m.plan.tickets) && m.planStillHolds(d.event) {
+	if entry.State == entryWaiting && m.mayOffer(pathBallotWin, d.event, &entry) && m.planStillHolds(d.event) {
 		hold := m.state.holds.Edit(s.offer(d.event, slot, entryWon))
 		hold.TermsVersion = min(hold.TermsVersion, d.seatingPlan.termsVersion)
 	}
@@ -157,17 +158,16 @@ func (m *Machine) planStillHolds(e *event) bool {
 		}
 	}
 	isTaken := func(u holdfast.SeatIndex) bool { return e.units.State(u) != holdfast.Available }
-	return e.saleState != holdfast.SaleClosed && !slices.ContainsFunc(p.units, isTaken) &&
-		e.units.CheckDays(p.units, nil) == holdfast.OK
+	return !slices.ContainsFunc(p.units, isTaken) && e.units.CheckDays(p.units, nil) == holdfast.OK
 }
 
-// mayOffer reports whether the buyer of an entry may have a hold with this many tickets of Machine.plan on a date.
-func (m *Machine) mayOffer(e *event, entry *ballotEntry, tickets uint32) bool {
-	id := entry.ID.BallotOffer(e.id)
+// mayOffer reports whether the buyer of an entry may now have the tickets that a search has written into Machine.plan. The
+// search has judged the seats and the size of the order.
+func (m *Machine) mayOffer(path gatePath, e *event, entry *ballotEntry) bool {
 	state, queued := m.queueStateOf(m.findBuyer(e, entry.Buyer))
-	return !m.isIDInUse(id) && !m.hasOpenHold(e, entry.Buyer) && !(queued && isFinal(state)) &&
-		m.mayTakeOver(e, entry.Buyer, tickets) &&
-		m.checkTraits(e, entry.Traits.all(), tickets, 0) == holdfast.OK
+	request := gateRequest{rules: rulesOfPath[path] &^ ruleOrderLimit, buyer: entry.Buyer, traits: *entry.Traits.all(),
+		tickets: m.plan.tickets, wereSetAside: true}
+	return !m.isIDInUse(entry.ID.BallotOffer(e.id)) && !(queued && isFinal(state)) && m.askGate(e, request) == holdfast.OK
 }
 
 // unpaidOfferOf returns the slot of the hold that an entry was offered, or 0 if it has none, or that has ended or is sold.
@@ -356,8 +356,8 @@ func (s *entrySearch) offerAvailableSeats(slot ballotEntrySlot) {
 	found := s.firstDate(w, func(i int) bool {
 		d := &s.dates[i]
 		code, mayBuy := m.entryAccess(d.event, w.code)
-		return mayBuy && s.plan(d, entry.Buyer, w, code) && !slices.ContainsFunc(m.plan.units, d.isKeptForLaterPhase) &&
-			m.mayOffer(d.event, &entry, m.plan.tickets)
+		return mayBuy && s.plan(pathBallotOffer, d, entry.Buyer, w, code) &&
+			!slices.ContainsFunc(m.plan.units, d.isKeptForLaterPhase) && m.mayOffer(pathBallotOffer, d.event, &entry)
 	})
 	if found != nil {
 		s.offer(found.event, slot, entryOffered)

@@ -225,7 +225,7 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 	buyer := b.entries.At(slot).Buyer
 	tickets := m.ticketsInShow(dates[0], buyer)
 	for _, date := range dates {
-		if wish.ticketCount() > date.remainingLimit(tickets) || m.hasOpenHold(date, buyer) {
+		if wish.ticketCount() > date.remainingLimit(tickets) || m.hasOpenHold(date, m.findBuyer(date, buyer)) {
 			b.entries.Edit(slot).Excluded = true
 		}
 	}

@@ -30,31 +30,6 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) buyerSlot {
 	return slot
 }
 
-// checkMayHold returns OK if the buyer may have a new hold with this many tickets. slot locates the buyer's
-// record, and is 0 if there is none.
-func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, slot buyerSlot, tickets uint32) holdfast.Outcome {
-	var b buyerRecord
-	if slot != 0 {
-		b = *m.state.buyers.At(slot)
-	}
-	switch {
-	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
-		return holdfast.BuyerHasHold
-	case m.isCoolingDown(slot):
-		return holdfast.BuyerCoolingDown
-	case tickets > m.remainingLimit(e, buyer, b.Tickets):
-		return holdfast.BuyerOverLimit
-	}
-	return holdfast.OK
-}
-
-// mayTakeOver reports whether the limit per person lets a buyer have tickets that were set aside earlier, by a draw or
-// an offer. As a hold keeps what it has when the limit is lowered, a person's only tickets always pass.
-func (m *Machine) mayTakeOver(e *event, buyer holdfast.BuyerID, tickets uint32) bool {
-	others := m.ticketsInShow(e, buyer)
-	return others == 0 || tickets <= e.remainingLimit(others)
-}
-
 // checkMayChange returns OK if the hold belongs to the buyer, and is neither in payment nor sold.
 func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	switch {
@@ -77,7 +52,8 @@ func (h *holdRecord) refusalOfOtherBuyer(buyer holdfast.BuyerID) holdfast.Outcom
 	return holdfast.HoldNotYours
 }
 
-// checkMaySwap is checkMayChange for a command that gives the hold other units. A change of an order needs a new hold for that.
+// checkMaySwap is checkMayChange for a command that gives the hold other units or price types. A change of an order needs a
+// new hold for that.
 func (m *Machine) checkMaySwap(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	outcome := m.checkMayChange(h, buyer)
 	if outcome == holdfast.OK && m.isForChange(h.ID) {
@@ -86,9 +62,8 @@ func (m *Machine) checkMaySwap(h *holdRecord, buyer holdfast.BuyerID) holdfast.O
 	return outcome
 }
 
-// hasOpenHold reports whether a buyer has an unsold hold that keeps them from having another.
-func (m *Machine) hasOpenHold(e *event, buyer holdfast.BuyerID) bool {
-	slot := m.findBuyer(e, buyer)
+// hasOpenHold reports whether a buyer has an unsold hold that keeps them from having another. slot may be 0.
+func (m *Machine) hasOpenHold(e *event, slot buyerSlot) bool {
 	return slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && !e.rules.ManyOpenHolds
 }
 

@@ -133,46 +133,50 @@ func (m *Machine) purchasesWithTrait(e *event, g holdfast.Group) iter.Seq[*purch
 	}
 }
 
-// checkTraits returns OK if a person with these traits may have an order of this many tickets. own is the slot of that order if
-// it exists already, and otherwise 0. The tickets count for the whole purchase, so its other cards must pass too, unless
-// the order is unpaid, and gets a new card in place of the one that has failed.
-func (m *Machine) checkTraits(e *event, traits *holdfast.Traits, tickets uint32, own orderSlot) holdfast.Outcome {
-	purchase := []holdfast.Traits{*traits}
-	if s := &m.state; own != 0 && s.orders.At(own).State != holdfast.OrderUnpaid {
-		for _, card := range s.cardsOf(new(s.purchaseOf(s.orders.At(own)))) {
-			if card != traits[holdfast.Card] {
-				purchase = append(purchase, withCard(*traits, card))
-			}
-		}
+// cardsToJudge returns the card of a request. Its tickets count for the whole purchase, so the other cards of that must pass too,
+// unless the order is unpaid, and gets a new card in place of the one that has failed.
+func (s *state) cardsToJudge(r *gateRequest) []holdfast.Trait {
+	card := r.traits[holdfast.Card : holdfast.Card+1]
+	if r.order == 0 || s.orders.At(r.order).State == holdfast.OrderUnpaid {
+		return card
 	}
-	isBanned := func(t holdfast.Traits) bool { return m.isBanned(e, &t) }
-	isOverLimit := func(kind holdfast.TraitKind) bool {
-		return slices.ContainsFunc(purchase, func(t holdfast.Traits) bool {
-			return m.exceedsLimit(e, holdfast.Group{Kind: kind, Trait: t[kind]}, tickets, own)
-		})
-	}
-	switch {
-	case slices.ContainsFunc(purchase, isBanned):
-		return holdfast.BuyerBanned
-	case isOverLimit(holdfast.Mailbox):
-		return holdfast.MailboxOverLimit
-	case isOverLimit(holdfast.Card):
-		return holdfast.CardOverLimit
-	}
-	return holdfast.OK
+	return append(s.cardsOf(new(s.purchaseOf(s.orders.At(r.order)))), card...)
 }
 
-// exceedsLimit is checkTraits for the limit of one mailbox or card. As a hold keeps what it has when the limit is lowered, a
+// isPurchaseBanned is the gate's ruleBan.
+func (m *Machine) isPurchaseBanned(e *event, r *gateRequest) bool {
+	return slices.ContainsFunc(m.state.cardsToJudge(r), func(card holdfast.Trait) bool {
+		traits := withCard(r.traits, card)
+		return m.isBanned(e, &traits)
+	})
+}
+
+// exceedsCardLimit is the gate's ruleCardLimit.
+func (m *Machine) exceedsCardLimit(e *event, r *gateRequest) bool {
+	return slices.ContainsFunc(m.state.cardsToJudge(r), func(card holdfast.Trait) bool {
+		return m.exceedsLimit(e, r, holdfast.Group{Kind: holdfast.Card, Trait: card})
+	})
+}
+
+// exceedsMailboxLimit is the gate's ruleMailboxLimit.
+func (m *Machine) exceedsMailboxLimit(e *event, r *gateRequest) bool {
+	return m.exceedsLimit(e, r, holdfast.Group{Kind: holdfast.Mailbox, Trait: r.traits[holdfast.Mailbox]})
+}
+
+// exceedsLimit applies the limit per person to one mailbox or card. As a hold keeps what it has when the limit is lowered, a
 // person's only order always passes.
-func (m *Machine) exceedsLimit(e *event, g holdfast.Group, tickets uint32, own orderSlot) bool {
-	if e.rules.SeatsPerBuyer == 0 || g.Trait.IsZero() {
+func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool {
+	if e.rules.SeatsPerBuyer == 0 || r.tickets == 0 || g.Trait.IsZero() {
 		return false
 	}
+	tickets := r.tickets // of the order
 	others := uint32(0)
 	var owned purchaseRecord // it counts even if it does not have the trait yet
-	if own != 0 {
-		owned = m.state.purchaseOf(m.state.orders.At(own))
-		others = m.state.ticketsInPurchase(&owned, own)
+	if r.order != 0 {
+		o := m.state.orders.At(r.order)
+		owned = m.state.purchaseOf(o)
+		tickets += m.state.eventOf(o).ticketCount(m.state.holds.At(o.Hold)) - r.givenUp
+		others = m.state.ticketsInPurchase(&owned, r.order)
 	}
 	for p := range m.purchasesWithTrait(e, g) {
 		if p.First != owned.First {
@@ -193,12 +197,14 @@ func (m *Machine) traitsOfBuyer(e *event, hold holdfast.HoldID, atCheckout holdf
 	return atCheckout
 }
 
-// checkTraitsOfHold is checkTraits for the tickets of a hold, or of an unpaid order.
+// checkTraitsOfHold takes the checkout of a hold, or of an unpaid order, through the gate.
 func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Traits) holdfast.Outcome {
 	if *traits == noTraits {
 		return holdfast.OK
 	}
-	return m.checkTraits(e, traits, e.ticketCount(h), h.Order)
+	tickets := e.ticketCount(h)
+	return m.askGate(e, gateRequest{rules: rulesOfPath[pathCheckout], buyer: m.state.buyers.At(h.Buyer).ID, traits: *traits,
+		tickets: tickets, givenUp: tickets, order: h.Order})
 }
 
 // traitsToPayAgain returns the traits that an unpaid order would have after a payment with a card.

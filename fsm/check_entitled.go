@@ -9,7 +9,7 @@ import (
 )
 
 // This file checks invariant I14: each ticket is one that its buyer's code, turn, phase and limits allow, at a price
-// that they allow. It states the rules again, and does not call hold_entitlement.go.
+// that they allow. It states the rules again, and does not call hold_gate.go.
 //
 // The shard keeps no history of an event's rules, and a hold keeps what it has when they change. So the check covers
 // the holds and orders that were made under the present terms: see event.termsVersion. It also leaves out those whose
@@ -37,7 +37,11 @@ func (c *checker) checkEntitlements() {
 		}
 		units = e.unitsOf(h, units[:0])
 		c.checkLimits(e, h, units)
-		c.checkCodeAndTurn(e, slot, units)
+		if origin, ending := c.exchangeOf(h); origin != 0 {
+			c.checkExchangedTickets(e, h, units, origin, ending)
+		} else {
+			c.checkCodeAndTurn(e, slot, units)
+		}
 		for _, unit := range units {
 			key := earlySeats{e.index, e.units.Tier(unit), e.seatsAtPriceOf(unit)}
 			early[key]++
@@ -96,7 +100,7 @@ func (c *checker) checkLimits(e *event, h *holdRecord, units []holdfast.SeatInde
 		}
 	}
 	within("wheelchair spaces", access[eventspec.WheelchairSpace], e.spacesPerOrder())
-	if h.State != holdfast.HoldSold { // an order can return its wheelchair space
+	if h.State != holdfast.HoldSold && !c.isForChange(h.ID) { // a purchase can return its wheelchair space
 		within("companion seats", access[eventspec.CompanionSeat],
 			eventspec.CompanionsPerSpaceMax*access[eventspec.WheelchairSpace])
 	}
@@ -144,5 +148,38 @@ func (c *checker) checkCodeAndTurn(e *event, slot holdSlot, units []holdfast.Sea
 		if t := e.units.PriceType(unit); e.needsCode(t) && (t != terms.PriceType || !inAllocation) {
 			wrong("has unit %d at price type %d, which its code does not give to that seat", unit, t)
 		}
+	}
+}
+
+// exchangeOf returns the order whose tickets a hold or its order replaces, and those tickets, or zeros.
+func (c *checker) exchangeOf(h *holdRecord) (orderSlot, ticketSet) {
+	if h.State == holdfast.HoldSold {
+		made := c.state.changeThatMade(c.state.orders.At(h.Order))
+		return made.Origin, made.Tickets
+	}
+	r, _ := c.pendingChangeOf(h.ID)
+	return r.order, r.tickets
+}
+
+// checkExchangedTickets checks that a buyer's exchange has gained nothing but public seats: no allocation or price type that the
+// purchase's code does not give, and no price type that its old tickets did not have.
+func (c *checker) checkExchangedTickets(e *event, h *holdRecord, units []holdfast.SeatIndex, origin orderSlot, ending ticketSet) {
+	c.require(e.audience == eventspec.ForEveryone && !e.inBallotPhase, RuleEntitled, "%s is an exchange into a presale", h.ID)
+	c.require(!h.UsesCode, RuleEntitled, "%s is an exchange, but counts as a use of a code", h.ID)
+	code := c.accessCodeOfPurchase(e, origin)
+	var had [eventspec.PriceTypesMax]int
+	for _, t := range c.state.ticketsIn(origin, ending) {
+		had[e.samePriceType(c.state.dateOf(origin), t.Type)]++
+	}
+	for _, unit := range units {
+		pool := e.units.Allocation(unit)
+		isOnSale := pool == holdfast.Public || pool == c.allocationFor(e, holdfast.Public, code)
+		c.require(isOnSale || e.units.IsAddOn(unit) || e.units.Access(unit) != eventspec.OrdinarySeat, RuleEntitled,
+			"%s has unit %d of an allocation that is not on sale to its buyer", h.ID, unit)
+		t := e.units.PriceType(unit)
+		had[t]--
+		hasCode := !e.needsCode(t) || code != 0 && c.state.accessCodes.At(code).PriceType == t
+		c.require(t == 0 || had[t] >= 0 && hasCode, RuleEntitled,
+			"%s has unit %d at price type %d, which its purchase may not have", h.ID, unit, t)
 	}
 }

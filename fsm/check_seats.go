@@ -46,7 +46,8 @@ func (c *checker) checkHolds() {
 // proves that no seat is in two holds.
 func (c *checker) checkHoldUnits(e *event, slot holdSlot, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
-	c.require(ok && (h.UnitCount > 0 || h.State == holdfast.HoldSold) && h.UnitCount <= holdfast.UnitsPerHoldMax,
+	isEmpty := h.UnitCount == 0 && h.State != holdfast.HoldSold && !c.state.isChangeInPlace(slot)
+	c.require(ok && !isEmpty && h.UnitCount <= holdfast.UnitsPerHoldMax,
 		RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.UnitCount)
 	amount := int64(0)
 	seen := []holdfast.SeatIndex(nil)

@@ -1,10 +1,8 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -15,8 +13,8 @@ import (
 // general-admission ticket, or an add-on such as parking. Tickets are all units except add-ons. A slot is the number of a
 // record (hold, buyer, access code) in its table; slot 0 means none.
 //
-// Each command first checks every reason for a refusal, and only then changes the state. hold_entitlement.go decides which
-// tickets a hold may have, and at which prices.
+// Each command first checks every reason for a refusal, and only then changes the state. hold_plan.go chooses and prices
+// the tickets, and hold_gate.go decides whether the buyer may have them.
 
 // hold reserves all selected seats for the buyer, or none of them. The command's id becomes the id of the new hold.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
@@ -29,62 +27,32 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	if e.saleState != holdfast.SaleOpen {
-		return e.saleRefusal()
-	}
-	if m.state.pausedAfterRestore {
-		return holdfast.EventPaused
-	}
-	if e.inBallotPhase {
-		return holdfast.BallotOnly
-	}
-	if m.state.isNetworkBanned(e, c.Network) {
-		return holdfast.BuyerBanned
-	}
-	buyer := m.findBuyer(e, c.Buyer)
+	p := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathHold], buyer: c.Buyer, network: c.Network, givenCode: c.Code,
+		tickets: seating.SelectedTickets(c.Selections)}, 0, c.Allocation)
 	room := m.state.roomOf(e)
-	entrySlot := buyer
-	if room != e {
-		entrySlot = m.findBuyer(room, c.Buyer)
+	if e.needsSession && m.gate(e, p, saleRules|ruleTurn) == holdfast.OK {
+		m.noteActivity(room, m.findBuyer(room, c.Buyer))
 	}
-	if e.needsSession {
-		if outcome := m.requireSession(room, entrySlot); outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	codeSlot := accesscode.Slot(0) // the buyer's access code, if any
-	if e.audience != eventspec.ForEveryone || c.Code != (holdfast.AccessCode{}) {
-		var outcome holdfast.Outcome
-		if codeSlot, outcome = m.checkAccess(e, c.Allocation, c.Code, 0); outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	if !e.validSelections(c.Allocation, c.Selections) || seating.SelectedTickets(c.Selections) == 0 {
-		return holdfast.SelectionInvalid
-	}
-	tickets := seating.SelectedTickets(c.Selections)
-	if tickets > uint32(e.rules.SeatsPerHold) {
-		return holdfast.HoldTooLarge
-	}
-	if e.needsSession {
-		if outcome := m.checkOneDateAtATime(e, room, entrySlot); outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	if outcome := m.checkMayHold(e, c.Buyer, buyer, tickets); outcome != holdfast.OK {
+	if outcome := m.gate(e, p, saleRules|accessRules); outcome != holdfast.OK {
 		return outcome
 	}
-	m.beginPlan(e, c.Buyer, 0, codeSlot, c.Allocation)
+	if !e.validSelections(c.Allocation, c.Selections) || p.tickets == 0 {
+		return holdfast.SelectionInvalid
+	}
+	if outcome := m.gate(e, p, buyerRules); outcome != holdfast.OK {
+		return outcome
+	}
 	if outcome := m.planInShare(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
 
+	buyer := p.buyerSlot
 	if buyer == 0 {
 		buyer = m.addBuyer(e, c.Buyer)
 	}
 	m.addPlannedHold(e, id, buyer, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
 	if room != e {
-		m.goAway(room, entrySlot)
+		m.goAway(room, m.findBuyer(room, c.Buyer))
 	}
 	return holdfast.OK
 }
@@ -113,37 +81,22 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	if e.saleState != holdfast.SaleOpen {
-		return e.saleRefusal()
-	}
-	if m.state.pausedAfterRestore {
-		return holdfast.EventPaused
-	}
-	tickets := seating.SelectedTickets(c.Selections)
-	if e.inBallotPhase && tickets > 0 { // a winner may still add add-ons
-		return holdfast.BallotOnly
-	}
-	if tickets > 0 && m.state.isNetworkBanned(e, c.Network) {
-		return holdfast.BuyerBanned
-	}
 	slot, lookup := m.findEventHold(e, c.Hold)
 	if lookup == holdfast.OK {
 		lookup = m.checkMaySwap(m.state.holds.At(slot), c.Buyer)
 	}
-	codeSlot, outcome := m.checkSwapAccess(e, c, lookup == holdfast.OK, tickets > 0)
-	switch {
-	case outcome != holdfast.OK:
+	p := m.beginSwap(e, c, slot, lookup == holdfast.OK)
+	if outcome := m.gate(e, p, saleRules|accessRules); outcome != holdfast.OK {
 		return outcome
-	case !e.validSelections(c.Allocation, c.Selections):
-		return holdfast.SelectionInvalid
-	case tickets > uint32(e.rules.SeatsPerHold):
-		return holdfast.HoldTooLarge
-	case lookup != holdfast.OK:
-		return lookup
 	}
-	m.beginPlan(e, m.state.buyers.At(m.state.holds.At(slot).Buyer).ID, slot, codeSlot, c.Allocation)
-	if outcome := m.checkTicketCount(e, tickets); outcome != holdfast.OK {
+	if !e.validSelections(c.Allocation, c.Selections) {
+		return holdfast.SelectionInvalid
+	}
+	if outcome := m.gate(e, p, buyerRules); outcome != holdfast.OK {
 		return outcome
+	}
+	if lookup != holdfast.OK {
+		return lookup
 	}
 	if outcome := m.planInShare(e, c.Selections); outcome != holdfast.OK {
 		return outcome
@@ -153,30 +106,21 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkSwapAccess decides whether the buyer has the turn and the code that a Swap needs, and returns the slot of the
-// code that the hold will use, or 0. isOpen says whether the hold is the buyer's and can be changed. To choose seats,
-// the buyer needs all that a new hold needs.
-func (m *Machine) checkSwapAccess(
-	e *event, c *command.Swap, isOpen, choosesSeats bool,
-) (accesscode.Slot, holdfast.Outcome) {
-	hasCode := c.Code != holdfast.AccessCode{}
-	choosesSeats = isOpen && choosesSeats
-	// A visitor with neither a session nor a hold must not learn whether a code exists.
-	if e.needsSession && (choosesSeats || hasCode && !isOpen) {
-		if state, queued := m.queueStateOf(m.findBuyer(m.state.roomOf(e), c.Buyer)); !queued || state != holdfast.QueueEntryAdmitted {
-			return 0, holdfast.SessionRequired
+// beginSwap starts m.plan for a Swap. Unless the hold is the buyer's and open, the swap fails in any case, and the plan has
+// only the rules whose refusals come first.
+func (m *Machine) beginSwap(e *event, c *command.Swap, slot holdSlot, isOpen bool) *ticketPlan {
+	r := gateRequest{rules: rulesOfPath[pathSwap], buyer: c.Buyer, network: c.Network, givenCode: c.Code,
+		tickets: seating.SelectedTickets(c.Selections)}
+	if r.tickets == 0 {
+		r.rules = rulesOfPath[pathAddOnsOfHold]
+	}
+	if !isOpen {
+		r.rules &= saleRules | ruleOrderLimit
+		if c.Code != (holdfast.AccessCode{}) {
+			r.rules |= accessRules // a visitor with neither a session nor a hold must not learn whether a code exists
 		}
 	}
-	current := m.accessCodeOf(m.findHold(c.Hold))
-	kept := current
-	if choosesSeats && current != 0 && !m.codeIsValid(e, current) {
-		kept = 0
-	}
-	if hasCode || choosesSeats && (kept == 0 || e.audience == eventspec.ForAddresses) {
-		given, outcome := m.checkAccess(e, c.Allocation, c.Code, current)
-		return cmp.Or(given, kept), outcome
-	}
-	return kept, holdfast.OK
+	return m.beginPlan(e, r, slot, c.Allocation)
 }
 
 // swapRequest converts a Swap command, which replaces the seats of hold h, into a request for the seat picker. If h is

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// Most rules of hold_entitlement.go are tested by transcripts: code-changes, phase-changes, price-steps, accessible and
+// Most rules of hold_plan.go are tested by transcripts: code-changes, phase-changes, price-steps, accessible and
 // waitlist-turns. The tests here need payments, results or state that transcripts do not show.
 
 // The seats of richHall.
@@ -77,7 +77,8 @@ func (s *shard) forceHold(code holdfast.AccessCode, edit func(*ticketPlan), unit
 	if buyer == 0 {
 		buyer = m.addBuyer(e, buyerNo(1))
 	}
-	p := m.beginPlan(e, buyerNo(1), 0, m.state.accessCodes.Find(e.index, code), holdfast.Public)
+	p := m.beginPlan(e, gateRequest{}, 0, holdfast.Public)
+	p.code = m.state.accessCodes.Find(e.index, code)
 	p.setUnits(e, units)
 	p.tickets = e.units.TicketsAmong(units)
 	p.amount = 0
@@ -326,4 +327,14 @@ func TestChangingAHoldAllocatesNothing(t *testing.T) {
 		}
 	})
 	equal(t, "allocations", allocations, 0)
+}
+
+func TestCheckFindsAnExchangeThatGainsAPriceType(t *testing.T) {
+	s := newGateScene(t)
+	s.ok(&command.HoldChange{Change: s.buyOnTheOtherDate()})
+	e := s.m.event(theEvent)
+	price := e.spec.NormalPrice(0, guestType)
+	s.m.state.holds.Edit(e.units.Owner(wheelchair)).Amount += price - e.units.Price(wheelchair)
+	e.units.SetPrice(wheelchair, guestType, price)
+	s.mustViolate(RuleEntitled)
 }

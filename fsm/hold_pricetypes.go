@@ -25,7 +25,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 		return outcome
 	}
 	h := m.state.holds.At(slot)
-	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
+	if outcome := m.checkMaySwap(h, c.Buyer); outcome != holdfast.OK {
 		return outcome
 	}
 	for _, s := range c.Seats {
@@ -33,7 +33,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 			return holdfast.SeatRestricted
 		}
 	}
-	plan := m.beginPlan(e, m.state.buyers.At(h.Buyer).ID, slot, m.accessCodeOf(slot), holdfast.Public)
+	plan := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathPriceTypes], buyer: c.Buyer}, slot, holdfast.Public)
 	plan.setUnits(e, plan.before)
 	for _, s := range c.Seats {
 		plan.types[slices.Index(plan.units, s.Seat)] = s.Type

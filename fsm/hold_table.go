@@ -118,7 +118,10 @@ func (m *Machine) assignUnits(e *event, slot holdSlot, units []holdfast.SeatInde
 	}
 	e.units.Link(units)
 	h := m.state.holds.Edit(slot)
-	h.FirstUnit = units[0]
+	h.FirstUnit = NoSeat
+	if len(units) > 0 { // see inPlaceTickets
+		h.FirstUnit = units[0]
+	}
 	h.UnitCount = uint8(len(units))
 }
 

@@ -91,7 +91,8 @@ func (m *Machine) WishChoices(id holdfast.EventID, q *query.WishChoicesRequest) 
 	if !e.validSelections(q.Allocation, wish.selections()) {
 		return nil, true
 	}
-	m.beginPlan(e, q.Buyer, 0, m.state.accessCodes.Find(e.index, q.Code), q.Allocation)
+	p := m.beginPlan(e, gateRequest{buyer: q.Buyer}, 0, q.Allocation)
+	p.code = m.state.accessCodes.Find(e.index, q.Code)
 	search := choiceSearch{machine: m, event: e}
 	search.suggestNearest(wish)
 	return search.found, true
@@ -142,6 +143,7 @@ func (s *choiceSearch) suggest(w looserWish) (found bool) {
 	m := s.machine
 	e := s.event
 	p := &m.plan
+	p.rules = rulesOfPath[pathHold] & searchRules
 	p.skippedTiers = 0
 	selections := w.selections()
 	priceMax := w.PriceMaxMinor

@@ -16,6 +16,9 @@ import (
 
 // staffHold gives a new or an open staff hold the selected seats and price types, and the full time of a hold.
 func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
+	if c.Change.IsSet() {
+		return m.holdChoice(&c.Header, choiceOfStaff(c))
+	}
 	id := staffHoldID(c)
 	e := m.event(c.Event)
 	if c.Hold.IsZero() && m.findHold(id) != 0 {
@@ -24,13 +27,7 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	change, outcome := m.planStaffHold(e, c, func(request *seating.Request) holdfast.Outcome {
-		return m.pickInShare(e, request)
-	})
-	if outcome == holdfast.OK && change.order != 0 {
-		_, outcome = m.planChange(e, change, m.plan.units, m.plan.prices[:])
-	}
-	if outcome != holdfast.OK {
+	if outcome := m.planStaffHold(e, c); outcome != holdfast.OK {
 		return outcome
 	}
 
@@ -47,83 +44,56 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 		m.setDeadline(slot, max(deadline, m.state.holds.At(slot).Deadline))
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
-	if change.order != 0 {
-		m.beginChange(id, change)
-	}
 	return holdfast.OK
 }
 
-// planStaffHold checks a StaffHold, and writes the units that pick finds into m.plan. It returns the change that the command
-// names, or the zero value.
-func (m *Machine) planStaffHold(e *event, c *command.StaffHold, pick func(*seating.Request) holdfast.Outcome) (
-	change changeRequest, outcome holdfast.Outcome,
-) {
-	id := staffHoldID(c)
-	if outcome := m.checkStaffMaySell(e); outcome != holdfast.OK {
-		return change, outcome
-	}
-	unknownType := func(t holdfast.PriceTypeIndex) bool {
-		return t != 0 && (int(t) >= e.priceTypeCount || e.spec.Prices.Types[t].Removed)
-	}
-	tickets := int(seating.SelectedTickets(c.Selections))
-	if !e.validSelections(c.Allocation, c.Selections) || tickets == 0 && !(c.Change.IsSet() && selectsAnything(c.Selections)) ||
-		len(c.Types) > tickets || slices.ContainsFunc(c.Types, unknownType) {
-		return change, holdfast.SelectionInvalid
-	}
+// planStaffHold checks a StaffHold, and writes its units into m.plan.
+func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome {
+	buyer := staffHoldID(c).StaffBuyer()
 	slot := holdSlot(0)
-	outcome = holdfast.OK
-	switch {
-	case c.Change.IsSet():
-		change, outcome = m.findOrderToChange(e, &c.Change, true)
-	case !c.Hold.IsZero():
-		slot, outcome = m.findEventHold(e, id)
-		if outcome == holdfast.OK {
-			outcome = m.checkMaySwap(m.state.holds.At(slot), id.StaffBuyer())
+	lookup := holdfast.OK
+	if !c.Hold.IsZero() {
+		slot, lookup = m.findEventHold(e, c.Hold)
+		if lookup == holdfast.OK {
+			lookup = m.checkMaySwap(m.state.holds.At(slot), buyer)
 		}
 	}
-	if outcome != holdfast.OK {
-		return change, outcome
+	p := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathStaffHold], buyer: buyer}, slot, c.Allocation)
+	tickets := int(seating.SelectedTickets(c.Selections))
+	switch outcome := m.gate(e, p, saleRules); {
+	case outcome != holdfast.OK:
+		return outcome
+	case !e.validSelections(c.Allocation, c.Selections), tickets == 0, len(c.Types) > tickets,
+		slices.ContainsFunc(c.Types, e.lacksPriceType):
+		return holdfast.SelectionInvalid
+	case lookup != holdfast.OK:
+		return lookup
 	}
-
-	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
 	request := m.staffRequest(e, c, p.before)
-	request.Replaced = m.replacedSeats(e, &change)
-	outcome = pick(&request)
-	noRowHasRoom := outcome == holdfast.NotEnough || outcome == holdfast.SoldOut
-	if noRowHasRoom && e.units.SpreadOverRows(&request) {
-		outcome = pick(&request)
-	}
-	if outcome != holdfast.OK {
-		return change, outcome
+	if outcome := pickForStaff(e, &request, m.pickInShare); outcome != holdfast.OK {
+		return outcome
 	}
 	p.units = m.picker.Units
-	p.code = p.oldCode
-	p.tickets = uint32(tickets)
 	clear(p.types[:])
-	if change.order != 0 {
-		copy(p.types[:tickets], m.replacedTypes(e, &change))
-	}
 	copy(p.types[:], c.Types)
-	m.pricePlan(e)
-	return change, holdfast.OK
+	return m.checkPlan(e)
+}
+
+// pickForStaff spreads a group over several rows if no row has room for it.
+func pickForStaff(e *event, request *seating.Request, pick pickFunc) holdfast.Outcome {
+	outcome := pick(e, request)
+	noRowHasRoom := outcome == holdfast.NotEnough || outcome == holdfast.SoldOut
+	if noRowHasRoom && e.units.SpreadOverRows(request) {
+		return pick(e, request)
+	}
+	return outcome
+}
+
+func (e *event) lacksPriceType(t holdfast.PriceTypeIndex) bool {
+	return t != 0 && (int(t) >= e.priceTypeCount || e.spec.Prices.Types[t].Removed)
 }
 
 func staffHoldID(c *command.StaffHold) holdfast.HoldID { return cmp.Or(c.Hold, holdfast.HoldID(c.ID)) }
-
-// checkStaffMaySell returns OK from an event's publication to its end, unless its sale is paused. An event without a date
-// ends when its sale closes.
-func (m *Machine) checkStaffMaySell(e *event) holdfast.Outcome {
-	published := e.isPublished()
-	switch closed := e.saleState == holdfast.SaleClosed; {
-	case closed && (e.Life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled):
-		return holdfast.EventClosed
-	case !published:
-		return holdfast.EventNotOpen
-	case e.saleState == holdfast.SalePaused, m.state.pausedAfterRestore:
-		return holdfast.EventPaused
-	}
-	return holdfast.OK
-}
 
 // staffRequest returns what the picker must find for a hold that has the units current.
 func (m *Machine) staffRequest(e *event, c *command.StaffHold, current []holdfast.SeatIndex) seating.Request {

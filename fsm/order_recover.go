@@ -193,7 +193,7 @@ func (m *Machine) holdLostSale(e *event, id holdfast.HoldID, bought *lostSale) h
 	if buyer == 0 {
 		buyer = m.addBuyer(e, bought.buyer)
 	}
-	plan := m.beginPlan(e, bought.buyer, 0, 0, holdfast.Public)
+	plan := m.beginPlan(e, gateRequest{}, 0, holdfast.Public) // the sale has passed the gate before the restore
 	plan.units = bought.units
 	plan.tickets = e.units.TicketsAmong(bought.units)
 	plan.amount = bought.quote.SeatsMinor

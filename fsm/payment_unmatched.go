@@ -122,13 +122,7 @@ func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 ||
-		e.saleState != holdfast.SaleOpen ||
-		e.audience != eventspec.ForEveryone {
-		return false
-	}
-	buyer := m.findBuyer(e, p.Buyer)
-	if o := m.checkMayHold(e, p.Buyer, buyer, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 {
 		return false
 	}
 	promo := e.paymentRules.Promo(p.Promo)
@@ -137,10 +131,8 @@ func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	if m.planAgain(e, p.Buyer, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
-		return false
-	}
-	if m.checkTraits(e, &p.Traits, m.plan.tickets, 0) != holdfast.OK {
+	request := gateRequest{rules: rulesOfPath[pathLatePayment], buyer: p.Buyer, traits: p.Traits}
+	if m.planAgain(e, request, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
 		return false
 	}
 	var basket eventspec.Basket
@@ -151,6 +143,7 @@ func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 		return false
 	}
 
+	buyer := m.plan.buyerSlot
 	if buyer == 0 {
 		buyer = m.addBuyer(e, p.Buyer)
 	}

@@ -16,6 +16,7 @@ type changeRecord struct {
 type pendingChange struct {
 	AtMs    int64
 	Tickets ticketSet // those of Origin that will end
+	InPlace inPlaceTickets
 	Hold    holdSlot
 	Origin  orderSlot
 	ByStaff bool // it was begun at the box office
@@ -47,7 +48,7 @@ func (m *Machine) pendingChangeOf(hold holdfast.HoldID) (changeRequest, bool) {
 		return changeRequest{}, false
 	}
 	pending := m.state.pending.At(m.pendingChanges[hold])
-	return changeRequest{order: pending.Origin, tickets: pending.Tickets, byStaff: pending.ByStaff}, true
+	return changeRequest{order: pending.Origin, tickets: pending.Tickets, inPlace: pending.InPlace, byStaff: pending.ByStaff}, true
 }
 
 func (m *Machine) isForChange(hold holdfast.HoldID) bool {
@@ -58,7 +59,7 @@ func (m *Machine) isForChange(hold holdfast.HoldID) bool {
 func (m *Machine) beginChange(hold holdfast.HoldID, r changeRequest) {
 	m.releasePendingChange(r.order)
 	slot := m.state.pending.Add(pendingChange{AtMs: m.state.wallMs, Tickets: r.tickets, Hold: m.findHold(hold),
-		Origin: r.order, ByStaff: r.byStaff})
+		InPlace: r.inPlace, Origin: r.order, ByStaff: r.byStaff})
 	m.editPurchase(r.order).Pending = slot
 	m.pendingChanges[hold] = slot
 	m.referToBuyer(hold, r.order)
@@ -93,4 +94,14 @@ func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
 	m.passFunds(plan.order, order, plan.credit)
 	m.state.indexSale(&m.state.orderIndex, m.state.orders.At(order))
 	m.purchaseChanged(order)
+}
+
+// isChangeInPlace reports whether a hold is for a change in which seats stay. It looks at every pending change.
+func (s *state) isChangeInPlace(hold holdSlot) bool {
+	for _, c := range s.pending.All() {
+		if c.Hold == hold {
+			return c.InPlace.Tickets != 0
+		}
+	}
+	return false
 }

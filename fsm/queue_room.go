@@ -134,13 +134,11 @@ func (b *buyerRecord) isAway() bool {
 	return queued && state == holdfast.QueueEntryAdmitted && b.IdleEnds == 0
 }
 
-// checkOneDateAtATime refuses a hold for the event while the visitor in a slot of the room has one for another date.
-func (m *Machine) checkOneDateAtATime(e, room *event, slot buyerSlot) holdfast.Outcome {
-	b := m.state.buyers.At(slot)
-	if !room.rules.ManyOpenHolds && (b.isAway() || e != room && b.NewestHold != 0) {
-		return holdfast.BuyerHasHold
-	}
-	return holdfast.OK
+// holdsOnAnotherDate reports whether a buyer who has a session has a hold for another date, and may have only one.
+func (m *Machine) holdsOnAnotherDate(e *event, buyer holdfast.BuyerID) bool {
+	room := m.state.roomOf(e)
+	b := m.state.buyers.At(m.findBuyer(room, buyer))
+	return !room.rules.ManyOpenHolds && (b.isAway() || e != room && b.NewestHold != 0)
 }
 
 // goAway stops the timer of a session whose visitor has got a hold on another date.

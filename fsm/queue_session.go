@@ -97,7 +97,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	slot := m.findBuyer(e, c.Key.Buyer())
 	state, hasEntry := m.queueStateOf(slot)
 	if proven && hasEntry && state == holdfast.QueueEntryAdmitted {
-		return m.requireSession(e, slot) // counts as activity
+		m.noteActivity(e, slot)
+		return holdfast.OK
 	}
 	switch {
 	case q.state == holdfast.QueueOver:
@@ -208,19 +209,14 @@ func (m *Machine) startIdleTimer(e *event, slot buyerSlot) {
 // sessionDeadline returns when the session ends if the buyer does nothing.
 func (b *buyerRecord) sessionDeadline() holdfast.Clock { return min(b.SessionEnds, b.IdleEnds) }
 
-// requireSession returns OK if the buyer has a shopping session. The call counts as activity, so it postpones the
-// session's idle deadline.
-func (m *Machine) requireSession(e *event, slot buyerSlot) holdfast.Outcome {
-	if state, ok := m.queueStateOf(slot); !ok || state != holdfast.QueueEntryAdmitted {
-		return holdfast.SessionRequired
-	}
+// noteActivity postpones the idle deadline of a buyer who has a session.
+func (m *Machine) noteActivity(e *event, slot buyerSlot) {
 	if m.state.buyers.At(slot).isAway() {
-		return holdfast.OK
+		return
 	}
 	b := m.state.buyers.Edit(slot)
 	// Use max, so that the deadline does not move earlier if the organizer has shortened IdleMs.
 	b.IdleEnds = max(b.IdleEnds, m.state.clock+clockFromMs(e.queueRules().IdleMs))
-	return holdfast.OK
 }
 
 // closeSession ends a session. The caller sets the next state of the buyer's queue entry.

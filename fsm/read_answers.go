@@ -54,9 +54,6 @@ var machineAnswers = query.Table(
 		if ok && h.State != holdfast.HoldSold {
 			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
 		}
-		if ok {
-			h.Change = m.changeQuoteOf(m.event(c.Event), m.state.holds.At(m.findHold(q.Hold)))
-		}
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, query.QuoteRequest{Hold: q.Hold}); quote.Mode != 0 {
 				h.Quote = &quote

@@ -154,15 +154,20 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	}
 	h := m.state.holds.At(slot)
 	e := m.state.events[h.Event]
-	quote := m.currentQuote(e, h)
+	var tickets []holdfast.Ticket
+	var orderFee holdfast.Amounts
+	var change *holdfast.ChangeQuote
 	if r, ok := m.pendingChangeOf(id); ok {
-		plan, _ := m.planChangeOfHold(e, h, r)
-		quote = plan.quote
+		plan, outcome := m.planChangeOfHold(e, h, r)
+		change = new(m.changeView(e, &plan, outcome))
+		tickets, orderFee = plan.billView(e)
+	} else {
+		tickets, orderFee, _ = m.state.billView(h, m.currentQuote(e, h))
 	}
-	tickets, orderFee, _ := m.state.billView(h, quote)
 	return holdfast.Hold{
 		Tickets:   tickets,
 		OrderFee:  orderFee,
+		Change:    change,
 		ID:        h.ID,
 		Event:     e.ref(),
 		Buyer:     m.state.buyers.At(h.Buyer).ID,

@@ -106,6 +106,10 @@ func (c *pendingChange) write(f *frame.Writer) {
 	f.U32(uint32(c.Hold))
 	f.U32(uint32(c.Origin))
 	f.Bool(c.ByStaff)
+	f.U64(uint64(c.InPlace.Tickets))
+	for _, number := range c.InPlace.Tickets.numbers() {
+		f.U8(uint8(c.InPlace.Types[number-1]))
+	}
 }
 
 func (c *pendingChange) read(f *frame.Reader) {
@@ -114,6 +118,10 @@ func (c *pendingChange) read(f *frame.Reader) {
 	c.Hold = holdSlot(f.U32())
 	c.Origin = orderSlot(f.U32())
 	c.ByStaff = f.Bool()
+	c.InPlace.Tickets = ticketSet(f.U64())
+	for _, number := range c.InPlace.Tickets.numbers() {
+		c.InPlace.Types[number-1] = holdfast.PriceTypeIndex(f.U8())
+	}
 }
 
 func (c *changeRecord) write(f *frame.Writer) {
@@ -189,10 +197,23 @@ func (s *state) validateChanges(slot purchaseSlot) error {
 	}
 	c := s.pending.At(p.Pending)
 	hasOpenHold := s.holds.Has(c.Hold) && s.holds.At(c.Hold).Order == 0
-	if !hasOpenHold || !isInShow(c.Hold) || !s.isInPurchase(slot, c.Origin, c.Tickets) {
+	if !hasOpenHold || !isInShow(c.Hold) || !s.isInPurchase(slot, c.Origin, c.Tickets) || !s.hasSeatForEachTicket(c) {
 		return fmt.Errorf("invalid pending change of %s: %+v", s.idOf(first), *c)
 	}
 	return nil
+}
+
+// hasSeatForEachTicket reports whether each ending ticket of a change has a successor: in the hold, or in place with a price
+// type that exists.
+func (s *state) hasSeatForEachTicket(c *pendingChange) bool {
+	h := s.holds.At(c.Hold)
+	e := s.events[h.Event]
+	ending := c.Tickets &^ s.addOnsOf(c.Origin)
+	inPlace := c.InPlace.Tickets
+	if inPlace&^ending != 0 || inPlace != 0 && s.dateOf(c.Origin) != e {
+		return false
+	}
+	return int(slices.Max(c.InPlace.Types[:])) < e.spec.PriceTypes() && int(e.ticketCount(h)) == len((ending&^inPlace).numbers())
 }
 
 // validateMoney checks the cards, credits, payments and refunds of a purchase whose changes are valid.

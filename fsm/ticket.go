@@ -71,6 +71,33 @@ func (s *state) ticketSlot(o *orderRecord, index int) ticketSlot {
 	return slot
 }
 
+// ticketsIn returns copies of some tickets of an order, by their numbers.
+func (s *state) ticketsIn(order orderSlot, set ticketSet) (tickets []ticketRecord) {
+	for index, t := range s.ticketsOf(s.orders.At(order)) {
+		if set.has(index) {
+			tickets = append(tickets, *t)
+		}
+	}
+	return tickets
+}
+
+// addOnsOf returns those of an order's tickets that are add-ons.
+func (s *state) addOnsOf(order orderSlot) (addOns ticketSet) {
+	for index, t := range s.ticketsOf(s.orders.At(order)) {
+		if t.AddOn {
+			addOns |= 1 << index
+		}
+	}
+	return addOns
+}
+
+func seatsOfTickets(tickets []ticketRecord) (seats []holdfast.SeatIndex) {
+	for i := range tickets {
+		seats = append(seats, tickets[i].Seat)
+	}
+	return seats
+}
+
 // allTickets returns the set of all tickets of an order.
 func (s *state) allTickets(o *orderRecord) (all ticketSet) {
 	for index := range s.ticketsOf(o) {

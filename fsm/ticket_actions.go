@@ -66,7 +66,7 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
 	}
 	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&
-		s.hasChangeHoldsLeft(o) && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
+		s.hasChangeHoldsLeft(o) && s.isOpenTo(e, pathLaterAddOns) &&
 		s.checkExchange(o, 0) == holdfast.OK
 	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(e.spec))
 	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(e.spec))

@@ -90,28 +90,33 @@ func (m *Machine) canBeSoldAgain(t *namedTicket) bool {
 // withdrawReturn gives a returned ticket its seat again. The event's deadline does not apply, so that a ticket that
 // nobody has bought can still be used.
 func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
-	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
-	switch e := m.event(c.Event); {
-	case e != nil && m.state.pausedAfterRestore: // the seat may have been sold in the lost time
-		return holdfast.EventPaused
-	case e != nil && e.isCalledOff():
-		return holdfast.EventClosed
-	case outcome != holdfast.OK:
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	p := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathWithdrawnReturn]}, 0, holdfast.Public)
+	if outcome := m.gate(e, p, saleRules); outcome != holdfast.OK {
 		return outcome
 	}
-	o := m.state.orders.At(t.order)
-	ticket := *m.state.tickets.At(t.slot)
-	buyer := m.state.holds.At(o.Hold).Buyer
+	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
 	switch {
+	case outcome != holdfast.OK:
+		return outcome
 	case (t.details.Refunded | t.details.Exchanged).has(t.index):
 		return holdfast.TicketNotValid
 	case !t.details.ForResale.has(t.index): // a repeated request
 		return holdfast.OK
-	case !ticket.AddOn && m.remainingLimit(t.e, m.state.buyers.At(buyer).ID, m.state.buyers.At(buyer).Tickets) == 0:
+	}
+	seat := m.state.tickets.At(t.slot).Seat
+	m.describePurchase(e, &p.gateRequest, t.order, 0)
+	p.units = []holdfast.SeatIndex{seat}
+	p.tickets = e.units.TicketsAmong(p.units)
+	switch outcome := m.gate(e, p, allRules); {
+	case outcome == holdfast.MailboxOverLimit, outcome == holdfast.CardOverLimit: // their advice is for a checkout
 		return holdfast.BuyerOverLimit
-	case !ticket.AddOn && m.checkTraits(t.e, m.state.traitsOf(o), t.e.ticketCount(m.state.holds.At(o.Hold))+1, t.order) != holdfast.OK:
-		return holdfast.BuyerOverLimit
-	case t.e.units.State(ticket.Seat) != holdfast.Available:
+	case outcome != holdfast.OK:
+		return outcome
+	case e.units.State(seat) != holdfast.Available:
 		return holdfast.SeatTaken
 	}
 

@@ -76,18 +76,14 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if addOn || !entry.isPossible(e) || !e.validSelections(entry.allocation(e), selections) {
 		return holdfast.SelectionInvalid
 	}
-	if c.Count > e.rules.SeatsPerHold {
-		return holdfast.HoldTooLarge
+	offer := gateRequest{rules: rulesOfPath[pathWaitlistOffer] & (ruleOneHold | countRules), buyer: c.Key.Buyer(),
+		tickets: uint32(c.Count)}
+	if outcome := m.askGate(e, offer); outcome != holdfast.OK {
+		return outcome
 	}
 	var b buyerRecord
 	if slot != 0 {
 		b = *m.state.buyers.At(slot)
-	}
-	switch {
-	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
-		return holdfast.BuyerHasHold
-	case uint32(c.Count) > m.remainingLimit(e, c.Key.Buyer(), b.Tickets):
-		return holdfast.BuyerOverLimit
 	}
 	picked := m.pickInShare(e, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans,
 		Allocation: m.allocationFor(e, entry.allocation(e), 0)})
@@ -215,7 +211,7 @@ func (m *Machine) makeWaitlistOffers() {
 		e := m.eventsWithOffersDue[i]
 		ballotGoesFirst := e.hasBallotPhase && !m.state.pausedAfterRestore && m.offerToBallots(e)
 		e.offersDue = false
-		if !ballotGoesFirst && !e.inBallotPhase {
+		if !ballotGoesFirst {
 			m.offerUnits(e)
 		}
 	}
@@ -235,7 +231,7 @@ const (
 // offerUnits goes through the waitlist once. For each entry, it looks for matching available units and offers them to the
 // buyer as a hold. It does nothing unless the sale is open to everyone.
 func (m *Machine) offerUnits(e *event) {
-	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != eventspec.ForEveryone {
+	if !m.state.isOpenTo(e, pathWaitlistOffer) {
 		return
 	}
 	m.unmetSelections = m.unmetSelections[:0]
@@ -256,10 +252,10 @@ func (m *Machine) offerUnits(e *event) {
 			i++
 			continue
 		}
-		b := m.state.buyers.At(entry.Buyer)
-		p := m.beginPlan(e, b.ID, 0, 0, entry.allocation(e))
+		p := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathWaitlistOffer], buyer: m.state.buyers.At(entry.Buyer).ID,
+			traits: *entry.Traits.all(), tickets: uint32(entry.Count)}, 0, entry.allocation(e))
 		steps += e.checkSteps(0)
-		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
+		if m.gate(e, p, buyerRules) != holdfast.OK {
 			i++
 			continue
 		}
@@ -362,11 +358,9 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	}
 	count := e.ticketCount(&h)
-	if o := m.checkMayHold(e, c.Buyer, buyer, 0); o != holdfast.OK {
+	request := gateRequest{rules: rulesOfPath[pathClaimedOffer], buyer: c.Buyer, tickets: count, wereSetAside: true}
+	if o := m.askGate(e, request); o != holdfast.OK {
 		return o
-	}
-	if !m.mayTakeOver(e, c.Buyer, count) {
-		return holdfast.BuyerOverLimit
 	}
 
 	if buyer == 0 {

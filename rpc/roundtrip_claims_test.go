@@ -148,6 +148,8 @@ func testHolds(t *testing.T, w *wire) {
 		}
 		if q.SaleKind == holdfast.SoldWithoutCharge {
 			q.Payment = ""
+		} else {
+			q.RefundMinor = 0
 		}
 		q.InvoiceOpen = q.InvoiceOpen && q.SaleKind == holdfast.SoldByInvoice
 		return q
@@ -175,6 +177,7 @@ func testHolds(t *testing.T, w *wire) {
 			Payment:         q.Payment,
 			InvoiceOpen:     q.InvoiceOpen,
 			WithoutFees:     q.WithoutFees,
+			RefundMinor:     q.RefundMinor,
 			Mode:            q.Mode,
 			Account:         q.Account,
 			CaptureBeforeMs: captureBefore,

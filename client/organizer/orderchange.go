@@ -8,13 +8,14 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 // the buyer. The old tickets end in the same step.
 var ChangeOrder = define[ChangeRequest, Order](Row{Name: "changeOrder",
 	Route: "POST /events/{event}/orders/{order}/changes", Roles: OrderEditors, Command: "order exchange",
-	Summary: "Exchange tickets for other seats, days or dates, or sell add-ons for an order",
+	Summary: "Exchange tickets for other seats, dates or price types, or sell add-ons for an order",
 	Needs:   MasterKeys,
 	Help: `What was paid for the old tickets counts towards the new ones. If they cost more, say with --by how you have taken
 the difference. If they cost less, it goes back to the original payment method. With --waive no money moves. "order quote" shows the
 difference first.`,
 	Example: `holdfast order exchange hamlet K7M3QXA --ticket 2 --seat Stalls/C/7 --by cash --difference 15.00
 holdfast order exchange hamlet-2027-03-12-1930 K7M3QXA --all --date hamlet-2027-03-13-1930 --waive
+holdfast order exchange hamlet K7M3QXA --ticket 1 --price-type concession
 holdfast order exchange hamlet K7M3QXA --add-on Parking=1 --by card`,
 })
 
@@ -24,8 +25,8 @@ var PreviewChange = define[ChangeRequest, ChangePreview](Row{Name: "previewChang
 	Summary: "Show what an exchange or add-ons would cost",
 })
 
-// ChangeRequest names the tickets that end, and selects one new seat for each, and any add-ons. For another date, the
-// selection defaults to the same seats and add-ons.
+// ChangeRequest names the tickets that end, and what changes. Select one new seat for each, or none to keep the seats.
+// Price types, wheelchair spaces, add-ons and the discount of a promo code stay unless others are asked for.
 type ChangeRequest struct {
 	OrderAction
 	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"a ticket or add-on that ends, by its number, name or id"`
@@ -47,10 +48,22 @@ type ChangePreview struct {
 	Seats    []Seat            `json:"seats"`             // the new seats and add-ons
 	Currency holdfast.Currency `json:"currency"`
 	OldMinor int64             `json:"old_minor"` // what was paid for the tickets that end, and is not refunded
-	NewMinor int64             `json:"new_minor"` // what the new ones cost, with fees and tax
+	NewMinor int64             `json:"new_minor"` // what the new ones cost, with the discount, fees and tax
+	// What the discount takes off the prices of the new ones.
+	DiscountMinor int64          `json:"discount_minor,omitempty"`
+	Notices       []ChangeNotice `json:"notices,omitempty"` // tell the buyer before the change
 	// What the buyer pays or, if it is negative, gets back. It is 0 if it is waived.
 	DifferenceMinor int64    `json:"difference_minor"`
 	Payouts         []Payout `json:"payouts,omitempty"` // how a negative difference goes back
+}
+
+// ChangeNotice names something that a change does not keep, or leaves behind.
+type ChangeNotice struct {
+	// One of wheelchair_space_ends, companion_seat_ends, seat_differs, price_type_ends, discount_ends, transfer_ends,
+	// companion_left_alone, add_on_left_alone and ticket_stays.
+	Kind string             `json:"kind"`
+	Seat holdfast.SeatIndex `json:"seat"` // of the present ticket that it is about, on the old date
+	Text string             `json:"text"`
 }
 
 // ChangeDate is ChangeOrder for another date, with the difference waived.

@@ -48,14 +48,14 @@ func (s *Spec) AddOns() (sections []holdfast.SectionIndex) {
 	return sections
 }
 
-// NameOfAddOn returns what the event calls an add-on of another date of its show. The error, of the kind
-// holdfast.Invalid, says that the event lacks it.
-func (s *Spec) NameOfAddOn(other *Tier) (string, error) {
-	at := IndexOfID(s.Tiers, other.ID)
-	if at < 0 {
-		return "", badName("add_ons", "the event has no add-on %q", other.Name)
+// SectionOfAddOn returns the section with the stock of the add-on that has this id, or false if the event lacks it.
+func (s *Spec) SectionOfAddOn(id string) (holdfast.SectionIndex, bool) {
+	for _, section := range s.AddOns() {
+		if s.Tiers[s.Sections[section].Tier.Index()].ID == id {
+			return section, true
+		}
 	}
-	return s.Tiers[at].Name, nil
+	return 0, false
 }
 
 // Capacity returns the number of seats and standing tickets. Removed seats and add-ons such as parking do not count.

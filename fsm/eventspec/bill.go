@@ -45,16 +45,30 @@ func (b *Basket) Add(priceMinor int64, addOn bool) {
 
 // Quote computes an order's discount, fees, tax and total. promo may be nil.
 func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
-	q := Quote{SeatsMinor: b.PriceMinor, AddOnsMinor: b.AddOnsMinor, Rates: c.TaxRates()}
-	if promo != nil {
-		q.DiscountMinor = min(promo.AmountMinor, q.SeatsMinor)
-		if promo.Bps > 0 {
-			q.DiscountMinor = share(q.SeatsMinor, int64(promo.Bps), BpsMax)
-		}
-		step := stepOf(b.Currency, q.DiscountMinor, q.SeatsMinor, q.AddOnsMinor)
-		ofTickets := share(q.DiscountMinor/step, q.SeatsMinor-q.AddOnsMinor, q.SeatsMinor) * step
-		q.AddOnsDiscountMinor = q.DiscountMinor - ofTickets
+	if promo == nil {
+		return c.QuoteWith(b, Discounts{})
 	}
+	discount := promo.Off(b.PriceMinor)
+	step := stepOf(b.Currency, discount, b.PriceMinor, b.AddOnsMinor)
+	ofTickets := share(discount/step, b.PriceMinor-b.AddOnsMinor, b.PriceMinor) * step
+	return c.QuoteWith(b, Discounts{TicketsMinor: ofTickets, AddOnsMinor: discount - ofTickets})
+}
+
+// Off returns what the promotion takes off a price, in minor units. It is at most that price.
+func (p *Promo) Off(priceMinor int64) int64 {
+	if p.Bps > 0 {
+		return share(priceMinor, int64(p.Bps), BpsMax)
+	}
+	return min(p.AmountMinor, priceMinor)
+}
+
+// Discounts is what is taken off the tickets and the add-ons of a basket, in minor units. Neither may exceed their prices.
+type Discounts struct{ TicketsMinor, AddOnsMinor int64 }
+
+// QuoteWith is Quote for discounts that are known already.
+func (c *PaymentRules) QuoteWith(b Basket, d Discounts) Quote {
+	q := Quote{SeatsMinor: b.PriceMinor, AddOnsMinor: b.AddOnsMinor, Rates: c.TaxRates(),
+		DiscountMinor: d.TicketsMinor + d.AddOnsMinor, AddOnsDiscountMinor: d.AddOnsMinor}
 	discounted := q.SeatsMinor - q.DiscountMinor
 	if discounted > 0 {
 		q.SeatFeesMinor = c.FeePerUnitMinor * int64(b.PricedTickets)

@@ -38,6 +38,7 @@ type Hold struct {
 	// PaymentEmailHash is that of the address with which the attempt began, or zero. Only GetHold sets it.
 	PaymentEmailHash EmailHash `cbor:",omitzero"`
 	// Change is set if the hold is for a change of an order, which then decides what it costs. Only GetHold sets it.
+	// Tickets then also has those that keep their old seats, which Seats lacks.
 	Change *ChangeQuote `cbor:",omitzero"`
 
 	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.

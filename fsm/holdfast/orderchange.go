@@ -1,6 +1,9 @@
 package holdfast
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // This file describes the changes of an order: exchanges, and add-ons that are bought later. Each makes a new order of
 // the same buyer, which is linked to the old one. docs/concepts/money.md has the rules.
@@ -49,14 +52,37 @@ func (o *Order) LinkTo(relation Relation) *OrderLink {
 	return nil
 }
 
+// ByTicketNumber takes one value, such as a new seat, for each of some tickets, without add-ons. It returns the values in
+// the order of the tickets' numbers, in which the shard pairs them. Another number of values is returned as it is.
+func ByTicketNumber[T any](tickets []Ticket, values []T) []T {
+	var numbers []TicketNumber
+	for _, t := range tickets {
+		if !t.AddOn {
+			numbers = append(numbers, t.Number)
+		}
+	}
+	if len(numbers) != len(values) {
+		return values
+	}
+	var sorted []T
+	for _, number := range slices.Sorted(slices.Values(numbers)) {
+		sorted = append(sorted, values[slices.Index(numbers, number)])
+	}
+	return sorted
+}
+
 // ChangeQuote is what a change of an order costs now. Amounts are in minor units of Currency.
 type ChangeQuote struct {
 	Refused Outcome        `cbor:",omitzero"` // why the change would be refused, or 0; the other fields are then zero
 	Order   OrderID        // the order that changes
 	Tickets []TicketNumber `cbor:",omitempty"` // those of its tickets that end
-	Seats   []SeatIndex    // the new seats and add-ons
+	Seats   []SeatIndex    // the new seat for each of those tickets, and then the add-ons
+	Prices  []SeatPrice    // of Seats, before the discount, fees and tax
+	// DiscountMinor is what the purchase's promotion code takes off those prices. It is 0 or more.
+	DiscountMinor int64          `cbor:",omitzero"`
+	Notices       []ChangeNotice `cbor:",omitempty"` // show them before anyone agrees to the change
 
-	NewMinor int64 `cbor:",omitzero"` // what those cost, with fees and tax
+	NewMinor int64 `cbor:",omitzero"` // what Seats cost, with the discount, fees and tax
 	OldMinor int64 `cbor:",omitzero"` // what was paid for the tickets that end, and is not refunded
 	// DifferenceMinor is what the buyer pays or, if it is negative, gets back. It is 0 if staff waive it.
 	DifferenceMinor int64    `cbor:",omitzero"`
@@ -65,6 +91,36 @@ type ChangeQuote struct {
 	Currency    Currency
 	LogPosition LogPosition `cbor:"-"`
 }
+
+// ChangeNotice names something that a change does not keep, or leaves behind. It is about one present ticket of the purchase,
+// on the date of the order that changes.
+type ChangeNotice struct {
+	Kind  ChangeNoticeKind
+	Seat  SeatIndex
+	Type  PriceTypeIndex `cbor:",omitzero"`
+	AddOn bool           `cbor:",omitzero"`
+}
+
+// ChangeNoticeKind says what a change means for a ticket.
+type ChangeNoticeKind uint8
+
+// The kinds: first for tickets that end, and then for those that stay. The numbers are sent on the wire.
+const (
+	WheelchairSpaceEnds ChangeNoticeKind = 1 // the new seat is none
+	CompanionSeatEnds   ChangeNoticeKind = 2
+	SeatDiffers         ChangeNoticeKind = 3 // the same tier on another date, but not the same seat
+	PriceTypeEnds       ChangeNoticeKind = 4 // one other than the default
+	DiscountEnds        ChangeNoticeKind = 5
+	TransferEnds        ChangeNoticeKind = 6 // its pending transfer is cancelled
+	CompanionLeftAlone  ChangeNoticeKind = 7 // without a wheelchair space; only staff can do that
+	AddOnLeftAlone      ChangeNoticeKind = 8 // on a date for which the purchase has no ticket any more
+	TicketStays         ChangeNoticeKind = 9 // on the old date
+)
+
+var changeNoticeNames = []string{"", "wheelchair_space_ends", "companion_seat_ends", "seat_differs", "price_type_ends",
+	"discount_ends", "transfer_ends", "companion_left_alone", "add_on_left_alone", "ticket_stays"}
+
+func (k ChangeNoticeKind) String() string { return enumName(changeNoticeNames, "notice_", uint8(k)) }
 
 // TicketActions is a set of things that can be done to a ticket.
 type TicketActions uint8

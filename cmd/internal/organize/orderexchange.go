@@ -12,10 +12,19 @@ func init() { screen(drawChangePreview) }
 func drawChangePreview(w io.Writer, p organizer.ChangePreview) {
 	console.Row(w, "date", p.Date)
 	for _, seat := range p.Seats {
+		if seat.PriceType != "" {
+			seat.Label += " (" + seat.PriceType + ")"
+		}
 		console.Row(w, "new", seat.Label)
 	}
 	for _, name := range p.Tickets {
 		console.Row(w, "ends", name)
+	}
+	for _, notice := range p.Notices {
+		console.Row(w, "note", notice.Text)
+	}
+	if p.DiscountMinor > 0 {
+		console.Row(w, "discount", console.Minor(p.DiscountMinor, p.Currency))
 	}
 	console.Row(w, "new price", console.Minor(p.NewMinor, p.Currency))
 	console.Row(w, "paid for the old", console.Minor(p.OldMinor, p.Currency))

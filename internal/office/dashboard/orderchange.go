@@ -14,14 +14,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
-// This file has the pages on which staff exchange tickets or sell add-ons. They tick tickets, mark as many available seats on the
-// map of a date, see a review with the difference, and say how that is settled.
+// This file has the pages on which staff exchange tickets or sell add-ons. They tick tickets, choose another date, seats or
+// price types, see a review with the difference, and say how that is settled.
 
 // changePage is the data of change.html.
 type changePage struct {
 	reseatPage
-	Date   *request // of the new seats
-	AddOns []addOnField
+	Date       *request // of the new seats
+	AddOns     []addOnField
+	PriceTypes []string // those of the date
+}
+
+// PriceTypeField returns the name of the field for a ticket's new price type.
+func (changePage) PriceTypeField(number holdfast.TicketNumber) string {
+	return fmt.Sprintf("price-type-%d", number)
 }
 
 type addOnField struct {
@@ -77,6 +83,11 @@ func (d *Dashboard) changeOrder(req *request) error {
 				addOnField{fmt.Sprint("add-on-", section), date.Spec.Tiers[tier].Name, date.FullPrice(tier, 0)})
 		}
 	}
+	for _, t := range date.Spec.Prices.Types {
+		if !t.Removed {
+			page.PriceTypes = append(page.PriceTypes, t.Name)
+		}
+	}
 	marked, err := req.markedSeats(date.Layout)
 	if req.Method != http.MethodPost {
 		return page.render(req, nil)
@@ -107,23 +118,23 @@ func (d *Dashboard) changeOrder(req *request) error {
 func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organizer.ChangeRequest, error) {
 	change := organizer.ChangeRequest{OrderAction: req.orderAction(p.ID), Date: p.Date.Event.Name,
 		DifferenceMinor: req.shownMinor("difference")}
-	var standing []string
-	wanted := 0
+	var seated, others []holdfast.Ticket
 	for _, t := range p.Summary.Tickets { // not only the valid ones, so that a repeated form makes the same request
-		number := strconv.Itoa(int(t.Number))
 		switch {
-		case !slices.Contains(req.PostForm["ticket"], number):
-			continue
+		case !slices.Contains(req.PostForm["ticket"], strconv.Itoa(int(t.Number))):
 		case t.SeatName.Row == "":
-			standing = append(standing, number)
+			others = append(others, t.Ticket)
 		default:
-			change.Tickets = append(change.Tickets, number)
-		}
-		if !t.AddOn {
-			wanted++
+			seated = append(seated, t.Ticket)
 		}
 	}
-	change.Tickets = append(change.Tickets, standing...) // those with a seat get the marked ones first
+	for _, t := range slices.Concat(seated, others) { // those with a seat get the marked ones first
+		change.Tickets = append(change.Tickets, strconv.Itoa(int(t.Number)))
+		if !t.AddOn {
+			change.PriceTypes = append(change.PriceTypes, req.PostFormValue(p.PriceTypeField(t.Number)))
+		}
+	}
+	wanted := len(change.PriceTypes)
 	for _, seat := range marked {
 		change.Seats = append(change.Seats, p.Date.Event.Layout.Label(seat))
 	}
@@ -144,7 +155,7 @@ func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organiz
 	} else if by != "original" {
 		change.By = by
 	}
-	if len(change.Seats) != wanted {
+	if len(change.Seats) != wanted && len(change.Seats) > 0 {
 		return change, apierror.Invalid("seat", "select one seat for each chosen ticket (%d), not %d; nothing was changed",
 			wanted, len(change.Seats))
 	}
@@ -155,6 +166,9 @@ func (p *changePage) renderReview(req *request, preview organizer.ChangePreview)
 	fields := []string{"date", "ticket", "seat", "standing"}
 	for _, addOn := range p.AddOns {
 		fields = append(fields, addOn.Field)
+	}
+	for _, t := range p.Summary.Tickets {
+		fields = append(fields, p.PriceTypeField(t.Number))
 	}
 	review := changeReview{orderView: p.orderView, Date: p.Date, Preview: preview, Form: req.fields(fields...)}
 	for _, t := range p.Summary.Tickets {

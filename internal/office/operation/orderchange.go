@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -35,7 +35,7 @@ func init() {
 // An orderChange is a request whose names are resolved.
 type orderChange struct {
 	order   report.Order
-	tickets []holdfast.Ticket // those that end, by their numbers
+	tickets []holdfast.Ticket // those that end
 	hold    client.StaffHoldRequest
 	method  holdfast.PaymentMethod
 }
@@ -55,9 +55,15 @@ func previewChange(c *Call, in *organizer.ChangeRequest) (out organizer.ChangePr
 	}
 	out = organizer.ChangePreview{Date: there.Event.Name, Currency: quote.Currency, OldMinor: quote.OldMinor,
 		NewMinor: quote.NewMinor, DifferenceMinor: quote.DifferenceMinor, Payouts: payouts(quote.Payouts),
-		Tickets: orderjson.TicketNames(change.order.Code, quote.Tickets)}
-	for _, unit := range quote.Seats {
-		out.Seats = append(out.Seats, organizer.Seat{Index: unit, Label: there.Event.Layout.Label(unit)})
+		Tickets: orderjson.TicketNames(change.order.Code, quote.Tickets), DiscountMinor: quote.DiscountMinor,
+		Notices: orderjson.ChangeNotices(&quote, c.Event.Layout, locale.English)}
+	for i, unit := range quote.Seats {
+		layout := there.Event.Layout
+		seat := organizer.Seat{Index: unit, Label: layout.Label(unit)}
+		if !there.Event.Spec.Tiers[layout.Tier(unit)].AddOn {
+			seat.PriceType = layout.PriceType(quote.Prices[i].Type)
+		}
+		out.Seats = append(out.Seats, seat)
 	}
 	return out, nil
 }
@@ -141,6 +147,12 @@ func explainChange(err error) error {
 		refusal.Reason = "tickets can be exchanged only when their order is paid"
 	case holdfast.TicketUsed:
 		refusal.Reason = "a checked-in ticket cannot be exchanged"
+	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted, holdfast.SelectionInvalid:
+		refusal.Field = "seats"
+		refusal.Reason = "a seat is not available on that date: choose another seat"
+	case holdfast.AddOnUnavailable:
+		refusal.Field = "add_ons"
+		refusal.Reason = "an add-on is sold out on that date, or is not sold there"
 	case holdfast.SoldOut:
 		refusal.Reason = "that section, or one of its days, is sold out"
 	case holdfast.AmountMismatch:
@@ -166,20 +178,31 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 	if change.tickets, err = ticketsToExchange(&change.order.Order, in); err != nil {
 		return change, err
 	}
-	selection := in.Selection
-	if err := completeSelection(&selection, c.Event, there.Event, change.tickets); err != nil {
+	isSameDate := there.Event.ID == c.Event.ID
+	count := 0
+	var own []holdfast.SeatIndex
+	for _, t := range change.tickets {
+		if !t.AddOn {
+			count++
+		}
+		if isSameDate {
+			own = append(own, t.Seat)
+		}
+	}
+	if err := checkChangeRequest(in, count, isSameDate); err != nil {
 		return change, err
 	}
-	units, err := there.availableSeats(selection.Seats)
+	units, err := there.availableSeats(in.Seats, own)
 	if err != nil {
 		return change, err
 	}
+	units = holdfast.ByTicketNumber(change.tickets, units)
+	types := make([]string, count) // an empty name keeps the type
+	copy(types, in.PriceTypes)
+	selection := in.Selection
 	selection.Seats = nil
 	change.hold = client.StaffHoldRequest{Event: there.Event.EventRef, Order: change.order.ID, Allocation: in.Allocation,
-		Selections: Selections(&selection), PriceTypes: in.PriceTypes}
-	if len(in.PriceTypes) == 0 {
-		change.sortByNumber(units)
-	}
+		Selections: Selections(&selection), PriceTypes: holdfast.ByTicketNumber(change.tickets, types)}
 	if len(units) > 0 {
 		change.hold.Selections = slices.Insert(change.hold.Selections, 0, client.Selection(client.SeatIndexes(units)))
 	}
@@ -187,21 +210,6 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 		change.hold.Replaces = append(change.hold.Replaces, t.Number)
 	}
 	return change, nil
-}
-
-// sortByNumber puts the tickets in the order in which the shard passes their price types on. Each of the units stays
-// with its ticket.
-func (change *orderChange) sortByNumber(units []holdfast.SeatIndex) {
-	isAddOn := func(t holdfast.Ticket) bool { return t.AddOn }
-	before := slices.DeleteFunc(slices.Clone(change.tickets), isAddOn)
-	slices.SortFunc(change.tickets, func(a, b holdfast.Ticket) int { return cmp.Compare(a.Number, b.Number) })
-	if len(units) != len(before) {
-		return
-	}
-	named := slices.Clone(units)
-	for i, t := range slices.DeleteFunc(slices.Clone(change.tickets), isAddOn) {
-		units[i] = named[slices.Index(before, t)]
-	}
 }
 
 // ticketsToExchange returns the tickets that a request names, each once.
@@ -231,42 +239,27 @@ func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets 
 	return tickets, nil
 }
 
-// completeSelection checks that a selection has one seat for each ticket. For another date, it defaults to the same seats and
-// the same add-ons.
-func completeSelection(s *organizer.Selection, from, to *view.Event, tickets []holdfast.Ticket) error {
-	var same []string
-	var addOns []holdfast.TierIndex
-	for _, t := range tickets {
-		if t.AddOn {
-			addOns = append(addOns, t.Tier)
-		} else {
-			same = append(same, from.Layout.Label(t.Seat))
-		}
-	}
-	if from.ID != to.ID && len(s.Seats)+s.Best+s.Wheelchair+s.General == 0 {
-		s.Seats = same
-	}
-	if from.ID != to.ID && len(s.AddOns) == 0 {
-		s.AddOns = map[string]int{}
-		for _, tier := range addOns {
-			name, err := to.Spec.NameOfAddOn(&from.Spec.Tiers[tier])
-			if err != nil {
-				return err
-			}
-			s.AddOns[name]++
-		}
-	}
-	switch count := len(s.Seats) + s.Best + s.Wheelchair + s.General; {
-	case count != len(same):
-		return invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was changed", len(same), count)
-	case count+len(s.AddOns) == 0:
+// checkChangeRequest returns an error unless a request changes something, and fits the number of tickets that end.
+func checkChangeRequest(in *organizer.ChangeRequest, tickets int, isSameDate bool) error {
+	seats := len(in.Seats) + in.Best + in.Wheelchair + in.General
+	namesTickets := in.All || len(in.Tickets) > 0
+	changesTickets := seats > 0 || !isSameDate || cmp.Or(in.PriceTypes...) != ""
+	switch {
+	case seats != 0 && seats != tickets:
+		return invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was changed", tickets, seats)
+	case len(in.PriceTypes) > tickets:
+		return invalidOrder("price_types", "%d price types for %d tickets; nothing was changed", len(in.PriceTypes), tickets)
+	case tickets > 0 && !changesTickets:
+		return invalidOrder("seats",
+			"give one seat for each ticket (%d), another date or another price type; nothing was changed", tickets)
+	case len(in.AddOns) == 0 && !(namesTickets && changesTickets):
 		return invalidOrder("tickets", "choose tickets to exchange, or add-ons to buy; nothing was changed")
 	}
 	return nil
 }
 
-// availableSeats finds the named seats, and fails if one is not available.
-func (c *Call) availableSeats(names []string) ([]holdfast.SeatIndex, error) {
+// availableSeats finds the named seats, and fails if one is neither available nor that of a ticket that ends.
+func (c *Call) availableSeats(names []string, own []holdfast.SeatIndex) ([]holdfast.SeatIndex, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -277,8 +270,13 @@ func (c *Call) availableSeats(names []string) ([]holdfast.SeatIndex, error) {
 	units, err := c.findSeats("seats", names, func(unit holdfast.SeatIndex, _ string) bool {
 		return states.States[unit] == holdfast.Available
 	})
+	if err != nil { // a ticket type may be sold out
+		units, err = c.findSeats("seats", names, func(unit holdfast.SeatIndex, _ string) bool {
+			return states.States[unit] == holdfast.Available || slices.Contains(own, unit)
+		})
+	}
 	for _, unit := range units {
-		if state := states.States[unit]; state != holdfast.Available {
+		if state := states.States[unit]; state != holdfast.Available && !slices.Contains(own, unit) {
 			return nil, invalidOrder("seats", "%s is %s on that date: choose another seat; nothing was changed",
 				c.Event.Layout.Label(unit), state)
 		}

@@ -24,7 +24,8 @@ type StaffHold struct {
 	Types       []holdfast.PriceTypeIndex `cbor:"4,keyasint,omitempty"`
 	SpecVersion uint32                    `cbor:"5,keyasint,omitzero"` // optional: see SpecVersionOf
 	// Change, if set, makes a new hold that of a change of an order, which ChangeOrder completes. It may then have only
-	// add-ons, and tickets without a type get that of the tickets which they replace.
+	// add-ons. Types then follows the numbers of the old tickets, whose types are the default. A ticket for which its own
+	// seat or ticket type is selected stays in place.
 	Change OrderChange `cbor:"6,keyasint,omitzero"`
 }
 
@@ -32,7 +33,7 @@ func (c *StaffHold) Validate() error {
 	if !c.Hold.IsZero() && c.Change.IsSet() {
 		return malformed("hold", "a change of an order needs a new hold")
 	}
-	return cmp.Or(validSelections(c.Selections), inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax),
+	return cmp.Or(c.Change.validSelections(c.Selections), inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax),
 		c.Change.validate())
 }
 

@@ -122,6 +122,9 @@ type Sell struct {
 	InvoiceOpen bool
 	// WithoutFees leaves out the event's fees. It needs a sale by staff.
 	WithoutFees bool
+	// RefundMinor is what the buyer has agreed to get back for a change. It needs holdfast.SoldWithoutCharge. If the change
+	// would refund another amount, the outcome is holdfast.AmountMismatch. Other holds ignore it.
+	RefundMinor int64 `audit:"-"`
 
 	// Mode (test or live) and Account identify the provider account that received the payment. They are required for a
 	// paid sale if the event has payment rules.

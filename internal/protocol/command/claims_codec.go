@@ -104,11 +104,19 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	return c, r.done()
 }
 
+// refundFlag, among the options of a Sell, says that RefundMinor follows.
+const refundFlag = 0x80
+
 func (c *Sell) appendBody(b []byte) []byte {
 	b = append(append(b, c.Hold[:]...), byte(c.SaleKind))
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendString(appendMoney(b, c.Amount), c.Payment)
-	b = appendString(append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1, byte(c.Mode)), c.Account)
+	b = append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1)
+	if c.RefundMinor != 0 {
+		b[len(b)-1] |= refundFlag
+		b = binary.LittleEndian.AppendUint64(b, uint64(c.RefundMinor))
+	}
+	b = appendString(append(b, byte(c.Mode)), c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
 	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.EmailHash), &c.Traits)
 }
@@ -126,6 +134,10 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	options := r.u8()
 	c.InvoiceOpen = options&1 != 0
 	c.WithoutFees = options&2 != 0
+	c.RefundMinor = 0
+	if options&refundFlag != 0 {
+		c.RefundMinor = int64(r.u64())
+	}
 	c.Mode = holdfast.PaymentMode(r.u8())
 	c.Account = r.textNoCopy("account", holdfast.NameBytesMax)
 	c.CaptureBeforeMs = int64(r.u64())
@@ -134,7 +146,9 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.Traits = r.traits()
 	switch {
 	case r.err != nil:
-	case options > 3, c.WithoutFees && !c.SaleKind.ByStaff():
+	case options&refundFlag != 0 && (c.RefundMinor <= 0 || c.SaleKind != holdfast.SoldWithoutCharge):
+		r.fail("refund_minor", "%d in a sale by %s", c.RefundMinor, c.SaleKind)
+	case options&^refundFlag > 3, c.WithoutFees && !c.SaleKind.ByStaff():
 		r.fail("without_fees", "a sale by %s has the options %d", c.SaleKind, options)
 	case c.Mode > holdfast.ModeLive:
 		r.fail("mode", "mode %d", c.Mode)

@@ -14,7 +14,8 @@ import (
 // OrderChange names the order that a hold changes. It is of the hold's event, or of another date of its show.
 type OrderChange struct {
 	Order holdfast.OrderID `cbor:"1,keyasint,omitzero"`
-	// Tickets are those that the hold replaces. Without any, the hold has only add-ons.
+	// Tickets are those that the hold replaces. Without any, the hold has only add-ons. If the command selects no
+	// tickets, they get the same seats. Add-ons among them are kept, unless staff select others.
 	Tickets []holdfast.TicketNumber `cbor:"2,keyasint,omitempty"`
 }
 
@@ -35,6 +36,17 @@ func (c *OrderChange) validate() error {
 	return err
 }
 
+// validSelections is the function of that name, except that an exchange needs no selection.
+func (c *OrderChange) validSelections(all []SeatSelection) error {
+	if len(all) == 0 && len(c.Tickets) > 0 {
+		return nil
+	}
+	return validSelections(all)
+}
+
+// KeepPriceType, in StaffHold.Types, gives a new ticket the price type of the one that it replaces.
+const KeepPriceType holdfast.PriceTypeIndex = 0xFF
+
 // HoldChange reserves seats and add-ons for a change that the order's buyer makes. It ends the hold of any earlier change
 // of that order. The hold gets the command's id, and the buyer holdfast.HoldID.StaffBuyer until it is sold.
 type HoldChange struct {
@@ -46,7 +58,7 @@ type HoldChange struct {
 }
 
 func (c *HoldChange) Validate() error {
-	return cmp.Or(validSelections(c.Selections), c.Change.validate())
+	return cmp.Or(c.Change.validSelections(c.Selections), c.Change.validate())
 }
 
 // ChangeOrder completes the pending change of an order at the box office. In one step, the old tickets end, the hold

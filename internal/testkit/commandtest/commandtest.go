@@ -31,6 +31,9 @@ func Of(kind command.Kind, seed uint64) command.Command {
 			sale.WithoutFees = false
 			sale.InvoiceOpen = false
 		}
+		if sale, ok := c.(*command.Sell); ok && sale.SaleKind != holdfast.SoldWithoutCharge {
+			sale.RefundMinor = 0
+		}
 		if put, ok := c.(*command.PutShow); ok { // it needs an event for its one date
 			put.Events = []command.DateEvent{{Event: put.Event + 1, ExpectedVersion: put.ExpectedVersion}}
 		}

@@ -78,6 +78,20 @@ func (h *modelHold) billWithoutFees(code holdfast.PromoCode) modelBill {
 }
 
 func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBill {
+	currency, _ := h.event.spec.Currency.Rule()
+	parts := spread(discount/currency.ChargeStep, []int64{h.seatsPrice() - h.addOnsPrice(), h.addOnsPrice()})
+	return h.billWith(rules, discount, parts[1]*currency.ChargeStep)
+}
+
+func (h *modelHold) addOnsPrice() (sum int64) {
+	for _, u := range filter(h.units, h.event.isAddOn) {
+		sum += h.prices[u].AmountMinor
+	}
+	return sum
+}
+
+// billWith is billBy for a discount of which a known part is off the add-ons.
+func (h *modelHold) billWith(rules eventspec.PaymentRules, discount, offAddOns int64) modelBill {
 	b := modelBill{price: h.seatsPrice(), discount: discount, ticketBps: rules.TaxBps, addOnBps: rules.TaxBps, feeBps: rules.TaxBps,
 		taxIncluded: rules.TaxIncluded}
 	if rules.AddOnTax.Set {
@@ -86,11 +100,8 @@ func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBi
 	if rules.FeeTax.Set {
 		b.feeBps = rules.FeeTax.Bps
 	}
-	for _, u := range filter(h.units, h.event.isAddOn) {
-		b.addOns += h.prices[u].AmountMinor
-	}
-	currency, _ := h.event.spec.Currency.Rule()
-	b.addOnsDiscount = spread(b.discount/currency.ChargeStep, []int64{b.price - b.addOns, b.addOns})[1] * currency.ChargeStep
+	b.addOns = h.addOnsPrice()
+	b.addOnsDiscount = offAddOns
 	if b.price > b.discount {
 		b.feePerSeat = rules.FeePerUnitMinor
 		b.orderFee = rules.FeePerOrderMinor

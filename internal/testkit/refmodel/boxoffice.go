@@ -33,9 +33,6 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 
 // planStaffHold returns the hold as the command would leave it, or why that is refused. It changes nothing.
 func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, holdfast.Outcome) {
-	badType := func(t holdfast.PriceTypeIndex) bool {
-		return int(t) >= e.priceTypeCount() || t > 0 && e.spec.Prices.Types[t].Removed
-	}
 	switch count := ticketsRequested(c.Selections); {
 	case e.over, e.isCancelled(), e.isDeleted(), e.sale == holdfast.SaleClosed && e.spec.EndMs() == 0:
 		return nil, holdfast.EventClosed
@@ -45,22 +42,20 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 		return nil, holdfast.EventNotOpen
 	case e.sale == holdfast.SalePaused, m.suspended:
 		return nil, holdfast.EventPaused
-	case !e.validSelections(c.Allocation, c.Selections), count == 0 && !c.Change.IsSet(), selectsNothing(c.Selections), len(c.Types) > count,
-		slices.ContainsFunc(c.Types, badType):
+	case c.Change.IsSet():
+		return m.planStaffChange(e, c)
+	case !e.validSelections(c.Allocation, c.Selections), count == 0, len(c.Types) > count, slices.ContainsFunc(c.Types, e.lacksType):
 		return nil, holdfast.SelectionInvalid
 	}
 	h := e.newHold(holdfast.HoldID(c.ID), holdfast.BuyerID(c.ID))
 	outcome := holdfast.OK
-	if c.Change.IsSet() {
-		h.change, outcome = m.findChange(e, &c.Change, true)
-	} else if !c.Hold.IsZero() {
+	if !c.Hold.IsZero() {
 		h, outcome = m.swappableHold(e, c.Hold, holdfast.BuyerID(c.Hold))
 	}
 	if outcome != holdfast.OK {
 		return nil, outcome
 	}
 	req := e.staffRequest(c, h.units)
-	req.replaced = h.change.seatsOn(e)
 	var addOns []command.SeatSelection
 	req.selections, addOns = splitSelections(c.Selections)
 	pick := e.pickAll(req, addOns)
@@ -71,18 +66,16 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 	next.units = pick.units
 	for i, u := range next.units {
 		next.setType(u, 0)
-		if types := h.change.typesOn(e); i < len(types) && !e.isAddOn(u) {
-			next.setType(u, types[i])
-		}
 		if i < len(c.Types) {
 			next.setType(u, c.Types[i])
 		}
 	}
 	m.price(next, h)
-	if next.change != nil {
-		_, outcome = m.priceChange(next, false)
-	}
 	return next, outcome
+}
+
+func (e *modelEvent) lacksType(t holdfast.PriceTypeIndex) bool {
+	return int(t) >= e.priceTypeCount() || t > 0 && e.spec.Prices.Types[t].Removed
 }
 
 func (e *modelEvent) staffRequest(c *command.StaffHold, own []holdfast.SeatIndex) seatRequest {

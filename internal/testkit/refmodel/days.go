@@ -130,7 +130,7 @@ func (e *modelEvent) ticketsInBothOf(day int) (n int) {
 	counts := func(u holdfast.SeatIndex) bool { return !e.isAddOn(u) && e.daysOf(u).Has(day) }
 	for _, from := range e.orders {
 		if h := from.order.pending; h != nil && h.event == e && h.change.from == from {
-			old := filter(h.change.tickets, func(t *modelTicket) bool { return counts(t.Seat) })
+			old := filter(h.change.seatsOn(e), counts)
 			n += min(len(old), len(filter(h.units, counts)))
 		}
 	}

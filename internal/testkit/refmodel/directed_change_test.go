@@ -125,7 +125,12 @@ func (s *changeScene) staffHold(want holdfast.Outcome, event holdfast.EventID, f
 
 func (s *changeScene) free(want holdfast.Outcome, id holdfast.HoldID) {
 	s.t.Helper()
-	s.do(want, s.eventOf(id), &command.Sell{Hold: id, SaleKind: holdfast.SoldWithoutCharge, Amount: s.money(0)})
+	c := &command.Sell{Hold: id, SaleKind: holdfast.SoldWithoutCharge, Amount: s.money(0)}
+	if h := s.model.holds[id]; h.change != nil {
+		price, _ := s.model.priceChange(h, false)
+		c.RefundMinor = max(-price.difference(), 0)
+	}
+	s.do(want, s.eventOf(id), c)
 }
 
 func (s *changeScene) scan(id holdfast.HoldID, ticket holdfast.TicketNumber) {
@@ -144,7 +149,7 @@ func directedChanges(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).refuseSeats, (*changeScene).refuseSteps, (*changeScene).refusePeople,
 		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).emailOfDisputes,
 		(*changeScene).fillAnInvoice, (*changeScene).coolDown, (*changeScene).refundWhatIsUnbooked,
-		(*changeScene).waiveRounding} {
+		(*changeScene).waiveRounding, (*changeScene).refuseAtTheGate} {
 		s := newChangeScene(t, reached)
 		play(s)
 		s.restore(t)

@@ -308,3 +308,32 @@ func (s *changeScene) coolDown() {
 		s.hold(ok, event, order, pass, 1)
 	}
 }
+
+// refuseAtTheGate reaches the refusals that need accessible seats on two dates, or a ban after a return.
+func (s *changeScene) refuseAtTheGate() {
+	const ok = holdfast.OK
+	for event := range holdfast.EventID(2) {
+		s.edit(event+1, func(spec *eventspec.Spec) {
+			space := eventspec.WheelchairSpace
+			row := eventspec.NewRow("W", eventspec.TierOf(2),
+				[]eventspec.Seat{{Label: "1", Access: space}, {Label: "2", Access: eventspec.CompanionSeat}, {Label: "3", Access: space}})
+			spec.Sections[stallsSection].Rows = append(spec.Sections[stallsSection].Rows, row)
+			spec.Allocations = []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{Section: stallsSection, Row: 1, Last: 2}}}}
+			spec.Accessible = eventspec.Accessible{Allocation: 1, SpacesPerOrder: 1}
+			spec.HoldRules.NoOrphans = false
+			spec.Resale.Enabled = true
+		})
+	}
+	const space, companion, otherSpace = 8, 9, 10 // they are numbered after the parking
+	order := s.do(ok, 1, &command.Hold{Buyer: people[0], Allocation: 1, Selections: stalls(space, companion, 0)})
+	s.begin(ok, order, 3060, personWith(1, 1, 0))
+	s.charge(ok, order, 3060, holdfast.Traits{})
+	s.hold(holdfast.CompanionAlone, 2, order, nil, 1)
+	s.hold(holdfast.WheelchairLimit, 1, order, stalls(otherSpace), 2)
+	held := s.hold(ok, 2, order, nil, 1, 2)
+	s.do(holdfast.ChangeNotAllowed, 2,
+		&command.SetPriceTypes{Hold: held, Buyer: held.StaffBuyer(), Seats: []command.SeatPriceType{{Seat: 80 + space}}})
+	s.do(ok, 1, &command.ReturnTicket{Order: order.Order(), Ticket: 3})
+	s.do(ok, 1, decide(holdfast.Mailbox, 1, holdfast.Banned))
+	s.do(holdfast.BuyerBanned, 1, &command.WithdrawReturn{Order: order.Order(), Ticket: 3})
+}

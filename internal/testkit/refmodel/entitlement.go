@@ -27,8 +27,6 @@ func (m *model) chooseWithout(tooExpensive []holdfast.TierIndex, h *modelHold, a
 	e := h.event
 	req := e.newSeatRequest(e.allocationFor(asked, code), selections, h.units)
 	req.tooExpensive = tooExpensive
-	req.replaced = h.change.seatsOn(e)
-	req.skipsReturned = h.change != nil && !h.change.byStaff && len(h.change.tickets) > 0
 	req.ordinary = e.allocationFor(holdfast.Public, code)
 	tickets, addOns := splitSelections(selections)
 	req.selections = tickets

@@ -52,6 +52,9 @@ func (d *driver) drawChange(t *dice, e *modelEvent) (c command.OrderChange, sele
 			selections = append(selections, command.SeatSelection{Kind: command.SelectAddOn, Section: section, Count: 1})
 		}
 	}
+	if len(c.Tickets) > 0 && often(t, "the same seats", 1, 5) {
+		return c, nil
+	}
 	if len(selections) == 0 || often(t, "any seats", 1, 5) {
 		selections = d.staffHold(t, command.Header{}, e).(*command.StaffHold).Selections
 	}
@@ -61,6 +64,9 @@ func (d *driver) drawChange(t *dice, e *modelEvent) (c command.OrderChange, sele
 func (d *driver) staffChange(t *dice, h command.Header, e *modelEvent) command.Command {
 	c := &command.StaffHold{Header: h}
 	c.Change, c.Selections = d.drawChange(t, e)
+	for len(c.Types) < len(c.Change.Tickets) && often(t, "a price type", 1, 3) {
+		c.Types = append(c.Types, one(t, "type", command.KeepPriceType, 0, holdfast.PriceTypeIndex(e.priceTypeCount()-1)))
+	}
 	return c
 }
 
@@ -121,7 +127,8 @@ func (d *driver) settle(t *dice, held *modelHold) {
 	case held.change.byStaff:
 		d.send(t, d.completing(t, d.header(e.id), held))
 	case due.AmountMinor == 0:
-		d.send(t, &command.Sell{Header: d.header(e.id), Hold: held.id, SaleKind: holdfast.SoldWithoutCharge, Amount: due})
+		d.send(t, &command.Sell{Header: d.header(e.id), Hold: held.id, SaleKind: holdfast.SoldWithoutCharge, Amount: due,
+			RefundMinor: -price.difference() + one[int64](t, "error", 0, 0, 0, 0, 0, 1)})
 	default:
 		d.send(t, &command.BeginPayment{Header: d.header(e.id), Hold: held.id, Buyer: held.buyer, Attempt: 1, Amount: due,
 			Capture: holdfast.CaptureAutomatic})

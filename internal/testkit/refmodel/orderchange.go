@@ -15,7 +15,8 @@ import (
 // modelChange is what a hold is to change.
 type modelChange struct {
 	from    *modelHold
-	tickets []*modelTicket // in the order of their numbers
+	tickets []*modelTicket                           // in the order of their numbers
+	inPlace map[*modelTicket]holdfast.PriceTypeIndex // those that keep their seats, with their new types
 	byStaff bool
 	atMs    int64
 
@@ -26,11 +27,14 @@ type modelChange struct {
 type changePrice struct {
 	bill             modelBill // of the new order
 	full, old, moves int64     // the new order without a waiver; the old tickets; what they give to the new order
+	promo            holdfast.PromoCode
+	discount         int64 // of the promotion
+	isWaived         bool
 }
 
 func (p changePrice) difference() int64 { return p.bill.totals().Total() - p.moves }
 
-func (m *model) findChange(e *modelEvent, c *command.OrderChange, byStaff bool) (*modelChange, holdfast.Outcome) {
+func (m *model) findChange(e *modelEvent, c *command.OrderChange, byStaff, keepsAddOns bool) (*modelChange, holdfast.Outcome) {
 	h := m.holds[c.Order.Hold()]
 	if h == nil || h.order == nil || !sameShow(e, h.event) {
 		return nil, holdfast.OrderUnknown
@@ -40,7 +44,11 @@ func (m *model) findChange(e *modelEvent, c *command.OrderChange, byStaff bool) 
 	if len(change.tickets) < len(c.Tickets) {
 		return nil, holdfast.SeatNotInOrder
 	}
-	return change, h.mayGiveUp(change.tickets)
+	outcome := h.mayGiveUp(change.tickets)
+	if keepsAddOns && h.event == e {
+		change.tickets = change.admissions()
+	}
+	return change, outcome
 }
 
 // mayGiveUp returns OK if the order can take a change in which these tickets end.
@@ -61,43 +69,80 @@ func (h *modelHold) mayGiveUp(tickets []*modelTicket) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// seatsOn returns the seats that the change gives up on a date. c may be nil.
+// seatsOn returns the seats that the change gives up on a date.
 func (c *modelChange) seatsOn(e *modelEvent) (seats []holdfast.SeatIndex) {
-	if c == nil || c.from.event != e {
+	if c.from.event != e {
 		return nil
 	}
-	for _, t := range c.tickets {
+	for _, t := range filter(c.tickets, c.moves) {
 		seats = append(seats, t.Seat)
 	}
 	return seats
 }
 
-// typesOn returns, for each ticket that ends, its price type on a date, or 0. c may be nil.
-func (c *modelChange) typesOn(e *modelEvent) (types []holdfast.PriceTypeIndex) {
-	if c == nil {
-		return nil
-	}
-	for _, t := range filter(c.tickets, func(t *modelTicket) bool { return !t.AddOn }) {
-		types = append(types, 0)
-		for i, other := range slices.Backward(e.spec.Prices.Types) {
-			if t.Type != 0 && !other.Removed && other.Name == c.from.event.spec.Prices.Types[t.Type].Name {
-				types[len(types)-1] = holdfast.PriceTypeIndex(i)
-			}
-		}
-	}
-	return types
+func (c *modelChange) moves(t *modelTicket) bool {
+	_, stays := c.inPlace[t]
+	return !stays
 }
 
-// keptOn returns the units of the valid tickets that the purchase has on a date, apart from those that end.
-func (c *modelChange) keptOn(e *modelEvent) (units []holdfast.SeatIndex) {
+// admissions returns the tickets that end, without add-ons.
+func (c *modelChange) admissions() []*modelTicket {
+	return filter(c.tickets, func(t *modelTicket) bool { return !t.AddOn })
+}
+
+// ticketsKeptOn returns the valid tickets that the purchase has on a date, apart from those that end.
+func (c *modelChange) ticketsKeptOn(e *modelEvent) (kept []*modelTicket) {
 	for _, h := range c.from.order.orders {
 		for _, t := range h.order.tickets {
 			if h.event == e && h.statusOf(t) == holdfast.TicketValid && !slices.Contains(c.tickets, t) {
-				units = append(units, t.Seat)
+				kept = append(kept, t)
 			}
 		}
 	}
+	return kept
+}
+
+func (c *modelChange) keptOn(e *modelEvent) (units []holdfast.SeatIndex) {
+	for _, t := range c.ticketsKeptOn(e) {
+		units = append(units, t.Seat)
+	}
 	return units
+}
+
+// withSeatsInPlace returns a copy of a hold, with the seats that its change keeps, if it has one.
+func (h *modelHold) withSeatsInPlace() *modelHold {
+	all := h.clone()
+	if h.change == nil {
+		return all
+	}
+	e := h.event
+	for i, t := range h.change.admissions() {
+		if priceType, stays := h.change.inPlace[t]; stays {
+			price := t.Amounts.PriceMinor
+			if tier := e.units[t.Seat].tier; priceType != t.Type {
+				price = e.shard.priceNow(e, tier, priceType, max(e.takenIn(tier)-1, 0))
+			}
+			all.units = slices.Insert(all.units, i, t.Seat)
+			all.prices[t.Seat] = holdfast.SeatPrice{Type: priceType, AmountMinor: price}
+		}
+	}
+	return all
+}
+
+// billWithKeptPromo returns the bill of a change whose old tickets were bought with a promotion.
+func (h *modelHold) billWithKeptPromo(rules eventspec.PaymentRules, promo *eventspec.Promo) modelBill {
+	had := map[bool]int64{} // by whether it is an add-on
+	for _, t := range h.change.tickets {
+		had[t.AddOn] -= t.Amounts.DiscountMinor
+	}
+	tickets := h.seatsPrice() - h.addOnsPrice()
+	offTickets := min(tickets, promo.AmountMinor, had[false])
+	offAddOns := min(h.addOnsPrice(), promo.AmountMinor, had[true])
+	if promo.Bps > 0 {
+		offTickets = rounded(tickets, int64(promo.Bps), 10_000)
+		offAddOns = min(rounded(h.addOnsPrice(), int64(promo.Bps), 10_000), had[true])
+	}
+	return h.billWith(rules, offTickets+offAddOns, offAddOns)
 }
 
 // priceChange returns what the change of a hold costs now, or why it is refused.
@@ -105,13 +150,15 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	e := h.event
 	c := h.change
 	o := c.from.order
+	held := h.units
+	h = h.withSeatsInPlace()
 	tickets := len(e.withoutAddOns(h.units))
 	switch {
 	case c.from.mayGiveUp(c.tickets) != holdfast.OK:
 		return p, c.from.mayGiveUp(c.tickets)
-	case tickets != len(c.typesOn(e)), tickets+len(e.withoutAddOns(c.keptOn(e))) == 0, e.spec.Currency != c.from.event.spec.Currency:
+	case tickets+len(e.withoutAddOns(c.keptOn(e))) == 0, e.spec.Currency != c.from.event.spec.Currency:
 		return p, holdfast.ChangeNotAllowed
-	case len(c.tickets) > 0 && c.from.hasReturnedAny(e, h.units):
+	case len(c.tickets) > 0 && c.from.hasReturnedAny(e, held):
 		return p, holdfast.ChangeNotAllowed
 	}
 	last := len(c.tickets) > 0 && len(c.tickets) == len(o.openTickets())
@@ -126,6 +173,12 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	p.old = min(lines.sum(), o.remaining)
 	p.moves = p.old
 	p.bill = h.billBy(rules, 0)
+	promo, _ := e.promo(o.promo)
+	if promo != nil && len(c.tickets) > 0 {
+		p.promo = o.promo
+		p.bill = h.billWithKeptPromo(rules, promo)
+	}
+	p.discount = p.bill.discount
 	p.full = p.bill.totals().Total()
 	oldPrice := int64(0)
 	for _, t := range c.tickets {
@@ -133,35 +186,52 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	}
 	isLikeForLike := len(c.tickets) > 0 && oldPrice == p.bill.price
 	currency, _ := e.spec.Currency.Rule()
-	if waive || !c.byStaff && isLikeForLike && p.difference() > 0 && p.difference() < currency.ChargeMin {
+	p.isWaived = waive || !c.byStaff && isLikeForLike && p.difference() > 0 && p.difference() < currency.ChargeMin
+	if p.isWaived && p.difference() > 0 {
+		if waive && promo != nil && promo.Bps == 0 {
+			p.promo = holdfast.PromoCode{}
+		}
 		steps := sort.Search(int(p.bill.price/currency.ChargeStep), func(steps int) bool {
 			return h.billBy(rules, int64(steps)*currency.ChargeStep).totals().Total() <= p.old
 		})
 		p.bill = h.billBy(rules, int64(steps)*currency.ChargeStep)
+	}
+	if p.isWaived {
 		p.moves = p.bill.totals().Total()
 	}
 	if c.byStaff {
 		return p, holdfast.OK
 	}
 
-	tooMany := func(u holdfast.SeatIndex) bool {
-		tier := e.units[u].tier
-		same := filter(append(c.keptOn(e), h.units...), func(other holdfast.SeatIndex) bool { return e.units[other].tier == tier })
-		return e.isAddOn(u) && len(same) > int(e.spec.Tiers[tier].PerOrderMax)
-	}
-	switch limit := int(e.rules().SeatsPerBuyer); {
+	switch person := m.checkBuyerOfChange(e, c, tickets, o.traits); {
 	case needsStaff(firstOf(c.from.funds(), max(-p.difference(), 0), modelPayout{})), p.difference() > 0 && (!e.takesPayments() || m.lacksAccount(e)):
 		return p, holdfast.ChangeNotAllowed
-	case slices.ContainsFunc(h.units, tooMany):
-		return p, holdfast.BuyerOverLimit
-	case m.isBanned(e, o.traits):
-		return p, holdfast.BuyerBanned
-	case tickets == 0:
-		return p, holdfast.OK
-	case limit > 0 && m.ticketsInShow(e, c.from.buyer) > limit:
+	case person != holdfast.OK:
+		return p, person
+	case c.hasTooManyAddOns(e, h.units):
 		return p, holdfast.BuyerOverLimit
 	}
-	return p, m.checkPerson(e, o.traits, len(c.from.event.withoutAddOns(c.from.units)), c.from)
+	return p, holdfast.OK
+}
+
+// checkBuyerOfChange applies the bans and the limits per person to a change for this many new tickets.
+func (m *model) checkBuyerOfChange(e *modelEvent, c *modelChange, tickets int, traits holdfast.Traits) holdfast.Outcome {
+	more := tickets - len(c.admissions())
+	if ban := m.checkPerson(e, traits, 0, c.from); ban != holdfast.OK || tickets == 0 {
+		return ban
+	}
+	if limit := int(e.rules().SeatsPerBuyer); limit > 0 && m.ticketsInShow(e, c.from.buyer)+more > limit {
+		return holdfast.BuyerOverLimit
+	}
+	return m.checkPerson(e, traits, len(c.from.event.withoutAddOns(c.from.units))+more, c.from)
+}
+
+func (c *modelChange) hasTooManyAddOns(e *modelEvent, added []holdfast.SeatIndex) bool {
+	return slices.ContainsFunc(added, func(u holdfast.SeatIndex) bool {
+		tier := e.units[u].tier
+		same := filter(append(c.keptOn(e), added...), func(other holdfast.SeatIndex) bool { return e.units[other].tier == tier })
+		return e.isAddOn(u) && len(same) > int(e.spec.Tiers[tier].PerOrderMax)
+	})
 }
 
 // priceBuyersChange is priceChange for a step that only buyers take.
@@ -177,7 +247,11 @@ func selectsNothing(selections []command.SeatSelection) bool {
 }
 
 func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcome {
+	change, outcome := m.findChange(e, &c.Change, false, true)
 	count := ticketsRequested(c.Selections)
+	if count == 0 && outcome == holdfast.OK {
+		count = len(change.admissions())
+	}
 	q := e.room().queue
 	peopleWait := e.queueSpec().Enabled && (q == nil || q.drawnMs == 0 || q.paused || q.calledUpTo < q.tail)
 	switch {
@@ -189,12 +263,12 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 		return holdfast.ChangeNotAllowed
 	case m.isBanned(e, holdfast.Traits{holdfast.Network: c.Network}):
 		return holdfast.BuyerBanned
-	case !e.validSelections(holdfast.Public, c.Selections) || selectsNothing(c.Selections):
+	case !e.validSelections(holdfast.Public, c.Selections):
 		return holdfast.SelectionInvalid
-	}
-	change, outcome := m.findChange(e, &c.Change, false)
-	if outcome != holdfast.OK {
+	case outcome != holdfast.OK:
 		return outcome
+	case len(change.tickets) == 0 && selectsNothing(c.Selections):
+		return holdfast.SelectionInvalid
 	}
 	from := change.from
 	if len(change.tickets) > 0 && !(m.allows(from.event, from.event.spec.Exchanges) && e.spec.Exchanges.Enabled) ||
@@ -202,38 +276,32 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 		return holdfast.ChangeNotAllowed
 	}
 	switch wanted, passed := e.spec.Queue, from.event.spec.Queue; {
-	case len(change.tickets) == 0:
+	case count == 0:
 	case wanted.Identity != eventspec.Anonymous && wanted.Identity != passed.Identity:
 		return holdfast.ChangeNotAllowed
 	case wanted.Challenge == eventspec.ChallengeNone:
 	case wanted.Challenge != passed.Challenge, wanted.Enabled && !passed.Enabled:
 		return holdfast.ChangeNotAllowed
 	}
-	if e.coolDownUntil[from.buyer] > m.clock {
-		return holdfast.BuyerCoolingDown
+	onDate := count
+	if from.event != e && count > 0 {
+		onDate += len(e.withoutAddOns(change.keptOn(e)))
 	}
-	empty := e.newHold(holdfast.HoldID(c.ID), holdfast.BuyerID(c.ID))
-	empty.change = change
-	h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, c.Selections)
+	switch person := m.checkBuyerOfChange(e, change, count, from.order.traits); {
+	case onDate > int(e.rules().SeatsPerHold):
+		return holdfast.HoldTooLarge
+	case e.coolDownUntil[from.buyer] > m.clock:
+		return holdfast.BuyerCoolingDown
+	case person != holdfast.OK:
+		return person
+	}
+	h, outcome := m.chooseChange(e, change, &command.StaffHold{Header: c.Header, Change: c.Change, Selections: c.Selections})
+	if outcome == holdfast.OK {
+		outcome = h.checkSeatsOfChange()
+	}
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	if rules := e.rules(); count > int(rules.SeatsPerHold) {
-		return holdfast.HoldTooLarge
-	} else if rules.SeatsPerBuyer > 0 && count > int(rules.SeatsPerBuyer) {
-		return holdfast.BuyerOverLimit
-	}
-	given := map[holdfast.PriceTypeIndex]uint8{}
-	for i, t := range change.typesOn(e) {
-		if i >= count || t == 0 {
-			continue
-		}
-		if most := e.spec.Prices.Types[t].PerOrderMax; !e.spec.Prices.Types[t].NeedsCode && (most == 0 || given[t] < most) {
-			given[t]++
-			h.setType(h.units[i], t)
-		}
-	}
-	m.price(h, empty)
 	switch price, outcome := m.priceChange(h, false); {
 	case outcome != holdfast.OK:
 		return outcome
@@ -275,6 +343,8 @@ func (m *model) sellChange(h *modelHold, c *command.Sell) holdfast.Outcome {
 		return outcome
 	case free && price.difference() > 0:
 		return holdfast.PaymentRequired
+	case free && price.difference()+c.RefundMinor != 0:
+		return holdfast.AmountMismatch
 	case free:
 		m.completeChange(h, price, c.SaleKind, modelPayout{}, nil)
 		return holdfast.OK
@@ -294,16 +364,11 @@ func (m *model) sellChange(h *modelHold, c *command.Sell) holdfast.Outcome {
 
 func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outcome {
 	price, outcome := m.priceBuyersChange(h)
-	switch {
-	case m.isBanned(h.event, p.traits):
-		return holdfast.BuyerBanned
-	case outcome != holdfast.OK || price.difference() != p.total:
+	if outcome != holdfast.OK || price.difference() != p.total {
 		return holdfast.ChangeNotAllowed
 	}
-	if len(h.event.withoutAddOns(h.units)) > 0 {
-		from := h.change.from
-		outcome = m.checkPerson(h.event, from.order.payingWith(p.traits[holdfast.Card]), len(from.event.withoutAddOns(from.units)), from)
-	}
+	c := h.change
+	outcome = m.checkBuyerOfChange(h.event, c, len(c.admissions()), c.from.order.payingWith(p.traits[holdfast.Card]))
 	if outcome == holdfast.OK {
 		m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
 	}
@@ -341,16 +406,23 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	c := h.change
 	from := c.from
 	old := from.order
+	whole := h.withSeatsInPlace()
 	h.change = nil
 	old.pending = nil
 	funds := firstOf(from.funds(), price.moves, how)
-	o := &modelOrder{modelPurchase: old.modelPurchase, kind: kind, origin: c}
+	o := &modelOrder{modelPurchase: old.modelPurchase, kind: kind, promo: price.promo, origin: c}
 	if c.byStaff {
 		o.cashier = m.author
 		c.isFreeUpgrade = price.full > price.old && price.difference() <= 0
 	}
 	if len(c.tickets) > 0 {
 		m.exchangeTickets(c, price)
+		h.event.setUnits(filter(whole.units, func(u holdfast.SeatIndex) bool { return !h.has(u) }), h, holdfast.Held)
+		h.units = whole.units
+		h.prices = whole.prices
+		if p != nil {
+			h.event.setUnits(h.units, h, holdfast.Paying)
+		}
 		keepsAll := price.old > 0 && price.moves == 0
 		if old.feeOrder == from && len(old.openTickets()) == 0 && !keepsAll {
 			old.feeOrder = h

@@ -33,7 +33,7 @@ const (
 var possibleOutcomes = map[string]string{
 	"hold":            ofEvent + ofSeats + "buyer_has_hold buyer_cooling_down",
 	"swap":            ofOwnHold + ofSeats + "change_not_allowed",
-	"set_price_types": ofOwnHold + "event_changed selection_invalid seat_restricted price_type_limit",
+	"set_price_types": ofOwnHold + "event_changed selection_invalid seat_restricted price_type_limit change_not_allowed",
 	"extend":          ofOwnHold + "hold_not_extendable",
 	"release":         ofOwnHold,
 
@@ -67,7 +67,7 @@ var possibleOutcomes = map[string]string{
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken seating_plan_sealed reseat_changes_days",
 	"hold_change": ofEvent + notOnSale + ofChange + ofPerson + `event_changed ballot_only selection_invalid hold_too_large
 		buyer_over_limit card_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out seat_orphaned
-		add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down`,
+		add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down wheelchair_limit companion_alone`,
 	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required",
 	"email_order":    ofEvent + "order_unknown order_without_email",
 	"put_person":     ofHold + " change_not_allowed",
@@ -85,7 +85,7 @@ var possibleOutcomes = map[string]string{
 	"report_bounce":    ofEvent + " order_unknown",
 	"give_out_tickets": ofEvent + " order_unknown",
 	"return_ticket":    ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used return_unsellable",
-	"withdraw_return":  ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
+	"withdraw_return":  ofTicket + "event_paused event_closed buyer_banned buyer_over_limit seat_taken",
 
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
 	"put_show":       ofEvent + "event_changed event_conflict confirmation_required",

@@ -45,7 +45,7 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 		}
 		wanted[s.Seat] = s.Type
 	}
-	h, o := m.openHold(e, c.Hold, c.Buyer)
+	h, o := m.swappableHold(e, c.Hold, c.Buyer)
 	if o != holdfast.OK {
 		return o
 	}

@@ -105,7 +105,7 @@ func (r *reader) holdView(h *modelHold) holdfast.Hold {
 		bill = price.bill
 		v.Change = new(r.model.changeView(h, false, 0))
 	}
-	tickets, orderFee := bill.split(h)
+	tickets, orderFee := bill.split(h.withSeatsInPlace())
 	v.Tickets = ticketViews(tickets)
 	v.OrderFee = orderFee
 	if quote := r.quoteView(e, query.QuoteRequest{Hold: h.id}); isOpen(h) && quote.Mode != 0 {
@@ -210,7 +210,7 @@ func (m *model) quoteOf(h *modelHold, q query.QuoteRequest) (v holdfast.Quote, _
 		v.Tickets, v.OrderFee = h.openLines()
 		return v, holdfast.OK
 	}
-	tickets, orderFee := bill.split(h)
+	tickets, orderFee := bill.split(h.withSeatsInPlace())
 	v.Tickets = ticketViews(tickets)
 	v.OrderFee = orderFee
 	return v, holdfast.OK

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -162,7 +163,11 @@ func (m *model) changeView(h *modelHold, waive bool, method holdfast.PaymentMeth
 		v.Refused = outcome
 		return v
 	}
+	h = h.withSeatsInPlace()
 	v.Seats = h.units
+	v.Prices = mapped(h.units, func(u holdfast.SeatIndex) holdfast.SeatPrice { return h.prices[u] })
+	v.DiscountMinor = price.discount
+	v.Notices = m.noticesOf(h, price)
 	v.NewMinor = price.full
 	v.OldMinor = price.old
 	v.DifferenceMinor = price.difference()
@@ -170,6 +175,42 @@ func (m *model) changeView(h *modelHold, waive bool, method holdfast.PaymentMeth
 	funds := firstOf(c.from.funds(), price.moves, how)
 	v.Payouts = m.payoutsOf(firstOf(funds, max(-price.difference(), 0), how), how)
 	return v
+}
+
+// noticesOf lists what a change does not keep. h has all its new seats.
+func (m *model) noticesOf(h *modelHold, price changePrice) (all []holdfast.ChangeNotice) {
+	c := h.change
+	from := c.from.event
+	to := h.event
+	note := func(kind holdfast.ChangeNoticeKind, t *modelTicket, applies bool) {
+		if applies {
+			all = append(all, holdfast.ChangeNotice{Kind: kind, Seat: t.Seat, Type: t.Type, AddOn: t.AddOn})
+		}
+	}
+	for _, t := range c.tickets {
+		if i := slices.Index(c.admissions(), t); i >= 0 {
+			u := h.units[i]
+			old := from.units[t.Seat]
+			isSameTier := from.spec.Tiers[old.tier].ID == to.spec.Tiers[to.units[u].tier].ID
+			note(holdfast.WheelchairSpaceEnds, t, old.access == eventspec.WheelchairSpace && to.units[u].access != old.access)
+			note(holdfast.CompanionSeatEnds, t, old.access == eventspec.CompanionSeat && to.units[u].access != old.access)
+			note(holdfast.SeatDiffers, t, from != to && isSameTier && from.nameOfSeat(t.Seat) != to.nameOfSeat(u))
+			note(holdfast.PriceTypeEnds, t, t.Type != 0 && from.typeLike(to, h.prices[u].Type) != t.Type)
+		}
+		note(holdfast.DiscountEnds, t, t.Amounts.DiscountMinor != 0 && price.discount == 0 && !price.isWaived)
+		note(holdfast.TransferEnds, t, slices.ContainsFunc(c.from.order.transfers, func(x *holdfast.Transfer) bool {
+			return x.Ticket == t.Number && x.IsOpen(holdfast.WallTime(m.wallMs))
+		}))
+	}
+	for _, t := range c.ticketsKeptOn(from) {
+		note(holdfast.CompanionLeftAlone, t, from.units[t.Seat].access == eventspec.CompanionSeat && h.leavesCompanion())
+		kind := holdfast.TicketStays
+		if len(from.withoutAddOns(c.keptOn(from))) == 0 {
+			kind = holdfast.AddOnLeftAlone
+		}
+		note(kind, t, from != to && len(c.tickets) > 0)
+	}
+	return all
 }
 
 func (r *reader) compareChangePreview(e *modelEvent) {

@@ -115,7 +115,7 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 	case "hash-state":
 		c = &command.HashState{Header: h}
 	default:
-		if c = cmp.Or(s.parseQueue(h, verb, args), s.parseBallot(h, verb, args)); c == nil {
+		if c = cmp.Or(s.parseQueue(h, verb, args), s.parseBallot(h, verb, args), s.parseChange(h, verb, args)); c == nil {
 			s.t.Fatalf("%q: unknown command %q", line, verb)
 		}
 	}
@@ -393,6 +393,8 @@ func (s *transcript) spec(event holdfast.EventID, lines []string) eventspec.Spec
 			spec.Allocations = append(spec.Allocations, a)
 		case "accessible":
 			s.accessible(&spec, args)
+		case "exchanges":
+			s.allowExchanges(&spec, args)
 		case "rules":
 			spec.HoldRules = s.rules(args)
 		case "queue":

@@ -150,6 +150,8 @@ func (s *transcript) block(lines []string) string {
 		return s.showQueueEntry(rest)
 	case "record":
 		return s.showRecord()
+	case "purchases":
+		return s.playPurchases(lines[1:])
 	case "ballot":
 		return s.showBallot()
 	case "restart":

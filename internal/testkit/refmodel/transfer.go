@@ -310,7 +310,10 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		return holdfast.TicketNotValid
 	case t == nil || !h.awaitsResale(t):
 		return outcome
-	case !t.AddOn && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit,
+	case m.checkPerson(e, h.order.traits, 0, h) != holdfast.OK:
+		return holdfast.BuyerBanned
+	case (&modelChange{from: h}).hasTooManyAddOns(e, []holdfast.SeatIndex{t.Seat}),
+		!t.AddOn && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit,
 		!t.AddOn && m.checkPerson(e, h.order.traits, len(e.withoutAddOns(h.units))+1, h) != holdfast.OK:
 		return holdfast.BuyerOverLimit
 	case e.units[t.Seat].state != holdfast.Available:

@@ -260,7 +260,8 @@ func (m *model) offerWaitlists() {
 				break
 			}
 			empty := e.newHold(w.offer, w.buyer)
-			if w.isImpossible(e) || m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
+			if w.isImpossible(e) || m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK ||
+				m.checkPerson(e, w.traits, int(w.count), nil) != holdfast.OK {
 				continue
 			}
 			h, outcome := m.choose(empty, w.allocation(e), holdfast.AccessCode{}, w.selection(e))

@@ -27,7 +27,11 @@ func (s *Service) ConfirmChange(ctx context.Context, event *eventcache.Event, h 
 	result = BeginResult{Hold: h, Expires: s.Now().Add(h.TimeLeft()), Quote: billOf(event, h.Tickets, h.OrderFee, due)}
 	if due.AmountMinor == 0 {
 		order, err := s.Client.Sell(ctx,
-			client.SellRequest{Event: event.Ref, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: due})
+			client.SellRequest{Event: event.Ref, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: due,
+				RefundMinor: -shownMinor})
+		if errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentRequired) {
+			return result, ErrHoldChanged
+		}
 		result.Order = &order
 		return result, err
 	}
@@ -43,6 +47,9 @@ func (s *Service) ConfirmChange(ctx context.Context, event *eventcache.Event, h 
 	// The old tickets end with the sale, so the money must be there by then.
 	result.Hold, err = s.Client.BeginPayment(ctx, client.PaymentRequest{Event: event.Ref, Buyer: h.Buyer, Hold: h.ID,
 		Attempt: h.Attempt + 1, Amount: due, CaptureMethod: holdfast.CaptureAutomatic})
+	if errors.Is(err, holdfast.AmountMismatch) {
+		return result, ErrHoldChanged
+	}
 	if err != nil {
 		return result, err
 	}

@@ -180,6 +180,10 @@ func (s *Service) changeReviewPage(r *server.Request, c change) error {
 		ticket := ordersummary.NewTicket(from.Settings().Layout, c.order.Code, c.order.Tickets[number-1])
 		v.Ending = append(v.Ending, ticket.LabelIn(p.Locale))
 	}
+	for _, notice := range quote.Notices {
+		v.Notices = append(v.Notices, ordersummary.ChangeNotice(notice, from.Settings().Layout, p.Locale))
+	}
+	v.Discount = money(c.order, quote.DiscountMinor)
 	v.IsRefundStuck = slices.ContainsFunc(quote.Payouts, func(p holdfast.Payout) bool { return p.State != holdfast.RefundIsPending })
 	v.RemainingMs = c.TimeLeft().Milliseconds()
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.ChangeReview(w, v) })

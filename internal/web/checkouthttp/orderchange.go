@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -23,14 +22,14 @@ import (
 // what is new, and shows the difference. Confirming it completes it, or begins the payment that will.
 
 // ChangeRequest names the tickets that end, and what the buyer wants instead or in addition. New tickets need one of seats,
-// tier and section.
+// tier and section, or another date, where they get the same seats.
 type ChangeRequest struct {
 	Tickets []int                `json:"tickets,omitempty"` // their numbers in the order; none for only add-ons
 	Date    string               `json:"date,omitempty"`    // the name of another date of the show
 	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`   // one for each ticket
 	Tier    string               `json:"tier,omitempty"`    // the best seats of this price category, side by side
 	Section string               `json:"section,omitempty"` // tickets of this ticket type
-	// The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.
+	// How many more of each add-on, by its name. Those among the tickets are kept: on another date, the same replace them.
 	AddOns map[string]int `json:"add_ons,omitempty"`
 }
 
@@ -42,6 +41,9 @@ type ChangeResponse struct {
 	Currency holdfast.Currency      `json:"currency"`
 	NewMinor int64                  `json:"new_minor"`
 	OldMinor int64                  `json:"old_minor"` // what was paid for the tickets that end, and is not refunded
+	// What the purchase's promo code takes off the new prices. It is part of new_minor.
+	DiscountMinor int64                    `json:"discount_minor,omitempty"`
+	Notices       []organizer.ChangeNotice `json:"notices,omitempty"` // show them before the buyer confirms
 	// What the buyer pays or, if it is negative, gets back.
 	DifferenceMinor int64 `json:"difference_minor"`
 	RemainingMs     int64 `json:"remaining_ms"`
@@ -71,13 +73,15 @@ func (s *Service) postChange(r *server.Request, order holdfast.Order) error {
 	if err := r.ReadJSON(&in); err != nil {
 		return err
 	}
+	from := r.Event.Settings()
 	h, err := s.holdChange(r, order, &in)
 	if err != nil {
 		return err
 	}
 	e := r.Event.Settings()
 	out := ChangeResponse{ID: h.ID.String(), Event: e.Name, Currency: e.Spec.Currency, NewMinor: h.Change.NewMinor,
-		OldMinor: h.Change.OldMinor, DifferenceMinor: h.Change.DifferenceMinor, RemainingMs: h.TimeLeft().Milliseconds()}
+		OldMinor: h.Change.OldMinor, DifferenceMinor: h.Change.DifferenceMinor, RemainingMs: h.TimeLeft().Milliseconds(),
+		DiscountMinor: h.Change.DiscountMinor, Notices: orderjson.ChangeNotices(h.Change, from.Layout, r.Language())}
 	for _, t := range h.Tickets {
 		out.Seats = append(out.Seats, orderjson.Seat(t, &e.Spec, e.Layout))
 	}
@@ -90,7 +94,7 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 	if err != nil {
 		return h, err
 	}
-	request, err := in.resolve(&order, r.Event.Spec(), date.Spec())
+	request, err := in.resolve(&order, date.Ref.ID != order.Event.ID)
 	if err != nil {
 		return h, err
 	}
@@ -108,6 +112,9 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 	}
 	h, err = c.HoldChange(r.Context(), request)
 	done(h, err)
+	if errors.Is(err, holdfast.SelectionInvalid) && !in.choosesSeats() { // the date has another seating plan
+		return h, errChangeWithoutSeats
+	}
 	if err != nil {
 		return h, errorOfChange(err)
 	}
@@ -130,66 +137,48 @@ func ticketsAmong(order *holdfast.Order, numbers []holdfast.TicketNumber) (count
 	return count
 }
 
-// resolve returns the request without its date. spec is that of the order's event, and next that of the new date.
-func (in *ChangeRequest) resolve(order *holdfast.Order, spec, next *eventspec.Spec) (out client.ChangeRequest, _ error) {
+// resolve returns the request without its date.
+func (in *ChangeRequest) resolve(order *holdfast.Order, isOtherDate bool) (out client.ChangeRequest, _ error) {
 	out.Order = order.ID
-	addOns := map[string]int{}
-	maps.Copy(addOns, in.AddOns)
-	count := 0
-	for _, number := range slices.Compact(slices.Sorted(slices.Values(in.Tickets))) {
-		if number < 1 || number > len(order.Tickets) || int(order.Tickets[number-1].Tier) >= len(spec.Tiers) {
+	var ending []holdfast.Ticket
+	for _, number := range in.Tickets {
+		if number < 1 || number > len(order.Tickets) {
 			return out, apierror.Invalid("tickets", "the order has no ticket %d", number)
 		}
-		t := order.Tickets[number-1]
-		out.Replaces = append(out.Replaces, t.Number)
-		if t.AddOn {
-			name, err := next.NameOfAddOn(&spec.Tiers[t.Tier])
-			if err != nil {
-				return out, err
-			}
-			addOns[name]++
-		} else {
-			count++
+		if t := order.Tickets[number-1]; !slices.Contains(out.Replaces, t.Number) {
+			ending = append(ending, t)
+			out.Replaces = append(out.Replaces, t.Number)
 		}
 	}
+	count := ticketsAmong(order, out.Replaces)
 	switch {
 	case count == 0:
 	case len(in.Seats) > 0:
-		out.Selections = append(out.Selections, in.seatsByTicketNumber(order))
+		out.Selections = append(out.Selections, client.SeatIndexes(holdfast.ByTicketNumber(ending, in.Seats)))
 	case in.Section != "":
 		out.Selections = append(out.Selections, client.General{Count: count, Section: in.Section})
 	case in.Tier != "":
 		out.Selections = append(out.Selections, client.Best{Count: count, Tier: in.Tier})
-	default:
-		return out, apierror.InvalidInput("tier", "change_without_seats", "say what the tickets are to be exchanged for")
+	case !isOtherDate:
+		return out, errChangeWithoutSeats
 	}
-	for _, name := range slices.Sorted(maps.Keys(addOns)) {
-		if addOns[name] != 0 {
-			out.Selections = append(out.Selections, client.AddOn{Name: name, Count: addOns[name]})
+	for _, name := range slices.Sorted(maps.Keys(in.AddOns)) {
+		if in.AddOns[name] != 0 { // the client refuses a negative count
+			out.Selections = append(out.Selections, client.AddOn{Name: name, Count: in.AddOns[name]})
 		}
 	}
-	if len(out.Selections) == 0 || count == 0 && len(in.Seats)+len(in.Section)+len(in.Tier) > 0 {
+	changesAnything := len(out.Selections) > 0 || isOtherDate && len(ending) > 0
+	if !changesAnything || count == 0 && in.choosesSeats() {
 		return out, apierror.InvalidInput("tickets", "change_incomplete", "choose tickets to exchange, or add-ons to buy")
 	}
 	return out, nil
 }
 
-// seatsByTicketNumber returns the seats in the order in which the shard gives them to the tickets, which must exist.
-func (in *ChangeRequest) seatsByTicketNumber(order *holdfast.Order) (seats client.SeatIndexes) {
-	var named []int
-	for _, number := range in.Tickets {
-		if !order.Tickets[number-1].AddOn && !slices.Contains(named, number) {
-			named = append(named, number)
-		}
-	}
-	if len(named) != len(in.Seats) { // the shard refuses that
-		return in.Seats
-	}
-	for _, number := range slices.Sorted(slices.Values(named)) {
-		seats = append(seats, in.Seats[slices.Index(named, number)])
-	}
-	return seats
+func (in *ChangeRequest) choosesSeats() bool {
+	return len(in.Seats) > 0 || in.Section != "" || in.Tier != ""
 }
+
+var errChangeWithoutSeats = apierror.InvalidInput("tier", "change_without_seats", "say what the tickets are to be exchanged for")
 
 // dateOfShow returns a date of the show that r is about. The empty name stands for r's own.
 func (s *Service) dateOfShow(r *server.Request, name string) (*eventcache.Event, error) {

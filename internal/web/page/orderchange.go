@@ -28,11 +28,13 @@ type Option struct {
 // ChangeReviewView shows a change before the buyer confirms it: /o/ORDER/change/HOLD.
 type ChangeReviewView struct {
 	Frame
-	Event   EventHead // of the new seats
-	Action  string
-	Seats   []Seat
-	Ending  []string // the labels of the tickets that end, which are for OldWhen
-	OldWhen string
+	Event    EventHead // of the new seats
+	Action   string
+	Seats    []Seat
+	Ending   []string // the labels of the tickets that end, which are for OldWhen
+	OldWhen  string
+	Notices  []string       // what the change does not keep, or leaves behind
+	Discount holdfast.Money // what is taken off the new prices
 	// New and Old, which is negative, add up to DifferenceMinor. Amount is that without its sign.
 	New, Old, Amount holdfast.Money
 	DifferenceMinor  int64

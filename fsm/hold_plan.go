@@ -9,24 +9,23 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
-// This file decides which tickets a hold may have, and what they cost. docs/reference/rules.md gives the rules in words.
+// This file plans the tickets of a hold: their seats, price types and prices. docs/reference/rules.md gives the rules in words.
 //
 // A command that gives units or price types to a hold first writes the hold's final units into a ticketPlan, without
-// changing the state. checkPlan judges the plan and prices it, and only applyPlan carries it out.
+// changing the state. checkPlan takes the plan through the gate and prices it, and only applyPlan carries it out.
 
-// A ticketPlan says what a hold will contain if the current command succeeds. Machine.plan is the only one, and its
-// slices are reused, so that planning allocates nothing.
+// A ticketPlan says what a hold will contain if the current command succeeds. Commands use Machine.plan, whose slices are
+// reused, so that planning allocates nothing.
 type ticketPlan struct {
-	buyer           holdfast.BuyerID
+	gateRequest
 	hold            holdSlot                 // 0 if the hold does not exist yet
 	code, oldCode   accesscode.Slot          // the hold's access code after and before the command; 0: none
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
-	replaced        []holdfast.SeatIndex     // see seating.Request.Replaced
-	withheld        []holdfast.SeatIndex     // see seating.Request.Withheld
 	ticketsBefore   uint32
 	skippedTiers    holdfast.TierSet     // tiers that a wish has found too expensive
 	steps           int                  // that the plan's searches have taken: see seating.StepsMax
@@ -34,22 +33,17 @@ type ticketPlan struct {
 	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
 	prices          [holdfast.UnitsPerHoldMax]int64 // set by checkPlan, like the fields below
 	amount          int64
-	tickets         uint32
 	hasReleasedSeat bool // some unit is an accessible seat that is on general sale
 }
 
-// beginPlan starts m.plan for a buyer's hold, or for a new hold if hold is 0.
-func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, hold holdSlot, codeSlot accesscode.Slot,
-	requested holdfast.AllocationIndex) *ticketPlan {
+// beginPlan starts m.plan for a hold, which keeps its code, or for a new hold if hold is 0.
+func (m *Machine) beginPlan(e *event, r gateRequest, hold holdSlot, requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan
-	p.buyer = buyer
+	p.gateRequest = r
 	p.hold = hold
-	p.code = codeSlot
 	p.requested = requested
 	p.oldCode = 0
 	p.before = p.before[:0]
-	p.replaced = nil
-	p.withheld = nil
 	p.ticketsBefore = 0
 	p.skippedTiers = 0
 	p.steps = 0
@@ -58,7 +52,9 @@ func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, hold holdSlot, cod
 		p.oldCode = m.accessCodeOf(hold)
 		p.before = e.unitsOf(h, p.before)
 		p.ticketsBefore = e.ticketCount(h)
+		p.givenUp = p.ticketsBefore
 	}
+	p.code = p.oldCode
 	return p
 }
 
@@ -80,8 +76,31 @@ func (p *ticketPlan) changes(e *event, i int) bool {
 	return p.adds(e, i) || p.types[i] != e.units.PriceType(p.units[i])
 }
 
-// countType returns how many of the plan's units have the price type.
+// seatPrices returns the price and the type of each unit, after checkPlan.
+func (p *ticketPlan) seatPrices() (all []holdfast.SeatPrice) {
+	for i := range p.units {
+		all = append(all, holdfast.SeatPrice{Type: p.types[i], AmountMinor: p.prices[i]})
+	}
+	return all
+}
+
+// changesSeats reports whether the hold gains or loses a ticket.
+func (p *ticketPlan) changesSeats(e *event) bool {
+	for i, unit := range p.units {
+		if p.adds(e, i) && !e.units.IsAddOn(unit) {
+			return true
+		}
+	}
+	return p.tickets < p.ticketsBefore
+}
+
+// countType returns how many tickets of the plan and of its purchase have the price type.
 func (p *ticketPlan) countType(t holdfast.PriceTypeIndex) (count int) {
+	for i := range p.kept {
+		if p.kept[i].Type == t {
+			count++
+		}
+	}
 	for _, other := range p.types[:len(p.units)] {
 		if other == t {
 			count++
@@ -105,8 +124,8 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 	}
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
-		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, Replaced: p.replaced, SkippedTiers: p.skippedTiers,
-		Withheld: p.withheld, Ordinary: m.allocationFor(e, holdfast.Public, p.code), StepsUsed: p.steps}
+		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, SkippedTiers: p.skippedTiers,
+		Ordinary: m.allocationFor(e, holdfast.Public, p.code), StepsUsed: p.steps}
 	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
 		return holdfast.SeatRestricted
 	}
@@ -164,7 +183,7 @@ func (m *Machine) codeAllowsSeats(e *event, selections []command.SeatSelection) 
 
 // planAgain plans a new hold, without a code, for the units and price types of a hold that has ended. Add-ons may be
 // replaced by others of their kind.
-func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.SeatIndex,
+func (m *Machine) planAgain(e *event, r gateRequest, units []holdfast.SeatIndex,
 	types []holdfast.PriceTypeIndex) holdfast.Outcome {
 	requested := holdfast.Public
 	if slices.ContainsFunc(units, func(u holdfast.SeatIndex) bool {
@@ -172,7 +191,7 @@ func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.S
 	}) {
 		requested = e.spec.Accessible.Allocation
 	}
-	p := m.beginPlan(e, buyer, 0, 0, requested)
+	p := m.beginPlan(e, r, 0, requested)
 	request := seating.Request{Allocation: requested, Selections: e.units.Reselect(units), NoOrphans: e.rules.NoOrphans}
 	if outcome := m.pick(e, &request); outcome != holdfast.OK {
 		return outcome
@@ -187,11 +206,6 @@ func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.S
 func (m *Machine) planPriceTypes(e *event) {
 	p := &m.plan
 	newCode := p.code != p.oldCode
-	give := func(i int, t holdfast.PriceTypeIndex) {
-		if m.mayHaveType(e, p.code, p.units[i], t) && p.countType(t) < e.typeLimit(t) {
-			p.types[i] = t
-		}
-	}
 	// A type that needs a code is lost with the code.
 	for i, unit := range p.units {
 		if newCode && !m.mayHaveType(e, p.code, unit, p.types[i]) {
@@ -205,14 +219,21 @@ func (m *Machine) planPriceTypes(e *event) {
 			rest = rest[1:]
 		}
 		if len(rest) > 0 && p.adds(e, i) && !e.units.IsAddOn(unit) {
-			give(i, e.units.PriceType(rest[0]))
+			m.offerType(e, i, e.units.PriceType(rest[0]))
 			rest = rest[1:]
 		}
 	}
 	for i, unit := range p.units {
 		if p.types[i] == 0 && (newCode || p.adds(e, i)) && !e.units.IsAddOn(unit) {
-			give(i, m.codePriceType(e, p.code, unit))
+			m.offerType(e, i, m.codePriceType(e, p.code, unit))
 		}
+	}
+}
+
+// offerType gives the i-th ticket of m.plan a price type, if the gate would accept that.
+func (m *Machine) offerType(e *event, i int, t holdfast.PriceTypeIndex) {
+	if p := &m.plan; m.mayHaveType(e, p.code, p.units[i], t) && p.countType(t) < e.typeLimit(t) {
+		p.types[i] = t
 	}
 }
 
@@ -231,90 +252,17 @@ func (e *event) typeLimit(t holdfast.PriceTypeIndex) int {
 	return cmp.Or(int(e.spec.Prices.Types[t].PerOrderMax), holdfast.UnitsPerHoldMax)
 }
 
-// checkPlan returns OK if the hold may have the units and price types of m.plan, and then prices them. What the hold
-// has already stays allowed, even if the event's rules have changed since.
+// checkPlan returns OK if m.plan passes the gate with its units and price types, and then prices them.
 func (m *Machine) checkPlan(e *event) holdfast.Outcome {
 	p := &m.plan
 	p.tickets = e.units.TicketsAmong(p.units)
-	p.hasReleasedSeat = false
-	addsTicket := false
-	for i, unit := range p.units {
-		switch {
-		case !p.adds(e, i):
-		case !e.units.IsAddOn(unit):
-			addsTicket = true
-		case e.countTier(p.units, e.units.Tier(unit)) > uint32(e.spec.Tiers[e.units.Tier(unit)].PerOrderMax):
-			return holdfast.SelectionInvalid
-		}
+	if outcome := m.gate(e, p, allRules); outcome != holdfast.OK {
+		return outcome
 	}
-	if addsTicket {
-		if outcome := m.checkTicketCount(e, p.tickets); outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	if e.spec.Accessible.Allocation != holdfast.Public && (addsTicket || p.tickets < p.ticketsBefore) {
-		if outcome := p.checkAccessibleSeats(e); outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	for i, unit := range p.units {
-		t := p.types[i]
-		if t != 0 && p.changes(e, i) && (!m.mayHaveType(e, p.code, unit, t) || p.countType(t) > e.typeLimit(t)) {
-			return holdfast.PriceTypeLimit
-		}
-	}
+	p.hasReleasedSeat = e.spec.Accessible.Allocation != holdfast.Public && p.changesSeats(e) &&
+		slices.ContainsFunc(p.units, e.units.IsReleased)
 	m.pricePlan(e)
 	return holdfast.OK
-}
-
-// checkTicketCount returns OK if the limits of an order and of its buyer allow the hold of m.plan this many tickets.
-func (m *Machine) checkTicketCount(e *event, tickets uint32) holdfast.Outcome {
-	others := uint32(0) // the buyer's tickets for this date outside the hold
-	if e.rules.SeatsPerBuyer > 0 {
-		if slot := m.findBuyer(e, m.plan.buyer); slot != 0 {
-			others = m.state.buyers.At(slot).Tickets - m.plan.ticketsBefore
-		}
-	}
-	switch {
-	case tickets > uint32(e.rules.SeatsPerHold):
-		return holdfast.HoldTooLarge
-	case tickets > m.remainingLimit(e, m.plan.buyer, others):
-		return holdfast.BuyerOverLimit
-	}
-	return holdfast.OK
-}
-
-// checkAccessibleSeats applies the limits on wheelchair spaces and companion seats to those that are not on general
-// sale.
-func (p *ticketPlan) checkAccessibleSeats(e *event) holdfast.Outcome {
-	var spaces, limitedSpaces, companions int
-	for _, unit := range p.units {
-		access := e.units.Access(unit)
-		released := e.units.IsReleased(unit)
-		p.hasReleasedSeat = p.hasReleasedSeat || released
-		if access == eventspec.WheelchairSpace {
-			spaces++
-		}
-		switch {
-		case released:
-		case access == eventspec.WheelchairSpace:
-			limitedSpaces++
-		case access == eventspec.CompanionSeat:
-			companions++
-		}
-	}
-	switch {
-	case limitedSpaces > e.spacesPerOrder():
-		return holdfast.WheelchairLimit
-	case companions > spaces*eventspec.CompanionsPerSpaceMax:
-		return holdfast.CompanionAlone
-	}
-	return holdfast.OK
-}
-
-// spacesPerOrder returns how many wheelchair spaces an order may have.
-func (e *event) spacesPerOrder() int {
-	return int(cmp.Or(e.spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault))
 }
 
 // countTier returns how many of the units are in the tier.
@@ -369,6 +317,7 @@ func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyer buyerSlot, 
 // applyPlan gives a hold the units, prices and code of m.plan, which checkPlan has accepted.
 func (m *Machine) applyPlan(e *event, slot holdSlot) {
 	p := &m.plan
+	invariant.Require(p.rules&^seatRules == 0, "a plan has not passed the gate")
 	for _, unit := range p.before {
 		if !slices.Contains(p.units, unit) {
 			m.transitionUnit(e, unit, holdfast.Held, holdfast.Available, slot)
