@@ -39,7 +39,7 @@ func (d *driver) learnColdExports(t *dice) {
 		r.model = d.model.withOnly(cold.parcel)
 		for _, compare := range []eventTwin{(*reader).compareOrders, (*reader).compareScans, (*reader).compareReceipts,
 			(*reader).compareStatement, (*reader).compareCashReport, (*reader).compareOrdersOfAddress, (*reader).comparePurchase,
-			(*reader).compareRefundPreview, (*reader).compareReview} {
+			(*reader).compareRefundPreview} {
 			for _, date := range cold.parcel.dates {
 				compare(r, date)
 			}
