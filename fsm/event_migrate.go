@@ -532,28 +532,31 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 
 // copyPurchases copies the purchases of the copied orders, with their lists.
 func (c *eventCopy) copyPurchases() {
-	slots := container.CopySlab(&c.to.purchases, &c.from.purchases, func(p *purchaseRecord) bool {
-		return c.orders.Of(p.First) != 0
-	})
+	// The slots of purchases differ between replicas, and must not decide which chunks the notes get. So follow the orders.
+	slots := make(container.NewSlots[purchaseSlot], c.from.purchases.Last()+1)
 	for o := range container.EditEach(&c.to.orders, c.orders) {
-		invariant.Require(o.Purchase == 0 || slots.Of(o.Purchase) != 0, "an order is copied without its purchase")
-		o.Purchase = slots.Of(o.Purchase)
-	}
-	for p := range container.EditEach(&c.to.purchases, slots) {
-		c.renumberOrders(&p.First, &p.FeeOrder)
-		p.OtherCards = c.to.cards.Add(c.from.cards.Values(p.OtherCards))
-		p.Changes = c.to.changes.Copy(&c.from.changes, p.Changes, func(x *changeRecord) { c.renumberOrders(&x.Order, &x.Origin) })
-		p.Credits = c.to.credits.Copy(&c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
-		p.Payments = c.to.manualPayments.Copy(&c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
-		p.Refunds = c.copyRefunds(p.Refunds)
-		p.Notes = c.copyNotes(p.Notes)
-		if p.Pending != 0 {
-			pending := *c.from.pending.At(p.Pending)
-			pending.Hold = c.holds.Of(pending.Hold)
-			c.renumberOrders(&pending.Origin)
-			p.Pending = c.to.pending.Add(pending)
+		if o.Purchase != 0 && slots[o.Purchase] == 0 {
+			slots[o.Purchase] = c.copyPurchase(*c.from.purchases.At(o.Purchase))
 		}
+		o.Purchase = slots[o.Purchase]
 	}
+}
+
+func (c *eventCopy) copyPurchase(p purchaseRecord) purchaseSlot {
+	c.renumberOrders(&p.First, &p.FeeOrder)
+	p.OtherCards = c.to.cards.Add(c.from.cards.Values(p.OtherCards))
+	p.Changes = c.to.changes.Copy(&c.from.changes, p.Changes, func(x *changeRecord) { c.renumberOrders(&x.Order, &x.Origin) })
+	p.Credits = c.to.credits.Copy(&c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
+	p.Payments = c.to.manualPayments.Copy(&c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
+	p.Refunds = c.copyRefunds(p.Refunds)
+	p.Notes = c.copyNotes(p.Notes)
+	if p.Pending != 0 {
+		pending := *c.from.pending.At(p.Pending)
+		pending.Hold = c.holds.Of(pending.Hold)
+		c.renumberOrders(&pending.Origin)
+		p.Pending = c.to.pending.Add(pending)
+	}
+	return c.to.purchases.Add(p)
 }
 
 // renumberOrders gives the orders that a purchase names their new slots.
@@ -602,7 +605,7 @@ func (c *eventCopy) copyPersons() {
 	if c.from.persons.Len() == 0 {
 		return
 	}
-	copied := map[holdfast.HoldID]bool{}
+	copied := make(map[holdfast.HoldID]bool, c.from.persons.Len())
 	for h := range container.EditEach(&c.to.holds, c.holds) {
 		copied[h.ID] = true
 	}

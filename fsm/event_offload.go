@@ -218,26 +218,55 @@ func (m *Machine) finishOffload(c *command.FinishOffload) holdfast.Outcome {
 	}
 	next := *cold
 	next.Data = nil
+	m.opened = openedShow{}
 	m.state.coldShows = m.state.coldShows.with(&next)
 	return holdfast.OK
 }
 
-// reloadEvent appends a part to what the state has of the export. If that is then complete, the show returns to memory.
+// reloadEvent appends a part to what the state has of the export. Once that is complete, a command without data returns
+// the show to memory. Opening the export and adopting the show take about equally long, and other commands can run between.
 func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
 	cold := m.Cold(c.Event)
 	if cold == nil || cold.Hash != c.Hash || int(c.Offset) != len(cold.Data) ||
 		len(cold.Data)+len(c.Data) > cold.Bytes {
 		return holdfast.EventChanged
 	}
+	if cold.Export() != nil {
+		return m.adoptColdShow(cold)
+	}
+
 	next := *cold
 	next.Data = slices.Grow(next.Data, next.Bytes-len(next.Data))
 	next.Data = append(next.Data, c.Data...)
-	if next.Export() == nil {
-		m.state.coldShows = m.state.coldShows.with(&next)
-		return holdfast.OK
+	if next.Export() != nil {
+		opened, err := next.Open(m.shard, next.Data)
+		if err != nil {
+			return holdfast.EventConflict
+		}
+		m.opened = openedShow{&next, opened}
 	}
+	m.state.coldShows = m.state.coldShows.with(&next)
+	return holdfast.OK
+}
 
-	from, err := next.Open(m.shard, next.Data)
+// openedShow caches the result of ColdShow.Open between the last two commands of a reload.
+type openedShow struct {
+	show    *ColdShow
+	machine *Machine
+}
+
+// takeOpened returns a machine with a show whose export is in the state. The caller may change it.
+func (m *Machine) takeOpened(show *ColdShow) (*Machine, error) {
+	opened := m.opened
+	m.opened = openedShow{}
+	if opened.show == show {
+		return opened.machine, nil
+	}
+	return show.Open(m.shard, show.Data)
+}
+
+func (m *Machine) adoptColdShow(cold *ColdShow) holdfast.Outcome {
+	from, err := m.takeOpened(cold)
 	if err != nil || m.sharesIDs(from) {
 		return holdfast.EventConflict
 	}

@@ -145,4 +145,5 @@ func (s *timedShard) reloadInParts(date command.Header) {
 		s.send(&command.ReloadEvent{Header: date, Hash: cold.Hash, Offset: uint32(offset), Data: part})
 		offset += len(part)
 	}
+	s.send(&command.ReloadEvent{Header: date, Hash: cold.Hash, Offset: uint32(offset)})
 }

@@ -33,6 +33,7 @@ func (s *shard) reload(id holdfast.EventID) {
 	cold := s.m.Cold(id)
 	s.must(holdfast.OK, &command.FinishOffload{Header: at, Hash: cold.Hash})
 	s.must(holdfast.OK, &command.ReloadEvent{Header: at, Hash: cold.Hash, Data: cold.Data})
+	s.must(holdfast.OK, &command.ReloadEvent{Header: at, Hash: cold.Hash, Offset: uint32(cold.Bytes)})
 }
 
 func TestOffloadedEventMakesRoomAndReturnsToAFullShard(t *testing.T) {

@@ -39,6 +39,7 @@ type Machine struct {
 type machineScratch struct {
 	offloaded        bool   // the machine has only an offloaded show: see ColdShow.Open
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
+	opened           openedShow
 
 	listingChanges  *changelog.Log                      // see read_listing.go
 	listingVersions map[holdfast.EventID]listingVersion // of each event's last entry there

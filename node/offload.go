@@ -129,10 +129,10 @@ func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
 		return err
 	}
 	export, err := g.exportOf(ctx, cold)
-	for at := len(cold.Data); err == nil; at += command.MigrationPartBytesMax {
+	for at := len(cold.Data); err == nil; at = min(at+command.MigrationPartBytesMax, len(export)) {
 		end := min(at+command.MigrationPartBytesMax, len(export))
 		err = g.execute(ctx, event, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(at), Data: export[at:end]})
-		if err == nil && end == len(export) {
+		if err == nil && at == len(export) { // the last command has no data
 			g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "dates", cold.Dates, "bytes", cold.Bytes)
 			return nil
 		}

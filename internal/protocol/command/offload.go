@@ -18,7 +18,8 @@ type FinishOffload struct {
 
 func (c *FinishOffload) Validate() error { return nil }
 
-// ReloadEvent carries a part of an offloaded show's export. When the shard has all of it, the show is back in memory.
+// ReloadEvent carries a part of an offloaded show's export. When the shard has all of it, one more without data
+// returns the show to memory.
 type ReloadEvent struct {
 	Header `cbor:"-"`
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"`  // SHA-256 of the whole export

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -37,6 +38,7 @@ func (s *changeScene) doAfterReload(date holdfast.EventID, c command.Command) {
 	must(s.t, "wanted", s.answering.ColdChanges().Wanted, []holdfast.EventID{1})
 	cold := s.model.cold[1]
 	s.do(holdfast.OK, 1, &command.ReloadEvent{Hash: cold.hash, Data: cold.parcel.data})
+	s.do(holdfast.OK, 1, s.lastReload(1))
 	must(s.t, "the repeated command", s.send(s.t, c), holdfast.OK)
 }
 
@@ -98,4 +100,21 @@ func TestADateFollowsItsShowToAShardThatHasOffloadedIt(t *testing.T) {
 	s.doAfterReload(3, &command.MigrateEvent{Step: command.MigrationImport, MigrationNumber: 1, To: target.shard})
 	must(s.t, "dates in memory", target.eventIDs(), []holdfast.EventID{1, 2, 3})
 	s.restore(s.t)
+}
+
+// A purchase without an address gets its record with its first note, but a restore makes the records in the order of sale.
+func TestARestoredReplicaExportsTheSameNotes(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	var orders []holdfast.HoldID
+	for range 2 {
+		id := s.do(holdfast.OK, 1, &command.StaffHold{Selections: placesOf(daySection, 1)})
+		s.do(holdfast.OK, 1, &command.Sell{Hold: id, SaleKind: holdfast.SoldForCash, Amount: s.money(1000)})
+		orders = append(orders, id)
+	}
+	for i, id := range slices.Backward(orders) {
+		s.do(holdfast.OK, 1, &command.AddNote{Order: id.Order(), KeySalt: [8]byte{1}, Ciphertext: []byte{byte(i)}})
+	}
+	s.answering = restart(t, s.cfg, s.answering)
+	s.offloadShow(1)
+	s.verifyReplica(s.t)
 }

@@ -116,10 +116,12 @@ func (m *model) reloadEvent(_ *modelEvent, c *command.ReloadEvent) holdfast.Outc
 	switch {
 	case len(data) > len(p.data):
 		return holdfast.EventChanged
-	case len(data) < len(p.data):
+	case len(data) == len(p.data) && !bytes.Equal(data, p.data):
+		return holdfast.EventConflict
+	case len(cold.inState) < len(p.data):
 		cold.inState = data
 		return holdfast.OK
-	case !bytes.Equal(data, p.data), m.sharesIDs(p):
+	case m.sharesIDs(p):
 		return holdfast.EventConflict
 	}
 	if p.wallMs+dayMs <= m.wallMs {

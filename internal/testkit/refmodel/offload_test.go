@@ -133,6 +133,12 @@ func (d *driver) reloadEvent(t *dice, h command.Header, e *modelEvent) command.C
 	return c
 }
 
+// lastReload returns the command that follows the parts of an export.
+func (d *driver) lastReload(date holdfast.EventID) command.Command {
+	cold := d.model.cold[date]
+	return &command.ReloadEvent{Header: d.header(date), Hash: cold.hash, Offset: uint32(len(cold.parcel.data))}
+}
+
 func (d *driver) letPass(t *dice, ms int64) {
 	t.wallMs += ms
 	for range d.shards {
@@ -248,4 +254,7 @@ func directedOffload(t *dice, reached reachedPairs) {
 	}
 	send(holdfast.EventConflict, reload(make([]byte, len(cold.parcel.data))))
 	send(holdfast.OK, reload(cold.parcel.data))
+	d.restore(t) // one replica must open the export again
+	send(holdfast.OK, d.lastReload(1))
+	d.verifyReplica(t)
 }
