@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// GetOrderHistory lists what has happened to an order: payments, emails, changes, transfers and scans. It has the sale,
-// up to 200 later entries, of which old emails are dropped first, and the latest 200 scans.
+// GetOrderHistory lists what has happened to an order's purchase: payments, emails, changes, transfers and scans. For each
+// of its orders it has the sale, up to 200 later entries, of which old emails are dropped first, and the latest 200 scans.
 var GetOrderHistory = define[OrderRef, History](Row{Name: "getOrderHistory",
 	Route: "GET /events/{event}/orders/{order}/history", Roles: OrderReaders, Command: "order history",
 	Summary: "List an order's payments, emails, changes, transfers and scans, and who made them",
@@ -24,7 +24,7 @@ type HistoryEntry struct {
 	At time.Time `json:"at"`
 	// A kind of the order's ledger, such as sale or refund, or one of captured, refund_paid, refund_retried,
 	// email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started,
-	// transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, replaces, scanned_in, scanned_out,
+	// transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out,
 	// scan_refused and scan_undone.
 	Kind    string          `json:"kind"`
 	Text    string          `json:"text"` // a few words of English, without the amount and the tickets

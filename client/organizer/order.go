@@ -69,6 +69,9 @@ type Order struct {
 	Tickets []OrderTicket `json:"tickets"`
 	Ledger  []LedgerEntry `json:"ledger"`
 
+	// The whole purchase, of which this order is one sale. getOrder always has it, and findOrders if it has several orders.
+	Purchase *Purchase `json:"purchase,omitempty"`
+
 	Shard holdfast.ShardID `json:"shard"`
 	Index uint64           `json:"index"` // the log position at which it was read: the larger one is newer
 }

@@ -4,10 +4,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// GetOrder reads an order. Viewers do not get its buyer.
+// GetOrder reads an order, and the purchase that it belongs to. Viewers do not get its buyer.
 var GetOrder = define[OrderRef, Order](Row{Name: "getOrder", Route: "GET /events/{event}/orders/{order}",
 	Roles: FigureReaders, Command: "order show",
-	Summary: "Read an order with its buyer, its tickets and its ledger",
+	Summary: "Read an order with its buyer, its tickets, its ledger and its whole purchase",
 	Needs:   MasterKeys | Secret,
 	Example: `holdfast order show hamlet ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
 holdfast order show hamlet K7M3QXA`,

@@ -19,7 +19,8 @@ var PrintTickets = define[TicketsPrintRequest, File](Row{Name: "printOrderTicket
 // TicketsPrintRequest says how an order's tickets are printed.
 type TicketsPrintRequest struct {
 	PrintRequest
-	Paper string `json:"-" query:"paper"` // a4, which is the default, or stock: 5.5 by 2 inches in pure black
+	Paper    string `json:"-" query:"paper"` // a4, which is the default, or stock: 5.5 by 2 inches in pure black
+	Purchase bool   `json:"-" query:"purchase" help:"also the tickets of the other orders of its purchase: exchanges and add-ons"`
 }
 
 // PrintRequest names the order whose tickets or receipts are printed.

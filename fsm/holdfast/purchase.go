@@ -89,3 +89,19 @@ func (p *Purchase) Refunds() (all []PurchaseRefund) {
 	slices.SortStableFunc(all, func(a, b PurchaseRefund) int { return a.GrantedAt.Compare(b.GrantedAt) })
 	return all
 }
+
+// PurchaseID returns the id of the order's purchase, which is that of its first order.
+func (o *Order) PurchaseID() OrderID {
+	if o.LinkTo(Origin) == nil {
+		return o.ID
+	}
+	return o.Links[0].Order
+}
+
+// PurchaseCode returns the code of the order's purchase. Buyers know all its orders by it.
+func (o *Order) PurchaseCode() OrderCode {
+	if o.LinkTo(Origin) == nil {
+		return o.Code
+	}
+	return o.Links[0].Code
+}

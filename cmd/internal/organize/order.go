@@ -43,11 +43,15 @@ func parseOrderName(text string) error {
 		Message: fmt.Sprintf("%q is neither an order's code, such as K7M3QXA, nor its id, which begins with ord_", text)}
 }
 
+// joinGiven joins the parts that are not empty.
+func joinGiven(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
+}
+
 // drawBalance prints how an order's money has moved.
 func drawBalance(w io.Writer, o *organizer.Order, money func(name string, minor int64)) {
 	join := func(minor int64, parts ...string) string {
-		return strings.Join(append([]string{console.Minor(minor, o.Amount.Currency)},
-			slices.DeleteFunc(parts, func(part string) bool { return part == "" })...), ", ")
+		return joinGiven(console.Minor(minor, o.Amount.Currency), joinGiven(parts...))
 	}
 	money("captured", o.CapturedMinor)
 	for _, p := range o.Payments {
@@ -72,6 +76,10 @@ func drawOrder(w io.Writer, o organizer.Order) {
 		if amount != 0 {
 			console.Row(w, name, console.Minor(amount, o.Amount.Currency))
 		}
+	}
+	if o.Purchase != nil && len(o.Purchase.Orders) > 1 {
+		drawPurchase(w, o.Purchase)
+		fmt.Fprintln(w)
 	}
 	console.Row(w, "order", o.Order)
 	console.Row(w, "code", o.Code)

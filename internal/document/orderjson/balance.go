@@ -14,29 +14,37 @@ import (
 func payments(o *holdfast.Order) []organizer.OrderPayment {
 	all := []organizer.OrderPayment{}
 	for _, p := range o.Payments {
-		all = append(all, organizer.OrderPayment{Number: p.Number, Method: p.Method.String(), AmountMinor: p.AmountMinor,
-			At: formatTime(p.At), Author: apikey.AuthorLabel(p.Author), Reference: p.Reference, Corrects: p.Corrects,
-			Reversed: p.Reversed})
+		all = append(all, payment(p))
 	}
 	return all
+}
+
+func payment(p holdfast.OrderPayment) organizer.OrderPayment {
+	return organizer.OrderPayment{Number: p.Number, Method: p.Method.String(), AmountMinor: p.AmountMinor,
+		At: formatTime(p.At), Author: apikey.AuthorLabel(p.Author), Reference: p.Reference, Corrects: p.Corrects,
+		Reversed: p.Reversed}
 }
 
 func refunds(o *holdfast.Order) []organizer.OrderRefund {
 	all := []organizer.OrderRefund{}
 	for _, r := range o.Refunds {
-		out := organizer.OrderRefund{ID: holdfast.RefundID{Order: o.ID, Number: r.Number}.String(), Number: r.Number,
-			State: r.State.String(), Method: r.Method.String(), AmountMinor: r.AmountMinor,
-			Tickets: TicketNames(o.Code, r.Tickets), GrantedAt: formatTime(r.GrantedAt), Author: apikey.AuthorLabel(r.Author),
-			Reference: r.Reference, Code: r.Code, Payer: cmp.Or(r.Payer, o.ID).String()}
-		if !r.PaidAt.IsZero() {
-			out.PaidAt = formatTime(r.PaidAt)
-		}
-		if r.Effect != 0 {
-			out.Effect = r.Effect.String()
-		}
-		all = append(all, out)
+		all = append(all, refund(o, r))
 	}
 	return all
+}
+
+func refund(o *holdfast.Order, r holdfast.Refund) organizer.OrderRefund {
+	out := organizer.OrderRefund{ID: holdfast.RefundID{Order: o.ID, Number: r.Number}.String(), Number: r.Number,
+		State: r.State.String(), Method: r.Method.String(), AmountMinor: r.AmountMinor,
+		Tickets: TicketNames(o.Code, r.Tickets), GrantedAt: formatTime(r.GrantedAt), Author: apikey.AuthorLabel(r.Author),
+		Reference: r.Reference, Code: r.Code, Payer: cmp.Or(r.Payer, o.ID).String()}
+	if !r.PaidAt.IsZero() {
+		out.PaidAt = formatTime(r.PaidAt)
+	}
+	if r.Effect != 0 {
+		out.Effect = r.Effect.String()
+	}
+	return out
 }
 
 func links(o *holdfast.Order) (all []organizer.OrderLink) {

@@ -3,8 +3,6 @@ package ordersummary
 import (
 	"cmp"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -98,49 +96,4 @@ func TicketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string)
 		return priceType
 	}
 	return spec.Tiers[tier].Name + ", " + priceType
-}
-
-// Change is one row of what happened to an order's money after the sale.
-type Change struct {
-	At     time.Time
-	Text   string
-	Amount holdfast.Money // negative if money went back
-}
-
-var entryTexts = map[holdfast.LedgerEntryKind]string{
-	holdfast.LedgerSale:               locale.Message("Paid again"),
-	holdfast.LedgerRefund:             locale.Message("Refund"),
-	holdfast.LedgerProviderRefund:     locale.Message("Refund"),
-	holdfast.LedgerExchange:           locale.Message("Exchanged"),
-	holdfast.LedgerCaptureFailed:      locale.Message("Payment failed"),
-	holdfast.LedgerInvoiceCancelled:   locale.Message("Invoice cancelled"),
-	holdfast.LedgerChargeback:         locale.Message("Charged back"),
-	holdfast.LedgerChargebackReversed: locale.Message("Chargeback reversed"),
-}
-
-var entriesOfTickets = []holdfast.LedgerEntryKind{holdfast.LedgerRefund, holdfast.LedgerProviderRefund, holdfast.LedgerExchange}
-
-// Changes returns one row in the language l for each ledger entry that has changed the order's amount since the sale.
-// The order's total and the rows add up to newTotal.
-func (s Summary) Changes(l *locale.Locale) (rows []Change, newTotal holdfast.Money) {
-	newTotal = s.Total
-	for _, entry := range s.Entries[min(1, len(s.Entries)):] {
-		minor := entry.Amounts().Total()
-		if minor == 0 {
-			continue
-		}
-		var labels []string
-		for _, part := range entry.Parts {
-			if part.Kind == holdfast.PartTicket && slices.Contains(entriesOfTickets, entry.Kind) {
-				labels = append(labels, s.Tickets[part.Ticket-1].LabelIn(l))
-			}
-		}
-		text := l.Text(entryTexts[entry.Kind])
-		if len(labels) > 0 {
-			text += ": " + strings.Join(labels, "; ")
-		}
-		rows = append(rows, Change{entry.At, text, holdfast.Money{AmountMinor: minor, Currency: s.Total.Currency}})
-		newTotal.AmountMinor += minor
-	}
-	return rows, newTotal
 }

@@ -44,7 +44,6 @@ type Summary struct {
 	Amounts   holdfast.Amounts
 	Total     holdfast.Money
 	Entries   []holdfast.LedgerEntry // the order's ledger, oldest first
-	Bill      Bill
 	Status    holdfast.OrderStatus
 	Balance   holdfast.Balance
 	Refunds   []holdfast.Refund
@@ -242,7 +241,6 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		Transfers:     o.Transfers,
 		ReturnUntil:   o.ReturnUntil,
 		InvoiceOpen:   o.InvoiceOpen,
-		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order:         o.ID,
 		TicketVersion: o.TicketVersion,
 		State:         o.State,

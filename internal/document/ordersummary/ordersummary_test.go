@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -140,12 +141,16 @@ func TestSummary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	purchase, err := book.Purchase(ctx, event, order)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() ||
 		s.Order != order ||
 		s.LogIndex == 0 ||
 		s.SoldAt.IsZero() ||
 		s.Total.AmountMinor != 10_000 ||
-		fmt.Sprint(s.Bill.LineItems) != "[{Tickets  2 9900} {Order fee  0 100}]" {
+		fmt.Sprint(purchase.Bill(locale.English).LineItems) != "[{Tickets  2 9900} {Order fee  0 100}]" {
 		t.Errorf("the summary is %+v", s)
 	}
 	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" ||

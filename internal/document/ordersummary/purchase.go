@@ -1,9 +1,11 @@
 package ordersummary
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -58,4 +60,108 @@ func (p *Purchase) Bill(l *locale.Locale) Bill {
 		}
 	}
 	return billOf(&p.Breakdown, items, p.Summaries[0].Spec)
+}
+
+// PurchaseTicket is a ticket with the order that has it.
+type PurchaseTicket struct {
+	Ticket
+	Order *Summary
+}
+
+// ID returns the ticket's id.
+func (t PurchaseTicket) ID() holdfast.TicketID {
+	return holdfast.TicketID{Order: t.Order.Order, Number: t.Number}
+}
+
+// Tickets returns all tickets and add-ons in the order of their sale, including those that have ended.
+func (p *Purchase) Tickets() (all []PurchaseTicket) {
+	for i := range p.Summaries {
+		for _, t := range p.Summaries[i].Tickets {
+			all = append(all, PurchaseTicket{t, &p.Summaries[i]})
+		}
+	}
+	return all
+}
+
+// Date is what a purchase has for one date of its show.
+type Date struct {
+	Event   holdfast.EventID
+	Spec    *eventspec.Spec
+	Tickets []PurchaseTicket // those that have not ended, sorted by Ticket.Compare
+}
+
+// Dates returns the dates that have a ticket or an add-on that has not ended, the earliest first.
+func (p *Purchase) Dates() (dates []Date) {
+	for _, t := range p.Tickets() {
+		if t.Ended {
+			continue
+		}
+		at := slices.IndexFunc(dates, func(d Date) bool { return d.Event == t.Order.Event })
+		if at < 0 {
+			at = len(dates)
+			dates = append(dates, Date{Event: t.Order.Event, Spec: t.Order.Spec})
+		}
+		dates[at].Tickets = append(dates[at].Tickets, t)
+	}
+	for _, date := range dates {
+		slices.SortStableFunc(date.Tickets, func(a, b PurchaseTicket) int { return a.Compare(b.Ticket) })
+	}
+	slices.SortStableFunc(dates, func(a, b Date) int { return cmp.Compare(a.Spec.Details.Starts.UnixMs, b.Spec.Details.Starts.UnixMs) })
+	return dates
+}
+
+// SpansDates reports whether the purchase has had tickets for more than one date.
+func (p *Purchase) SpansDates() bool {
+	return slices.ContainsFunc(p.Summaries, func(s Summary) bool { return s.Event != p.Summaries[0].Event })
+}
+
+// Successor returns the ticket that has replaced t in an exchange. An add-on has none.
+func (p *Purchase) Successor(t PurchaseTicket) (_ PurchaseTicket, ok bool) {
+	for i := range p.Orders {
+		if origin := p.Orders[i].LinkTo(holdfast.Origin); origin == nil || origin.Order != t.Order.Order {
+			continue
+		}
+		for _, next := range p.Summaries[i].Tickets {
+			if next.Continues == t.Number {
+				return PurchaseTicket{next, &p.Summaries[i]}, true
+			}
+		}
+	}
+	return PurchaseTicket{}, false
+}
+
+// EndedTicket says in words what has become of a ticket.
+type EndedTicket struct {
+	Label, Name string
+	Date        string // empty unless the purchase spans several dates
+	Status      string // such as "Refunded"
+	Successor   string // a sentence about the ticket that has replaced it; may be empty
+}
+
+var endedTexts = map[holdfast.TicketStatus]string{
+	holdfast.TicketRefunded:       locale.Message("Refunded"),
+	holdfast.TicketExchanged:      locale.Message("Exchanged"),
+	holdfast.TicketEventCancelled: locale.Message("Event cancelled"),
+}
+
+// EndedTickets describes the tickets that are gone for good, in the language l.
+func (p *Purchase) EndedTickets(l *locale.Locale) (all []EndedTicket) {
+	for _, t := range p.Tickets() {
+		if !t.Ended {
+			continue
+		}
+		ended := EndedTicket{Label: t.LabelIn(l), Name: t.Name, Status: l.Text(cmp.Or(endedTexts[t.Status], locale.Message("Not paid")))}
+		if p.SpansDates() {
+			ended.Date = eventinfo.When(t.Order.Spec, l)
+		}
+		if next, ok := p.Successor(t); ok {
+			label := next.LabelIn(l)
+			if next.Order.Event != t.Order.Event {
+				label += " · " + eventinfo.When(next.Order.Spec, l)
+			}
+			ended.Successor = l.Text("Replaced by {ticket}", "ticket", label)
+		}
+		all = append(all, ended)
+	}
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -99,4 +100,20 @@ func AcceptUntil(pending holdfast.Transfer, spec *eventspec.Spec) time.Time {
 		return time.UnixMilli(ms)
 	}
 	return pending.ExpiresAt()
+}
+
+// ShortList names some tickets by their first two different labels, in the language l.
+func ShortList(tickets []Ticket, l *locale.Locale) string {
+	var labels []string
+	for _, t := range tickets {
+		label := t.LabelIn(l)
+		switch {
+		case slices.Contains(labels, label):
+		case len(labels) == 2:
+			return strings.Join(labels, "; ") + " …"
+		default:
+			labels = append(labels, label)
+		}
+	}
+	return strings.Join(labels, "; ")
 }

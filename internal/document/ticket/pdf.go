@@ -67,8 +67,12 @@ func (p *Printer) PDF(set Set, paper Paper, l *locale.Locale) ([]byte, error) {
 	return p.CombinedPDF([]Set{set}, paper, l)
 }
 
-// CombinedPDF is PDF for one or more orders of a purchase, each of which must have a usable ticket. The first names the file.
+// CombinedPDF is PDF for one or more orders of a purchase, which may be for different dates.
 func (p *Printer) CombinedPDF(sets []Set, paper Paper, l *locale.Locale) ([]byte, error) {
+	if !slices.ContainsFunc(sets, func(set Set) bool { return len(set.Usable()) > 0 }) {
+		withheld := slices.IndexFunc(sets, func(set Set) bool { return set.CodesAtMs != 0 })
+		return nil, sets[max(withheld, 0)].ErrUnusable()
+	}
 	var document *pdf.Document
 	if paper == Stock {
 		document = pdf.New(stockWidth, stockHeight)
@@ -76,7 +80,7 @@ func (p *Printer) CombinedPDF(sets []Set, paper Paper, l *locale.Locale) ([]byte
 		document = pdf.New(pdf.PageWidth, pdf.PageHeight)
 	}
 	for _, set := range sets {
-		if err := p.addPages(document, set, paper, l); err != nil {
+		if err := p.addPages(sheet{Document: document, Set: set, l: l}, paper); err != nil {
 			return nil, err
 		}
 	}
@@ -85,18 +89,14 @@ func (p *Printer) CombinedPDF(sets []Set, paper Paper, l *locale.Locale) ([]byte
 	return file, nil
 }
 
-func (p *Printer) addPages(document *pdf.Document, set Set, paper Paper, l *locale.Locale) error {
-	tickets := set.Usable()
-	if len(tickets) == 0 {
-		return set.ErrUnusable()
-	}
-	s := sheet{Document: document, Set: set, l: l}
+func (p *Printer) addPages(s sheet, paper Paper) error {
+	tickets := s.Usable()
 	draw := s.drawStock
-	if paper != Stock {
-		s.logo = p.logo(set.Brand)
+	if paper != Stock && len(tickets) > 0 {
+		s.logo = p.logo(s.Brand)
 		needsRoom := slices.ContainsFunc(tickets, func(t Printable) bool { return len(t.Answers) > 1 })
 		if !needsRoom {
-			s.banner = p.banner(set)
+			s.banner = p.banner(s.Set)
 		}
 		draw = s.drawA4
 	}

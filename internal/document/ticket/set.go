@@ -80,6 +80,9 @@ var reasons = map[holdfast.TicketStatus]string{
 // for a ticket that was transferred. codes has an element for each of order.Tickets: see Codes.
 func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 	set := Set{Spec: order.Spec, Order: order.Order, Code: order.Code}
+	if sold, _ := order.Source(); len(sold.Links) > 0 && holder.Only == 0 {
+		set.Code = sold.PurchaseCode()
+	}
 	count := map[bool]int{} // of add-ons and of admissions
 	for i, t := range order.Tickets {
 		if holder.Only != 0 && holder.Only != t.Number {

@@ -80,10 +80,10 @@ func TestAnExchangedTicketIsInTheBooksOnce(t *testing.T) {
 	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Select one seat")
 	for range 2 { // the form is sent twice
 		support.post(order+"/change", "key", "k", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").
-			want(200, "This is the new, linked order", "Großmann", "These tickets replace those of")
+			want(200, "The order was changed", "Großmann", "Replaced by")
 	}
-	exchanged := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
-	support.post(gala+"/orders", "query", "grossmann").want(200, order, exchanged)
+	exchanged := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)/change"`)
+	support.post(gala+"/orders", "query", "grossmann").want(200, exchanged, "(another date)").lacks(order)
 	auditor.get(receipts).want(200, before, "E1-000002,credit_note,exchange,E1-000001", "-25.00", "E2-000001,receipt")
 
 	date, err := s.client.Event(s.Context(), holdfast.EventRef{Name: secondDate})
@@ -105,8 +105,8 @@ func (s *site) exchangeSecondTicket(b *browser) (payer, exchanged string) {
 		client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldForCash, Amount: h.Total()})
 	s.must(err)
 	payer = gala + "/orders/" + h.ID.Order().String()
-	b.post(payer+"/change", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").want(200, "This is the new, linked order")
-	return payer, b.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+	b.post(payer+"/change", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").want(200, "The order was changed")
+	return payer, b.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)/change"`)
 }
 
 // The ticket has the number 1 in its own order, and 2 in the order that has paid.
@@ -202,7 +202,7 @@ func TestAnExchangedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testi
 	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"exchanged"`)
 
 	// It was paid in cash, which only staff can give back.
-	owner.post(exchanged+"/refund", "ticket", "1").want(200, "Refund 1: Cash")
+	owner.post(exchanged+"/refund", "ticket", "1").want(200, "Refund: Cash")
 }
 
 func TestACorrectedAddressReachesTheOrdersOfAnExchange(t *testing.T) {
@@ -226,13 +226,13 @@ func TestAFailedRefundShowsOnTheLinkedOrder(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	payer, answer := s.sellByCard()
-	owner.post(payer+"/change", "date", secondDate, "ticket", "1", "seat", "4", "difference", "0").want(200, "This is the new, linked order")
-	exchanged := owner.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+	owner.post(payer+"/change", "date", secondDate, "ticket", "1", "seat", "4", "difference", "0").want(200, "The order was changed")
+	exchanged := owner.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)/change"`)
 	owner.post(exchanged+"/refund", "ticket", "1").want(200)
 	answer(holdfast.EffectFailed)
 	cashier := s.as(holdfast.RoleBoxOffice)
 	cashier.get(exchanged).want(200, "The refund of €25.00 failed").lacks("Retry the refund")
-	cashier.get(payer).want(200, ">Exchanged<", `</a> <span class="pill bad">Refund failed`) // the event's alert leads here
+	cashier.get(payer).want(200, ">Exchanged<", `</h2><span class="pill bad">Refund failed`, exchanged+"/pay-out") // the event's alert leads here
 	cashier.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has been refunded", ">Refunded<")
 	owner.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
 }

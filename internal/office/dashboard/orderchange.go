@@ -107,7 +107,7 @@ func (d *Dashboard) changeOrder(req *request) error {
 		var made organizer.Order
 		if made, err = organizer.ChangeOrder.Call(req.Context(), req.caller(), change); err == nil {
 			req.Event = date
-			return req.redirectWithSuccess("/orders/"+made.Order, "The order was changed. This is the new, linked order.")
+			return req.redirectWithSuccess("/orders/"+made.Order, "The order was changed.")
 		}
 	}
 	page.Problem = page.Date.saleProblem(err)

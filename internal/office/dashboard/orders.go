@@ -10,9 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
@@ -74,31 +72,19 @@ func (req *request) orderOf(id holdfast.OrderID) (pagedata.LinkedOrder, error) {
 }
 
 func (d *Dashboard) orderPage(req *request) error {
-	o, err := req.order()
-	if err == nil {
-		err = req.loadDates()
-	}
+	o, err := req.purchase()
 	if err != nil {
 		return err
 	}
 	page := struct {
-		orderView
-		Action                    string
+		purchaseView
 		CanEdit, CanResolveRefund bool
-		Changes                   []ordersummary.Change
-		NewTotal                  holdfast.Money
 		History                   []organizer.HistoryEntry
-		Linked                    []linkView
 		Notes                     notesView
-	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
-		CanResolveRefund: req.hasRole(refundManagers)}
-	page.Changes, page.NewTotal = page.Summary.Changes(locale.English)
+	}{purchaseView: o, CanEdit: req.hasRole(orderEditors), CanResolveRefund: req.hasRole(refundManagers)}
 	history, err := organizer.GetOrderHistory.Call(req.Context(), req.caller(),
 		organizer.OrderRef{Event: req.Event.Name, Order: o.ID.String()})
 	if err != nil {
-		return err
-	}
-	if page.Linked, err = req.linksOf(page.orderView); err != nil {
 		return err
 	}
 	if page.Notes, err = req.notesOn(o.ID); err != nil {
@@ -153,44 +139,6 @@ func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
 	return fmt.Sprintf("The buyer's personal data was erased. Records: %d. Events: %d.", erased.Records, erased.Events), err
 }
 
-// linkView describes a linked order.
-type linkView struct{ Text, Path, Code, When, Status, Tone string }
-
-// linksOf describes the orders that are linked to one. It needs req.Dates.
-func (req *request) linksOf(o orderView) (all []linkView, _ error) {
-	for _, link := range o.Links {
-		v := linkView{Text: "Part of the same purchase:", Code: link.Code.String()}
-		switch {
-		case link.Relation == holdfast.PendingChange:
-			continue
-		case link.Relation == holdfast.Successor && len(link.Tickets) > 0:
-			v.Text = strings.Join(orderjson.TicketNames(o.Code, link.Tickets), ", ") + " exchanged for"
-		case link.Relation == holdfast.Successor:
-			v.Text = "Add-ons bought later:"
-		case link.Relation == holdfast.Origin && len(link.Tickets) > 0:
-			v.Text = "These tickets replace those of"
-		case link.Relation == holdfast.Origin:
-			v.Text = "These add-ons belong to"
-		}
-		for _, date := range req.Dates {
-			if date.Event.ID != link.Event {
-				continue
-			}
-			other, err := organizer.GetOrder.Call(req.Context(), req.caller(),
-				organizer.OrderRef{Event: date.Event.Name, Order: link.Order.String()})
-			if err != nil {
-				return nil, err
-			}
-			v.Path = date.Base() + "/orders/" + other.Order
-			v.When = eventinfo.When(&date.Event.Spec, locale.English)
-			v.Status = req.StateText(other.Status)
-			v.Tone = orderTones[other.Status]
-		}
-		all = append(all, v)
-	}
-	return all, nil
-}
-
 // SoldBy returns the name of the order's kind of sale, as corrected.
 func (o orderView) SoldBy() string { return o.SoldAs().String() }
 
@@ -225,3 +173,6 @@ func (req *request) AuthorName(author string) string {
 func (o orderView) HasEntered() bool {
 	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Ended })
 }
+
+// OrderCode returns the code by which the buyer knows the order: that of its purchase.
+func (o orderView) OrderCode() holdfast.OrderCode { return o.PurchaseCode() }

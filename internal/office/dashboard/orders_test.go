@@ -223,16 +223,16 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 	order := gala + "/orders/" + s.sell(0, 1).String()
 	b := s.as(holdfast.RoleSupport)
 	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "exceeds the refundable balance"} {
-		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
+		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "Partial refund")
 	}
 	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").want(200, "seat 2<td>€25.00",
 		"Kept price<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
 	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").want(200, "Refund €5.00",
 		"does not change")
-	b.get(order).want(200).lacks("New total")
+	b.get(order).want(200).lacks("Partial refund")
 	for range 2 { // a double click
 		b.post(order+"/refund", "amount", "5", "resell", "on", "key", review.find(`name="key" value="([^"]+)"`)).
-			want(200, "is recorded", "New total</strong><td><strong>€45.00")
+			want(200, "is recorded", "Partial refund<td>−€5.00", "Total<td>€45.00")
 	}
 	b.get(gala + "/stream").streamUntil("−€5.00") // the figures are cached for a second
 }

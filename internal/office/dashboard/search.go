@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -92,5 +93,34 @@ func (searchPage) Sold(o organizer.FoundOrder) string {
 	return locale.English.Time(timezone.In(at.UnixMilli(), o.TimeZone))
 }
 
-// Tone returns the colour of an order's badge.
-func (searchPage) Tone(o organizer.FoundOrder) string { return orderTones[o.Status] }
+// foundPurchase is what a row of the results says about the purchase of an order.
+type foundPurchase struct {
+	Code, Status string
+	Total        holdfast.Money
+	Seats        []string // of the tickets that have not ended, if there are several orders
+}
+
+// PurchaseOf returns the row for an order.
+func (searchPage) PurchaseOf(o organizer.FoundOrder) foundPurchase {
+	if o.Purchase == nil {
+		row := foundPurchase{Code: o.Code, Status: o.Status, Total: holdfast.Money{AmountMinor: o.TotalMinor, Currency: o.Amount.Currency}}
+		for _, t := range o.Tickets {
+			row.Seats = append(row.Seats, t.Seat.String())
+		}
+		return row
+	}
+	row := foundPurchase{Code: o.Purchase.Code, Status: o.Purchase.Status, Total: o.Purchase.Total}
+	for _, t := range o.Purchase.Tickets {
+		switch {
+		case t.Ended:
+		case t.EventName == o.EventName:
+			row.Seats = append(row.Seats, t.Seat.String())
+		default:
+			row.Seats = append(row.Seats, t.Seat.String()+" (another date)")
+		}
+	}
+	return row
+}
+
+// Tone returns the colour of the row's badge.
+func (p foundPurchase) Tone() string { return orderTones[p.Status] }

@@ -3,6 +3,7 @@ package operation
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -16,13 +17,54 @@ import (
 
 func init() { handle(organizer.GetOrderHistory, getOrderHistory) }
 
+// purchaseEntry is an entry of the history of one of a purchase's orders.
+type purchaseEntry struct {
+	holdfast.HistoryEntry
+	order *ordersummary.Summary
+}
+
+// purchaseHistory merges the histories of a purchase's orders, oldest first. What several of them record appears once.
+func (c *Call) purchaseHistory(p *ordersummary.Purchase) (all []purchaseEntry, _ error) {
+	for i, o := range p.Orders {
+		entries, err := conn.Ask(c, c.Client, o.Event, query.OrderHistory, query.OrderRequest{Order: o.ID})
+		if err != nil {
+			return nil, err
+		}
+		earlier := all
+		for _, x := range entries {
+			isCopy := isAboutPurchase(&x) && slices.ContainsFunc(earlier, func(other purchaseEntry) bool {
+				return other.At.Equal(x.At) && other.Kind == x.Kind && other.Ledger == x.Ledger
+			})
+			repeatsSale := x.Kind == holdfast.HistoryReplaces || x.Kind == holdfast.HistoryAddOnsBought
+			if !isCopy && !repeatsSale {
+				all = append(all, purchaseEntry{x, &p.Summaries[i]})
+			}
+		}
+	}
+	// The first sale stays first, whatever the clock of an offline door says.
+	slices.SortStableFunc(all[1:], func(a, b purchaseEntry) int { return a.At.Compare(b.At) })
+	return all, nil
+}
+
+// isAboutPurchase reports whether one command can add such an entry to several orders.
+func isAboutPurchase(x *holdfast.HistoryEntry) bool {
+	switch x.Kind {
+	case holdfast.HistoryAddressChanged, holdfast.HistoryDetailsChanged, holdfast.HistoryErased, holdfast.HistoryEmailRequested,
+		holdfast.HistoryEmailBounced:
+		return true
+	}
+	return x.Ledger == holdfast.LedgerDisputeOpened || x.Ledger == holdfast.LedgerDisputeWon || x.Ledger == holdfast.LedgerDisputeInquiry
+}
+
 func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, err error) {
-	o, err := c.Order(in.Order)
+	p, err := c.openPurchase(c.finder(), in.Order)
 	if err != nil {
 		return out, err
 	}
-	entries, err := conn.Ask(c, c.Client, c.Event.EventRef, query.OrderHistory, query.OrderRequest{Order: o.ID})
+	entries, err := c.purchaseHistory(&p.Purchase)
 	for i, x := range entries {
+		o, layout := x.order.Source()
+		origin := o.LinkTo(holdfast.Origin)
 		entry := organizer.HistoryEntry{
 			At:     x.At.UTC(),
 			Kind:   x.Kind.String(),
@@ -34,7 +76,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		}
 		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))
 		if x.Kind == holdfast.HistoryEmailBounced {
-			entry.Address = addressBefore(entries[i:], o.Person)
+			entry.Address = addressBefore(entries[i:], p.Named.Person)
 			entry.Text = fmt.Sprintf("Email to %s bounced", cmp.Or(entry.Address, "the buyer"))
 		}
 		switch {
@@ -42,11 +84,14 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			entry.Email = x.Email.String()
 			entry.Text += ": " + cmp.Or(emailTexts[x.Email], strings.ReplaceAll(entry.Email, "_", " "))
 		case x.Kind == holdfast.HistoryReseated:
-			entry.From = c.Event.Layout.Label(x.From)
-			entry.To = c.Event.Layout.Label(x.To)
+			entry.From = layout.Label(x.From)
+			entry.To = layout.Label(x.To)
 			entry.Text = fmt.Sprintf("Reseated from %s to %s", entry.From, entry.To)
 		case x.Door != "":
 			entry.Text += " at " + x.Door
+		case x.Kind == holdfast.HistoryExchanged: // its amount stays in the purchase
+		case x.Ledger == holdfast.LedgerSale && origin != nil && len(origin.Tickets) > 0:
+			entry.Text = "Issued in exchange"
 		case x.AmountMinor != 0:
 			entry.Amount = &holdfast.Money{AmountMinor: x.AmountMinor, Currency: o.Amount.Currency}
 		}
@@ -59,7 +104,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 }
 
 // addressBefore returns the address that a buyer had before the latest entries of a history, or "" if it is not stored.
-func addressBefore(latest []holdfast.HistoryEntry, buyer person.Person) string {
+func addressBefore(latest []purchaseEntry, buyer person.Person) string {
 	addresses := []string{buyer.Email.String(), buyer.PreviousEmail.String(), ""}
 	for _, x := range latest {
 		if x.Kind == holdfast.HistoryAddressChanged && len(addresses) > 1 {
@@ -86,7 +131,6 @@ var historyTexts = map[string]string{
 	"chargeback":          "Dispute lost: the bank took the money back",
 	"payment_recorded":    "Payment for the invoice",
 	"payment_corrected":   "Payment method corrected",
-	"add_ons_bought":      "Add-ons bought in a linked order",
 	"invoice_cancelled":   "Invoice cancelled",
 	"cancelled":           "Cancelled, because it was not paid in time",
 	"banned":              "Cancelled with its group, after a review",
@@ -106,7 +150,6 @@ var historyTexts = map[string]string{
 	"returned":            "Returned for resale",
 	"return_withdrawn":    "Return withdrawn",
 	"exchanged":           "Exchanged",
-	"replaces":            "Replaces tickets of an earlier order",
 	"scanned_in":          "Entered",
 	"scanned_out":         "Left",
 	"scan_refused":        "Turned away",

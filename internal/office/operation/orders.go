@@ -15,7 +15,6 @@ import (
 )
 
 func init() {
-	handle(organizer.GetOrder, showOrder[organizer.OrderRef])
 	handle(organizer.ListOrders, listOrders)
 	handle(organizer.ListOrderChanges, listOrderChanges)
 	handle(organizer.SearchOrders, searchOrders)
@@ -55,14 +54,19 @@ func showOrder[In organizer.OrderRequest](c *Call, in *In) (organizer.Order, err
 func (c *Call) Order(name string) (report.Order, error) { return c.orderAt(c.finder(), name) }
 
 func (c *Call) orderAt(finder ordersearch.Finder, name string) (report.Order, error) {
-	id, err := finder.OrderID(c, name)
-	if errors.Is(err, holdfast.Invalid) {
-		err = apierror.NotFound("order")
-	}
+	id, err := c.orderID(finder, name)
 	if err != nil {
 		return report.Order{}, err
 	}
 	return finder.Order(c, id)
+}
+
+func (c *Call) orderID(finder ordersearch.Finder, name string) (holdfast.OrderID, error) {
+	id, err := finder.OrderID(c, name)
+	if errors.Is(err, holdfast.Invalid) {
+		err = apierror.NotFound("order")
+	}
+	return id, err
 }
 
 // ShowOrder returns an order as the caller may see it.

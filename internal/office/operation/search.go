@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -222,6 +224,7 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 	if lookUp {
 		search = finder.LookUp
 	}
+	dates := map[holdfast.EventID]*view.Event{}
 	for match, err := range search(ctx, s.in.Query) {
 		if err != nil {
 			return err
@@ -230,13 +233,28 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 		if match.Similar {
 			list = &found.similar
 		}
-		if len(*list) <= s.limit && ordersearch.IsInState(&match.Order, s.in.State) {
-			*list = append(*list, organizer.FoundOrder{Order: c.ShowOrder(match.Order), Similar: match.Similar,
-				StartsAt: utc(e.Spec.Details.Starts), TimeZone: e.Spec.TimeZone.Name})
+		if len(*list) > s.limit || !ordersearch.IsInState(&match.Order, s.in.State) || hasPurchase(*list, match.PurchaseID()) {
+			continue
 		}
+		item := organizer.FoundOrder{Order: c.ShowOrder(match.Order), Similar: match.Similar,
+			StartsAt: utc(e.Spec.Details.Starts), TimeZone: e.Spec.TimeZone.Name}
+		if len(item.Links) > 0 {
+			purchase, err := c.readPurchase(finder, match.ID, dates)
+			if err != nil {
+				return err
+			}
+			item.Purchase = new(orderjson.Purchase(&purchase))
+		}
+		*list = append(*list, item)
 		if len(found.exact) > s.limit {
 			break
 		}
 	}
 	return nil
+}
+
+// hasPurchase reports whether another order of a purchase was found already.
+func hasPurchase(found []organizer.FoundOrder, id holdfast.OrderID) bool {
+	text := id.String()
+	return slices.ContainsFunc(found, func(o organizer.FoundOrder) bool { return o.Purchase != nil && o.Purchase.ID == text })
 }

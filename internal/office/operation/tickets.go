@@ -22,17 +22,12 @@ func init() {
 	handle(organizer.PrintTickets, printTickets)
 }
 
-// giveOutTickets reads an order and the tickets that its buyer has, and records who gets their codes. It is the only
+// giveOutTickets returns the tickets that the buyer has of an order, and records who gets their codes. It is the only
 // way by which a code reaches staff. If language is not nil, it chooses the language of the organizer's texts.
-func (c *Call) giveOutTickets(
-	name string, language func(report.Order) *locale.Locale,
-) (o report.Order, set ticket.Set, err error) {
+func (c *Call) giveOutTickets(o report.Order, language func(report.Order) *locale.Locale) (set ticket.Set, _ error) {
 	signer, err := c.TicketSigner()
-	if err == nil {
-		o, err = c.Order(name)
-	}
 	if err != nil {
-		return o, set, err
+		return set, err
 	}
 	summary := ordersummary.New(o.Order, c.Event.Spec, c.Event.Layout)
 	holder := ticket.Holder{Person: o.Person, IsStaff: true}
@@ -47,14 +42,18 @@ func (c *Call) giveOutTickets(
 	set.Image = func() ([]byte, error) { return c.DataClient.Image(c, c.Event.EventRef) }
 	if len(set.Usable()) > 0 {
 		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {
-			return o, ticket.Set{}, err
+			return ticket.Set{}, err
 		}
 	}
-	return o, set, nil
+	return set, nil
 }
 
 func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
-	o, set, err := c.giveOutTickets(in.Order, nil)
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return organizer.Tickets{}, err
+	}
+	set, err := c.giveOutTickets(o, nil)
 	if err != nil {
 		return organizer.Tickets{}, err
 	}
@@ -76,15 +75,28 @@ func printTickets(c *Call, in *organizer.TicketsPrintRequest) (organizer.File, e
 	if err != nil {
 		return organizer.File{}, err
 	}
-	o, set, err := c.giveOutTickets(in.Order, language)
+	p, err := c.openPurchase(c.finder(), in.Order)
 	if err != nil {
 		return organizer.File{}, err
+	}
+	var sets []ticket.Set
+	for _, o := range p.Orders {
+		if o.ID != p.Named.ID && !in.Purchase {
+			continue
+		}
+		date := *c
+		date.Event = p.Events[o.Event.ID]
+		set, err := date.giveOutTickets(report.Order{Order: o, Person: p.Named.Person}, language)
+		if err != nil {
+			return organizer.File{}, err
+		}
+		sets = append(sets, set)
 	}
 	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
-	file, err := c.Printer.PDF(set, paper, language(o))
-	return pdfFile(set.FileName(), file), err
+	file, err := c.Printer.CombinedPDF(sets, paper, language(p.Named.Order))
+	return pdfFile(sets[0].FileName(), file), err
 }
 
 // printLanguage returns what chooses the language of an order's PDF: the one asked for, the buyer's, or the shop's.

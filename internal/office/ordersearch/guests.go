@@ -34,12 +34,20 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 		}
 		words := nameWords(text)
 		orders := report.Orders(ctx, f.Client, f.Vault, f.Event.EventRef)
+		code, codeErr := holdfast.ParseOrderCode(text)
 		likenessOf := func(o *report.Order, t holdfast.Ticket) likeness {
+			if codeErr == nil && code == o.PurchaseCode() { // the purchase began on another date
+				return same
+			}
 			return likenessOfTicket(words, &f.Event.Spec, o, t, false)
 		}
 		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
 			only, _ := holdfast.ParseTicketName(text)
-			orders = func(yield func(report.Order, error) bool) { yield(o, err) }
+			orders = func(yield func(report.Order, error) bool) {
+				if yield(o, err) && err == nil && only.Number == 0 {
+					f.otherOrdersOfPurchase(ctx, &o.Order, yield)
+				}
+			}
 			likenessOf = func(_ *report.Order, t holdfast.Ticket) likeness {
 				if only.Number == 0 || only.Number == t.Number {
 					return same
@@ -70,6 +78,15 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			if found || !yield(guest, nil) {
 				return
 			}
+		}
+	}
+}
+
+// otherOrdersOfPurchase passes those that are for f.Event to yield.
+func (f Finder) otherOrdersOfPurchase(ctx context.Context, o *holdfast.Order, yield func(report.Order, error) bool) {
+	for _, link := range o.Links {
+		if link.Event == f.Event.ID && link.Relation != holdfast.PendingChange && !yield(f.Order(ctx, link.Order)) {
+			return
 		}
 	}
 }

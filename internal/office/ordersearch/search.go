@@ -365,7 +365,7 @@ func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness
 		equalNonZero(q.buyer, o.Buyer),
 		equalNonZero(q.emailHash, o.EmailHash),
 		equalNonZero(q.promo, o.Promo),
-		q.orderCode != 0 && q.orderCode == o.Code,
+		q.orderCode != 0 && (q.orderCode == o.Code || q.orderCode == o.PurchaseCode()),
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
 		slices.ContainsFunc(o.Seats, q.seat.matches),

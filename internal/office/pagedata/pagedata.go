@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
@@ -29,6 +30,8 @@ var (
 	Seats = define[organizer.EventRef, []holdfast.SeatState]("seats", organizer.OrderEditors)
 	// Order reads an order with its buyer.
 	Order = define[organizer.OrderRef, LinkedOrder]("order", organizer.OrderReaders)
+	// Purchase reads the purchase of an order.
+	Purchase = define[organizer.OrderRef, OpenedPurchase]("purchase", organizer.OrderReaders)
 	// Basket reads an open hold of the box office. It is zero if there is none, or if that has ended or is sold.
 	Basket = define[BasketRequest, holdfast.Hold]("basket", organizer.SeatManagers)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
@@ -64,6 +67,14 @@ type ListedEvent struct {
 type LinkedOrder struct {
 	report.Order
 	Page string
+}
+
+// OpenedPurchase is a purchase with its dates and its people.
+type OpenedPurchase struct {
+	ordersummary.Purchase
+	Events map[holdfast.EventID]*view.Event // those of its orders
+	// Named is the order that was asked for, with the buyer, and the friends who hold any ticket of the purchase.
+	Named LinkedOrder
 }
 
 // VersionedFile is an event file with the version that organizer.UpdateEvent needs.

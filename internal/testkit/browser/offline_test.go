@@ -113,7 +113,7 @@ func TestTicketsOpenOffline(t *testing.T) {
 	must(t, err)
 	network.Store(online)
 	v.eval("the network is back", `void dispatchEvent(new Event('online'))`)
-	v.untilText("the refund is shown", ".ticket.void", "Refunded")
+	v.untilText("the refund is shown", ".ended", "Refunded")
 	saved()
 	v.shoot("ticket-refunded")
 

@@ -54,7 +54,7 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 	buyer.eval("choose parking", `void (document.querySelector('.add-ons select').value = 1)`)
 	buyer.press("#change button", "€8.00")
 	buyer.press("#change-review .main", "Card number")
-	pay("pm_card_visa", "belongs to the same purchase")
+	pay("pm_card_visa", "Order details")
 	buyer.check("change-1-parking")
 
 	buyer.open(first)
@@ -69,10 +69,10 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 	pay("pm_card_visa_chargeDeclined", "declined")
 	buyer.check("change-4-declined")
 	defer s.kill(s.leader("quartet"))()
-	pay("pm_card_visa", "This order replaces tickets")
+	pay("pm_card_visa", "Replaced by")
 	buyer.check("change-5-upgraded")
 	buyer.open(first)
-	buyer.until("the link to the new tickets", shows("Your new tickets are in order"))
+	buyer.until("the first link shows the exchange", shows("Replaced by"))
 	buyer.check("change-6-first-order")
 
 	cashier := &organizerTab{tab: visit(t, s.Addresses[0], screen{name: "1280", width: 1280, height: 900})}

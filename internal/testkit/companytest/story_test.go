@@ -344,6 +344,7 @@ func (t *transcript) buyOnline() {
 	ada.payAtBank(ada.api("POST "+path+"/checkout",
 		`{"difference_minor": %s}`, field(change, "difference_minor")), card(2))
 	second := "/orders/" + field(ada.api("POST "+path+"/confirm", ""), "order")
+	ada.api("GET "+second+"/purchase", "")
 	ada.api("GET "+second+"/tickets", "")
 	ada.api("GET "+second+"/tickets.pdf", "")
 

@@ -238,7 +238,7 @@ func (s *Site) parse(path string) (event *company.Event, order *company.Order, r
 		at := slices.IndexFunc(s.Events, func(e *company.Event) bool {
 			return part == e.Name || err == nil && id.Event() == e.ID
 		})
-		if at >= 0 && order == nil { // a path may go on to a linked order of another date
+		if at >= 0 {
 			event = s.Events[at]
 		}
 		if at >= 0 || err == nil || strings.HasSuffix(rest, "/events") {

@@ -54,6 +54,7 @@ func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {
 	}
 	b := &p.Breakdown
 	for i, h := range holds {
+		must(r.dice, "the purchase of an order", orders[i].PurchaseID(), p.ID)
 		addTicketsToBreakdown(b, h, &orders[i])
 		addRevenueToBreakdown(b, *h.order, orders[i].Balance.ChargedBackMinor)
 	}
@@ -95,7 +96,9 @@ func addTicketsToBreakdown(b *holdfast.Breakdown, h *modelHold, o *holdfast.Orde
 }
 
 func addRevenueToBreakdown(b *holdfast.Breakdown, o modelOrder, chargedBackMinor int64) {
-	o.state = holdfast.OrderPaid // an unpaid order shows what is due
+	if o.state == holdfast.OrderUnpaid { // it shows what is due
+		o.state = holdfast.OrderPaid
+	}
 	var credit int64
 	for _, part := range o.revenue() {
 		b.FeesMinor += part.Amounts.FeesMinor

@@ -164,20 +164,17 @@ func TestALinkAloneChangesNothingAndOpensNoLinkedOrder(t *testing.T) {
 	_, token, _ := strings.Cut(s.Link(second), "?")
 	stranger := webtest.NewBrowser(t)
 	stranger.API(s.Frontend, "POST", "/api/v1/orders/"+second+"/changes?"+token, upgrade).WantError(403, "verification_required")
-	linked := stranger.Get(s.Frontend, s.Link(first)).WantText("Your tickets were exchanged").Find(`href="(/o/[^"]*/linked/[^"]*)"`)
-	for _, path := range []string{linked, "/o/" + second + "/change?" + token} {
-		if to := stranger.Get(s.Frontend, path).Header.Get("Location"); !strings.Contains(to, "/verify?") {
-			t.Errorf("%s leads a stranger to %q, want it to contain %q", path, to, "/verify?")
-		}
+	stranger.Get(s.Frontend, s.Link(first)).WantText("Exchanged", "Code hidden").WantNoText("data-code=", token)
+	if to := stranger.Get(s.Frontend, "/o/"+second+"/change?"+token).Header.Get("Location"); !strings.Contains(to, "/verify?") {
+		t.Errorf("the page of changes leads a stranger to %q, want it to contain %q", to, "/verify?")
 	}
-	b.Get(s.Frontend, linked).WantRedirect(s.Link(second))
+	b.Get(s.Frontend, s.Link(first)).WantText("data-code=", token)
 
-	// Nor does one's own order open the change of another, or lead to another order.
+	// Nor does one's own order open the change of another.
 	other := webtest.NewBrowser(t)
 	own := s.Buy(other, 1, "bob@example.org")
 	_, path := s.Change(b, second, upgrade, "pm_card_visa_chargeDeclined")
 	other.API(s.Frontend, "DELETE", strings.Replace(path, second, own, 1), nil).Want(410)
-	other.Get(s.Frontend, "/o/"+own+"/linked/"+second).Want(404)
 }
 
 // Without email, a visitor with only the link cannot prove to be the buyer. The buyer's own browser needs no proof.
@@ -189,9 +186,8 @@ func TestAShopWithoutEmailOffersEachVisitorTheLinksThatWork(t *testing.T) {
 	withoutEmail := s.Cluster.Serve(s.Bank.Configure, func(c *frontend.Config) { c.Persons = s.Vault })
 	stranger := webtest.NewBrowser(t)
 	for from, to := range map[string]string{first: second, second: first} {
-		linked := buyer.Get(withoutEmail, s.Link(from)).Want(200).Find(`href="(/o/[^"]*/linked/[^"]*)"`)
-		buyer.Get(withoutEmail, linked).WantRedirect(s.Link(to))
-		stranger.Get(withoutEmail, s.Link(from)).Want(200).WantText(s.Order(to).Code.String()).WantNoText("/linked/")
+		buyer.Get(withoutEmail, s.Link(from)).Want(200).WantText("data-code=", "/o/"+to)
+		stranger.Get(withoutEmail, s.Link(from)).Want(200).WantNoText("/o/"+to, "/verify")
 	}
 }
 
@@ -212,7 +208,7 @@ func TestABuyerChangesAnOrderWithoutJavaScript(t *testing.T) {
 	b.Form(edge, review, review, url.Values{"difference": {"2800"}}).WantRedirect(review)
 	s.Bank.Pay(b.Get(edge, review).WantText(`data-capture="automatic"`, "€28.00").Find(webtest.ClientSecretField), "pm_card_visa")
 	done := b.Get(edge, review).Header.Get("Location")
-	b.Get(edge, done).Want(200).WantText("Parking", "This order replaces tickets of order")
+	b.Get(edge, done).Want(200).WantText("Parking", "Replaced by")
 	if o := s.Show(s.Show(first).Links[0].Order); o.Name != "Ann" || len(o.Tickets[0].Days) != 2 {
 		t.Errorf("the new order is %+v; want o.Name = %q, len(o.Tickets[0].Days) = 2", o, "Ann")
 	}
@@ -277,7 +273,7 @@ func TestAnExchangeKeepsWhoHasThePurchase(t *testing.T) {
 		t.Errorf("the former buyer opens the new order: %s", a.Body)
 	}
 
-	// The new one proves their address, upgrades, and gets from each order to the other.
+	// The new one proves their address, upgrades, and sees the new ticket with the link of each order.
 	bob := webtest.NewBrowser(t)
 	verify := strings.Replace(s.Link(second), "?", "/verify?", 1)
 	s.Settle()
@@ -290,8 +286,7 @@ func TestAnExchangeKeepsWhoHasThePurchase(t *testing.T) {
 	bob.Form(s.Frontend, review, review, url.Values{"difference": {"0"}})
 	bob.Get(s.Frontend, bob.Get(s.Frontend, review).Header.Get("Location")).Want(200).WantText("Your tickets")
 	for _, link := range s.Show(second).Links {
-		to := strings.Replace(s.Link(second), "?", "/linked/"+link.Order+"?", 1)
-		bob.Get(s.Frontend, to).WantRedirect(s.Link(link.Order))
+		bob.Get(s.Frontend, s.Link(link.Order)).WantText("data-code=").WantNoText("Code hidden")
 	}
 }
 

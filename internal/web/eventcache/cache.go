@@ -107,6 +107,15 @@ func (c *Cache) Get(ctx context.Context, name string) (*Event, error) {
 	return event, c.linkRoom(ctx, event)
 }
 
+// DateOfOrder returns the event of an order that the visitor may see. Unlike Get, it also returns a draft.
+func (c *Cache) DateOfOrder(ctx context.Context, id holdfast.EventID) (*Event, error) {
+	event, err := c.get(ctx, id.String())
+	if err != nil {
+		return nil, err
+	}
+	return event, c.linkRoom(ctx, event)
+}
+
 // reloadDraft asks the leader for an event that the cache has as a draft, because it may just have been published.
 // Requests share a read that starts after they have arrived. The reads of all drafts are sent one by one with pauses, so
 // that visitors who know the names of drafts cannot overload the cluster. If the read fails, the event stays a draft.

@@ -211,6 +211,12 @@ var accessTable = map[string]access{
 		other:    refused(404),
 		signedIn: refused(404),
 	},
+	"GET /api/v1/orders/{order}/purchase": {
+		stranger: refused(401),
+		token:    refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+	},
 	listTickets: {
 		stranger: refused(401),
 		token:    refused(401),
@@ -323,7 +329,6 @@ var accessTable = map[string]access{
 	"POST /o/{order}/verify":          {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
 	"GET /o/{order}/change":           {stranger: refused(401), other: refused(404), signedIn: refused(404)},
 	"GET /o/{order}/change/{change}":  {stranger: refused(401), other: refused(404), signedIn: refused(404)},
-	"GET /o/{order}/linked/{linked}":  {stranger: refused(401), other: refused(404), signedIn: refused(404)},
 	"POST /o/{order}/change":          {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
 	"POST /o/{order}/change/{change}": {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
 	"GET /o/{order}/accept":           everybody(refused(401)),

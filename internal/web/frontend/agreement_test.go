@@ -629,13 +629,25 @@ func (h *history) compareOrder(o *holdfast.Order) {
 			t.Errorf("the JSON for %s has %+v, want %s %+v", name, json, o.Status, b)
 		}
 	}
-	page := visitor.Get(h.Frontend, link).Want(200)
-	status := strings.ReplaceAll(o.Status.String(), "_", " ")
+	h.comparePages(o, visitor.Get(h.Frontend, link).Want(200))
+	h.compareReport(o)
+}
+
+// comparePages compares the shard's purchase with the pages that one of its orders opens, for the buyer and for staff.
+func (h *history) comparePages(o *holdfast.Order, page webtest.Response) {
+	id := o.ID.String()
+	p, err := h.Cluster.Client.GetPurchase(h.T.Context(), o.Event, o.ID)
+	must(h.T, err)
+	b := p.Balance
+	status := strings.ReplaceAll(p.Status.String(), "_", " ")
 	staff := h.Dashboard(id).WantText(">" + strings.ToUpper(status[:1]) + status[1:] + "</span>")
 	for _, state := range []holdfast.RefundState{holdfast.RefundIsPaid, holdfast.RefundIsPending, holdfast.RefundIsDue,
 		holdfast.RefundIsOnHold, holdfast.RefundHasFailed} {
 		sums := map[string]int64{sentenceOf(state, holdfast.Online, 0): 0, sentenceOf(state, holdfast.InCash, 0): 0}
-		for _, r := range o.RefundsIn(state) {
+		for _, r := range p.Refunds() {
+			if r.State != state {
+				continue
+			}
 			sums[sentenceOf(state, r.Method, 0)] += r.AmountMinor
 			staff.WantText("<td>−" + webtest.Euros(r.AmountMinor))
 		}
@@ -652,11 +664,18 @@ func (h *history) compareOrder(o *holdfast.Order) {
 		page.WantText("Please pay " + webtest.Euros(b.DueMinor))
 		staff.WantText("Balance due<td>" + webtest.Euros(b.DueMinor))
 	}
-	if b.TotalMinor != o.Amount.AmountMinor {
-		page.WantText(`New total</th><td class="num">` + webtest.Euros(b.TotalMinor))
-		staff.WantText("New total</strong><td><strong>" + webtest.Euros(b.TotalMinor))
+	var sum int64
+	for _, item := range h.Show(id).Purchase.LineItems {
+		sum += item.AmountMinor
+		amount := webtest.Euros(item.AmountMinor)
+		page.WantText(item.Text, `<td class="num">`+amount)
+		staff.WantText(item.Text, "<td>"+amount)
 	}
-	h.compareReport(o)
+	if sum != b.TotalMinor {
+		h.T.Errorf("the breakdown of %s adds up to %d, want %d", p.Code, sum, b.TotalMinor)
+	}
+	page.WantText(`Total</th><td class="num">` + webtest.Euros(b.TotalMinor))
+	staff.WantText("Total<td>" + webtest.Euros(b.TotalMinor))
 }
 
 func (h *history) compareReport(o *holdfast.Order) {

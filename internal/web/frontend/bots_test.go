@@ -649,7 +649,7 @@ func TestWithheldCodesAppearInNoFormat(t *testing.T) {
 			var listed orders.TicketsResponse
 			b.API(s, "GET", webtest.APIOf(link, "/tickets"), nil).Want(200).Into(&listed)
 			page := b.Get(s, link).Want(200)
-			shown := []bool{listed.Tickets[0].Code != "", listed.CodesAtMs == 0, !page.Has(`id="withheld"`), page.Has("tickets.pdf"),
+			shown := []bool{listed.Tickets[0].Code != "", listed.CodesAtMs == 0, !page.Has(`info withheld"`), page.Has("tickets.pdf"),
 				b.Get(s, webtest.Below(link, "/tickets.pdf")).Has("%PDF"), b.Get(s, webtest.APIOf(link, "/tickets.pdf")).Has("%PDF"),
 				b.Get(s, webtest.Below(link, "/pass")+"&ticket="+ticket+"&wallet=apple").Status == 200,
 				b.Get(s, webtest.Below(link, "/pass")+"&ticket="+ticket+"&wallet=google").Status == 303}

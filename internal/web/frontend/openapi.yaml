@@ -352,6 +352,16 @@ paths:
       responses:
         "200": {description: The order, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/purchase:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getPurchase
+      summary: The order with all its exchanges and add-ons, and one price breakdown
+      responses:
+        "200": {description: The purchase, content: {application/json: {schema: {$ref: "#/components/schemas/Purchase"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/tickets:
     parameters:
       - {$ref: "#/components/parameters/order"}

@@ -78,6 +78,7 @@ var bodies = []namedBody{
 	{"ChangeRequest", checkouthttp.ChangeRequest{}}, {"Change", checkouthttp.ChangeResponse{}},
 	{"ChangeConfirmation", checkouthttp.ChangeConfirmation{}},
 	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},
+	{"Purchase", organizer.Purchase{}},
 	{"Transfer", orders.TransferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -77,7 +78,7 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 	if err != nil {
 		return err
 	}
-	var links []brand.Link
+	var links []foundLink
 	l := search.locale
 	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), search.locale)
 	for _, e := range events { // the newest first, in case there are too many
@@ -87,7 +88,7 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 		if !eventspec.ReachesOutside(e.Organization) { // the letter is about several events, so the mailer cannot tell
 			continue
 		}
-		paths, err := s.pathsToOrders(ctx, e.Ref(), s.cfg.Persons.EmailHash(e.Organization, search.address))
+		found, err := s.linksToOrders(ctx, e.Ref(), s.cfg.Persons.EmailHash(e.Organization, search.address))
 		if err != nil {
 			return err
 		}
@@ -99,17 +100,19 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 		if when := eventinfo.When(&event.Spec, l); when != "" { // the dates of a show have the same title
 			title += " · " + when
 		}
-		for _, path := range paths {
-			links = append(links, brand.Link{Text: title, URL: s.cfg.PublicURL + path})
+		for _, link := range found {
+			link.title = title
+			links = addFoundLink(links, link)
 		}
 	}
 	if len(links) == 0 {
 		return nil
 	}
 	letter.Subject = l.Text("Your orders")
-	letter.Buttons = links
+	for _, link := range links[:min(len(links), foundLinksMax)] {
+		letter.Buttons = append(letter.Buttons, brand.Link{Text: link.title, URL: s.cfg.PublicURL + link.path})
+	}
 	if len(links) > foundLinksMax {
-		letter.Buttons = links[:foundLinksMax]
 		letter.Note = l.Text(
 			"You have more orders than this email can list. If you need another one, contact the organizer.")
 	}
@@ -117,29 +120,54 @@ func (s *Service) emailOrderLinks(ctx context.Context, search orderSearch) error
 	return s.cfg.Mailer.Deliver(ctx, search.address, letter)
 }
 
-// pathsToOrders returns the paths of the pages of an address's orders in one event, and of the tickets that it holds. It
+// A foundLink leads to a purchase, or to a ticket that a friend holds.
+type foundLink struct {
+	title, path string
+	purchase    holdfast.OrderID // zero for a friend's ticket
+	tickets     int              // the valid tickets, without add-ons, whose codes it shows without further proof
+}
+
+// addFoundLink keeps one link for each purchase: the one with the most tickets.
+func addFoundLink(links []foundLink, link foundLink) []foundLink {
+	at := slices.IndexFunc(links, func(other foundLink) bool { return other.purchase == link.purchase })
+	if at < 0 || link.purchase == (holdfast.OrderID{}) {
+		return append(links, link)
+	}
+	if link.tickets > links[at].tickets {
+		links[at] = link
+	}
+	return links
+}
+
+// linksToOrders returns the links to an address's purchases in one event, and of the tickets that it holds. It
 // stops soon after foundLinksMax.
-func (s *Service) pathsToOrders(ctx context.Context, event holdfast.EventRef, contact holdfast.EmailHash) (
-	paths []string, _ error,
+func (s *Service) linksToOrders(ctx context.Context, event holdfast.EventRef, contact holdfast.EmailHash) (
+	links []foundLink, _ error,
 ) {
 	until := s.cfg.Now().Add(FoundLinkLife)
 	for order, err := range s.cfg.Client.OrdersOf(ctx, event, contact, client.AllowStale()) {
-		if err != nil || len(paths) > foundLinksMax {
-			return paths, err
+		if err != nil || len(links) > foundLinksMax {
+			return links, err
 		}
 		token := s.cfg.Secret.OrderTokenUntil(event.ID, order.ID, order.TicketVersion, until)
-		paths = append(paths, clustersecret.OrderPagePath(order.ID, token))
+		link := foundLink{path: clustersecret.OrderPagePath(order.ID, token), purchase: order.PurchaseID()}
+		for _, t := range order.Tickets {
+			if t.Valid() && !t.AddOn {
+				link.tickets++
+			}
+		}
+		links = addFoundLink(links, link)
 	}
 	for order, err := range s.cfg.Client.OrdersHeldBy(ctx, event, contact, client.AllowStale()) {
-		if err != nil || len(paths) > foundLinksMax {
-			return paths, err
+		if err != nil || len(links) > foundLinksMax {
+			return links, err
 		}
 		for _, t := range order.Transfers {
 			id := holdfast.TicketID{Order: order.ID, Number: t.Ticket}
-			paths = append(paths, s.cfg.Secret.HolderPathUntil(id, t.ID, until))
+			links = append(links, foundLink{path: s.cfg.Secret.HolderPathUntil(id, t.ID, until)})
 		}
 	}
-	return paths, nil
+	return links, nil
 }
 
 func (s *Service) findPage(p *server.PageRequest) error {

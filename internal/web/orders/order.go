@@ -29,6 +29,11 @@ var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 // WithOrder wraps a handler that needs an order. It looks up the event and the order that the URL path names, and
 // passes the order to next.
 func (s *Service) WithOrder(next func(*server.Request, holdfast.Order) error) server.Handler {
+	return s.withPurchase(func(r *server.Request, link ticketLink) error { return next(r, link.order) })
+}
+
+// withPurchase is WithOrder for a handler that needs the order's purchase too. The link has no token yet.
+func (s *Service) withPurchase(next func(*server.Request, ticketLink) error) server.Handler {
 	return func(r *server.Request) error {
 		id, err := holdfast.ParseOrderID(r.PathValue("order"))
 		if err != nil || id.Event() == 0 {
@@ -37,38 +42,47 @@ func (s *Service) WithOrder(next func(*server.Request, holdfast.Order) error) se
 		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
 			return err
 		}
-		order, err := s.readOrder(r, id)
+		link, err := s.readOrder(r, id)
 		if err != nil {
 			return err
 		}
-		return next(r, order)
+		return next(r, link)
 	}
 }
 
-// readOrder reads an order. The request must either carry the access token from the order's link, or come from the
+// readPurchase reads an order with its purchase, in one request. It checks no access.
+func (s *Service) readPurchase(r *server.Request, id holdfast.OrderID) (ticketLink, error) {
+	purchase, err := s.cfg.Client.GetPurchase(r.Context(), r.Event.Ref, id)
+	if err != nil {
+		return ticketLink{}, err
+	}
+	return ticketLink{order: *purchase.Order(id), purchase: &purchase}, nil
+}
+
+// readOrder is readPurchase for a request that either carries the access token from the order's link, or comes from the
 // buyer.
-func (s *Service) readOrder(r *server.Request, id holdfast.OrderID) (holdfast.Order, error) {
+func (s *Service) readOrder(r *server.Request, id holdfast.OrderID) (ticketLink, error) {
 	ticketVersion, linkErr := s.cfg.Secret.VerifyOrderToken(r.FormValue("t"), r.Event.Ref.ID, id, s.cfg.Now())
 	if linkErr == nil {
-		order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id)
+		link, err := s.readPurchase(r, id)
 		if errors.Is(err, holdfast.NotFound) {
-			return order, s.lostOrder(r)
+			return link, s.lostOrder(r)
 		}
-		if err != nil || order.TicketVersion == ticketVersion {
-			return order, err
+		if err != nil || link.order.TicketVersion == ticketVersion {
+			return link, err
 		}
 		linkErr = clustersecret.ErrLinkRevoked
 	}
-	order := holdfast.Order{}
+	link := ticketLink{}
 	err := error(errOrderByToken)
 	if r.Visitor.Token == "" {
-		order, err = s.OwnOrder(r, id)
+		link, err = s.readOwnOrder(r, id)
 	}
 	_, refused := errors.AsType[*apierror.Error](err)
 	if (refused || errors.Is(err, holdfast.NotFound)) && !errors.Is(linkErr, clustersecret.ErrLinkMissing) {
 		err = linkErr // it explains more
 	}
-	return order, err
+	return link, err
 }
 
 var (
@@ -93,20 +107,25 @@ func (s *Service) lostOrder(r *server.Request) error {
 
 // OwnOrder reads an order, provided that it belongs to the visitor who sent the request.
 func (s *Service) OwnOrder(r *server.Request, id holdfast.OrderID) (holdfast.Order, error) {
+	link, err := s.readOwnOrder(r, id)
+	return link.order, err
+}
+
+func (s *Service) readOwnOrder(r *server.Request, id holdfast.OrderID) (ticketLink, error) {
 	key, err := s.cfg.SignIn.QueueKey(r)
 	if err != nil {
-		return holdfast.Order{}, clustersecret.ErrLinkMissing
+		return ticketLink{}, clustersecret.ErrLinkMissing
 	}
-	order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id)
+	link, err := s.readPurchase(r, id)
 	switch {
 	case err != nil:
-		return holdfast.Order{}, err
-	case order.Buyer != key.Buyer():
-		return holdfast.Order{}, apierror.NotFound("order") // do not reveal that the order exists
-	case !s.isBuyerOf(r, &order):
-		return holdfast.Order{}, clustersecret.ErrLinkRevoked
+		return ticketLink{}, err
+	case link.order.Buyer != key.Buyer():
+		return ticketLink{}, apierror.NotFound("order") // do not reveal that the order exists
+	case !s.isBuyerOf(r, &link.order):
+		return ticketLink{}, clustersecret.ErrLinkRevoked
 	}
-	return order, nil
+	return link, nil
 }
 
 // cookieCorrected names the cookie that proves that this browser made the latest correction of an order's address.
@@ -114,7 +133,8 @@ const cookieCorrected = "hf_corrected"
 
 // correction returns the contents of cookieCorrected.
 func correction(o *holdfast.Order) []byte {
-	return binary.LittleEndian.AppendUint16(o.ID[:], o.TicketVersion)
+	purchase := o.PurchaseID()
+	return binary.LittleEndian.AppendUint16(purchase[:], o.TicketVersion)
 }
 
 // isBuyerOf reports whether the visitor bought the order and still has it. A change of its address takes the order

@@ -1,108 +1,285 @@
 package orders
 
 import (
+	"cmp"
 	"io"
 	"net/http"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-var pageOrderStates = map[holdfast.OrderState]page.OrderState{
-	holdfast.OrderCapturing: page.OrderPaid, // tickets do not wait for the capture
-	holdfast.OrderPaid:      page.OrderPaid,
-	holdfast.OrderUnpaid:    page.OrderUnpaid,
-	holdfast.OrderRefunded:  page.OrderRefunded,
-	holdfast.OrderExchanged: page.OrderExchanged,
-	holdfast.OrderCancelled: page.OrderCancelled,
+// This file shows a purchase to its buyer, on one page for all its orders.
+
+// purchasePage builds that page for one request.
+type purchasePage struct {
+	*Service
+	request  *server.PageRequest
+	link     ticketLink     // with which the page was opened
+	parts    []purchasePart // parts[i] is that of purchase.Orders[i]
+	purchase ordersummary.Purchase
+	buyer    person.Person
+	view     page.OrderView
 }
 
 func (s *Service) orderPage(r *server.Request, link ticketLink) error {
-	order := link.order
-	p := r.NewPage()
-	summary := ordersummary.New(order, p.View.Event.Spec, p.View.Event.Layout)
-	v := page.OrderView{
-		Frame:      p.Frame,
-		Order:      order.ID,
-		Code:       order.Code,
-		State:      pageOrderStates[order.State],
-		Linked:     s.linkedOrders(p, link),
-		WasCharged: order.Balance.PaidMinor+order.Balance.CreditMinor > 0,
-		BoughtMs:   order.SoldAt.UnixMilli(),
-		Bill:       present.Bill(p, summary.Bill),
+	parts, err := s.partsOf(r, link)
+	if err != nil {
+		return err
 	}
-	for _, note := range ordersummary.RefundNotes(order.Refunds, order.Amount.Currency, p.Locale) {
-		v.Refunds = append(v.Refunds, page.RefundNote{Text: note.Text, IsStuck: note.State.CanBePaidOut()})
+	p := purchasePage{Service: s, request: r.NewPage(), link: link, parts: parts, buyer: s.holderOf(r, link)}
+	p.purchase.Purchase = *link.purchase
+	for _, part := range parts {
+		date := p.onDateOf(&part).View.Event
+		p.purchase.Summaries = append(p.purchase.Summaries, ordersummary.New(part.order, date.Spec, date.Layout))
 	}
-	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
-		changes, newTotal := summary.Changes(p.Locale)
-		v.NewTotal = newTotal
-		for _, c := range changes {
-			v.Changes = append(v.Changes, page.Change{AtMs: c.At.UnixMilli(), Text: c.Text, Amount: c.Amount})
+	p.view = page.OrderView{
+		Frame:           p.request.Frame,
+		ForStaff:        link.ofStaff,
+		Order:           p.purchase.ID,
+		Code:            p.purchase.Code,
+		State:           pageState(link.purchase),
+		BoughtMs:        p.purchase.Orders[0].SoldAt.UnixMilli(),
+		HasValidTickets: slices.ContainsFunc(p.purchase.Summaries, ordersummary.Summary.TicketsValid),
+	}
+	if err := p.addTickets(); err != nil {
+		return err
+	}
+	if err := p.addMoney(); err != nil {
+		return err
+	}
+	if !link.ofStaff {
+		p.addBuyersActions()
+	}
+	return p.request.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Order(w, p.view) })
+}
+
+func (p *purchasePage) onDateOf(part *purchasePart) *server.PageRequest {
+	if part.request.Event == p.request.Event {
+		return p.request
+	}
+	return p.request.OnDate(part.request.Event)
+}
+
+// pageState chooses the page's heading. Refunds that are not finished have notices of their own.
+func pageState(p *holdfast.Purchase) page.OrderState {
+	switch {
+	case slices.ContainsFunc(p.Orders, func(o holdfast.Order) bool { return o.State == holdfast.OrderUnpaid }):
+		return page.OrderUnpaid
+	case slices.ContainsFunc(p.Orders, func(o holdfast.Order) bool { return o.Disputed }):
+		return page.OrderDisputed
+	case len(p.Breakdown.Items) > 0:
+		return page.OrderPaid
+	case p.Balance.RefundedMinor > 0:
+		return page.OrderRefunded
+	}
+	return page.OrderCancelled
+}
+
+func (p *purchasePage) addTickets() error {
+	v := &p.view
+	for _, date := range p.purchase.Dates() {
+		if err := p.addDate(date); err != nil {
+			return err
 		}
 	}
-	if order.State == holdfast.OrderCapturing && order.Status == holdfast.StatusRefundPending && !summary.TicketsValid() {
-		v.State = page.OrderRefunded // the refund follows the capture
+	for _, t := range p.purchase.EndedTickets(p.request.Locale) {
+		v.Ended = append(v.Ended, page.EndedTicket(t))
 	}
-	if v.State == page.OrderRefunded && (!v.WasCharged || order.Balance.RefundedMinor == 0) {
-		v.State = page.OrderCancelled // nothing has been refunded so far
+	if len(v.Dates) == 0 {
+		v.Event = present.EventHead(p.onDateOf(&p.parts[len(p.parts)-1]))
+		return nil
 	}
-	if order.Disputed {
-		v.State = page.OrderDisputed
+	v.Event = v.Dates[0].Event
+	return nil
+}
+
+func (p *purchasePage) addDate(date ordersummary.Date) error {
+	var parts []purchasePart
+	for _, part := range p.parts {
+		if slices.ContainsFunc(date.Tickets, func(t ordersummary.PurchaseTicket) bool { return t.Order.Order == part.order.ID }) {
+			parts = append(parts, part)
+		}
 	}
-	if order.InvoiceOpen {
-		documents, err := s.cfg.Client.OrderReceipts(r.Context(), r.Event.Ref, order.ID)
+	request := p.onDateOf(&parts[0])
+	list, err := p.ticketList(request, p.link, parts, p.buyer)
+	if err != nil {
+		return err
+	}
+	shown := page.OrderDate{TicketList: list}
+	if !p.link.ofStaff {
+		shown.Changes = p.changeLinks(date, parts)
+		shown.Return = p.returnForm(date, parts)
+	}
+	p.view.Dates = append(p.view.Dates, shown)
+	return nil
+}
+
+// changeLinks returns the links that exchange the tickets of a date, or buy add-ons for it. One change takes the tickets of
+// one order, so the links name their tickets if there are several.
+func (p *purchasePage) changeLinks(date ordersummary.Date, parts []purchasePart) (links []page.Link) {
+	if !p.mayProveBuyer(p.request.Request, p.link) {
+		return nil
+	}
+	l := p.request.Locale
+	pathOf := func(part *purchasePart) string {
+		if part.isLocked {
+			return p.link.verifyPath(0)
+		}
+		return ChangePath(part.order.ID, "", part.token)
+	}
+	addOns := "" // the path that sells them
+	for i := range parts {
+		part := &parts[i]
+		if part.order.MayBuyAddOns {
+			addOns = cmp.Or(addOns, pathOf(part))
+		}
+		var exchangeable []ordersummary.Ticket
+		for _, t := range date.Tickets {
+			if t.Order.Order == part.order.ID && part.order.Allows(t.Ticket.Ticket, holdfast.MayExchange, p.cfg.Now()) {
+				exchangeable = append(exchangeable, t.Ticket)
+			}
+		}
+		if len(exchangeable) > 0 {
+			text := l.Text("Exchange {tickets}", "tickets", ordersummary.ShortList(exchangeable, l))
+			links = append(links, page.Link{Text: text, URL: pathOf(part)})
+		}
+	}
+	switch {
+	case len(links) == 1 && links[0].URL == addOns:
+		links[0].Text = l.Text("Exchange tickets or buy add-ons")
+		return links
+	case len(links) == 1:
+		links[0].Text = l.Text("Exchange or upgrade tickets")
+	}
+	if addOns != "" {
+		links = append(links, page.Link{Text: l.Text("Buy add-ons"), URL: addOns})
+	}
+	return links
+}
+
+// returnForm returns the form that returns the tickets of a postponed date, or nil if they cannot be returned.
+func (p *purchasePage) returnForm(date ordersummary.Date, parts []purchasePart) (form *page.ReturnForm) {
+	for _, part := range parts {
+		if !part.order.AllowsAny(holdfast.MayReturn, p.cfg.Now()) {
+			continue
+		}
+		if form == nil {
+			form = &page.ReturnForm{Action: part.path("/return"),
+				Until: eventinfo.Date(part.order.ReturnUntil.UnixMilli(), date.Spec, p.request.Locale)}
+		}
+		form.Refunds = form.Refunds || ordersummary.HasPaidForTickets(part.order.Balance)
+	}
+	return form
+}
+
+func (p *purchasePage) addMoney() error {
+	v := &p.view
+	l := p.request.Locale
+	v.Bill = present.Bill(p.request, p.purchase.Bill(l))
+	v.WasCharged = p.purchase.Balance.PaidMinor > 0
+	v.Transactions = p.transactions()
+	var refunds []holdfast.Refund
+	for _, part := range p.parts {
+		refunds = append(refunds, part.order.Refunds...)
+		if !part.order.InvoiceOpen {
+			continue
+		}
+		documents, err := p.cfg.Client.OrderReceipts(p.request.Context(), part.request.Event.Ref, part.order.ID)
 		if err != nil {
 			return err
 		}
-		v.Reminder = receipt.Reminder(&order, documents, p.Locale)
+		v.Reminder = append(v.Reminder, receipt.Reminder(&part.order, documents, l)...)
 	}
-	v.ForStaff = link.ofStaff
-	buyer := s.holderOf(p.Request, link)
-	if !link.ofStaff {
-		s.addBuyersActions(p, link, &v)
-		v.Receipts = receiptLinks(link.order, buyer, link.token, p.Locale)
+	for _, note := range ordersummary.RefundNotes(refunds, v.Total.Currency, l) {
+		v.Refunds = append(v.Refunds, page.RefundNote{Text: note.Text, IsStuck: note.State.CanBePaidOut()})
 	}
-	var err error
-	if v.TicketList, err = s.ticketList(p, link, buyer); err != nil {
-		return err
-	}
-	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Order(w, v) })
+	return nil
 }
 
-// addBuyersActions adds the forms of an order's page.
-func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *page.OrderView) {
-	order := link.order
-	if h, _, err := s.cfg.Checkout.HoldOfUnpaidOrder(p.Context(), p.Event, order); err == nil {
-		v.PayAgain = &page.Link{
-			Text: p.Locale.Text("Pay again"),
-			URL:  PayAgainPath(order.ID, link.token),
+var paymentTexts = map[holdfast.PaymentMethod]string{
+	holdfast.Online:         locale.Message("Online payment"),
+	holdfast.InCash:         locale.Message("Cash payment"),
+	holdfast.ByCard:         locale.Message("Card payment"),
+	holdfast.ByBankTransfer: locale.Message("Bank transfer"),
+	holdfast.External:       locale.Message("Payment"),
+}
+
+// transactions lists the money that has moved or has yet to. It leaves out the payments that staff have corrected.
+func (p *purchasePage) transactions() (all []page.Transaction) {
+	add := func(atMs int64, text string, minor int64) {
+		if minor != 0 {
+			all = append(all, page.Transaction{AtMs: atMs, Text: p.request.Locale.Text(text), Amount: present.Money(p.request, minor)})
 		}
-		v.PayAgainRemainingMs = h.Remaining.Milliseconds()
 	}
-	v.Return, v.ReturnUntil = s.returnForm(p, link)
-	v.ReturnRefunds = ordersummary.HasPaidForTickets(order.Balance)
-	if v.Return != "" && !s.mayChange(p.Request, link) {
-		v.CannotVerify = !s.canEmailTickets()
+	for _, paid := range p.purchase.Payments() {
+		if paid.AmountMinor > 0 && !paid.Reversed {
+			add(paid.At.UnixMilli(), paymentTexts[paid.Method], paid.AmountMinor)
+		}
+	}
+	for _, r := range p.purchase.Refunds() {
+		switch r.State {
+		case holdfast.RefundIsOffset, holdfast.RefundIsVoid:
+		case holdfast.RefundIsPaid:
+			add(r.GrantedAt.UnixMilli(), locale.Message("Refund"), -r.AmountMinor)
+		default:
+			add(r.GrantedAt.UnixMilli(), locale.Message("Refund outstanding"), -r.AmountMinor)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b page.Transaction) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	add(0, locale.Message("Charged back"), -p.purchase.Balance.ChargedBackMinor)
+	add(0, locale.Message("Balance due"), p.purchase.Balance.DueMinor)
+	return all
+}
+
+// addBuyersActions adds the forms and downloads that are about no single date.
+func (p *purchasePage) addBuyersActions() {
+	v := &p.view
+	r := p.request
+	for _, part := range p.parts {
+		v.Receipts = append(v.Receipts, p.receiptsOf(&part)...)
+		if part.isLocked {
+			hasTickets := slices.ContainsFunc(part.order.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })
+			v.IsPartlyHidden = v.IsPartlyHidden || hasTickets
+			continue
+		}
+		if h, _, err := p.cfg.Checkout.HoldOfUnpaidOrder(r.Context(), part.request.Event, part.order); err == nil {
+			v.PayAgain = &page.Link{Text: r.Locale.Text("Pay again"), URL: PayAgainPath(part.order.ID, part.token)}
+			v.PayAgainRemainingMs = h.Remaining.Milliseconds()
+		}
+	}
+	mayReturn := slices.ContainsFunc(v.Dates, func(date page.OrderDate) bool { return date.Return != nil })
+	if v.IsPartlyHidden || mayReturn && !p.mayChange(r.Request, p.link) {
+		v.CannotVerify = !p.canEmailTickets()
 		if !v.CannotVerify {
-			v.Verify = link.verifyPath(0)
+			v.Verify = p.link.verifyPath(0)
 		}
 	}
-	mayExchange := order.AllowsAny(holdfast.MayExchange, s.cfg.Now())
-	if (mayExchange || order.MayBuyAddOns) && s.mayProveBuyer(p.Request, link) {
-		v.Change = &page.Link{Text: p.Locale.Text("Buy add-ons"), URL: ChangePath(order.ID, "", link.token)}
-		if mayExchange && order.MayBuyAddOns {
-			v.Change.Text = p.Locale.Text("Exchange tickets or buy add-ons")
-		} else if mayExchange {
-			v.Change.Text = p.Locale.Text("Exchange or upgrade tickets")
-		}
+	if p.canEmailTickets() {
+		v.EmailAgain = emailOrderPath(p.link.order.ID, p.link.token)
+		v.MayChangeEmail = p.isBuyerOf(r.Request, &p.link.order)
 	}
-	if s.canEmailTickets() {
-		v.EmailAgain = emailOrderPath(order.ID, link.token)
-		v.MayChangeEmail = s.isBuyerOf(p.Request, &order)
+}
+
+// receiptsOf returns the links to an order's documents. Those of a locked order ask for the proof of being the buyer.
+func (p *purchasePage) receiptsOf(part *purchasePart) []page.Link {
+	links := receiptLinks(part.order, p.buyer, part.token, p.request.Locale)
+	if !part.isLocked {
+		return links
 	}
+	if !p.canEmailTickets() {
+		return nil
+	}
+	for i := range links {
+		links[i].URL = p.link.verifyPath(0)
+	}
+	return links
 }

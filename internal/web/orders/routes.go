@@ -9,6 +9,7 @@ import (
 // Routes lists the part of the API and the pages that open an order.
 func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /api/v1/orders/{order}", server.Visit, s.orStaffLink(s.getOrder, s.withBuyersLink(s.getOrder)))
+	routes.Add("GET /api/v1/orders/{order}/purchase", server.Visit, s.withBuyersLink(s.getPurchase))
 	routes.Add("GET /api/v1/orders/{order}/tickets", server.Visit, s.withTickets(s.getTickets))
 	routes.Add("GET /api/v1/orders/{order}/tickets.pdf", server.Visit, s.withTickets(s.ticketsPDF))
 	routes.Add("GET /api/v1/orders/{order}/receipts.pdf", server.Visit, s.WithOrder(s.receiptsPDF))
@@ -23,7 +24,6 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /o/{order}", server.Visit, s.orStaffLink(s.orderPage, s.withTickets(s.ticketsPage)))
 	routes.Add("GET /o/{order}/tickets/{number}", server.Visit, s.withHeldTicket(s.changeTicketPage, verifyFirst))
 	routes.Add("POST /o/{order}/tickets/{number}", server.Visit, s.withHeldTicket(s.changeTicketForm, verifyFirst))
-	routes.Add("GET /o/{order}/linked/{linked}", server.Visit, s.WithProvenBuyerPage(s.openLinkedOrder))
 	routes.Add("GET /o/{order}/verify", server.Visit, s.withTickets(s.verifyPage))
 	routes.Add("POST /o/{order}/verify", server.Visit, s.withTickets(s.verifyForm))
 	routes.Add("GET /o/{order}/accept", server.Visit, s.withTransfer(s.acceptPage))

@@ -18,8 +18,8 @@ func (s *Service) orStaffLink(show func(*server.Request, ticketLink) error, othe
 		if err != nil {
 			return other(r)
 		}
-		link := ticketLink{token: r.FormValue("t"), ofStaff: true}
-		allowed, err := s.cfg.Secret.VerifyStaffToken(link.token, id, s.cfg.Now())
+		token := r.FormValue("t")
+		allowed, err := s.cfg.Secret.VerifyStaffToken(token, id, s.cfg.Now())
 		if errors.Is(err, clustersecret.ErrLinkMissing) {
 			return other(r)
 		} else if err != nil {
@@ -28,12 +28,15 @@ func (s *Service) orStaffLink(show func(*server.Request, ticketLink) error, othe
 		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
 			return err
 		}
-		if link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id); err != nil {
+		link, err := s.readPurchase(r, id)
+		if err != nil {
 			return err
 		}
 		if link.order.TicketVersion != allowed.TicketVersion {
 			return clustersecret.ErrLinkRevoked
 		}
+		link.token = token
+		link.ofStaff = true
 		link.givenOut = allowed.GivenOut
 		return show(r, link)
 	}

@@ -33,58 +33,105 @@ const (
 	keptMax        = 2 * 365 * 24 * time.Hour
 )
 
-// ticketList returns the tickets of a link for a page, the usable ones first.
-func (s *Service) ticketList(p *server.PageRequest, link ticketLink, holder person.Person) (page.TicketList, error) {
+// ticketList returns the tickets that some orders have for the date of p: the usable ones first, and add-ons after tickets. link
+// is the one that has opened the page. Only a friend's list has a ticket that has ended.
+func (s *Service) ticketList(
+	p *server.PageRequest, link ticketLink, parts []purchasePart, holder person.Person,
+) (page.TicketList, error) {
 	list := page.TicketList{Event: present.EventHead(p)}
-	set, wallets, err := s.ticketsOf(p.Request, link, holder, p.Locale)
-	if err != nil {
-		return list, err
+	for _, part := range parts {
+		if err := s.addToList(p, &list, part, holder); err != nil {
+			return list, err
+		}
 	}
-	showsCodes := !link.ofStaff || link.givenOut == set.Fingerprint()
-	list.CodesAtMs = set.CodesAtMs
-	valid := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code == "" && !t.IsWithheld })
-	others := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" || t.IsWithheld })
-	for _, t := range append(valid, others...) {
-		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale),
-			Holder: t.Holder}
-		shown.Price = t.Price
-		if t.DayNames != "" {
-			own := eventinfo.OnDays(set.Spec, t.Days)
-			shown.When = eventinfo.When(own, p.Locale)
-			shown.Doors = eventinfo.TimeOfDay(own.Details.Doors, own, p.Locale)
-			shown.ValidOn = t.ValidOn(p.Locale)
+	rank := func(t page.Ticket) int {
+		switch {
+		case t.InvalidReason != "":
+			return 2
+		case t.AddOn:
+			return 1
 		}
-		if t.Code != "" && len(set.Spec.Days) > 0 {
-			list.Days |= t.Days
-		}
-		shown.Change = s.changeLink(p, link, t.Ticket.Ticket)
-		for _, a := range t.Answers {
-			shown.Answers = append(shown.Answers, page.Question{Label: a.Label, Value: a.Value})
-		}
-		if t.Code == "" && !t.IsWithheld {
-			shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
-		} else if t.Code != "" && showsCodes {
-			var svg bytes.Buffer
-			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
-				return list, err
-			}
-			shown.Code = t.Code
-			shown.QR = svg.Bytes()
-		}
-		if t.Code != "" && !link.ofStaff {
-			list.PDF = link.path("/tickets.pdf")
-			shown.ApplePass, shown.GooglePass = link.passLinks("", t, wallets)
-		}
-		list.Tickets = append(list.Tickets, shown)
+		return 0
 	}
+	slices.SortStableFunc(list.Tickets, func(a, b page.Ticket) int { return cmp.Compare(rank(a), rank(b)) })
+	if link.ofStaff || !slices.ContainsFunc(list.Tickets, func(t page.Ticket) bool { return t.Code != "" }) {
+		return list, nil
+	}
+	list.PDF = link.path("/tickets.pdf")
 	// A copy must not outlast the sign-in or the temporary link with which the page was opened.
-	if list.PDF != "" && link.permanent {
+	if link.permanent {
 		list.KeepUntilMs = s.cfg.Now().Add(keptMax).UnixMilli()
-		if end := set.Spec.EndMs(); end != 0 {
+		if end := p.View.Event.Spec.EndMs(); end != 0 {
 			list.KeepUntilMs = min(list.KeepUntilMs, end+keptAfterEvent.Milliseconds())
 		}
 	}
 	return list, nil
+}
+
+// visibleTickets is ticketsOf for a page. Nothing is signed for a locked order, and its tickets have no names or answers.
+func (s *Service) visibleTickets(p *server.PageRequest, part purchasePart, holder person.Person) (_ ticket.Set, wallets []string, _ error) {
+	if !part.isLocked {
+		return s.ticketsOf(p.Request, part.ticketLink, holder, p.Locale)
+	}
+	summary := ordersummary.New(part.order, p.View.Event.Spec, p.View.Event.Layout)
+	return ticket.For(summary, ticket.Holder{}, make([]string, len(summary.Tickets))), nil, nil
+}
+
+func (s *Service) addToList(p *server.PageRequest, list *page.TicketList, part purchasePart, holder person.Person) error {
+	set, wallets, err := s.visibleTickets(p, part, holder)
+	if err != nil {
+		return err
+	}
+	showsCodes := !part.ofStaff || part.givenOut == set.Fingerprint()
+	list.CodesAtMs = max(list.CodesAtMs, set.CodesAtMs)
+	for _, t := range set.Tickets {
+		if t.Ended && part.only == 0 {
+			continue
+		}
+		shown := describeTicket(p, t)
+		if !part.isLocked {
+			shown.Name = t.Name
+			shown.Change = s.changeLink(p, part.ticketLink, t.Ticket.Ticket)
+		}
+		if len(part.order.Links) == 0 { // it counts within one order
+			shown.OneOf = t.OneOf(p.Locale)
+		}
+		if t.Code != "" && len(set.Spec.Days) > 0 {
+			list.Days |= t.Days
+		}
+		if t.Code != "" && showsCodes {
+			var svg bytes.Buffer
+			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
+				return err
+			}
+			shown.Code = t.Code
+			shown.QR = svg.Bytes()
+		}
+		if t.Code != "" && !part.ofStaff {
+			shown.ApplePass, shown.GooglePass = part.passLinks("", t, wallets)
+		}
+		list.Tickets = append(list.Tickets, shown)
+	}
+	return nil
+}
+
+// describeTicket returns a ticket without its name, its code and its links.
+func describeTicket(p *server.PageRequest, t ticket.Printable) page.Ticket {
+	shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Holder: t.Holder}
+	shown.Price = t.Price
+	if t.DayNames != "" {
+		own := eventinfo.OnDays(&p.View.Event.Spec, t.Days)
+		shown.When = eventinfo.When(own, p.Locale)
+		shown.Doors = eventinfo.TimeOfDay(own.Details.Doors, own, p.Locale)
+		shown.ValidOn = t.ValidOn(p.Locale)
+	}
+	for _, a := range t.Answers {
+		shown.Answers = append(shown.Answers, page.Question{Label: a.Label, Value: a.Value})
+	}
+	if t.Reason != "" {
+		shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
+	}
+	return shown
 }
 
 // offlineWorker serves the service worker that opens pages of tickets without a network. Its path is its scope, and
@@ -93,19 +140,32 @@ func (s *Service) offlineWorker(r *server.Request) error {
 	return r.Bytes(http.StatusOK, "text/javascript; charset=utf-8", s.cfg.Pages.OfflineWorker())
 }
 
+// ticketsPDF sends all tickets of the purchase that the visitor may use.
 func (s *Service) ticketsPDF(r *server.Request, link ticketLink) error {
-	set, _, err := s.ticketsOf(r, link, s.holderOf(r, link), r.Language())
+	parts, err := s.partsOf(r, link)
 	if err != nil {
 		return err
 	}
+	holder := s.holderOf(r, link)
+	var sets []ticket.Set
+	for _, part := range parts {
+		if part.isLocked {
+			continue
+		}
+		set, _, err := s.ticketsOf(part.request, part.ticketLink, holder, r.Language())
+		if err != nil {
+			return err
+		}
+		sets = append(sets, set)
+	}
 	var file []byte
 	if err := r.InTurn(budget.PDF, func() (err error) {
-		file, err = s.cfg.Printer.PDF(set, ticket.A4, r.Language())
+		file, err = s.cfg.Printer.CombinedPDF(sets, ticket.A4, r.Language())
 		return err
 	}); err != nil {
 		return err
 	}
-	r.Writer.Header().Set("Content-Disposition", `attachment; filename="`+set.FileName()+`"`)
+	r.Writer.Header().Set("Content-Disposition", `attachment; filename="`+sets[0].FileName()+`"`)
 	return r.Bytes(http.StatusOK, ticket.PDFType, file)
 }
 

@@ -29,25 +29,23 @@ import (
 
 // A ticketLink is an order, as a request has opened it.
 type ticketLink struct {
-	order holdfast.Order
-	only  holdfast.TicketNumber // see ticket.Holder
-	token string                // for further links
+	order    holdfast.Order
+	purchase *holdfast.Purchase    // of the order; nil for a friend
+	only     holdfast.TicketNumber // see ticket.Holder
+	token    string                // for further links
 	// permanent is true if the request itself had the token, and it does not expire.
 	permanent bool
 	ofStaff   bool     // the link only shows: see orStaffLink
 	givenOut  [16]byte // see clustersecret.StaffLink
 }
 
-// buyersLink returns the link of a request that WithOrder has accepted.
-func (s *Service) buyersLink(r *server.Request, order holdfast.Order) ticketLink {
-	token := s.LinkToken(r, order)
-	return ticketLink{order: order, token: token,
-		permanent: token == r.FormValue("t") && !clustersecret.IsTemporaryToken(token)}
-}
-
 // withBuyersLink is WithOrder for a handler that needs the link.
 func (s *Service) withBuyersLink(next func(*server.Request, ticketLink) error) server.Handler {
-	return s.WithOrder(func(r *server.Request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+	return s.withPurchase(func(r *server.Request, link ticketLink) error {
+		link.token = s.LinkToken(r, link.order)
+		link.permanent = link.token == r.FormValue("t") && !clustersecret.IsTemporaryToken(link.token)
+		return next(r, link)
+	})
 }
 
 // withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the

@@ -224,7 +224,7 @@ func (s *Service) ticketsPage(r *server.Request, link ticketLink) error {
 		return s.orderPage(r, link)
 	}
 	p := r.NewPage()
-	list, err := s.ticketList(p, link, s.holderOf(r, link))
+	list, err := s.ticketList(p, link, []purchasePart{{ticketLink: link, request: r}}, s.holderOf(r, link))
 	if err != nil {
 		return err
 	}

@@ -49,13 +49,14 @@ func (s *Service) isCode(r *server.Request, link ticketLink, code string) bool {
 	return r.Visitor.HasSecret && s.cfg.Secret.IsVerificationCode(code, codeSubject(r, link), s.cfg.Now())
 }
 
-// codeSubject ties a code to the visitor, and to the order's present address or the ticket's present holder.
+// codeSubject ties a code to the visitor, and to the purchase's present address or the ticket's present holder.
 func codeSubject(r *server.Request, link ticketLink) hashdomain.Hash {
 	holder := binary.LittleEndian.AppendUint16(nil, link.order.TicketVersion)
 	if link.only != 0 {
 		holder = link.order.Tickets[link.only-1].Holder[:]
 	}
-	return hashdomain.TicketsSubject.Sum(r.Visitor.Secret[:], link.order.ID[:], holder)
+	purchase := link.order.PurchaseID()
+	return hashdomain.TicketsSubject.Sum(r.Visitor.Secret[:], purchase[:], holder)
 }
 
 // codeName identifies the visitor's codes for a link to the mailer, which limits unused ones.
@@ -84,7 +85,7 @@ func (s *Service) emailCode(r *server.Request, link ticketLink, typed string) er
 	l := r.Language()
 	letter := s.cfg.Mailer.Letter(r)
 	letter.Subject = l.Text("Your confirmation code")
-	letter.Paragraphs = []string{l.Text("Enter this code to transfer, exchange or return your tickets. It is valid for 30 minutes.")}
+	letter.Paragraphs = []string{l.Text("Enter this code to view, transfer, exchange or return your tickets. It is valid for 30 minutes.")}
 	letter.Code = s.cfg.Secret.VerificationCode(codeSubject(r, link), s.cfg.Now())
 	letter.Footnote = l.Text("Do not share it with anyone. If you did not ask for it, someone else has the link to your tickets.")
 	s.cfg.Mailer.LinkSent(r, codeName(r, link))

@@ -264,7 +264,8 @@ type Bill struct {
 // LineItem is one line of an order or a quote.
 type LineItem struct {
 	Text   string
-	Count  int // 0 for items without a quantity, such as fees
+	Date   string // set only if the tickets are for several dates
+	Count  int    // 0 for items without a quantity, such as fees
 	Amount holdfast.Money
 }
 

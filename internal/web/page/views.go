@@ -429,25 +429,27 @@ const (
 	OrderRefunded  OrderState = 3
 	OrderCancelled OrderState = 4
 	OrderDisputed  OrderState = 5
-	OrderExchanged OrderState = 6
 )
 
-// OrderView is an order with its tickets: /o/ORDER.
+// OrderView is a purchase with its tickets: /o/ORDER, for any of its orders.
 type OrderView struct {
 	Frame
-	ForStaff     bool   // the page has no forms
-	Verify       string // if it is set, the visitor must go to this page before returning the order
-	CannotVerify bool   // the visitor would have to, but the site sends no email
-	TicketList
-	Order  holdfast.OrderID
-	Code   holdfast.OrderCode
-	State  OrderState
-	Bill          // as sold
-	Linked []Link // the other orders of the purchase; without URLs for those who cannot open them
-	Change *Link  // to the page of exchanges and add-ons; may be nil
-	// Changes lists refunds and the like. With Total they add up to NewTotal.
-	Changes        []Change
-	NewTotal       holdfast.Money
+	ForStaff bool // the page has no forms
+	// IsPartlyHidden is true if the codes of other orders wait for the proof of being the buyer.
+	IsPartlyHidden bool
+	Verify         string // the page that takes this proof, which a return needs too; empty if none is needed
+	CannotVerify   bool   // it is needed, but the site sends no email
+
+	Event           EventHead // of the first of Dates, or else of the latest order
+	Order           holdfast.OrderID
+	Code            holdfast.OrderCode
+	State           OrderState
+	Dates           []OrderDate
+	Ended           []EndedTicket
+	HasValidTickets bool
+
+	Bill                         // of what the buyer has now
+	Transactions   []Transaction // they add up to its total
 	Refunds        []RefundNote
 	WasCharged     bool
 	Receipts       []Link   // the PDFs of the receipt and the credit notes, oldest first
@@ -455,10 +457,6 @@ type OrderView struct {
 	Email          string   // masked, such as a…@example.org; may be empty
 	EmailAgain     string   // form action to resend the tickets; empty if unavailable
 	MayChangeEmail bool     // the form of EmailAgain also takes another address
-	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
-	// Both are empty if the tickets cannot be returned.
-	Return, ReturnUntil string
-	ReturnRefunds       bool // the buyer gets money for a return
 	// PayAgain is the target of the form that starts a new payment for an unpaid order. PayAgainRemainingMs is how long
 	// the buyer can still use it.
 	PayAgain            *Link
@@ -472,11 +470,36 @@ type RefundNote struct {
 	IsStuck bool // it waits for the organizer
 }
 
-// Change is a change of an order's amount after the sale, such as a refund.
-type Change struct {
-	AtMs   int64 // Unix milliseconds
+// OrderDate is what a purchase has for one date.
+type OrderDate struct {
+	TicketList
+	Changes []Link      // to the pages of exchanges and add-ons
+	Return  *ReturnForm // may be nil
+}
+
+// KeepUntilMs is the latest TicketList.KeepUntilMs of the dates.
+func (v OrderView) KeepUntilMs() (latest int64) {
+	for _, date := range v.Dates {
+		latest = max(latest, date.KeepUntilMs)
+	}
+	return latest
+}
+
+// ReturnForm returns the tickets of a postponed date.
+type ReturnForm struct {
+	Action  string
+	Until   string // the deadline in words
+	Refunds bool   // the buyer gets money
+}
+
+// EndedTicket is a ticket that was refunded, exchanged or cancelled: see ordersummary.EndedTicket.
+type EndedTicket struct{ Label, Name, Date, Status, Successor string }
+
+// Transaction is a payment or a refund.
+type Transaction struct {
+	AtMs   int64 // Unix milliseconds; 0 for a sum, such as the balance due
 	Text   string
-	Amount holdfast.Money // negative if money went back
+	Amount holdfast.Money // negative if money goes back
 }
 
 // Ticket is one seat of an order.

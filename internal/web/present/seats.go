@@ -66,7 +66,8 @@ func Bill(p *server.PageRequest, b ordersummary.Bill) page.Bill {
 	translated := ticketTexts(p)
 	for _, item := range b.LineItems {
 		text := p.Locale.Text(cmp.Or(translated[item.Text], item.Text))
-		out.LineItems = append(out.LineItems, page.LineItem{Text: text, Count: item.Count, Amount: Money(p, item.AmountMinor)})
+		out.LineItems = append(out.LineItems, page.LineItem{Text: text, Date: item.Date, Count: item.Count,
+			Amount: Money(p, item.AmountMinor)})
 	}
 	return out
 }

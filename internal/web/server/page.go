@@ -100,11 +100,15 @@ func (p *PageRequest) Forward(path string) error {
 }
 
 // OnDate returns the request as one for another date of the event's show.
-func (p PageRequest) OnDate(date *eventcache.Event) *PageRequest {
-	r := *p.Request
+func (r Request) OnDate(date *eventcache.Event) *Request {
 	r.Event = date
-	p.Request = &r
-	p.View = r.eventView()
+	return &r
+}
+
+// OnDate is Request.OnDate for a page.
+func (p PageRequest) OnDate(date *eventcache.Event) *PageRequest {
+	p.Request = p.Request.OnDate(date)
+	p.View = p.eventView()
 	p.applyBrand()
 	return &p
 }

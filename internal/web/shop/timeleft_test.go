@@ -114,5 +114,5 @@ func TestCheckoutShowsWhatWasChosen(t *testing.T) {
 	b.Hold(s, webtest.TheSeats(9, 1, 8))
 	page := b.Get(s, "/e/evening/checkout").Want(200)
 	page.Find(`(?s)(seat 2\b.*seat 9\b.*seat 10\b)`)
-	page.Find(`(?s)(× 3.*€174.90.*fee already charged.*€4.40.*Total.*€170.50.*Fees included: €5.00.*€15.50 tax)`)
+	page.Find(`(?s)(× 3.*€168.30.*Order fee.*€2.20.*Total.*€170.50.*Fees included: €5.00.*€15.50 tax)`)
 }

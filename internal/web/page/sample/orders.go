@@ -33,7 +33,9 @@ func inCornerMarker(x, y, size int) bool {
 func Order() page.OrderView {
 	v := page.OrderView{
 		Frame:          frame(),
-		TicketList:     page.TicketList{Event: Head(), PDF: "/o/evt_7-12/tickets.pdf?t=x"},
+		Event:          Head(),
+		Dates:          []page.OrderDate{{TicketList: page.TicketList{Event: Head(), PDF: "/o/evt_7-12/tickets.pdf?t=x"}}},
+		Transactions:   []page.Transaction{{AtMs: instant, Text: "Online payment", Amount: bill().Total}},
 		Order:          holdfast.OrderID{0x12, 0x34, 15: 0xff},
 		Email:          "a…@example.org",
 		EmailAgain:     "/o/evt_7-12/email?t=x",
@@ -45,7 +47,7 @@ func Order() page.OrderView {
 	}
 	for i, s := range seats() {
 		s.Price = euros(9100) // with its fee
-		v.Tickets = append(v.Tickets, page.Ticket{
+		v.Dates[0].Tickets = append(v.Dates[0].Tickets, page.Ticket{
 			Seat:   s,
 			Name:   fmt.Sprint(v.Code, "-", i+1),
 			Code:   fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
@@ -60,18 +62,26 @@ func Order() page.OrderView {
 func orders() []State {
 	order := variants("order-", (*page.Pages).Order, Order)
 	invalidate := func(v *page.OrderView, why string) {
-		for i := range v.Tickets {
-			v.Tickets[i].InvalidReason = why
+		for i := range v.Dates[0].Tickets {
+			v.Dates[0].Tickets[i].InvalidReason = why
 		}
-		v.PDF = ""
+		v.Dates[0].PDF = ""
+	}
+	end := func(v *page.OrderView, status string) {
+		for _, t := range v.Dates[0].Tickets {
+			v.Ended = append(v.Ended, page.EndedTicket{Label: t.Section, Name: t.Name, Status: status})
+		}
+		v.Transactions = append(v.Transactions, page.Transaction{AtMs: instant, Text: "Refund", Amount: euros(-v.Total.AmountMinor)})
+		v.Dates = nil
+		v.Bill = page.Bill{Total: euros(0)}
 	}
 	return []State{
 		order("paid", func(*page.OrderView) {}),
 		order("wallets", func(v *page.OrderView) {
-			v.KeepUntilMs = instant
-			for i := range v.Tickets {
-				v.Tickets[i].ApplePass = "/o/evt_7-12/pass?wallet=apple"
-				v.Tickets[i].GooglePass = "/o/evt_7-12/pass?wallet=google"
+			v.Dates[0].KeepUntilMs = instant
+			for i := range v.Dates[0].Tickets {
+				v.Dates[0].Tickets[i].ApplePass = "/o/evt_7-12/pass?wallet=apple"
+				v.Dates[0].Tickets[i].GooglePass = "/o/evt_7-12/pass?wallet=google"
 			}
 		}),
 		order("unpaid", func(v *page.OrderView) {
@@ -86,39 +96,44 @@ func orders() []State {
 		order("refunded", func(v *page.OrderView) {
 			v.State = page.OrderRefunded
 			v.Refunds = []page.RefundNote{{Text: "We have refunded €182.00."}}
-			invalidate(v, "Refunded")
+			end(v, "Refunded")
 		}),
 		order("refund-failed", func(v *page.OrderView) {
 			v.State = page.OrderCancelled
 			v.Refunds = []page.RefundNote{{Text: "Your refund of €182.00 could not be sent.", IsStuck: true}}
-			invalidate(v, "Refunded")
+			end(v, "Refunded")
 		}),
 		order("partly-refunded", func(v *page.OrderView) {
 			v.Refunds = []page.RefundNote{{Text: "We have refunded €91.00."}}
-			v.NewTotal = euros(9100)
-			v.Tickets[1].InvalidReason = "Refunded"
+			v.Bill = page.Bill{LineItems: []page.LineItem{{Text: "Stalls", Count: 1, Amount: euros(8700)}}, Total: euros(8700)}
+			v.Ended = []page.EndedTicket{{Label: "Stalls centre, row F, seat 13", Name: v.Dates[0].Tickets[1].Name, Status: "Refunded"}}
+			v.Dates[0].Tickets = v.Dates[0].Tickets[:1]
 			v.Receipts = []page.Link{{Text: "Receipt E7-000012", URL: "/o/1/receipts.pdf?number=E7-000012"},
 				{Text: "Credit note E7-000031", URL: "/o/1/receipts.pdf?number=E7-000031"}}
-			v.Changes = []page.Change{
-				{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)},
-			}
+			v.Transactions = append(v.Transactions, page.Transaction{AtMs: instant, Text: "Refund", Amount: euros(-9100)})
 		}),
 		order("cancelled", func(v *page.OrderView) {
 			v.State = page.OrderCancelled
 			v.WasCharged = false
-			invalidate(v, "Cancelled")
+			end(v, "Not paid")
+			v.Transactions = nil
 		}),
 		order("disputed", func(v *page.OrderView) {
 			v.State = page.OrderDisputed
 			invalidate(v, "Payment disputed")
 		}),
 		order("changeable", func(v *page.OrderView) {
-			v.Change = &page.Link{Text: "Exchange tickets or buy add-ons", URL: "/o/1/change"}
+			v.Dates[0].Changes = []page.Link{{Text: "Exchange tickets or buy add-ons", URL: "/o/1/change"}}
 		}),
 		order("exchanged", func(v *page.OrderView) {
-			v.State = page.OrderExchanged
-			v.Linked = []page.Link{{Text: "Your new tickets are in order K7M3QXA", URL: "/o/1/linked/2"}}
-			invalidate(v, "Exchanged")
+			other := page.TicketList{Event: Head(), Tickets: []page.Ticket{{Seat: v.Dates[0].Tickets[1].Seat}}}
+			other.Event.When = "Sunday, 14 March 2027, 19:30"
+			v.Ended = []page.EndedTicket{{Label: "Balcony, row A, seat 1", Name: v.Dates[0].Tickets[1].Name, Date: v.Event.When,
+				Status: "Exchanged", Successor: "Replaced by Stalls centre, row F, seat 13"}}
+			v.Dates[0].Tickets = v.Dates[0].Tickets[:1]
+			v.Dates = append(v.Dates, page.OrderDate{TicketList: other})
+			v.IsPartlyHidden = true
+			v.Verify = "/o/1/verify"
 		}),
 		variants("change-", (*page.Pages).Change, func() page.ChangeView {
 			return page.ChangeView{Frame: frame(), Event: Head(), Date: "friday", Action: "/o/1/change", Order: "/o/1",

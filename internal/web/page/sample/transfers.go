@@ -23,7 +23,7 @@ func transfers() []State {
 			Kept:          euros(200),
 		}
 	})
-	holder := page.HolderView{Frame: frame(), TicketList: Order().TicketList}
+	holder := page.HolderView{Frame: frame(), TicketList: Order().Dates[0].TicketList}
 	holder.Tickets = holder.Tickets[:1]
 	held := &holder.Tickets[0]
 	held.OneOf = ""

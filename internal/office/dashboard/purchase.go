@@ -1,0 +1,112 @@
+package dashboard
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+)
+
+// This file arranges a purchase for order.html. The page is the same for each of its orders.
+
+// purchaseView is the template data for a purchase.
+type purchaseView struct {
+	purchasePart // the order that the URL names
+	Purchase     *ordersummary.Purchase
+	Parts        []purchasePart // all orders, oldest first
+}
+
+// purchasePart is one order of a purchase.
+type purchasePart struct {
+	orderView
+	Date   *request
+	Action string // the path below which its forms post
+}
+
+// purchase reads the purchase of the order that the URL names.
+func (req *request) purchase() (v purchaseView, _ error) {
+	p, err := pagedata.Purchase.Call(req.Context(), req.caller(), organizer.OrderRef{Event: req.Event.Name, Order: req.PathValue("order")})
+	if err != nil {
+		return v, err
+	}
+	v.Purchase = &p.Purchase
+	for _, order := range p.Orders {
+		date := &request{Request: req.Request, d: req.d, User: req.User, Event: p.Events[order.Event.ID]}
+		withPeople := p.Named
+		withPeople.Order.Order = order
+		v.Parts = append(v.Parts, purchasePart{date.orderView(withPeople), date, date.Base() + "/orders/" + order.ID.String()})
+	}
+	v.purchasePart = v.Part(p.Named.ID)
+	return v, nil
+}
+
+// Part returns one of the purchase's orders.
+func (v purchaseView) Part(id holdfast.OrderID) purchasePart {
+	return v.Parts[slices.IndexFunc(v.Parts, func(part purchasePart) bool { return part.ID == id })]
+}
+
+// Bill returns the price breakdown, which the buyer's page has too.
+func (v purchaseView) Bill() ordersummary.Bill { return v.Purchase.Bill(locale.English) }
+
+// Ended describes the tickets that are gone for good.
+func (v purchaseView) Ended() []ordersummary.EndedTicket {
+	return v.Purchase.EndedTickets(locale.English)
+}
+
+// PurchaseTone returns the colour of the purchase's badge.
+func (v purchaseView) PurchaseTone() string { return orderTones[v.Purchase.Status.String()] }
+
+// When returns the start of a date in words.
+func (purchaseView) When(date ordersummary.Date) string {
+	return eventinfo.When(date.Spec, locale.English)
+}
+
+// HasValidTickets reports whether any ticket or add-on can be used.
+func (v purchaseView) HasValidTickets() bool {
+	return slices.ContainsFunc(v.Purchase.Summaries, ordersummary.Summary.TicketsValid)
+}
+
+// HasFailedEmail reports whether an email about any order was not delivered.
+func (v purchaseView) HasFailedEmail() bool {
+	return slices.ContainsFunc(v.Parts, func(part purchasePart) bool { return part.EmailFailed })
+}
+
+// HasReceipts reports whether anything was sold for money.
+func (v purchaseView) HasReceipts() bool {
+	return slices.ContainsFunc(v.Parts, func(part purchasePart) bool { return part.Amount.AmountMinor > 0 })
+}
+
+// Changeable returns the orders whose tickets staff may exchange or reseat.
+func (v purchaseView) Changeable() []purchasePart {
+	return slices.DeleteFunc(slices.Clone(v.Parts), func(part purchasePart) bool {
+		return !part.MayReseat() && !part.Summary.TicketsValid()
+	})
+}
+
+// OpenTickets names the order's tickets that have not ended, in a few words.
+func (part purchasePart) OpenTickets() string {
+	open := slices.DeleteFunc(slices.Clone(part.Summary.Tickets), func(t ordersummary.Ticket) bool { return t.Ended })
+	return ordersummary.ShortList(open, locale.English)
+}
+
+// When returns the start of the order's date in words.
+func (part purchasePart) When() string { return eventinfo.When(part.Summary.Spec, locale.English) }
+
+// IsRefundable reports whether the refund form has anything to offer.
+func (v purchaseView) IsRefundable() bool {
+	return v.Purchase.Balance.KeptMinor > 0 ||
+		slices.ContainsFunc(v.Purchase.Dates(), func(date ordersummary.Date) bool { return !date.Tickets[0].Order.EventCancelled() })
+}
+
+// FormValue returns how a form that posts to v.Action names a ticket: by its number if it is in that order, or else by its id.
+func (v purchaseView) FormValue(t ordersummary.PurchaseTicket) string {
+	if t.Order.Order == v.ID {
+		return strconv.Itoa(int(t.Number))
+	}
+	return t.ID().String()
+}
