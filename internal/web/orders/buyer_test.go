@@ -47,7 +47,7 @@ func TestGuestsFollowAChainOfExchangesWithoutACopy(t *testing.T) {
 	p.wantGuests(parking.Order, nil)
 
 	p.buyer.Get(p.Frontend, p.Link(second)).WantText("Ben")
-	p.Owner.Get(p.Frontend, "/dashboard/api/events/second/reports/guests?format=csv").WantText("Buyer", "Ben").WantNoText("Ada")
+	p.Owner.Get(p.Frontend, "/dashboard/api/events/second/reports/orders?format=csv").WantText("Buyer", "Ben").WantNoText("Ada")
 	const search = "/dashboard/events/second/orders"
 	p.Owner.Form(p.Frontend, search, search, url.Values{"query": {"Ben"}}).WantText(second)
 	holds, _, err := person.StoreOf(p.Cluster.Client).PersonHolds(t.Context(), p.Dates[1].ID)
