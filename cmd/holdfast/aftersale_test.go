@@ -362,6 +362,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "event cancel hall --yes", "your role does not allow")
 	run("sam", "ann miller", "order search", `hall .*~Ann Müller`)
 	run("sam", "", "order history hall "+order, `Reseated from Floor to Gallery .*acme/sam@example.org`)
+	run("sam", "", "order add-note hall "+order+" Rang.", `1 .*acme/sam@example.org +Rang\.`)
 	run("operator", "", "audit list hall",
 		`(?s)sam@example.org +correct_person[^\n]*new_address.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }
