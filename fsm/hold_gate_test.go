@@ -20,13 +20,13 @@ paused     NO    NO    NO    held  held  NO    NO    drawn NO    held  NO    NO 
 closed     NO    NO    NO    held  held  NO    NO    NO    NO    held  NO    NO    held  own   staff staff
 restored   NO    NO    NO    held  NO    paid  NO    NO    NO    held  NO    NO    held  NO    NO    NO
 cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO
-ballot     NO    NO    extra held  held  paid  NO    drawn NO    held  NO    extra held  own   staff staff
-presale    NO    NO    extra held  held  NO    NO    drawn NO    held  NO    extra held  own   staff staff
-queue      NO    NO    extra held  held  paid  rank  drawn rank  held  NO    extra held  own   staff staff
+ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff
+presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff
+queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff
 network    NO    NO    pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff
 challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff
 orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff
-otherDate  NO    held  held  held  held  paid  rank  drawn rank  held  one   one   one   own   staff staff
+otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff
 otherHold  NO    held  held  held  held  NO    NO    NO    NO    NO    one   one   one   own   staff staff
 coolDown   NO    held  held  held  held  paid  rank  drawn rank  NO    NO    NO    held  own   staff staff
 ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff
@@ -376,6 +376,7 @@ func editing(change func(*eventspec.Spec)) func(*gateScene) {
 
 func allowOneHold(spec *eventspec.Spec) { spec.HoldRules.ManyOpenHolds = false }
 
+// nextPhase begins a phase on both dates. That abandons a ballot which is not drawn yet.
 func (s *gateScene) nextPhase(phase eventspec.Phase) {
 	phase.Name = "next"
 	phase.Opens.UnixMs = generalSaleMs

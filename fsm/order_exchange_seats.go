@@ -129,10 +129,12 @@ func (x *exchangeSearch) requests(asked []command.SeatSelection) (all []seating.
 		return nil
 	}
 	if len(asked) == 1 && asked[0].Kind == command.SelectBest && int(asked[0].Count) == len(x.moving) {
-		if same := x.sameSeats(); same != nil && x.areAmong(same, &asked[0]) {
+		hasSpace := x.count(eventspec.WheelchairSpace) > 0
+		isCompanionAlone := !hasSpace && x.count(eventspec.CompanionSeat) > 0
+		if same := x.sameSeats(); same != nil && !isCompanionAlone && x.areAmong(same, &asked[0]) {
 			all = x.inAllocations(same, false)
 		}
-		if x.count(eventspec.WheelchairSpace) > 0 && x.to.spec.Accessible.Allocation != holdfast.Public {
+		if hasSpace && x.to.spec.Accessible.Allocation != holdfast.Public {
 			all = append(all, x.wheelchairRequest(&asked[0]))
 		}
 	}

@@ -77,7 +77,8 @@ func TestAnExchangedTicketIsInTheBooksOnce(t *testing.T) {
 
 	support.get(order).want(200, "Exchange, or sell add-ons")
 	support.get(order+"/change").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2">`)
-	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Select one seat")
+	support.post(order+"/change", "date", secondDate, "ticket", "2", "seat", "4", "seat", "5").want(200, "Select one seat")
+	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Tell the buyer", "stays valid for the old date")
 	for range 2 { // the form is sent twice
 		support.post(order+"/change", "key", "k", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").
 			want(200, "The order was changed", "Großmann", "Replaced by")

@@ -148,8 +148,7 @@ func explainChange(err error) error {
 	case holdfast.TicketUsed:
 		refusal.Reason = "a checked-in ticket cannot be exchanged"
 	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted, holdfast.SelectionInvalid:
-		refusal.Field = "seats"
-		refusal.Reason = "a seat is not available on that date: choose another seat"
+		return invalidOrder("seats", "a seat is not available on that date: choose another seat; nothing was changed")
 	case holdfast.AddOnUnavailable:
 		refusal.Field = "add_ons"
 		refusal.Reason = "an add-on is sold out on that date, or is not sold there"

@@ -173,7 +173,8 @@ func (c *modelChange) seatRequests(e *modelEvent, asked holdfast.AllocationIndex
 		fits := func(u holdfast.SeatIndex) bool {
 			return e.fits(seatRequest{allocation: e.units[u].allocation}, best, u)
 		}
-		if len(filter(seatRequest{selections: same}.namedSeats(), fits)) == len(moving) {
+		mayKeep := had[eventspec.WheelchairSpace] > 0 || had[eventspec.CompanionSeat] == 0
+		if mayKeep && len(filter(seatRequest{selections: same}.namedSeats(), fits)) == len(moving) {
 			try(same, false)
 		}
 		if spaces := had[eventspec.WheelchairSpace]; spaces > 0 && e.spec.Accessible.Allocation != holdfast.Public {

@@ -481,3 +481,46 @@ func TestNoEmailCallsACancelledInvoicePaid(t *testing.T) {
 		}
 	}
 }
+
+func TestABuyerKeepsAnAddOnAndIsToldWhatStaysBehind(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	first := s.Buy(b, 1, "ann@example.org")
+	a, _ := s.Change(b, first,
+		checkouthttp.ChangeRequest{Tickets: []int{1}, Tier: "Best", AddOns: map[string]int{"Parking": 1}}, "pm_card_visa")
+	order := a.WantPayment("sold").Order
+	path := "/api/v1/orders/" + order + "/changes"
+	b.API(s.Frontend, "POST", path, checkouthttp.ChangeRequest{Tickets: []int{1, 2}, Tier: "Best", AddOns: map[string]int{"Parking": -1}}).
+		Want(400).WantText(`"add_ons"`)
+
+	var held checkouthttp.ChangeResponse
+	b.API(s.Frontend, "POST", path, checkouthttp.ChangeRequest{Tickets: []int{1}, Date: "second"}).Want(201).Into(&held)
+	if len(held.Notices) != 1 || held.Notices[0].Kind != "add_on_left_alone" { // the other venue has the same seat
+		t.Errorf("the notices are %+v, want only add_on_left_alone", held.Notices)
+	}
+	b.Get(s.Frontend, "/o/"+order+"/change/"+held.ID).WantText("Parking: this add-on stays on the old date")
+}
+
+func TestACashierChangesAPriceTypeOnTheSameSeat(t *testing.T) {
+	t.Parallel()
+	file := strings.Replace(webtest.FestivalFile, `price: "50.00"`, `price: "50.00", prices: {child: "20.00"}`, 1)
+	file = strings.Replace(file, `price: "30.00"`, `price: "30.00", prices: {child: "10.00"}`, 1)
+	s := webtest.NewFullShop(t, file+"price_types: [{name: adult}, {name: child}]\n"+webtest.WithoutFees)
+	first := s.Buy(webtest.NewBrowser(t), 2, "ann@example.org")
+	page := "/dashboard/events/first/orders/" + first + "/change"
+	s.Owner.Get(s.Frontend, page).WantText(`name="price-type-2"`, "<option>child")
+	form := url.Values{"ticket": {"1", "2"}}
+	s.Owner.Form(s.Frontend, page, page, form).WantText("another price type")
+	form.Set("price-type-2", "child")
+	s.Owner.Form(s.Frontend, page, page, form).WantText("Good (child)", "The buyer gets<td>€20.00", `name="price-type-2" value="child"`)
+	form.Set("by", "original")
+	form.Set("difference", "-2000")
+	s.Owner.Form(s.Frontend, page, page, form).Want(303)
+	old := s.Order(first)
+	for i, ticket := range s.Order(old.Links[0].Order.String()).Tickets {
+		if ticket.Seat != old.Tickets[i].Seat || int(ticket.Type) != i {
+			t.Errorf("the new ticket is %+v, want the seat %d and the price type %d", ticket, old.Tickets[i].Seat, i)
+		}
+	}
+}

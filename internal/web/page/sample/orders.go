@@ -145,7 +145,8 @@ func orders() []State {
 		variants("change-", (*page.Pages).ChangeReview, func() page.ChangeReviewView {
 			return page.ChangeReviewView{Frame: frame(), Event: Head(), Action: "/o/1/change/2", Seats: seats()[:1],
 				Ending: []string{"Balcony, row A, seat 1"}, New: euros(9100), Old: euros(-4000), Amount: euros(5100),
-				DifferenceMinor: 5100, RemainingMs: 400_000}
+				DifferenceMinor: 5100, RemainingMs: 400_000, Discount: euros(900),
+				Notices: []string{"Balcony, row A, seat 2: stays valid for the old date."}}
 		})("review", func(*page.ChangeReviewView) {}),
 	}
 }
