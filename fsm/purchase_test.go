@@ -21,8 +21,12 @@ func newExchangesWithFees(t *testing.T) *shard {
 
 func (s *shard) holdToExchange(order holdfast.OrderID, ticket holdfast.TicketNumber, seat holdfast.SeatIndex) holdfast.HoldID {
 	s.Helper()
-	change := command.OrderChange{Order: order, Tickets: []holdfast.TicketNumber{ticket}}
-	return s.must(holdfast.OK, &command.HoldChange{Change: change, Selections: seatsWanted(seat)}).Hold
+	return s.must(holdfast.OK, exchangeFor(order, ticket, seat)).Hold
+}
+
+func exchangeFor(order holdfast.OrderID, ticket holdfast.TicketNumber, seat holdfast.SeatIndex) command.Command {
+	return &command.HoldChange{Change: command.OrderChange{Order: order, Tickets: []holdfast.TicketNumber{ticket}},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}, Count: 1}}}
 }
 
 // exchangeAtNoCost fails the test if the exchange has a difference.
@@ -63,8 +67,7 @@ func TestAPurchaseHasALimitedNumberOfOrders(t *testing.T) {
 		order = s.exchangeAtNoCost(order, 1, 11-i%2)
 	}
 	s.m = restored(t, snapshot(t, s.m))
-	change := command.OrderChange{Order: order, Tickets: []holdfast.TicketNumber{1}}
-	s.must(holdfast.ChangeNotAllowed, &command.HoldChange{Change: change, Selections: seatsWanted(12)})
+	s.must(holdfast.ChangeNotAllowed, exchangeFor(order, 1, 12))
 }
 
 func TestAPlainPurchaseNeedsNoRecord(t *testing.T) {
