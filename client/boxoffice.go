@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has the calls of a box office, for owners, box office staff and operators. Sell completes a sale.
@@ -70,4 +71,10 @@ func countSeats(all []command.SeatSelection) []command.SeatSelection {
 		}
 	}
 	return all
+}
+
+// GetPaymentLink reads the payment link of a hold, in any state; organizer.SendPaymentLink makes one. If the hold never had
+// a link, or the event no longer keeps it, the error is of kind holdfast.NotFound.
+func (c *Client) GetPaymentLink(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (holdfast.PaymentLink, error) {
+	return conn.Ask(ctx, c, event, query.PaymentLink, query.HoldRequest{Hold: hold})
 }

@@ -15,7 +15,8 @@ import (
 func (c *Client) Quote(
 	ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption,
 ) (holdfast.Quote, error) {
-	q, err := conn.Ask(ctx, c, event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, conn.ReadOptions(opts)...)
+	request := query.QuoteRequest{Hold: hold, Discount: holdfast.Discount{Promo: promo}}
+	q, err := conn.Ask(ctx, c, event, query.Quote, request, conn.ReadOptions(opts)...)
 	if q.Refused == holdfast.HoldUnknown {
 		err = &holdfast.Refusal{Op: "quote", Outcome: q.Refused, Hold: hold, LogPosition: q.LogPosition}
 	}
@@ -86,7 +87,9 @@ type SellRequest struct {
 	WithoutFees      bool   // for a sale by staff: leave out the event's fees
 	// RefundMinor is what the buyer has agreed to get back for a change that is sold without charge, in minor units. If the
 	// change would refund another amount, the error matches holdfast.AmountMismatch.
-	RefundMinor int64
+	RefundMinor   int64
+	DiscountBps   uint16 // for a sale by staff, like DiscountMinor: see holdfast.Discount
+	DiscountMinor int64
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
 	// needs them if the event has payment settings (eventspec.PaymentRules).
 	Mode    holdfast.PaymentMode
@@ -124,6 +127,8 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 		InvoiceOpen:     req.InvoiceOpen,
 		WithoutFees:     req.WithoutFees,
 		RefundMinor:     req.RefundMinor,
+		DiscountBps:     req.DiscountBps,
+		DiscountMinor:   req.DiscountMinor,
 		Mode:            req.Mode,
 		Account:         req.Account,
 		CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),

@@ -33,9 +33,17 @@ func (c *Client) HoldChange(ctx context.Context, req ChangeRequest) (holdfast.Ho
 	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
 }
 
-// PreviewChange returns what a change at the box office would cost, and holds nothing. method is how staff would take or
-// pay out the difference, or 0. If the change would be refused, the error is a *holdfast.Refusal.
-func (c *Client) PreviewChange(ctx context.Context, req StaffHoldRequest, method holdfast.PaymentMethod, waive bool) (
+// ChangeTerms says how staff would settle a change.
+type ChangeTerms struct {
+	Method   holdfast.PaymentMethod // how they would take or pay out the difference, or 0
+	Waive    bool                   // no money moves
+	Discount holdfast.Discount
+	Held     holdfast.HoldID // optional: the hold that StaffHold has made for the same request
+}
+
+// PreviewChange returns what a change at the box office would cost, and holds nothing. If the change would be refused, the
+// error is a *holdfast.Refusal.
+func (c *Client) PreviewChange(ctx context.Context, req StaffHoldRequest, terms ChangeTerms) (
 	quote holdfast.ChangeQuote, _ error,
 ) {
 	e, err := c.Event(ctx, req.Event)
@@ -46,7 +54,8 @@ func (c *Client) PreviewChange(ctx context.Context, req StaffHoldRequest, method
 	if err != nil {
 		return quote, err
 	}
-	quote, err = conn.Ask(ctx, c, e.EventRef, query.ChangePreview, query.ChangeRequest{Hold: *hold, Method: method, Waive: waive})
+	quote, err = conn.Ask(ctx, c, e.EventRef, query.ChangePreview,
+		query.ChangeRequest{Hold: *hold, Held: terms.Held, Method: terms.Method, Waive: terms.Waive, Discount: terms.Discount})
 	if err == nil && quote.Refused > holdfast.OK {
 		err = &holdfast.Refusal{Op: "change order", Outcome: quote.Refused}
 	}

@@ -249,7 +249,7 @@ func (m *Machine) eventNeedingPerson(hold holdfast.HoldID) *event {
 	}
 	slot := m.emailsByOffer.Find(m.hashOffer(hold), func(slot effectSlot) bool {
 		x := m.state.effects.At(slot)
-		return x.Reason == holdfast.NotificationPaymentReturned && x.Subject.endedHold() == hold
+		return x.subjectKind() == subjectUnsoldHold && x.Subject.unsoldHold() == hold
 	})
 	if slot == 0 {
 		return nil
@@ -323,8 +323,8 @@ func (s *state) personsOf(e *event, mail holdfast.EmailHash) (matches []query.Pe
 		}
 	}
 	for _, x := range s.effectsOf(e) {
-		if x.Reason == holdfast.NotificationPaymentReturned {
-			matches = append(matches, query.PersonMatch{Hold: x.Subject.endedHold()})
+		if x.subjectKind() == subjectUnsoldHold {
+			matches = append(matches, query.PersonMatch{Hold: x.Subject.unsoldHold()})
 		}
 	}
 	for _, slot := range e.waitlist {

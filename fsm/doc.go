@@ -52,7 +52,7 @@
 //	waitlist   entries, and offers of returned seats
 //	buyer      personal data, the limit per person, the review of bots, bans
 //	hold       reserving seats, expiry, wishes, codes; hold_gate.go decides who may buy what, at which price
-//	payment    the checkout, Sell, manual and unmatched payments, disputes, balances, the outbox, accounts
+//	payment    the checkout, Sell, links, manual and unmatched payments, disputes, balances, the outbox, accounts
 //	order      the box office, the cash report, exchanges, reseating, the ledger, receipts, history, emails
 //	purchase   what the orders of a sale and its exchanges share: the buyer, the funds, the pending change
 //	refund     what a refund gives back, and its record

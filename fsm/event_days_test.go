@@ -160,6 +160,7 @@ var waysToAPlace = []wayToAPlace{
 // takeNoPlace lists the other commands of a shard. They give places back, or concern tickets that have theirs already.
 // A show has no days.
 const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_types record_payment correct_payment cancel_invoice set_account
+	send_payment_link resend_payment_link cancel_payment_link
 	put_show set_sale put_image put_codes publish_event postpone_event change_venue cancel_event email_holders delete_event
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
 	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group

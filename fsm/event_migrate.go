@@ -613,7 +613,7 @@ func (c *eventCopy) copyPersons() {
 		copied[p.Hold] = copied[p.Hold] || !p.Unmatched
 	}
 	for x := range container.EditEach(&c.to.effects, c.effects) {
-		if hold := x.Subject.endedHold(); !hold.IsZero() {
+		if hold := x.Subject.unsoldHold(); !hold.IsZero() {
 			copied[hold] = true
 		}
 	}

@@ -27,6 +27,8 @@ type topicRecords struct {
 	// Cashiers has the authors who have sold, changed or scanned tickets of the event: see cashierNumber.
 	Cashiers []string `cbor:"9,keyasint,omitempty"`
 	Serials  serials  `cbor:"10,keyasint"`
+
+	PaymentLinks []paymentLink `cbor:"15,keyasint,omitempty"` // oldest first
 }
 
 // serials are the latest numbers that an event has given out, starting at 1. They only rise, and they leave and return
@@ -39,7 +41,8 @@ type serials struct {
 
 // recordsBytesMax limits an encoded topicRecords. A remembered seat has up to four names.
 const recordsBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + wordsBytesMax + emailedBytesMax + decisionsBytesMax + 1<<20
+	letterheadsMax*letterheadBytesMax + wordsBytesMax + emailedBytesMax + decisionsBytesMax +
+	holdfast.PaymentLinksMax*paymentLinkBytesMax + 1<<20
 
 func (e *topicRecords) write(f *frame.Writer) {
 	packed := codec.Append(nil, e)
@@ -71,6 +74,7 @@ func (e *topicRecords) withinLimits() bool {
 		len(e.KeptOff.Allocated)+len(e.KeptOff.RemovedBlocks) <= keptOffMax &&
 		len(e.Refusals) <= refusalsMax &&
 		len(e.Cashiers) <= cashiersMax &&
+		len(e.PaymentLinks) <= holdfast.PaymentLinksMax &&
 		len(e.Receipts.Letterheads) <= letterheadsMax &&
 		e.Notices.withinLimits() &&
 		e.Review.hasValidDecisions()

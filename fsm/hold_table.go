@@ -86,6 +86,11 @@ func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 	from, _ := unitStateFor(h.State)
 
 	m.abandonAttempt(&h)
+	if e := m.state.events[h.Event]; m.state.paymentLinkOf(&h) != nil {
+		m.endPaymentLink(e, h.ID, endReason)
+	} else { // the dashboard counts abandoned baskets
+		e.activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
+	}
 	m.endChange(h.ID)
 	if h.UsesCode {
 		m.state.accessCodes.Release(h.ID)
@@ -97,8 +102,6 @@ func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
 	m.state.endedHolds.Add(h.ID, endReason)
-	// Count abandoned holds for the dashboard.
-	m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
 	m.updateEntriesAfterHold(&h, endReason)
 }
 

@@ -34,6 +34,9 @@ var handlers = byKind(
 	newHandler((*Machine).recordPayment, nil),
 	newHandler((*Machine).correctPayment, nil),
 	newHandler((*Machine).cancelInvoice, nil),
+	newHandler((*Machine).sendPaymentLink, nil),
+	newHandler((*Machine).resendPaymentLink, nil),
+	newHandler((*Machine).cancelPaymentLink, nil),
 
 	newHandler((*Machine).putEvent, (*Machine).fillPutEventResult),
 	newHandler((*Machine).putShow, (*Machine).fillPutShowResult),

@@ -33,6 +33,7 @@ func DefaultLimits() *holdfast.ShardLimits {
 		EmailedBytesMax:     emailedBytesMax,
 		KeptOffMax:          keptOffMax,
 		CashiersMax:         cashiersMax,
+		PaymentLinksMax:     holdfast.PaymentLinksMax,
 		LetterheadsMax:      letterheadsMax,
 
 		MigrationRecordsMax: migrationRecordsMax,
@@ -47,6 +48,7 @@ func DefaultLimits() *holdfast.ShardLimits {
 		ScansPerTicketMax:     holdfast.ScansPerTicketMax,
 		TransfersPerTicketMax: holdfast.TransfersPerTicketMax,
 		ReturnsPerTicketMax:   holdfast.ReturnsPerTicketMax,
+		PaymentLinkEmailsMax:  holdfast.PaymentLinkEmailsMax,
 		EffectTriesMax:        effectTriesMax,
 
 		OrderSweepChangesMax: orderSweepChangesMax,

@@ -239,6 +239,7 @@ type orderDetails struct {
 	Quote          eventspec.Quote // price breakdown at the time of the sale
 	RemainingMinor int64           // the total minus refunds and Kept; for an unpaid order, the amount to pay
 	Kept           taxedSums       // what the organizer kept of refunded tickets
+	FeesRefunded   bool            // the fees of the open tickets have gone back: see refund_fees.go
 
 	Refunded          ticketSet
 	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
@@ -120,9 +119,6 @@ func (m *Machine) fillStaffHoldResult(c *command.StaffHold, outcome holdfast.Out
 	m.addSeatConflictsToResult(e, &request, outcome)
 	m.output.result.Alternatives = m.output.result.Alternatives[:0] // staff see the map
 }
-
-// complimentary is the discount of complimentary tickets.
-var complimentary = eventspec.Promo{Bps: eventspec.BpsMax}
 
 // cashiersMax limits the authors of sales and changes that an event tells apart. Only the audit log names further ones.
 const cashiersMax = 1000

@@ -18,12 +18,13 @@ import (
 
 // changeRequest says which order changes, and how.
 type changeRequest struct {
-	order   orderSlot
-	tickets ticketSet // those that end
-	inPlace inPlaceTickets
-	byStaff bool
-	waive   bool
-	method  holdfast.PaymentMethod // see command.ChangeOrder
+	order    orderSlot
+	tickets  ticketSet // those that end
+	inPlace  inPlaceTickets
+	byStaff  bool
+	waive    bool
+	discount holdfast.Discount      // that staff give
+	method   holdfast.PaymentMethod // see command.ChangeOrder
 }
 
 // inPlaceTickets are those of a change's ending tickets whose successors get the same seats, as for another price type. Their
@@ -185,11 +186,17 @@ func (m *Machine) planChangeOfHold(e *event, h *holdRecord, r changeRequest) (ch
 	return m.planChange(e, r, e.unitsOf(h, nil), e.seatPrices(h))
 }
 
-// planBuyersChange plans the pending change of a hold for a step of its buyer.
+// planBuyersChange plans the pending change of a hold for a step of its buyer. Staff's change needs a payment link
+// for its difference.
 func (m *Machine) planBuyersChange(e *event, h *holdRecord) (changePlan, holdfast.Outcome) {
 	r, _ := m.pendingChangeOf(h.ID)
-	if r.byStaff {
+	link := m.state.paymentLinkOf(h)
+	if r.byStaff && link == nil {
 		return changePlan{}, holdfast.ChangeNotAllowed
 	}
-	return m.planChangeOfHold(e, h, r)
+	plan, outcome := m.planChangeOfHold(e, h, r)
+	if outcome == holdfast.OK && link != nil && plan.difference() != link.Quote.TotalMinor {
+		return plan, holdfast.ChangeNotAllowed
+	}
+	return plan, outcome
 }

@@ -50,7 +50,7 @@ func (m *Machine) completePaidChange(e *event, slot holdSlot, payment paymentSlo
 	if outcome != holdfast.OK || plan.difference() != p.Quote.TotalMinor {
 		return holdfast.ChangeNotAllowed
 	}
-	if outcome := m.gateCheckoutOfChange(e, &plan, p.Traits[holdfast.Card]); outcome != holdfast.OK {
+	if outcome := m.gateCheckoutOfChange(e, &plan, p.Traits[holdfast.Card]); outcome != holdfast.OK && !plan.byStaff {
 		return outcome
 	}
 	m.completeChange(e, slot, &plan, holdfast.SoldByPayment, payment)
@@ -71,6 +71,10 @@ func (m *Machine) changeOrder(c *command.ChangeOrder) holdfast.Outcome {
 	if !ok || !r.byStaff || m.state.orderID(r.order) != c.Order {
 		return holdfast.ChangeNotAllowed
 	}
+	if outcome := m.checkPromo(e, c.Discount.Promo, 0); outcome != holdfast.OK {
+		return outcome
+	}
+	r.discount = c.Discount
 	r.waive = c.Waive
 	r.method = c.Method
 	plan, outcome := m.planChangeOfHold(e, h, r)
@@ -105,7 +109,8 @@ func (m *Machine) completeChange(
 	origin := *s.orders.At(plan.order)
 	details := orderDetails{Quote: plan.quote, Promo: plan.promo}
 	var cashier uint16
-	if plan.byStaff {
+	isAtCounter := plan.byStaff && payment == 0 // otherwise see settlePaymentLink
+	if isAtCounter {
 		cashier = m.state.cashierNumber(e, m.author)
 	}
 	if plan.tickets != 0 {
@@ -120,6 +125,10 @@ func (m *Machine) completeChange(
 		ref = string(s.payments.At(payment).ref())
 	}
 	sold := orderRecord{Purchase: s.storePurchase(plan.order), Cashier: cashier, Kind: kind, State: holdfast.OrderPaid}
+	if isAtCounter && plan.discount.Promo != (holdfast.PromoCode{}) && plan.promo == plan.discount.Promo {
+		m.incrementPromo(e.index, plan.promo)
+		sold.CountsPromo = true
+	}
 	order := m.makeOrder(e, slot, sold, details, ref)
 	if plan.waiver == waivedByStaff && plan.newMinor > plan.oldMinor {
 		s.markAsGifts(s.orders.At(order))

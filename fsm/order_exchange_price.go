@@ -26,7 +26,7 @@ const (
 func (p *changePlan) price(s *state, e *event) {
 	p.old = s.planRefund(p.order, p.tickets, 0, false)
 	rules := e.paymentRules
-	if s.isWithoutFees(s.orders.At(p.order)) {
+	if p.discount.WithoutFees || s.isWithoutFees(s.orders.At(p.order)) {
 		rules = *rules.WithoutFees()
 	}
 	if !s.passesOrderFee(p.order, &p.old) {
@@ -42,6 +42,10 @@ func (p *changePlan) price(s *state, e *event) {
 		discount = keptDiscount(promo, s.ticketsIn(p.order, p.tickets), basket)
 	}
 	p.quote = rules.QuoteWith(basket, discount)
+	if p.discount.LowersPrices() {
+		p.promo = p.discount.Promo
+		p.quote = rules.Quote(basket, new(e.reductionOf(p.discount, basket.PriceMinor)))
+	}
 	p.discountMinor = p.quote.DiscountMinor
 	p.newMinor = p.quote.TotalMinor
 	p.oldMinor = p.old.owed

@@ -17,14 +17,38 @@ func (m *Machine) PreviewChange(event holdfast.EventID, q *query.ChangeRequest) 
 	if e == nil {
 		return holdfast.ChangeQuote{Refused: holdfast.EventUnknown}
 	}
-	r, outcome := m.planChoice(e, choiceOfStaff(&q.Hold), m.pick)
+	r, units, prices, outcome := m.changeToPreview(e, q)
 	plan := changePlan{changeRequest: r}
+	if outcome == holdfast.OK {
+		outcome = m.checkPromo(e, q.Discount.Promo, 0)
+	}
 	if outcome == holdfast.OK {
 		r.waive = q.Waive
 		r.method = q.Method
-		plan, outcome = m.planChange(e, r, m.plan.units, m.plan.seatPrices())
+		r.discount = q.Discount
+		plan, outcome = m.planChange(e, r, units, prices)
 	}
 	return m.changeView(e, &plan, outcome)
+}
+
+// changeToPreview returns the change that a request names, and what its hold has or would have.
+func (m *Machine) changeToPreview(e *event, q *query.ChangeRequest) (
+	changeRequest, []holdfast.SeatIndex, []holdfast.SeatPrice, holdfast.Outcome,
+) {
+	if q.Held.IsZero() {
+		r, outcome := m.planChoice(e, choiceOfStaff(&q.Hold), m.pick)
+		if outcome != holdfast.OK {
+			return r, nil, nil, outcome
+		}
+		return r, m.plan.units, m.plan.seatPrices(), holdfast.OK
+	}
+	slot, _ := m.findEventHold(e, q.Held)
+	r, _ := m.pendingChangeOf(q.Held)
+	if slot == 0 || !r.byStaff {
+		return changeRequest{}, nil, nil, holdfast.HoldUnknown
+	}
+	h := m.state.holds.At(slot)
+	return r, e.unitsOf(h, nil), e.seatPrices(h), holdfast.OK
 }
 
 func (m *Machine) changeView(e *event, plan *changePlan, outcome holdfast.Outcome) holdfast.ChangeQuote {

@@ -19,9 +19,10 @@ type entryRecord struct {
 	Tenders tenderSums
 
 	// A sale adds the amounts of Tickets to the revenue, and those of the fee per order if OrderFee is set. Every other
-	// entry subtracts them. Kept and Credit have their own signs: they are added.
+	// entry subtracts them. Kept, Credit and RefundedFees have their own signs: they are added.
 	Tickets      ticketSet
 	Kept, Credit taxedSums
+	RefundedFees taxedSums
 	Older        ledgerSlot // the order's previous entry; 0: none
 	Receipt      uint32     // serial of its receipt or credit note: see order_receipt.go; 0: none
 	Kind         holdfast.LedgerEntryKind
@@ -29,9 +30,15 @@ type entryRecord struct {
 	Rounding     [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
 }
 
+// hasSums reports whether the entry books money beside its tickets and the fee per order.
+func (x *entryRecord) hasSums() bool {
+	return x.Kept != taxedSums{} || x.Credit != taxedSums{} || x.RefundedFees != taxedSums{}
+}
+
 // entriesMax limits an order's entry records. Beyond holdfast.LedgerEntriesMax, an order can still get one refund for
-// each ticket, a sale and a failed capture for each payment attempt, and a chargeback and its reversal for each dispute.
-const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerHoldMax + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax
+// each ticket and for its fees, a sale and a failed capture for each payment attempt, and a chargeback and its reversal
+// for each dispute.
+const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerHoldMax + 1 + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax
 
 // taxedSum is a sum of money and the tax that it contains. FeesMinor and FeeTaxMinor are the parts of the two that are fees.
 type taxedSum struct{ Minor, TaxMinor, FeesMinor, FeeTaxMinor int64 }
@@ -144,15 +151,35 @@ type orderValue struct {
 	lines     lineSum   // the sum of those tickets and, if there are any, of the fee per order
 	remaining int64     // lines less the credit: money that went back without a ticket
 	kept      taxedSums // what the organizer kept of refunded tickets
+
+	// Once the fees are refunded, lines has none, and refundedFees has those that it would have.
+	feesRefunded bool
+	refundedFees taxedSums
 }
 
 // valueOf returns what an order is worth now. For an unpaid order, that is what it will be worth once it is paid.
 func (s *state) valueOf(o *orderRecord) orderValue {
 	details := s.detailsOf(o)
-	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept}
+	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept, feesRefunded: details.FeesRefunded}
 	v.open = s.openTickets(o)
-	v.lines, _ = s.sumLines(o, &v.quote, v.open, v.open != 0)
+	s.sumOpenLines(o, &v)
 	return v
+}
+
+// sumOpenLines sets the lines of a value to those of its open tickets.
+func (s *state) sumOpenLines(o *orderRecord, v *orderValue) {
+	v.lines, _, v.refundedFees = s.worthOfLines(o, v, v.open, v.open != 0)
+}
+
+// worthOfLines is sumLines without the fees that have been refunded alone, which it returns last.
+func (s *state) worthOfLines(o *orderRecord, v *orderValue, tickets ticketSet, orderFee bool) (sum lineSum, fees, refunded taxedSums) {
+	sum, fees = s.sumLines(o, &v.quote, tickets, orderFee)
+	if !v.feesRefunded {
+		return sum, fees, taxedSums{}
+	}
+	sum.Amounts = sum.Plus(fees.total().fees(&v.quote).Negated())
+	sum.taxed = sum.taxed.minus(fees)
+	return sum, taxedSums{}, fees
 }
 
 // sumLines adds up some tickets of an order and, if orderFee is set, its fee per order. fees is the part of the sum that
@@ -214,6 +241,7 @@ func (s *state) newEntry(order orderSlot, kind holdfast.LedgerEntryKind, minor i
 		AtMs: s.wallMs, Kind: kind, AmountMinor: minor,
 		Tickets: before.open ^ after.open, OrderFee: (before.open == 0) != (after.open == 0),
 		Kept: after.kept.minus(before.kept), Credit: before.credit().minus(after.credit()),
+		RefundedFees: before.refundedFees.minus(after.refundedFees),
 	}
 	s.roundTax(s.orders.At(order), &entry)
 	return entry
@@ -224,13 +252,14 @@ func (m *Machine) setValue(order orderSlot, v *orderValue) {
 	details := m.editDetails(order)
 	details.RemainingMinor = v.remaining
 	details.Kept = v.kept
+	details.FeesRefunded = v.feesRefunded
 	m.updateAttention(order)
 }
 
 // book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
 // entry that changes no revenue if the ledger is full.
 func (m *Machine) book(order orderSlot, entry entryRecord) {
-	changesRevenue := entry.Tickets != 0 || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
+	changesRevenue := entry.Tickets != 0 || entry.hasSums()
 	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
 		return
 	}
@@ -254,7 +283,7 @@ func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) t
 	for c, minor := range entry.Rounding {
 		sums[c].TaxMinor += int64(minor)
 	}
-	for c, sum := range sums.plus(entry.Kept).plus(entry.Credit) {
+	for c, sum := range sums.plus(entry.Kept).plus(entry.Credit).plus(entry.RefundedFees) {
 		sums[c] = taxedSum{Minor: sum.Minor, TaxMinor: sum.TaxMinor}
 	}
 	return sums
@@ -362,6 +391,9 @@ func (s *state) entryParts(o *orderRecord, q *eventspec.Quote, entry *entryRecor
 	for c, kept := range entry.Kept {
 		add(holdfast.PartKeptFees, q.Rates[c], kept.fees(q))
 		add(holdfast.PartKeptPrice, q.Rates[c], kept.price(q))
+	}
+	for c, fees := range entry.RefundedFees {
+		add(holdfast.PartRefundedFees, q.Rates[c], fees.fees(q))
 	}
 	creditKind := holdfast.PartCredit
 	if entry.Kind == holdfast.LedgerChargeback || entry.Kind == holdfast.LedgerChargebackReversed {

@@ -159,7 +159,7 @@ func (e *event) receiptNumber(serial uint32) string {
 // movesMoney reports whether a ledger entry needs a document.
 func (s *state) movesMoney(o *orderRecord, q *eventspec.Quote, entry *entryRecord) bool {
 	lines, _ := s.sumLines(o, q, entry.Tickets, entry.OrderFee)
-	return lines.taxed != taxedSums{} || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
+	return lines.taxed != taxedSums{} || entry.hasSums()
 }
 
 // receiptsOf returns the documents of an order, oldest first.
@@ -215,7 +215,7 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		case holdfast.PartTicket:
 			line.Name = sold.nameOf(s.tickets.At(s.ticketSlot(o, int(part.Ticket)-1)))
 			line.Count = 1
-		case holdfast.PartOrderFee:
+		case holdfast.PartOrderFee, holdfast.PartRefundedFees:
 			line.Name = sold.FeeName
 		case holdfast.PartRounding: // it comes last, and goes into the first line of its rate
 			if i := slices.IndexFunc(r.Lines, func(l holdfast.ReceiptLine) bool { return l.TaxBps == part.TaxBps }); i >= 0 {

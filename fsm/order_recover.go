@@ -102,6 +102,13 @@ func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool 
 		return false
 	}
 	bought, ok := e.parseSaleRecord(c.Purchase)
+	if link := e.findPaymentLink(c.Hold); link != nil {
+		// Staff's price applies, and the link has the use of its code.
+		isSame := link.Quote.SeatsMinor == bought.quote.SeatsMinor && link.Quote.AddOnsMinor == bought.quote.AddOnsMinor
+		ok = ok && isSame && link.Changes == holdfast.OrderID{} && bought.buyer == c.Hold.StaffBuyer()
+		bought.quote = link.Quote
+		bought.promo = nil
+	}
 	if !ok || bought.quote.TotalMinor != c.Amount.AmountMinor {
 		return false
 	}

@@ -23,6 +23,10 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	}
 	h := m.state.holds.At(slot)
 	repeated := c.Attempt == h.Attempt
+	hasLink := m.state.paymentLinkOf(h) != nil
+	if hasLink { // as for any sale by staff, the limits per person do not apply
+		c.Traits = noTraits
+	}
 	switch {
 	case e.Life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
 		return holdfast.EventClosed // all holds have ended
@@ -32,6 +36,8 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
+	case hasLink && c.Promo != holdfast.PromoCode{}:
+		return holdfast.HoldHasPaymentLink
 	case !repeated && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale
 	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
@@ -98,10 +104,13 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	if o := m.checkMayChange(m.state.holds.At(slot), c.Buyer); o != holdfast.HoldInPayment {
+	switch o := m.checkMayChange(m.state.holds.At(slot), c.Buyer); o {
+	case holdfast.HoldInPayment:
+		m.cancelAttempt(e, slot)
+	case holdfast.OK, holdfast.HoldHasPaymentLink: // no payment is in progress
+	default:
 		return o
 	}
-	m.cancelAttempt(e, slot)
 	return holdfast.OK
 }
 
@@ -136,7 +145,7 @@ func (m *Machine) checkAttempt(
 	if c.Promo != (holdfast.PromoCode{}) {
 		promo = e.paymentRules.Promo(c.Promo)
 	}
-	quote = m.quote(e, h, promo)
+	quote = m.quote(e, h, holdfast.Discount{Promo: c.Promo})
 	if repeated && current != 0 {
 		quote = m.state.payments.At(current).Quote
 	}
@@ -168,17 +177,20 @@ func (e *event) smallestCharge() int64 {
 }
 
 // The quote method returns the price of a hold. If the hold is already an order whose charge failed, it returns the
-// amount that is still to be paid. For a change, that is the difference.
-func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo) eventspec.Quote {
+// amount that is still to be paid. For a change, that is the difference. A payment link has its own price.
+func (m *Machine) quote(e *event, h *holdRecord, discount holdfast.Discount) eventspec.Quote {
 	if h.State == holdfast.HoldSold {
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
 		return eventspec.Quote{SeatsMinor: remaining, TotalMinor: remaining}
+	}
+	if link := m.state.paymentLinkOf(h); link != nil {
+		return link.Quote
 	}
 	if r, ok := m.pendingChangeOf(h.ID); ok {
 		plan, _ := m.planChangeOfHold(e, h, r)
 		return eventspec.Quote{SeatsMinor: max(plan.difference(), 0), TotalMinor: max(plan.difference(), 0)}
 	}
-	return e.paymentRules.Quote(e.basketOf(h), promo)
+	return e.discountedQuote(h, discount)
 }
 
 // currentQuote returns the price of the hold's payment in progress, or else its price without a promotion code.
@@ -186,7 +198,7 @@ func (m *Machine) currentQuote(e *event, h *holdRecord) eventspec.Quote {
 	if payment := m.currentPayment(h); payment != 0 {
 		return m.state.payments.At(payment).Quote
 	}
-	return m.quote(e, h, nil)
+	return m.quote(e, h, holdfast.Discount{})
 }
 
 // checkRepeatedAttempt handles a retry of BeginPayment, recognized by its unchanged attempt number. It returns OK if

@@ -88,8 +88,8 @@ func (m *Machine) dropEffect(slot effectSlot) {
 	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
 	m.state.effects.Remove(slot)
 	m.state.emailTopics.Replace(&effect.Also, nil)
-	if effect.Reason == holdfast.NotificationPaymentReturned {
-		m.deleteUnneededPerson(effect.Subject.endedHold())
+	if effect.subjectKind() == subjectUnsoldHold {
+		m.deleteUnneededPerson(effect.Subject.unsoldHold())
 	}
 	if effect.isLastEmailToFriend() {
 		m.deletePerson(effect.Subject.transfer().Hold())

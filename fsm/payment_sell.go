@@ -3,7 +3,6 @@ package fsm
 import (
 	"bytes"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -22,6 +21,12 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	payment := m.currentPayment(h)
 	if h.State == holdfast.HoldSold && !m.paysUnpaidOrder(h, c) {
 		return m.checkRepeatedSale(e, h, c)
+	}
+	if m.state.paymentLinkOf(h) != nil {
+		if c.SaleKind != holdfast.SoldByPayment && h.State == holdfast.HoldHeld {
+			return holdfast.HoldHasPaymentLink
+		}
+		c.Traits = noTraits // see beginPayment
 	}
 	if m.isForChange(h.ID) {
 		return m.sellChange(e, slot, payment, c)
@@ -87,8 +92,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 	// below, which causes the money to be refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() &&
 		m.state.payments.At(payment).Captured == 0
-	promo := e.discountOf(c)
-	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
+	promo := m.checkPromo(e, c.Promo, payment)
+	promoValid := promo != holdfast.PromoUnknown
 	total := m.saleTotal(e, h, payment, c)
 	due := total
 	if c.SaleKind == holdfast.SoldWithoutCharge {
@@ -107,10 +112,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 	// Refuse to sell without a payment if the total is above zero, and to sell with a payment if the total is zero.
 	case promoValid && c.SaleKind == holdfast.SoldWithoutCharge && total != 0, paidSale && costsNothing:
 		return holdfast.PaymentRequired
-	case !promoValid:
-		return holdfast.PromoUnknown
-	case c.Promo != (holdfast.PromoCode{}) && !m.canUsePromo(e, promo, m.countsPromo(payment, c.Promo)):
-		return holdfast.PromoUsedUp
+	case promo != holdfast.OK:
+		return promo
 	case !hasPaymentRules:
 		return holdfast.OK
 	case paidSale && !m.state.payments.At(payment).isOpen():
@@ -123,32 +126,16 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 	return holdfast.OK
 }
 
-// discountOf returns the discount of a sale without the provider; nil if it has none, or an unknown promotion code.
-func (e *event) discountOf(c *command.Sell) *eventspec.Promo {
-	if c.SaleKind == holdfast.SoldComplimentary {
-		return &complimentary
-	}
-	return e.paymentRules.Promo(c.Promo)
-}
-
 // saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
 // began. Otherwise it is computed with the event's current fees and tax.
 func (m *Machine) saleTotal(e *event, h *holdRecord, payment paymentSlot, c *command.Sell) int64 {
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
-	case e.paymentRules.Enabled(), e.discountOf(c) != nil:
-		return m.quoteOfSale(e, h, e.discountOf(c), c.WithoutFees).TotalMinor
+	case e.paymentRules.Enabled(), c.SaleKind.ByStaff():
+		return m.quote(e, h, c.Discount()).TotalMinor
 	}
 	return h.Amount
-}
-
-// quoteOfSale is quote for a sale at which staff may leave out the fees.
-func (m *Machine) quoteOfSale(e *event, h *holdRecord, promo *eventspec.Promo, withoutFees bool) eventspec.Quote {
-	if withoutFees && h.State != holdfast.HoldSold {
-		return e.paymentRules.WithoutFees().Quote(e.basketOf(h), promo)
-	}
-	return m.quote(e, h, promo)
 }
 
 // sellPaid turns a hold into an order once its payment is authorised or, for methods that charge immediately, captured.
@@ -219,7 +206,7 @@ func (m *Machine) markPaid(order orderSlot) {
 func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlot, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo}
+	details := orderDetails{Quote: m.quote(e, &h, c.Discount()), Promo: c.Promo}
 	address := c.EmailHash
 	var traits holdfast.Traits
 	if c.SaleKind.ByStaff() {
@@ -270,6 +257,9 @@ func (m *Machine) makeOrder(
 ) (order orderSlot) {
 	h := m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
+	if m.state.paymentLinkOf(h) != nil {
+		m.settlePaymentLink(e, h.ID, &o, &details)
+	}
 	o.SoldAtMs = m.state.wallMs
 	o.Hold = slot
 	o.RefBytes = uint8(len(ref))

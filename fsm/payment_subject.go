@@ -13,18 +13,18 @@ type subjectKind uint8
 
 const (
 	subjectOffer       subjectKind = iota + 1 // the hold that a waitlist offers
-	subjectEndedHold                          // the hold whose payment is returned
+	subjectUnsoldHold                         // the hold of a payment link or a returned payment; the email keeps its person
 	subjectTransfer                           // the transfer whose friend gets the email
 	subjectBallotEntry                        // the entry whose entrant gets the email
 )
 
-func aboutOffer(id holdfast.HoldID) effectSubject     { return effectSubject{subjectOffer, id} }
-func aboutEndedHold(id holdfast.HoldID) effectSubject { return effectSubject{subjectEndedHold, id} }
-func aboutTransfer(x *transferRecord) effectSubject   { return effectSubject{subjectTransfer, x.ID} }
-func aboutBallotEntry(x *ballotEntry) effectSubject   { return effectSubject{subjectBallotEntry, x.ID} }
+func aboutOffer(id holdfast.HoldID) effectSubject      { return effectSubject{subjectOffer, id} }
+func aboutUnsoldHold(id holdfast.HoldID) effectSubject { return effectSubject{subjectUnsoldHold, id} }
+func aboutTransfer(x *transferRecord) effectSubject    { return effectSubject{subjectTransfer, x.ID} }
+func aboutBallotEntry(x *ballotEntry) effectSubject    { return effectSubject{subjectBallotEntry, x.ID} }
 
 func (s effectSubject) offer() holdfast.HoldID              { return s.idIf(subjectOffer) }
-func (s effectSubject) endedHold() holdfast.HoldID          { return s.idIf(subjectEndedHold) }
+func (s effectSubject) unsoldHold() holdfast.HoldID         { return s.idIf(subjectUnsoldHold) }
 func (s effectSubject) transfer() holdfast.TransferID       { return s.idIf(subjectTransfer) }
 func (s effectSubject) ballotEntry() holdfast.BallotEntryID { return s.idIf(subjectBallotEntry) }
 
@@ -42,8 +42,8 @@ func (x *effectRecord) subjectKind() subjectKind {
 	switch x.Reason {
 	case holdfast.NotificationOffered:
 		return subjectOffer
-	case holdfast.NotificationPaymentReturned:
-		return subjectEndedHold
+	case holdfast.NotificationPaymentReturned, holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
+		return subjectUnsoldHold
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotLost, holdfast.NotificationBallotReminder:
 		return subjectBallotEntry
 	}

@@ -107,7 +107,7 @@ func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 	}
 	if !p.Unmatched && m.resolvePerson(p.Hold) != 0 {
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationPaymentReturned,
-			Subject: aboutEndedHold(p.Hold), Amount: amount, Event: p.Event, State: holdfast.EffectPending})
+			Subject: aboutUnsoldHold(p.Hold), Amount: amount, Event: p.Event, State: holdfast.EffectPending})
 	}
 	m.storeRefund(payment, m.state.newProviderRefund(payment, 0, amount))
 	m.deletePersonAfter(&p) // a rehearsal has no emails
@@ -122,7 +122,7 @@ func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 {
+	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || !m.allowsLateSale(e, p.Hold) {
 		return false
 	}
 	promo := e.paymentRules.Promo(p.Promo)

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -19,11 +18,11 @@ import (
 func (m *Machine) Quote(
 	event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode,
 ) (holdfast.Quote, holdfast.Outcome) {
-	return m.quoteView(event, query.QuoteRequest{Hold: hold, Promo: code})
+	return m.quoteView(event, query.QuoteRequest{Hold: hold, Discount: holdfast.Discount{Promo: code}})
 }
 
 func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdfast.Quote, holdfast.Outcome) {
-	code := q.Promo
+	code := q.Discount.Promo
 	e, slot, o := m.findCommandHold(event, q.Hold)
 	if o != holdfast.OK {
 		return holdfast.Quote{}, o
@@ -35,16 +34,11 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	if m.isForChange(h.ID) {
 		return m.quoteOfChange(e, h, code)
 	}
-	var promo *eventspec.Promo
-	if code != (holdfast.PromoCode{}) {
-		if promo = e.paymentRules.Promo(code); promo == nil {
-			return holdfast.Quote{}, holdfast.PromoUnknown
-		}
-		if h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(m.currentPayment(h), code)) {
-			return holdfast.Quote{}, holdfast.PromoUsedUp
-		}
+	// An unpaid order has had its use of the code.
+	if o := m.checkPromo(e, code, m.currentPayment(h)); o == holdfast.PromoUnknown || o != holdfast.OK && h.State != holdfast.HoldSold {
+		return holdfast.Quote{}, o
 	}
-	quote := m.quoteOfSale(e, h, promo, q.WithoutFees)
+	quote := m.quote(e, h, q.Discount)
 	tickets, orderFee, sum := m.state.billView(h, quote)
 	view := holdfast.Quote{
 		Tickets:   tickets,
@@ -242,7 +236,7 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 	}
 	v.Tickets = x.Tickets.numbers()
 	v.Also = s.topicViews(x)
-	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.endedHold())
+	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.unsoldHold())
 	v.Transfer = x.Subject.transfer()
 	v.BallotEntry = x.Subject.ballotEntry()
 	if x.Order != 0 {

@@ -126,9 +126,14 @@ func (s *state) passesOrderFee(order orderSlot, leaving *refundPlan) bool {
 	return s.purchaseOf(s.orders.At(order)).FeeOrder == order && leaving.entry.OrderFee
 }
 
-// isWithoutFees reports whether an order's purchase cost something and had no fees, as when staff waived them. Its
-// changes then have none either.
+// isWithoutFees reports whether an order's purchase cost something and had no fees, as when staff waived them, or
+// has had them refunded. Its changes then have none either.
 func (s *state) isWithoutFees(o *orderRecord) bool {
+	for _, order := range s.ordersOfPurchase(o) {
+		if s.detailsOf(s.orders.At(order)).FeesRefunded {
+			return true
+		}
+	}
 	sold := s.detailsOf(s.orders.At(s.purchaseOf(o).First)).Quote
 	return sold.FeeMinor == 0 && sold.TotalMinor > 0
 }

@@ -48,7 +48,11 @@ func (m *Machine) pendingChangeOf(hold holdfast.HoldID) (changeRequest, bool) {
 		return changeRequest{}, false
 	}
 	pending := m.state.pending.At(m.pendingChanges[hold])
-	return changeRequest{order: pending.Origin, tickets: pending.Tickets, inPlace: pending.InPlace, byStaff: pending.ByStaff}, true
+	r := changeRequest{order: pending.Origin, tickets: pending.Tickets, inPlace: pending.InPlace, byStaff: pending.ByStaff}
+	if link := m.state.paymentLinkOf(m.state.holds.At(pending.Hold)); link != nil {
+		r.discount = link.Discount
+	}
+	return r, true
 }
 
 func (m *Machine) isForChange(hold holdfast.HoldID) bool {

@@ -52,6 +52,7 @@ var machineAnswers = query.Table(
 		}
 		h.Remaining = c.Left(h.Remaining)
 		if ok && h.State != holdfast.HoldSold {
+			h.HasPaymentLink = m.state.paymentLinkOf(m.state.holds.At(m.findHold(q.Hold))) != nil
 			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
 		}
 		if h.State == holdfast.HoldHeld {
@@ -64,6 +65,7 @@ var machineAnswers = query.Table(
 		}
 		if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
 			h.PaymentRefusal = m.state.payments.At(slot).Refusal
+			h.PaymentStartedMs = m.state.payments.At(slot).StartedMs
 			h.PaymentEmailHash = m.state.payments.At(slot).EmailHash
 		}
 		return query.HoldAnswer{Hold: h}, nil
@@ -90,6 +92,8 @@ var machineAnswers = query.Table(
 		return m.PreviewRefund(&q), nil
 	}),
 	query.Answer(query.PostponementPreview, answerPostponementPreview),
+	query.Answer(query.PaymentLink, answerPaymentLink),
+	query.Answer(query.PaymentLinks, answerPaymentLinks),
 	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),

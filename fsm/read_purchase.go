@@ -56,7 +56,8 @@ func (s *state) addToBreakdown(b *holdfast.Breakdown, o *orderRecord, view *hold
 
 	value := s.valueOf(o)
 	tickets, _ := s.sumLines(o, &value.quote, value.open, false)
-	b.OrderFeeMinor += value.lines.Total() - tickets.Total()
+	b.RefundedMinor -= value.refundedFees.minor()
+	b.OrderFeeMinor += value.lines.Total() + value.refundedFees.minor() - tickets.Total()
 
 	kept := value.kept.total()
 	b.KeptMinor += kept.Minor
@@ -68,5 +69,6 @@ func (s *state) addToBreakdown(b *holdfast.Breakdown, o *orderRecord, view *hold
 
 	remaining := value.remainingAmounts()
 	b.FeesMinor += remaining.FeesMinor + kept.fees(&value.quote).FeesMinor
+	b.RefundableFeesMinor += value.refundableFees()
 	b.TaxMinor += remaining.Tax() + kept.TaxMinor
 }

@@ -14,6 +14,9 @@ import (
 // refund records a refund of tickets or of an amount. Their seats go back on sale at once, without waiting for the money
 // to reach the buyer, or else are blocked.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
+	if c.OnlyFees {
+		return m.refundFees(c)
+	}
 	plan, outcome := m.checkRefund(c)
 	if outcome != holdfast.OK {
 		return outcome
@@ -69,13 +72,10 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	if !c.NoTickets {
 		selected, inOrder = s.selectTickets(o, c.Seats)
 	}
-	hasNoMoney := o.State == holdfast.OrderUnpaid || o.State == holdfast.OrderCapturing ||
-		s.invoiceDue(o, &details) > 0 && len(s.fundsOf(o)) == 0
+	if outcome := s.checkMayRefund(o, c); outcome != holdfast.OK {
+		return plan, outcome
+	}
 	switch {
-	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && amount != 0, hasNoMoney && c.IsManual():
-		return plan, holdfast.OrderNotPaid
-	case s.refundsWait(o):
-		return plan, holdfast.OrderDisputed
 	case !inOrder:
 		return plan, holdfast.SeatNotInOrder
 	case amount > details.worth():
@@ -90,13 +90,34 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	}
 
 	plan = s.planRefund(s.holds.At(slot).Order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
-	how := payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
-	plan.payOut(s, m.state.fundsOf(o), how)
-	method := holdfast.ManualMethodOf(m.state.payoutViews(plan.refunds))
-	if c.ExpectedMinor != 0 && (c.ExpectedMinor != plan.owed || c.ExpectedMethod != method) {
+	plan.payOut(s, s.fundsOf(o), payoutChoiceOf(c))
+	if !isAsExpected(c, plan.owed, s.payoutViews(plan.refunds)) {
 		return plan, holdfast.AmountMismatch
 	}
 	return plan, holdfast.OK
+}
+
+// checkMayRefund returns OK if the money of an order can go back as the command says.
+func (s *state) checkMayRefund(o *orderRecord, c *command.Refund) holdfast.Outcome {
+	hasNoMoney := o.State == holdfast.OrderUnpaid || o.State == holdfast.OrderCapturing ||
+		s.invoiceDue(o, new(s.detailsOf(o))) > 0 && len(s.fundsOf(o)) == 0
+	namesMoney := c.Amount.AmountMinor != 0 || c.OnlyFees
+	switch {
+	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && namesMoney, hasNoMoney && c.IsManual():
+		return holdfast.OrderNotPaid
+	case s.refundsWait(o):
+		return holdfast.OrderDisputed
+	}
+	return holdfast.OK
+}
+
+func payoutChoiceOf(c *command.Refund) payoutChoice {
+	return payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
+}
+
+// isAsExpected reports whether a refund has the amount and the manual method of its preview, if the command names one.
+func isAsExpected(c *command.Refund, minor int64, payouts []holdfast.Payout) bool {
+	return c.ExpectedMinor == 0 || c.ExpectedMinor == minor && c.ExpectedMethod == holdfast.ManualMethodOf(payouts)
 }
 
 // nothingBack is the amount of a refund for which the buyer gets nothing.
@@ -110,8 +131,8 @@ func (s *state) planRefund(order orderSlot, selected ticketSet, amount int64, ke
 	plan := refundPlan{order: order, tickets: selected & before.open, after: before}
 	after := &plan.after
 	after.open &^= plan.tickets
-	lines, fees := s.sumLines(o, &before.quote, plan.tickets, plan.tickets != 0 && after.open == 0)
-	after.lines, _ = s.sumLines(o, &before.quote, after.open, after.open != 0)
+	lines, fees, _ := s.worthOfLines(o, &before, plan.tickets, plan.tickets != 0 && after.open == 0)
+	s.sumOpenLines(o, after)
 	value := after.takeRemaining(lines.Total())
 	if o.State == holdfast.OrderUnpaid || plan.tickets == 0 && amount == 0 {
 		return plan
@@ -202,6 +223,10 @@ func (m *Machine) refundInFull(order orderSlot, tickets ticketSet, returnSeats b
 
 // PreviewRefund returns what a refund would do now, or why it would be refused.
 func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
+	if c.OnlyFees {
+		_, preview := m.checkFeeRefund(c)
+		return preview
+	}
 	plan, outcome := m.checkRefund(c)
 	if outcome != holdfast.OK {
 		return holdfast.RefundPreview{Refused: outcome}

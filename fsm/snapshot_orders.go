@@ -124,6 +124,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	writeQuote(f, &d.Quote)
 	writeAmounts(f, d.RemainingMinor)
 	d.Kept.write(f)
+	f.Bool(d.FeesRefunded)
 	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.ForResale, d.Exchanged} {
 		f.U64(uint64(set))
 	}
@@ -142,6 +143,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.Quote = readQuote(f)
 	readAmounts(f, &d.RemainingMinor)
 	d.Kept.read(f)
+	d.FeesRefunded = f.Bool()
 	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.ForResale, &d.Exchanged} {
 		*set = ticketSet(f.U64())
 	}
@@ -211,6 +213,7 @@ func (x *entryRecord) write(f *frame.Writer) {
 	writeAmounts(f, x.Tenders[:]...)
 	x.Kept.write(f)
 	x.Credit.write(f)
+	x.RefundedFees.write(f)
 	f.U32(x.Receipt)
 	f.U64(uint64(x.Tickets))
 	f.U8(uint8(x.Kind))
@@ -227,6 +230,7 @@ func (x *entryRecord) read(f *frame.Reader) {
 	}
 	x.Kept.read(f)
 	x.Credit.read(f)
+	x.RefundedFees.read(f)
 	x.Receipt = f.U32()
 	x.Tickets = ticketSet(f.U64())
 	x.Kind = holdfast.LedgerEntryKind(f.U8())

@@ -22,7 +22,7 @@ func (x *effectRecord) isOfferEmail() bool { return x.Reason.EmailPriority() == 
 
 // isEmailAboutHold reports whether an effect is an email that a hold waits for, or that keeps its personal data.
 func (x *effectRecord) isEmailAboutHold() bool {
-	return x.isOfferEmail() || x.Reason == holdfast.NotificationPaymentReturned
+	return x.isOfferEmail() || x.subjectKind() == subjectUnsoldHold
 }
 
 // hashOffer gives a ballot's entry and its offers on all dates the same hash.

@@ -51,6 +51,14 @@ type Selection struct {
 	AddOns     map[string]int `json:"add_ons,omitempty" cli:"add-on" help:"the count of each add-on, by its name"`
 }
 
+// Discount is what staff take off a sale or a change: one of a percentage, an amount and a promo code, and the fees.
+type Discount struct {
+	DiscountPercent string `json:"discount_percent,omitempty" help:"take this percentage off the prices, such as 12.5"`
+	DiscountMinor   *int64 `json:"discount_minor,omitempty" help:"take this amount off the prices together, such as 5.00"`
+	Promo           string `json:"promo,omitempty" help:"a promo code of the event; it counts as one use"`
+	WithoutFees     bool   `json:"without_fees,omitempty" help:"leave out the fees of the online shop"`
+}
+
 // SellRequest is a sale at the box office.
 type SellRequest struct {
 	EventAction
@@ -61,10 +69,10 @@ type SellRequest struct {
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"the price types of the tickets, in their order"`
 	Hold       string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
 
-	By          string `json:"by" help:"cash, card, invoice or complimentary"`
-	Paid        bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
-	Reference   string `json:"reference,omitempty" help:"such as an invoice's number; it is stored permanently, so leave out names"`
-	WithoutFees bool   `json:"without_fees,omitempty" help:"leave out the fees of the online shop"`
+	By        string `json:"by" help:"cash, card, invoice or complimentary"`
+	Paid      bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
+	Reference string `json:"reference,omitempty" help:"such as an invoice's number; it is stored permanently, so leave out names"`
+	Discount
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`
 

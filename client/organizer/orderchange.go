@@ -35,6 +35,7 @@ type ChangeRequest struct {
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"of the new tickets; by default those of the old ones"`
 
+	Discount
 	By    string `json:"by,omitempty" help:"how you have taken the difference, or paid it out: cash, card or transfer"`
 	Waive bool   `json:"waive,omitempty" help:"charge and refund nothing"`
 	// The change is refused with holdfast.AmountMismatch if the difference is another now.

@@ -45,7 +45,7 @@ func (b *Basket) Add(priceMinor int64, addOn bool) {
 
 // Quote computes an order's discount, fees, tax and total. promo may be nil.
 func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
-	if promo == nil {
+	if promo == nil || *promo == (Promo{}) {
 		return c.QuoteWith(b, Discounts{})
 	}
 	discount := promo.Off(b.PriceMinor)

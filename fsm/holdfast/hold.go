@@ -37,6 +37,9 @@ type Hold struct {
 	PaymentRefusal Outcome `cbor:",omitzero"`
 	// PaymentEmailHash is that of the address with which the attempt began, or zero. Only GetHold sets it.
 	PaymentEmailHash EmailHash `cbor:",omitzero"`
+	// PaymentStartedMs is when that attempt began, in Unix milliseconds, or 0. Only GetHold sets it.
+	PaymentStartedMs int64 `cbor:",omitzero"`
+	HasPaymentLink   bool  `cbor:",omitzero"` // an open one; only GetHold sets it
 	// Change is set if the hold is for a change of an order, which then decides what it costs. Only GetHold sets it.
 	// Tickets then also has those that keep their old seats, which Seats lacks.
 	Change *ChangeQuote `cbor:",omitzero"`

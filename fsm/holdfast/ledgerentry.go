@@ -64,7 +64,7 @@ func (p LedgerPart) NetFeesMinor() int64 {
 	switch {
 	case p.Kind == PartRounding:
 		return 0
-	case p.Kind == PartOrderFee, p.Kind == PartKeptFees:
+	case p.Kind == PartOrderFee, p.Kind == PartKeptFees, p.Kind == PartRefundedFees:
 		return p.Amounts.FeesMinor - p.Amounts.TaxIncludedMinor
 	case p.Amounts.TaxIncludedMinor != 0:
 		return p.Amounts.FeesMinor - p.FeeTaxMinor
@@ -118,10 +118,13 @@ const (
 	PartRounding   LedgerPartKind = 5
 	PartKeptPrice  LedgerPartKind = 6 // what the organizer keeps of refunded tickets beyond their fees
 	PartChargeback LedgerPartKind = 7 // like PartCredit, for what a bank has taken or returned
+	// PartRefundedFees is the fees of tickets that stay valid, refunded alone. A positive one offsets that against a ticket
+	// that ends now.
+	PartRefundedFees LedgerPartKind = 8
 )
 
 var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit", "rounding", "kept_price",
-	"chargeback"}
+	"chargeback", "refunded_fees"}
 
 func (k LedgerPartKind) String() string {
 	return enumName(ledgerPartKindNames, "ledger_part_kind_", uint8(k))

@@ -340,6 +340,12 @@ const (
 	// RefundOwed: a manual refund finds nothing left to refund, but an earlier refund is due or has failed. MarkRefunded
 	// records its payout.
 	RefundOwed Outcome = 156
+	// HoldHasPaymentLink: the hold can only be paid through its link, for the link's amount, or end with it.
+	HoldHasPaymentLink Outcome = 240
+	// PaymentLinkLimit: the event has PaymentLinksMax open links, or the link was emailed PaymentLinkEmailsMax times.
+	PaymentLinkLimit Outcome = 241
+	// NoFeesToRefund: the open tickets of the purchase had no fees, or those are refunded already.
+	NoFeesToRefund Outcome = 242
 
 	// SeatTaken: the command cannot block or unblock a seat, or reseat an order to it, because the seat is held or sold.
 	// The result names the seat.
@@ -357,7 +363,8 @@ func Outcomes() []Outcome {
 		QueueFull, BeaconPending, BeaconInvalid,
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnDeferred, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
-		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable, BuyerHasHold,
+		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldHasPaymentLink,
+		HoldNotExtendable, BuyerHasHold,
 		BuyerCoolingDown, BuyerOverLimit, BallotFull, SeatingPlanSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
 		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
@@ -367,7 +374,7 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending,
-		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown,
+		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, NoFeesToRefund, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
 		ReseatChangesDays, SeatTaken,
@@ -673,6 +680,11 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	ReseatChangesDays: {"reseat_changes_days",
 		"a new seat is valid on different days from the old one; nothing was changed: exchange the ticket instead"},
+	HoldHasPaymentLink: {"hold_has_payment_link",
+		"these seats are held for a payment link; nothing was changed: pay through the link, or have the box office cancel it"},
+	PaymentLinkLimit: {"payment_link_limit",
+		"the event has too many open payment links, or this one was emailed too often; nothing was sent: cancel a link, or copy this one"},
+	NoFeesToRefund: {"no_fees_to_refund", "these tickets had no fees, or their fees are refunded already; nothing was refunded"},
 	RefundOwed: {"refund_owed",
 		"the order has already been refunded, and its money is still owed; nothing was recorded: pay out that refund instead"},
 	RefundUnknown: {"refund_unknown", "the order has no such refund, or it has already been completed; nothing was recorded"},

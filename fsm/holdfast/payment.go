@@ -261,6 +261,10 @@ const (
 	// NotificationPaymentReversed: a payment that staff had recorded never came. Webhooks get NotificationPaymentCorrected.
 	NotificationPaymentReversed NotificationReason = 41
 	NotificationBanLifted       NotificationReason = 42 // the buyer of an order that a ban has cancelled may buy again
+
+	// Only the customer of a payment link gets the following. Effect.Hold names the link.
+	NotificationPaymentLink          NotificationReason = 43
+	NotificationPaymentLinkCancelled NotificationReason = 44
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -269,7 +273,7 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
 	"refund_retried", "details_changed", "erased", "transfer_cancelled", "dispute_inquiry", "ballot_offer", "ballot_lost",
 	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned",
-	"payment_reversed", "ban_lifted"}
+	"payment_reversed", "ban_lifted", "payment_link", "payment_link_cancelled"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

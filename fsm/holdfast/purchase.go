@@ -33,6 +33,8 @@ type Breakdown struct {
 	Total Money
 	// What the total contains. The fees are without the tax on top of them, and include the order fee.
 	FeesMinor, TaxMinor int64 `cbor:",omitzero"`
+	// RefundableFeesMinor is what a refund of only the fees would give back.
+	RefundableFeesMinor int64 `cbor:",omitzero"`
 }
 
 // BreakdownItem is the tickets or add-ons of one date that have the same tier, price type and price.

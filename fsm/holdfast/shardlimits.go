@@ -28,6 +28,7 @@ type ShardLimits struct {
 	EmailedBytesMax     int
 	KeptOffMax          int
 	CashiersMax         int
+	PaymentLinksMax     int
 	LetterheadsMax      int
 
 	// Of a show.
@@ -44,6 +45,7 @@ type ShardLimits struct {
 	ScansPerTicketMax     int
 	TransfersPerTicketMax int
 	ReturnsPerTicketMax   int
+	PaymentLinkEmailsMax  int
 	EffectTriesMax        int
 
 	// Budgets. They spread work over log entries, and do not change its result.

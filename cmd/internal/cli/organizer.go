@@ -83,6 +83,7 @@ func (a *App) Organizer(cmd *cobra.Command, organization string) (organizer.Call
 			return nil, err
 		}
 		cfg.OrderPath = secrets.StaffOrderPath
+		cfg.PaymentLinkPath = secrets.PaymentLinkPath
 		cfg.Signer = func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, c) }
 	}
 	return operation.New(cfg).AsOperator(organization), nil // it opens no clients, and so needs no Close

@@ -3,6 +3,7 @@ package credentials
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -30,6 +31,7 @@ func init() {
 	onSite["access code"] = accessCode
 	onSite["waitlist's confirmation link"] = waitlistConfirmation
 	onSite["waitlist's offer link"] = waitlistOffer
+	onSite["payment link"] = paymentLink
 	onSite["order link"] = orderLink
 	onSite[`link of "Find my order"`] = foundLink
 	onSite["confirmation code"] = confirmationCode
@@ -358,6 +360,49 @@ func waitlistConfirmation(s *site) credential {
 		works:   e.confirms,
 		never:   map[string]func() bool{"another event": func() bool { return s.newSoldOut().confirms(e.confirmation) }},
 		endings: s.onlyNewSecret(),
+	}
+}
+
+func paymentLink(s *site) credential {
+	event := s.load(s.unique("phone"), func(spec *eventspec.Spec) {
+		spec.Tiers[0].PriceMinor = 10_00
+		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox"}
+	})
+	action := organizer.EventAction{Event: event.Name}
+	send := func() holdfast.HoldID {
+		link, err := organizer.SendPaymentLink.Call(s.Context(), s.operator("acme"),
+			organizer.PaymentLinkRequest{EventAction: action, Selection: organizer.Selection{Best: 1}})
+		must(s, err)
+		id, err := holdfast.ParseHoldID(link.Hold)
+		must(s, err)
+		return id
+	}
+	hold := send()
+	token := s.tokenOf(s.secrets.PaymentLinkPath(event, hold))
+	// With a good link, the answer is that no payment has begun.
+	reaches := func(id holdfast.HoldID, token string) bool {
+		return s.newBrowser().post("/holds/"+id.String()+"/confirm?t="+url.QueryEscape(token), object{}).status == http.StatusConflict
+	}
+	return credential{
+		secret: token,
+		works:  func(secret string) bool { return reaches(hold, secret) },
+		never: map[string]func() bool{
+			"another hold": func() bool { return reaches(send(), token) },
+			"another use of the hold": func() bool {
+				b := s.newBrowser()
+				b.get(s.secrets.PaymentLinkPath(event, hold))
+				path := "/api/v1/holds/" + hold.String() + "?t=" + token
+				return b.get(path).ok() || b.send("DELETE", path, "", nil).ok()
+			},
+		},
+		endings: map[string]func(){
+			"its cancellation": func() {
+				_, err := organizer.CancelPaymentLink.Call(s.Context(), s.operator("acme"),
+					organizer.PaymentLinkAction{EventAction: action, Hold: hold.String()})
+				must(s, err)
+			},
+			"a new secret": s.replaceSecret,
+		},
 	}
 }
 

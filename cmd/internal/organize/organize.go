@@ -32,6 +32,7 @@ The cluster stores only hashes: a code is printed once, when it is created, and 
 	"order": `Sell tickets, and find, change and refund orders
 ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"organization": "Show and change the quotas and payment accounts of organizations",
+	"payment-link": "Let a customer of the box office pay online",
 	"payments":     "Connect and try accounts, show and repeat payment work, compare it with the provider",
 	"profile":      "Show and change an organization's name, logo, colour, texts and links",
 	"queue":        "Manage the queue of an event",
@@ -80,6 +81,7 @@ var handwritten = map[string]func(*cli.App) *command{
 	"order sell":         orderSell,
 	"order cash-report":  orderCashReport,
 	"order tickets":      orderTickets,
+	"payment-link send":  paymentLinkSend,
 	"payments connect":   paymentsConnect,
 	"payments selftest":  paymentsSelftest,
 	"profile set":        profileSet,

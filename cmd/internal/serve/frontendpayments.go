@@ -271,9 +271,10 @@ func (f *frontendFlags) effectHandlers(
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
 			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
-		FriendLinks: f.Secret,
-		BounceKeys:  f.Secret.BounceKeys,
-		PublicURL:   f.PublicURL,
+		FriendLinks:     f.Secret,
+		BounceKeys:      f.Secret.BounceKeys,
+		PublicURL:       f.PublicURL,
+		PaymentLinkPath: f.Secret.PaymentLinkPath,
 		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return f.PublicURL + f.Secret.OfferPath(event, offer)
 		},

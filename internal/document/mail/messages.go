@@ -274,6 +274,9 @@ func compose(
 	case holdfast.NotificationBallotLost:
 		message, err = ballotLost(data, tr)
 		return message, true, err
+	case holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
+		message, err = aboutPaymentLink(data, reason, name, tr)
+		return message, true, err
 	case holdfast.NotificationPaymentReturned:
 		message, err = paymentReturned(data, name, tr)
 		return message, true, err

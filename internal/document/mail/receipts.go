@@ -35,6 +35,8 @@ type ReceiptsConfig struct {
 	// FriendLinks makes the links for people to whom tickets are transferred, below PublicURL. If nil, they get no emails.
 	FriendLinks FriendLinks
 	PublicURL   string
+	// PaymentLinkPath makes payment links, below PublicURL. If nil, they are not emailed.
+	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
 	// BounceKeys sign the Origin of each email to a buyer. If nil, bounces cannot be traced to their orders.
 	BounceKeys func() mac.Keys
 	// Signer signs the tickets that are attached. If nil, none are.
@@ -94,7 +96,11 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 		data.offerEnds = ends
 	}
 	recipient := notification.Recipient()
-	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, recipient)
+	event := notification.Event
+	if data.paymentLink != nil {
+		event, recipient = data.paymentLink.Recipient(event)
+	}
+	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, event, recipient)
 	if notification.Reason == holdfast.NotificationAddressChanged {
 		to = person.Person{Email: to.PreviousEmail, Language: to.Language}
 	}
@@ -327,6 +333,7 @@ type messageData struct {
 	ballot               ballotResult
 	amount               holdfast.Money // of the main topic
 	words                Words
+	paymentLink          *holdfast.PaymentLink // nil unless the email is about one
 
 	// Only an email about an order has the following.
 	purchase  ordersummary.Purchase
@@ -374,6 +381,8 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		return r.readOffer(ctx, notification.Event, notification.Hold)
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder, holdfast.NotificationBallotLost:
 		return r.readBallotResult(ctx, notification)
+	case holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
+		return r.readPaymentLink(ctx, notification)
 	case holdfast.NotificationPaymentReturned:
 		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
 		return &messageData{Summary: event, link: r.cfg.PublicURL, amount: notification.Amount}, err

@@ -176,9 +176,17 @@ func (reader *OrderReader) Offer(
 	if err != nil {
 		return s, ends, err
 	}
+	if s, err = reader.unsold(ctx, ref, id, &quote); err != nil {
+		return s, ends, err
+	}
+	return s, time.Now().Add(hold.Remaining), nil
+}
+
+// unsold returns the summary of the order that a hold would become.
+func (reader *OrderReader) unsold(ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID, quote *holdfast.Quote) (Summary, error) {
 	event, err := reader.event(ctx, ref, true)
 	if err != nil {
-		return s, ends, err
+		return Summary{}, err
 	}
 	for i, t := range quote.Tickets { // the shard gives only sold tickets their days
 		quote.Tickets[i].Days = event.Spec.Tiers[t.Tier].DaysOf(len(event.Spec.Days))
@@ -190,7 +198,7 @@ func (reader *OrderReader) Offer(
 		OrderFee: quote.OrderFee,
 		Amount:   quote.Total,
 	}
-	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
+	return New(order, event.Spec, event.Layout), nil
 }
 
 // BallotEntry returns the state of a ballot's entry, and the event on which it was made. ref may be any date of the show. The

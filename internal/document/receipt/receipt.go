@@ -70,6 +70,11 @@ func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *local
 	switch line.Kind {
 	case holdfast.PartOrderFee:
 		return cmp.Or(line.Name, l.Text("Fees"))
+	case holdfast.PartRefundedFees:
+		if line.GrossMinor > 0 {
+			return l.Text("Already refunded")
+		}
+		return cmp.Or(line.Name, l.Text("Fees"))
 	case holdfast.PartKeptFees, holdfast.PartKeptPrice:
 		return l.Text("Retained by the organizer")
 	case holdfast.PartCredit, holdfast.PartChargeback:

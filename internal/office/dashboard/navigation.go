@@ -29,6 +29,7 @@ var eventTabs = []tabGroup{
 	}},
 	{"Box office", []tab{
 		{"Box office", "/sell", seatManagers},
+		{"Payment links", paymentLinksPath, seatManagers},
 	}},
 	{"Orders", []tab{
 		{"All orders", "/orders", orderReaders},

@@ -103,6 +103,13 @@ func (d *Dashboard) changeOrder(req *request) error {
 		if preview, err = organizer.PreviewChange.Call(req.Context(), req.caller(), change); err == nil {
 			return page.renderReview(req, preview)
 		}
+	case req.PostFormValue("by") == byPaymentLink:
+		var link organizer.PaymentLink
+		request := organizer.ChangeLinkRequest{ChangeRequest: change, LinkValidity: req.formValidity()}
+		if link, err = organizer.SendChangeLink.Call(req.Context(), req.caller(), request); err == nil {
+			req.Event = date
+			return req.redirectWithSuccess(paymentLinksPath, sentText(&link))
+		}
 	default:
 		var made organizer.Order
 		if made, err = organizer.ChangeOrder.Call(req.Context(), req.caller(), change); err == nil {
@@ -152,18 +159,20 @@ func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organiz
 	if by := req.PostFormValue("by"); by == "waive" {
 		change.Waive = true
 		change.DifferenceMinor = new(int64(0))
-	} else if by != "original" {
+	} else if by != "original" && by != byPaymentLink {
 		change.By = by
 	}
 	if len(change.Seats) != wanted && len(change.Seats) > 0 {
 		return change, apierror.Invalid("seat", "select one seat for each chosen ticket (%d), not %d; nothing was changed",
 			wanted, len(change.Seats))
 	}
-	return change, nil
+	var err error
+	change.Discount, err = req.formDiscount()
+	return change, err
 }
 
 func (p *changePage) renderReview(req *request, preview organizer.ChangePreview) error {
-	fields := []string{"date", "ticket", "seat", "standing"}
+	fields := []string{"date", "ticket", "seat", "standing", "discount", "promo"}
 	for _, addOn := range p.AddOns {
 		fields = append(fields, addOn.Field)
 	}

@@ -25,6 +25,7 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 	refund = organizer.RefundRequest{
 		OrderAction:     req.orderAction(id),
 		Tickets:         req.PostForm["ticket"],
+		OnlyFees:        req.PostFormValue("only_fees") != "",
 		KeepSeats:       req.PostFormValue("resell") == "",
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
 		By:              req.PostFormValue("by"),
@@ -35,7 +36,7 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer.String()
 	}
-	if refund.AmountMinor, err = req.formAmount(); err == nil && refund.AmountMinor == nil && len(refund.Tickets) == 0 {
+	if refund.AmountMinor, err = req.formAmount(); err == nil && refund.AmountMinor == nil && len(refund.Tickets) == 0 && !refund.OnlyFees {
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err
@@ -69,7 +70,7 @@ func partFor(form organizer.RefundRequest, named, order holdfast.OrderID) organi
 
 // divideRefund returns a request for each order that a refund form is about.
 func (v purchaseView) divideRefund(form organizer.RefundRequest) (parts []organizer.RefundRequest, _ error) {
-	if len(v.Parts) == 1 {
+	if len(v.Parts) == 1 || form.OnlyFees { // the shard refunds the fees of all orders
 		return []organizer.RefundRequest{form}, nil
 	}
 	if len(form.Tickets) == 0 {
@@ -124,7 +125,7 @@ func (d *Dashboard) previewRefund(req *request) error {
 	if err != nil {
 		return err
 	}
-	page := refundPage{purchaseView: purchase, Form: req.fields("ticket", "amount", "resell", "fees", "reference", "by")}
+	page := refundPage{purchaseView: purchase, Form: req.fields("ticket", "amount", "resell", "fees", "only_fees", "reference", "by")}
 	if err := page.previewParts(req); err != nil {
 		return req.redirectWithError("/orders/"+purchase.ID.String(), err)
 	}

@@ -42,12 +42,25 @@ type sellPage struct {
 
 // basket returns the open hold that the request names. It is zero if there is none, or if that has ended or is sold.
 func (req *request) basket() (holdfast.Hold, error) {
+	return req.basketWith(organizer.Discount{WithoutFees: req.WithoutFees()})
+}
+
+// discountedBasket is basket with the form's discount.
+func (req *request) discountedBasket() (holdfast.Hold, error) {
+	discount, err := req.formDiscount()
+	if err != nil {
+		return holdfast.Hold{}, err
+	}
+	return req.basketWith(discount)
+}
+
+func (req *request) basketWith(discount organizer.Discount) (holdfast.Hold, error) {
 	if req.FormValue("hold") == "" {
 		return holdfast.Hold{}, nil
 	}
 	return pagedata.Basket.Call(req.Context(), req.caller(), pagedata.BasketRequest{
-		HoldRef:     organizer.HoldRef{EventRef: req.eventRef(), Hold: req.FormValue("hold")},
-		WithoutFees: req.WithoutFees(),
+		HoldRef:  organizer.HoldRef{EventRef: req.eventRef(), Hold: req.FormValue("hold")},
+		Discount: discount,
 	})
 }
 
@@ -89,7 +102,11 @@ func (d *Dashboard) sellPage(req *request) error { return req.renderSell(nil) }
 func (req *request) renderSell(refused error) (err error) {
 	page := &sellPage{Key: rand.Text()}
 	status := http.StatusOK
-	if page.Hold, err = req.basket(); err != nil {
+	if page.Hold, err = req.discountedBasket(); err != nil { // a wrong discount must not hide the basket
+		refused = cmp.Or(refused, err)
+		page.Hold, err = req.basket()
+	}
+	if err != nil {
 		return err
 	}
 	if refused != nil {
@@ -315,6 +332,11 @@ func (d *Dashboard) changeBasket(req *request) error {
 	query := req.sellQuery()
 	if basket.Hold != "" {
 		query.Set("hold", basket.Hold)
+		for _, name := range []string{"discount", "promo"} { // they end with the basket
+			if value := req.PostFormValue(name); value != "" {
+				query.Set(name, value)
+			}
+		}
 	}
 	if req.OnlyBasket() {
 		req.Form["hold"] = query["hold"]
@@ -390,12 +412,17 @@ func (d *Dashboard) completeSale(req *request) error {
 		Name:          req.PostFormValue("name"),
 		Email:         req.PostFormValue("email"),
 		SkipQuestions: req.PostFormValue("skip") != "",
-		WithoutFees:   req.WithoutFees(),
 		Billing: &organizer.Billing{
 			Name:    req.PostFormValue("billing.name"),
 			Address: req.PostFormValue("billing.address"),
 			TaxID:   req.PostFormValue("billing.tax_id"),
 		},
+	}
+	if sale.Discount, err = req.formDiscount(); err != nil {
+		return req.renderSell(err)
+	}
+	if sale.By == byPaymentLink {
+		return req.sendLinkOfBasket(&sale)
 	}
 	if !sale.SkipQuestions {
 		sale.Answers = map[string][]string{}

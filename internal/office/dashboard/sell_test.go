@@ -242,3 +242,25 @@ func TestARefundSaysThatTheWaitlistGetsTheSeats(t *testing.T) {
 		Offer: holdfast.NewOfferID(s.event.ID, time.Now(), [6]byte{1}), Person: []byte("ann")}))
 	b.post(preview, "ticket", "1", "resell", "on").want(200, "People are on the waitlist")
 }
+
+func TestCashierGivesADiscountAndSendsAPaymentLink(t *testing.T) {
+	b := newSite(t, withChildrenAndPress).as(holdfast.RoleBoxOffice)
+	hold := b.post(gala+"/sell", "key", "1", "seat", "0", "discount", "10%").want(200, "€23.50").find(holdField)
+	b.get(gala+"/sell?promo=wrong&hold="+hold).want(409, "no such promo code", "€26.00")
+	b.get(gala+"/sell?discount=x&hold="+hold).want(400, "must be an amount", "€26.00")
+	order := gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "cash", "discount", "5", "total", "2100").
+		want(200, "Cash, €21.00").find(`/orders/(ord_\w+)`)
+	b.get(order).want(200, "Refund only the booking fees")
+	b.post(order+"/refund/preview", "only_fees", "1").want(200, "Refund €1.00")
+	b.post(order+"/refund", "only_fees", "1", "expected", "100", "paid_out", "cash").want(200, "The refund is recorded").
+		lacks("Refund only the booking fees")
+
+	hold = b.post(gala+"/sell", "key", "2", "seat", "1").find(holdField)
+	for range 2 {
+		b.post(gala+"/sell/complete", "hold", hold, "by", "link", "total", "2600", "email", "ann@example.org").
+			want(200, "Emailed to ann@example.org", "/checkout?t=")
+	}
+	b.post(gala+"/sell/complete", "hold", hold, "by", "cash", "total", "2600", "email", "bob@example.org").want(409, "payment link")
+	b.post(gala+"/sell/payment-links/resend", "hold", hold).want(200, "on its way again", "ann@example.org")
+	b.post(gala+"/sell/payment-links/cancel", "hold", hold).want(200, "No open payment links", "Cancelled")
+}

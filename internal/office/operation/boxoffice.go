@@ -17,8 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 )
@@ -113,6 +111,8 @@ func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ err
 	case len(Selections(&in.Selection)) > 1, len(in.Answers) > 0:
 		return nil, notSold("best", "more than %d tickets need several orders: give no other seats and no add-ons, and "+
 			"skip the questions", most)
+	case in.DiscountMinor != nil, in.Promo != "":
+		return nil, notSold("best", "more than %d tickets need several orders: give their discount as a percentage", most)
 	case len(in.PriceTypes) > in.Best:
 		return nil, notSold("price_types", "%d for %d tickets", len(in.PriceTypes), in.Best)
 	}
@@ -210,9 +210,18 @@ func Selections(s *organizer.Selection) (all []client.Selection) {
 // sellHold stores the customer's data, and sells the hold. If that is sold already, it changes nothing, and succeeds if
 // the sale was the same.
 func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *holdfast.Hold) (err error) {
+	discount, err := parseDiscount(&in.Discount)
+	if err != nil {
+		return err
+	}
 	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by,
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
-		WithoutFees: in.WithoutFees}
+		WithoutFees: discount.WithoutFees}
+	if by != holdfast.SoldComplimentary { // which takes the whole price off
+		sale.DiscountBps = discount.Bps
+		sale.DiscountMinor = discount.AmountMinor
+		sale.Promo = discount.Promo
+	}
 	customer := person.Person{Name: strings.TrimSpace(in.Name)}
 	if customer.Email, err = optionalAddress(in.Email); err != nil {
 		return err
@@ -246,7 +255,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		}
 		sale.EmailHash = c.Vault.EmailHash(c.Event.Spec.Organization, customer.Email)
 	}
-	if !isSold {
+	if !isSold && !h.HasPaymentLink { // the shard refuses to sell a link's hold, which must keep its customer
 		if err := c.storeCustomer(h.ID, customer); err != nil {
 			return err
 		}
@@ -255,7 +264,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		sale.Amount.AmountMinor = 0
 	}
 	// The shard would also accept a repeat without a key, but the audit log would then show two sales.
-	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.EmailHash)
+	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.EmailHash, discount)
 	_, err = c.Client.Sell(c, sale)
 	return err
 }
@@ -283,19 +292,16 @@ func (c *Call) storeCustomer(hold holdfast.HoldID, entered person.Person) error 
 
 // totalOf returns what a hold costs in a sale or, if it is sold, what it was sold for.
 func (c *Call) totalOf(in *organizer.SellRequest, h *holdfast.Hold) (holdfast.Money, error) {
-	if !in.WithoutFees {
-		return h.Total(), nil
+	discount, err := parseDiscount(&in.Discount)
+	if err != nil || discount == (holdfast.Discount{}) {
+		return h.Total(), err
 	}
 	if h.State == holdfast.HoldSold {
 		o, err := c.DataClient.GetOrder(c, c.Event.EventRef, h.ID.Order())
 		return o.Amount, err
 	}
-	quote, err := c.quoteWithoutFees(h.ID)
+	quote, err := c.discountedQuote(h.ID, discount)
 	return quote.Total, err
-}
-
-func (c *Call) quoteWithoutFees(hold holdfast.HoldID) (holdfast.Quote, error) {
-	return conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: hold, WithoutFees: true})
 }
 
 // checkAnswers returns the answers of a sale for the given seats. Its error lists the event's questions.

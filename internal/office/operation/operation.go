@@ -53,6 +53,8 @@ type Config struct {
 	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
 	Brands    *brand.Cache    // is told of changes; may be nil
 	Webhooks  webhook.Config  // its endpoints are not used
+	// PaymentLinkPath is clustersecret.Secrets.PaymentLinkPath. It is nil if OrderPath is.
+	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
 	// ProbeDrand is for eventcheck.Drand. It is nil outside a frontend.
 	ProbeDrand  func(context.Context) error
 	Payments    Payments

@@ -2,7 +2,6 @@ package operation
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"slices"
 
@@ -34,10 +33,11 @@ func init() {
 
 // An orderChange is a request whose names are resolved.
 type orderChange struct {
-	order   report.Order
-	tickets []holdfast.Ticket // those that end
-	hold    client.StaffHoldRequest
-	method  holdfast.PaymentMethod
+	order    report.Order
+	tickets  []holdfast.Ticket // those that end
+	hold     client.StaffHoldRequest
+	method   holdfast.PaymentMethod
+	discount holdfast.Discount
 }
 
 func previewChange(c *Call, in *organizer.ChangeRequest) (out organizer.ChangePreview, _ error) {
@@ -49,7 +49,8 @@ func previewChange(c *Call, in *organizer.ChangeRequest) (out organizer.ChangePr
 	if err != nil {
 		return out, err
 	}
-	quote, err := c.Client.PreviewChange(c, change.hold, change.method, in.Waive)
+	quote, err := c.Client.PreviewChange(c, change.hold,
+		client.ChangeTerms{Method: change.method, Waive: in.Waive, Discount: change.discount})
 	if err != nil {
 		return out, explainChange(err)
 	}
@@ -103,23 +104,16 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 	if err != nil || h.State == holdfast.HoldSold {
 		return h.ID.Order(), err
 	}
-	cmd := &command.ChangeOrder{Order: o.ID, Hold: h.ID, Method: change.method, Waive: in.Waive}
-	if in.DifferenceMinor != nil {
-		cmd.DifferenceMinor = *in.DifferenceMinor
-	} else if !in.Waive {
-		cmd.DifferenceMinor, err = c.differenceOf(h.ID)
-	}
+	cmd := &command.ChangeOrder{Order: o.ID, Hold: h.ID, Method: change.method, Waive: in.Waive, Discount: change.discount}
+	cmd.DifferenceMinor, err = c.agreedDifference(change, h.ID, in)
 	if err == nil && (cmd.DifferenceMinor > 0 || len(in.AddOns) > 0) && !c.May(organizer.SeatManagers) {
 		err = errOnlyCashiersSell
 	}
 	if err == nil {
 		err = c.send(cmd)
 	}
-	if err != nil && !retryNeedsHold(err) { // if this fails too, the hold expires
-		hold := client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer}
-		_ = c.DataClient.Release(context.WithoutCancel(c), hold)
-	}
 	if err != nil {
+		c.releaseAfter(err, h.ID)
 		return made, err
 	}
 	return h.ID.Order(), nil
@@ -128,12 +122,16 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 var errOnlyCashiersSell = &holdfast.Error{Kind: holdfast.Denied,
 	Message: "only the box office and owners can take payments or sell add-ons; nothing was changed"}
 
-func (c *Call) differenceOf(hold holdfast.HoldID) (int64, error) {
-	h, err := c.DataClient.GetHold(c, c.Event.EventRef, hold)
-	if err != nil || h.Change == nil {
-		return 0, err
+// agreedDifference returns the difference that a request names, or else what its hold costs now.
+func (c *Call) agreedDifference(change *orderChange, hold holdfast.HoldID, in *organizer.ChangeRequest) (int64, error) {
+	if in.DifferenceMinor != nil {
+		return *in.DifferenceMinor, nil
 	}
-	return h.Change.DifferenceMinor, nil
+	if in.Waive {
+		return 0, nil
+	}
+	quote, err := c.Client.PreviewChange(c, change.hold, client.ChangeTerms{Held: hold, Discount: change.discount})
+	return quote.DifferenceMinor, err
 }
 
 // explainChange replaces the texts of those outcomes that other commands have too.
@@ -160,12 +158,15 @@ func explainChange(err error) error {
 		refusal.Field = "by"
 		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it"
 	}
-	return err
+	return explainPromo(err)
 }
 
 // resolveChange reads the order, and finds the tickets and seats that a request names. there is the call for the new date.
 func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change orderChange, err error) {
 	if change.method, err = holdfast.ParseManualMethod(in.By); err != nil {
+		return change, err
+	}
+	if change.discount, err = parseDiscount(&in.Discount); err != nil {
 		return change, err
 	}
 	if in.Waive && in.By != "" {
@@ -242,7 +243,7 @@ func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets 
 func checkChangeRequest(in *organizer.ChangeRequest, tickets int, isSameDate bool) error {
 	seats := len(in.Seats) + in.Best + in.Wheelchair + in.General
 	namesTickets := in.All || len(in.Tickets) > 0
-	changesTickets := seats > 0 || !isSameDate || cmp.Or(in.PriceTypes...) != ""
+	changesTickets := seats > 0 || !isSameDate || cmp.Or(in.PriceTypes...) != "" || in.Discount != organizer.Discount{}
 	switch {
 	case seats != 0 && seats != tickets:
 		return invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was changed", tickets, seats)

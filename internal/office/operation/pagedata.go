@@ -82,12 +82,16 @@ func readBasket(c *Call, in *pagedata.BasketRequest) (none holdfast.Hold, _ erro
 	switch {
 	case ended, errors.Is(err, holdfast.NotFound):
 		return none, nil
-	case err != nil, h.State != holdfast.HoldHeld, h.Buyer != id.StaffBuyer():
+	case err != nil, h.State != holdfast.HoldHeld, h.Buyer != id.StaffBuyer(), h.HasPaymentLink:
 		return none, err
-	case !in.WithoutFees:
+	case in.Discount == organizer.Discount{}:
 		return h, nil
 	}
-	quote, err := c.quoteWithoutFees(h.ID)
+	discount, err := parseDiscount(&in.Discount)
+	if err != nil {
+		return none, err
+	}
+	quote, err := c.discountedQuote(h.ID, discount)
 	h.Tickets = quote.Tickets
 	h.OrderFee = quote.OrderFee
 	return h, err

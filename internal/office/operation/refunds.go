@@ -76,8 +76,9 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	if cmd.ExpectedMethod, err = holdfast.ParseManualMethod(in.ExpectedMethod); err != nil {
 		return nil, apierror.Invalid("expected_paid_out", "it must be cash, card or transfer")
 	}
-	cmd.NoTickets = !in.All && !named
-	cmd.ReturnSeats = !cmd.NoTickets && !in.KeepSeats
+	cmd.OnlyFees = in.OnlyFees
+	cmd.NoTickets = !in.All && !named && !in.OnlyFees
+	cmd.ReturnSeats = (in.All || named) && !in.KeepSeats
 	if in.AmountMinor != nil {
 		cmd.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}
 	}
@@ -87,6 +88,8 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	switch {
 	case in.Reason != "" && in.Reason != cmd.Reason.String():
 		err = apierror.Invalid("reason", "it must be buyer or organizer, not %q", in.Reason)
+	case in.OnlyFees && (in.All || named):
+		err = apierror.Invalid("only_fees", "give no tickets with it; nothing was refunded")
 	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
 		err = apierror.Invalid("tickets", "give only one of all, tickets and seats; nothing was refunded")
 	case len(in.Tickets) > 0:

@@ -108,5 +108,5 @@ func All() []*organizer.Row { return table }
 // BasketRequest names a hold, and says how it is priced.
 type BasketRequest struct {
 	organizer.HoldRef
-	WithoutFees bool
+	organizer.Discount
 }

@@ -205,7 +205,7 @@ func appendDays(cells []any, t holdfast.Ticket, days int) []any {
 }
 
 var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartKeptPrice,
-	holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding}
+	holdfast.PartRefundedFees, holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding}
 
 var holderColumns = []string{"holder", "holder_name", "holder_email"}
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"reflect"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -95,4 +96,21 @@ type CancelInvoice struct {
 	Header     `cbor:"-"`
 	Order      holdfast.OrderID `cbor:"1,keyasint,omitzero"`
 	EvenIfUsed bool             `cbor:"2,keyasint,omitzero"` // as in Refund
+}
+
+// Discount returns all that a sale without the provider takes off. For complimentary tickets that is the whole price.
+func (c *Sell) Discount() holdfast.Discount {
+	if c.SaleKind == holdfast.SoldComplimentary {
+		return holdfast.Discount{Bps: eventspec.BpsMax}
+	}
+	return holdfast.Discount{Bps: c.DiscountBps, AmountMinor: c.DiscountMinor, Promo: c.Promo, WithoutFees: c.WithoutFees}
+}
+
+// ValidDiscount returns an error that names the field if a discount is out of range, or is of several kinds.
+func ValidDiscount(d holdfast.Discount) error {
+	hasCode := d.Promo != holdfast.PromoCode{}
+	if d.Bps != 0 && d.AmountMinor != 0 || hasCode && (d.Bps != 0 || d.AmountMinor != 0) {
+		return malformed("discount", "give only one of a percentage, an amount and a code")
+	}
+	return cmp.Or(inRange("discount_bps", d.Bps, 0, eventspec.BpsMax), inRange("discount_minor", d.AmountMinor, 0, math.MaxInt64))
 }

@@ -120,8 +120,10 @@ type Sell struct {
 	Payment  string `audit:"reference"` // the provider's payment id, or an optional reference of staff
 	// InvoiceOpen says that the buyer has yet to pay. It needs holdfast.SoldByInvoice.
 	InvoiceOpen bool
-	// WithoutFees leaves out the event's fees. It needs a sale by staff.
-	WithoutFees bool
+	// The next three need a sale by staff: see holdfast.Discount.
+	DiscountBps   uint16
+	DiscountMinor int64
+	WithoutFees   bool
 	// RefundMinor is what the buyer has agreed to get back for a change. It needs holdfast.SoldWithoutCharge. If the change
 	// would refund another amount, the outcome is holdfast.AmountMismatch. Other holds ignore it.
 	RefundMinor int64 `audit:"-"`

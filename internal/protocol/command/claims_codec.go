@@ -111,10 +111,15 @@ func (c *Sell) appendBody(b []byte) []byte {
 	b = append(append(b, c.Hold[:]...), byte(c.SaleKind))
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendString(appendMoney(b, c.Amount), c.Payment)
-	b = append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1)
+	hasDiscount := c.DiscountBps != 0 || c.DiscountMinor != 0
+	b = append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1|boolByte(hasDiscount)<<2)
 	if c.RefundMinor != 0 {
 		b[len(b)-1] |= refundFlag
 		b = binary.LittleEndian.AppendUint64(b, uint64(c.RefundMinor))
+	}
+	if hasDiscount {
+		b = binary.LittleEndian.AppendUint16(b, c.DiscountBps)
+		b = binary.LittleEndian.AppendUint64(b, uint64(c.DiscountMinor))
 	}
 	b = appendString(append(b, byte(c.Mode)), c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
@@ -138,17 +143,31 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	if options&refundFlag != 0 {
 		c.RefundMinor = int64(r.u64())
 	}
+	c.DiscountBps = 0
+	c.DiscountMinor = 0
+	hasDiscount := options&4 != 0
+	if hasDiscount {
+		c.DiscountBps = r.u16()
+		c.DiscountMinor = int64(r.u64())
+	}
 	c.Mode = holdfast.PaymentMode(r.u8())
 	c.Account = r.textNoCopy("account", holdfast.NameBytesMax)
 	c.CaptureBeforeMs = int64(r.u64())
 	c.Promo = r.optionalID()
 	c.EmailHash = r.optionalID()
 	c.Traits = r.traits()
+	if hasDiscount {
+		r.check(ValidDiscount(c.Discount()))
+	}
 	switch {
 	case r.err != nil:
 	case options&refundFlag != 0 && (c.RefundMinor <= 0 || c.SaleKind != holdfast.SoldWithoutCharge):
 		r.fail("refund_minor", "%d in a sale by %s", c.RefundMinor, c.SaleKind)
-	case options&^refundFlag > 3, c.WithoutFees && !c.SaleKind.ByStaff():
+	case hasDiscount && c.DiscountBps == 0 && c.DiscountMinor == 0:
+		r.fail("discount", "it is flagged, but 0")
+	case hasDiscount && (!c.SaleKind.ByStaff() || c.SaleKind == holdfast.SoldComplimentary):
+		r.fail("discount", "a sale by %s has none", c.SaleKind)
+	case options&^refundFlag > 7, c.WithoutFees && !c.SaleKind.ByStaff():
 		r.fail("without_fees", "a sale by %s has the options %d", c.SaleKind, options)
 	case c.Mode > holdfast.ModeLive:
 		r.fail("mode", "mode %d", c.Mode)

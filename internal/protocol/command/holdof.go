@@ -8,6 +8,9 @@ type aboutHold interface {
 }
 
 func (c *StaffHold) hold() holdfast.HoldID              { return c.Hold }
+func (c *SendPaymentLink) hold() holdfast.HoldID        { return c.Hold }
+func (c *ResendPaymentLink) hold() holdfast.HoldID      { return c.Hold }
+func (c *CancelPaymentLink) hold() holdfast.HoldID      { return c.Hold }
 func (c *CorrectPayment) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *RecordPayment) hold() holdfast.HoldID          { return c.Order.Hold() }
 func (c *MarkRefunded) hold() holdfast.HoldID           { return c.Order.Hold() }

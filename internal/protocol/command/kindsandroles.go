@@ -40,6 +40,10 @@ var table = [256]row{
 	88: define[CorrectPayment]("correct_payment", owners|role.BoxOffice, audited|keyed),
 	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited|keyed),
 
+	114: define[SendPaymentLink]("send_payment_link", owners|role.BoxOffice, audited|keyed),
+	115: define[ResendPaymentLink]("resend_payment_link", owners|role.BoxOffice, audited|keyed),
+	116: define[CancelPaymentLink]("cancel_payment_link", owners|role.BoxOffice, audited|keyed),
+
 	16: define[PutEvent]("put_event", owners, long|audited),
 	97: define[PutShow]("put_show", owners, long|audited),
 	17: define[SetSale]("set_sale", owners, priority|audited|keyed),

@@ -36,12 +36,16 @@ type Refund struct {
 	// the outcome is holdfast.AmountMismatch.
 	ExpectedMinor  int64                  `cbor:"10,keyasint,omitzero"`
 	ExpectedMethod holdfast.PaymentMethod `cbor:"11,keyasint,omitzero"`
+	// OnlyFees refunds the fees of the open tickets of the order's whole purchase, and leaves the tickets as they are.
+	OnlyFees bool `cbor:"12,keyasint,omitzero"`
 }
 
 func (c *Refund) Validate() error {
 	switch {
 	case c.Method > holdfast.ByBankTransfer:
 		return validMethod(c.Method)
+	case c.OnlyFees && (c.NoTickets || c.ReturnSeats || len(c.Seats) > 0 || c.Amount != holdfast.Money{}):
+		return malformed("only_fees", "give neither tickets nor an amount with it; nothing was refunded")
 	case c.NoTickets && c.Amount == holdfast.Money{}:
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
 	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:

@@ -73,6 +73,10 @@ type ChangeOrder struct {
 	Waive  bool                   `cbor:"4,keyasint,omitzero"` // no money moves, in either direction
 	// DifferenceMinor must equal that of holdfast.ChangeQuote. Otherwise the outcome is holdfast.AmountMismatch.
 	DifferenceMinor int64 `cbor:"5,keyasint,omitzero"`
+	// Discount applies to the new tickets. If it lowers their prices, it replaces the promotion of the old ones.
+	Discount holdfast.Discount `cbor:"10,keyasint,omitzero"`
 }
 
-func (c *ChangeOrder) Validate() error { return validMethod(c.Method) }
+func (c *ChangeOrder) Validate() error {
+	return cmp.Or(validMethod(c.Method), ValidDiscount(c.Discount))
+}

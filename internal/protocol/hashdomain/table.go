@@ -80,6 +80,7 @@ var (
 	TemporaryOrderLink = define("temporary order link")
 	HolderLink         = define("holder link")
 	OfferLink          = define("offer link")
+	PaymentLink        = define("payment link")
 	BounceToken        = define("bounce token")
 )
 

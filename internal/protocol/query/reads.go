@@ -54,6 +54,12 @@ var (
 	Codes    = define[Range, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
 
+// Payment links. PaymentLinks lists those that an event keeps, the newest first.
+var (
+	PaymentLink  = define[HoldRequest, holdfast.PaymentLink]("payment_link", programs|role.Owner|role.BoxOffice, Short)
+	PaymentLinks = define[None, []holdfast.PaymentLink]("payment_links", role.Operator|role.Owner|role.BoxOffice, 0)
+)
+
 // HoldObstacle asks a shard's leader why it would refuse every hold now. The answer is empty if it would not.
 var HoldObstacle = define[None, string]("hold_obstacle", programs, OfShard|NeverStale)
 

@@ -50,13 +50,15 @@ type HoldAnswer struct {
 
 // QuoteRequest asks for the price of a hold, with a promotion code unless Promo is zero.
 type QuoteRequest struct {
-	Hold        holdfast.HoldID
-	Promo       holdfast.PromoCode
-	WithoutFees bool `cbor:",omitzero"` // see command.Sell
+	Hold     holdfast.HoldID
+	Discount holdfast.Discount `cbor:",omitzero"`
 	// Attempt, if not 0, asks for the account and the capture method of that payment attempt. The answer has them even if
 	// the hold has no price any more. Its CaptureMethod is 0 if the shard does not know the attempt.
 	Attempt holdfast.Attempt `cbor:",omitzero"`
 }
+
+// Validate checks the discount as that of a sale would be.
+func (q *QuoteRequest) Validate() error { return command.ValidDiscount(q.Discount) }
 
 // WishChoicesRequest has the fields of a command.Hold with a wish.
 type WishChoicesRequest struct {
@@ -380,14 +382,16 @@ type NameConflict struct {
 
 // ChangeRequest asks what a change of an order would cost at the box office. The read is about the event of the new seats.
 type ChangeRequest struct {
-	Hold   command.StaffHold
-	Method holdfast.PaymentMethod `cbor:",omitzero"` // as in command.ChangeOrder, like Waive
-	Waive  bool                   `cbor:",omitzero"`
+	Hold     command.StaffHold
+	Held     holdfast.HoldID        `cbor:",omitzero"` // if set, the hold that Hold has made already
+	Method   holdfast.PaymentMethod `cbor:",omitzero"` // as in command.ChangeOrder, like Discount and Waive
+	Discount holdfast.Discount      `cbor:",omitzero"`
+	Waive    bool                   `cbor:",omitzero"`
 }
 
 // Validate checks the request as the commands would be.
 func (q *ChangeRequest) Validate() error {
-	return cmp.Or(q.Hold.Validate(), (&command.ChangeOrder{Method: q.Method}).Validate())
+	return cmp.Or(q.Hold.Validate(), (&command.ChangeOrder{Method: q.Method, Discount: q.Discount}).Validate())
 }
 
 // PostponementRequest names an order, and a postponement of its event that is not made yet.

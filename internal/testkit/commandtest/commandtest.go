@@ -29,6 +29,8 @@ func Of(kind command.Kind, seed uint64) command.Command {
 		fill(reflect.ValueOf(c).Elem(), random, oneOf(random, 0.2, 0.7))
 		if sale, ok := c.(*command.Sell); ok && !sale.SaleKind.ByStaff() { // else few sales by payment would be valid
 			sale.WithoutFees = false
+			sale.DiscountBps = 0
+			sale.DiscountMinor = 0
 			sale.InvoiceOpen = false
 		}
 		if sale, ok := c.(*command.Sell); ok && sale.SaleKind != holdfast.SoldWithoutCharge {

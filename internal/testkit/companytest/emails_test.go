@@ -25,6 +25,7 @@ func (t *transcript) checkOneEmailEach(step string, before map[string][]string) 
 // story must send each to someone who had the first, or the row says why it needs none.
 var reversals = map[string]struct{ toldBy, why string }{
 	"paid":              {toldBy: "refunded exchanged reseated disputed banned event_cancelled"},
+	"payment_link":      {toldBy: "payment_link_cancelled"},
 	"invoiced":          {toldBy: "cancelled"},
 	"invoice_part_paid": {toldBy: "payment_reversed"},
 	"invoice_paid":      {toldBy: "payment_reversed"},
@@ -59,6 +60,8 @@ var reversals = map[string]struct{ toldBy, why string }{
 	"cancelled":        {why: isFinal},
 	"event_cancelled":  {why: isFinal},
 	"payment_returned": {why: "the address is deleted with the email; a failed refund waits for staff"},
+
+	"payment_link_cancelled": {why: isFinal},
 
 	"offered":         {why: isAnOffer},
 	"ballot_offer":    {why: isAnOffer},

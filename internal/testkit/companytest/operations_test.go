@@ -228,6 +228,7 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"changeDate.seats": []string{"Gallery/A/6"}, "payment": "1", "refund": "1", "correctPayment.by": "card",
 		"changeOrder.tickets": []string{"2"}, "changeOrder.best": 1, "changeOrder.waive": true,
 		"previewChange.tickets": []string{"2"}, "previewChange.best": 1,
+		"sendPaymentLink.best": 1, "sendChangeLink.add_ons": map[string]int{"Programme": 1},
 		"postponeEvent.confirm": true, "changeVenue.confirm": true,
 		"cancelEvent.confirm": true, "emailHolders.confirm": true, "repeatDate.weeks": 1,
 		"venue": "studio", "plan": "Seated", "time_zone": "UTC", "saveSeatingPlan.type": "csv",
@@ -243,6 +244,10 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 	event := organizer.EventAction{Event: e.Name}
 	ref := organizer.EventRef{Event: e.Name}
 	switch ctx := c.Context(); {
+	case strings.Contains(row.Route, "payment-links/{hold}"):
+		link, _ := organizer.SendPaymentLink.Call(ctx, owner(),
+			organizer.PaymentLinkRequest{EventAction: event, Selection: organizer.Selection{Best: 1}, Email: "anna@example.org"})
+		samples["hold"] = cmp.Or(link.Hold, holdfast.HoldID{1}.String())
 	case strings.Contains(row.Route, "{hold}"):
 		h, _ := organizer.HoldAtBoxOffice.Call(ctx, owner(),
 			organizer.BoxOfficeHoldRequest{EventAction: event, Selection: organizer.Selection{Best: 1}})

@@ -448,6 +448,32 @@ func (t *transcript) workAtBoxOffice() {
 	ofClub := organizer.RefundRequest{OrderAction: orderOf(t.SoldOut, company.Paid), Tickets: []string{"2"}}
 	refused(t.support, organizer.PreviewRefund, ofClub)
 	call(t.club, organizer.PreviewRefund, ofClub)
+	t.serveCaller()
+}
+
+// serveCaller sells by phone: the caller pays through links, for tickets and then for an add-on.
+func (t *transcript) serveCaller() {
+	date := on(t.Show[0].Name)
+	nora := t.newGuest("Nora Lind", "nora@example.org", "en")
+	pay := func(link organizer.PaymentLink) {
+		query := t.emailed(nora.email, `/checkout(\?t=[\w-]+)`)
+		nora.payAtBank(nora.api("POST /holds/"+link.Hold+"/checkout"+query, `{"name": %q, "email": %q}`, nora.name, nora.email), card(20))
+		nora.api("POST /holds/"+link.Hold+"/confirm"+query, "")
+	}
+	sale := organizer.PaymentLinkRequest{EventAction: date, Selection: organizer.Selection{Best: 1}, Name: nora.name, Email: nora.email}
+	wrong := organizer.PaymentLinkAction{EventAction: date, Hold: call(t.cashier, organizer.SendPaymentLink, sale).Hold}
+	call(t.cashier, organizer.ResendPaymentLink, wrong)
+	call(t.cashier, organizer.CancelPaymentLink, wrong)
+	sale.DiscountPercent = "10"
+	pay(call(t.cashier, organizer.SendPaymentLink, sale))
+
+	order := organizer.OrderAction{Event: date.Event, Order: call(t.cashier, organizer.ListPaymentLinks, ref(date.Event)).Links[0].Order}
+	pay(call(t.cashier, organizer.SendChangeLink, organizer.ChangeLinkRequest{ChangeRequest: organizer.ChangeRequest{OrderAction: order,
+		Selection: organizer.Selection{AddOns: map[string]int{"Parking": 1}}}}))
+	fees := organizer.RefundRequest{OrderAction: order, OnlyFees: true}
+	fees.ExpectedMinor = minor(call(t.support, organizer.PreviewRefund, fees).Amount.AmountMinor)
+	call(t.support, organizer.Refund, fees)
+	refused(t.support, organizer.Refund, fees)
 }
 
 func (t *transcript) troubleWithPayments() {

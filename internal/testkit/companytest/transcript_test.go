@@ -135,6 +135,7 @@ func (t *transcript) messageHandlers(hookRules webhook.Config) map[holdfast.Effe
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, version uint16) string {
 			return siteURL + s.Secrets.OrderPath(event, order, version)
 		},
+		PaymentLinkPath: s.Secrets.PaymentLinkPath,
 		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return siteURL + s.Secrets.OfferPath(event, offer)
 		},

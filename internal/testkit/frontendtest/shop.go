@@ -198,6 +198,7 @@ func (s *Shop) emailHandlers(vault *person.Vault) map[holdfast.EffectKind]paymen
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
 			return site + s.Secrets.OrderPath(event, order, ticketVersion)
 		},
+		PaymentLinkPath: s.Secrets.PaymentLinkPath,
 		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return site + s.Secrets.OfferPath(event, offer)
 		},

@@ -277,6 +277,7 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 	case *command.Refund:
 		q.Reason = holdfast.RefundOrganizer
 	case *query.ChangeRequest:
+		q.Held = holdfast.HoldID{}
 		q.Hold = command.StaffHold{Change: command.OrderChange{Order: t.order, Tickets: []holdfast.TicketNumber{1}},
 			Selections: []command.SeatSelection{{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
 	case *query.PostponementRequest:

@@ -57,30 +57,31 @@ var searches = []string{"order", "order code", "buyer", "email", "payment"}
 // namingFields has the kinds of names that a field of a request can have. Its key is the field's name in Go, which the
 // operation's name may precede. A field that only stores its text has none, because later trials would find that.
 var namingFields = map[string][]string{
-	"Event":               {"event", "event id", "show"},
-	"Date":                {"event", "event id"},
-	"Show":                {"show", "event"},
-	"Order":               {"order", "order code"},
-	"Ticket":              {"ticket"},
-	"Hold":                {"hold"},
-	"Effect":              {"effect"},
-	"Effects":             {"effect"},
-	"Email":               {"email", "invited"},
-	"Account":             {"account", "own account"},
-	"Venue":               {"venue"},
-	"Plan":                {"plan"},
-	"Webhook":             {"webhook"},
-	"Delivery":            {"delivery"},
-	"Rehearsal":           {"rehearsal"},
-	"Codes":               {"access code"},
-	"Cursor":              {"order", "event id"},
-	"Query":               searches,
-	"findGuests.Text":     searches,
-	"listEvents.Name":     {"event"},
-	"changeBuyer.Email":   {},
-	"updateProfile.Email": {},
-	"sellTickets.Email":   {},
-	"putCodes.Codes":      {},
+	"Event":                 {"event", "event id", "show"},
+	"Date":                  {"event", "event id"},
+	"Show":                  {"show", "event"},
+	"Order":                 {"order", "order code"},
+	"Ticket":                {"ticket"},
+	"Hold":                  {"hold"},
+	"Effect":                {"effect"},
+	"Effects":               {"effect"},
+	"Email":                 {"email", "invited"},
+	"Account":               {"account", "own account"},
+	"Venue":                 {"venue"},
+	"Plan":                  {"plan"},
+	"Webhook":               {"webhook"},
+	"Delivery":              {"delivery"},
+	"Rehearsal":             {"rehearsal"},
+	"Codes":                 {"access code"},
+	"Cursor":                {"order", "event id"},
+	"Query":                 searches,
+	"findGuests.Text":       searches,
+	"listEvents.Name":       {"event"},
+	"changeBuyer.Email":     {},
+	"updateProfile.Email":   {},
+	"sendPaymentLink.Email": {},
+	"sellTickets.Email":     {},
+	"putCodes.Codes":        {},
 }
 
 // plainFields name nothing, or only parts of the request's own event or order. tryNamesInFiles has the field File.
@@ -90,7 +91,7 @@ var plainFields = strings.Fields(`Address Allocation Alternative Appeal Attacker
 	OrderNote Paper Payment Period Phase PriceType PriceTypes PrivacyURL PublishableKey Reason Reference Refund
 	RefundUntil Report Scan Seats SecretKey Section SellerAddress SellerName SellerPayTo SellerTaxID Signature Since
 	Starts State Subject TaxPercent TaxPercentAddOns TaxPercentFees Terms TermsURL Text Tickets Tier TimeZone Title To
-	Topics Type URL Until WebhookSecrets Welcome`)
+	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor`)
 
 // requiredFields has values without which a request would be refused before its names are looked up. Its keys are like
 // those of namingFields.

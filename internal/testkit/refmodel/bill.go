@@ -59,22 +59,36 @@ func (h *modelHold) incursSeatFee(u holdfast.SeatIndex) bool {
 	return !h.event.isAddOn(u) && h.prices[u].AmountMinor > 0
 }
 
-// bill returns the totals of an unsold hold by the event's current rules. An unknown promotion code gives no discount.
+// bill returns the totals of an unsold hold for a buyer with a promotion code, which may be zero.
 func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
-	discount := int64(0)
-	if promo, _ := h.event.promo(code); promo != nil {
-		discount = min(promo.AmountMinor, h.seatsPrice()) + rounded(h.seatsPrice(), int64(promo.Bps), 10_000) // one of them is 0
-	}
-	return h.billBy(h.event.spec.PaymentRules, discount)
+	return h.discountedBill(holdfast.Discount{Promo: code})
 }
 
-// billWithoutFees is bill for a sale at which staff leave out the fees.
-func (h *modelHold) billWithoutFees(code holdfast.PromoCode) modelBill {
+// discountedBill returns the totals of an unsold hold: those of its payment link, or else by the event's current rules.
+func (h *modelHold) discountedBill(d holdfast.Discount) modelBill {
+	if l := h.openLink(); l != nil {
+		return l.bill
+	}
 	rules := h.event.spec.PaymentRules
-	rules.FeePerUnitMinor = 0
-	rules.FeePerOrderMinor = 0
-	rules.FeeBps = 0
-	return h.billBy(rules, h.bill(code).discount)
+	if d.WithoutFees {
+		rules.FeePerUnitMinor = 0
+		rules.FeePerOrderMinor = 0
+		rules.FeeBps = 0
+	}
+	return h.billBy(rules, h.event.takenOff(h.seatsPrice(), d))
+}
+
+// takenOff returns by how much a discount lowers a price. An unknown promotion code does not.
+func (e *modelEvent) takenOff(price int64, d holdfast.Discount) int64 {
+	if promo, _ := e.promo(d.Promo); promo != nil {
+		d = holdfast.Discount{Bps: promo.Bps, AmountMinor: promo.AmountMinor}
+	}
+	off := d.AmountMinor + rounded(price, int64(d.Bps), 10_000) // one of them is 0
+	if off >= price {
+		return price
+	}
+	currency, _ := e.spec.Currency.Rule()
+	return off / currency.ChargeStep * currency.ChargeStep
 }
 
 func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBill {

@@ -102,10 +102,7 @@ func (m *model) fillStaffHold(e *modelEvent, c *command.StaffHold, r *command.Re
 
 // saleBill returns the totals of a sale without the provider.
 func (h *modelHold) saleBill(c *command.Sell) modelBill {
-	b := h.bill(c.Promo)
-	if c.WithoutFees {
-		b = h.billWithoutFees(c.Promo)
-	}
+	b := h.discountedBill(c.Discount())
 	if c.SaleKind == holdfast.SoldComplimentary {
 		return modelBill{price: b.price, discount: b.price, addOns: b.addOns, addOnsDiscount: b.addOns,
 			ticketBps: b.ticketBps, addOnBps: b.addOnBps, feeBps: b.feeBps, taxIncluded: b.taxIncluded}

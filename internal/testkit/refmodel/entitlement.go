@@ -198,6 +198,9 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		return nil
 	}
 	empty := e.newHold(p.hold, old.buyer)
+	if l := e.paymentLink(p.hold); l != nil && (l.State == holdfast.PaymentLinkCancelled || m.checkPromo(empty, l.discount.Promo) != holdfast.OK) {
+		return nil
+	}
 	seats := e.withoutAddOns(old.units)
 	promo, promoKnown := e.promo(p.promo)
 	if m.hasOtherHold(e, old.buyer) || m.checkNumber(empty, len(seats)) != holdfast.OK || !promoKnown ||

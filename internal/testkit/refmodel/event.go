@@ -12,6 +12,8 @@ import (
 // This file implements the reference model's events and seats, and the commands with which an organizer changes them.
 
 type modelEvent struct {
+	paymentLinks []*modelPaymentLink // oldest first
+
 	id             holdfast.EventID
 	firstDate      holdfast.EventID // of its show; 0 if it is the first itself
 	overrides      *eventspec.Date  // nil unless it follows record

@@ -57,3 +57,33 @@ func (d *driver) subscribe(t *dice, h command.Header, _ *modelEvent) command.Com
 	c.Header = h
 	return &c
 }
+
+func drawDiscount(t *dice) holdfast.Discount {
+	d := holdfast.Discount{Promo: drawPromo(t)}
+	if often(t, "staff's own", 1, 4) {
+		d = one(t, "discount", holdfast.Discount{Bps: 1234}, holdfast.Discount{Bps: 10_000}, holdfast.Discount{AmountMinor: 333},
+			holdfast.Discount{AmountMinor: 1 << 62})
+	}
+	d.WithoutFees = often(t, "without fees", 1, 4)
+	return d
+}
+
+func (d *driver) sendPaymentLink(t *dice, h command.Header, e *modelEvent) command.Command {
+	held := d.holdOf(t, e, func(h *modelHold) bool { return isOpen(h) && h.buyer == h.id.StaffBuyer() })
+	c := &command.SendPaymentLink{Header: h, Hold: held.id, Discount: drawDiscount(t),
+		ValidMs: one[uint32](t, "valid", 0, 500, 5000, 5000, holdfast.PaymentLinkMsMax)}
+	if d.model.holds[held.id] == held && !isOrder(held) {
+		c.AmountMinor, _ = d.model.dueWith(held, c.Discount)
+	}
+	return c
+}
+
+func hasOpenLink(h *modelHold) bool { return h.openLink() != nil }
+
+func (d *driver) resendPaymentLink(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.ResendPaymentLink{Header: h, Hold: d.holdOf(t, e, hasOpenLink).id}
+}
+
+func (d *driver) cancelPaymentLink(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.CancelPaymentLink{Header: h, Hold: d.holdOf(t, e, hasOpenLink).id}
+}

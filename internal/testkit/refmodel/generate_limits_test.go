@@ -35,6 +35,8 @@ func lowerings(l *holdfast.ShardLimits) []lowering {
 		{&l.MessagesPerEventMax, 1, 2, 2},
 		{&l.MigrationRecordsMax, 1, 8, 4},
 		{&l.OffloadRecordsMax, 2, 12, 4},
+		{&l.PaymentLinksMax, 1, 2, 2},
+		{&l.PaymentLinkEmailsMax, 1, 2, 2},
 		{&l.LedgerEntriesMax, 2, 6, 2},
 		{&l.PaymentsPerOrderMax, 2, 5, 2},
 		{&l.LinksPerOrderMax, 1, 2, 2},

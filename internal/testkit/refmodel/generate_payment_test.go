@@ -37,6 +37,9 @@ func (d *driver) nextAttempt(t *dice, h command.Header, held *modelHold) *comman
 		Capture: between(t, "capture", 0, holdfast.CaptureAutomatic), Promo: drawPromo(t), EmailHash: drawEmail(t),
 		Traits: drawTraits(t)}
 	c.Amount = held.event.money(held.due(c.Promo))
+	if l := held.openLink(); l != nil {
+		c.Amount = l.Amount
+	}
 	return c
 }
 
@@ -139,9 +142,15 @@ func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.
 		c.EmailHash = drawEmail(t)
 	}
 	c.Amount = e.money(held.due(c.Promo))
-	if kind.ByStaff() && !isOrder(held) && often(t, "without fees", 1, 4) {
-		c.WithoutFees = true
-		c.Amount = e.money(held.billWithoutFees(c.Promo).totals().Total())
+	if kind.ByStaff() && !isOrder(held) && often(t, "discount", 1, 3) {
+		discount := drawDiscount(t)
+		c.WithoutFees = discount.WithoutFees
+		if kind != holdfast.SoldComplimentary {
+			c.DiscountBps = discount.Bps
+			c.DiscountMinor = discount.AmountMinor
+			c.Promo = discount.Promo
+		}
+		c.Amount = e.money(held.discountedBill(c.Discount()).totals().Total())
 	}
 	if p := held.attemptInProgress(); p != nil {
 		c.Amount.AmountMinor = p.total
@@ -324,6 +333,11 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 		ManualReference: one(t, "manually", "", "", "cash"),
 		EvenIfUsed:      often(t, "even if used", 1, 2),
 		Method:          one(t, "method", 0, 0, 0, 0, 0, holdfast.InCash),
+	}
+	if often(t, "only fees", 1, 5) {
+		c.OnlyFees = true
+		c.ReturnSeats = false
+		return c
 	}
 	if often(t, "some seats", 3, 4) {
 		c.Seats = someOf(t, e, held.units)

@@ -83,7 +83,10 @@ func (d *driver) changeOrder(t *dice, h command.Header, e *modelEvent) command.C
 func (d *driver) completing(t *dice, h command.Header, held *modelHold) command.Command {
 	c := &command.ChangeOrder{Header: h, Hold: held.id, Waive: often(t, "waive", 1, 3), Method: between(t, "method", 0, holdfast.ByBankTransfer)}
 	if held.change != nil && often(t, "fitting", 9, 10) {
-		price, _ := d.model.priceChange(held, c.Waive)
+		if often(t, "discount", 1, 3) {
+			c.Discount = drawDiscount(t)
+		}
+		price, _ := d.model.priceChange(held.discounted(c.Discount), c.Waive)
 		c.Order = held.change.from.id.Order()
 		c.DifferenceMinor = price.difference() + one[int64](t, "error", 0, 0, 0, 0, 0, 1)
 	}

@@ -311,6 +311,8 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 		return nil, holdfast.HoldAlreadySold
 	case h.state != holdfast.HoldHeld:
 		return nil, holdfast.HoldInPayment
+	case h.openLink() != nil:
+		return nil, holdfast.HoldHasPaymentLink
 	}
 	return h, holdfast.OK
 }
@@ -329,12 +331,16 @@ func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
 		h.change.from.order.pending = nil
 	}
 	m.abandonAttempt(h)
+	if h.openLink() != nil {
+		m.endPaymentLink(h, endReason)
+	} else {
+		h.event.dropOuts = append(h.event.dropOuts, modelDropOut{endReason, h.attempt > 0})
+	}
 	h.event.setUnits(h.units, nil, holdfast.Available)
 	delete(m.holds, h.id)
 	m.dropUnneededPerson(h.event, h.id)
 	h.event.holdsOf[h.buyer] = slices.DeleteFunc(h.event.holdsOf[h.buyer], func(x *modelHold) bool { return x == h })
 	m.endReasons[h.id] = endReason
-	h.event.dropOuts = append(h.event.dropOuts, modelDropOut{endReason, h.attempt > 0})
 	m.holdEnded(h, endReason)
 }
 

@@ -59,6 +59,10 @@ func (o *modelOrder) lines(tickets []*modelTicket, withOrderFee bool) (parts []h
 		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartOrderFee, Amounts: o.orderFee, TaxBps: feeBps})
 		fees.add(feeBps, taxedSum{o.orderFee.Total(), o.orderFee.Tax(), o.orderFee.Total(), o.orderFee.Tax()}, +1)
 	}
+	if o.feesRefunded {
+		_, refunded := o.bill.divide(fees[feeBps])
+		return append(parts, holdfast.LedgerPart{Kind: holdfast.PartRefundedFees, Amounts: refunded.Negated(), TaxBps: feeBps}), all, nil
+	}
 	all.addAll(fees, +1)
 	return parts, all, fees
 }
@@ -154,7 +158,7 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 	for _, t := range o.tickets {
 		keys = append(keys, ledgerKey{holdfast.PartTicket, t.Number, t.TaxBps})
 	}
-	for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
+	for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartRefundedFees, holdfast.PartCredit} {
 		for _, bps := range o.bill.rates() {
 			keys = append(keys, ledgerKey{kind: kind, bps: bps})
 			if kind == holdfast.PartKeptFees {

@@ -113,7 +113,7 @@ func (p *modelPayment) paidFor() []*modelHold {
 func (o *modelOrder) allPayments() []holdfast.OrderPayment {
 	if p := o.payment; p != nil {
 		return []holdfast.OrderPayment{{Number: 1, Method: holdfast.Online, AmountMinor: p.total,
-			At: holdfast.WallTime(max(p.startedMs, o.soldMs))}}
+			At: holdfast.WallTime(max(p.startedMs, o.soldMs)), Author: o.cashier}}
 	}
 	return o.payments
 }

@@ -13,6 +13,8 @@ import (
 
 // modelOrder is what a hold gains when it is sold.
 type modelOrder struct {
+	feesRefunded bool // those of its open tickets
+
 	*modelPurchase
 
 	event     *modelEvent
@@ -100,6 +102,14 @@ func numbersOf(tickets []*modelTicket) (numbers []holdfast.TicketNumber) {
 
 func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	e := h.event
+	if l := e.paymentLink(h.id); l != nil {
+		l.State = holdfast.PaymentLinkPaid
+		o.cashier = l.Cashier
+		if l.discount.Promo != (holdfast.PromoCode{}) {
+			o.promo = l.discount.Promo
+			h.usesPromo = o.promo
+		}
+	}
 	o.event = e
 	o.state = holdfast.OrderPaid
 	o.soldMs = m.wallMs

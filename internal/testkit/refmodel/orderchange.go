@@ -20,6 +20,8 @@ type modelChange struct {
 	byStaff bool
 	atMs    int64
 
+	discount holdfast.Discount // that staff give
+
 	isFreeUpgrade bool // staff have waived what the buyer owed for it
 }
 
@@ -167,6 +169,9 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	if sold := o.orders[0].order.bill; sold.fees == 0 && sold.totals().Total() > 0 {
 		rules = *rules.WithoutFees()
 	}
+	if c.discount.WithoutFees || slices.ContainsFunc(o.orders, func(h *modelHold) bool { return h.order.feesRefunded }) {
+		rules = *rules.WithoutFees()
+	}
 	if !last || o.feeOrder != c.from {
 		rules.FeePerOrderMinor = 0
 	}
@@ -177,6 +182,11 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	if promo != nil && len(c.tickets) > 0 {
 		p.promo = o.promo
 		p.bill = h.billWithKeptPromo(rules, promo)
+	}
+	if c.discount.LowersPrices() {
+		p.promo = c.discount.Promo
+		promo, _ = e.promo(p.promo)
+		p.bill = h.billBy(rules, e.takenOff(h.seatsPrice(), c.discount))
 	}
 	p.discount = p.bill.discount
 	p.full = p.bill.totals().Total()
@@ -236,10 +246,11 @@ func (c *modelChange) hasTooManyAddOns(e *modelEvent, added []holdfast.SeatIndex
 
 // priceBuyersChange is priceChange for a step that only buyers take.
 func (m *model) priceBuyersChange(h *modelHold) (changePrice, holdfast.Outcome) {
-	if h.change.byStaff {
+	price, outcome := m.priceChange(h, false)
+	if l := h.openLink(); h.change.byStaff && (l == nil || outcome == holdfast.OK && price.difference() != l.Amount.AmountMinor) {
 		return changePrice{}, holdfast.ChangeNotAllowed
 	}
-	return m.priceChange(h, false)
+	return price, outcome
 }
 
 func selectsNothing(selections []command.SeatSelection) bool {
@@ -368,7 +379,9 @@ func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outco
 		return holdfast.ChangeNotAllowed
 	}
 	c := h.change
-	outcome = m.checkBuyerOfChange(h.event, c, len(c.admissions()), c.from.order.payingWith(p.traits[holdfast.Card]))
+	if !c.byStaff {
+		outcome = m.checkBuyerOfChange(h.event, c, len(c.admissions()), c.from.order.payingWith(p.traits[holdfast.Card]))
+	}
 	if outcome == holdfast.OK {
 		m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
 	}
@@ -382,8 +395,10 @@ func (m *model) changeOrder(e *modelEvent, c *command.ChangeOrder) holdfast.Outc
 		return outcome
 	case h.change == nil || !h.change.byStaff || h.change.from.id.Order() != c.Order:
 		return holdfast.ChangeNotAllowed
+	case m.checkPromo(h, c.Discount.Promo) != holdfast.OK:
+		return m.checkPromo(h, c.Discount.Promo)
 	}
-	price, outcome := m.priceChange(h, c.Waive)
+	price, outcome := m.priceChange(h.discounted(c.Discount), c.Waive)
 	kind := map[holdfast.PaymentMethod]holdfast.SaleKind{holdfast.InCash: holdfast.SoldForCash, holdfast.ByCard: holdfast.SoldByCard}[c.Method]
 	switch {
 	case outcome != holdfast.OK:
@@ -396,6 +411,9 @@ func (m *model) changeOrder(e *modelEvent, c *command.ChangeOrder) holdfast.Outc
 		kind = holdfast.SoldComplimentary
 	case price.difference() <= 0:
 		kind = holdfast.SoldWithoutCharge
+	}
+	if price.promo == c.Discount.Promo {
+		h.usesPromo = price.promo
 	}
 	m.completeChange(h, price, kind, modelPayout{byStaff: true, manual: c.Method != 0, method: c.Method}, nil)
 	return holdfast.OK

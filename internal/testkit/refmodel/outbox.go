@@ -210,7 +210,7 @@ func (m *model) effectDone(x *modelEffect) {
 
 // emailEnded deletes the personal data that was kept only for an email that has left the outbox.
 func (m *model) emailEnded(x *modelEffect) {
-	if x.reason == holdfast.NotificationPaymentReturned {
+	if x.keepsPerson() {
 		m.dropUnneededPerson(x.event, x.offer)
 	}
 	if x.reason == holdfast.NotificationTransferCancelled {

@@ -17,7 +17,7 @@ const (
 	ofEvent   = " event_unknown event_migrated "
 	notOnSale = " event_not_open event_paused event_closed "
 	ofHold    = ofEvent + " hold_unknown hold_expired hold_released "
-	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold "
+	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold hold_has_payment_link "
 	ofSeats   = notOnSale + ` ballot_only buyer_banned seating_plan_sealed event_changed
 		session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
@@ -43,12 +43,17 @@ var possibleOutcomes = map[string]string{
 	"correct_payment": ofEvent + "order_unknown payment_fixed ledger_full",
 	"cancel_invoice":  ofEvent + "order_unknown invoice_not_open ticket_used",
 
+	"send_payment_link": ofOwnHold + `promo_unknown promo_used_up change_not_allowed ticket_not_valid ticket_used amount_mismatch
+		amount_too_small order_without_email account_disconnected payment_link_limit`,
+	"resend_payment_link": ofHold + "hold_already_sold order_without_email payment_link_limit",
+	"cancel_payment_link": ofHold + "hold_already_sold",
+
 	"begin_payment": ofOwnHold + `event_closed attempt_stale amount_mismatch payments_paused attempt_over
 		attempts_exhausted amount_too_small promo_unknown promo_used_up` + ofPerson + "card_over_limit change_not_allowed ticket_not_valid ticket_used buyer_over_limit",
 	"cancel_payment": ofHold + "hold_not_yours hold_already_sold",
 	"attach_payment": ofEvent + "payment_reused payment_unknown",
 	"fail_payment":   ofEvent + "payment_reused payment_unknown payment_in_use",
-	"sell": ofHold + `hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
+	"sell": ofHold + `hold_has_payment_link hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
 		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused` + ofPerson + "card_over_limit change_not_allowed ticket_not_valid ticket_used buyer_over_limit",
 	"report_unmatched_payment": ofEvent + "amount_mismatch payment_reused payment_account_mismatch payment_in_use",
 	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid disputes_full",
@@ -61,14 +66,14 @@ var possibleOutcomes = map[string]string{
 	"subscribe":         "event_migrated",
 	"set_restore_epoch": "event_migrated restore_epoch_stale",
 
-	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_owed ticket_not_valid refund_too_large
+	"refund": ofEvent + `no_fees_to_refund amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_owed ticket_not_valid refund_too_large
 		ledger_full ticket_used`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken seating_plan_sealed reseat_changes_days",
 	"hold_change": ofEvent + notOnSale + ofChange + ofPerson + `event_changed ballot_only selection_invalid hold_too_large
 		buyer_over_limit card_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out seat_orphaned
 		add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down wheelchair_limit companion_alone`,
-	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required",
+	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required promo_unknown promo_used_up",
 	"email_order":    ofEvent + "order_unknown order_without_email",
 	"put_person":     ofHold + " change_not_allowed",
 	"correct_person": ofEvent + "order_unknown",

@@ -100,7 +100,7 @@ func (m *model) promoUsedUp(h *modelHold, promo *eventspec.Promo) bool {
 		return false
 	}
 	others := filter(m.holdsInShow(h.event), func(other *modelHold) bool {
-		return other != h && other.usesPromo == promo.Code
+		return (other != h || h.openLink() != nil) && other.usesPromo == promo.Code
 	})
 	return len(others) >= int(promo.UsesMax)
 }
@@ -119,6 +119,10 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 	if outcome != holdfast.OK || c.Attempt == h.attempt {
 		return outcome
 	}
+	if h.openLink() != nil {
+		c = new(*c)
+		c.Traits = holdfast.Traits{}
+	}
 	if outcome := m.checkPersonOf(h, h.buyersTraits(c.Traits)); outcome != holdfast.OK && h.order == nil && h.change == nil {
 		return outcome
 	}
@@ -130,7 +134,7 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 		if h.order == nil {
 			p.bill = h.bill(c.Promo)
 			p.promo = c.Promo
-			h.usesPromo = c.Promo
+			h.usesPromo = cmp.Or(c.Promo, h.usesPromo) // a payment link keeps its own
 		}
 		if p.capture == holdfast.CaptureAutomatic && h.change == nil {
 			p.wanted = h.clone()
@@ -182,6 +186,8 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 		return holdfast.HoldInPayment
 	case h.order != nil && h.order.state != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
+	case h.openLink() != nil && c.Promo != holdfast.PromoCode{}:
+		return holdfast.HoldHasPaymentLink
 	case !again && c.Attempt != h.attempt+1:
 		return holdfast.AttemptStale
 	case !e.takesPayments() && (h.seatsPrice() == 0 || c.Amount != e.money(h.seatsPrice())):
@@ -215,7 +221,7 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 // abandonAttempt gives up the hold's attempt in progress, and voids it unless it has ended. An attempt that costs
 // nothing never reached the provider, so it just goes.
 func (m *model) abandonAttempt(h *modelHold) {
-	if h.order == nil {
+	if h.order == nil && h.openLink() == nil {
 		h.usesPromo = holdfast.PromoCode{}
 	}
 	switch p := h.attemptInProgress(); {
@@ -234,7 +240,9 @@ func (m *model) void(p *modelPayment) {
 }
 
 func (m *model) cancelPayment(e *modelEvent, c *command.CancelPayment) holdfast.Outcome {
-	if _, outcome := m.openHold(e, c.Hold, c.Buyer); outcome != holdfast.HoldInPayment {
+	if _, outcome := m.openHold(e, c.Hold, c.Buyer); outcome == holdfast.HoldHasPaymentLink {
+		return holdfast.OK
+	} else if outcome != holdfast.HoldInPayment {
 		return outcome
 	}
 	m.cancelAttempt(m.holds[c.Hold])
@@ -363,6 +371,13 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		}
 		return holdfast.HoldAlreadySold
 	}
+	if h.openLink() != nil {
+		if !online && h.state == holdfast.HoldHeld {
+			return holdfast.HoldHasPaymentLink
+		}
+		c = new(*c)
+		c.Traits = holdfast.Traits{}
+	}
 	if h.change != nil {
 		return m.sellChange(h, c)
 	}
@@ -432,8 +447,8 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 	inPayment := h.state != holdfast.HoldHeld
 	promo, promoKnown := e.promo(c.Promo)
 	total := h.due(c.Promo)
-	if c.WithoutFees && h.order == nil {
-		total = h.billWithoutFees(c.Promo).totals().Total()
+	if c.SaleKind.ByStaff() && h.order == nil {
+		total = h.discountedBill(c.Discount()).totals().Total()
 	}
 	if p != nil {
 		total = p.total

@@ -187,7 +187,7 @@ func (m *model) dropUnneededPerson(e *modelEvent, id holdfast.HoldID) {
 		mayCharge := p.capture == holdfast.CaptureAutomatic && p.state == holdfast.PaymentVoidPending
 		return p.hold == id && !p.unmatched && (mayCharge || p.hasMoney() && len(p.refunded) == 0)
 	}
-	tells := func(x *modelEffect) bool { return x.reason == holdfast.NotificationPaymentReturned && x.offer == id }
+	tells := func(x *modelEffect) bool { return x.keepsPerson() && x.offer == id }
 	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, needsIt) && !slices.ContainsFunc(e.effects, tells) {
 		delete(e.persons, id)
 		delete(e.changeOf, id)

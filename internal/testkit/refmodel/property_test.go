@@ -31,6 +31,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed house seat", func(t *testing.T) { directedHouseSeat(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
 	t.Run("directed changes", func(t *testing.T) { directedChanges(newDice(t, 0), reached) })
+	t.Run("directed callers", func(t *testing.T) { directedCallers(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
 	t.Run("directed ballot migration", func(t *testing.T) { directedBallotMigration(newDice(t, 0), reached) })

@@ -371,7 +371,7 @@ func (o *modelOrder) receiptLines(entry holdfast.LedgerEntry) (lines []holdfast.
 			fees := o.bill.withTax(holdfast.Amounts{FeesMinor: part.Amounts.FeesMinor}, part.FeeTaxMinor).Total()
 			add(holdfast.PartTicket, name, part.TaxBps, 1, gross-fees, tax-part.FeeTaxMinor)
 			add(holdfast.PartOrderFee, spec.PaymentRules.FeeName, o.bill.feeBps, 0, fees, part.FeeTaxMinor)
-		case holdfast.PartOrderFee:
+		case holdfast.PartOrderFee, holdfast.PartRefundedFees:
 			add(part.Kind, spec.PaymentRules.FeeName, part.TaxBps, 0, gross, tax)
 		default:
 			add(part.Kind, "", part.TaxBps, 0, gross, tax)

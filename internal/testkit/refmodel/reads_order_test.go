@@ -78,6 +78,7 @@ func (r *reader) holdView(h *modelHold) holdfast.Hold {
 		Deadline: h.deadline, Remaining: r.left(h.deadline), Attempt: h.attempt, Extended: h.extended}
 	if p := e.attempt(h.id, h.attempt); p != nil {
 		v.PaymentRefusal = p.refusal
+		v.PaymentStartedMs = p.startedMs
 		v.PaymentEmailHash = p.mail
 		if !isOpen(h) {
 			v.Payment = p.ref
@@ -96,6 +97,7 @@ func (r *reader) holdView(h *modelHold) holdfast.Hold {
 			v.TypePrices = append(v.TypePrices, r.model.typePrices(h, u))
 		}
 	}
+	v.HasPaymentLink = h.openLink() != nil
 	bill := h.bill(holdfast.PromoCode{})
 	if p := h.attemptInProgress(); p != nil {
 		bill = p.bill
@@ -146,7 +148,7 @@ func (m *model) typePrices(h *modelHold, u holdfast.SeatIndex) (prices []int64) 
 func (r *reader) compareQuotes(e *modelEvent) {
 	ids := mapped(filter(r.model.holdsIn(e), mayPay), func(h *modelHold) holdfast.HoldID { return h.id })
 	for _, id := range append(ids, r.anyID()) {
-		q := query.QuoteRequest{Hold: id, Promo: drawPromo(r.dice), WithoutFees: often(r.dice, "without fees", 1, 8)}
+		q := query.QuoteRequest{Hold: id, Discount: drawDiscount(r.dice)}
 		wantAnswer(r, e.id, query.Quote, q, r.quoteView(e, q))
 	}
 	for _, p := range e.payments {
@@ -172,12 +174,9 @@ func (r *reader) quoteView(e *modelEvent, q query.QuoteRequest) holdfast.Quote {
 
 func (m *model) quoteOf(h *modelHold, q query.QuoteRequest) (v holdfast.Quote, _ holdfast.Outcome) {
 	e := h.event
-	bill := h.bill(q.Promo)
-	if q.WithoutFees {
-		bill = h.billWithoutFees(q.Promo)
-	}
+	bill := h.discountedBill(q.Discount)
 	sum := bill.totals()
-	switch promo, known := e.promo(q.Promo); {
+	switch promo, known := e.promo(q.Discount.Promo); {
 	case !mayPay(h):
 		return v, holdfast.HoldAlreadySold
 	case !known, h.change != nil && promo != nil:
@@ -413,7 +412,7 @@ func (r *reader) comparePersonsOf(e *modelEvent) {
 		addIf(p.state == holdfast.PaymentVoidPending && p.capture == holdfast.CaptureAutomatic, p.hold)
 	}
 	for _, x := range e.effects {
-		addIf(x.reason == holdfast.NotificationPaymentReturned, x.offer)
+		addIf(x.keepsPerson(), x.offer)
 	}
 	for _, w := range e.waitlist {
 		addIf(w.byEmail(), w.offer)
@@ -428,4 +427,38 @@ func (r *reader) comparePersonsOf(e *modelEvent) {
 	slices.SortStableFunc(got, byHold)
 	slices.SortStableFunc(want, byHold)
 	must(r.dice, "persons of an address", got, want)
+}
+
+func (r *reader) paymentLinkView(l *modelPaymentLink) holdfast.PaymentLink {
+	v := l.PaymentLink
+	if l.State != holdfast.PaymentLinkOpen {
+		return v
+	}
+	h := r.model.holds[l.Hold]
+	held := r.holdView(h)
+	v.Seats = held.Seats
+	v.Remaining = held.Remaining
+	if h.change != nil {
+		v.Seats = held.Change.Seats
+		if _, outcome := r.model.priceBuyersChange(h); outcome != holdfast.OK {
+			v.State = holdfast.PaymentLinkOutdated
+			v.Seats = held.Seats
+		}
+	}
+	return v
+}
+
+func (r *reader) comparePaymentLink(e *modelEvent) {
+	for _, l := range e.paymentLinks {
+		wantAnswer(r, e.id, query.PaymentLink, query.HoldRequest{Hold: l.Hold}, r.paymentLinkView(l))
+	}
+	if id := r.anyID(); e.paymentLink(id) == nil {
+		wantError(r, e.id, query.PaymentLink, query.HoldRequest{Hold: id}, holdfast.NotFound)
+	}
+}
+
+func (r *reader) comparePaymentLinks(e *modelEvent) {
+	want := mapped(e.paymentLinks, r.paymentLinkView)
+	slices.Reverse(want)
+	wantAnswer(r, e.id, query.PaymentLinks, query.None{}, want)
 }

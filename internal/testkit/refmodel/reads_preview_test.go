@@ -56,6 +56,24 @@ func (m *model) refundView(h *modelHold, terms refundTerms) holdfast.RefundPrevi
 	return v
 }
 
+// feeRefundView adds up the refunds of the fees of a purchase's orders.
+func (m *model) feeRefundView(e *modelEvent, c *command.Refund) holdfast.RefundPreview {
+	orders, outcome := m.ordersWithFees(e, c)
+	if outcome != holdfast.OK {
+		return holdfast.RefundPreview{Refused: outcome}
+	}
+	v := holdfast.RefundPreview{Currency: e.spec.Currency, Entry: holdfast.LedgerEntry{Kind: holdfast.LedgerRefund, At: holdfast.WallTime(m.wallMs)}}
+	var funds []modelFund
+	for _, h := range orders {
+		terms := h.feeTerms(c)
+		v.Entry.AmountMinor += terms.amount
+		v.Entry.Parts = append(v.Entry.Parts, m.refundView(h, terms).Entry.Parts...)
+		funds = append(funds, firstOf(h.funds(), max(terms.amount-h.order.invoiceDue(), 0), terms.how)...)
+		v.Payouts = m.payoutsOf(funds, terms.how)
+	}
+	return v
+}
+
 // fullRefundView is refundView for what the shard refunds by itself.
 func (m *model) fullRefundView(h *modelHold, tickets []*modelTicket) holdfast.RefundPreview {
 	return m.refundView(h, refundTerms{tickets: tickets, most: math.MaxInt64})
@@ -97,6 +115,10 @@ func (r *reader) compareRefundPreview(e *modelEvent) {
 }
 
 func (r *reader) comparePreviewOfRefund(e *modelEvent, c *command.Refund) {
+	if c.OnlyFees {
+		wantAnswer(r, e.id, query.RefundPreview, *c, r.model.feeRefundView(e, c))
+		return
+	}
 	insisting := *c
 	insisting.EvenIfUsed = true // a preview lists the used tickets, and does not refuse them
 	terms, outcome := r.model.planRefund(e, &insisting)
@@ -220,11 +242,13 @@ func (r *reader) compareChangePreview(e *modelEvent) {
 	for range previewsPerEvent {
 		q := query.ChangeRequest{Hold: *r.d.staffChange(r.dice, command.Header{}, e).(*command.StaffHold),
 			Waive: often(r.dice, "waive", 1, 3), Method: between(r.dice, "method", 0, holdfast.ByBankTransfer)}
+		q.Discount = drawDiscount(r.dice)
+		q.Discount.Promo = holdfast.PromoCode{} // the commands try the refusals of codes
 		got := r.machine.PreviewChange(e.id, &q)
 		if h, outcome := r.model.planStaffHold(e, &q.Hold); outcome != holdfast.OK {
 			must(r.dice, "refusal of a change", got.Refused, outcome)
 		} else {
-			must(r.dice, "preview of a change", got, r.model.changeView(h, q.Waive, q.Method))
+			must(r.dice, "preview of a change", got, r.model.changeView(h.discounted(q.Discount), q.Waive, q.Method))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -55,6 +56,7 @@ func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {
 	b := &p.Breakdown
 	for i, h := range holds {
 		must(r.dice, "the purchase of an order", orders[i].PurchaseID(), p.ID)
+		b.RefundableFeesMinor += h.feeTerms(&command.Refund{}).amount
 		addTicketsToBreakdown(b, h, &orders[i])
 		addRevenueToBreakdown(b, *h.order, orders[i].Balance.ChargedBackMinor)
 	}
@@ -108,6 +110,8 @@ func addRevenueToBreakdown(b *holdfast.Breakdown, o modelOrder, chargedBackMinor
 			b.OrderFeeMinor += part.Amounts.Total()
 		case holdfast.PartKeptFees, holdfast.PartKeptPrice:
 			b.KeptMinor += part.Amounts.Total()
+		case holdfast.PartRefundedFees:
+			b.RefundedMinor += part.Amounts.Total()
 		case holdfast.PartCredit:
 			credit += part.Amounts.Total()
 		}

@@ -67,6 +67,9 @@ var reportTwins = map[*query.Row]eventTwin{
 	query.WishChoices.Row:   (*reader).compareWishChoices,
 	query.Affected.Row:      (*reader).compareAffected,
 
+	query.PaymentLink.Row:  (*reader).comparePaymentLink,
+	query.PaymentLinks.Row: (*reader).comparePaymentLinks,
+
 	query.PostponementPreview.Row: (*reader).comparePostponementPreview,
 
 	query.Statement.Row:     (*reader).compareStatement,

@@ -11,6 +11,9 @@ import (
 // This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
 func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
+	if c.OnlyFees {
+		return m.refundFees(e, c)
+	}
 	terms, outcome := m.planRefund(e, c)
 	if outcome != holdfast.OK {
 		return outcome
@@ -85,6 +88,7 @@ type refundTerms struct {
 	tickets      []*modelTicket
 	amount, most int64 // the buyer gets no more than most
 	keepFees     bool
+	onlyFees     bool // amount is the fees of all open tickets
 	how          modelPayout
 	returnsSeats bool
 	tells        bool // the buyer hears of it even if no money is on its way
@@ -139,6 +143,9 @@ func (m *model) lowerByRefund(h *modelHold, terms refundTerms) (gets int64) {
 	switch {
 	case o.state == holdfast.OrderUnpaid:
 		return 0
+	case terms.onlyFees:
+		o.feesRefunded = true
+		o.remaining -= terms.amount
 	case terms.amount > value:
 		o.remaining -= o.takeKept(terms.amount - value)
 	case terms.amount > 0:

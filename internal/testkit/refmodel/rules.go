@@ -16,6 +16,9 @@ var ruleOf = byKind(
 	forEvent((*model).staffHold),
 	forEvent((*model).recordPayment),
 	forEvent((*model).correctPayment),
+	forEvent((*model).sendPaymentLink),
+	forEvent((*model).resendPaymentLink),
+	forEvent((*model).cancelPaymentLink),
 	forEvent((*model).cancelInvoice),
 
 	forEvent((*model).beginPayment),

@@ -55,7 +55,7 @@ func NewTransferShopOf(t *testing.T, spec eventspec.Spec, seats shop.CreateHoldR
 	must(t, err)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(g.Client), Signer: signer,
 		PersonalData: person.StoreOf(g.Client), Vault: w.Vault, Sender: w, OrderLink: Secrets.OrderPath,
-		FriendLinks: Secrets, BounceKeys: Secrets.BounceKeys})
+		FriendLinks: Secrets, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys})
 	must(t, err)
 	w.Bank.Handlers = map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
 	w.Frontend = g.Serve(w.Bank.Configure, WithEmail(w.Found), func(c *frontend.Config) { c.Persons = w.Vault })

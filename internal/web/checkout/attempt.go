@@ -21,8 +21,8 @@ func (s *Service) CurrentAttempt(event *eventcache.Event, h holdfast.Hold) Attem
 
 // attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
 func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs uint32) Attempt {
-	// The hold does not record when the attempt began, so derive its maximum age from the time remaining. Add
-	// PaymentGracePeriod, because h.Remaining jumps back up to that value when the payment deadline passes.
+	// Only a hold that was read says when the attempt began, so derive its maximum age from the time remaining.
+	// Add PaymentGracePeriod, because h.Remaining jumps back up to that value when the payment deadline passes.
 	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
 	a := Attempt{
 		Event:         event.Ref,
@@ -30,6 +30,10 @@ func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs u
 		Number:        h.Attempt,
 		Amount:        h.Amount,
 		EarliestStart: s.Now().Add(-elapsedMax),
+	}
+	// The attempt of a payment link or an offer can be days old, and so older than its idempotency key at the provider.
+	if started := time.UnixMilli(h.PaymentStartedMs); h.PaymentStartedMs != 0 && started.Before(a.EarliestStart) {
+		a.EarliestStart = started
 	}
 	if payments := s.Accounts.For(event); payments != nil {
 		provider := payments.ProviderInfo()

@@ -107,6 +107,9 @@ func (s *Service) beginCheckout(r *server.Request, ref client.HoldRef) error {
 	if err := r.ReadJSON(&body); err != nil {
 		return err
 	}
+	if hasLink(r) {
+		return s.beginLinkCheckout(r, ref, &body)
+	}
 	p, err := s.beginPayment(r, ref, &body)
 	if err != nil {
 		return err
@@ -180,6 +183,9 @@ func (s *Service) newCheckoutResponse(event *eventcache.Event, p checkout.BeginR
 func (s *Service) timeUntil(t time.Time) time.Duration { return max(t.Sub(s.cfg.Now()), 0) }
 
 func (s *Service) getPaymentStatus(r *server.Request, ref client.HoldRef) error {
+	if hasLink(r) {
+		return s.getLinkPaymentStatus(r, ref)
+	}
 	status, expires, err := s.cfg.Checkout.Status(r.Context(), r.Event, ref.Buyer, ref.Hold)
 	if err != nil {
 		return err

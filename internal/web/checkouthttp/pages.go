@@ -26,6 +26,9 @@ import (
 // buyer submits a form, pays on the page of the test payment provider (the sandbox), and returns to see the result.
 
 func (s *Service) checkoutPage(p *server.PageRequest) error {
+	if hasLink(p.Request) {
+		return s.withOpenLink(p, s.checkoutPageOf)
+	}
 	h, held := s.cfg.Shop.OpenHold(p)
 	if !held {
 		if order := s.lastOrder(p); order != "" {
@@ -33,6 +36,10 @@ func (s *Service) checkoutPage(p *server.PageRequest) error {
 		}
 		return s.cfg.Shop.WriteExpired(p, s.cfg.Queue.SessionOrNone(p), true)
 	}
+	return s.checkoutPageOf(p, h)
+}
+
+func (s *Service) checkoutPageOf(p *server.PageRequest, h holdfast.Hold) error {
 	v := page.CheckoutView{State: page.CheckoutDetails, Promo: p.FormValue("promo")}
 	switch h.State {
 	case holdfast.HoldPaying:
@@ -40,7 +47,7 @@ func (s *Service) checkoutPage(p *server.PageRequest) error {
 		var status checkout.PaymentStatus
 		status, v.Failure = s.checkPayment(p, h)
 		if status.State == checkout.PaymentSold {
-			return p.SeeOther(s.cfg.Secret.OrderPath(p.Event.Ref.ID, h.ID.Order(), 0))
+			return p.SeeOther(s.pathAfterSale(p.Request, h.ID.Order()))
 		}
 		if status.Refusal != 0 { // the hold is open again
 			v.State = page.CheckoutDetails
@@ -58,7 +65,7 @@ func (s *Service) checkoutPage(p *server.PageRequest) error {
 // checkPayment checks the payment when the buyer returns to the checkout page.
 // If the payment has failed, it also returns what to tell the buyer.
 func (s *Service) checkPayment(p *server.PageRequest, h holdfast.Hold) (_ checkout.PaymentStatus, failure string) {
-	status, expires, err := s.cfg.Checkout.Status(p.Context(), p.Event, h.Buyer, h.ID)
+	status, expires, err := s.cfg.Checkout.StatusOf(p.Context(), p.Event, h)
 	if err != nil {
 		return checkout.PaymentStatus{}, ""
 	}
@@ -107,8 +114,10 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	v.Units = h.Seats
 	v.Location = present.Location(p, h.Seats)
 	v.Bill = present.Bill(p, quote)
-	if v.State == page.CheckoutDetails {
-		v.AddOns = present.AddOns(p, h.Seats)
+	if hasLink(p.Request) {
+		showLink(p, &v, h)
+	}
+	if v.State == page.CheckoutDetails && !v.IsLinkOfChange {
 		v.Questions = questions(p, &v)
 		if quote.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
 			v.Billing = billingFields(p, v.Errors)
@@ -116,6 +125,9 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		if quote.Total.AmountMinor == 0 && !hasPassedChallenge(p.Request, h.ID) {
 			v.Challenge = s.cfg.Bots.View(p)
 		}
+	}
+	if v.State == page.CheckoutDetails && !hasLink(p.Request) {
+		v.AddOns = present.AddOns(p, h.Seats)
 		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.AddOn }))
 	}
@@ -125,7 +137,10 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		v.Bill = present.Bill(p, checkout.AmountDue(p.Event, h))
 	}
 	if payments := s.cfg.Accounts.For(p.Event); v.Total.AmountMinor > 0 && payments != nil {
-		v.Pay = payView(p, payments, s.cfg.PublicURL+"/e/"+p.Event.Ref.Name+"/checkout", v.Total)
+		v.Pay = payView(p, payments, s.cfg.PublicURL+checkoutPath(p.Request), v.Total)
+		if v.IsLinkOfChange {
+			v.Pay = payViewFor(p, payments, v.Pay.ReturnURL, v.Total, holdfast.CaptureAutomatic)
+		}
 		if v.State == page.CheckoutPaying {
 			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
 			form, err := payments.GetOrCreate(ctx, s.cfg.Checkout.CurrentAttempt(p.Event, h))
@@ -139,7 +154,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 			}
 		}
 	}
-	v.NewTab = s.newTabForm(p, h, "/e/"+p.Event.Ref.Name+"/checkout")
+	v.NewTab = s.newTabForm(p, h, checkoutPath(p.Request))
 	v.ByBallot = present.CurrentBallot(p.Event.Spec(), p.Now()) != nil
 	if v.Hold.PayByMs == 0 {
 		shop.ShowTimer(p, h, queue.Status{})
@@ -155,10 +170,17 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 // checkoutForm handles a submitted checkout form. Normally it starts the payment. If the buyer applied a promotion code
 // or changed the order, it shows the form again with the new total instead.
 func (s *Service) checkoutForm(p *server.PageRequest) error {
+	if hasLink(p.Request) {
+		return s.withOpenLink(p, s.checkoutFormOf)
+	}
 	h, held := s.cfg.Shop.OpenHold(p)
 	if !held {
 		return p.Redirect("/checkout")
 	}
+	return s.checkoutFormOf(p, h)
+}
+
+func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
 	body := CheckoutRequest{
 		Email:           p.PostFormValue("email"),
 		Name:            p.PostFormValue("name"),
@@ -206,11 +228,11 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 		v.Errors = map[string]string{invalid.Field: server.ErrorText(p.Locale, invalid)}
 		return s.writeCheckout(p, v, h)
 	case err != nil:
-		return p.RedirectError(err, "/checkout")
+		return p.RedirectError(err, "/checkout"+linkQuery(p.Request))
 	case payment.Order != nil:
-		return p.SeeOther(s.cfg.Secret.OrderPath(p.Event.Ref.ID, payment.Order.ID, 0))
+		return p.SeeOther(s.pathAfterSale(p.Request, payment.Order.ID))
 	default:
-		return p.Redirect("/checkout")
+		return p.Redirect("/checkout" + linkQuery(p.Request))
 	}
 }
 
@@ -276,6 +298,9 @@ func (s *Service) beginFormPayment(
 ) (checkout.BeginResult, error) {
 	if err := s.limitPayments(p.Request); err != nil {
 		return checkout.BeginResult{}, err
+	}
+	if hasLink(p.Request) {
+		return s.beginLinkPayment(p.Request, client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}, body)
 	}
 	ref, err := s.cfg.Shop.HoldRef(p.Request, h.ID)
 	if err != nil {

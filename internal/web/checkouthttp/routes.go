@@ -9,8 +9,8 @@ import (
 
 // Routes lists the checkout's part of the API, its pages, and the routes of the provider and of edge frontends.
 func (s *Service) Routes() (routes server.Routes) {
-	routes.Add("POST /api/v1/holds/{hold}/checkout", server.Visit, s.cfg.Shop.WithHold(s.beginCheckout))
-	routes.Add("POST /api/v1/holds/{hold}/confirm", server.Visit, s.cfg.Shop.WithHold(s.getPaymentStatus))
+	routes.Add("POST /api/v1/holds/{hold}/checkout", server.Visit, s.withHoldToPay(s.beginCheckout))
+	routes.Add("POST /api/v1/holds/{hold}/confirm", server.Visit, s.withHoldToPay(s.getPaymentStatus))
 	routes.Add("POST /api/v1/orders/{order}/pay", server.Visit, s.cfg.Orders.WithOrder(s.payAgain))
 	routes.Add("POST /api/v1/orders/{order}/confirm", server.Visit, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
 

@@ -319,6 +319,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/holds/{hold}/checkout:
     parameters:
+      - {name: t, in: query, description: "The token of the hold's payment link, in place of its buyer", schema: {type: string}}
       - {$ref: "#/components/parameters/hold"}
       - {$ref: "#/components/parameters/idempotency"}
     post:
@@ -335,6 +336,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/holds/{hold}/confirm:
     parameters:
+      - {name: t, in: query, description: "The token of the hold's payment link, in place of its buyer", schema: {type: string}}
       - {$ref: "#/components/parameters/hold"}
     post:
       operationId: postConfirm

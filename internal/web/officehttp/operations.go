@@ -25,8 +25,9 @@ const wrongKeysPerMinute = 60
 func (s *Service) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
 		PublicURL: s.cfg.PublicURL, Now: s.cfg.Now, OrderPath: s.cfg.Secret.StaffOrderPath, Printer: s.cfg.Printer,
-		ProbeDrand: s.cfg.ProbeDrand,
-		Locale:     s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, EmailInvitation: s.emailInvitation,
+		PaymentLinkPath: s.cfg.Secret.PaymentLinkPath,
+		ProbeDrand:      s.cfg.ProbeDrand,
+		Locale:          s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, EmailInvitation: s.emailInvitation,
 		EmailTest:         s.emailTest,
 		EmailAboutAccount: s.emailAboutAccount,
 		Signer:            s.cfg.TicketSigner, Budget: s.cfg.Budget, Payments: s.cfg.Payments,

@@ -51,6 +51,7 @@ type pageTemplate interface {
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
+	"payment-link",
 	"verify", "change", "change-review",
 	"waitlist", "ballot", "find", "draw", "confirm", "error",
 }
@@ -151,6 +152,11 @@ func (p *Pages) Seats(w io.Writer, v SeatsView) error {
 		return p.write(w, "ticketlist", &v.Frame, v)
 	}
 	return p.write(w, "seats", &v.Frame, v)
+}
+
+// PaymentLink renders the page of a payment link that is not open.
+func (p *Pages) PaymentLink(w io.Writer, v PaymentLinkView) error {
+	return p.write(w, "payment-link", &v.Frame, v)
 }
 
 // Checkout renders the checkout page.

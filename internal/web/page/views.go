@@ -381,6 +381,17 @@ type CheckoutView struct {
 	Confirm string
 
 	GiveUp string // the form action that gives up a change of an order, or empty
+
+	// LinkQuery is the query that keeps a payment link in the checkout's URLs, or empty. Its holder can only pay.
+	LinkQuery      string
+	IsLinkOfChange bool // the purchase has its buyer, so the page asks for no details
+}
+
+// PaymentLinkView says why a payment link cannot be paid.
+type PaymentLinkView struct {
+	Frame
+	Event EventHead
+	State string // the name of a holdfast.PaymentLinkState
 }
 
 // ExpiredView tells a buyer that their time has run out: /e/EVENT/time.

@@ -11,11 +11,16 @@ func (s *Service) IdentifyBuyer(r *server.Request) (holdfast.BuyerID, error) {
 	if err != nil {
 		return holdfast.BuyerID{}, err
 	}
-	if wait, ok := s.perBuyer.Take(key.Buyer()); !ok {
-		return holdfast.BuyerID{}, r.LimitExceeded(wait, "too_fast",
+	return key.Buyer(), s.LimitBuyer(r, key.Buyer())
+}
+
+// LimitBuyer applies the per-buyer rate limit.
+func (s *Service) LimitBuyer(r *server.Request, buyer holdfast.BuyerID) error {
+	if wait, ok := s.perBuyer.Take(buyer); !ok {
+		return r.LimitExceeded(wait, "too_fast",
 			"too many requests in a short time; nothing was changed, and your seats stay held")
 	}
-	return key.Buyer(), nil
+	return nil
 }
 
 // BuyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if

@@ -49,6 +49,13 @@ func playCounter(s *script) {
 	card := sell(holdfast.SoldByCard, 1, 3)
 	sell(holdfast.SoldComplimentary, 4)
 
+	basket := &command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{5}}}}
+	s.send(holdfast.OK, basket)
+	link := holdfast.HoldID(basket.ID)
+	s.send(holdfast.OK, &command.SendPaymentLink{Hold: link, Discount: holdfast.Discount{AmountMinor: 100}, AmountMinor: price - 100})
+	s.send(holdfast.OrderWithoutEmail, &command.ResendPaymentLink{Hold: link})
+	s.send(holdfast.OK, &command.CancelPaymentLink{Hold: link})
+
 	var sum view.CashReport
 	s.retry("read the cash report", func(ctx context.Context) error {
 		sum = nil

@@ -1,4 +1,4 @@
-// Conveniences for the editor's forms, which also work without this script.
+// Conveniences for the editor's forms and for Copy buttons. The pages also work without this script.
 const form = document.querySelector(".editor > form");
 
 // Ask before unsaved changes are lost.

@@ -36,7 +36,7 @@ function change(pressed) {
 // show replaces the basket, and keeps the focus and what the cashier has typed meanwhile.
 function show(next) {
   const old = basket(), focus = old.contains(document.activeElement) && document.activeElement.name;
-  for (const input of old.querySelectorAll("#customer [name]")) {
+  for (const input of old.querySelectorAll("#customer [name], [name=valid_for]")) {
     const { value, checked } = input;
     const same = next.querySelector(`[name="${input.name}"]`);
     if (same) Object.assign(same, { value, checked });
@@ -55,6 +55,7 @@ function show(next) {
 function rememberHold() {
   const query = new URLSearchParams({ hold: field("hold")?.value ?? "" });
   if (field("without_fees")?.checked) query.set("without_fees", "on");
+  for (const name of ["discount", "promo"]) if (field(name)?.value) query.set(name, field(name).value);
   history.replaceState(null, "", `${form.action}?${query}`);
 }
 
@@ -69,7 +70,7 @@ function showChange() {
 
 form.addEventListener("input", showChange);
 form.addEventListener("change", ({ target }) => {
-  if (target.name === "without_fees" || (target.closest("#basket") && !target.closest("#customer"))) change();
+  if (target.name === "without_fees" || (target.closest("#basket") && !target.closest("#customer, [name=valid_for]"))) change();
 });
 form.addEventListener("submit", (event) => {
   const button = event.submitter;

@@ -196,5 +196,7 @@ func buying() []State {
 		}),
 		state("expired-hold", (*page.Pages).Expired, page.ExpiredView{Frame: frame(), Event: Head(), HadSeats: true}),
 		state("expired-turn", (*page.Pages).Expired, page.ExpiredView{Frame: frame(), Event: Head(), MustQueue: true}),
+		state("payment-link-paid", (*page.Pages).PaymentLink, page.PaymentLinkView{Frame: frame(), Event: Head(), State: "paid"}),
+		state("payment-link-expired", (*page.Pages).PaymentLink, page.PaymentLinkView{Frame: frame(), Event: Head(), State: "expired"}),
 	}
 }

@@ -48,9 +48,9 @@ async function start() {
   if (started) return started;
   const f = form.elements;
   const group = prefix => Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]));
-  const details = { email: f.email.value, name: f.name.value, promo: f.promo.value, answers: group('answers.'), billing: group('billing.') };
+  const details = { email: f.email?.value, name: f.name?.value, promo: f.promo?.value, answers: group('answers.'), billing: group('billing.') };
   Object.assign(details, { seats: f.seats.value.match(/\d+/g)?.map(Number), total_minor: Number(f.total.value) }, await answer(form));
-  const r = await api('POST', `${hold}/checkout`, details, idempotencyKey ||= newKey());
+  const r = await api('POST', `${hold}/checkout${data.link ?? ''}`, details, idempotencyKey ||= newKey());
   if (/^(hold_changed|challenge_)/.test(r.body.error?.code)) return void form.submit(); // its answer is the new order, with what was typed
   if (!r.ok) {
     if (!undecided(r)) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
@@ -61,9 +61,9 @@ async function start() {
     showError(errorMessage(r));
     return null;
   }
-  for (const name of ['email', 'name', 'promo']) f[name].readOnly = true;
+  for (const name of ['email', 'name', 'promo']) if (f[name]) f[name].readOnly = true;
   for (const field of $$('[name^="answers."], [name^="billing."]')) field.inert = true;
-  $('#edit-details').hidden = false;
+  $('#edit-details')?.removeAttribute('hidden');
   // A payment has its own time limit.
   if (!r.body.order) document.dispatchEvent(new CustomEvent('holdfast:hold', { detail: { id: data.hold, remaining_ms: r.body.remaining_ms } }));
   return started = r.body;

@@ -1,0 +1,56 @@
+package holdfast
+
+import "time"
+
+// Limits and defaults of payment links.
+const (
+	// PaymentLinksMax is how many links an event keeps. A further one replaces the oldest that has ended.
+	PaymentLinksMax = 500
+	// PaymentLinkEmailsMax is how often one link is emailed.
+	PaymentLinkEmailsMax = 5
+
+	PaymentLinkMsDefault = 86_400_000
+	PaymentLinkMsMax     = 7 * 86_400_000
+)
+
+// PaymentLink lets a customer of the box office pay online for a hold that staff have made.
+type PaymentLink struct {
+	Hold    HoldID  // also names the link, and the order that its payment makes
+	Changes OrderID `cbor:",omitzero"` // the order that the hold changes; zero for a sale
+	State   PaymentLinkState
+	Amount  Money       // what the customer pays
+	Seats   []SeatIndex `cbor:",omitempty"` // while they are held
+	Cashier string      // as in Order.Cashier
+	SentAt  time.Time
+	// Remaining is how long the seats stay held, on the hold clock.
+	Remaining time.Duration `cbor:",omitzero"`
+	Emails    int           // how often it was emailed
+}
+
+// Recipient returns where the personal data of the link's customer is stored. event is that of the link.
+func (l *PaymentLink) Recipient(event EventRef) (EventRef, HoldID) {
+	if l.Changes == (OrderID{}) {
+		return event, l.Hold
+	}
+	return EventRef{ID: l.Changes.Event()}, l.Changes.Hold()
+}
+
+// PaymentLinkState says whether a payment link can be paid.
+type PaymentLinkState uint8
+
+// The states of a payment link. The numbers are stored in snapshots and sent on the wire.
+const (
+	PaymentLinkOpen      PaymentLinkState = 1
+	PaymentLinkPaid      PaymentLinkState = 2
+	PaymentLinkExpired   PaymentLinkState = 3
+	PaymentLinkCancelled PaymentLinkState = 4 // by staff, with its event, or by another change of its purchase
+	// PaymentLinkOutdated: its seats are held, but its change is no longer possible for its amount, as after a refund.
+	// Only reads have this state.
+	PaymentLinkOutdated PaymentLinkState = 5
+)
+
+var paymentLinkStateNames = []string{"", "open", "paid", "expired", "cancelled", "outdated"}
+
+func (s PaymentLinkState) String() string {
+	return enumName(paymentLinkStateNames, "payment_link_state_", uint8(s))
+}

@@ -1,0 +1,272 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file has payment links: staff hold seats for a sale or a change, and the customer pays for that hold online. The
+// payment is that of any hold. docs/concepts/money.md has the rules in words.
+
+// A paymentLink records what staff have quoted for a hold. It outlives the hold, so that its page and a late payment know
+// what became of it.
+//
+// It is open exactly while its hold exists and is not sold. For that time the hold's units do not change, and the link
+// counts as one use of its promotion code.
+type paymentLink struct {
+	Hold     holdfast.HoldID           `cbor:"1,keyasint"`
+	Changes  holdfast.OrderID          `cbor:"2,keyasint,omitzero"` // zero for a sale
+	State    holdfast.PaymentLinkState `cbor:"3,keyasint"`
+	Discount holdfast.Discount         `cbor:"4,keyasint,omitzero"`
+	Quote    eventspec.Quote           `cbor:"5,keyasint"` // of its payment; for a change, only the difference
+	SentMs   int64                     `cbor:"6,keyasint"` // wall clock
+	Cashier  uint16                    `cbor:"7,keyasint,omitzero"`
+	Emails   uint8                     `cbor:"8,keyasint,omitzero"`
+}
+
+// paymentLinkBytesMax limits an encoded paymentLink.
+const paymentLinkBytesMax = 512
+
+func (l paymentLink) hasEnded() bool { return l.State != holdfast.PaymentLinkOpen }
+
+// findPaymentLink returns the link of a hold, in any state, or nil. The caller must not change it: see editPaymentLink.
+func (e *event) findPaymentLink(hold holdfast.HoldID) *paymentLink {
+	for i := range e.PaymentLinks {
+		if e.PaymentLinks[i].Hold == hold {
+			return &e.PaymentLinks[i]
+		}
+	}
+	return nil
+}
+
+func (e *event) editPaymentLink(hold holdfast.HoldID) *paymentLink {
+	e.PaymentLinks = slices.Clone(e.PaymentLinks)
+	return e.findPaymentLink(hold)
+}
+
+// paymentLinkOf returns the link of an unsold hold, or nil. It does not search for the holds of buyers.
+func (s *state) paymentLinkOf(h *holdRecord) *paymentLink {
+	e := s.events[h.Event]
+	if len(e.PaymentLinks) == 0 || h.State == holdfast.HoldSold || s.buyers.At(h.Buyer).ID != h.ID.StaffBuyer() {
+		return nil
+	}
+	return e.findPaymentLink(h.ID)
+}
+
+// sendPaymentLink gives a staff hold a link, and the link's time.
+func (m *Machine) sendPaymentLink(c *command.SendPaymentLink) holdfast.Outcome {
+	e, slot, outcome := m.findCommandHold(c.Event, c.Hold)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	link, outcome := m.planPaymentLink(e, m.state.holds.At(slot), c)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	kept := slices.Clone(e.PaymentLinks)
+	if len(kept) >= m.state.limits.PaymentLinksMax {
+		oldest := slices.IndexFunc(kept, paymentLink.hasEnded)
+		if oldest < 0 {
+			return holdfast.PaymentLinkLimit
+		}
+		kept = slices.Delete(kept, oldest, oldest+1)
+	}
+
+	link.Cashier = m.state.cashierNumber(e, m.author)
+	if link.Discount.Promo != (holdfast.PromoCode{}) {
+		m.incrementPromo(e.index, link.Discount.Promo)
+	}
+	if m.hasRecipient(&link) {
+		link.Emails = 1
+		m.emailAboutLink(e, &link, holdfast.NotificationPaymentLink)
+	}
+	e.PaymentLinks = append(kept, link)
+	validMs := int64(cmp.Or(c.ValidMs, holdfast.PaymentLinkMsDefault))
+	if endMs := e.endMs(); endMs != 0 {
+		validMs = max(min(validMs, endMs-m.state.wallMs), 1)
+	}
+	m.setDeadline(slot, m.state.clock+clockFromMs(uint32(validMs)))
+	return holdfast.OK
+}
+
+// planPaymentLink returns the link that a command asks for, or why it is refused.
+func (m *Machine) planPaymentLink(e *event, h *holdRecord, c *command.SendPaymentLink) (paymentLink, holdfast.Outcome) {
+	link := paymentLink{Hold: h.ID, State: holdfast.PaymentLinkOpen, Discount: c.Discount, SentMs: m.state.wallMs}
+	if outcome := m.checkMayChange(h, h.ID.StaffBuyer()); outcome != holdfast.OK {
+		return link, outcome
+	}
+	if outcome := m.checkPromo(e, c.Discount.Promo, 0); outcome != holdfast.OK {
+		return link, outcome
+	}
+	link.Quote = e.discountedQuote(h, c.Discount)
+	if r, ok := m.pendingChangeOf(h.ID); ok {
+		if !r.byStaff {
+			return link, holdfast.ChangeNotAllowed
+		}
+		r.discount = c.Discount
+		plan, outcome := m.planChangeOfHold(e, h, r)
+		if outcome != holdfast.OK {
+			return link, outcome
+		}
+		link.Changes = m.state.orderID(r.order)
+		link.Quote = eventspec.Quote{SeatsMinor: plan.difference(), TotalMinor: plan.difference()}
+	}
+	switch {
+	case link.Quote.TotalMinor != c.AmountMinor:
+		return link, holdfast.AmountMismatch
+	case link.Quote.TotalMinor < max(e.smallestCharge(), 1):
+		return link, holdfast.AmountTooSmall
+	case link.Changes != holdfast.OrderID{} && !m.hasRecipient(&link): // the new tickets could not reach the buyer
+		return link, holdfast.OrderWithoutEmail
+	case !e.paymentRules.Enabled(), m.state.lacksAccount(e):
+		return link, holdfast.AccountDisconnected
+	}
+	return link, holdfast.OK
+}
+
+// findOpenLink returns the hold of an open link.
+func (m *Machine) findOpenLink(event holdfast.EventID, hold holdfast.HoldID) (*event, holdSlot, holdfast.Outcome) {
+	e, slot, outcome := m.findCommandHold(event, hold)
+	switch {
+	case outcome != holdfast.OK:
+	case e.findPaymentLink(hold) == nil:
+		outcome = holdfast.HoldUnknown
+	case m.state.holds.At(slot).State == holdfast.HoldSold:
+		outcome = holdfast.HoldAlreadySold
+	}
+	return e, slot, outcome
+}
+
+func (m *Machine) resendPaymentLink(c *command.ResendPaymentLink) holdfast.Outcome {
+	e, _, outcome := m.findOpenLink(c.Event, c.Hold)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	switch link := e.findPaymentLink(c.Hold); {
+	case !m.hasRecipient(link):
+		return holdfast.OrderWithoutEmail
+	case int(link.Emails) >= m.state.limits.PaymentLinkEmailsMax:
+		return holdfast.PaymentLinkLimit
+	}
+
+	link := e.editPaymentLink(c.Hold)
+	link.Emails++
+	m.emailAboutLink(e, link, holdfast.NotificationPaymentLink)
+	return holdfast.OK
+}
+
+func (m *Machine) cancelPaymentLink(c *command.CancelPaymentLink) holdfast.Outcome {
+	_, slot, outcome := m.findOpenLink(c.Event, c.Hold)
+	if outcome == holdfast.OK {
+		m.endHold(slot, holdfast.HoldReleased)
+	}
+	return outcome
+}
+
+// hasRecipient reports whether the customer of a link, whose hold must exist, can be emailed.
+func (m *Machine) hasRecipient(link *paymentLink) bool {
+	if r, ok := m.pendingChangeOf(link.Hold); ok {
+		return m.hasAddress(m.state.orders.At(r.order))
+	}
+	return m.findPerson(link.Hold) != 0
+}
+
+func (m *Machine) emailAboutLink(e *event, link *paymentLink, reason holdfast.NotificationReason) {
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: reason, Subject: aboutUnsoldHold(link.Hold),
+		Amount: link.Quote.TotalMinor, Event: e.index, State: holdfast.EffectPending})
+}
+
+// endPaymentLink ends the link of a hold that ends unsold. Its customer knows the deadline, and is told of any other end.
+func (m *Machine) endPaymentLink(e *event, hold holdfast.HoldID, endReason holdfast.Outcome) {
+	link := e.editPaymentLink(hold)
+	if link.Discount.Promo != (holdfast.PromoCode{}) {
+		m.decrementPromo(e.index, link.Discount.Promo)
+	}
+	if endReason == holdfast.HoldExpired {
+		link.State = holdfast.PaymentLinkExpired
+		return
+	}
+	link.State = holdfast.PaymentLinkCancelled
+	if m.hasRecipient(link) {
+		m.emailAboutLink(e, link, holdfast.NotificationPaymentLinkCancelled)
+	}
+}
+
+// allowsLateSale reports whether a payment may still buy the seats of an ended hold, as far as its link, if any, decides.
+func (m *Machine) allowsLateSale(e *event, hold holdfast.HoldID) bool {
+	link := e.findPaymentLink(hold)
+	return link == nil || link.State == holdfast.PaymentLinkExpired && m.checkPromo(e, link.Discount.Promo, 0) == holdfast.OK
+}
+
+// settlePaymentLink gives the order that a link's hold is becoming the link's cashier and its use of a promotion code.
+func (m *Machine) settlePaymentLink(e *event, hold holdfast.HoldID, o *orderRecord, details *orderDetails) {
+	link := e.editPaymentLink(hold)
+	o.Cashier = link.Cashier
+	if link.Discount.Promo != (holdfast.PromoCode{}) {
+		details.Promo = link.Discount.Promo
+		o.CountsPromo = true
+		if link.hasEnded() { // the payment is late
+			m.incrementPromo(e.index, link.Discount.Promo)
+		}
+	}
+	link.State = holdfast.PaymentLinkPaid
+}
+
+func (m *Machine) paymentLinkView(c *query.Call, e *event, link *paymentLink) holdfast.PaymentLink {
+	v := holdfast.PaymentLink{Hold: link.Hold, Changes: link.Changes, State: link.State, Amount: e.money(link.Quote.TotalMinor),
+		Cashier: e.cashier(link.Cashier), SentAt: holdfast.WallTime(link.SentMs), Emails: int(link.Emails)}
+	if link.hasEnded() {
+		return v
+	}
+	h := m.state.holds.At(m.findHold(link.Hold))
+	v.Seats = e.unitsOf(h, nil)
+	v.Remaining = c.Left(m.state.clock.Until(h.Deadline))
+	if m.isForChange(h.ID) {
+		if plan, outcome := m.planBuyersChange(e, h); outcome == holdfast.OK {
+			v.Seats = plan.units // with those that stay
+		} else {
+			v.State = holdfast.PaymentLinkOutdated
+		}
+	}
+	return v
+}
+
+func answerPaymentLink(m *Machine, c *query.Call, q query.HoldRequest) (holdfast.PaymentLink, error) {
+	e := m.event(c.Event)
+	link := e.findPaymentLink(q.Hold)
+	if link == nil {
+		return holdfast.PaymentLink{}, query.NotFound("payment link", q.Hold)
+	}
+	return m.paymentLinkView(c, e, link), nil
+}
+
+func answerPaymentLinks(m *Machine, c *query.Call, _ query.None) (all []holdfast.PaymentLink, _ error) {
+	e := m.event(c.Event)
+	for i := range slices.Backward(e.PaymentLinks) {
+		all = append(all, m.paymentLinkView(c, e, &e.PaymentLinks[i]))
+	}
+	return all, nil
+}
+
+// checkPaymentLinks checks that each link's state is that of its hold, and adds the open links to the uses of promotions.
+func (c *checker) checkPaymentLinks(uses map[promoRecord]uint32) {
+	for _, e := range c.state.events {
+		for _, link := range e.PaymentLinks {
+			fits := link.State == holdfast.PaymentLinkExpired || link.State == holdfast.PaymentLinkCancelled
+			if slot := c.findHold(link.Hold); slot != 0 && c.state.holds.At(slot).State == holdfast.HoldSold {
+				fits = link.State == holdfast.PaymentLinkPaid
+			} else if slot != 0 {
+				fits = link.State == holdfast.PaymentLinkOpen
+			}
+			c.require(fits, RuleHold, "the payment link of %s is %s, unlike its hold", link.Hold, link.State)
+			if !link.hasEnded() && link.Discount.Promo != (holdfast.PromoCode{}) {
+				uses[promoRecord{Code: link.Discount.Promo, Event: e.index}]++
+			}
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package ordersummary
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// PaymentLink returns a payment link, and a summary of its event that has the held tickets while the link is open. A link
+// that the event no longer keeps has only its Hold.
+func (reader *OrderReader) PaymentLink(ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID) (
+	s Summary, link holdfast.PaymentLink, err error,
+) {
+	// The hold is read first: if the link is open afterwards, the hold existed.
+	hold, holdErr := reader.client.GetHold(ctx, ref, id)
+	link, err = reader.client.GetPaymentLink(ctx, ref, id)
+	link.Hold = id
+	switch {
+	case err != nil && !errors.Is(err, holdfast.NotFound):
+		return s, link, err
+	case link.State != holdfast.PaymentLinkOpen:
+		s, err = reader.WithoutOrder(ctx, ref)
+		return s, link, err
+	case holdErr != nil:
+		return s, link, holdErr
+	}
+	s, err = reader.unsold(ctx, ref, id, &holdfast.Quote{Tickets: hold.Tickets, OrderFee: hold.OrderFee, Total: link.Amount})
+	return s, link, err
+}

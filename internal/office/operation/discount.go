@@ -1,0 +1,55 @@
+package operation
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file passes staff's discounts on to the shard.
+
+func parseDiscount(in *organizer.Discount) (holdfast.Discount, error) {
+	d := holdfast.Discount{WithoutFees: in.WithoutFees}
+	if in.DiscountMinor != nil {
+		d.AmountMinor = *in.DiscountMinor
+	}
+	if strings.TrimSpace(in.Promo) != "" {
+		d.Promo = eventspec.PromoOf(in.Promo)
+	}
+	if in.DiscountPercent != "" {
+		percent, err := strconv.ParseFloat(in.DiscountPercent, 64)
+		if err != nil || !(percent >= 0 && percent <= 100) {
+			return d, apierror.Invalid("discount_percent", "give a percentage from 0 to 100, such as 12.5")
+		}
+		d.Bps = uint16(math.Round(percent * 100))
+	}
+	return d, command.ValidDiscount(d)
+}
+
+// discountedQuote returns what an unsold hold costs with a discount.
+func (c *Call) discountedQuote(hold holdfast.HoldID, d holdfast.Discount) (holdfast.Quote, error) {
+	quote, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: hold, Discount: d})
+	hasPrice := quote.Refused == 0 || quote.Refused == holdfast.AmountTooSmall || quote.Refused == holdfast.PaymentsPaused
+	if err == nil && !hasPrice {
+		err = explainPromo(&holdfast.Refusal{Op: "quote", Outcome: quote.Refused})
+	}
+	return quote, err
+}
+
+// explainPromo tells staff what to do with a caller's access code, which they do not need.
+func explainPromo(err error) error {
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.PromoUnknown {
+		refusal.Field = "promo"
+		refusal.Reason = "this event has no such promo code; for an access code, choose its price type or allocation instead"
+	}
+	return err
+}

@@ -1,0 +1,39 @@
+package command
+
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the commands of payment links. The customer pays with BeginPayment and Sell, as for any hold.
+
+// SendPaymentLink fixes the seats and the amount of an open StaffHold, keeps it for a time, and emails its customer. For a
+// sale, that is the person stored with the hold, if any. For a change, it is the buyer of the purchase.
+type SendPaymentLink struct {
+	Header   `cbor:"-"`
+	Hold     holdfast.HoldID   `cbor:"1,keyasint,omitzero"`
+	Discount holdfast.Discount `cbor:"2,keyasint,omitzero"`
+	// AmountMinor is the total or the difference that staff have quoted. If it is wrong, the outcome is
+	// holdfast.AmountMismatch.
+	AmountMinor int64 `cbor:"3,keyasint,omitzero"`
+	// ValidMs is how long the seats stay held, unless the event ends earlier; 0 means holdfast.PaymentLinkMsDefault.
+	ValidMs uint32 `cbor:"4,keyasint,omitzero"`
+}
+
+func (c *SendPaymentLink) Validate() error {
+	return cmp.Or(ValidDiscount(c.Discount), inRange("valid_for", c.ValidMs, 0, holdfast.PaymentLinkMsMax))
+}
+
+// ResendPaymentLink emails an open link again. Its deadline stays.
+type ResendPaymentLink struct {
+	Header `cbor:"-"`
+	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero"`
+}
+
+// CancelPaymentLink releases the seats of a link, even during a payment, and tells its customer. Money that still arrives is
+// refunded.
+type CancelPaymentLink struct {
+	Header `cbor:"-"`
+	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero"`
+}

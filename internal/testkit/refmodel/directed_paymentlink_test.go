@@ -1,0 +1,204 @@
+package refmodel
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file plays what staff do for callers, with amounts that are worked out manually.
+
+func TestPaymentLinksDiscountsAndRefundsOfFees(t *testing.T) {
+	directedCallers(newDice(t, 0), reachedPairs{})
+}
+
+func directedCallers(t *dice, reached reachedPairs) {
+	for _, play := range []func(*changeScene){(*changeScene).sellByLink, (*changeScene).payLinksLate, (*changeScene).changeByLink,
+		(*changeScene).refuseLinks, (*changeScene).applyAForgottenCode, (*changeScene).refundOnlyFees} {
+		s := newChangeScene(t, reached)
+		s.edit(1, withFeesAndACode)
+		s.edit(2, withFeesAndACode)
+		play(s)
+		s.verify(t)
+	}
+	fillPaymentLinks(t, reached)
+}
+
+func fillPaymentLinks(t *dice, reached reachedPairs) {
+	limits := fsm.DefaultLimits()
+	limits.PaymentLinksMax = 1
+	s := &changeScene{driver: newDriver(t, fsm.Config{Limits: limits}, reached), t: t}
+	s.do(holdfast.OK, 1, &command.PutEvent{Spec: changeSpec("gala")})
+	s.do(holdfast.OK, 1, &command.SetSale{State: holdfast.SaleOpen})
+	older := s.basket(1)
+	newer := s.basket(1)
+	s.sendLink(holdfast.OK, older, 1000, holdfast.Discount{})
+	s.sendLink(holdfast.PaymentLinkLimit, newer, 1000, holdfast.Discount{})
+	s.do(holdfast.OK, 1, &command.CancelPaymentLink{Hold: older})
+	s.sendLink(holdfast.OK, newer, 1000, holdfast.Discount{})
+	s.do(holdfast.OK, 1, &command.CancelEvent{Confirm: true})
+	must(t, "the link of a cancelled event", s.model.events[1].paymentLink(newer).State, holdfast.PaymentLinkCancelled)
+}
+
+// withFeesAndACode charges 1.00 for a ticket and 2.00 for an order, and has a code for half the price with one use.
+func withFeesAndACode(spec *eventspec.Spec) {
+	rules := &spec.PaymentRules
+	rules.FeePerUnitMinor = 100
+	rules.FeePerOrderMinor = 200
+	rules.KeepFees = true
+	rules.TaxIncluded = true
+	rules.TaxBps = 700
+	rules.FeeTax = eventspec.OwnRate{Set: true, Bps: 2500}
+	rules.Promos = []eventspec.Promo{{Code: promoPercent, Bps: 5000, UsesMax: 1}}
+}
+
+// basket holds day tickets at the box office, for a known customer.
+func (s *changeScene) basket(n uint8) holdfast.HoldID {
+	id := s.do(holdfast.OK, 1, &command.StaffHold{Selections: placesOf(daySection, n)})
+	s.do(holdfast.OK, 1, &command.PutPerson{Hold: id, Ciphertext: []byte("caller")})
+	return id
+}
+
+func (s *changeScene) sendLink(want holdfast.Outcome, id holdfast.HoldID, minor int64, d holdfast.Discount) {
+	s.t.Helper()
+	s.do(want, s.eventOf(id), &command.SendPaymentLink{Hold: id, AmountMinor: minor, Discount: d})
+}
+
+func (s *changeScene) payOnline(id holdfast.HoldID, minor int64) holdfast.HoldID {
+	s.t.Helper()
+	traits := holdfast.Traits{holdfast.Mailbox: {1}}
+	s.begin(holdfast.OK, id, minor, traits)
+	s.charge(holdfast.OK, id, minor, traits)
+	return id
+}
+
+func (s *changeScene) sellByLink() {
+	const fixed = holdfast.HoldHasPaymentLink
+	id := s.basket(5)
+	code := holdfast.Discount{Promo: promoPercent}
+	s.sendLink(holdfast.AmountMismatch, id, 5700, code)
+	s.sendLink(holdfast.OK, id, 3200, code)
+	s.sendLink(holdfast.PromoUsedUp, s.basket(1), 800, code)
+	s.sendLink(fixed, id, 3200, code)
+	buyer := id.StaffBuyer()
+	s.do(fixed, 1, &command.Swap{Hold: id, Buyer: buyer, Selections: placesOf(passSection, 1)})
+	s.do(fixed, 1, &command.StaffHold{Hold: id, Selections: placesOf(passSection, 1)})
+	s.do(fixed, 1, &command.SetPriceTypes{Hold: id, Buyer: buyer, Seats: []command.SeatPriceType{{}}})
+	s.do(fixed, 1, &command.Extend{Hold: id, Buyer: buyer})
+	s.do(fixed, 1, &command.Release{Hold: id, Buyer: buyer})
+	s.do(fixed, 1, &command.BeginPayment{Hold: id, Buyer: buyer, Attempt: 1, Amount: s.money(3200), Promo: promoPercent})
+	s.free(fixed, id)
+	for range holdfast.PaymentLinkEmailsMax - 1 {
+		s.do(holdfast.OK, 1, &command.ResendPaymentLink{Hold: id})
+	}
+	s.do(holdfast.PaymentLinkLimit, 1, &command.ResendPaymentLink{Hold: id})
+
+	// The quote outlives its fees and its code, and the limit per person does not apply.
+	s.edit(1, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 3 })
+	s.payOnline(id, 3200)
+	s.do(holdfast.HoldAlreadySold, 1, &command.ResendPaymentLink{Hold: id})
+	s.do(holdfast.HoldAlreadySold, 1, &command.CancelPaymentLink{Hold: id})
+}
+
+// payLinksLate: late money buys the seats of an expired link, but not those of a cancelled one.
+func (s *changeScene) payLinksLate() {
+	s.edit(1, func(spec *eventspec.Spec) {
+		withFeesAndACode(spec)
+		spec.PaymentRules.AutoCaptureWindowMs = 1000
+	})
+	for _, end := range []holdfast.Outcome{holdfast.HoldReleased, holdfast.HoldExpired} {
+		id := s.basket(1)
+		s.do(holdfast.OK, 1, &command.SendPaymentLink{Hold: id, AmountMinor: 800, ValidMs: 1000,
+			Discount: holdfast.Discount{Promo: promoPercent}})
+		s.begin(holdfast.OK, id, 800, holdfast.Traits{})
+		s.sendLink(holdfast.HoldInPayment, id, 1300, holdfast.Discount{})
+		if end == holdfast.HoldReleased {
+			s.do(holdfast.OK, 1, &command.CancelPaymentLink{Hold: id})
+		} else {
+			s.do(holdfast.OK, 1, &command.FailPayment{Hold: id, Attempt: 1})
+			s.idle(s.t, 10)
+		}
+		s.do(end, 1, &command.ResendPaymentLink{Hold: id})
+		s.do(end, 1, &command.CancelPaymentLink{Hold: id})
+		s.do(end, 1, &command.SendPaymentLink{Hold: id})
+		s.do(holdfast.OK, 1, &command.ReportUnmatchedPayment{Hold: id, Attempt: 1, Payment: "pi_" + end.String(), Captured: true,
+			Amount: s.money(800), Mode: holdfast.ModeTest, Account: "acct"})
+		must(s.t, "whether late money has made an order", s.model.holds[id] != nil, end == holdfast.HoldExpired)
+	}
+	s.sendLink(holdfast.PromoUsedUp, s.basket(1), 800, holdfast.Discount{Promo: promoPercent})
+}
+
+func (s *changeScene) changeByLink() {
+	order := s.payOnline(s.basket(3), 3500)
+	upgrade := func(ticket holdfast.TicketNumber) holdfast.HoldID {
+		id := s.staffHold(holdfast.OK, 2, order, placesOf(passSection, 1), ticket)
+		s.sendLink(holdfast.OK, id, 250, holdfast.Discount{Promo: promoPercent})
+		return id
+	}
+	id := upgrade(1)
+	s.do(holdfast.HoldHasPaymentLink, 2, &command.ChangeOrder{Order: order.Order(), Hold: id, Waive: true})
+	own := s.hold(holdfast.OK, 1, order, placesOf(parkingSection, 1))
+	must(s.t, "the link after the buyer's own change", s.model.events[2].paymentLink(id).State, holdfast.PaymentLinkCancelled)
+	s.sendLink(holdfast.ChangeNotAllowed, own, 500, holdfast.Discount{})
+
+	id = upgrade(1)
+	s.begin(holdfast.OK, id, 250, holdfast.Traits{})
+	s.refund(order, 1)
+	s.charge(holdfast.ChangeNotAllowed, id, 250, holdfast.Traits{})
+
+	id = upgrade(2)
+	must(s.t, "the old ticket before the payment", s.order(order).Tickets[1].Status, holdfast.TicketValid)
+	s.payOnline(id, 250)
+	must(s.t, "the old ticket after it", s.order(order).Tickets[1].Status, holdfast.TicketExchanged)
+}
+
+func (s *changeScene) refuseLinks() {
+	var none holdfast.Discount
+	id := s.do(holdfast.OK, 1, &command.StaffHold{Selections: placesOf(daySection, 1)})
+	s.sendLink(holdfast.PromoUnknown, id, 1300, holdfast.Discount{Promo: promoUnknown})
+	s.sendLink(holdfast.AmountTooSmall, id, 0, holdfast.Discount{Bps: eventspec.BpsMax})
+	s.do(holdfast.OK, 1, &command.SetAccount{Account: "acct"})
+	s.sendLink(holdfast.AccountDisconnected, id, 1300, none)
+	s.do(holdfast.OK, 1, &command.SetAccount{Account: "acct", Connected: true})
+	s.sendLink(holdfast.OK, id, 1300, none)
+	s.do(holdfast.OrderWithoutEmail, 1, &command.ResendPaymentLink{Hold: id})
+
+	order := s.basket(2)
+	s.do(holdfast.OK, 1, &command.Sell{Hold: order, SaleKind: holdfast.SoldForCash, DiscountBps: 1000, Amount: s.money(2200)})
+	id = s.staffHold(holdfast.OK, 1, order, placesOf(passSection, 1), 1)
+	s.sendLink(holdfast.OrderWithoutEmail, id, 1500, holdfast.Discount{AmountMinor: 100})
+	s.scan(order, 1)
+	s.sendLink(holdfast.TicketUsed, id, 0, none)
+	id = s.staffHold(holdfast.OK, 1, order, placesOf(passSection, 1), 2)
+	s.refund(order, 2)
+	s.sendLink(holdfast.TicketNotValid, id, 0, none)
+}
+
+func (s *changeScene) applyAForgottenCode() {
+	for i, want := range []holdfast.Outcome{holdfast.OK, holdfast.PromoUsedUp} {
+		order := s.payOnline(s.do(holdfast.OK, 1, &command.StaffHold{Selections: stalls(holdfast.SeatIndex(i))}), 1320)
+		change := command.ChangeOrder{Order: order.Order(), DifferenceMinor: -510, Discount: holdfast.Discount{Promo: promoUnknown},
+			Hold: s.staffHold(holdfast.OK, 1, order, stalls(holdfast.SeatIndex(i)), 1)}
+		s.do(holdfast.PromoUnknown, 1, new(change))
+		change.Discount.Promo = promoPercent
+		s.do(want, 1, &change)
+	}
+}
+
+func (s *changeScene) refundOnlyFees() {
+	order := s.payOnline(s.basket(3), 3500)
+	later := s.payOnline(s.hold(holdfast.OK, 2, order, placesOf(passSection, 1), 1), 1500)
+	fees := command.Refund{Order: later.Order(), Reason: holdfast.RefundBuyer, OnlyFees: true, ExpectedMinor: 500}
+	s.do(holdfast.OK, 2, new(fees))
+	s.do(holdfast.NoFeesToRefund, 2, new(fees))
+	must(s.t, "the booking of the fees", s.order(later).Entries[1].Parts, []holdfast.LedgerPart{{Kind: holdfast.PartRefundedFees,
+		Amounts: holdfast.Amounts{FeesMinor: -100, TaxIncludedMinor: -20}, TaxBps: 2500}})
+
+	// The fees are neither kept, nor returned, nor charged again.
+	s.do(holdfast.OK, 2, &command.Refund{Order: later.Order(), Reason: holdfast.RefundBuyer, ExpectedMinor: 2500})
+	last := s.payOnline(s.hold(holdfast.OK, 1, order, placesOf(passSection, 2), 2, 3), 3000)
+	s.do(holdfast.OK, 1, &command.Refund{Order: last.Order(), Reason: holdfast.RefundOrganizer, ExpectedMinor: 5000})
+}
