@@ -26,6 +26,7 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	sold.state.manualPayments.Append(&sold.editPurchase(1).Payments, manualPayment{})
 	sold.state.changes.Append(&sold.editPurchase(1).Changes, changeRecord{})
 	sold.state.credits.Append(&sold.editPurchase(1).Credits, creditRecord{})
+	sold.state.notes.Append(&sold.editPurchase(1).Notes, noteRecord{})
 	sold.addCard(1, holdfast.Trait{8})
 	sold.beginChange(sold.state.orderID(2).Hold(), changeRequest{order: 1})
 	queued, _ := randomQueue(t)
