@@ -15,6 +15,7 @@ import (
 //
 // Every order belongs to exactly one purchase, for good. The orders are for dates of one show, so they enter and leave
 // memory together, and their slots rise in the order of sale. A record that equals defaultPurchase need not be stored.
+// So the slots of purchases differ between replicas, and no result may depend on them.
 type purchaseRecord struct {
 	EmailHash holdfast.EmailHash // keyed hash of the buyer's email address, or zero
 	// Traits are those of the buyer at the first sale, with the first card that has paid for tickets. A corrected address
