@@ -27,6 +27,9 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	sold.state.changes.Append(&sold.editPurchase(1).Changes, changeRecord{})
 	sold.state.credits.Append(&sold.editPurchase(1).Credits, creditRecord{})
 	sold.state.notes.Append(&sold.editPurchase(1).Notes, noteRecord{})
+	for slot := range sold.state.effects.All() {
+		sold.state.emailTopics.Append(&sold.state.effects.Edit(slot).Also, topicRecord{})
+	}
 	sold.addCard(1, holdfast.Trait{8})
 	sold.beginChange(sold.state.orderID(2).Hold(), changeRequest{order: 1})
 	queued, _ := randomQueue(t)

@@ -397,7 +397,11 @@ func (s *changeScene) emailOfDisputes() {
 		var got []holdfast.HoldID
 		for _, x := range s.model.allEffects() {
 			if x.emailsBuyer() && !slices.Contains(before, x) {
+				must(s.t, "orders in an earlier email about the same step", len(got), 0)
 				got = append(got, x.order.id)
+				for _, topic := range x.also {
+					got = append(got, topic.Order.Hold())
+				}
 			}
 		}
 		must(s.t, fmt.Sprint("emails when the dispute of ", payment, " is ", state), got, want)

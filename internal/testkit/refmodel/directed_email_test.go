@@ -41,7 +41,9 @@ func TestAPurchaseHearsOfEachActionOnce(t *testing.T) {
 			s.wantEmails("paid", "exchanged", "exchanged", "exchanged")
 			if isBanned {
 				for _, decision := range []holdfast.Decision{holdfast.BannedAndCancelled, holdfast.Undecided, holdfast.Allowed} {
-					s.do(holdfast.OK, 2, &command.DecideGroup{Kind: holdfast.Mailbox, Trait: traits[holdfast.Mailbox], Decision: decision})
+					c := decide(holdfast.Mailbox, 1, decision)
+					c.Trait = traits[holdfast.Mailbox]
+					s.do(holdfast.OK, 2, c)
 				}
 				s.wantEmails("banned", "ban_lifted")
 				return
