@@ -36,7 +36,9 @@ func TestAnExchangePassesOverReturnedSeats(t *testing.T) {
 	best := []command.SeatSelection{{Kind: command.SelectBest, Section: stallsSection, Tier: holdfast.AnyTier, Count: 1}}
 	s.free(ok, s.hold(ok, 1, friend, best, 1))
 	s.free(ok, s.hold(ok, 1, standing, placesOf(daySection, 1), 2))
-	s.free(ok, s.hold(ok, 1, seller, placesOf(parkingSection, 1), 4))
+	withParking := s.hold(ok, 1, seller, append(stalls(4), placesOf(parkingSection, 1)...), 2)
+	s.begin(ok, withParking, 500, holdfast.Traits{})
+	s.charge(ok, withParking, 500, holdfast.Traits{})
 	must(s.t, "the seat", s.order(seller).Tickets[0].Status, holdfast.TicketReturned)
 	must(s.t, "the add-on", s.order(seller).Tickets[2].Status, holdfast.TicketReturned)
 	must(s.t, "the standing ticket", s.order(standing).Tickets[0].Status, holdfast.TicketReturned)
@@ -50,8 +52,9 @@ func TestStaffGiveNoPurchaseItsOwnReturnedSeat(t *testing.T) {
 	const ok = holdfast.OK
 	s := newResaleScene(t)
 	seller := s.buy(daySection, 3, holdfast.Traits{})
-	linked := s.hold(ok, 1, seller, placesOf(daySection, 1), 3)
-	s.free(ok, linked)
+	linked := s.hold(ok, 1, seller, placesOf(passSection, 1), 3)
+	s.begin(ok, linked, 1500, holdfast.Traits{})
+	s.charge(ok, linked, 1500, holdfast.Traits{})
 	other := s.buy(daySection, 1, holdfast.Traits{})
 	returned := s.order(seller).Seats[:1]
 	s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})

@@ -1352,6 +1352,15 @@ components:
       additionalProperties: false
       type: object
       description: ChangeRequest names the tickets that end, and what the buyer wants instead or in addition.
+    ChangeNotice:
+      properties:
+        kind: {type: string}
+        seat: {type: integer}
+        text: {type: string}
+      additionalProperties: false
+      type: object
+      required: [kind, seat, text]
+      description: ChangeNotice names something that a change does not keep, or leaves behind.
     Change:
       properties:
         id: {type: string}
@@ -1360,6 +1369,8 @@ components:
         currency: {type: string, pattern: '^[a-z]{3}$'}
         new_minor: {type: integer}
         old_minor: {type: integer, description: 'what was paid for the tickets that end, and is not refunded'}
+        discount_minor: {type: integer}
+        notices: {items: {$ref: '#/components/schemas/ChangeNotice'}, type: array}
         difference_minor: {type: integer, description: 'What the buyer pays or, if it is negative, gets back.'}
         remaining_ms: {type: integer}
       additionalProperties: false

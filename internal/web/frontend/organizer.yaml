@@ -2100,6 +2100,15 @@ components:
       type: object
       required: [cashier, by, currency, orders, tickets, sold_minor, collected_minor, corrected_minor, refunded_minor]
       description: CashierTotal is what one cashier has sold and paid out with one payment method and one currency.
+    ChangeNotice:
+      properties:
+        kind: {type: string}
+        seat: {type: integer}
+        text: {type: string}
+      additionalProperties: false
+      type: object
+      required: [kind, seat, text]
+      description: ChangeNotice names something that a change does not keep, or leaves behind.
     ChangePreview:
       properties:
         date: {type: string, description: the name of the date of the new seats}
@@ -2108,6 +2117,8 @@ components:
         currency: {type: string, pattern: '^[a-z]{3}$'}
         old_minor: {type: integer, description: 'what was paid for the tickets that end, and is not refunded'}
         new_minor: {type: integer, description: 'what the new ones cost, with fees and tax'}
+        discount_minor: {type: integer}
+        notices: {items: {$ref: '#/components/schemas/ChangeNotice'}, type: array}
         difference_minor: {type: integer, description: 'What the buyer pays or, if it is negative, gets back. It is 0 if it is waived.'}
         payouts: {items: {$ref: '#/components/schemas/Payout'}, type: array, description: how a negative difference goes back}
       additionalProperties: false
