@@ -128,7 +128,8 @@ func NewFullShop(t *testing.T, file string) *FullShop {
 	g := NewEmptyCluster(t, testcluster.Config{})
 	ctx := t.Context()
 	s := &FullShop{T: t, Bank: NewBank(g), Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Client))}
-	s.Staff = operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true}).AsOperator("acme")
+	s.Staff = operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true,
+		PaymentLinkPath: Secrets.PaymentLinkPath}).AsOperator("acme")
 	must(t, admin.Of(g.Client).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_sandbox"}}))
 	StaffCall(s, organizer.CreateEvent, organizer.EventFile{File: file})
 	for _, date := range StaffCall(s, organizer.ListDates, organizer.EventRef{Event: "first"}).Items {
@@ -158,7 +159,7 @@ func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentwor
 	t := s.T
 	reader := ordersummary.NewOrderReader(g.Client)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
-		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, BounceKeys: Secrets.BounceKeys})
+		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys})
 	must(t, err)
 	receiver := httptest.NewServer(s)
 	t.Cleanup(receiver.Close)
@@ -242,11 +243,17 @@ func (s *FullShop) Dashboard(id string) (page Response) {
 // Buy has a browser buy tickets of the section Good for the first date, and returns the order.
 func (s *FullShop) Buy(b *Browser, count int, address string) string {
 	s.T.Helper()
+	return s.BuyAs(b, count, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"})
+}
+
+// BuyAs is Buy with other details at the checkout, such as a promo code.
+func (s *FullShop) BuyAs(b *Browser, count int, details checkouthttp.CheckoutRequest) string {
+	s.T.Helper()
 	e := s.CachedEvent().Settings()
 	section := slices.IndexFunc(e.Spec.Sections, func(section eventspec.Section) bool { return section.Name == "Good" })
 	h := b.API(s.Frontend, "POST", "/api/v1/events/first/holds",
 		shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: section, Count: count}}).Want(201).Hold()
-	c := b.Checkout(s.Frontend, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"})
+	c := b.Checkout(s.Frontend, h, details)
 	s.Bank.Pay(c.ClientSecret, "pm_card_visa")
 	order := b.Confirm(s.Frontend, h).WantPayment("sold").Order
 	b.AwaitOrder(s.Frontend, order, "paid")

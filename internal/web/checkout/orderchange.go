@@ -57,3 +57,14 @@ func (s *Service) ConfirmChange(ctx context.Context, event *eventcache.Event, h 
 	result.Form, err = payments.GetOrCreate(ctx, s.CurrentAttempt(event, result.Hold))
 	return result, err
 }
+
+// CompletedResult answers a checkout of a change or a payment link that another request has completed. Its total is what
+// was paid for the new order.
+func (s *Service) CompletedResult(ctx context.Context, event *eventcache.Event, h holdfast.Hold) (BeginResult, error) {
+	order, err := s.Client.GetOrder(ctx, event.Ref, h.ID.Order())
+	if err != nil {
+		return BeginResult{}, err
+	}
+	paid := holdfast.Money{AmountMinor: order.Balance.PaidMinor, Currency: order.Amount.Currency}
+	return BeginResult{Hold: h, Quote: billOf(event, order.Tickets, order.OrderFee, paid), Order: &order}, nil
+}

@@ -243,7 +243,7 @@ func errorOfChange(err error) error {
 // confirmChange also returns the order if an earlier request has completed the change.
 func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (p checkout.BeginResult, err error) {
 	if c.Change == nil {
-		return s.completedChange(r, c)
+		return s.cfg.Checkout.CompletedResult(r.Context(), r.Event, c.Hold)
 	}
 	if err := s.limitPayments(r); err != nil {
 		return p, err
@@ -252,14 +252,9 @@ func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (
 		s.paymentBegun(r, &p, false)
 	}
 	if errors.Is(err, holdfast.HoldAlreadySold) { // since c was read
-		return s.completedChange(r, c)
+		return s.cfg.Checkout.CompletedResult(r.Context(), r.Event, c.Hold)
 	}
 	return p, errorOfChange(err)
-}
-
-func (s *Service) completedChange(r *server.Request, c change) (checkout.BeginResult, error) {
-	order, err := s.cfg.Checkout.Client.GetOrder(r.Context(), r.Event.Ref, c.ID.Order())
-	return checkout.BeginResult{Order: &order}, err
 }
 
 func (s *Service) postChangeCheckout(r *server.Request, c change) error {

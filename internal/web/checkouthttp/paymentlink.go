@@ -132,21 +132,20 @@ func (s *Service) beginLinkCheckout(r *server.Request, ref client.HoldRef, body 
 // beginLinkPayment is beginPayment for the holder of a payment link.
 func (s *Service) beginLinkPayment(r *server.Request, ref client.HoldRef, body *CheckoutRequest) (none checkout.BeginResult, _ error) {
 	h, err := s.cfg.Checkout.Client.GetHold(r.Context(), ref.Event, ref.Hold)
-	paid := checkout.BeginResult{Order: &holdfast.Order{ID: ref.Hold.Order()}}
 	switch {
 	case errors.Is(err, holdfast.HoldExpired), errors.Is(err, holdfast.HoldReleased), h.Change != nil && h.Change.Refused != 0:
 		return none, checkout.ErrHoldChanged // the page then loads again, and says why
 	case err != nil:
 		return none, err
 	case h.State == holdfast.HoldSold:
-		return paid, nil
+		return s.cfg.Checkout.CompletedResult(r.Context(), r.Event, h)
 	case h.Change == nil:
 		body.Promo = ""
 		return s.beginPayment(r, ref, body)
 	}
 	p, err := s.cfg.Checkout.ConfirmChange(r.Context(), r.Event, h, h.Change.DifferenceMinor) // the shard has fixed it
 	if errors.Is(err, holdfast.HoldAlreadySold) {                                             // since h was read
-		return paid, nil
+		return s.cfg.Checkout.CompletedResult(r.Context(), r.Event, h)
 	}
 	if err == nil {
 		s.paymentBegun(r, &p, false)

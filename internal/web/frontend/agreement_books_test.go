@@ -28,8 +28,20 @@ const (
 	orderFeeMinor = 2_00 // of webtest.WithFees
 )
 
+// chainFile has price types and a promo code.
+var chainFile = strings.Replace(webtest.TwoDatesFile, `price: "30.00"`, `price: "30.00", prices: {child: "18.00"}`, 1) +
+	"price_types: [{name: adult}, {name: child}]\n" +
+	strings.Replace(webtest.WithFees, "invoices: true,", "invoices: true, promos: [{code: TEN, percent: 10}],", 1)
+
+// callerSteps are what the box office does for a caller. Each chain begins with one of them.
+var callerSteps = []historyStep{
+	{"another price type on the same seat", (*history).changePriceType, "exchanged", "exchanged" + refundHooks},
+	{"refund the fees", (*history).refundFees, "refunded", refundHooks},
+	{"an upgrade with a discount, by payment link", (*history).upgradeByLink, "exchanged", "exchanged"},
+}
+
 func TestEverythingAgreesAfterAChainOfChanges(t *testing.T) {
-	var steps []historyStep
+	steps := slices.Clone(callerSteps)
 	for _, name := range []string{"staff exchange", "staff exchange", "the buyer exchanges", "the buyer exchanges",
 		"staff sell an add-on", "the buyer adds an add-on", "goodwill", "correct the payment method"} {
 		steps = append(steps, stepNamed(name))
@@ -37,7 +49,10 @@ func TestEverythingAgreesAfterAChainOfChanges(t *testing.T) {
 	for _, seed := range soak.Seeds(3, 100) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			h := newHistory(t, int(seed), webtest.TwoDatesFile+webtest.WithFees, []string{"online", "online", "cash"}[seed%3])
+			h := newHistory(t, int(seed), chainFile, []string{"online", "online", "cash"}[seed%3], []string{"TEN", ""}[seed%2])
+			if first := callerSteps[(seed+seed/3)%3]; !h.try(first, h.orders[0]) {
+				t.Errorf("%s was refused", first.name)
+			}
 			for tries := 0; tries < 200 && len(h.orders) <= chainLength && !t.Failed(); tries++ {
 				h.try(oneOf(h.random, steps...), oneOf(h.random, h.orders[len(h.orders)-1], oneOf(h.random, h.orders...)))
 			}
@@ -58,6 +73,39 @@ func TestEverythingAgreesAfterAChainOfChanges(t *testing.T) {
 
 func stepNamed(name string) historyStep {
 	return historySteps[slices.IndexFunc(historySteps, func(s historyStep) bool { return s.name == name })]
+}
+
+func (h *history) changePriceType(o *holdfast.Order) error {
+	t := h.anyTicket(o)
+	return h.changeAtCounter(organizer.ChangeRequest{OrderAction: h.Action(o.ID.String()), Tickets: []string{fmt.Sprint(t.Number)},
+		PriceTypes: []string{[]string{"child", "adult"}[t.Type]}, By: oneOf(h.random, "", "cash", "card")})
+}
+
+func (h *history) refundFees(o *holdfast.Order) error {
+	return h.refund(organizer.RefundRequest{OrderAction: h.Action(o.ID.String()), OnlyFees: true})
+}
+
+func (h *history) upgradeByLink(o *holdfast.Order) error {
+	link, err := organizer.SendChangeLink.Call(h.T.Context(), h.Staff, organizer.ChangeLinkRequest{ChangeRequest: organizer.ChangeRequest{
+		OrderAction: h.Action(o.ID.String()), Date: "second", Tickets: []string{fmt.Sprint(h.anyTicket(o).Number)},
+		Selection: organizer.Selection{Best: 1, Tier: "Best"}, Discount: organizer.Discount{DiscountPercent: "5"}}})
+	if err != nil {
+		return err
+	}
+	emails, _ := h.Settle()
+	webtest.WantEmail(h.T, emails, holdfast.NotificationPaymentLink, webtest.Euros(link.Amount.AmountMinor))
+	_, token, _ := strings.Cut(link.URL, "?")
+	payer := webtest.NewBrowser(h.T)
+	path := "/api/v1/holds/" + link.Hold
+	var begun checkouthttp.CheckoutResponse
+	payer.API(h.Frontend, "POST", path+"/checkout?"+token, checkouthttp.CheckoutRequest{}).Want(200).Into(&begun)
+	h.Bank.Pay(begun.ClientSecret, "pm_card_visa")
+	made := payer.API(h.Frontend, "POST", path+"/confirm?"+token, nil).WantPayment("sold").Order
+	if paid := h.Order(made).Balance.PaidMinor; paid != link.Amount.AmountMinor {
+		h.T.Errorf("the link was for %d, and has charged %d", link.Amount.AmountMinor, paid)
+	}
+	h.orders = append(h.orders, made)
+	return nil
 }
 
 // overtakeUpgrade has the buyer pay for an upgrade. Before the shop learns of that from the provider's webhook, which comes

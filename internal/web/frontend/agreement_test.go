@@ -111,12 +111,12 @@ func TestEverythingAgreesAboutAnOrder(t *testing.T) {
 }
 
 // newHistory sells three tickets.
-func newHistory(t *testing.T, seed int, file, channel string) *history {
+func newHistory(t *testing.T, seed int, file, channel, promo string) *history {
 	h := &history{FullShop: webtest.NewFullShop(t, file), random: rand.New(rand.NewPCG(uint64(seed), 67)),
 		latest: map[string]organizer.Order{}, calendar: map[string]bool{}, till: byMethod{}}
 	if channel == "online" {
 		h.buyer = webtest.NewBrowser(t)
-		h.orders = []string{h.Buy(h.buyer, 3, "ann@example.org")}
+		h.orders = []string{h.BuyAs(h.buyer, 3, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: promo})}
 	} else {
 		h.orders = []string{webtest.StaffCall(h.FullShop, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{General: 3, Section: "Good"},
@@ -132,7 +132,7 @@ func newHistory(t *testing.T, seed int, file, channel string) *history {
 
 func playHistory(t *testing.T, seed int) (played []string) {
 	file := []string{webtest.TwoDatesFile, webtest.FestivalFile}[seed%2] + []string{webtest.WithFees, webtest.WithFees, webtest.WithoutFees}[seed%3]
-	h := newHistory(t, seed, file, salesChannels[seed%len(salesChannels)])
+	h := newHistory(t, seed, file, salesChannels[seed%len(salesChannels)], "")
 	for tries := 0; tries < 60 && len(played) < 9 && !t.Failed(); tries++ {
 		step := oneOf(h.random, historySteps...)
 		if tries == 0 { // each step gets its turn on a fresh order

@@ -73,6 +73,22 @@ func TestEveryMishapIsPlayed(t *testing.T) {
 	}
 }
 
+// The workload accepts any refusal, so only this test notices if one kind of change never succeeds.
+func TestEveryKindOfChangeIsPlayed(t *testing.T) {
+	p := checkoutsOnly(t)
+	p.Length = 20 * time.Second
+	p.Provider = ProviderPlan{}
+	p.Workloads = []WorkloadPlan{{Name: "exchanges", Intensity: 1}}
+	r := play(t, p)
+	for _, who := range []string{"buyer's ", "staff "} {
+		for _, what := range []string{"add-on: paid", "exchange: paid", "exchange: money back"} {
+			if r.Counters[who+what] == 0 {
+				t.Errorf("the run has no %s%s", who, what)
+			}
+		}
+	}
+}
+
 // With immediate capture, a hold keeps its seats until its payment is cancelled. It must also end if the provider
 // answered with errors when the payment was to be created.
 func TestHoldsEndAfterProviderErrors(t *testing.T) {

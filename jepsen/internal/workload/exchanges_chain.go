@@ -235,7 +235,9 @@ func (c *chain) changeOnline(w wantedChange) {
 func (c *chain) changeAtCounter(w wantedChange) {
 	c.staff.event = w.date
 	hold := &command.StaffHold{Selections: generalTickets(w.section, 1), Change: command.OrderChange{Order: w.order.ID}}
-	if w.section != addOnSection {
+	if w.section == addOnSection {
+		hold.Selections[0].Kind = command.SelectAddOn
+	} else {
 		hold.Change.Tickets = []holdfast.TicketNumber{w.ticket.Number}
 	}
 	h, ok := c.holdAtCounter(hold)
@@ -249,14 +251,17 @@ func (c *chain) changeAtCounter(w wantedChange) {
 	c.completeAtCounter(c.agree("staff "+w.name(), h.ID, change.DifferenceMinor), change, change.Method)
 }
 
-// startRefund has another cashier refund the ticket of w, or give some money back, at some moment of the change that
+// startRefund has another cashier refund the ticket of w, an amount or the fees, at some moment of the change that
 // follows. Such a change takes longer online.
 func (c *chain) startRefund(w wantedChange, isOnline bool) *sync.WaitGroup {
 	refund := &command.Refund{Order: w.order.ID, Reason: holdfast.RefundOrganizer}
-	if c.random.IntN(2) == 0 {
+	switch c.random.IntN(4) {
+	case 0:
 		refund.NoTickets = true
 		refund.Amount = euroCents(333)
-	} else {
+	case 1:
+		refund.OnlyFees = true
+	default:
 		refund.Seats = []holdfast.SeatIndex{w.ticket.Seat}
 		refund.ReturnSeats = true
 	}
