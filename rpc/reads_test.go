@@ -166,7 +166,8 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 			g.options(frontend.ClientCredentials())...)
 		user := g.asUser(frontend, "other", holdfast.RoleOwner)
 		for read, request := range map[*query.Row]any{query.Hold.Row: query.HoldRequest{Hold: sold},
-			query.Order.Row: query.OrderRequest{Order: sold.Order()}} {
+			query.Purchase.Row: query.OrderRequest{Order: sold.Order()},
+			query.Order.Row:    query.OrderRequest{Order: sold.Order()}} {
 			if _, err := rawRead(ctx, conn, read, 1, theirs.ID, request); err != nil {
 				t.Errorf("%s of its own event: %v", read.Name, err)
 			}

@@ -198,7 +198,7 @@ func TestAnExchangedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testi
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	payer, exchanged := s.exchangeSecondTicket(owner)
-	code := owner.get(payer).find(`<br><strong>(\w+)</strong>`)
+	code := owner.get(payer).find(`<br>Order <strong>(\w+)</strong>`)
 	scan := strings.NewReader(`{"ticket": "` + code + `-2", "door": "North"}`)
 	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"exchanged"`)
 

@@ -136,7 +136,7 @@ type billLine struct {
 	price, discount, fee int64
 	tax, taxOnFee        int64 // tax includes taxOnFee
 	total                int64
-	advertised           int64 // what the ticket alone would have cost
+	advertised           int64 // what the ticket alone would have cost, less the order fee
 	status               string
 }
 
@@ -192,10 +192,15 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 		o.tickets[i].discount = steps * t.step
 		discounted = append(discounted, prices[i]-steps*t.step)
 		alone := prices[i] + rounded(prices[i], t.feeRate, 10_000)
+		var orderFee int64
 		if tickets[i].tier != 2 && prices[i] > 0 {
-			alone += t.perSeat + t.perOrder
+			alone += t.perSeat
+			if discount < sumOf(prices) {
+				orderFee = t.perOrder
+			}
 		}
-		o.tickets[i].advertised = alone + o.onTop(rounded(alone, t.taxRate, 10_000))
+		tax := rounded(alone+orderFee, t.taxRate, 10_000)
+		o.tickets[i].advertised = alone + o.onTop(spread(tax, []int64{alone, orderFee})[0])
 	}
 	if sumOf(discounted) == 0 {
 		t.perSeat = 0
@@ -333,19 +338,24 @@ func (f feeShare) afterPrices(part, partTax, whole, wholeTax int64) feeShare {
 // to the total.
 func (o *wantedOrder) lineItems() (rows []int64) {
 	var groups [][2]int
-	orderFee := o.orderFee.total
-	for _, l := range o.tickets {
+	var orderFee int64
+	for _, i := range o.validTickets() {
+		l := o.tickets[i]
+		orderFee = o.orderFee.total
 		group := [2]int{l.tier, l.priceType}
 		if !slices.Contains(groups, group) {
 			groups = append(groups, group)
 			rows = append(rows, 0)
 		}
 		rows[slices.Index(groups, group)] += l.advertised
-		if l.tier != 2 && l.price > 0 {
-			orderFee -= o.orderFee.total
-		}
 	}
-	for _, row := range []int64{o.total - sumOf(rows) - orderFee, orderFee} {
+	open := o.sum("valid").total
+	rest := open - sumOf(rows) - orderFee
+	further := []int64{orderFee, rest} // the rest is rounding
+	if o.sum("").discount > 0 {
+		further = []int64{rest, orderFee}
+	}
+	for _, row := range append(further, o.kept, o.remaining-open) {
 		if row != 0 {
 			rows = append(rows, row)
 		}
@@ -353,21 +363,25 @@ func (o *wantedOrder) lineItems() (rows []int64) {
 	return rows
 }
 
-// printed returns the amounts of a bill from its total down: the total, the fees and the tax in it, refunds and what is
-// left.
+// printed returns the amounts of a bill from its total down: what was paid and not refunded, and the fees and the tax in that.
 func (o *wantedOrder) printed() []int64 {
-	rows := []int64{o.total}
-	all := o.sum("")
-	for _, included := range []int64{all.fee, all.tax} {
+	rows := []int64{o.total - sumOf(o.refunds)}
+	now := o.books().plus(o.rounding, -1)
+	for _, included := range []int64{now.fees, now.tax} {
 		if included != 0 {
 			rows = append(rows, included)
 		}
 	}
+	return rows
+}
+
+// transactions returns the amounts of the payment and the refunds.
+func (o *wantedOrder) transactions() (rows []int64) {
+	if o.total > 0 {
+		rows = append(rows, o.total)
+	}
 	for _, refund := range o.refunds {
 		rows = append(rows, -refund)
-	}
-	if len(o.refunds) > 0 {
-		rows = append(rows, o.total-sumOf(o.refunds))
 	}
 	return rows
 }

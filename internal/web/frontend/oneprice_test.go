@@ -306,7 +306,7 @@ func (w *priceWorld) printsBill(what string, e *pricedEvent, text string, o *fol
 			must(w.t, err)
 			rows = append(rows, minor)
 		}
-		w.same(what+" adds up", sumOf(rows), o.total)
+		w.same(what+" adds up", sumOf(rows), o.total-sumOf(o.refunds))
 	}
 	w.prints(what, e, text, slices.Concat(tickets, rows, o.printed())...)
 }
@@ -485,16 +485,15 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 	}
 
 	page := o.browser.Get(w.site, "/o/"+o.name).Want(200).WantText("<dd>"+order.Code+"</dd>", order.Code+"-1")
-	var usable, others []int64 // the page shows the usable tickets first
+	var usable []int64
 	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
 		if l.status == "valid" {
 			usable = append(usable, l.total)
-		} else {
-			others = append(others, l.total)
 		}
 	}
-	w.printsBill("the order's page", e, page.Find(`(?s)(<ul class="tickets">.*?</section>)`), o,
-		append(usable, others...))
+	bill, transactions, _ := strings.Cut(page.Find(`(?s)(class="(?:tickets|card ended)".*Order number)`), "Payments and refunds")
+	w.printsBill("the order's page", e, bill, o, usable)
+	w.prints("its payments and refunds", e, transactions, o.transactions()...)
 
 	if o.total > 0 {
 		payments := w.bank.Payments()
@@ -515,7 +514,10 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	hook := w.webhooks[o.id.String()]
 	granted := w.granted[o.id.String()]
 	w.mu.Unlock()
-	letter, bill, _ := strings.Cut(text, "Order "+code)
+	aboveCode, _, _ := strings.Cut(text, "\n\nOrder "+code)
+	ticketsAt := max(strings.LastIndex(aboveCode, "\n\n"), 0)
+	letter := text[:ticketsAt]
+	bill := text[ticketsAt:]
 	var totals []int64
 	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
 		totals = append(totals, l.total)

@@ -1314,6 +1314,7 @@ components:
               items:
                 properties:
                   text: {type: string}
+                  date: {type: string, description: set only if a purchase has tickets for several dates; already translated}
                   count: {type: integer, description: 'the number of tickets, which all have one price; 0 for other items'}
                   amount_minor: {type: integer}
                 additionalProperties: false
@@ -1348,7 +1349,7 @@ components:
         seats: {items: {type: integer}, type: array, description: one for each ticket}
         tier: {type: string, description: 'the best seats of this price category, side by side'}
         section: {type: string, description: tickets of this ticket type}
-        add_ons: {additionalProperties: {type: integer}, type: object, description: 'The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.'}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'How many more of each add-on, by its name. Those among the tickets are kept: on another date, the same replace them.'}
       additionalProperties: false
       type: object
       description: ChangeRequest names the tickets that end, and what the buyer wants instead or in addition.
@@ -1475,6 +1476,99 @@ components:
       additionalProperties: false
       type: object
       required: [order, state, disputed, tickets]
+    Purchase:
+      properties:
+        id: {type: string, description: of its first order}
+        code: {type: string, description: of its first order; the buyer knows the purchase by it}
+        orders: {items: {type: string}, type: array, description: 'their ids, oldest first'}
+        status: {type: string, description: 'as for an order, but never exchanged'}
+        line_items:
+          items:
+            properties:
+              text: {type: string}
+              date: {type: string, description: in words; only if the tickets are for several dates}
+              count: {type: integer, description: of tickets or add-ons}
+              amount_minor: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [text, amount_minor]
+          type: array
+          description: The price of what the buyer has now. The line items add up to the total.
+        total: {$ref: '#/components/schemas/Money'}
+        fees_included_minor: {type: integer, description: without the tax on top of them}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
+        kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
+        credit_minor: {type: integer, description: came from the tickets that this order replaces}
+        due_minor: {type: integer, description: the buyer has yet to pay it}
+        exchanged_minor: {type: integer, description: went to the orders that replace its tickets}
+        refunded_minor: {type: integer, description: refunds that the buyer has got}
+        refund_pending_minor: {type: integer, description: refunds that the provider is making}
+        refund_due_minor: {type: integer, description: 'refund_due_minor waits for a person: staff must pay it out, or a bank must decide a dispute.'}
+        refund_failed_minor: {type: integer, description: 'staff must retry it, or pay it out'}
+        charged_back_minor: {type: integer}
+        tickets:
+          items:
+            properties:
+              id: {type: string}
+              name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+              version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
+              seat: {$ref: '#/components/schemas/TicketSeat'}
+              actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
+              days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+              order: {type: string}
+              event_name: {type: string}
+              ended: {type: boolean, description: 'it was refunded, exchanged or cancelled'}
+              replaced_by: {type: string, description: the name of the ticket for which it was exchanged}
+            additionalProperties: false
+            type: object
+            required: [id, name, status, version, seat, actions, order, event_name]
+          type: array
+          description: in the order of sale, including those that have ended
+        payments:
+          items:
+            properties:
+              order: {type: string}
+              number: {type: integer, description: from 1}
+              method: {type: string, enum: [online, cash, card, transfer, external]}
+              amount_minor: {type: integer, description: negative in a reversal}
+              at: {type: string}
+              author: {type: string, description: who has taken or recorded it}
+              reference: {type: string}
+              corrects: {type: integer, description: the number of the payment that it reverses or replaces}
+              reversed: {type: boolean}
+            additionalProperties: false
+            type: object
+            required: [order, number, method, amount_minor, at]
+          type: array
+          description: oldest first, like refunds; buyers do not get authors and references
+        refunds:
+          items:
+            properties:
+              order: {type: string}
+              id: {type: string, description: unique on the site}
+              number: {type: integer}
+              state: {type: string, enum: [due, pending, at_bank, on_hold, failed, paid, offset, void], description: 'due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed: staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the payment was never captured.'}
+              method: {type: string, enum: [online, cash, card, transfer, external]}
+              amount_minor: {type: integer}
+              tickets: {items: {type: string}, type: array, description: 'names; none for goodwill, and for the difference of an exchange'}
+              payer: {type: string, description: 'the order whose payment it comes from: this one, or a linked one'}
+              granted_at: {type: string}
+              paid_at: {type: string}
+              author: {type: string, description: who has paid it out}
+              reference: {type: string}
+              effect: {type: string, description: 'of a failed refund, on the payer''s event'}
+              code: {type: string, description: 'Why it has failed: the provider''s error code, or account_disconnected.'}
+            additionalProperties: false
+            type: object
+            required: [order, id, number, state, method, amount_minor, payer, granted_at]
+          type: array
+      additionalProperties: false
+      type: object
+      required: [id, code, orders, status, line_items, total, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, tickets, payments, refunds]
+      description: Purchase is an order together with the exchanges and add-ons that followed it, as the pages for buyers and staff show it.
     Transfer:
       properties:
         email: {type: string, description: gets the link that accepts the ticket}

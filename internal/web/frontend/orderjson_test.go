@@ -126,7 +126,9 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 			t.Errorf("the order lacks %s: %v", name, order)
 		}
 	}
-	delete(order, "index") // each read has its own
+	purchase := order["purchase"]
+	delete(order, "purchase") // lists and webhooks are about single orders
+	delete(order, "index")    // each read has its own
 	delete(order, "url")
 	for _, row := range []*organizer.Row{organizer.ListOrders.Row, organizer.ListOrderChanges.Row} {
 		if listed := s.call(row, "", nil)["items"]; !isPartOf([]any{order}, listed) {
@@ -156,6 +158,9 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 	delete(buyers, "url")
 	if !isPartOf(buyers, order) {
 		t.Errorf("the buyer's order\n%v\nis no part of\n%v", buyers, order)
+	}
+	if own := read("/purchase"); !isPartOf(own, purchase) {
+		t.Errorf("the buyer's purchase\n%v\nis no part of\n%v", own, purchase)
 	}
 	held := read("/tickets")
 	for _, ticket := range held["tickets"].([]any) {

@@ -47,6 +47,8 @@ func (s *Service) ticketList(
 	rank := func(t page.Ticket) int {
 		switch {
 		case t.InvalidReason != "":
+			return 3
+		case t.Name == "": // of a locked order
 			return 2
 		case t.AddOn:
 			return 1
