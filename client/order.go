@@ -62,7 +62,8 @@ func (c *Client) OrderReceipts(ctx context.Context, event holdfast.EventRef, ord
 
 // ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts
 // the seats back on sale, except for tickets that were transferred or used at a door. It is refused with
-// holdfast.ReturnNotAllowed unless the organizer has offered such refunds: see holdfast.Order.ReturnUntil.
+// holdfast.ReturnNotAllowed unless the organizer has offered such refunds: see holdfast.Order.ReturnUntil. The purchase's
+// other orders for that date are returned with it, if they can be.
 func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
 	_, err := c.conn().Submit(ctx, event, &command.ReturnOrder{Order: id})
 	return err

@@ -156,7 +156,7 @@ func (s *state) returnUntilMsAfter(postponements []postponement, startsMs int64,
 
 // returnOrder refunds an order for a postponed event, at the request of a buyer who cannot attend on the new date.
 // Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead. Tickets that
-// friends hold, and those that were used at a door, stay valid.
+// friends hold, and those that were used at a door, stay valid. The purchase's other orders for the date go along.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	_, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -164,16 +164,21 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
-	tickets := m.state.returnableTickets(order)
 	switch {
 	case m.state.openTickets(o) == 0:
 		return holdfast.OK
-	case tickets == 0:
+	case m.state.returnableTickets(order) == 0:
 		return holdfast.ReturnNotAllowed
 	case m.state.refundsWait(o):
 		return holdfast.OrderDisputed
 	}
-	plan := m.refundInFull(order, tickets, true)
-	m.notifyOfRefundWithoutMoney(&plan)
+	for _, each := range m.state.ordersOfPurchase(o) {
+		other := m.state.orders.At(each)
+		tickets := m.state.returnableTickets(each)
+		if m.state.eventOf(other).id == c.Event && tickets != 0 && !m.state.refundsWait(other) {
+			plan := m.refundInFull(each, tickets, true)
+			m.notifyOfRefundWithoutMoney(&plan)
+		}
+	}
 	return holdfast.OK
 }

@@ -11,9 +11,27 @@ import (
 // This file decides what a refund gives back, and records money that goes back without a request. refund_record.go follows
 // the money from there.
 
-// refund records a refund of tickets or of an amount. Their seats go back on sale at once, without waiting for the money
-// to reach the buyer, or else are blocked.
+// refund refunds one order. Staff refund several orders of a purchase with a command for each, and those share their emails.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
+	_, hold, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return m.refundOneOrder(c)
+	}
+	order := m.state.holds.At(hold).Order
+	if m.state.purchaseOf(m.state.orders.At(order)).Changes == 0 {
+		return m.refundOneOrder(c)
+	}
+	m.resumeAction(order)
+	outcome = m.refundOneOrder(c)
+	if outcome == holdfast.OK {
+		m.scheduleEmailsOfAction(c.MoreFollow)
+	}
+	return outcome
+}
+
+// refundOneOrder records a refund of tickets or of an amount. Their seats go back on sale at once, without waiting for the money
+// to reach the buyer, or else are blocked.
+func (m *Machine) refundOneOrder(c *command.Refund) holdfast.Outcome {
 	if c.OnlyFees {
 		return m.refundFees(c)
 	}

@@ -155,6 +155,8 @@ type RefundRequest struct {
 	// The refund is refused with holdfast.AmountMismatch if it would now have others.
 	ExpectedMinor  *int64 `json:"expected_minor,omitempty" help:"refuse it unless the buyer gets this amount, as in a preview"`
 	ExpectedMethod string `json:"expected_paid_out,omitempty" help:"with the expected amount: the method by which the preview had you pay out, if any"`
+	// The buyer's email waits up to 10 seconds for the next refund of the purchase, and then tells of both.
+	MoreFollow bool `json:"more_follow,omitempty" help:"you refund another order of this purchase next: send one email for both"`
 }
 
 // RefundPreview is what a refund would do.

@@ -62,32 +62,38 @@ func TestEmailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
 }
 
 func TestRefundEmailNamesWhatWasRefunded(t *testing.T) {
-	s := newShop(t, anna)
-	_, err := conn.Of(s.client).Submit(t.Context(), s.cause.Event, &command.Refund{Order: s.cause.Order, Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{3}, ManualReference: "cash"})
-	must(t, err)
-	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
-	for i, c := range []struct {
-		ordersummary.Notification
-		want string
+	for _, c := range []struct {
+		minor      int64
+		isGoodwill bool
+		want       string
 	}{
-		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(4950)}, "Stalls, row A, seat 4: €49.50"},
-		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(5050)},
-			"Stalls, row A, seat 4: €49.50\n  Fees and other charges: €1.00"},
-		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(1000)}, "Stalls, row A, seat 4"},
-		{ordersummary.Notification{Amount: eur(500)}, "Partial refund: €5.00"},
-		{ordersummary.Notification{}, "Stalls, row A, seat 4: €49.50"}, // sent again
+		{4950, false, "Stalls, row A, seat 4: €49.50"},
+		{5050, false, "Stalls, row A, seat 4: €49.50\n  Fees and other charges: €1.00"},
+		{1000, false, "Stalls, row A, seat 4"},
+		{500, true, "Partial refund: €5.00"},
 	} {
-		c.Event = s.cause.Event
-		c.Order = s.cause.Order
-		c.Reason = holdfast.NotificationRefunded
-		must(t, s.receipts.Send(t.Context(), c.Notification))
-		plain, rich := parts(t, s.server.Emails()[i])
-		contains(t, strings.ReplaceAll(plain, "\r", ""), "What was refunded\n  "+c.want+"\n\n")
-		contains(t, rich, "What was refunded")
+		s := newShop(t, anna)
+		s.cause.Reason = holdfast.NotificationRefunded
+		sentAgain := s.cause
+		s.cause.Refund = 1
+		s.cause.Amount = holdfast.Money{AmountMinor: c.minor, Currency: "eur"}
+		refund := &command.Refund{Order: s.cause.Order, Reason: holdfast.RefundOrganizer, Amount: s.cause.Amount,
+			NoTickets: c.isGoodwill}
+		if !c.isGoodwill {
+			refund.Seats = []holdfast.SeatIndex{3}
+			s.cause.Tickets = []holdfast.TicketNumber{2}
+		}
+		must(t, conn.Of(s.client).Send(t.Context(), s.cause.Event, refund))
+		for i, notification := range []ordersummary.Notification{s.cause, sentAgain} {
+			must(t, s.receipts.Send(t.Context(), notification))
+			plain, rich := parts(t, s.server.Emails()[i])
+			contains(t, strings.ReplaceAll(plain, "\r", ""), "What was refunded\n  "+c.want+"\n\n")
+			contains(t, rich, "What was refunded")
+		}
 	}
 }
 
-// An email waits for the provider or the bank, so the order may have another refund by then.
+// An email can wait for the email server, so the order may have another refund by then.
 func TestRefundEmailSaysWhetherItsOwnRefundKeptMoney(t *testing.T) {
 	const priceMinor = 4950
 	for _, amounts := range [][]int64{{priceMinor, 3000}, {3000, priceMinor}} {

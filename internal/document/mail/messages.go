@@ -32,6 +32,7 @@ type messageView struct {
 	ContactEmail string
 	LineItems    []lineItemView
 	Total        string
+	HasNewTotal  bool   // the total is no longer that of the first sale
 	TaxIncluded  string // empty means none
 
 	FeeName, FeesIncluded string

@@ -205,6 +205,7 @@ func (v *messageView) addBill(data *messageData) {
 	var bill ordersummary.Bill
 	if len(data.purchase.Summaries) > 0 {
 		bill = data.purchase.Bill(tr)
+		v.HasNewTotal = bill.Total != data.purchase.Summaries[0].Total
 		v.Order = data.purchase.Code.String()
 	} else {
 		offer, layout := data.Source()

@@ -213,6 +213,7 @@ func refundOrder(req *request, id holdfast.OrderID) (message string, _ error) {
 	}
 	recorded := holdfast.Money{Currency: req.Event.Spec.Currency}
 	for i, part := range parts {
+		part.MoreFollow = i < len(parts)-1
 		err := call(req, organizer.Refund, part)
 		if err != nil && i > 0 {
 			return "", &holdfast.Error{Kind: holdfast.Invalid, Message: fmt.Sprintf(

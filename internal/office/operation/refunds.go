@@ -78,6 +78,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	}
 	cmd.OnlyFees = in.OnlyFees
 	cmd.NoTickets = !in.All && !named && !in.OnlyFees
+	cmd.MoreFollow = in.MoreFollow
 	cmd.ReturnSeats = (in.All || named) && !in.KeepSeats
 	if in.AmountMinor != nil {
 		cmd.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}

@@ -38,6 +38,8 @@ type Refund struct {
 	ExpectedMethod holdfast.PaymentMethod `cbor:"11,keyasint,omitzero"`
 	// OnlyFees refunds the fees of the open tickets of the order's whole purchase, and leaves the tickets as they are.
 	OnlyFees bool `cbor:"12,keyasint,omitzero"`
+	// MoreFollow: a refund of another order of the purchase comes next. The emails wait a few seconds, to tell of both.
+	MoreFollow bool `cbor:"13,keyasint,omitzero"`
 }
 
 func (c *Refund) Validate() error {
@@ -103,8 +105,8 @@ func (c *ReseatOrder) Validate() error {
 	return cmp.Or(validSeats(c.From, 1, holdfast.UnitsPerHoldMax), validSeats(c.To, 1, holdfast.UnitsPerHoldMax))
 }
 
-// ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. See
-// Postponement.
+// ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. The purchase's
+// other orders for that date go along, if they can be returned. See Postponement.
 type ReturnOrder struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`

@@ -442,6 +442,7 @@ func (t *transcript) workAtBoxOffice() {
 	call(t.support, organizer.AddNote, organizer.NoteRequest{OrderAction: invoice, Text: "Has asked us to erase her data."})
 	call(t.owner, organizer.EraseBuyer, refOf(invoice))
 	call(t.support, organizer.ListNotes, refOf(invoice))
+	call(t.support, organizer.EmailOrder, orderOf(t.Everything, company.InvoiceOpen))
 	call(t.cashier, organizer.CancelInvoice,
 		organizer.InvoiceCancellation{OrderAction: orderOf(t.Everything, company.InvoiceOpen)})
 
@@ -488,8 +489,10 @@ func (t *transcript) troubleWithPayments() {
 	action := t.staffView(order)
 	payment := call(t.support, organizer.Refund,
 		organizer.RefundRequest{OrderAction: action, Tickets: []string{"2"}}).Payment
-	t.atBank(payment, sandbox.ActFailRefunds, sandbox.ActArguments{})
-	call(t.support, organizer.RetryEffects, organizer.EffectsRetry{EventAction: on(helsinki), All: true})
+	for range 2 {
+		t.atBank(payment, sandbox.ActFailRefunds, sandbox.ActArguments{})
+		call(t.support, organizer.RetryEffects, organizer.EffectsRetry{EventAction: on(helsinki), All: true})
+	}
 	failed := call(t.support, organizer.GetOrder, refOf(orderOf(t.Everything, company.RefundFailed)))
 	call(t.support, organizer.MarkRefunded, organizer.ManualRefundRequest{EventAction: on(t.Everything.Name),
 		Effect: failed.Refunds[0].Effect, Reference: "SEPA 0114"})

@@ -397,10 +397,10 @@ func (s *changeScene) emailOfDisputes() {
 		var got []holdfast.HoldID
 		for _, x := range s.model.allEffects() {
 			if x.emailsBuyer() && !slices.Contains(before, x) {
-				must(s.t, "orders in an earlier email about the same step", len(got), 0)
-				got = append(got, x.order.id)
-				for _, topic := range x.also {
-					got = append(got, topic.Order.Hold())
+				for _, topic := range slices.Insert(slices.Clone(x.also), 0, x.topic()) {
+					if !topic.Reason.IsAboutRefund() {
+						got = append(got, topic.Order.Hold())
+					}
 				}
 			}
 		}

@@ -40,11 +40,13 @@ func TestAPurchaseHearsOfEachActionOnce(t *testing.T) {
 			}
 			s.wantEmails("paid", "exchanged", "exchanged", "exchanged")
 			if isBanned {
-				for _, decision := range []holdfast.Decision{holdfast.BannedAndCancelled, holdfast.Undecided, holdfast.Allowed} {
-					c := decide(holdfast.Mailbox, 1, decision)
-					c.Trait = traits[holdfast.Mailbox]
-					s.do(holdfast.OK, 2, c)
+				decide := func(decision holdfast.Decision, appeal string) {
+					s.do(holdfast.OK, 2, &command.DecideGroup{Kind: holdfast.Mailbox, Trait: traits[holdfast.Mailbox],
+						Decision: decision, Appeal: appeal})
 				}
+				decide(holdfast.BannedAndCancelled, "Write to us.")
+				decide(holdfast.Undecided, "")
+				decide(holdfast.Allowed, "")
 				s.wantEmails("banned", "ban_lifted")
 				return
 			}
@@ -66,6 +68,11 @@ func TestAPurchaseHearsOfEachActionOnce(t *testing.T) {
 				s.do(holdfast.OK, 1, &command.Dispute{Payment: "pi_1", State: state, Amount: s.money(3000)})
 			}
 			s.wantEmails("disputed", "dispute_won")
+			for i, h := range s.model.holds[order].order.orders[1:] {
+				s.do(holdfast.OK, h.event.id, &command.Refund{Order: h.id.Order(), Reason: holdfast.RefundOrganizer,
+					NoTickets: true, Amount: s.money(100), MoreFollow: i < 2})
+			}
+			s.wantEmails("refunded")
 			for _, date := range []holdfast.EventID{1, 2} {
 				s.do(holdfast.OK, date, &command.CancelEvent{Confirm: true})
 				s.wantEmails("event_cancelled")

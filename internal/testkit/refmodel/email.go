@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -9,7 +10,27 @@ import (
 // This file sends one email for each action and person: see docs/developers/notifications.md.
 
 // beginAction marks the start of a command, or of what a sweep does to one purchase.
-func (m *model) beginAction() { m.lastBeforeAction = m.lastEffect }
+func (m *model) beginAction() { m.emailsOfAction = nil }
+
+// resumeAction continues the emails that wait for the next refund of an order's purchase.
+func (m *model) resumeAction(h *modelHold) {
+	m.emailsOfAction = filter(m.allEffects(), func(x *modelEffect) bool {
+		if x.kind != holdfast.EffectReceipt || !slices.Contains(h.order.orders, x.order) {
+			return false
+		}
+		isUntried := x.tries == 0 && !x.dead && !x.postponed
+		return isUntried && x.notBefore > m.clock && (x.emailsBuyer() || x.friend() != holdfast.EmailHash{})
+	})
+}
+
+func (m *model) scheduleEmails(moreFollow bool) {
+	for _, x := range m.emailsOfAction {
+		x.notBefore = m.clock
+		if moreFollow {
+			x.notBefore = m.clock.Add(10 * time.Second)
+		}
+	}
+}
 
 // friend returns the address of the friend who gets an email about an order; zero for the buyer.
 func (x *modelEffect) friend() holdfast.EmailHash {
@@ -41,17 +62,15 @@ var minorTopics = []holdfast.NotificationReason{holdfast.NotificationRefunded, h
 func (m *model) email(h *modelHold, message modelEffect) {
 	message.kind = holdfast.EffectReceipt
 	message.order = h
-	earlier := first(m.allEffects(), func(x *modelEffect) bool {
-		return x.id > m.lastBeforeAction && goesToSamePerson(x, &message)
-	})
+	earlier := first(m.emailsOfAction, func(x *modelEffect) bool { return goesToSamePerson(x, &message) })
 	switch {
 	case earlier == nil:
-		m.addEffect(h.event, message)
+		m.emailsOfAction = append(m.emailsOfAction, m.addEffect(h.event, message))
 	case slices.Contains(minorTopics, earlier.reason) && !slices.Contains(minorTopics, message.reason):
 		message.also = slices.Insert(earlier.also, 0, earlier.topic())
 		dropEffect(earlier)
 		m.emailEnded(earlier)
-		m.addEffect(h.event, message)
+		m.emailsOfAction = append(without(m.emailsOfAction, earlier), m.addEffect(h.event, message))
 	default:
 		earlier.also = append(earlier.also, message.topic())
 	}

@@ -326,6 +326,7 @@ func hasTickets(h *modelHold) bool { return isOrder(h) && len(h.order.openTicket
 func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, hasTickets)
 	c := &command.Refund{
+		MoreFollow:      often(t.aside(), "more follow", 1, 3),
 		Header:          h,
 		Order:           held.id.Order(),
 		ReturnSeats:     often(t, "return the seats", 1, 2),

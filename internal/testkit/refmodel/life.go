@@ -180,7 +180,11 @@ func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outc
 	case h.refundsWait():
 		return holdfast.OrderDisputed
 	}
-	m.refundBy(h, refundTerms{tickets: m.returnable(h), most: math.MaxInt64, returnsSeats: true, tells: true})
+	for _, other := range h.order.orders {
+		if other.event == e && len(m.returnable(other)) > 0 && !other.refundsWait() {
+			m.refundBy(other, refundTerms{tickets: m.returnable(other), most: math.MaxInt64, returnsSeats: true, tells: true})
+		}
+	}
 	return holdfast.OK
 }
 

@@ -53,7 +53,7 @@ type model struct {
 	endReasons       map[holdfast.HoldID]holdfast.Outcome // why each expired or released hold ended
 	lastEffect       holdfast.EffectID
 	newEffect        holdfast.EffectID // the last effect that the current command has added
-	lastBeforeAction holdfast.EffectID // see beginAction
+	emailsOfAction   []*modelEffect    // see beginAction
 
 	dedupTable map[holdfast.CommandID]modelOutcome // outcomes of recent commands, to answer retries
 	requests   map[modelKey]modelRequest           // outcomes by idempotency key

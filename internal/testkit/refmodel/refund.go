@@ -11,6 +11,19 @@ import (
 // This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
 func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil || len(h.order.orders) == 1 {
+		return m.refundOneOrder(e, c)
+	}
+	m.resumeAction(h)
+	outcome := m.refundOneOrder(e, c)
+	if outcome == holdfast.OK {
+		m.scheduleEmails(c.MoreFollow)
+	}
+	return outcome
+}
+
+func (m *model) refundOneOrder(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	if c.OnlyFees {
 		return m.refundFees(e, c)
 	}

@@ -52,6 +52,18 @@ func TestAnInvoiceIsIssuedAfterTheSale(t *testing.T) {
 	}
 }
 
+func TestAnExchangeOfOneTicketSaysThatTheOtherStaysValid(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	first := s.Buy(b, 2, "ann@example.org")
+	s.Settle()
+	s.Change(b, first, checkouthttp.ChangeRequest{Tickets: []int{1}, Date: "second", Section: "Good"}, "")
+	emails, _ := s.Settle()
+	webtest.WantEmail(t, emails, holdfast.NotificationExchanged, "No longer valid", "New in your order", "Still valid",
+		"Order "+s.Order(first).Code.String())
+}
+
 func TestGoodwillAndItsFailureShowOnAnExchangedOrder(t *testing.T) {
 	t.Parallel()
 	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)

@@ -1,7 +1,6 @@
 package orders
 
 import (
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -13,15 +12,8 @@ func (s *Service) returnOrderForm(r *server.Request, link ticketLink) error {
 	if !s.mayChange(r, link) {
 		return r.SeeOther(link.verifyPath(0))
 	}
-	for _, o := range link.purchase.Orders {
-		goesAlong := o.Event.ID == link.order.Event.ID && o.AllowsAny(holdfast.MayReturn, s.cfg.Now())
-		if o.ID != link.order.ID && !goesAlong {
-			continue
-		}
-		if err := s.cfg.Client.ReturnOrder(r.Context(), r.Event.Ref, o.ID); err != nil {
-			r.SetErrorNotice(err)
-			break
-		}
+	if err := s.cfg.Client.ReturnOrder(r.Context(), r.Event.Ref, link.order.ID); err != nil {
+		r.SetErrorNotice(err)
 	}
 	return r.SeeOther(link.path(""))
 }
