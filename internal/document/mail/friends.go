@@ -149,7 +149,7 @@ func (r *Receipts) addFriendsTickets(v *messageView, data *messageData, tickets 
 	for _, t := range tickets {
 		text := tr.Text("View my ticket")
 		if len(tickets) > 1 {
-			text = tr.Text("View {ticket}", "ticket", data.label(t, tr))
+			text = tr.Text("View {ticket}", "ticket", t.LabelIn(tr)+" · "+t.Name)
 		}
 		path := r.cfg.FriendLinks.HolderPath(holdfast.TicketID{Order: t.order.Order, Number: t.Number}, t.Holder)
 		v.Buttons = append(v.Buttons, brand.Link{Text: text, URL: r.cfg.PublicURL + path})

@@ -87,11 +87,11 @@ func statusForBuyer(t orderTicket, tr *locale.Locale) string {
 	return ""
 }
 
-// addList names the matching tickets below a heading, if there are any.
+// addList names the matching tickets below a heading, if there are any. Without seats, only their numbers tell them apart.
 func (v *messageView) addList(data *messageData, heading string, matches func(orderTicket) bool) {
 	list := listView{Heading: heading}
 	for _, t := range data.tickets(matches) {
-		list.Rows = append(list.Rows, lineItemView{What: data.label(t, v.Locale)})
+		list.Rows = append(list.Rows, lineItemView{What: data.label(t, v.Locale) + " · " + t.Name})
 	}
 	if len(list.Rows) > 0 {
 		v.Lists = append(v.Lists, list)
