@@ -34,7 +34,7 @@ func TestAnEventsPagesAreArrangedByTask(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	for path, want := range map[string]string{
 		"":                   "Overview",
-		"/sell":              "Box office",
+		"/sell":              "Box office | Box office",
 		"/sell/cash-report":  "Reports | Cash report",
 		"/reports/statement": "Reports | Settlement statement",
 		"/edit/prices":       "Manage | Edit event | Prices",
