@@ -51,12 +51,20 @@ func (s *shard) refused(want holdfast.Outcome, field string, c command.Command) 
 
 func (s *shard) eventView() view.Event { return s.m.eventView(s.m.event(theEvent)) }
 
-// notices completes all effects, and returns the number of emails for changes of the event.
+// notices completes all effects, and returns the number of emails for changes of the event, and their further topics.
 func (s *shard) notices() string {
+	var also string
+	for _, x := range s.m.Effects(1, 1000) {
+		for _, topic := range x.Also {
+			if !topic.Reason.IsAboutRefund() {
+				also += " +" + topic.Reason.String()
+			}
+		}
+	}
 	_, emails := s.finishEffects()
 	delete(emails, holdfast.NotificationPaid)
 	delete(emails, holdfast.NotificationRefunded)
-	return fmt.Sprint(emails)
+	return fmt.Sprint(emails) + also
 }
 
 func TestDescriptionSetsNeitherStatusNorPostponement(t *testing.T) {
@@ -329,7 +337,7 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 		{"doors", changed, func(s *spec) { s.Details.Doors = eventspec.LocalTime{} }},
 		{"ends", changed, func(s *spec) { s.Details.Ends.UnixMs += hour }},
 		{"performers", changed, func(s *spec) { s.Details.Performers = []string{"Ben", "Cid"} }},
-		{"venue.name", "map[venue_changed:2 event_changed:2]", func(s *spec) {
+		{"venue.name", "map[venue_changed:2] +event_changed +event_changed", func(s *spec) {
 			s.Details.Venue.Name = "Barn"
 			s.Details.Performers = nil
 		}},
@@ -391,7 +399,7 @@ func TestChangeOfVenueIsToldBesideAPostponement(t *testing.T) {
 	s.entry(0, postponeTo(2*day, 0), &command.ChangeVenue{Venue: barn, Confirm: true},
 		&command.ChangeVenue{Venue: barn})
 	equal(t, "version", s.eventView().Version, 3)
-	equal(t, "emails", s.notices(), "map[postponed:1 venue_changed:1]")
+	equal(t, "emails", s.notices(), "map[postponed:1] +venue_changed")
 }
 
 func TestRemovedQuestionsAreRemembered(t *testing.T) {

@@ -216,7 +216,7 @@ func TestFreeTicketsAndPriceTypesAreInTheLedger(t *testing.T) {
 	equal(t, "price type", s.orderOf(order).Tickets[1].Type, 1)
 	s.mustRefund(0, ofSeats(order, 1))
 	s.mustRefund(5000, ofSeats(order, 0))
-	equalAll(t, "tickets of the refund effect", s.m.Effects(1, 1)[0].Tickets, 1)
+	equalAll(t, "tickets of the refund effect", s.refundEffect().Tickets, 1)
 	s.mustRefund(5000, ofSeats(order))
 	s.must(holdfast.OK, ofSeats(order))
 	s.mustHaveLedger(order, "sale 12500, #1 6000/1000, #2 0/0, #3 6000/1000, order_fee 500/83", "refund 0, #2 0/0",
@@ -308,7 +308,7 @@ func TestDisputesAndFailuresAreInTheLedger(t *testing.T) {
 	s.compareWithRestored()
 	order := s.paidOrder("pi", 0, 10)
 	s.mustRefund(3600, ofSeats(order, 10))
-	refund := s.m.Effects(1, 1)[0].ID
+	refund := s.refundEffect().ID
 	for range 2 { // the second report adds nothing
 		s.must(holdfast.OK, &command.AckEffect{Effect: refund, Result: holdfast.EffectFailed, Amount: eur(0)})
 	}
@@ -430,12 +430,13 @@ func TestMessagesSayWhichTicketsWereRefunded(t *testing.T) {
 	for _, seat := range []holdfast.SeatIndex{10, 0, 12} {
 		s.must(holdfast.OK, ofSeats(order, seat))
 	}
-	want("notify [2] 3600, refund [2] 3600, notify [1] 6000, notify [4] 3600") // granted, and not paid yet
-	want("receipt [2] 3600, notify [2] 3600, refund [1 4] 9600")
-	want("receipt [1] 6000, notify [1] 6000, receipt [4] 3600, notify [4] 3600")
+	want("notify [2] 3600, receipt [2] 3600, refund [2] 3600, notify [1] 6000, receipt [1] 6000, " +
+		"notify [4] 3600, receipt [4] 3600") // granted, and not paid yet
+	want("notify [2] 3600, refund [1 4] 9600")
+	want("notify [1] 6000, notify [4] 3600")
 	s.must(holdfast.OK, goodwill(order, 100))
-	want("notify [] 100, refund [] 100")
-	want("receipt [] 100, notify [] 100")
+	want("notify [] 100, receipt [] 100, refund [] 100")
+	want("notify [] 100")
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, ManualReference: "cash"})
 	want("notify [3] 5400, receipt [3] 5400, notify [3] 5400")
 }
@@ -448,11 +449,11 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 	// The chargeback pays for the second refund, which was not sent yet, and for 10.00 of the first.
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(4000)})
 	s.must(holdfast.OK, &command.AckEffect{
-		Effect: s.m.Effects(1, 1)[0].ID,
+		Effect: s.refundEffect().ID,
 		Result: holdfast.EffectFailed,
 		Amount: eur(0),
 	})
-	rest := s.m.Effects(1, 2)[1] // after the email about the lost dispute
+	rest := s.refundEffect()
 	equal(t, "the new refund", fmt.Sprint(rest.Tickets, rest.Amount.AmountMinor), "[1] 4000")
 }
 
@@ -482,6 +483,18 @@ func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	s.must(holdfast.OK, &command.MarkRefunded{Order: order, Refund: 2, Reference: "cash"})
 	mail := s.m.Effects(1, 1)[0]
 	equal(t, "the email is about", fmt.Sprint(mail.Tickets, mail.Amount.AmountMinor), "[1] 7800")
+}
+
+// refundEffect returns the oldest effect that sends a refund.
+func (s *shard) refundEffect() holdfast.Effect {
+	s.Helper()
+	for _, x := range s.m.Effects(1, 100) {
+		if x.Kind == holdfast.EffectRefund {
+			return x
+		}
+	}
+	s.Fatal("the outbox has no refund")
+	return holdfast.Effect{}
 }
 
 // fillLedger refunds single minor units until the order's ledger is full.
@@ -602,7 +615,7 @@ func TestALateWinGivesKeptFeesBackToTheOrganizer(t *testing.T) {
 	s := newTaxedSale(t)
 	order := s.paidOrder("pi", 0, 10)
 	s.mustRefund(3600, ofSeats(order, 10))
-	s.must(holdfast.OK, &command.AckEffect{Effect: s.m.Effects(1, 1)[0].ID, Result: holdfast.EffectDone, Amount: eur(3600)})
+	s.must(holdfast.OK, &command.AckEffect{Effect: s.refundEffect().ID, Result: holdfast.EffectDone, Amount: eur(3600)})
 	before := s.orderOf(order).Ledger
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(9000)})
 	equal(t, "kept after the loss", s.orderOf(order).Ledger.RetainedFees, 0)

@@ -124,7 +124,7 @@ func TestHoldersHearOfWhatConcernsTheirTicket(t *testing.T) {
 	equal(t, "refund of the one ticket that the buyer has", s.refundedNow(), 5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: order})
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{11}})
-	equal(t, "emails", s.emailed(), "[refunded:8]")
+	equal(t, "emails", s.emailed(), "[refunded:8 refunded:0]")
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	equal(t, "emails", s.emailed(), "[event_cancelled:0 event_cancelled:7]")
 }
