@@ -67,6 +67,11 @@ func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {
 	b.Total = h.event.money(total)
 
 	moved := p.Balance.PaidMinor + p.Balance.DueMinor - p.Balance.RefundedMinor - p.Balance.OwedMinor()
+	for _, h := range holds {
+		if payment := h.order.payment; payment != nil { // the provider can refund what staff have paid out already
+			moved += payment.ledger.ChargebackLoss
+		}
+	}
 	if p.Balance.ChargedBackMinor == 0 && moved != total {
 		r.Fatalf("the breakdown of %s adds up to %d, but its payments and refunds to %d", p.ID, total, moved)
 	}
