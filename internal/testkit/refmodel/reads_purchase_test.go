@@ -15,23 +15,8 @@ func (r *reader) comparePurchase(e *modelEvent) {
 	wantOfOrders(r, e, r.someOrders(e), query.Purchase, r.purchaseView)
 }
 
-// ordersOfPurchase returns the orders of an order's purchase, oldest first.
-func (r *reader) ordersOfPurchase(h *modelHold) []*modelHold {
-	view := r.model.orderView(h)
-	if origin := view.LinkTo(holdfast.Origin); origin != nil {
-		return r.ordersOfPurchase(r.model.holds[origin.Order.Hold()])
-	}
-	all := []*modelHold{h}
-	for _, link := range view.Links {
-		if link.Relation != holdfast.PendingChange {
-			all = append(all, r.model.holds[link.Order.Hold()])
-		}
-	}
-	return all
-}
-
 func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {
-	holds := r.ordersOfPurchase(h)
+	holds := h.order.orders
 	orders := mapped(holds, r.model.orderView)
 	sum := func(amount func(holdfast.Balance) int64) (minor int64) {
 		for _, o := range orders {
@@ -67,12 +52,11 @@ func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {
 	b.Total = h.event.money(total)
 
 	moved := p.Balance.PaidMinor + p.Balance.DueMinor - p.Balance.RefundedMinor - p.Balance.OwedMinor()
-	for _, h := range holds {
-		if payment := h.order.payment; payment != nil { // the provider can refund what staff have paid out already
-			moved += payment.ledger.ChargebackLoss
-		}
+	moved -= p.Balance.ChargedBackMinor
+	for _, o := range orders { // a bank, or a refund at the provider, has taken more than the purchase had
+		moved += o.Ledger.ChargebackLoss
 	}
-	if p.Balance.ChargedBackMinor == 0 && moved != total {
+	if moved != total {
 		r.Fatalf("the breakdown of %s adds up to %d, but its payments and refunds to %d", p.ID, total, moved)
 	}
 	return p
