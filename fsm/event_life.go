@@ -174,4 +174,7 @@ func (m *Machine) closeAndEndHolds(e *event, endReason holdfast.Outcome) {
 			m.voidOutdatedAttempt(m.state.holds.At(slot))
 		}
 	}
+	for _, slot := range m.state.holdsWithoutUnits(e) {
+		m.endHold(slot, endReason)
+	}
 }

@@ -1,6 +1,10 @@
 package fsm
 
-import "github.com/holdfast-db/holdfast/fsm/holdfast"
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
 
 // This file stores the changes of a purchase: the one that is pending, and those that have added an order.
 // order_exchange.go decides whether a change is allowed, and what it costs.
@@ -57,6 +61,18 @@ func (m *Machine) pendingChangeOf(hold holdfast.HoldID) (changeRequest, bool) {
 
 func (m *Machine) isForChange(hold holdfast.HoldID) bool {
 	return len(m.pendingChanges) > 0 && m.pendingChanges[hold] != 0
+}
+
+// holdsWithoutUnits returns the holds of a date's pending changes that keep all their seats, so that no unit leads to them.
+// They are sorted by id, because the slots of pending changes differ between replicas.
+func (s *state) holdsWithoutUnits(e *event) (slots []holdSlot) {
+	for _, c := range s.pending.All() {
+		if h := s.holds.At(c.Hold); h.Event == e.index && h.UnitCount == 0 {
+			slots = append(slots, c.Hold)
+		}
+	}
+	slices.SortFunc(slots, func(a, b holdSlot) int { return slices.Compare(s.holds.At(a).ID[:], s.holds.At(b).ID[:]) })
+	return slots
 }
 
 // beginChange makes a new hold that of a change, and ends the hold of the purchase's earlier one.

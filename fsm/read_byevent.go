@@ -39,8 +39,8 @@ func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {
 				return
 			}
 		}
-		for _, c := range s.pending.All() {
-			if h := s.holds.At(c.Hold); h.Event == e.index && h.UnitCount == 0 && !yield(h) {
+		for _, slot := range s.holdsWithoutUnits(e) {
+			if !yield(s.holds.At(slot)) {
 				return
 			}
 		}

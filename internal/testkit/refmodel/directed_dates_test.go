@@ -86,3 +86,12 @@ func TestAShowAsksForConfirmationOnlyIfEveryDateCanChange(t *testing.T) {
 		s.do(holdfast.ConfirmationRequired, 1, retitle(0))
 	}
 }
+
+func TestACancellationEndsAChangeThatHoldsNoSeats(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	change := s.staffHold(holdfast.OK, 1, s.buy(daySection, 1, holdfast.Traits{}), placesOf(daySection, 1), 1)
+	must(s.t, "units of the hold", len(s.model.holds[change].units), 0)
+	s.do(holdfast.OK, 1, &command.CancelEvent{Confirm: true})
+	_, isHeld := s.answering.Hold(change)
+	must(s.t, "the hold outlives the cancellation", isHeld, false)
+}

@@ -69,6 +69,11 @@ func (m *model) endSale(e *modelEvent, reason holdfast.Outcome) {
 			m.abandonAttempt(h)
 		}
 	}
+	withoutSeats := filter(m.holdsIn(e), func(h *modelHold) bool { return h.order == nil })
+	slices.SortFunc(withoutSeats, func(a, b *modelHold) int { return slices.Compare(a.id[:], b.id[:]) })
+	for _, h := range withoutSeats {
+		m.endHold(h, reason)
+	}
 }
 
 // publishDraft publishes a draft whose sale or queue opens.

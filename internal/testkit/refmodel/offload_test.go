@@ -31,10 +31,10 @@ func (d *driver) learnColdExports(t *dice) {
 		if err != nil {
 			t.Fatalf("the offloaded %s cannot be read: %v", id, err)
 		}
+		m.ShareView(d.answering.SharedView()) // as a node does; Check needs the shard's limits
 		for _, v := range m.Check() {
 			t.Fatalf("the offloaded %s: %s", id, v)
 		}
-		m.ShareView(d.answering.SharedView()) // as a node does
 		r := d.newReader(t, m)
 		r.model = d.model.withOnly(cold.parcel)
 		for _, compare := range []eventTwin{(*reader).compareOrders, (*reader).compareScans, (*reader).compareReceipts,
