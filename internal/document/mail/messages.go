@@ -307,7 +307,7 @@ func compose(
 			order, _ := summary.Source()
 			v.Paragraphs = append(v.Paragraphs, receipt.Reminder(&order, data.documents[order.ID], tr)...)
 		}
-		v.addLinksToOtherOrders(data)
+		v.addLinksToOtherOrders(data, reason)
 		v.addTickets(data)
 		v.addBill(data)
 	}

@@ -148,10 +148,19 @@ func (v *messageView) addChange(data *messageData) {
 	v.addNewAndKept(data, func(t orderTicket) bool { return t.order.Order == data.Order })
 }
 
+// ordersGivenOut returns the orders whose links and codes the email has. That of new add-ons has only their own, because
+// buyers forward it, for example to the driver.
+func (data *messageData) ordersGivenOut(reason holdfast.NotificationReason) []ordersummary.Summary {
+	if reason == holdfast.NotificationPaid && data.isOfAddOns() {
+		return []ordersummary.Summary{data.Summary}
+	}
+	return data.orders()
+}
+
 // addLinksToOtherOrders adds a button for each other order with a valid ticket, because a link shows the codes of one order.
-func (v *messageView) addLinksToOtherOrders(data *messageData) {
+func (v *messageView) addLinksToOtherOrders(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
-	for _, order := range data.orders() {
+	for _, order := range data.ordersGivenOut(reason) {
 		own := data.tickets(func(t orderTicket) bool { return t.order.Order == order.Order && t.Valid() && t.Holder.IsZero() })
 		if order.Order == data.Order || len(own) == 0 {
 			continue

@@ -173,7 +173,7 @@ func (r *Receipts) composeForBuyer(ctx context.Context, reason holdfast.Notifica
 	message, ok, err = compose(data, reason, to.Name, l)
 	if err == nil && ok && slices.Contains(reasonsWithTickets, reason) {
 		var sets []ticket.Set
-		for _, order := range data.orders() {
+		for _, order := range data.ordersGivenOut(reason) {
 			sets = append(sets, r.ticketSet(ctx, data, &order, ticket.Holder{Person: to}, l))
 		}
 		err = r.attachTickets(&message, sets, l)

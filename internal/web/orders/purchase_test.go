@@ -161,3 +161,25 @@ func TestStaffRefundAnyTicketsOfAPurchase(t *testing.T) {
 	webtest.StaffCall(p.FullShop, organizer.Refund, organizer.RefundRequest{OrderAction: p.Action(p.orders[2]), AmountMinor: new(int64(1_00))})
 	confirmTwice(stale, "€26.50 of the refund is confirmed", 50)
 }
+
+func TestTheEmailOfAnAddOnOpensNoOtherTicket(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	buyer := webtest.NewBrowser(t)
+	first := s.Buy(buyer, 1, "ann@example.org")
+	s.Settle()
+	answer, _ := s.Change(buyer, first, checkouthttp.ChangeRequest{AddOns: map[string]int{"Parking": 1}}, "pm_card_visa")
+	parking := s.Link(answer.WantPayment("sold").Order)
+	wantLinks := func(want int) {
+		t.Helper()
+		emails, _ := s.Settle()
+		if text := emails[0].Message.Text; strings.Count(text, "/o/ord_") != want || !strings.Contains(text, parking) {
+			t.Errorf("the email should have %d links, with that of the add-on:\n%s", want, text)
+		}
+	}
+	wantLinks(1)
+
+	// Sending again is about the whole purchase.
+	buyer.Form(s.Frontend, parking, webtest.Below(parking, "/email"), url.Values{})
+	wantLinks(2)
+}
