@@ -148,11 +148,12 @@ func (v *messageView) addChange(data *messageData) {
 	v.addNewAndKept(data, func(t orderTicket) bool { return t.order.Order == data.Order })
 }
 
-// ordersGivenOut returns the orders whose links and codes the email has. That of new add-ons has only their own, because
-// buyers forward it, for example to the driver.
+// ordersGivenOut returns the orders whose links and codes the email has. That of new add-ons leaves out earlier orders,
+// because buyers forward it, for example to the driver. Sending again loses nothing by that: it names the oldest valid order.
 func (data *messageData) ordersGivenOut(reason holdfast.NotificationReason) []ordersummary.Summary {
 	if reason == holdfast.NotificationPaid && data.isOfAddOns() {
-		return []ordersummary.Summary{data.Summary}
+		own := slices.IndexFunc(data.orders(), func(o ordersummary.Summary) bool { return o.Order == data.Order })
+		return data.orders()[own:]
 	}
 	return data.orders()
 }
