@@ -86,7 +86,8 @@ func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 	from, _ := unitStateFor(h.State)
 
 	m.abandonAttempt(&h)
-	if e := m.state.events[h.Event]; m.state.paymentLinkOf(&h) != nil {
+	e := m.state.events[h.Event]
+	if m.state.paymentLinkOf(&h) != nil {
 		m.endPaymentLink(e, h.ID, endReason)
 	} else { // the dashboard counts abandoned baskets
 		e.activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)

@@ -158,7 +158,8 @@ func (p *changePlan) addSeatsInPlace(s *state, e *event) {
 	for index, t := range s.ticketsOf(s.orders.At(p.order)) {
 		if p.inPlace.Tickets.has(index) {
 			price := holdfast.SeatPrice{Type: p.inPlace.Types[index], AmountMinor: t.PriceMinor}
-			if tier := e.units.Tier(t.Seat); price.Type != t.Type {
+			tier := e.units.Tier(t.Seat)
+			if price.Type != t.Type {
 				price.AmountMinor = e.spec.Price(tier, price.Type, s.wallMs, max(e.units.TakenInTier(tier), 1)-1)
 			}
 			p.units = slices.Insert(p.units, at, t.Seat)

@@ -110,7 +110,8 @@ func (s *state) isSamePurchase(a, b orderSlot) bool {
 // ticketsInPurchase counts the tickets that have a seat, on all dates. It leaves out the order `except`, which may be 0.
 func (s *state) ticketsInPurchase(p *purchaseRecord, except orderSlot) (tickets uint32) {
 	count := func(order orderSlot) {
-		if h := s.holds.At(s.orders.At(order).Hold); order != except {
+		h := s.holds.At(s.orders.At(order).Hold)
+		if order != except {
 			tickets += s.events[h.Event].ticketCount(h)
 		}
 	}

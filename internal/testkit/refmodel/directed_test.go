@@ -199,6 +199,9 @@ func directedRun(t *dice, reached reachedPairs) {
 		Person: []byte{1}})
 	send(4, ok, &command.Release{Buyer: people[1], Hold: other})
 	send(4, holdfast.BuyerHasHold, &command.ClaimOffer{Hold: offer, Buyer: people[0]})
+	send(4, ok, &command.ClaimOffer{Hold: offer, Buyer: people[2]})
+	send(4, ok, &command.BeginPayment{Buyer: people[2], Hold: offer, Attempt: 1, Amount: price})
+	send(4, holdfast.HoldInPayment, &command.ClaimOffer{Hold: offer, Buyer: people[1]})
 
 	// A hold has only so many attempts, and the void of one without a payment cannot have found money.
 	for attempt := holdfast.Attempt(2); attempt <= holdfast.AttemptsMax; attempt++ {

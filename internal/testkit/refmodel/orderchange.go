@@ -121,7 +121,8 @@ func (h *modelHold) withSeatsInPlace() *modelHold {
 	for i, t := range h.change.admissions() {
 		if priceType, stays := h.change.inPlace[t]; stays {
 			price := t.Amounts.PriceMinor
-			if tier := e.units[t.Seat].tier; priceType != t.Type {
+			tier := e.units[t.Seat].tier
+			if priceType != t.Type {
 				price = e.shard.priceNow(e, tier, priceType, max(e.takenIn(tier)-1, 0))
 			}
 			all.units = slices.Insert(all.units, i, t.Seat)

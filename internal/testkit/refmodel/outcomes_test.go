@@ -119,7 +119,7 @@ var possibleOutcomes = map[string]string{
 		code_required selection_invalid hold_too_large buyer_has_hold buyer_over_limit waitlist_not_needed waitlist_full
 		buyer_banned mailbox_has_entry`,
 	"leave_waitlist": ofEvent + "queue_not_open",
-	"claim_offer":    ofOwnHold + "buyer_has_hold buyer_cooling_down buyer_over_limit",
+	"claim_offer":    ofHold + " hold_not_yours hold_in_payment hold_already_sold buyer_has_hold buyer_cooling_down buyer_over_limit",
 
 	"enter_ballot": ofEvent + notOnSale + `ballot_not_open code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit ballot_full wheelchair_limit companion_alone mailbox_has_entry` + ofPerson,

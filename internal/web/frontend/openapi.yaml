@@ -1353,15 +1353,6 @@ components:
       additionalProperties: false
       type: object
       description: ChangeRequest names the tickets that end, and what the buyer wants instead or in addition.
-    ChangeNotice:
-      properties:
-        kind: {type: string}
-        seat: {type: integer}
-        text: {type: string}
-      additionalProperties: false
-      type: object
-      required: [kind, seat, text]
-      description: ChangeNotice names something that a change does not keep, or leaves behind.
     Change:
       properties:
         id: {type: string}
@@ -1370,8 +1361,18 @@ components:
         currency: {type: string, pattern: '^[a-z]{3}$'}
         new_minor: {type: integer}
         old_minor: {type: integer, description: 'what was paid for the tickets that end, and is not refunded'}
-        discount_minor: {type: integer}
-        notices: {items: {$ref: '#/components/schemas/ChangeNotice'}, type: array}
+        discount_minor: {type: integer, description: What the purchase's promo code takes off the new prices. It is part of new_minor.}
+        notices:
+          items:
+            properties:
+              kind: {type: string, description: 'One of wheelchair_space_ends, companion_seat_ends, seat_differs, price_type_ends, discount_ends, transfer_ends, companion_left_alone, add_on_left_alone and ticket_stays.'}
+              seat: {type: integer, description: 'of the present ticket that it is about, on the old date'}
+              text: {type: string}
+            additionalProperties: false
+            type: object
+            required: [kind, seat, text]
+          type: array
+          description: show them before the buyer confirms
         difference_minor: {type: integer, description: 'What the buyer pays or, if it is negative, gets back.'}
         remaining_ms: {type: integer}
       additionalProperties: false

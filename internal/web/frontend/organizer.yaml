@@ -682,8 +682,8 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}:
     get:
       operationId: getOrder
-      summary: "Read an order with its buyer, its tickets and its ledger"
-      description: "It reads an order. Viewers do not get its buyer. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order show."
+      summary: "Read an order with its buyer, its tickets, its ledger and its whole purchase"
+      description: "It reads an order, and the purchase that it belongs to. Viewers do not get its buyer. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order show."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -695,7 +695,7 @@ paths:
     post:
       operationId: changeBuyer
       summary: "Correct the buyer's name or address, or issue or correct their invoice"
-      description: "It corrects the buyer, also in linked orders, and emails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
+      description: "It corrects the buyer of the whole purchase, and emails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -722,7 +722,7 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/changes:
     post:
       operationId: changeOrder
-      summary: "Exchange tickets for other seats, days or dates, or sell add-ons for an order"
+      summary: "Exchange tickets for other seats, dates or price types, or sell add-ons for an order"
       description: "It exchanges tickets, or adds add-ons, and returns the new order, which is linked to the old one and emailed to the buyer. The old tickets end in the same step. Roles: owner, box-office, support. Command: holdfast order exchange."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -764,7 +764,7 @@ paths:
     post:
       operationId: eraseBuyer
       summary: "Erase a buyer's personal data permanently, in all of their orders with you"
-      description: "It erases the name, address and answers of an order's buyer for good: in this order, in its linked orders, and wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay. It is safe to repeat. Roles: owner. Command: holdfast order erase-buyer."
+      description: "It erases the name, address and answers of an order's buyer, and staff's notes, for good: in this purchase, and wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay. It is safe to repeat. Roles: owner. Command: holdfast order erase-buyer."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -776,7 +776,7 @@ paths:
     get:
       operationId: getOrderHistory
       summary: "List an order's payments, emails, changes, transfers and scans, and who made them"
-      description: "It lists what has happened to an order: payments, emails, changes, transfers and scans. It has the sale, up to 200 later entries, of which old emails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
+      description: "It lists what has happened to an order's purchase: payments, emails, changes, transfers and scans. For each of its orders it has the sale, up to 200 later entries, of which old emails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -796,6 +796,58 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoiceCancellation"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/notes:
+    get:
+      operationId: listNotes
+      summary: "List the staff's notes on a purchase"
+      description: "It lists what staff have written on the purchase that an order belongs to, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast order notes."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/NoteList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: addNote
+      summary: "Write a note on a purchase"
+      description: "It writes a note on the purchase that an order belongs to, and returns all its notes. Buyers do not see notes, but an export of their personal data has them. A purchase takes 50 notes, removed ones included, and none once its buyer is erased. Roles: owner, box-office, support. Command: holdfast order add-note."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NoteRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/NoteList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/notes/{note}:
+    delete:
+      operationId: removeNote
+      summary: "Remove a note from a purchase"
+      description: "It removes a note, and returns the others, which keep their numbers. It is safe to repeat. Roles: owner, box-office, support. Command: holdfast order remove-note."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: note, in: path, required: true, description: "its number", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/NoteList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/payment-links:
+    post:
+      operationId: sendChangeLink
+      summary: "Hold an upgrade or add-ons for a buyer, and send a link to pay the difference online"
+      description: "It is ChangeOrder for a buyer who pays the difference online. The link goes to the address of the purchase, and the old tickets stay valid until it is paid. Roles: owner, box-office. Command: holdfast payment-link exchange."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ChangeLinkRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentLink"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/payments:
@@ -825,6 +877,18 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentCorrection"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/personal-data:
+    get:
+      operationId: exportBuyer
+      summary: "Export a buyer's personal data, from all of their orders with you"
+      description: "It answers a buyer's request for a copy of their personal data. It returns what an erasure would erase, with staff's notes. Tickets and amounts are in the orders that it names. Roles: owner. Command: holdfast order export-buyer."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PersonalData"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/recall:
@@ -946,6 +1010,7 @@ paths:
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
         - {name: paper, in: query, required: false, description: "a4, which is the default, or stock: 5.5 by 2 inches in pure black", schema: {type: string}}
+        - {name: purchase, in: query, required: false, description: "also the tickets of the other orders of its purchase: exchanges and add-ons", schema: {type: boolean}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -971,6 +1036,55 @@ paths:
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/payment-links:
+    get:
+      operationId: listPaymentLinks
+      summary: "List the payment links of an event, the newest first"
+      description: "It lists the open links of an event and the latest that have ended, holdfast.PaymentLinksMax at most. Roles: owner, box-office. Command: holdfast payment-link list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentLinks"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: sendPaymentLink
+      summary: "Hold seats for a customer, and send a link to pay for them online"
+      description: "It holds seats as Sell takes them, and returns a link to the checkout. There is no order until it is paid. A repeat with the same idempotency key within 24 hours returns the first link. Roles: owner, box-office. Command: holdfast payment-link send."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentLinkRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentLink"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/payment-links/{hold}/cancel:
+    post:
+      operationId: cancelPaymentLink
+      summary: "Cancel a payment link, release its seats, and tell the customer"
+      description: "It works even while the customer is paying. Money that still arrives is refunded. Roles: owner, box-office. Command: holdfast payment-link cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: hold, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentLink"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/payment-links/{hold}/resend:
+    post:
+      operationId: resendPaymentLink
+      summary: "Email an open payment link again"
+      description: "It leaves the link's deadline as it is. Roles: owner, box-office. Command: holdfast payment-link resend."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: hold, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentLink"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/postpone:
@@ -1947,15 +2061,14 @@ components:
       properties:
         kept_minor: {type: integer, description: kept of refunded tickets; part of the revenue}
         pending_minor: {type: integer, description: refunds that are not completed}
-        manual_minor: {type: integer, description: refunds that the organizer made outside the provider}
         exchanged_minor: {type: integer, description: 'payments that exchanges have taken to other dates, less those that they have brought'}
-        outside_minor: {type: integer, description: 'sales not paid through the provider, such as invoices'}
+        outside_minor: {type: integer, description: 'payments less refunds that bypass the provider, and open invoices'}
         capturing_minor: {type: integer, description: 'sold, and not captured yet'}
         overdrawn_minor: {type: integer, description: chargebacks of money that was already refunded}
         provider_minor: {type: integer, description: captures less the provider's refunds and chargebacks}
       additionalProperties: false
       type: object
-      required: [kept_minor, pending_minor, manual_minor, exchanged_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
+      required: [kept_minor, pending_minor, exchanged_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
       description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
     Ballot:
       properties:
@@ -2100,10 +2213,36 @@ components:
       type: object
       required: [cashier, by, currency, orders, tickets, sold_minor, collected_minor, corrected_minor, refunded_minor]
       description: CashierTotal is what one cashier has sold and paid out with one payment method and one currency.
+    ChangeLinkRequest:
+      properties:
+        tickets: {items: {type: string}, type: array, description: 'a ticket or add-on that ends, by its number, name or id'}
+        all: {type: boolean, description: all valid tickets and add-ons that the buyer holds}
+        date: {type: string, description: the name or the id of another date of the show}
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
+        best: {type: integer, description: 'this many of the best available seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general: only this section'}
+        tier: {type: string, description: 'for best and wheelchair: only this price tier'}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
+        price_types: {items: {type: string}, type: array, description: of the new tickets; by default those of the old ones}
+        discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
+        discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
+        promo: {type: string, description: a promo code of the event; it counts as one use}
+        without_fees: {type: boolean, description: leave out the fees of the online shop}
+        by: {type: string, description: 'how you have taken the difference, or paid it out: cash, card or transfer'}
+        waive: {type: boolean, description: charge and refund nothing}
+        difference_minor: {type: integer, description: The change is refused with holdfast.AmountMismatch if the difference is another now.}
+        valid_for: {type: string, description: 'how long the seats are held, from 1m to 168h; by default 24h'}
+      additionalProperties: false
+      type: object
+      description: ChangeLinkRequest is a change with a difference to pay.
     ChangeNotice:
       properties:
-        kind: {type: string}
-        seat: {type: integer}
+        kind: {type: string, description: 'One of wheelchair_space_ends, companion_seat_ends, seat_differs, price_type_ends, discount_ends, transfer_ends, companion_left_alone, add_on_left_alone and ticket_stays.'}
+        seat: {type: integer, description: 'of the present ticket that it is about, on the old date'}
         text: {type: string}
       additionalProperties: false
       type: object
@@ -2116,9 +2255,9 @@ components:
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array, description: the new seats and add-ons}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         old_minor: {type: integer, description: 'what was paid for the tickets that end, and is not refunded'}
-        new_minor: {type: integer, description: 'what the new ones cost, with fees and tax'}
-        discount_minor: {type: integer}
-        notices: {items: {$ref: '#/components/schemas/ChangeNotice'}, type: array}
+        new_minor: {type: integer, description: 'what the new ones cost, with the discount, fees and tax'}
+        discount_minor: {type: integer, description: What the discount takes off the prices of the new ones.}
+        notices: {items: {$ref: '#/components/schemas/ChangeNotice'}, type: array, description: tell the buyer before the change}
         difference_minor: {type: integer, description: 'What the buyer pays or, if it is negative, gets back. It is 0 if it is waived.'}
         payouts: {items: {$ref: '#/components/schemas/Payout'}, type: array, description: how a negative difference goes back}
       additionalProperties: false
@@ -2140,12 +2279,16 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: of the new tickets; by default those of the old ones}
+        discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
+        discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
+        promo: {type: string, description: a promo code of the event; it counts as one use}
+        without_fees: {type: boolean, description: leave out the fees of the online shop}
         by: {type: string, description: 'how you have taken the difference, or paid it out: cash, card or transfer'}
         waive: {type: boolean, description: charge and refund nothing}
         difference_minor: {type: integer, description: The change is refused with holdfast.AmountMismatch if the difference is another now.}
       additionalProperties: false
       type: object
-      description: ChangeRequest names the tickets that end, and selects one new seat for each, and any add-ons.
+      description: ChangeRequest names the tickets that end, and what changes.
     Check:
       properties:
         check: {type: string}
@@ -2508,7 +2651,7 @@ components:
       description: EntrantSearch has the address to look for.
     Erasure:
       properties:
-        records: {type: integer, description: 'orders, holds, transfers, and entries of waitlists and ballots'}
+        records: {type: integer, description: 'purchases, holds, transfers, and entries of waitlists and ballots'}
         events: {type: integer}
         complete: {type: boolean, description: False if a node is down. It destroys its keys when it is back.}
       additionalProperties: false
@@ -2748,6 +2891,7 @@ components:
         sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+        purchase: {$ref: '#/components/schemas/Purchase', description: 'The whole purchase, of which this order is one sale. getOrder always has it, and findOrders if it has several orders.'}
         shard: {type: integer}
         index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
         similar: {type: boolean, description: the name or address is spelt differently}
@@ -2883,7 +3027,7 @@ components:
     HistoryEntry:
       properties:
         at: {type: string, format: date-time}
-        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, replaces, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out, scan_refused and scan_undone.'}
         text: {type: string, description: 'a few words of English, without the amount and the tickets'}
         amount: {$ref: '#/components/schemas/Money'}
         tickets: {items: {type: string}, type: array, description: names}
@@ -3045,16 +3189,18 @@ components:
         month: {type: string, description: 'such as 2027-03, in the time zone of each venue'}
         test: {type: boolean, description: of events whose payments are in test mode}
         currency: {type: string, pattern: '^[a-z]{3}$'}
-        by: {type: string, description: 'the payment method: payment (online), cash, card or invoice'}
+        by: {type: string, description: 'payment (online), cash, card, transfer, invoice, exchange or refund_due'}
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
         sales_minor: {type: integer, description: 'the receipts, with tax'}
         credits_minor: {type: integer, description: 'the credit notes, with tax; money that went back is negative'}
         net_minor: {type: integer, description: 'both together, without tax'}
         tax_minor: {type: integer}
         gross_minor: {type: integer, description: 'both together, with tax'}
+        reclassified_minor: {type: integer, description: 'reclassified_minor is money that moved in this month, after its document: payments of invoices, corrected payment methods and payouts of earlier refunds. Its sum over all methods is 0.'}
+        balance_minor: {type: integer, description: 'gross and reclassified together: what the method has gained'}
       additionalProperties: false
       type: object
-      required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor]
+      required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor, reclassified_minor, balance_minor]
       description: LedgerTotal is the sum of one month's documents for one currency, payment method and tax rate, in minor units.
     LineItem:
       properties:
@@ -3081,6 +3227,15 @@ components:
       type: object
       required: [event, effect, reference]
       description: MarkedRefund is a failed refund that was paid by other means.
+    MethodTotal:
+      properties:
+        by: {type: string, description: 'by is payment (online), cash, card, transfer, invoice, exchange, refund_due, free or complimentary.'}
+        tickets: {type: integer, description: 'tickets counts those that are sold and not refunded, under the first method that has paid for their order.'}
+        revenue_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [by, tickets, revenue_minor]
+      description: 'MethodTotal is the part of the revenue that one payment method has: its payments less its refunds.'
     Money:
       properties:
         amount_minor: {type: integer}
@@ -3094,6 +3249,30 @@ components:
       additionalProperties: false
       type: object
       description: None is the request or the response of an operation that has none.
+    Note:
+      properties:
+        number: {type: integer, description: 'from 1, within the purchase'}
+        at: {type: string, format: date-time}
+        author: {type: string, description: 'the user, API key or program, as in the audit log'}
+        text: {type: string}
+      additionalProperties: false
+      type: object
+      required: [number, at, text]
+      description: Note is what a team member has written on a purchase.
+    NoteList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Note'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: NoteList has the notes on a purchase, oldest first.
+    NoteRequest:
+      properties:
+        text: {type: string, description: '1 to 1,000 characters; it may have several lines'}
+      additionalProperties: false
+      type: object
+      required: [text]
+      description: NoteRequest has a new note.
     Order:
       properties:
         order: {type: string, description: its id}
@@ -3142,6 +3321,7 @@ components:
         sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+        purchase: {$ref: '#/components/schemas/Purchase', description: 'The whole purchase, of which this order is one sale. getOrder always has it, and findOrders if it has several orders.'}
         shard: {type: integer}
         index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
       additionalProperties: false
@@ -3283,7 +3463,7 @@ components:
         other: {items: {$ref: '#/components/schemas/Group'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Group'}, type: array, description: by the time of the order's sale}
         days: {items: {$ref: '#/components/schemas/DayCapacity'}, type: array, description: if the event lists any}
-        sale_kinds: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'sale_kinds has one group for each payment method that was used, named like holdfast.SaleKind. Like days, it has only what the ledgers have booked.'}
+        payment_methods: {items: {$ref: '#/components/schemas/MethodTotal'}, type: array, description: 'payment_methods splits the total by how it is paid now, sorted by name.'}
         open_invoices: {$ref: '#/components/schemas/Problem', description: 'open_invoices lists the orders whose invoices are not paid yet, and open_invoices_minor is their part of the revenue.'}
         open_invoices_minor: {type: integer}
         timeline: {$ref: '#/components/schemas/Series', description: 'seats sold over time, from the first order to the last'}
@@ -3359,6 +3539,57 @@ components:
       type: object
       required: [secret_key, webhook_secrets, publishable_key]
       description: PaymentKeysRequest has the keys of an account at Stripe.
+    PaymentLink:
+      properties:
+        hold: {type: string}
+        event: {type: string, description: the name of the date of its seats}
+        state: {type: string, enum: [open, paid, expired, cancelled, outdated], description: 'An outdated link still holds seats, but its change is no longer possible for its amount: cancel it.'}
+        amount: {$ref: '#/components/schemas/Money'}
+        changes: {type: string, description: the id of the order that it changes; none for a sale}
+        order: {type: string, description: the id of the order that its payment has made}
+        cashier: {type: string}
+        sent_at: {type: string, description: 'RFC 3339, in UTC'}
+        emails: {type: integer, description: how often it was emailed}
+        url: {type: string, description: 'only while its seats are held, like the following'}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        remaining_ms: {type: integer}
+        name: {type: string}
+        email: {type: string}
+      additionalProperties: false
+      type: object
+      required: [hold, event, state, amount, sent_at, emails]
+      description: PaymentLink lets its holder pay for one hold, and do nothing else.
+    PaymentLinkRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
+        best: {type: integer, description: 'this many of the best available seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general: only this section'}
+        tier: {type: string, description: 'for best and wheelchair: only this price tier'}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
+        price_types: {items: {type: string}, type: array, description: 'the price types of the tickets, in their order'}
+        hold: {type: string, description: 'an open hold of the box office, instead of a selection'}
+        discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
+        discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
+        promo: {type: string, description: a promo code of the event; it counts as one use}
+        without_fees: {type: boolean, description: leave out the fees of the online shop}
+        total_minor: {type: integer, description: 'send it only if the tickets cost this, such as 98.00'}
+        valid_for: {type: string, description: 'how long the seats are held, from 1m to 168h; by default 24h'}
+        name: {type: string}
+        email: {type: string, description: 'gets the link; without it, no email is sent'}
+      additionalProperties: false
+      type: object
+      description: PaymentLinkRequest is a sale whose customer pays online.
+    PaymentLinks:
+      properties:
+        links: {items: {$ref: '#/components/schemas/PaymentLink'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [links]
+      description: PaymentLinks is a list of payment links.
     Payout:
       properties:
         method: {type: string}
@@ -3376,6 +3607,29 @@ components:
       type: object
       required: [p50_ms, p99_ms]
       description: Percentiles are the p50 and p99 of a latency.
+    PersonalData:
+      properties:
+        items: {items: {$ref: '#/components/schemas/PersonalRecord'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: PersonalData is what an organization stores about one person.
+    PersonalRecord:
+      properties:
+        kind: {type: string, description: 'purchase, hold, transfer, waitlist_entry or ballot_entry'}
+        event: {type: string, description: 'for a purchase, the date on which it began'}
+        code: {type: string, description: of a purchase}
+        name: {type: string}
+        email: {type: string}
+        previous_email: {type: string, description: before the latest correction}
+        language: {type: string}
+        billing: {$ref: '#/components/schemas/Billing'}
+        answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        notes: {items: {$ref: '#/components/schemas/Note'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [kind, event]
+      description: PersonalRecord is what a person has entered in one place, and what staff have noted there.
     Phase:
       properties:
         name: {type: string}
@@ -3504,6 +3758,96 @@ components:
       additionalProperties: false
       type: object
       description: ProfileUpdate has the fields to change.
+    Purchase:
+      properties:
+        id: {type: string, description: of its first order}
+        code: {type: string, description: of its first order; the buyer knows the purchase by it}
+        orders: {items: {type: string}, type: array, description: 'their ids, oldest first'}
+        status: {type: string, description: 'as for an order, but never exchanged'}
+        line_items: {items: {$ref: '#/components/schemas/PurchaseLineItem'}, type: array, description: The price of what the buyer has now. The line items add up to the total.}
+        total: {$ref: '#/components/schemas/Money'}
+        fees_included_minor: {type: integer, description: without the tax on top of them}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
+        kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
+        credit_minor: {type: integer, description: came from the tickets that this order replaces}
+        due_minor: {type: integer, description: the buyer has yet to pay it}
+        exchanged_minor: {type: integer, description: went to the orders that replace its tickets}
+        refunded_minor: {type: integer, description: refunds that the buyer has got}
+        refund_pending_minor: {type: integer, description: refunds that the provider is making}
+        refund_due_minor: {type: integer, description: 'refund_due_minor waits for a person: staff must pay it out, or a bank must decide a dispute.'}
+        refund_failed_minor: {type: integer, description: 'staff must retry it, or pay it out'}
+        charged_back_minor: {type: integer}
+        tickets: {items: {$ref: '#/components/schemas/PurchaseTicket'}, type: array, description: 'in the order of sale, including those that have ended'}
+        payments: {items: {$ref: '#/components/schemas/PurchasePayment'}, type: array, description: 'oldest first, like refunds; buyers do not get authors and references'}
+        refunds: {items: {$ref: '#/components/schemas/PurchaseRefund'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [id, code, orders, status, line_items, total, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, tickets, payments, refunds]
+      description: Purchase is an order together with the exchanges and add-ons that followed it, as the pages for buyers and staff show it.
+    PurchaseLineItem:
+      properties:
+        text: {type: string}
+        date: {type: string, description: in words; only if the tickets are for several dates}
+        count: {type: integer, description: of tickets or add-ons}
+        amount_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [text, amount_minor]
+      description: PurchaseLineItem is one line of a purchase's price breakdown.
+    PurchasePayment:
+      properties:
+        order: {type: string}
+        number: {type: integer, description: from 1}
+        method: {type: string, enum: [online, cash, card, transfer, external]}
+        amount_minor: {type: integer, description: negative in a reversal}
+        at: {type: string}
+        author: {type: string, description: who has taken or recorded it}
+        reference: {type: string}
+        corrects: {type: integer, description: the number of the payment that it reverses or replaces}
+        reversed: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [order, number, method, amount_minor, at]
+      description: PurchasePayment is a payment, with the order in which it has its number.
+    PurchaseRefund:
+      properties:
+        order: {type: string}
+        id: {type: string, description: unique on the site}
+        number: {type: integer}
+        state: {type: string, enum: [due, pending, at_bank, on_hold, failed, paid, offset, void], description: 'due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed: staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the payment was never captured.'}
+        method: {type: string, enum: [online, cash, card, transfer, external]}
+        amount_minor: {type: integer}
+        tickets: {items: {type: string}, type: array, description: 'names; none for goodwill, and for the difference of an exchange'}
+        payer: {type: string, description: 'the order whose payment it comes from: this one, or a linked one'}
+        granted_at: {type: string}
+        paid_at: {type: string}
+        author: {type: string, description: who has paid it out}
+        reference: {type: string}
+        effect: {type: string, description: 'of a failed refund, on the payer''s event'}
+        code: {type: string, description: 'Why it has failed: the provider''s error code, or account_disconnected.'}
+      additionalProperties: false
+      type: object
+      required: [order, id, number, state, method, amount_minor, payer, granted_at]
+      description: PurchaseRefund is a refund, with the order in which it has its number.
+    PurchaseTicket:
+      properties:
+        id: {type: string}
+        name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
+        seat: {$ref: '#/components/schemas/TicketSeat'}
+        actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
+        days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+        order: {type: string}
+        event_name: {type: string}
+        ended: {type: boolean, description: 'it was refunded, exchanged or cancelled'}
+        replaced_by: {type: string, description: the name of the ticket for which it was exchanged}
+      additionalProperties: false
+      type: object
+      required: [id, name, status, version, seat, actions, order, event_name]
+      description: PurchaseTicket is a ticket, with the order and the event that requests about it must name.
     Queue:
       properties:
         event: {type: string}
@@ -3590,13 +3934,13 @@ components:
         due_on: {type: string, description: 'the last day on which to pay an invoice, such as 2027-03-12'}
         pay_to: {type: string}
         title: {type: string, description: of the event}
-        by: {type: string, description: 'the payment method: payment (online), cash, card or invoice'}
         currency: {type: string}
         lines: {items: {$ref: '#/components/schemas/ReceiptLine'}, type: array}
         taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: the sums of the lines}
+        payment_methods: {items: {$ref: '#/components/schemas/ReceiptShare'}, type: array, description: payment_methods divides the same sums by how the money moved when the document was issued.}
       additionalProperties: false
       type: object
-      required: [number, kind, reason, issued_at, seller_name, seller_address, seller_tax_id, title, by, currency, lines, taxes]
+      required: [number, kind, reason, issued_at, seller_name, seller_address, seller_tax_id, title, currency, lines, taxes, payment_methods]
       description: Receipt is a receipt or a credit note.
     ReceiptLine:
       properties:
@@ -3610,6 +3954,17 @@ components:
       type: object
       required: [text, tax_bps, net_minor, tax_minor, gross_minor]
       description: ReceiptLine is the sum of things of one kind, name and tax rate, after any discount.
+    ReceiptShare:
+      properties:
+        by: {type: string, description: 'payment (online), cash, card, transfer, invoice, exchange or refund_due'}
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        net_minor: {type: integer}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [by, tax_bps, net_minor, tax_minor, gross_minor]
+      description: ReceiptShare is the part of a document that has one payment method and one tax rate.
     Receipts:
       properties:
         receipts: {items: {$ref: '#/components/schemas/Receipt'}, type: array}
@@ -3619,7 +3974,7 @@ components:
       description: Receipts has the documents of an order, oldest first.
     RefundPart:
       properties:
-        kind: {type: string, description: 'ticket, order_fee, kept_fees, kept_price, credit, chargeback or rounding'}
+        kind: {type: string, description: 'ticket, order_fee, kept_fees, kept_price, refunded_fees, credit, chargeback or rounding'}
         seat: {type: string, description: of a ticket}
         amount_minor: {type: integer, description: negative for what the buyer does not get}
       additionalProperties: false
@@ -3669,6 +4024,7 @@ components:
         all: {type: boolean, description: all tickets that are left}
         tickets: {items: {type: string}, type: array, description: 'each by its number in the order, its name or its id'}
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on'}
+        only_fees: {type: boolean, description: 'only the booking fees, of the whole purchase; all tickets stay valid'}
         amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
         keep_seats: {type: boolean, description: block the seats instead of putting them on sale again}
         even_if_used: {type: boolean, description: also refund tickets that have entered; the seats of guests who are inside are blocked}
@@ -3678,9 +4034,10 @@ components:
         command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
         expected_minor: {type: integer, description: 'The amount of a preview, and the method of its first payout with the state paid. The refund is refused with holdfast.AmountMismatch if it would now have others.'}
         expected_paid_out: {type: string, description: 'with the expected amount: the method by which the preview had you pay out, if any'}
+        more_follow: {type: boolean, description: 'The buyer''s email waits up to 10 seconds for the next refund of the purchase, and then tells of both.'}
       additionalProperties: false
       type: object
-      description: RefundRequest has one of all, tickets and seats, or only an amount.
+      description: RefundRequest has one of all, tickets, seats and only_fees, or only an amount.
     Rehearsal:
       properties:
         id: {type: string}
@@ -4060,6 +4417,9 @@ components:
         by: {type: string, description: 'cash, card, invoice or complimentary'}
         paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
         reference: {type: string, description: 'such as an invoice''s number; it is stored permanently, so leave out names'}
+        discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
+        discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
+        promo: {type: string, description: a promo code of the event; it counts as one use}
         without_fees: {type: boolean, description: leave out the fees of the online shop}
         total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
         name: {type: string}
