@@ -36,7 +36,13 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer.String()
 	}
-	if refund.AmountMinor, err = req.formAmount(); err == nil && refund.AmountMinor == nil && len(refund.Tickets) == 0 && !refund.OnlyFees {
+	refund.AmountMinor, err = req.formAmount()
+	hasChoice := refund.AmountMinor != nil || len(refund.Tickets) > 0
+	switch {
+	case err != nil:
+	case refund.OnlyFees && hasChoice:
+		err = apierror.Invalid("ticket", "to refund only the booking fees, choose no ticket and no amount; nothing was changed")
+	case !refund.OnlyFees && !hasChoice:
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err

@@ -246,7 +246,7 @@ func TestARefundSaysThatTheWaitlistGetsTheSeats(t *testing.T) {
 func TestCashierGivesADiscountAndSendsAPaymentLink(t *testing.T) {
 	b := newSite(t, withChildrenAndPress).as(holdfast.RoleBoxOffice)
 	hold := b.post(gala+"/sell", "key", "1", "seat", "0", "discount", "10%").want(200, "€23.50").find(holdField)
-	b.get(gala+"/sell?promo=wrong&hold="+hold).want(409, "no such promo code", "€26.00")
+	b.get(gala+"/sell?promo=wrong&hold="+hold).want(400, "no such promo code", "€26.00")
 	b.get(gala+"/sell?discount=x&hold="+hold).want(400, "must be an amount", "€26.00")
 	order := gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "cash", "discount", "5", "total", "2100").
 		want(200, "Cash, €21.00").find(`/orders/(ord_\w+)`)

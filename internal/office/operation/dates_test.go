@@ -158,5 +158,5 @@ func TestThePreviewOfACancellationLeavesAnExchangedTicketExchanged(t *testing.T)
 		OrderAction: organizer.OrderAction{Event: "may", Order: sold.Code}, Selection: organizer.Selection{Best: 1}})
 	text := do(s, organizer.PreviewCancellation, organizer.Cancellation{EventAction: may}).Text
 	s.equal("cancelled tickets", strings.Count(text, "(cancelled)"), "2")
-	s.equal("exchanged tickets", strings.Count(text, "(exchanged)"), "1")
+	s.equal("lists of tickets that stay valid", strings.Count(text, "Still valid"), "1")
 }

@@ -28,14 +28,16 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 		reflect.TypeFor[organizer.History]():            holdfast.HistoryMax,
 		reflect.TypeFor[organizer.HolderEmailList]():    holdfast.MessagesPerEventMax,
 		reflect.TypeFor[organizer.InvitationList]():     organization.InvitationsMax,
+		reflect.TypeFor[organizer.NoteList]():           holdfast.NotesPerPurchaseMax,
 		reflect.TypeFor[organizer.PaymentAccountList](): 2 * holdfast.PaymentAccountsMax, // its own, and granted ones
 		reflect.TypeFor[organizer.RehearsalList]():      organization.RehearsalsKept,
 		reflect.TypeFor[organizer.VenueList]():          organization.VenuesMax,
 		reflect.TypeFor[organizer.WebhookList]():        organization.WebhooksMax,
 	}
-	// These have items, but add something up or describe a change.
+	// These have items, but add something up, describe a change, or are one document.
 	noLists := []reflect.Type{reflect.TypeFor[organizer.Checks](), reflect.TypeFor[organizer.CodeGroups](),
-		reflect.TypeFor[organizer.SeatChangeList](), reflect.TypeFor[organizer.Translations](), reflect.TypeFor[organizer.Review]()}
+		reflect.TypeFor[organizer.SeatChangeList](), reflect.TypeFor[organizer.Translations](), reflect.TypeFor[organizer.Review](),
+		reflect.TypeFor[organizer.PersonalData]()}
 	for _, row := range organizer.All() {
 		if row.Response.Kind() != reflect.Struct || slices.Contains(noLists, row.Response) {
 			continue

@@ -36,6 +36,9 @@ func Of(kind command.Kind, seed uint64) command.Command {
 		if sale, ok := c.(*command.Sell); ok && sale.SaleKind != holdfast.SoldWithoutCharge {
 			sale.RefundMinor = 0
 		}
+		if refund, ok := c.(*command.Refund); ok && refund.OnlyFees { // a random amount always has a currency
+			refund.Amount = holdfast.Money{}
+		}
 		if put, ok := c.(*command.PutShow); ok { // it needs an event for its one date
 			put.Events = []command.DateEvent{{Event: put.Event + 1, ExpectedVersion: put.ExpectedVersion}}
 		}
