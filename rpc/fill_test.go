@@ -118,6 +118,9 @@ func (f *filler) fill(v reflect.Value) {
 	if q, ok := v.Addr().Interface().(*client.HoldRequest); ok { // a hold's id names its event
 		defer func() { q.CommandID = q.CommandID.ForEvent(q.Event.ID) }()
 	}
+	if d, ok := v.Addr().Interface().(*holdfast.Discount); ok {
+		defer func() { *d = withOneKind(*d, f.round) }()
+	}
 	if make, ok := limited[v.Type()]; ok {
 		v.Set(reflect.ValueOf(make(f)))
 		return
@@ -299,4 +302,12 @@ func messageTypes(t *testing.T, file protoreflect.FileDescriptor) (all []reflect
 		all = append(all, reflect.TypeOf(m.Zero().Interface()).Elem())
 	}
 	return all
+}
+
+// withOneKind keeps one of a discount's percentage, amount and code, which exclude each other. They take turns.
+func withOneKind(d holdfast.Discount, turn int) holdfast.Discount {
+	kinds := []holdfast.Discount{{Bps: d.Bps}, {AmountMinor: d.AmountMinor}, {Promo: d.Promo}}
+	kept := kinds[turn%len(kinds)]
+	kept.WithoutFees = d.WithoutFees
+	return kept
 }

@@ -44,9 +44,14 @@ func TestReceiptsGoOnAfterAMigrationAndAnOffload(t *testing.T) {
 		}
 		ledger, err := report.Ledger(ctx, c, year)
 		must(t, err)
-		if len(ledger.Totals) != 1 || ledger.Totals[0].SalesMinor != 5000 || ledger.Totals[0].CreditsMinor != -2500 {
-			t.Errorf("the ledger is %+v; want len(ledger.Totals) = 1, ledger.Totals[0].SalesMinor = 5000, ledger.Totals[0].CreditsMinor = %v",
-				ledger, -2500)
+		byMethod := map[string][2]int64{}
+		for _, row := range ledger.Totals {
+			byMethod[row.By] = [2]int64{row.SalesMinor, row.CreditsMinor}
+		}
+		// A payout with only a reference is a bank transfer.
+		want := map[string][2]int64{"invoice": {5000, 0}, "transfer": {0, -2500}}
+		if len(ledger.Totals) != len(want) || !reflect.DeepEqual(byMethod, want) {
+			t.Errorf("the ledger is %+v; want the sales and credits %v", ledger, want)
 		}
 	})
 }

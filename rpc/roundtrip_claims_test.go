@@ -152,6 +152,17 @@ func testHolds(t *testing.T, w *wire) {
 			q.RefundMinor = 0
 		}
 		q.InvoiceOpen = q.InvoiceOpen && q.SaleKind == holdfast.SoldByInvoice
+		switch {
+		case q.SaleKind != holdfast.SoldByInvoice:
+			q.DiscountBps = 0
+			q.DiscountMinor = 0
+		case q.WithoutFees:
+			q.Promo = holdfast.PromoCode{}
+			q.DiscountMinor = 0
+		default:
+			q.Promo = holdfast.PromoCode{}
+			q.DiscountBps = 0
+		}
 		return q
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q client.SellRequest) (holdfast.Order, error) {
@@ -178,6 +189,8 @@ func testHolds(t *testing.T, w *wire) {
 			InvoiceOpen:     q.InvoiceOpen,
 			WithoutFees:     q.WithoutFees,
 			RefundMinor:     q.RefundMinor,
+			DiscountBps:     q.DiscountBps,
+			DiscountMinor:   q.DiscountMinor,
 			Mode:            q.Mode,
 			Account:         q.Account,
 			CaptureBeforeMs: captureBefore,

@@ -46,7 +46,11 @@ func testReads(t *testing.T, w *wire) {
 				q.Ticket = holdfast.UnitsPerHoldMax
 			}
 			if q, ok := request.Interface().(*command.Refund); ok {
-				if q.NoTickets { // it excludes these
+				if q.OnlyFees { // it excludes tickets and an amount
+					q.Amount = holdfast.Money{}
+					q.NoTickets = false
+				}
+				if q.NoTickets || q.OnlyFees { // each excludes these
 					q.Seats = nil
 					q.ReturnSeats = false
 				}

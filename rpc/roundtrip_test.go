@@ -104,6 +104,8 @@ var notTraced = []exempt{
 	field(func(v *holdfast.Ticket) any { return &v.DaysEntered }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Actions }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Ended }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Continues }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Original }, notInBill),
 }
 
 const notInBill = "a result has only the tickets of a bill; reads carry this field"

@@ -219,6 +219,8 @@ func possible(r *command.Result) {
 		b.TransferredVersion = 0
 		b.Actions = 0
 		b.Ended = false
+		b.Continues = 0
+		b.Original = 0
 		b.Days = 0
 		b.DaysEntered = 0
 	}

@@ -73,6 +73,7 @@ const pinnedOutcomes = `
 25 hold_not_yours
 26 hold_in_payment
 27 hold_already_sold
+240 hold_has_payment_link
 28 hold_not_extendable
 30 buyer_has_hold
 31 buyer_cooling_down
@@ -130,6 +131,10 @@ const pinnedOutcomes = `
 108 refund_too_large
 109 ledger_full
 156 refund_owed
+250 notes_full
+251 note_unknown
+242 no_fees_to_refund
+241 payment_link_limit
 250 notes_full
 251 note_unknown
 240 hold_has_payment_link

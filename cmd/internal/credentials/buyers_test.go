@@ -371,7 +371,7 @@ func paymentLink(s *site) credential {
 	action := organizer.EventAction{Event: event.Name}
 	send := func() holdfast.HoldID {
 		link, err := organizer.SendPaymentLink.Call(s.Context(), s.operator("acme"),
-			organizer.PaymentLinkRequest{EventAction: action, Selection: organizer.Selection{Best: 1}})
+			organizer.PaymentLinkRequest{EventAction: action, Selection: organizer.Selection{General: 1}})
 		must(s, err)
 		id, err := holdfast.ParseHoldID(link.Hold)
 		must(s, err)

@@ -128,6 +128,9 @@ func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Ty
 	}
 	switch kind := v.Kind(); {
 	case v.Type() == reflect.TypeFor[*command.Wish](): // it names nothing, and most selections must not have one
+	case v.Type() == reflect.TypeFor[holdfast.Discount](): // its code excludes a percentage and an amount
+		v.Set(reflect.ValueOf(holdfast.Discount{Promo: t.promo}))
+		return []reflect.Type{reflect.TypeOf(t.promo)}, nil
 	case v.Type() == reflect.TypeFor[command.Header](), slices.Contains(plainTypes, v.Type()):
 	case kind == reflect.String && strings.Contains(field, "Organization"):
 		v.SetString(t.spec.Organization)
