@@ -202,8 +202,12 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 	if *traits == noTraits {
 		return holdfast.OK
 	}
+	path := pathCheckout
+	if m.state.paymentLinkOf(h) != nil {
+		path = pathPaymentLink
+	}
 	tickets := e.ticketCount(h)
-	return m.askGate(e, gateRequest{rules: rulesOfPath[pathCheckout], buyer: m.state.buyers.At(h.Buyer).ID, traits: *traits,
+	return m.askGate(e, gateRequest{rules: rulesOfPath[path], buyer: m.state.buyers.At(h.Buyer).ID, traits: *traits,
 		tickets: tickets, givenUp: tickets, order: h.Order})
 }
 

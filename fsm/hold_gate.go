@@ -87,6 +87,7 @@ const (
 	pathWithdrawnReturn
 	pathStaffHold
 	pathStaffChange
+	pathPaymentLink // the customer pays for a hold or a change that staff have made
 	pathCount
 )
 
@@ -113,6 +114,7 @@ var rulesOfPath = [pathCount]gateRules{
 
 	pathStaffHold:   ruleBoxOffice | ruleRestore,
 	pathStaffChange: ruleBoxOffice | ruleRestore,
+	pathPaymentLink: ruleBan, // staff have chosen the tickets, but do not see who pays
 }
 
 // A gateRequest says who asks the gate, and for how many tickets. What a path does not know stays zero.

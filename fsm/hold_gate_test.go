@@ -15,29 +15,29 @@ import (
 // gateTable says what happens on each path, in the order of their constants, in each situation. NO means that the buyer does not
 // get what they ask for. Any other word is a key of gateExemptions.
 const gateTable = `
-           hold  swap  addOn types pay   late  wait  win   offer claim exch  later payEx undo  staff staffEx
-paused     NO    NO    NO    held  held  NO    NO    drawn NO    held  NO    NO    held  own   NO    NO
-closed     NO    NO    NO    held  held  NO    NO    NO    NO    held  NO    NO    held  own   staff staff
-restored   NO    NO    NO    held  NO    paid  NO    NO    NO    held  NO    NO    held  NO    NO    NO
-cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO
-ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff
-presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff
-queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff
-network    NO    NO    pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff
-challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff
-orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff
-otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff
-otherHold  NO    held  held  held  held  NO    NO    NO    NO    NO    one   one   one   own   staff staff
-coolDown   NO    held  held  held  held  paid  rank  drawn rank  NO    NO    NO    held  own   staff staff
-ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff
-person     NO    NO    extra held  held  NO    NO    NO    NO    NO    NO    extra NO    NO    staff staff
-mailbox    pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    extra NO    NO    staff staff
-card       pay   pay   pay   pay   NO    NO    pay   pay   pay   pay   NO    extra NO    NO    staff staff
-addOns     NO    NO    NO    held  held  NO    plain plain plain held  NO    NO    NO    NO    NO    staff
-spaces     NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff
-companion  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff
-typeLimit  plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff
-typeCode   plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff
+           hold  swap  addOn types pay   late  wait  win   offer claim exch  later payEx undo  staff staffEx link
+paused     NO    NO    NO    held  held  NO    NO    drawn NO    held  NO    NO    held  own   NO    NO      held
+closed     NO    NO    NO    held  held  NO    NO    NO    NO    held  NO    NO    held  own   staff staff   held
+restored   NO    NO    NO    held  NO    paid  NO    NO    NO    held  NO    NO    held  NO    NO    NO      NO
+cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO      NO
+ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff   staff
+presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
+queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff   staff
+network    NO    NO    pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff   NO
+challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff   staff
+orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
+otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff   staff
+otherHold  NO    held  held  held  held  NO    NO    NO    NO    NO    one   one   one   own   staff staff   staff
+coolDown   NO    held  held  held  held  paid  rank  drawn rank  NO    NO    NO    held  own   staff staff   staff
+ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff   NO
+person     NO    NO    extra held  held  NO    NO    NO    NO    NO    NO    extra NO    NO    staff staff   staff
+mailbox    pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    extra NO    NO    staff staff   staff
+card       pay   pay   pay   pay   NO    NO    pay   pay   pay   pay   NO    extra NO    NO    staff staff   staff
+addOns     NO    NO    NO    held  held  NO    plain plain plain held  NO    NO    NO    NO    NO    staff   staff
+spaces     NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
+companion  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
+typeLimit  plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff
+typeCode   plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff
 `
 
 var gateExemptions = map[string]string{
@@ -217,6 +217,31 @@ var gatePlays = [pathCount]func(*gateScene) lastStep{
 	pathStaffChange: func(s *gateScene) lastStep {
 		return s.wantingChildren(&command.StaffHold{Change: s.buyOnTheOtherDate(), Selections: spacesAndParking()[:1]})
 	},
+	pathPaymentLink: func(s *gateScene) lastStep {
+		hold := &command.StaffHold{Selections: spacesAndParking(), Types: []holdfast.PriceTypeIndex{childType, childType}}
+		return s.payingLinkFor(hold, gateTraits)
+	},
+}
+
+// payingLinkFor sends a payment link for a hold. The last step pays it.
+func (s *gateScene) payingLinkFor(hold *command.StaffHold, payer holdfast.Traits) lastStep {
+	h := s.ok(hold)
+	s.ok(&command.SendPaymentLink{Hold: h.Hold, AmountMinor: h.Amount.AmountMinor})
+	return s.sending(checkoutOf(theEvent, h, h.Hold.StaffBuyer(), payer)...)
+}
+
+func TestABannedCardCannotPayTheLinkOfAChange(t *testing.T) {
+	s := newGateScene(t)
+	order := s.buy(theEvent, spacesAndParking()[:1])
+	s.ok(&command.EmailOrder{Order: order, EmailHash: holdfast.EmailHash{1}})
+	banned := holdfast.Trait{9}
+	s.ok(&command.DecideGroup{Kind: holdfast.Card, Trait: banned, Decision: holdfast.Banned})
+	payWith := func(card holdfast.Trait) holdfast.Outcome {
+		hold := &command.StaffHold{Change: command.OrderChange{Order: order}, Selections: []command.SeatSelection{parking(1)}}
+		return s.payingLinkFor(hold, holdfast.Traits{holdfast.Card: card})()
+	}
+	equal(t, "the banned card", payWith(banned), holdfast.BuyerBanned)
+	equal(t, "another card", payWith(holdfast.Trait{8}), holdfast.OK)
 }
 
 const gateOtherDate = theEvent + 1

@@ -171,11 +171,14 @@ func (p *changePlan) addSeatsInPlace(s *state, e *event) {
 	}
 }
 
-// gateCheckoutOfChange takes a step of a buyer's change through the gate. card pays the difference, or is zero. Reads call it
+// gateCheckoutOfChange takes a buyer's step of a change through the gate. card pays the difference, or is zero. Reads call it
 // too, so it leaves Machine.plan alone.
 func (m *Machine) gateCheckoutOfChange(e *event, plan *changePlan, card holdfast.Trait) holdfast.Outcome {
 	p := ticketPlan{units: plan.units}
 	p.rules = rulesOfPath[pathCheckoutOfChange]
+	if plan.byStaff {
+		p.rules = rulesOfPath[pathPaymentLink]
+	}
 	p.tickets = e.units.TicketsAmong(plan.units)
 	m.describePurchase(e, &p.gateRequest, plan.order, plan.tickets)
 	p.traits[holdfast.Card] = cmp.Or(card, p.traits[holdfast.Card])

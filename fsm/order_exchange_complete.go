@@ -50,7 +50,7 @@ func (m *Machine) completePaidChange(e *event, slot holdSlot, payment paymentSlo
 	if outcome != holdfast.OK || plan.difference() != p.Quote.TotalMinor {
 		return holdfast.ChangeNotAllowed
 	}
-	if outcome := m.gateCheckoutOfChange(e, &plan, p.Traits[holdfast.Card]); outcome != holdfast.OK && !plan.byStaff {
+	if outcome := m.gateCheckoutOfChange(e, &plan, p.Traits[holdfast.Card]); outcome != holdfast.OK {
 		return outcome
 	}
 	m.completeChange(e, slot, &plan, holdfast.SoldByPayment, payment)

@@ -23,10 +23,6 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	}
 	h := m.state.holds.At(slot)
 	repeated := c.Attempt == h.Attempt
-	hasLink := m.state.paymentLinkOf(h) != nil
-	if hasLink { // as for any sale by staff, the limits per person do not apply
-		c.Traits = noTraits
-	}
 	switch {
 	case e.Life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
 		return holdfast.EventClosed // all holds have ended
@@ -36,7 +32,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
-	case hasLink && c.Promo != holdfast.PromoCode{}:
+	case c.Promo != holdfast.PromoCode{} && m.state.paymentLinkOf(h) != nil:
 		return holdfast.HoldHasPaymentLink
 	case !repeated && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale

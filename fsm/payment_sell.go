@@ -22,11 +22,8 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	if h.State == holdfast.HoldSold && !m.paysUnpaidOrder(h, c) {
 		return m.checkRepeatedSale(e, h, c)
 	}
-	if m.state.paymentLinkOf(h) != nil {
-		if c.SaleKind != holdfast.SoldByPayment && h.State == holdfast.HoldHeld {
-			return holdfast.HoldHasPaymentLink
-		}
-		c.Traits = noTraits // see beginPayment
+	if c.SaleKind != holdfast.SoldByPayment && h.State == holdfast.HoldHeld && m.state.paymentLinkOf(h) != nil {
+		return holdfast.HoldHasPaymentLink
 	}
 	if m.isForChange(h.ID) {
 		return m.sellChange(e, slot, payment, c)

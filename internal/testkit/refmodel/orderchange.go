@@ -380,9 +380,11 @@ func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outco
 		return holdfast.ChangeNotAllowed
 	}
 	c := h.change
-	if !c.byStaff {
-		outcome = m.checkBuyerOfChange(h.event, c, len(c.admissions()), c.from.order.payingWith(p.traits[holdfast.Card]))
+	limited := len(c.admissions())
+	if c.byStaff {
+		limited = 0
 	}
+	outcome = m.checkBuyerOfChange(h.event, c, limited, c.from.order.payingWith(p.traits[holdfast.Card]))
 	if outcome == holdfast.OK {
 		m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
 	}

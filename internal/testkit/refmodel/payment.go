@@ -119,10 +119,6 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 	if outcome != holdfast.OK || c.Attempt == h.attempt {
 		return outcome
 	}
-	if h.openLink() != nil {
-		c = new(*c)
-		c.Traits = holdfast.Traits{}
-	}
 	if outcome := m.checkPersonOf(h, h.buyersTraits(c.Traits)); outcome != holdfast.OK && h.order == nil && h.change == nil {
 		return outcome
 	}
@@ -371,12 +367,8 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		}
 		return holdfast.HoldAlreadySold
 	}
-	if h.openLink() != nil {
-		if !online && h.state == holdfast.HoldHeld {
-			return holdfast.HoldHasPaymentLink
-		}
-		c = new(*c)
-		c.Traits = holdfast.Traits{}
+	if h.openLink() != nil && !online && h.state == holdfast.HoldHeld {
+		return holdfast.HoldHasPaymentLink
 	}
 	if h.change != nil {
 		return m.sellChange(h, c)

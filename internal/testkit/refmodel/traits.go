@@ -116,6 +116,9 @@ func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Out
 	if traits == (holdfast.Traits{}) { // as in a sale by staff
 		return holdfast.OK
 	}
+	if h.openLink() != nil { // bans apply, but no limit
+		return m.checkPerson(h.event, traits, 0, h)
+	}
 	return m.checkPerson(h.event, traits, len(h.event.withoutAddOns(h.units)), h)
 }
 
