@@ -27,14 +27,6 @@ type PaymentLink struct {
 	Emails    int           // how often it was emailed
 }
 
-// Recipient returns where the personal data of the link's customer is stored. event is that of the link.
-func (l *PaymentLink) Recipient(event EventRef) (EventRef, HoldID) {
-	if l.Changes == (OrderID{}) {
-		return event, l.Hold
-	}
-	return EventRef{ID: l.Changes.Event()}, l.Changes.Hold()
-}
-
 // PaymentLinkState says whether a payment link can be paid.
 type PaymentLinkState uint8
 

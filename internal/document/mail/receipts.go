@@ -95,12 +95,7 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	if ends := time.Now().Add(time.Duration(notification.OfferMs) * time.Millisecond); notification.OfferMs > 0 && ends.After(data.offerEnds) {
 		data.offerEnds = ends
 	}
-	recipient := notification.Recipient()
-	event := notification.Event
-	if data.paymentLink != nil {
-		event, recipient = data.paymentLink.Recipient(event)
-	}
-	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, event, recipient)
+	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Recipient())
 	if notification.Reason == holdfast.NotificationAddressChanged {
 		to = person.Person{Email: to.PreviousEmail, Language: to.Language}
 	}

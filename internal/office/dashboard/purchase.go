@@ -71,11 +71,6 @@ func (v purchaseView) HasValidTickets() bool {
 	return slices.ContainsFunc(v.Purchase.Summaries, ordersummary.Summary.TicketsValid)
 }
 
-// HasFailedEmail reports whether an email about any order was not delivered.
-func (v purchaseView) HasFailedEmail() bool {
-	return slices.ContainsFunc(v.Parts, func(part purchasePart) bool { return part.EmailFailed })
-}
-
 // HasReceipts reports whether anything was sold for money.
 func (v purchaseView) HasReceipts() bool {
 	return slices.ContainsFunc(v.Parts, func(part purchasePart) bool { return part.Amount.AmountMinor > 0 })

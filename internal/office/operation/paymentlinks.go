@@ -233,8 +233,7 @@ func (c *Call) showLink(link *holdfast.PaymentLink) (organizer.PaymentLink, erro
 	if c.Vault == nil {
 		return out, nil
 	}
-	event, id := link.Recipient(c.Event.EventRef)
-	customer, _, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), event, id)
+	customer, _, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), c.Event.EventRef, link.Hold)
 	out.Name = customer.Name
 	out.Email = customer.Email.String()
 	return out, err

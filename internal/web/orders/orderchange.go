@@ -37,8 +37,3 @@ func (s *Service) WithProvenBuyerPage(next func(*server.Request, holdfast.Order)
 func (s *Service) mayProveBuyer(r *server.Request, link ticketLink) bool {
 	return s.canEmailTickets() || s.mayChange(r, link)
 }
-
-// dateOf returns the event of a linked order. All dates of a show are in one shard.
-func dateOf(r *server.Request, link holdfast.OrderLink) holdfast.EventRef {
-	return holdfast.EventRef{ID: link.Event, Shard: r.Event.Ref.Shard}
-}
