@@ -29,6 +29,16 @@ func (s *Secrets) OrderTokenUntil(
 	return b64.EncodeToString(s.linkKeys(event).Append(head, hashdomain.TemporaryOrderLink, head, id[:]))
 }
 
+// OrderTokenLike returns a token for an order that expires when the given one does. The caller must have verified that one.
+func (s *Secrets) OrderTokenLike(token string, o *holdfast.Order) string {
+	if !IsTemporaryToken(token) {
+		return s.OrderToken(o.Event.ID, o.ID, o.TicketVersion)
+	}
+	raw, _ := b64.DecodeString(token)
+	until := time.Unix(int64(binary.LittleEndian.Uint64(raw)), 0)
+	return s.OrderTokenUntil(o.Event.ID, o.ID, o.TicketVersion, until)
+}
+
 // IsTemporaryToken reports whether a valid token was made by OrderTokenUntil.
 func IsTemporaryToken(token string) bool { return len(token) == b64.EncodedLen(8+2+mac.Size) }
 

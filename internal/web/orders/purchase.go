@@ -3,10 +3,8 @@ package orders
 import (
 	"net/http"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -44,19 +42,11 @@ func (s *Service) partsOf(r *server.Request, link ticketLink) ([]purchasePart, e
 		part := purchasePart{request: r.OnDate(date), isLocked: !isBuyer}
 		part.ticketLink = ticketLink{order: order, purchase: link.purchase, ofStaff: link.ofStaff}
 		if isBuyer {
-			part.token = s.tokenLike(link.token, &order)
+			part.token = s.cfg.Secret.OrderTokenLike(link.token, &order)
 		}
 		parts = append(parts, part)
 	}
 	return parts, nil
-}
-
-// tokenLike returns a token for an order, which is temporary if the given one is.
-func (s *Service) tokenLike(token string, o *holdfast.Order) string {
-	if clustersecret.IsTemporaryToken(token) {
-		return s.cfg.Secret.OrderTokenUntil(o.Event.ID, o.ID, o.TicketVersion, s.cfg.Now().Add(FoundLinkLife))
-	}
-	return s.cfg.Secret.OrderToken(o.Event.ID, o.ID, o.TicketVersion)
 }
 
 func (s *Service) getPurchase(r *server.Request, link ticketLink) error {

@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 )
@@ -182,4 +184,17 @@ func TestTheEmailOfAnAddOnOpensNoOtherTicket(t *testing.T) {
 	// Sending again is about the whole purchase.
 	buyer.Form(s.Frontend, parking, webtest.Below(parking, "/email"), url.Values{})
 	wantLinks(2)
+}
+
+func TestATemporaryLinkDoesNotRenewItselfThroughAnotherOrder(t *testing.T) {
+	t.Parallel()
+	p := newChangedPurchase(t)
+	first, _ := holdfast.ParseOrderID(p.orders[0])
+	other, _ := holdfast.ParseOrderID(p.orders[2])
+	until := p.Clock.Now().Add(10 * time.Minute)
+	page := p.wantCodes(p.buyer, "/o/"+first.String()+"?t="+webtest.Secrets.OrderTokenUntil(first.Event(), first, 0, until), 4)
+	got := page.Find(`href="/o/` + other.String() + `/change\?t=([^"]*)"`)
+	if got != webtest.Secrets.OrderTokenUntil(other.Event(), other, 0, until) {
+		t.Error("the link to the other order has another expiry than the one that opened the page")
+	}
 }
