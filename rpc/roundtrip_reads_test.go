@@ -79,6 +79,11 @@ func testReads(t *testing.T, w *wire) {
 			decoded := reflect.New(read.Answer)
 			must(t, read.DecodeAnswerInto(decoded.Interface(), codec.EncodeAnswer(answer.Interface()), from))
 			expect(answer.Elem(), from)
+			if p, ok := answer.Interface().(*holdfast.Purchase); ok { // the ids name other dates than the one that was asked
+				for i := range p.Orders {
+					p.Orders[i].Event = holdfast.EventRef{ID: p.Orders[i].ID.Event(), Shard: from.At.Shard}
+				}
+			}
 			compare(t, "answer of "+read.Name, decoded, answer)
 		}
 	}

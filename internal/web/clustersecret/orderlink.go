@@ -40,7 +40,10 @@ func (s *Secrets) OrderTokenLike(token string, o *holdfast.Order) string {
 }
 
 // IsTemporaryToken reports whether a valid token was made by OrderTokenUntil.
-func IsTemporaryToken(token string) bool { return len(token) == b64.EncodedLen(8+2+mac.Size) }
+func IsTemporaryToken(token string) bool {
+	raw, _ := b64.DecodeString(token)
+	return len(raw) == 8+2+mac.Size
+}
 
 // The reasons why a request does not open an order.
 var (

@@ -191,10 +191,12 @@ func TestATemporaryLinkDoesNotRenewItselfThroughAnotherOrder(t *testing.T) {
 	p := newChangedPurchase(t)
 	first, _ := holdfast.ParseOrderID(p.orders[0])
 	other, _ := holdfast.ParseOrderID(p.orders[2])
-	until := p.Clock.Now().Add(10 * time.Minute)
-	page := p.wantCodes(p.buyer, "/o/"+first.String()+"?t="+webtest.Secrets.OrderTokenUntil(first.Event(), first, 0, until), 4)
-	got := page.Find(`href="/o/` + other.String() + `/change\?t=([^"]*)"`)
-	if got != webtest.Secrets.OrderTokenUntil(other.Event(), other, 0, until) {
-		t.Error("the link to the other order has another expiry than the one that opened the page")
+	until := time.Now().Add(10 * time.Minute)
+	link := "/o/" + first.String() + "?t=" + webtest.Secrets.OrderTokenUntil(first.Event(), first, 0, until)
+	for _, ending := range []string{"", "%0A"} { // base64 allows line breaks
+		got := p.buyer.Get(p.Frontend, link+ending).Want(200).Find(`href="/o/` + other.String() + `/change\?t=([^"]*)"`)
+		if got != webtest.Secrets.OrderTokenUntil(other.Event(), other, 0, until) {
+			t.Errorf("with the ending %q, the link to the other order has another expiry than the one that opened the page", ending)
+		}
 	}
 }
