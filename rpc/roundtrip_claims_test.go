@@ -283,6 +283,7 @@ func testPayments(t *testing.T, w *wire) {
 		Amount                 holdfast.Money
 		ReturnSeats, NoTickets bool
 		EvenIfUsed             bool
+		OnlyFees, MoreFollow   bool
 		Method, ExpectedMethod holdfast.PaymentMethod
 		ExpectedMinor          int64
 	}
@@ -290,7 +291,12 @@ func testPayments(t *testing.T, w *wire) {
 		cmd := &command.Refund{Header: command.Header{ID: q.ID, Event: q.Event.ID, IdempotencyKey: q.Key},
 			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets,
 			EvenIfUsed: q.EvenIfUsed, Method: q.Method, ExpectedMinor: q.ExpectedMinor, ExpectedMethod: q.ExpectedMethod}
-		if !q.NoTickets { // it excludes these
+		cmd.MoreFollow = q.MoreFollow
+		if q.OnlyFees { // it excludes tickets and an amount
+			cmd.OnlyFees = true
+			cmd.NoTickets = false
+			cmd.Amount = holdfast.Money{}
+		} else if !q.NoTickets { // it excludes these
 			cmd.Seats = q.Seats
 			cmd.ReturnSeats = q.ReturnSeats
 		}

@@ -135,11 +135,6 @@ const pinnedOutcomes = `
 251 note_unknown
 242 no_fees_to_refund
 241 payment_link_limit
-250 notes_full
-251 note_unknown
-240 hold_has_payment_link
-241 payment_link_limit
-242 no_fees_to_refund
 150 return_not_allowed
 190 scan_unknown
 191 scan_id_reused

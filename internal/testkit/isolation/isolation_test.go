@@ -237,6 +237,10 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				case *command.Scan:
 					c.Scan = organizer.NewScanID()
 					c.Ticket = holdfast.TicketRef{Order: t.orderCode, Number: 1}
+				case *command.ResendPaymentLink:
+					c.Hold = t.link
+				case *command.CancelPaymentLink:
+					c.Hold = t.link
 				case *command.StaffHold:
 					*c = command.StaffHold{Hold: t.hold, Selections: []command.SeatSelection{
 						{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
@@ -279,6 +283,10 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 	switch q := request.(type) {
 	case *command.Refund:
 		q.Reason = holdfast.RefundOrganizer
+	case *query.HoldRequest:
+		if row == query.PaymentLink.Row {
+			q.Hold = t.link
+		}
 	case *query.ChangeRequest:
 		q.Held = holdfast.HoldID{}
 		q.Hold = command.StaffHold{Change: command.OrderChange{Order: t.order, Tickets: []holdfast.TicketNumber{1}},
@@ -303,6 +311,8 @@ func (t *tenant) secrets() []string {
 	return []string{
 		string(t.hold[:]),
 		t.hold.String(),
+		string(t.link[:]),
+		t.link.String(),
 		string(t.order[:]),
 		t.order.String(),
 		t.orderCode.String(),
@@ -463,7 +473,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"payment":   {"1"},
 			"refund":    {"1"},
 			"change":    {objectsOf.hold.String()},
-			"linked":    {objectsOf.order.String()},
+			"note":      {"1"},
 			"$":         {""},
 		}
 		method, path, _ := strings.Cut(pattern, " ")

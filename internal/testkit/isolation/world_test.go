@@ -142,6 +142,7 @@ type tenant struct {
 	buyer     holdfast.BuyerID
 	person    person.Person
 	hold      holdfast.HoldID // open
+	link      holdfast.HoldID // that of an open payment link
 	order     holdfast.OrderID
 	orderCode holdfast.OrderCode
 	effect    holdfast.EffectID // a refund that has failed
@@ -168,6 +169,7 @@ func (w *world) imaginary(organization string) *tenant {
 		rehearsal: fmt.Sprintf("rh_%d", w.events),
 	}
 	rand.Read(t.hold[:])
+	rand.Read(t.link[:])
 	rand.Read(t.order[:])
 	at := func(d time.Duration) eventspec.LocalTime {
 		return eventspec.LocalTime{UnixMs: w.cluster.Wall().Add(d).UnixMilli()}
@@ -233,6 +235,10 @@ func (w *world) tenant(name string) *tenant {
 	amount := holdfast.Money{AmountMinor: 20_00, Currency: "eur"}
 	t.hold = hold(2)
 	t.order = sold.Order()
+	t.link = do(&command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold
+	quote, err := w.client.Quote(ctx, applied.EventRef, t.link, holdfast.PromoCode{})
+	w.must(err)
+	do(&command.SendPaymentLink{Hold: t.link, AmountMinor: quote.Total.AmountMinor})
 	blob, err := w.vault.Encrypt(ctx, t.event, sold, t.person)
 	w.must(err)
 	do(&command.PutPerson{Hold: sold, Ciphertext: blob})
