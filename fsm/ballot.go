@@ -99,8 +99,8 @@ func freezeBallots(ballots []*ballot, pin *container.Pin) (frozen []*ballot) {
 	for _, b := range ballots {
 		c := *b
 		c.entries = b.entries.freeze(pin)
-		c.order = b.order.Freeze(pin)
-		c.awards = b.awards.Freeze(pin)
+		c.order = container.FreezeArray(&b.order, pin)
+		c.awards = container.FreezeArray(&b.awards, pin)
 		c.crowds.entries = slices.Clone(b.crowds.entries)
 		c.seatingPlans = nil
 		for _, seatingPlan := range b.seatingPlans {

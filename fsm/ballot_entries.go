@@ -161,7 +161,7 @@ func (b *ballot) publicWish(stored *entryWish) holdfast.BallotWish {
 }
 
 func (t *ballotEntries) freeze(pin *container.Pin) ballotEntries {
-	view := ballotEntries{Slab: t.Freeze(pin), chunks: t.chunks.Freeze(pin)}
+	view := ballotEntries{Slab: container.FreezeSlab(&t.Slab, pin), chunks: container.FreezeSlab(&t.chunks, pin)}
 	view.hashSeed = t.hashSeed
 	return view
 }

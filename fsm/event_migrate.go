@@ -545,9 +545,9 @@ func (c *eventCopy) copyPurchases() {
 func (c *eventCopy) copyPurchase(p purchaseRecord) purchaseSlot {
 	c.renumberOrders(&p.First, &p.FeeOrder)
 	p.OtherCards = c.to.cards.Add(c.from.cards.Values(p.OtherCards))
-	p.Changes = c.to.changes.Copy(&c.from.changes, p.Changes, func(x *changeRecord) { c.renumberOrders(&x.Order, &x.Origin) })
-	p.Credits = c.to.credits.Copy(&c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
-	p.Payments = c.to.manualPayments.Copy(&c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
+	p.Changes = container.CopyChain(&c.to.changes, &c.from.changes, p.Changes, func(x *changeRecord) { c.renumberOrders(&x.Order, &x.Origin) })
+	p.Credits = container.CopyChain(&c.to.credits, &c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
+	p.Payments = container.CopyChain(&c.to.manualPayments, &c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
 	p.Refunds = c.copyRefunds(p.Refunds)
 	p.Notes = c.copyNotes(p.Notes)
 	if p.Pending != 0 {
@@ -568,7 +568,7 @@ func (c *eventCopy) renumberOrders(slots ...*orderSlot) {
 }
 
 func (c *eventCopy) copyRefunds(list container.Chain[refundRecord]) container.Chain[refundRecord] {
-	return c.to.refunds.Copy(&c.from.refunds, list, func(r *refundRecord) {
+	return container.CopyChain(&c.to.refunds, &c.from.refunds, list, func(r *refundRecord) {
 		c.renumberOrders(&r.Order, &r.Payer)
 		r.Effect = c.effects.Of(r.Effect)
 	})

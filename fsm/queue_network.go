@@ -45,7 +45,7 @@ type networkEntry struct {
 }
 
 func (t *networkTable) freeze(pin *container.Pin) networkTable {
-	return networkTable{records: t.records.Freeze(pin), latest: t.latest}
+	return networkTable{records: container.FreezeArray(&t.records, pin), latest: t.latest}
 }
 
 func (t *networkTable) count() uint32 { return uint32(t.records.Len()) }

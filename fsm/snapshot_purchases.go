@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -65,12 +66,12 @@ func (s *state) writePurchase(p *purchaseRecord, f *frame.Writer) {
 	if p.Pending != 0 {
 		s.pending.At(p.Pending).write(f)
 	}
-	s.cards.Write(f, p.OtherCards, func(card *holdfast.Trait, f *frame.Writer) { f.Bytes(card[:]) })
-	s.changes.Write(f, p.Changes, (*changeRecord).write)
-	s.credits.Write(f, p.Credits, (*creditRecord).write)
-	s.manualPayments.Write(f, p.Payments, (*manualPayment).write)
-	s.refunds.Write(f, p.Refunds, (*refundRecord).write)
-	s.notes.Write(f, p.Notes, (*noteRecord).write)
+	container.WriteChain(f, &s.cards, p.OtherCards, func(card *holdfast.Trait, f *frame.Writer) { f.Bytes(card[:]) })
+	container.WriteChain(f, &s.changes, p.Changes, (*changeRecord).write)
+	container.WriteChain(f, &s.credits, p.Credits, (*creditRecord).write)
+	container.WriteChain(f, &s.manualPayments, p.Payments, (*manualPayment).write)
+	container.WriteChain(f, &s.refunds, p.Refunds, (*refundRecord).write)
+	container.WriteChain(f, &s.notes, p.Notes, (*noteRecord).write)
 }
 
 func (s *state) readPurchase(first orderSlot, f *frame.Reader) purchaseRecord {
@@ -91,12 +92,12 @@ func (s *state) readPurchase(first orderSlot, f *frame.Reader) purchaseRecord {
 		pending.read(f)
 		p.Pending = s.pending.Add(pending)
 	}
-	p.OtherCards = s.cards.Read(f, "cards", changes, func(card *holdfast.Trait, f *frame.Reader) { f.Bytes(card[:]) })
-	p.Changes = s.changes.Read(f, "changes", changes, (*changeRecord).read)
-	p.Credits = s.credits.Read(f, "credits", orders*changes/2, (*creditRecord).read)
-	p.Payments = s.manualPayments.Read(f, "manual payments", orders*manualPaymentsMax, (*manualPayment).read)
-	p.Refunds = s.refunds.Read(f, "refunds", orders*refundsMax, (*refundRecord).read)
-	p.Notes = s.notes.Read(f, "notes", holdfast.NotesPerPurchaseMax, (*noteRecord).read)
+	p.OtherCards = container.ReadChain(f, &s.cards, "cards", changes, func(card *holdfast.Trait, f *frame.Reader) { f.Bytes(card[:]) })
+	p.Changes = container.ReadChain(f, &s.changes, "changes", changes, (*changeRecord).read)
+	p.Credits = container.ReadChain(f, &s.credits, "credits", orders*changes/2, (*creditRecord).read)
+	p.Payments = container.ReadChain(f, &s.manualPayments, "manual payments", orders*manualPaymentsMax, (*manualPayment).read)
+	p.Refunds = container.ReadChain(f, &s.refunds, "refunds", orders*refundsMax, (*refundRecord).read)
+	p.Notes = container.ReadChain(f, &s.notes, "notes", holdfast.NotesPerPurchaseMax, (*noteRecord).read)
 	return p
 }
 

@@ -184,11 +184,11 @@ func (s *state) writePayments(f *frame.Writer) {
 	}
 	writeSlab(f, partPayments, &s.payments, func(p *paymentRecord, f *frame.Writer) {
 		p.write(f)
-		s.refunds.Write(f, p.Refunds, (*refundRecord).write)
+		container.WriteChain(f, &s.refunds, p.Refunds, (*refundRecord).write)
 	})
 	writeSlab(f, partEffects, &s.effects, func(x *effectRecord, f *frame.Writer) {
 		x.write(f)
-		s.emailTopics.Write(f, x.Also, (*topicRecord).write)
+		container.WriteChain(f, &s.emailTopics, x.Also, (*topicRecord).write)
 	})
 	writeSlab(f, partPromos, &s.promos, (*promoRecord).write)
 	writeSlab(f, partPersons, &s.persons, (*personRecord).write)
@@ -215,11 +215,11 @@ func (s *state) readPayments(f *frame.Reader) {
 	}
 	readSlab(f, partPayments, &s.payments, func(p *paymentRecord, f *frame.Reader) {
 		p.read(f)
-		p.Refunds = s.refunds.Read(f, "refunds", refundsMax, (*refundRecord).read)
+		p.Refunds = container.ReadChain(f, &s.refunds, "refunds", refundsMax, (*refundRecord).read)
 	})
 	readSlab(f, partEffects, &s.effects, func(x *effectRecord, f *frame.Reader) {
 		x.read(f)
-		x.Also = s.emailTopics.Read(f, "topics of an email", refundsMax, (*topicRecord).read)
+		x.Also = container.ReadChain(f, &s.emailTopics, "topics of an email", refundsMax, (*topicRecord).read)
 	})
 	readSlab(f, partPromos, &s.promos, (*promoRecord).read)
 	readSlab(f, partPersons, &s.persons, (*personRecord).read)

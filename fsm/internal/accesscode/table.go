@@ -351,12 +351,12 @@ func (t *Table) UsesIn(events []EventIndex) map[holdfast.AccessCode]uint32 {
 // hash indexes, so methods that need them, such as Find, do not work on it.
 func (t *Table) Freeze(pin *container.Pin) Table {
 	return Table{
-		codes: t.codes.Freeze(pin),
-		uses:  t.uses.Freeze(pin),
+		codes: container.FreezeSlab(&t.codes, pin),
+		uses:  container.FreezeSlab(&t.uses, pin),
 		terms: t.terms[:len(t.terms):len(t.terms)],
 		tableDerived: tableDerived{
 			byPosition: t.byPosition.Freeze(pin),
-			byEvent:    usesByEvent{t.byEvent.lists.Freeze(pin), t.byEvent.heads.Freeze(pin)},
+			byEvent:    usesByEvent{t.byEvent.lists.Freeze(pin), container.FreezeArray(&t.byEvent.heads, pin)},
 		},
 	}
 }

@@ -95,7 +95,7 @@ func (e *EndedHolds) Len() int { return e.ring.Len() }
 
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
 func (e *EndedHolds) Freeze(pin *container.Pin) EndedHolds {
-	return EndedHolds{ring: e.ring.Freeze(pin), next: e.next}
+	return EndedHolds{ring: container.FreezeArray(&e.ring, pin), next: e.next}
 }
 
 // Write writes the ended holds to a snapshot, oldest first, so that the bytes do not depend on where the ring buffer

@@ -155,7 +155,9 @@ func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome
 }
 
 // Freeze returns a read-only copy for a snapshot. Only Len, Batch, CodeAt and NetworkAt may be called on it.
-func (j *Joins) Freeze(pin *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(pin)} }
+func (j *Joins) Freeze(pin *container.Pin) Joins {
+	return Joins{visitors: container.FreezeArray(&j.visitors, pin)}
+}
 
 // Rebuild computes the derived fields from the visitors.
 func (j *Joins) Rebuild() {

@@ -170,7 +170,7 @@ func (t *Requests) Expire(clock holdfast.Clock) {
 
 // Freeze returns a read-only copy for a snapshot. Only Len and Write may be called on it.
 func (t *Requests) Freeze(pin *container.Pin) Requests {
-	return Requests{records: t.records.Freeze(pin), lists: t.lists}
+	return Requests{records: container.FreezeSlab(&t.records, pin), lists: t.lists}
 }
 
 // Write writes the requests to a snapshot, list by list. This order keeps the snapshot's bytes independent of where

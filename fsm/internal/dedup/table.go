@@ -172,7 +172,7 @@ func (t *Table) Freeze(pin *container.Pin) Table {
 	frozen := Table{Capacity: t.Capacity, count: t.count, oldestSpan: t.oldestSpan, windows: make([]window, windowsMax)}
 	for i := range t.windows {
 		if w := &t.windows[i]; w.entries.Len() > 0 {
-			frozen.windows[i] = window{span: w.span, entries: w.entries.Freeze(pin)}
+			frozen.windows[i] = window{span: w.span, entries: container.FreezeArray(&w.entries, pin)}
 		}
 	}
 	return frozen

@@ -49,8 +49,8 @@ func (a *Array[T]) Edit(i uint32) *T { return (*T)(a.pages.edit(i)) }
 // Grow extends the array to length n. The new items have the zero value.
 func (a *Array[T]) Grow(n int) { a.pages.grow(n, (*T)(nil)) }
 
-// Freeze returns a read-only view of the current items. The view stays valid until pin.Release is called.
-func (a *Array[T]) Freeze(pin *Pin) Array[T] { return Array[T]{a.pages.freeze(pin)} }
+// FreezeArray returns a read-only view of the current items. The view stays valid until pin.Release is called.
+func FreezeArray[T any](a *Array[T], pin *Pin) Array[T] { return Array[T]{a.pages.freeze(pin)} }
 
 // Discard empties the array. Its pages go back to the pool, except those that a read-only view still uses.
 func (a *Array[T]) Discard() { a.pages.discard() }

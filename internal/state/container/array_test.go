@@ -66,7 +66,7 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 			},
 			"cut": func(t *rapid.T) {
 				l := new(Pin)
-				cuts = append(cuts, frozenPages{p.Freeze(l), l, slices.Clone(now)})
+				cuts = append(cuts, frozenPages{FreezeArray(&p, l), l, slices.Clone(now)})
 			},
 			"release": func(t *rapid.T) {
 				if len(cuts) == 0 {
@@ -103,11 +103,11 @@ func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 	}
 	first := new(Pin)
 	second := new(Pin)
-	p.Freeze(first)
+	FreezeArray(&p, first)
 	if !moved(0) || moved(0) {
 		t.Error("while a view exists, only the first write to a page must copy it")
 	}
-	p.Freeze(second)
+	FreezeArray(&p, second)
 	if !moved(0) {
 		t.Error("a second view shares the copied page, so it must be copied again")
 	}
@@ -135,7 +135,7 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 	var readers sync.WaitGroup
 	for range 4 {
 		l := new(Pin)
-		view := p.Freeze(l)
+		view := FreezeArray(&p, l)
 		want := *p.At(0)
 		readers.Go(func() {
 			defer l.Release()
@@ -161,7 +161,7 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 func TestInvalidAccessPanics(t *testing.T) {
 	var p Array[uint32]
 	p.Grow(1)
-	view := p.Freeze(new(Pin))
+	view := FreezeArray(&p, new(Pin))
 	wantPanics(t, map[string]func(){
 		"edit of a view":            func() { view.Edit(0) },
 		"grow of a view":            func() { view.Grow(5000) },

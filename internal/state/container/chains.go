@@ -3,6 +3,7 @@ package container
 import (
 	"iter"
 	"slices"
+	"unsafe"
 
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
@@ -12,21 +13,31 @@ type Chain[T any] uint32
 
 // Chains stores many short lists of one kind of record, such as the refunds of each order. Appending takes constant time,
 // and all else walks the list. The rules of Slab apply.
-type Chains[T any] struct{ nodes Slab[Chain[T], chainNode[T]] }
+//
+// Every package that can see a Chains compiles its methods again. So it contains no Slab, and the rarer operations are functions.
+type Chains[T any] struct{ nodes slotTable }
 
 type chainNode[T any] struct {
 	Record T
 	Older  Chain[T]
 }
 
+func (t *Chains[T]) at(c Chain[T]) (node *chainNode[T]) {
+	return (*chainNode[T])(t.nodes.records.at(uint32(c)-1, unsafe.Sizeof(*node)))
+}
+
 // Append adds a record to the end of a list.
-func (t *Chains[T]) Append(c *Chain[T], record T) { *c = t.nodes.Add(chainNode[T]{record, *c}) }
+func (t *Chains[T]) Append(c *Chain[T], record T) {
+	slot, address := t.nodes.add((*chainNode[T])(nil))
+	*(*chainNode[T])(address) = chainNode[T]{record, *c}
+	*c = Chain[T](slot)
+}
 
 // Backward yields the records of a list for reading, the newest first.
 func (t *Chains[T]) Backward(c Chain[T]) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for c != 0 {
-			node := t.nodes.At(c)
+			node := t.at(c)
 			c = node.Older
 			if !yield(&node.Record) {
 				return
@@ -46,9 +57,9 @@ func (t *Chains[T]) Values(c Chain[T]) (all []T) {
 
 // Edit returns the newest record of a list that matches, for writing, or nil if there is none.
 func (t *Chains[T]) Edit(c Chain[T], matches func(*T) bool) *T {
-	for ; c != 0; c = t.nodes.At(c).Older {
-		if matches(&t.nodes.At(c).Record) {
-			return &t.nodes.Edit(c).Record
+	for ; c != 0; c = t.at(c).Older {
+		if matches(&t.at(c).Record) {
+			return &(*chainNode[T])(t.nodes.records.edit(uint32(c) - 1)).Record
 		}
 	}
 	return nil
@@ -58,8 +69,8 @@ func (t *Chains[T]) Edit(c Chain[T], matches func(*T) bool) *T {
 func (t *Chains[T]) Replace(c *Chain[T], records []T) {
 	for *c != 0 {
 		slot := *c
-		*c = t.nodes.At(slot).Older
-		t.nodes.Remove(slot)
+		*c = t.at(slot).Older
+		t.nodes.remove(uint32(slot))
 	}
 	for _, record := range records {
 		t.Append(c, record)
@@ -72,23 +83,23 @@ func (t *Chains[T]) Add(records []T) (c Chain[T]) {
 	return c
 }
 
-// Copy stores a copy of a list of another table. change gets each record first.
-func (t *Chains[T]) Copy(from *Chains[T], c Chain[T], change func(*T)) Chain[T] {
+// CopyChain stores a copy of a list of another table. change gets each record first.
+func CopyChain[T any](to, from *Chains[T], c Chain[T], change func(*T)) Chain[T] {
 	records := from.Values(c)
 	for i := range records {
 		change(&records[i])
 	}
-	return t.Add(records)
+	return to.Add(records)
 }
 
 // Len returns the number of records in all lists.
-func (t *Chains[T]) Len() int { return t.nodes.Len() }
+func (t *Chains[T]) Len() int { return t.nodes.inUse }
 
-// Freeze returns a read-only view, which stays valid until pin is released.
-func (t *Chains[T]) Freeze(pin *Pin) Chains[T] { return Chains[T]{t.nodes.Freeze(pin)} }
+// FreezeChains returns a read-only view, which stays valid until pin is released.
+func FreezeChains[T any](t *Chains[T], pin *Pin) Chains[T] { return Chains[T]{t.nodes.freeze(pin)} }
 
-// Write writes one list to a snapshot, which then does not show the slots of its records.
-func (t *Chains[T]) Write(f *frame.Writer, c Chain[T], write func(*T, *frame.Writer)) {
+// WriteChain writes one list to a snapshot, which then does not show the slots of its records.
+func WriteChain[T any](f *frame.Writer, t *Chains[T], c Chain[T], write func(*T, *frame.Writer)) {
 	records := t.Values(c)
 	f.U32(uint32(len(records)))
 	for i := range records {
@@ -97,8 +108,8 @@ func (t *Chains[T]) Write(f *frame.Writer, c Chain[T], write func(*T, *frame.Wri
 	}
 }
 
-// Read reads what Write has written. The noun names the records in an error.
-func (t *Chains[T]) Read(f *frame.Reader, noun string, lengthMax int, read func(*T, *frame.Reader)) (c Chain[T]) {
+// ReadChain reads what WriteChain has written. The noun names the records in an error.
+func ReadChain[T any](f *frame.Reader, t *Chains[T], noun string, lengthMax int, read func(*T, *frame.Reader)) (c Chain[T]) {
 	for range f.Count(noun, lengthMax) {
 		var record T
 		read(&record, f)

@@ -51,4 +51,4 @@ func (all *Lists[S]) Slots(list List[S]) (slots []S) {
 }
 
 // Freeze returns a read-only view of the lists. The view stays valid until pin is released.
-func (all *Lists[S]) Freeze(pin *Pin) Lists[S] { return Lists[S]{all.links.Freeze(pin)} }
+func (all *Lists[S]) Freeze(pin *Pin) Lists[S] { return Lists[S]{FreezeArray(&all.links, pin)} }

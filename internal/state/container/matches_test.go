@@ -46,9 +46,9 @@ func TestADraftLeavesItsOriginalAlone(t *testing.T) {
 	differences := compare.For[Slab[uint32, int]]()
 	var original Slab[uint32, int]
 	original.Add(1)
-	original.Freeze(&Pin{})
+	FreezeSlab(&original, &Pin{})
 	original.Add(2)
-	draft := original.Freeze(DraftPin())
+	draft := FreezeSlab(&original, DraftPin())
 	*draft.Edit(1) = 1
 	if found := differences(&original, &draft); found != nil {
 		t.Errorf("an equal draft differs: %q", found)

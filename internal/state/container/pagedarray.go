@@ -106,6 +106,9 @@ func hasPointers(t reflect.Type) bool {
 	return t.Kind() > reflect.Complex128 // the kinds up to here are booleans and numbers
 }
 
+// Inlined, freeze would be compiled again for every type of record.
+//
+//go:noinline
 func (a *pagedArray) freeze(pin *Pin) pagedArray {
 	a.addView(pin)
 	view := pagedArray{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, itemBytes: a.itemBytes,

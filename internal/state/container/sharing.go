@@ -18,7 +18,7 @@ type viewRef struct {
 	pin    *Pin
 }
 
-// A Pin keeps read-only views (see Array.Freeze) unchanged: until it is released, an array copies a page that such a
+// A Pin keeps read-only views (see FreezeArray) unchanged: until it is released, an array copies a page that such a
 // view uses before writing to it. One pin can cover the views of many arrays. Any goroutine may release it.
 type Pin struct {
 	released atomic.Bool

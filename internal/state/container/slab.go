@@ -59,8 +59,10 @@ func (s *Slab[S, T]) All() iter.Seq2[S, *T] {
 	}
 }
 
-// Freeze returns a read-only view of the slab's current records. The view stays valid until pin is released.
-func (s *Slab[S, T]) Freeze(pin *Pin) Slab[S, T] { return Slab[S, T]{s.table.freeze(pin)} }
+// FreezeSlab returns a read-only view of the slab's current records. The view stays valid until pin is released.
+func FreezeSlab[S Slot, T any](s *Slab[S, T], pin *Pin) Slab[S, T] {
+	return Slab[S, T]{s.table.freeze(pin)}
+}
 
 // Each yields the records of s in the given slots, which must all be in use, for reading.
 func Each[S Slot, T any](s *Slab[S, T], slots []S) iter.Seq2[S, *T] {
@@ -173,8 +175,11 @@ func (s *slotTable) after(slot uint32) uint32 {
 	return 0
 }
 
+// Inlined, freeze would be compiled again for every type of record.
+//
+//go:noinline
 func (s *slotTable) freeze(pin *Pin) slotTable {
-	return slotTable{records: s.records.freeze(pin), next: s.next.Freeze(pin), free: s.free, inUse: s.inUse}
+	return slotTable{records: s.records.freeze(pin), next: FreezeArray(&s.next, pin), free: s.free, inUse: s.inUse}
 }
 
 func (s *slotTable) write(f *frame.Writer, writeRecord func(slot uint32)) {

@@ -128,7 +128,7 @@ func (inv *Inventory) Recompute() { inv.recomputeFor(inv.geometry) }
 // Freeze returns a read-only copy of the inventory that later changes do not affect. Another goroutine may call Len,
 // State, Owner, Next and AppendStates on the copy until the caller releases pin.
 func (inv *Inventory) Freeze(pin *container.Pin) Inventory {
-	return Inventory{units: inv.units.Freeze(pin), geometry: inv.geometry}
+	return Inventory{units: container.FreezeArray(&inv.units, pin), geometry: inv.geometry}
 }
 
 // Len returns the number of units.
