@@ -337,7 +337,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	defer cancel()
 	loseLeases := func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 		err := invoke(ctx, method, request, reply, conn, opts...)
-		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Name {
+		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Row.Name {
 			return err
 		}
 		lease, _ := query.DecodeAnswer(query.LeaseEffects, reply.(*api.ReadAnswer).GetAnswer(), query.Origin{})
@@ -403,7 +403,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancelled := grpc.WithUnaryInterceptor(
 		func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-			if read, _ := req.(*api.ReadRequest); read.GetRead() == query.Event.Name ||
+			if read, _ := req.(*api.ReadRequest); read.GetRead() == query.Event.Row.Name ||
 				method == api.Cluster_Status_FullMethodName {
 				cancel() // simulates a caller that cancels while the request is in flight
 			}

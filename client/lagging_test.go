@@ -27,7 +27,7 @@ type script struct {
 }
 
 func (s *script) Stream(req *api.ReadRequest, stream grpc.ServerStreamingServer[api.ReadAnswer]) error {
-	q, err := query.Watch.DecodeRequest(req.GetRequest())
+	q, err := query.Watch.Row.DecodeRequest(req.GetRequest())
 	if err != nil {
 		return err
 	}

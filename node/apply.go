@@ -141,7 +141,7 @@ func (a *applier) applyToMachine(l *raft.Log) (position holdfast.LogPosition, ha
 	a.proposer.clusterVersion.Raise(command.ClusterVersionOf(l.Data)) // adopt the cluster version that the entry's leader used
 	a.feed.add(a.machine.changes())
 	if sales, ok := a.machine.(salesMachine); ok {
-		a.coldChanges = sales.ColdChanges()
+		a.coldChanges = sales.Machine.ColdChanges()
 	}
 	if a.machine.HashRequested() && !a.stateHashes.isFromBeforeStart(l) {
 		a.stateHashes.compute(l.Index, a.machine.stateView())

@@ -70,7 +70,7 @@ func (t *coldTasks) entryApplied(index uint64, changes fsm.ColdChanges) error {
 func (g *group) coldShows() (all []*fsm.ColdShow) {
 	_, _ = g.applier.withMachine(func(m machine) {
 		if sales, ok := m.(salesMachine); ok {
-			all = sales.ColdShows()
+			all = sales.Machine.ColdShows()
 		}
 	})
 	return all

@@ -34,7 +34,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 		}
 		found := false
 		if _, err := g.applier.withMachine(func(m machine) {
-			_, found = m.(salesMachine).Listing(a.Event)
+			_, found = m.(salesMachine).Machine.Listing(a.Event)
 			found = found || migratedError(m, a.Event) != nil
 		}); err != nil {
 			return
@@ -105,7 +105,7 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 	var events []view.Event
 	var clock holdfast.Clock
 	_, err := g.applier.withMachine(func(m machine) {
-		events = m.(salesMachine).Specs()
+		events = m.(salesMachine).Machine.Specs()
 		clock = m.Clock()
 	})
 	if err != nil {

@@ -14,16 +14,21 @@ import (
 // machine is the interface of both kinds of state machine: the one that sells tickets (package fsm), and the one that
 // records which shard stores each event (package internal/state/directory).
 type machine interface {
+	commonMethods
+
+	changes() []fsm.Change // what the last Apply changed, for watchers
+	stateView() stateView
+	dedupUsage() tableUsage // how full the deduplication table is
+}
+
+// commonMethods are those that need no adapter for an fsm.Machine.
+type commonMethods interface {
 	Apply(index uint64, entry []byte, out *command.Output)
 	Index() uint64          // log index of the last applied entry
 	Clock() holdfast.Clock  // the hold clock
 	HasTimers() bool        // something, such as a hold, is waiting to expire
 	NextScheduledMs() int64 // Unix time of the next scheduled change, such as the opening of a sale; 0: none
 	HashRequested() bool    // the last entry asked for a hash of the state; see stateHashes
-
-	changes() []fsm.Change // what the last Apply changed, for watchers
-	stateView() stateView
-	dedupUsage() tableUsage // how full the deduplication table is
 }
 
 // stateView is a read-only, copy-on-write view of a machine at one log index. It stays unchanged while later entries
@@ -48,10 +53,10 @@ type machineKind struct {
 func salesMachineKind(shard holdfast.ShardID) machineKind {
 	cfg := fsm.Config{Shard: shard}
 	return machineKind{
-		newMachine: func() machine { return salesMachine{fsm.New(cfg)} },
+		newMachine: func() machine { return newSalesMachine(fsm.New(cfg)) },
 		restore: func(r io.Reader) (machine, error) {
 			m, err := fsm.Restore(cfg, r)
-			return salesMachine{m}, err
+			return newSalesMachine(m), err
 		},
 		accepts: func(k command.Kind) bool { return !k.ForDirectory() },
 	}
@@ -71,12 +76,17 @@ func directoryMachineKind(shards int) machineKind {
 }
 
 // salesMachine and directoryMachine adapt the two state machines to the machine interface.
-type salesMachine struct{ *fsm.Machine }
+type salesMachine struct {
+	commonMethods
+	Machine *fsm.Machine // not embedded: the compiler would wrap each of its hundreds of methods, private ones too
+}
 
-func (m salesMachine) changes() []fsm.Change { return m.Changes() }
-func (m salesMachine) stateView() stateView  { return m.StateView() }
+func newSalesMachine(m *fsm.Machine) salesMachine { return salesMachine{m, m} }
+
+func (m salesMachine) changes() []fsm.Change { return m.Machine.Changes() }
+func (m salesMachine) stateView() stateView  { return m.Machine.StateView() }
 func (m salesMachine) dedupUsage() tableUsage {
-	s := m.Stats()
+	s := m.Machine.Stats()
 	return tableUsage{s.DedupEntries, s.DedupEntriesMax}
 }
 

@@ -18,7 +18,7 @@ func (n *Node) HoldObstacle(shard holdfast.ShardID) string {
 	if _, err := g.applier.withMachine(func(m machine) {
 		dedup = m.dedupUsage()
 		if sales, ok := m.(salesMachine); ok {
-			_, suspended = sales.RestoreEpoch()
+			_, suspended = sales.Machine.RestoreEpoch()
 		}
 	}); err != nil {
 		return "it has halted"

@@ -75,8 +75,8 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 	}
 	var due holdfast.EventID
 	if _, err := g.applier.withMachine(func(m machine) {
-		if sales := m.(salesMachine); sales.Stats().Holds < offloadHoldsMax {
-			due = sales.NextOffload(g.clock.Now().UnixMilli(), g.offloadAfter.Milliseconds())
+		if sales := m.(salesMachine); sales.Machine.Stats().Holds < offloadHoldsMax {
+			due = sales.Machine.NextOffload(g.clock.Now().UnixMilli(), g.offloadAfter.Milliseconds())
 		}
 	}); err != nil || due == 0 {
 		return 0, false
@@ -124,7 +124,7 @@ func (g *group) quorumHas(cold *fsm.ColdShow) bool {
 // reload brings an offloaded show back through the log. It does nothing on a follower, or if the show is in memory.
 func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
 	var cold *fsm.ColdShow
-	if _, err := g.applier.withMachine(func(m machine) { cold = m.(salesMachine).Cold(event) }); err != nil ||
+	if _, err := g.applier.withMachine(func(m machine) { cold = m.(salesMachine).Machine.Cold(event) }); err != nil ||
 		cold == nil || !g.proposer.isServing() {
 		return err
 	}

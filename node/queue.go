@@ -41,7 +41,7 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	var events []fsm.QueuedEvent
 	var clock holdfast.Clock
 	_, err := g.applier.withMachine(func(m machine) {
-		events = m.(salesMachine).EventsWithQueue()
+		events = m.(salesMachine).Machine.EventsWithQueue()
 		clock = m.Clock()
 	})
 	if err != nil {

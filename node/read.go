@@ -72,7 +72,7 @@ func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowSt
 		sales, ok := m.(salesMachine)
 		if ok {
 			read(sales.Machine)
-			view = sales.StateViewOf(event)
+			view = sales.Machine.StateViewOf(event)
 		}
 		return ok
 	})
@@ -126,8 +126,8 @@ func (g *group) withEvent(
 	var shared fsm.SharedView
 	at, err := withMachine(g.applier, func(m machine) {
 		if sales, ok := m.(salesMachine); ok {
-			if cold = sales.Cold(event); cold != nil {
-				shared = sales.SharedView()
+			if cold = sales.Machine.Cold(event); cold != nil {
+				shared = sales.Machine.SharedView()
 				return
 			}
 		}
@@ -141,7 +141,7 @@ func (g *group) withEvent(
 	export := func() ([]byte, error) { return g.exportOf(ctx, cold) }
 	err = g.coldCache.With(ctx, g.shard, cold, export, func(m *fsm.Machine) {
 		m.ShareView(shared)
-		visit(salesMachine{m})
+		visit(newSalesMachine(m))
 	})
 	if err != nil {
 		err = g.unavailableError("the file of the offloaded "+event.String()+" cannot be read now", err)
@@ -161,7 +161,7 @@ type eventKey struct{}
 // migratedError returns a holdfast.MigratedError if the event has migrated from this shard to another, and nil otherwise.
 func migratedError(m machine, event holdfast.EventID) error {
 	if sales, ok := m.(salesMachine); ok {
-		if to, migrated := sales.MigratedTo(event); migrated {
+		if to, migrated := sales.Machine.MigratedTo(event); migrated {
 			return holdfast.MigratedError(event, to)
 		}
 	}

@@ -249,8 +249,8 @@ func (g *group) status() ShardStatus {
 	at, err := g.applier.withMachine(func(m machine) {
 		s.DedupEntries = m.dedupUsage().used
 		if sales, ok := m.(salesMachine); ok {
-			s.Holds = sales.Stats().Holds
-			_, s.Suspended = sales.RestoreEpoch()
+			s.Holds = sales.Machine.Stats().Holds
+			_, s.Suspended = sales.Machine.RestoreEpoch()
 		}
 	})
 	if err != nil {

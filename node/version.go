@@ -33,7 +33,7 @@ func (n *Node) loadVersion() error {
 // adoptVersion raises v to the cluster version recorded in m, a state machine that was restored from a snapshot.
 func adoptVersion(v *upgrade.Version, m machine) {
 	if sales, ok := m.(salesMachine); ok {
-		v.Raise(sales.ClusterVersion())
+		v.Raise(sales.Machine.ClusterVersion())
 	}
 }
 

@@ -75,7 +75,7 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 				return
 			}
 			var e view.Event
-			if e, found = sales.Event(w.event); found {
+			if e, found = sales.Machine.Event(w.event); found {
 				behind = e.Revision < w.revision
 				w.sale = e.Sale
 				w.queue = w.queueView(sales)
@@ -144,8 +144,8 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 				return
 			}
 			var e view.Event
-			if e, found = sales.Event(w.event); found && e.Revision >= w.revision {
-				state = sales.StateViewOf(w.event)
+			if e, found = sales.Machine.Event(w.event); found && e.Revision >= w.revision {
+				state = sales.Machine.StateViewOf(w.event)
 				w.sale = e.Sale
 				w.queue = w.queueView(sales)
 			}
@@ -235,7 +235,7 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 // sendChanges sends the collected changes with the replica's log position. A message without changes is a heartbeat.
 func (w *watcher) sendChanges() error {
 	at, err := w.group.applier.withMachine(func(m machine) {
-		if sales, ok := m.(salesMachine); ok && sales.Cold(w.event) == nil { // a heartbeat must not load a cold file
+		if sales, ok := m.(salesMachine); ok && sales.Machine.Cold(w.event) == nil { // a heartbeat must not load a cold file
 			w.queue = w.queueView(sales)
 		}
 	})
@@ -251,7 +251,7 @@ func (w *watcher) sendChanges() error {
 
 // queueView returns the state of the event's waiting room, or nil if it has none.
 func (w *watcher) queueView(m salesMachine) *holdfast.QueueSummary {
-	if v, ok := m.Queue(w.event); ok {
+	if v, ok := m.Machine.Queue(w.event); ok {
 		return &v.QueueSummary
 	}
 	return nil

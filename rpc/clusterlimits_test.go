@@ -98,7 +98,7 @@ func TestWaitForALeaseIsLimited(t *testing.T) {
 		reads := api.NewReadsClient(s.conn("n1"))
 		for _, wait := range []time.Duration{rpc.LeaseWaitMax - time.Second, rpc.LeaseWaitMax + time.Second} {
 			q := query.LeaseRequest{Worker: "w", Kinds: []holdfast.EffectKind{holdfast.EffectReceipt}, Max: 1, Wait: wait}
-			request := &api.ReadRequest{Read: query.LeaseEffects.Name, Shard: 1, Request: codec.Append(nil, &q)}
+			request := &api.ReadRequest{Read: query.LeaseEffects.Row.Name, Shard: 1, Request: codec.Append(nil, &q)}
 			began := time.Now()
 			_, err := reads.Get(t.Context(), request)
 			must(t, err)
@@ -142,7 +142,7 @@ func TestRoundsOfAReadDuringMigrationsAreLimited(t *testing.T) {
 			migrate := func(ctx context.Context, method string, q, a any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker,
 				opts ...grpc.CallOption) error {
 				err := invoke(ctx, method, q, a, cc, opts...)
-				if read, _ := q.(*api.ReadRequest); read.GetRead() == query.Sellers.Name {
+				if read, _ := q.(*api.ReadRequest); read.GetRead() == query.Sellers.Row.Name {
 					part.Migrations = min(part.Migrations+1, migrations)
 					a.(*api.ReadAnswer).Answer = codec.Append(nil, &part)
 				}

@@ -80,7 +80,7 @@ func (l *lagging) clientOf(user holdfast.User) *client.Client {
 }
 
 func staleRead[Q, A any](event holdfast.EventRef, read query.Read[Q, A], q Q) *api.ReadRequest {
-	return &api.ReadRequest{Read: read.Name, Shard: uint32(event.Shard), Event: uint32(event.ID),
+	return &api.ReadRequest{Read: read.Row.Name, Shard: uint32(event.Shard), Event: uint32(event.ID),
 		Consistency: api.Consistency_STALE, Request: codec.Append(nil, &q)}
 }
 

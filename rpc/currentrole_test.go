@@ -71,7 +71,7 @@ func TestStreamsEndWithTheirTokenAndUser(t *testing.T) {
 			defer cancel()
 			commands, err := api.NewClaimsClient(conn).Stream(ctx)
 			must(t, err)
-			watch, err := api.NewReadsClient(conn).Stream(ctx, &api.ReadRequest{Read: query.Watch.Name,
+			watch, err := api.NewReadsClient(conn).Stream(ctx, &api.ReadRequest{Read: query.Watch.Row.Name,
 				Shard: uint32(event.Shard), Event: uint32(event.ID), Request: codec.Append(nil, query.WatchRequest{})})
 			must(t, err)
 			_, err = watch.Recv()

@@ -347,7 +347,7 @@ func TestReadsAreCountedByName(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		event := s.onSale(s.client(), concert(10))
 		conn := s.conn("n1")
-		for _, read := range []*query.Row{query.Seats.Row, query.Codes.Row, {Name: "x", Request: query.Seats.Request}} {
+		for _, read := range []*query.Row{query.Seats.Row, query.Codes.Row, {Name: "x", Request: query.Seats.Row.Request}} {
 			_, _ = send(t.Context(), conn, read.Is(query.Paged), validRequest(read, event))
 		}
 		time.Sleep(time.Second)

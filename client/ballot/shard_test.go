@@ -125,7 +125,7 @@ func read[Q, A any](s *shard, r query.Read[Q, A], request Q) (pages []A) {
 	s.Helper()
 	call := &query.Call{Row: r.Row, Event: firstDate, Request: &request, Pause: func() {}}
 	answer := s.m.Answer
-	if r.Is(query.FromView) {
+	if r.Row.Is(query.FromView) {
 		view := s.m.StateViewOf(firstDate)
 		defer view.Release()
 		answer = view.Answer

@@ -64,15 +64,22 @@ var (
 )
 
 // Operation is a Row with the types of its request and its response.
-type Operation[In, Out any] struct{ *Row }
+type Operation[In, Out any] struct {
+	Row *Row // not embedded: its methods would be compiled again for every operation
+}
 
 var table []*Row
 
 func define[In, Out any](row Row) Operation[In, Out] {
-	row.Request = reflect.TypeFor[In]()
-	row.Response = reflect.TypeFor[Out]()
+	return Operation[In, Out]{addRow(row, (*In)(nil), (*Out)(nil))}
+}
+
+// addRow adds an operation to the table. request and response are nil pointers to its types.
+func addRow(row Row, request, response any) *Row {
+	row.Request = reflect.TypeOf(request).Elem()
+	row.Response = reflect.TypeOf(response).Elem()
 	table = append(table, &row)
-	return Operation[In, Out]{&row}
+	return &row
 }
 
 // All returns the rows of all operations, ordered by path. The caller must not modify them.

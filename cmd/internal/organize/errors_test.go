@@ -15,7 +15,8 @@ func TestErrorsNameTheTypedCommandAndFlag(t *testing.T) {
 	c.Use = "pay-back"
 	Group(root, "order").AddCommand(c.Command)
 
-	cause := &holdfast.Error{Kind: holdfast.Invalid, Op: organizer.GetEvent.Command, Field: "amount_minor", Message: "no"}
+	cause := &holdfast.Error{Kind: holdfast.Invalid, Op: organizer.GetEvent.Row.Command, Field: "amount_minor",
+		Message: "no"}
 	err := c.inTypedTerms(cause)
 	if want := "order pay-back: invalid: --amount: no"; err.Error() != want {
 		t.Errorf("got %q, want %q", err, want)

@@ -131,8 +131,8 @@ func (d *Dashboard) routes() []route {
 		{"GET /invitations", nil, d.invitationsPage},
 		{"POST /invitations", nil, d.invitationsPage},
 
-		{"GET /ledger", organizer.GetLedger.Roles, d.ledgerPage},
-		{"GET /ledger/{file}", organizer.ExportLedger.Roles, d.downloadLedger},
+		{"GET /ledger", organizer.GetLedger.Row.Roles, d.ledgerPage},
+		{"GET /ledger/{file}", organizer.ExportLedger.Row.Roles, d.downloadLedger},
 
 		{"GET /new", owners, d.newEvent},
 		{"POST /new", owners, d.newEvent},
@@ -154,7 +154,7 @@ func (d *Dashboard) routes() []route {
 
 		{"GET /events/{event}", figureReaders, d.overviewPage},
 		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
-		{"GET /events/{event}/ballot", organizer.GetBallotDemand.Roles, d.ballotPage},
+		{"GET /events/{event}/ballot", organizer.GetBallotDemand.Row.Roles, d.ballotPage},
 		{"GET /events/{event}/ballot/entrants", organizer.Reviewers, d.entrantsPage},
 		{"POST /events/{event}/ballot/entrants", organizer.Reviewers, d.entrantsPage},
 		{"POST /events/{event}/ballot/remind", organizer.Reviewers, d.remindWinners},

@@ -82,7 +82,7 @@ func (v ledgerView) Download(file, period string) string {
 // LedgerOrganizations returns the organizations whose ledger the signed-in person may read.
 func (req *request) LedgerOrganizations() (names []string) {
 	for _, u := range req.users {
-		if slices.Contains(organizer.GetLedger.Roles, u.Role) {
+		if slices.Contains(organizer.GetLedger.Row.Roles, u.Role) {
 			names = append(names, u.Organization)
 		}
 	}

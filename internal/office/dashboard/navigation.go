@@ -25,7 +25,7 @@ type tabGroup struct {
 var eventTabs = []tabGroup{
 	{"Overview", []tab{
 		{"Sales", "", figureReaders},
-		{"Ballot", "/ballot", organizer.GetBallotDemand.Roles},
+		{"Ballot", "/ballot", organizer.GetBallotDemand.Row.Roles},
 	}},
 	{"Box office", []tab{
 		{"Box office", "/sell", seatManagers},

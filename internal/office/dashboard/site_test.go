@@ -127,7 +127,7 @@ func newSiteAt(t *testing.T, listener net.Listener, changes ...func(*eventspec.S
 func (s *site) countRead(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	forRequest := ctx.Value(http.ServerContextKey) != nil // the frontend also reads events in the background
-	if r, ok := request.(*api.ReadRequest); ok && forRequest && r.GetRead() == query.Event.Name {
+	if r, ok := request.(*api.ReadRequest); ok && forRequest && r.GetRead() == query.Event.Row.Name {
 		s.reads.Add(1)
 	}
 	return invoke(ctx, method, request, reply, cc, opts...)

@@ -131,7 +131,7 @@ func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, er
 
 	caller := req.callerFor(user.Organization)
 	now := req.d.Staff.Now()
-	if w.HasEvents && slices.Contains(organizer.ListAttention.Roles, user.Role) {
+	if w.HasEvents && slices.Contains(organizer.ListAttention.Row.Roles, user.Role) {
 		if w.Attention, err = req.readAttention(user); err != nil {
 			w.AttentionProblem = sentence(req.explain(err))
 		}
@@ -151,7 +151,7 @@ func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, er
 		}
 	}
 
-	w.ReadsSales = w.HasEvents && slices.Contains(organizer.GetDailySales.Roles, user.Role)
+	w.ReadsSales = w.HasEvents && slices.Contains(organizer.GetDailySales.Row.Roles, user.Role)
 	if w.ReadsSales {
 		zone := slices.Concat(dates, past)[0].TimeZone
 		if w.Sales, err = req.readWeekSales(caller, timezone.In(now.UnixMilli(), zone), dates); err != nil {

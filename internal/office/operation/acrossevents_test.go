@@ -42,7 +42,7 @@ func newWatchedShop(t *testing.T) *watchedShop {
 
 func (s *watchedShop) note(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	if r, ok := request.(*api.ReadRequest); ok && (r.GetEvent() != 0 || r.GetRead() == query.Events.Name) {
+	if r, ok := request.(*api.ReadRequest); ok && (r.GetEvent() != 0 || r.GetRead() == query.Events.Row.Name) {
 		s.mu.Lock()
 		s.read[r.GetEvent()] = true
 		s.mu.Unlock()

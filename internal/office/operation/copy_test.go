@@ -196,7 +196,8 @@ func TestOnlyAProgramOpensASaleThatTheSiteTakesNoMoneyFor(t *testing.T) {
 			s.refuses(s.owner, stepOf(op, action), holdfast.Invalid, "with its API key")
 			e, err := op.Call(t.Context(), program, action)
 			if err != nil || !strings.Contains(e.PaymentProblem, "buyers could not pay") {
-				t.Fatalf("%s of %s by a program: got %v and the warning %q, want only a warning", op.Name, name, err, e.PaymentProblem)
+				t.Fatalf("%s of %s by a program: got %v and the warning %q, want only a warning",
+					op.Row.Name, name, err, e.PaymentProblem)
 			}
 		}
 		s.must(s.send(s.owner, update(name, paidOnSite, checkout, "20.00", "25.00")))

@@ -75,7 +75,7 @@ func do[In, Out any](s *shop, op organizer.Operation[In, Out], in In) Out {
 	s.Helper()
 	out, err := op.Call(s.Context(), s.owner, in)
 	if err != nil {
-		s.Fatalf("%s: %v", op.Name, err)
+		s.Fatalf("%s: %v", op.Row.Name, err)
 	}
 	return out
 }
@@ -296,7 +296,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	}
 	s.interrupt(stepOf(organizer.Refund, refund))
 
-	refund.IdempotencyKey = organizer.Refund.Name
+	refund.IdempotencyKey = organizer.Refund.Row.Name
 	refund.Tickets = []string{"1"}
 	if err := s.send(s.owner, stepOf(organizer.Refund, refund)); !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a key with other contents: %v, want %v", err, holdfast.CommandReused)

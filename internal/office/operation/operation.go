@@ -135,6 +135,9 @@ func (c *Call) TicketSigner() (*ticketcode.Signer, error) {
 var handlers = map[*organizer.Row]func(c *Call, in, out any) error{}
 
 // handle sets the function that executes an operation.
+// Inlined, its closure would be compiled three times for every operation.
+//
+//go:noinline
 func handle[In, Out any](op organizer.Operation[In, Out], execute func(*Call, *In) (Out, error)) {
 	handlers[op.Row] = func(c *Call, in, out any) (err error) {
 		*out.(*Out), err = execute(c, in.(*In))

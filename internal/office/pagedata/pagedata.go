@@ -98,7 +98,7 @@ func define[In, Out any](name string, roles organizer.Roles) organizer.Operation
 }
 
 func unlimited[In, Out any](op organizer.Operation[In, Out]) organizer.Operation[In, Out] {
-	op.Unlimited = true
+	op.Row.Unlimited = true
 	return op
 }
 

@@ -190,6 +190,9 @@ type Pointer[C any] interface {
 }
 
 // define returns the row of a command whose body is the struct C in CBOR.
+// Inlined, its closure would be compiled three times for every command.
+//
+//go:noinline
 func define[C any, P Pointer[C]](name string, roles role.Set, flags flags) row {
 	return row{name, roles, flags, P(nil), func(_ *Decoder, cmd []byte) (Command, error) {
 		c := P(new(C))

@@ -41,20 +41,7 @@ func AskDirectory[Q, A any](ctx context.Context, c Client, read query.Read[Q, A]
 }
 
 func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q) (none A, _ error) {
-	encoded := codec.Append(nil, &q)
-	r.shared = read.Is(query.Short) && !r.c.asUser && (r.c.tracer == nil || !r.c.tracer.Traced(ctx))
-	m, err := askWithRetries(ctx, r, opOf(read.Row),
-		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ReadAnswer, error) {
-			if !r.shared {
-				return api.NewReadsClient(cc).Get(ctx, r.envelope(read.Row, encoded))
-			}
-			request := r.envelope(read.Row, encoded)
-			m, err := shortReads.Ask(ctx, r.c, cc, readGroup{request.Shard, request.Event, r.stale}, request)
-			if failure := m.GetFailure(); failure != nil {
-				return nil, FailureError(failure)
-			}
-			return m, err
-		})
+	m, err := r.fetch(ctx, read.Row, codec.Append(nil, &q))
 	if err != nil {
 		return none, err
 	}
@@ -63,6 +50,23 @@ func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q
 		return none, WithOp(opOf(read.Row), err)
 	}
 	return answer, nil
+}
+
+// fetch sends an encoded request, with retries, and returns the encoded answer.
+func (r *readState) fetch(ctx context.Context, read *query.Row, encoded []byte) (*api.ReadAnswer, error) {
+	r.shared = read.Is(query.Short) && !r.c.asUser && (r.c.tracer == nil || !r.c.tracer.Traced(ctx))
+	return askWithRetries(ctx, r, opOf(read),
+		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ReadAnswer, error) {
+			if !r.shared {
+				return api.NewReadsClient(cc).Get(ctx, r.envelope(read, encoded))
+			}
+			request := r.envelope(read, encoded)
+			m, err := shortReads.Ask(ctx, r.c, cc, readGroup{request.Shard, request.Event, r.stale}, request)
+			if failure := m.GetFailure(); failure != nil {
+				return nil, FailureError(failure)
+			}
+			return m, err
+		})
 }
 
 // shortReads sends concurrent reads with the flag query.Short together.
@@ -146,7 +150,23 @@ func AllPages[Q, A any](ctx context.Context, c Client, event holdfast.EventRef,
 
 // readPages calls use for each page, until that returns false. After a failure it starts again if mayRetry agrees.
 func readPages[Q, A any](ctx context.Context, c *Conn, event holdfast.EventRef, read query.Read[Q, A], q Q,
-	opts []ReadOption, mayRetry func() bool, use func(A) bool) (err error) {
+	opts []ReadOption, mayRetry func() bool, use func(A) bool) error {
+	decode := func(encoded []byte, from query.Origin) (bool, error) {
+		page, err := query.DecodeAnswer(read, encoded, from)
+		if err != nil {
+			return false, err
+		}
+		return use(page), nil
+	}
+	return c.fetchPages(ctx, event, read.Row, codec.Append(nil, &q), opts, mayRetry, decode)
+}
+
+// A pageFunc receives an encoded page, and returns whether it wants the next one.
+type pageFunc func(encoded []byte, from query.Origin) (more bool, err error)
+
+// fetchPages is readPages for an encoded request and encoded pages.
+func (c *Conn) fetchPages(ctx context.Context, event holdfast.EventRef, read *query.Row, request []byte,
+	opts []ReadOption, mayRetry func() bool, use pageFunc) (err error) {
 	r := c.newRead(ctx, holdfast.Directory, opts)
 	if read.OfEvent() {
 		r, err = c.newEventRead(ctx, &event, opts)
@@ -154,18 +174,18 @@ func readPages[Q, A any](ctx context.Context, c *Conn, event holdfast.EventRef, 
 		r = c.newRead(ctx, event.Shard, opts)
 	}
 	for err == nil {
-		if err = readPagesOnce(ctx, r, read, q, use); err == nil {
+		if err = r.fetchPagesOnce(ctx, read, request, use); err == nil {
 			return nil
 		}
 		if mayRetry() {
 			err = r.awaitRetry(ctx, err)
 		}
 	}
-	return WithOp(opOf(read.Row), err)
+	return WithOp(opOf(read), err)
 }
 
-// readPagesOnce asks one node for a list, without retries.
-func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q, use func(A) bool) error {
+// fetchPagesOnce asks one node for a list, without retries.
+func (r *readState) fetchPagesOnce(ctx context.Context, read *query.Row, request []byte, use pageFunc) error {
 	address, err := r.nextMember(ctx)
 	if err != nil {
 		return err
@@ -182,7 +202,7 @@ func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[
 	if !r.stale {
 		r.c.cancelOnLeaderChange(waiting, cancel, r.shard, address, retry.AnswerTimeout)
 	}
-	pages, err := api.NewReadsClient(cc).Stream(ctx, r.envelope(read.Row, codec.Append(nil, &q)))
+	pages, err := api.NewReadsClient(cc).Stream(ctx, r.envelope(read, request))
 	if err != nil {
 		return err
 	}
@@ -194,7 +214,7 @@ func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[
 		} else if err != nil {
 			return err
 		}
-		if page, err := query.DecodeAnswer(read, m.GetAnswer(), r.origin(m)); err != nil || !use(page) {
+		if more, err := use(m.GetAnswer(), r.origin(m)); err != nil || !more {
 			return err
 		}
 	}

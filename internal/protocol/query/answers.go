@@ -41,14 +41,17 @@ type Handler[S any] struct {
 
 // Answer returns the handler of a read that has one answer. The answer is encoded after the source's lock is released,
 // so it must share no memory that the source may change.
+// Inlined, its closure would be compiled three times for every read.
+//
+//go:noinline
 func Answer[S, Q, A any](read Read[Q, A], answer func(S, *Call, Q) (A, error)) Handler[S] {
-	return Pages(read, func(source S, c *Call, q Q, send func(A) error) error {
-		a, err := answer(source, c, q)
+	return Handler[S]{read.Row, func(source S, c *Call, send func(any) error) error {
+		a, err := answer(source, c, *c.Request.(*Q))
 		if err != nil {
 			return err
 		}
-		return send(a)
-	})
+		return send(&a)
+	}}
 }
 
 // Pages returns the handler of a Paged read. When send returns, the page is encoded and its memory can be reused.

@@ -60,7 +60,7 @@ type Origin struct {
 //   - each holdfast.EventRef that is zero, and the shard of the others;
 //   - the Layout of a view.Event.
 func DecodeAnswer[Q, A any](r Read[Q, A], b []byte, from Origin) (answer A, err error) {
-	if err := r.DecodeAnswerInto(&answer, b, from); err != nil {
+	if err := r.Row.DecodeAnswerInto(&answer, b, from); err != nil {
 		return *new(A), err
 	}
 	return answer, nil

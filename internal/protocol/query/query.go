@@ -69,7 +69,9 @@ func (r *Row) Is(flags Flags) bool { return r.Flags&flags != 0 }
 func (r *Row) OfEvent() bool { return !r.Is(OfDirectory | OfShard | OfOrganization) }
 
 // Read is a Row with the types of its request, Q, and of its answer or page, A.
-type Read[Q, A any] struct{ *Row }
+type Read[Q, A any] struct {
+	Row *Row // not embedded: its methods would be compiled again for every read
+}
 
 // None is the request of a read that has no parameters, or an answer without content.
 type None struct{}
@@ -78,12 +80,20 @@ type None struct{}
 var rows = map[string]*Row{}
 
 func define[Q, A any](name string, roles role.Set, flags Flags) Read[Q, A] {
+	return Read[Q, A]{addRow(name, roles, flags, (*Q)(nil), (*A)(nil))}
+}
+
+// addRow adds a read to the table. request and answer are nil pointers to its types.
+func addRow(name string, roles role.Set, flags Flags, request, answer any) *Row {
 	if rows[name] != nil || flags&OfShard != 0 && roles&role.AnyUser != 0 {
 		panic("query: the read " + name + " is defined twice, or shows a whole shard to users")
 	}
-	rows[name] = &Row{Name: name, Roles: roles, Flags: flags, Request: reflect.TypeFor[Q](),
-		Answer: reflect.TypeFor[A](), complete: completerOf(reflect.TypeFor[A]())}
-	return Read[Q, A]{rows[name]}
+	row := &Row{Name: name, Roles: roles, Flags: flags}
+	row.Request = reflect.TypeOf(request).Elem()
+	row.Answer = reflect.TypeOf(answer).Elem()
+	row.complete = completerOf(row.Answer)
+	rows[name] = row
+	return row
 }
 
 // Named returns the read with this name, or nil if there is none.

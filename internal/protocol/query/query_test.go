@@ -103,7 +103,7 @@ func TestPagesAreFullAndNeverMissing(t *testing.T) {
 func TestTheLargestLeaseRequestFits(t *testing.T) {
 	q := LeaseRequest{Worker: strings.Repeat("w", workerBytesMax), Account: strings.Repeat("a", holdfast.NameBytesMax),
 		InProgress: slices.Repeat([]holdfast.EffectID{math.MaxUint64}, LeasesMax)}
-	if _, err := LeaseEffects.DecodeRequest(codec.Append(nil, q)); err != nil {
+	if _, err := LeaseEffects.Row.DecodeRequest(codec.Append(nil, q)); err != nil {
 		t.Error(err)
 	}
 }

@@ -43,7 +43,7 @@ func coldFilesBeside(path string) ExportReader {
 // keepExports remembers the exports that the last entry has deleted from the state, if the verifier needs them.
 func (v *verifier) keepExports() {
 	if m, ok := v.machine.(replayShard); ok && v.exports != nil {
-		for _, cold := range m.ColdChanges().Dropped {
+		for _, cold := range m.Machine.ColdChanges().Dropped {
 			v.exports[cold.Event] = cold
 		}
 	}
@@ -55,7 +55,7 @@ func (v *verifier) coldShows() (all []*fsm.ColdShow) {
 	if !ok {
 		return nil
 	}
-	for _, cold := range m.ColdShows() {
+	for _, cold := range m.Machine.ColdShows() {
 		if seen := v.exports[cold.Event]; seen != nil && seen.Hash == cold.Hash {
 			cold = seen
 		}

@@ -40,24 +40,32 @@ func newReplayMachine(shard holdfast.ShardID, shards int, snapshot io.Reader) (r
 	return replayShard{m}, err
 }
 
-type replayShard struct{ *fsm.Machine }
+type replayShard struct {
+	Machine *fsm.Machine // not embedded: the compiler would wrap each of its hundreds of methods, private ones too
+}
 
-func (r replayShard) violations() []string { return violationTexts(r.Check()) }
-func (r replayShard) snapshot() []byte     { return snapshotBytes(r.StateView()) }
+func (r replayShard) Apply(index uint64, entry []byte, out *command.Output) {
+	r.Machine.Apply(index, entry, out)
+}
+
+func (r replayShard) Index() uint64         { return r.Machine.Index() }
+func (r replayShard) Clock() holdfast.Clock { return r.Machine.Clock() }
+func (r replayShard) violations() []string  { return violationTexts(r.Machine.Check()) }
+func (r replayShard) snapshot() []byte      { return snapshotBytes(r.Machine.StateView()) }
 
 func (r replayShard) digest() [32]byte {
-	view := r.StateView()
+	view := r.Machine.StateView()
 	defer view.Release()
 	return view.Digest()
 }
 
 func (r replayShard) sold() (units uint64) {
-	for _, e := range r.Events() {
+	for _, e := range r.Machine.Events() {
 		for _, section := range e.Sections {
 			units += uint64(section.Sold)
 		}
 	}
-	for _, cold := range r.ColdShows() {
+	for _, cold := range r.Machine.ColdShows() {
 		units += uint64(cold.Sold)
 	}
 	return units

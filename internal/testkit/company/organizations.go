@@ -53,7 +53,7 @@ func (b *builder) as(o *Organization, role holdfast.UserRole) organizer.Caller {
 func call[In, Out any](c organizer.Caller, op organizer.Operation[In, Out], in In) task {
 	return func(ctx context.Context) error {
 		if _, err := op.Call(ctx, c, in); err != nil {
-			return fmt.Errorf("%s: %w", op.Name, err)
+			return fmt.Errorf("%s: %w", op.Row.Name, err)
 		}
 		return nil
 	}

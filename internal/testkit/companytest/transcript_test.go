@@ -329,10 +329,10 @@ func call[In, Out any](s staff, op organizer.Operation[In, Out], in In) (out Out
 	s.Helper()
 	answer, err := s.try(op.Row, &in)
 	if err != nil {
-		s.Errorf("%s: %v", op.Name, err)
+		s.Errorf("%s: %v", op.Row.Name, err)
 		return out
 	}
-	s.seen["operation "+op.Name] = true
+	s.seen["operation "+op.Row.Name] = true
 	if answer != nil {
 		s.must(json.Unmarshal(answer, &out))
 	}
@@ -343,7 +343,7 @@ func call[In, Out any](s staff, op organizer.Operation[In, Out], in In) (out Out
 func refused[In, Out any](s staff, op organizer.Operation[In, Out], in In) {
 	s.Helper()
 	if _, err := s.try(op.Row, &in); !errors.As(err, new(*organizer.Error)) {
-		s.Errorf("%s: got %v, want a refusal", op.Name, err)
+		s.Errorf("%s: got %v, want a refusal", op.Row.Name, err)
 	}
 }
 

@@ -537,7 +537,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 	if _, body := try(eve, "GET /e/{event}", own, own); bytes.Contains(body, []byte(v.spec.Name)) {
 		tr.Error("a show has the dates of another organization's show of the same name")
 	}
-	if _, body := try(max, organizer.GetOrder.Pattern(), own, own); !bytes.Contains(body, []byte(own.person.Name)) {
+	if _, body := try(max, organizer.GetOrder.Row.Pattern(), own, own); !bytes.Contains(body, []byte(own.person.Name)) {
 		tr.Fatalf("an owner cannot read an order, so this test shows nothing: %s, want it to contain %q",
 			body, own.person.Name)
 	}
@@ -580,7 +580,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			continue
 		}
 		// Those who check tickets for acme may undo its scans, and its audit log rightly shows the attempt.
-		if pattern != organizer.UndoScan.Pattern() {
+		if pattern != organizer.UndoScan.Row.Pattern() {
 			got, _ := try(max, pattern, v, v)
 			if want, _ := try(checkIn, pattern, v, v); got != want {
 				tr.Errorf("%s answers Max with %d, and others who check tickets for acme with %d", pattern, got, want)

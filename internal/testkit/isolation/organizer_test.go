@@ -59,7 +59,7 @@ func do[In, Out any](s *site, c organizer.Caller, op organizer.Operation[In, Out
 	s.Helper()
 	out, err := op.Call(s.Context(), c, in)
 	if err != nil {
-		s.Fatalf("%s: %v", op.Name, err)
+		s.Fatalf("%s: %v", op.Row.Name, err)
 	}
 	return out
 }
@@ -71,7 +71,7 @@ func refused[In, Out any](
 	s.Helper()
 	_, err := op.Call(s.Context(), c, in)
 	if e, ok := errors.AsType[*organizer.Error](err); !ok || !errors.Is(err, want) || e.Field != field {
-		s.Errorf("%s %+v: %v, want %v in %q", op.Name, in, err, want, field)
+		s.Errorf("%s %+v: %v, want %v in %q", op.Row.Name, in, err, want, field)
 	}
 }
 

@@ -185,7 +185,7 @@ func read[Q, A any](r *reader, event holdfast.EventID, row query.Read[Q, A], q Q
 	call.Event = event
 	call.Request = &q
 	answer := r.machine.Answer
-	if row.Is(query.FromView) {
+	if row.Row.Is(query.FromView) {
 		view := r.view
 		if view == nil {
 			view = r.machine.StateView()
@@ -204,7 +204,7 @@ func read[Q, A any](r *reader, event holdfast.EventID, row query.Read[Q, A], q Q
 func ask[Q, A any](r *reader, event holdfast.EventID, row query.Read[Q, A], q Q) A {
 	pages, err := read(r, event, row, q)
 	if err != nil || len(pages) != 1 {
-		r.Fatalf("%s of %s, for %+v: %d pages, %v", row.Name, event, q, len(pages), err)
+		r.Fatalf("%s of %s, for %+v: %d pages, %v", row.Row.Name, event, q, len(pages), err)
 	}
 	return pages[0]
 }
@@ -212,14 +212,14 @@ func ask[Q, A any](r *reader, event holdfast.EventID, row query.Read[Q, A], q Q)
 // wantAnswer fails the test unless a read has this answer, in one page.
 func wantAnswer[Q, A any](r *reader, event holdfast.EventID, row query.Read[Q, A], q Q, want A) {
 	if got := ask(r, event, row, q); !isSame(&got, &want) {
-		must(r.dice, fmt.Sprintf("%s of %s, for %+v", row.Name, event, q), got, want)
+		must(r.dice, fmt.Sprintf("%s of %s, for %+v", row.Row.Name, event, q), got, want)
 	}
 }
 
 // wantError fails the test unless a read fails with this kind of error.
 func wantError[Q, A any](r *reader, event holdfast.EventID, row query.Read[Q, A], q Q, want holdfast.Kind) {
 	if pages, err := read(r, event, row, q); !errors.Is(err, want) {
-		r.Fatalf("%s of %s, for %+v: %+v, %v; want the error %v", row.Name, event, q, pages, err, want)
+		r.Fatalf("%s of %s, for %+v: %+v, %v; want the error %v", row.Row.Name, event, q, pages, err, want)
 	}
 }
 

@@ -169,7 +169,7 @@ func (s *watchStream) Context() context.Context { return s.ctx }
 
 func (s *watchStream) RecvMsg(m any) error {
 	err := s.ServerStream.RecvMsg(m)
-	s.isWatch = m.(*api.ReadRequest).GetRead() == query.Watch.Name
+	s.isWatch = m.(*api.ReadRequest).GetRead() == query.Watch.Row.Name
 	if s.isWatch {
 		stop := context.AfterFunc(s.watches, s.cancel)
 		context.AfterFunc(s.ctx, func() { stop() })

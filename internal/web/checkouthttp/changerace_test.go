@@ -34,7 +34,7 @@ func (o *overtaker) swap(next func()) func() {
 func (o *overtaker) intercept(ctx context.Context, method string, in, out any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption) error {
 	err := invoke(ctx, method, in, out, conn, options...)
-	if read, ok := in.(*api.ReadRequest); ok && err == nil && read.GetRead() == query.Hold.Name {
+	if read, ok := in.(*api.ReadRequest); ok && err == nil && read.GetRead() == query.Hold.Row.Name {
 		if happen := o.swap(nil); happen != nil {
 			happen()
 		}

@@ -123,7 +123,7 @@ func (load *staffLoad) serveGuest(lc *loadClient) {
 		return
 	}
 	var order holdfast.Order
-	found := load.record(load.cashier, query.Order.Name, func(ctx context.Context) (err error) {
+	found := load.record(load.cashier, query.Order.Row.Name, func(ctx context.Context) (err error) {
 		order, err = load.cashier.client.GetOrder(ctx, load.event, id.Order(), client.AllowStale())
 		return err
 	})
@@ -145,13 +145,13 @@ func (load *staffLoad) askMember(lc *loadClient, address string) {
 	if lc.random.IntN(4) == 0 {
 		who = load.former
 	}
-	load.record(who, query.Attendance.Name, func(ctx context.Context) error {
+	load.record(who, query.Attendance.Row.Name, func(ctx context.Context) error {
 		member, err := conn.Of(who.client).Member(address)
 		if err != nil {
 			return err
 		}
 		_, err = api.NewReadsClient(member).Get(ctx, &api.ReadRequest{
-			Read:        query.Attendance.Name,
+			Read:        query.Attendance.Row.Name,
 			Shard:       uint32(load.event.Shard),
 			Event:       uint32(load.event.ID),
 			Consistency: api.Consistency_STALE,
@@ -175,7 +175,7 @@ func (load *staffLoad) workOneShift(lc *loadClient) {
 		return // an outage
 	}
 	defer temp.client.Close()
-	load.record(temp, query.Attendance.Name, func(ctx context.Context) error {
+	load.record(temp, query.Attendance.Row.Name, func(ctx context.Context) error {
 		_, err := conn.Ask(ctx, temp.client, load.event, query.Attendance, query.None{}, conn.AllowStale())
 		return err
 	})
