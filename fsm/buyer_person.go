@@ -122,6 +122,9 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
+	if c.UnlessNeeded && m.isNeededByOtherDate(e, c.Hold) {
+		return holdfast.BuyerStillNeeded
+	}
 	m.releaseOfferTo(e, c.Hold)
 	slot, _ := m.findEventHold(e, c.Hold)
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
@@ -148,6 +151,38 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		m.deletePerson(c.Hold)
 	}
 	return holdfast.OK
+}
+
+// isNeededByOtherDate reports whether an id is that of an order of e whose buyer has a ticket, an outstanding refund or a
+// pending change on a date that outlasts e.
+func (m *Machine) isNeededByOtherDate(e *event, id holdfast.HoldID) bool {
+	s := &m.state
+	_, hold, outcome := m.findOrder(e.id, id.Order())
+	if outcome != holdfast.OK {
+		return false
+	}
+	o := s.orders.At(s.holds.At(hold).Order)
+	purchase := s.purchaseOf(o)
+	if !s.hasBuyer(o) && !m.hasAddress(o) && purchase.Notes == 0 { // an interrupted erasure must be able to finish
+		return false
+	}
+	if purchase.Pending != 0 {
+		held := s.holds.At(s.pending.At(purchase.Pending).Hold)
+		if s.outlasts(s.events[held.Event], e) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(s.ordersOfPurchase(o), func(order orderSlot) bool {
+		other := s.orders.At(order)
+		return s.outlasts(s.eventOf(other), e) && (s.openTickets(other) != 0 || s.orderView(order).Balance.OwedMinor() > 0)
+	})
+}
+
+// outlasts reports whether another date starts later than e, or is still to come. One that is earlier and past may have been
+// erased already, so no buyer can be left to it.
+func (s *state) outlasts(date, e *event) bool {
+	isPast := date.spec.IsOver(s.wallMs) || date.isCancelled()
+	return date != e && (!isPast || date.spec.Details.Starts.UnixMs > e.spec.Details.Starts.UnixMs)
 }
 
 // releaseOfferTo ends the offer to a waitlist entrant or a ballot's winner whose data is being erased, unless they are

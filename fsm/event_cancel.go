@@ -1,22 +1,39 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file cancels an event. order_sweep.go then refunds its orders.
+// This file cancels an event, or the coming dates of a show. order_sweep.go then refunds their orders.
 
-// cancelEvent cancels the event for good. An order sweep then refunds its orders.
+func (e *event) isCancelled() bool { return e.spec.Status == eventspec.StatusCancelled }
+
+// datesToCancel returns e and, with allDates, the other published dates of its show that have not started.
+func (s *state) datesToCancel(e *event, allDates bool) []*event {
+	return slices.DeleteFunc(s.showOf(e), func(date *event) bool {
+		starts := date.spec.Details.Starts
+		hasStarted := starts.IsSet() && starts.UnixMs <= s.wallMs
+		isComing := date.spec.Status == eventspec.StatusPublished && !hasStarted
+		return date != e && !(allDates && isComing)
+	})
+}
+
+// cancelEvent cancels all its dates for good, or none.
 func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome {
+	dates := slices.DeleteFunc(m.state.datesToCancel(e, c.AllDates), (*event).isCancelled)
 	switch {
-	case e.spec.Status == eventspec.StatusCancelled:
+	case len(dates) == 0:
 		return holdfast.OK
 	case e.spec.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("status", "the event is a draft that buyers have not seen: delete it instead"))
-	case len(e.orders) > 0 && !c.Confirm:
+	case c.AllDates && e.spec.IsOver(m.state.wallMs):
+		return e.refuse(c, conflict("all-dates", "this date is over, and would be refunded too: name a coming date of the show"))
+	case !c.Confirm && slices.ContainsFunc(dates, func(date *event) bool { return len(date.orders) > 0 }):
 		text := "all their orders are refunded"
 		if e.scans.Len() > 0 {
 			text += ", including checked-in tickets"
@@ -24,6 +41,13 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: text}}))
 	}
 
+	for _, date := range dates {
+		m.cancelDate(date, c.Text)
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) cancelDate(e *event, text string) {
 	next := *e.spec
 	next.Status = eventspec.StatusCancelled
 	m.takeBackBallotOffers(e)
@@ -34,9 +58,8 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	m.closeAndEndHolds(e, holdfast.HoldReleased)
 	e.orderSweeps = orderSweeps{}
 	e.finishMessage()
-	e.Notices.CancellationText = c.Text
+	e.Notices.CancellationText = text
 	e.Life.CancelledMs = m.state.wallMs
 	m.startOrderSweep(e, holdfast.NotificationEventCancelled, m.nextOrderSlot())
 	m.announce(e)
-	return holdfast.OK
 }

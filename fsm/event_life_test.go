@@ -298,12 +298,12 @@ func TestACancellationRefundsWhatWasAnnounced(t *testing.T) {
 	s.must(holdfast.OK, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer})
 	s.paidOrder("pi_3", 1)
 	view := s.m.StateView()
-	announced := view.Affected(theEvent)
+	announced := view.Affected(theEvent, false)
 	view.Release()
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	refunds, emails := s.finishEffects()
-	equal(t, "the announcement", announced, holdfast.Affected{Orders: 2, Example: first,
-		Emails: int64(emails[holdfast.NotificationEventCancelled]), RefundMinor: refunds["pi_1"] + refunds["pi_3"]})
+	equal(t, "the announcement", fmt.Sprint(announced), fmt.Sprint(holdfast.Affected{Orders: 2, Example: first,
+		Emails: int64(emails[holdfast.NotificationEventCancelled]), RefundMinor: refunds["pi_1"] + refunds["pi_3"], Dates: []holdfast.EventID{theEvent}}))
 }
 
 func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {

@@ -71,7 +71,7 @@ func TestAMessageReachesEachHolderOnce(t *testing.T) {
 	s.finishEffects()
 
 	view := s.m.StateView()
-	equal(t, "the preview", view.Affected(theEvent).Holders, 3)
+	equal(t, "the preview", view.Affected(theEvent, false).Holders, 3)
 	view.Release()
 	s.refused(holdfast.ConfirmationRequired, "text", &command.EmailHolders{Subject: "News", Text: "Rain"})
 	s.must(holdfast.OK, news("Rain"))

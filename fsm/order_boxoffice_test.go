@@ -93,7 +93,7 @@ func TestEachCashierHasATotal(t *testing.T) {
 	equal(t, "the day of the sales", s.cashReport(0, nextDay),
 		"[{ann card eur 1 1 5100 0 0 0} {ann cash eur 1 2 8200 0 0 0} {bob complimentary eur 1 2 0 0 0 0}]")
 	equal(t, "the next day", s.cashReport(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 0 0 3000}]")
-	equal(t, "figures", fmt.Sprint(s.figures().PaymentMethods), "[{card 1 5100} {cash 1 5200} {complimentary 2 0}]")
+	equal(t, "figures", fmt.Sprint(s.figures().PaymentMethods), "[{card 1 5100 100 0} {cash 1 5200 200 0} {complimentary 2 0 0 0}]")
 
 	// After a cancellation, the money counts when a cashier pays it out.
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})

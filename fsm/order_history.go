@@ -21,7 +21,11 @@ type historyRecord struct {
 	Older             historySlot // the order's previous record; 0: none
 	Author            uint16      // see state.cashierNumber
 	Kind              holdfast.HistoryKind
-	Detail            uint8 // a LedgerEntryKind for HistoryBooked, and otherwise a NotificationReason
+	Detail            uint8 // a LedgerEntryKind if isAboutLedger, and otherwise a NotificationReason
+}
+
+func (x *historyRecord) isAboutLedger() bool {
+	return x.Kind == holdfast.HistoryBooked || x.Kind == holdfast.HistoryLinkedDispute
 }
 
 func (x *historyRecord) isAboutEmail() bool {
@@ -144,7 +148,7 @@ func (m *Machine) OrderHistory(event holdfast.EventID, id holdfast.OrderID) (all
 	for _, x := range s.historyOf(&details) {
 		entry := holdfast.HistoryEntry{At: holdfast.WallTime(x.AtMs), Kind: x.Kind, AmountMinor: x.AmountMinor,
 			Tickets: x.Tickets.numbers(), From: x.From, To: x.To, Author: e.cashier(x.Author)}
-		if x.Kind == holdfast.HistoryBooked {
+		if x.isAboutLedger() {
 			entry.Ledger = holdfast.LedgerEntryKind(x.Detail)
 		} else {
 			entry.Email = holdfast.NotificationReason(x.Detail)

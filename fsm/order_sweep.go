@@ -85,11 +85,13 @@ type dateSweep struct {
 	reason holdfast.NotificationReason
 }
 
-// sharesEmailWith reports whether one command can start both sweeps: an edit or a decision for all dates of a show, or the
-// correction of one date's postponement.
+// sharesEmailWith reports whether one command can start both sweeps: an edit, a decision or a cancellation for all dates
+// of a show, or the correction of one date's postponement.
 func (lead dateSweep) sharesEmailWith(other dateSweep) bool {
 	isEdit := other.reason == holdfast.NotificationVenueChanged || other.reason == holdfast.NotificationEventChanged
 	switch lead.reason {
+	case holdfast.NotificationEventCancelled: // an email has one text of the organizer
+		return other.reason == lead.reason && other.date.Notices.CancellationText == lead.date.Notices.CancellationText
 	case holdfast.NotificationPostponed:
 		return isEdit && other.date == lead.date
 	case holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged:
@@ -200,13 +202,21 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 	return true
 }
 
-// Affected counts the orders of an event, which must exist, that notifyOrRefund would reach now.
-func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
+// Affected counts the orders of an event, which must exist, that notifyOrRefund would reach now. allDates is as in
+// command.CancelEvent.
+func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Affected) {
 	s := &sv.state
-	e := sv.event(id)
+	var orders []orderSlot
+	for _, date := range s.datesToCancel(sv.event(id), allDates) {
+		a.Dates = append(a.Dates, date.id)
+		for slot := range s.ordersOf(date) {
+			orders = append(orders, slot)
+		}
+	}
 	holders := map[holdfast.EmailHash]bool{}
 	buyers := map[purchaseSlot]bool{}
-	for slot, o := range s.ordersOf(e) {
+	for _, slot := range orders {
+		o := s.orders.At(slot)
 		if s.openTickets(o) == 0 {
 			continue
 		}

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -181,6 +183,26 @@ func (s *state) revenueByTender(o *orderRecord) (sums tenderSums) {
 	}
 	sums.reclassify(s.reclassificationsOf(o))
 	return sums
+}
+
+// divide divides one part of an order's ledger, such as its tax, among the tenders of its revenue a. Each gets the proportion
+// that the part had in the sale. The largest gets the rest, so that they add up exactly.
+func (a tenderSums) divide(ledger []holdfast.LedgerEntry, partOf func(holdfast.Amounts) int64) (parts tenderSums) {
+	var whole int64
+	for _, entry := range ledger {
+		whole += partOf(entry.Amounts())
+	}
+	sale := ledger[0].Amounts()
+	for t, minor := range a {
+		if minor < 0 {
+			parts[t] = -eventspec.Share(partOf(sale), -minor, sale.Total())
+		} else {
+			parts[t] = eventspec.Share(partOf(sale), minor, sale.Total())
+		}
+	}
+	largest := slices.Index(a[:], slices.Max(a[:]))
+	parts[largest] += whole - parts.total()
+	return parts
 }
 
 // tendersOfSale is tendersOf for an order's first sale.

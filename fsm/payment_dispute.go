@@ -234,6 +234,7 @@ func (m *Machine) shareDispute(payer orderSlot, c change) {
 	for _, order := range orders {
 		own := c
 		if order != payer {
+			own.history = holdfast.HistoryLinkedDispute
 			own.amountMinor = 0
 		}
 		isAffected := hasTickets(order) || order == payer && !anyHasTickets
@@ -241,7 +242,7 @@ func (m *Machine) shareDispute(payer orderSlot, c change) {
 			isAffected = s.hasValidTicket(s.orders.At(order))
 		}
 		if !isAffected {
-			own.changeKind = c.withoutEmail()
+			own.changeKind = own.withoutEmail()
 		}
 		m.record(order, own)
 	}

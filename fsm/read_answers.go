@@ -294,8 +294,8 @@ var viewAnswers = query.Table(
 		}
 		return statement, nil
 	}),
-	query.Answer(query.Affected, func(sv *StateView, c *query.Call, _ query.None) (holdfast.Affected, error) {
-		return sv.Affected(c.Event), nil
+	query.Answer(query.Affected, func(sv *StateView, c *query.Call, q query.AffectedRequest) (holdfast.Affected, error) {
+		return sv.Affected(c.Event, q.AllDates), nil
 	}),
 
 	query.Answer(query.Messages, func(sv *StateView, c *query.Call, _ query.None) ([]holdfast.Message, error) {

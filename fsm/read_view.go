@@ -454,18 +454,23 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 			tally.HoldsPaying++
 		}
 	}
-	var revenue tenderSums
+	var revenue, fees, tax tenderSums
 	var outside int64
 	for slot, o := range s.ordersOf(e) {
-		tally.AddOrder(new(s.orderView(slot)), dayOf)
-		revenue.add(s.revenueByTender(o))
+		order := s.orderView(slot)
+		tally.AddOrder(&order, dayOf)
+		earned := s.revenueByTender(o)
+		revenue.add(earned)
+		fees.add(earned.divide(order.Entries, func(a holdfast.Amounts) int64 { return a.FeesMinor }))
+		tax.add(earned.divide(order.Entries, holdfast.Amounts.Tax))
 		if p := s.paymentAtSale(o, new(s.detailsOf(o))); p.Method == holdfast.External && o.Kind == holdfast.SoldByPayment {
 			outside += p.AmountMinor // online, but with the provider of another shop
 		}
 	}
 	revenue.reclassify(s.payoutsWithoutOrder(e))
 	for tender, minor := range revenue {
-		tally.AddToMethod(view.MethodTotal{By: holdfast.Tender(tender).String(), RevenueMinor: minor})
+		tally.AddToMethod(view.MethodTotal{By: holdfast.Tender(tender).String(), RevenueMinor: minor,
+			FeesMinor: fees[tender], TaxMinor: tax[tender]})
 	}
 	ledger := s.eventLedger(e)
 	b := view.Balance{

@@ -46,7 +46,10 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 			continue
 		}
 		is := func(k changeKind) bool {
-			return x.Kind == k.history && (k.history != holdfast.HistoryBooked || x.Detail == uint8(k.ledger))
+			if k.history == holdfast.HistoryBooked {
+				return x.isAboutLedger() && x.Detail == uint8(k.ledger)
+			}
+			return x.Kind == k.history
 		}
 		switch {
 		case is(changeCaptureFailed), is(changePaidAgain):

@@ -132,7 +132,7 @@ func TestWhatWasJustMadeIsNotRefused(t *testing.T) {
 			l.putUser(ben)
 			time.Sleep(time.Second)
 			l.putUser(withRole(ben, holdfast.RoleOwner))
-			return l.ask(l.as(ben), staleRead(l.event, query.Affected, query.None{}))
+			return l.ask(l.as(ben), staleRead(l.event, query.Affected, query.AffectedRequest{}))
 		},
 		"a higher role, on an open stream": func(l *lagging) error {
 			l.putUser(ben)

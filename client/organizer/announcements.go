@@ -29,6 +29,8 @@ type Announcement struct {
 	// For a change: the orders with an address; friends who hold tickets get an email too. For an email to the holders: the
 	// people who get it.
 	Emails int64 `json:"emails"`
+	// For a cancellation of all dates: their names.
+	Dates []string `json:"dates,omitempty"`
 	// For a cancellation: what the payment provider would refund, and what you would have to return yourself.
 	Refund *holdfast.Money `json:"refund,omitempty"`
 	Manual *holdfast.Money `json:"manual,omitempty"`

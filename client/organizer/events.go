@@ -229,8 +229,9 @@ payment provider's limits, even if this command or a frontend stops. It cannot b
 // Cancellation cannot be undone.
 type Cancellation struct {
 	EventAction
-	Text    string `json:"text,omitempty" help:"a custom message for the email, as plain text of at most 4000 bytes"`
-	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
+	AllDates bool   `json:"all_dates,omitempty" help:"also cancel the show's other published dates that have not started, with one email for each purchase"`
+	Text     string `json:"text,omitempty" help:"a custom message for the email, as plain text of at most 4000 bytes"`
+	Confirm  bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // GetProgress says how far the refunds and emails of a cancelled or changed event are.

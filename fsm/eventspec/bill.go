@@ -50,14 +50,14 @@ func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
 	}
 	discount := promo.Off(b.PriceMinor)
 	step := stepOf(b.Currency, discount, b.PriceMinor, b.AddOnsMinor)
-	ofTickets := share(discount/step, b.PriceMinor-b.AddOnsMinor, b.PriceMinor) * step
+	ofTickets := Share(discount/step, b.PriceMinor-b.AddOnsMinor, b.PriceMinor) * step
 	return c.QuoteWith(b, Discounts{TicketsMinor: ofTickets, AddOnsMinor: discount - ofTickets})
 }
 
 // Off returns what the promotion takes off a price, in minor units. It is at most that price.
 func (p *Promo) Off(priceMinor int64) int64 {
 	if p.Bps > 0 {
-		return share(priceMinor, int64(p.Bps), BpsMax)
+		return Share(priceMinor, int64(p.Bps), BpsMax)
 	}
 	return min(p.AmountMinor, priceMinor)
 }
@@ -73,7 +73,7 @@ func (c *PaymentRules) QuoteWith(b Basket, d Discounts) Quote {
 	if discounted > 0 {
 		q.SeatFeesMinor = c.FeePerUnitMinor * int64(b.PricedTickets)
 		q.OrderFeeMinor = c.FeePerOrderMinor
-		q.FeeMinor = q.SeatFeesMinor + q.OrderFeeMinor + share(discounted, int64(c.FeeBps), BpsMax)
+		q.FeeMinor = q.SeatFeesMinor + q.OrderFeeMinor + Share(discounted, int64(c.FeeBps), BpsMax)
 	}
 	for _, tax := range q.taxes(c.TaxIncluded) {
 		if c.TaxIncluded {
@@ -96,7 +96,7 @@ func (q *Quote) taxes(included bool) (all [TaxClasses]spreader) {
 		if included {
 			all[c].amount = q.Rates.TaxIn(c, all[c].whole)
 		} else {
-			all[c].amount = share(all[c].whole, int64(q.Rates[c]), BpsMax)
+			all[c].amount = Share(all[c].whole, int64(q.Rates[c]), BpsMax)
 		}
 	}
 	return all
@@ -176,7 +176,7 @@ func (q *Quote) Split(lines []Line, addOns uint64, currency holdfast.Currency) {
 // OrderFee returns the line for the fee per order. It has the tax that Split gives to no ticket.
 func (q *Quote) OrderFee() Line {
 	all := q.fixedTaxes()[q.Rates.Group(TaxOnFees)]
-	tax := all.amount - share(all.amount, all.whole-q.OrderFeeMinor, all.whole)
+	tax := all.amount - Share(all.amount, all.whole-q.OrderFeeMinor, all.whole)
 	return Line{FeeMinor: q.OrderFeeMinor, TaxMinor: tax, FeeTaxMinor: tax}
 }
 
@@ -224,13 +224,13 @@ type spreader struct{ amount, whole, weightSoFar, given int64 }
 func (s *spreader) next(weight int64) int64 {
 	before := s.given
 	s.weightSoFar += weight
-	s.given = share(s.amount, s.weightSoFar, s.whole)
+	s.given = Share(s.amount, s.weightSoFar, s.whole)
 	return s.given - before
 }
 
-// share returns amount × part / whole, rounded half up, and at most amount. It returns 0 unless amount and part are
+// Share returns amount × part / whole, rounded half up, and at most amount. It returns 0 unless amount and part are
 // positive. The product may need 128 bits.
-func share(amount, part, whole int64) int64 {
+func Share(amount, part, whole int64) int64 {
 	switch {
 	case amount <= 0 || part <= 0:
 		return 0

@@ -39,7 +39,7 @@ func (r TaxRates) Group(c TaxClass) TaxClass {
 
 // TaxIn returns the tax that a sum of money contains at the rate of class c.
 func (r TaxRates) TaxIn(c TaxClass, minor int64) int64 {
-	return share(minor, int64(r[c]), BpsMax+int64(r[c]))
+	return Share(minor, int64(r[c]), BpsMax+int64(r[c]))
 }
 
 // OwnRate is a tax rate that replaces that of the tickets. The zero value replaces nothing.

@@ -10,7 +10,7 @@ const HistoryMax = 200
 type HistoryEntry struct {
 	At          time.Time // by the shard's wall clock; an offline scan has the time of its door
 	Kind        HistoryKind
-	Ledger      LedgerEntryKind    `cbor:",omitzero"` // for HistoryBooked
+	Ledger      LedgerEntryKind    `cbor:",omitzero"` // for HistoryBooked and HistoryLinkedDispute
 	Email       NotificationReason `cbor:",omitzero"` // what an email was about
 	AmountMinor int64              `cbor:",omitzero"` // in minor units of the order's currency
 	Tickets     []TicketNumber     `cbor:",omitempty"`
@@ -59,13 +59,14 @@ const (
 	HistoryAddOnsBought     HistoryKind = 30 // in a linked order
 	HistoryEmailBounced     HistoryKind = 31 // an email to the buyer came back after the email server had accepted it
 	HistoryBanLifted        HistoryKind = 32 // the order stays cancelled, but its buyer may buy again
+	HistoryLinkedDispute    HistoryKind = 33 // a step of a dispute that is booked with an earlier order, which has paid for this one
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "email_requested",
 	"email_sent", "email_failed", "friend_emailed", "address_changed", "details_changed", "erased", "reseated", "transfer_started",
 	"transfer_cancelled", "transferred", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
 	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
-	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced", "ban_lifted"}
+	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced", "ban_lifted", "linked_dispute"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

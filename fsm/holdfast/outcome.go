@@ -185,6 +185,8 @@ const (
 	NotesFull Outcome = 250
 	// NoteUnknown: the purchase has never had a note with this number, or its buyer was erased.
 	NoteUnknown Outcome = 251
+	// BuyerStillNeeded: the purchase has a ticket, an outstanding refund or a pending change on a later or upcoming date.
+	BuyerStillNeeded Outcome = 252
 
 	// BallotOnly: the current phase is a ballot, so buyers can neither choose seats nor join the waitlist.
 	BallotOnly Outcome = 86
@@ -374,7 +376,7 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending,
-		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, NoFeesToRefund, PaymentLinkLimit,
+		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
 		ReseatChangesDays, SeatTaken,
@@ -518,6 +520,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"this email address, or a variant of it, already has an entry; no other was made: use that entry"},
 	NotesFull:   {"notes_full", "the purchase has had the maximum number of notes, removed ones included; this one was not saved"},
 	NoteUnknown: {"note_unknown", "the purchase has no note with this number; nothing was changed"},
+	BuyerStillNeeded: {"buyer_still_needed",
+		"another date of the show still needs the buyer; nothing was erased: erase them with that date"},
 	DecisionsFull: {"decisions_full",
 		"the event has the maximum number of decisions about groups; nothing was changed: clear one that you no longer need"},
 	TurnDeferred: {"turn_deferred",

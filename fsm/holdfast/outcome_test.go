@@ -133,6 +133,7 @@ const pinnedOutcomes = `
 156 refund_owed
 250 notes_full
 251 note_unknown
+252 buyer_still_needed
 242 no_fees_to_refund
 241 payment_link_limit
 150 return_not_allowed

@@ -286,11 +286,12 @@ func (t NotificationReason) IsAboutRefund() bool {
 
 // Affected says whom a message, a postponement, a new venue or a cancellation of an event would concern now.
 type Affected struct {
-	Orders  int64   // orders with a ticket that is not refunded
-	Emails  int64   // the purchases of those orders that have an email address
-	Holders int64   // the addresses of buyers and friends who hold a ticket; those of erased people do not count
-	Entered int64   // tickets of those orders that have entered
-	Example OrderID // one of the orders, with an address if any has one; zero if there are none
+	Dates   []EventID // whose orders are counted; first the one that was asked about
+	Orders  int64     // orders with a ticket that is not refunded
+	Emails  int64     // the purchases of those orders that have an email address
+	Holders int64     // the addresses of buyers and friends who hold a ticket; those of erased people do not count
+	Entered int64     // tickets of those orders that have entered
+	Example OrderID   // one of the orders, with an address if any has one; zero if there are none
 	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
 	// hand. Both are in minor units of the event's currency.
 	RefundMinor, ManualMinor int64

@@ -87,6 +87,9 @@ type MethodTotal struct {
 	// Tickets counts those that are sold and not refunded, under the first method that has paid for their order.
 	Tickets      int   `json:"tickets"`
 	RevenueMinor int64 `json:"revenue_minor"`
+	// The fees and the tax in RevenueMinor. Those of an order with several methods are divided in proportion.
+	FeesMinor int64 `json:"fees_minor"`
+	TaxMinor  int64 `json:"tax_minor"`
 }
 
 // AddToMethod adds t to the total of its payment method, unless it has neither tickets nor money.
@@ -95,7 +98,9 @@ func (f *Figures) AddToMethod(t MethodTotal) {
 	if found {
 		f.PaymentMethods[at].Tickets += t.Tickets
 		f.PaymentMethods[at].RevenueMinor += t.RevenueMinor
-	} else if t.Tickets != 0 || t.RevenueMinor != 0 {
+		f.PaymentMethods[at].FeesMinor += t.FeesMinor
+		f.PaymentMethods[at].TaxMinor += t.TaxMinor
+	} else if t != (MethodTotal{By: t.By}) {
 		f.PaymentMethods = slices.Insert(f.PaymentMethods, at, t)
 	}
 }

@@ -1,13 +1,13 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -64,22 +64,17 @@ they are back. Run the same command again to check.`,
 			if err != nil {
 				return err
 			}
+			if !f.hasOneSelector(args[1:]) {
+				return console.Usage(cmd, "select whom to erase: give orders, or one of --email, --abandoned, --all")
+			}
+			if f.all {
+				return a.eraseEveryone(cmd, c, f, event)
+			}
 			holds, err := f.find(cmd, c, event, args[1:])
 			if err != nil {
 				return err
 			}
-			what := fmt.Sprintf("the names and addresses of %d orders and holds of %s", len(holds), args[0])
-			if f.all && !f.yes && len(holds) > 0 {
-				e, err := c.Event(cmd.Context(), event)
-				if err != nil {
-					return err
-				}
-				if !e.Over {
-					return console.Usage(cmd, "the event is not over, and its buyers would get no more emails; this "+
-						"destroys %s and cannot be undone: add --yes", what)
-				}
-			}
-			a.Progress("erasing %s", what)
+			a.Progress("erasing %s", describeRecords(holds, args[0]))
 			return a.erase(cmd.Context(), c, f, holds)
 		},
 	}
@@ -127,20 +122,57 @@ func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 	})(cmd, nil)
 }
 
-// find returns the records whose personal data is to be erased.
-func (f eraseFlags) find(
-	cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string,
-) (found person.Records, err error) {
+// eraseEveryone erases all personal data of an event, except the buyers whom the shard keeps for another date.
+func (a *app) eraseEveryone(cmd *cobra.Command, c *client.Client, f eraseFlags, event holdfast.EventRef) error {
+	ctx := cmd.Context()
+	e, err := c.Event(ctx, event)
+	if err != nil {
+		return err
+	}
+	all, err := person.RecordsOfEvent(ctx, c, event)
+	if err != nil {
+		return err
+	}
+	what := describeRecords(all.Records, e.Name)
+	if !e.Over && !f.yes && len(all.Records) > 0 {
+		return console.Usage(cmd, "the event is not over, and its buyers would get no more emails; this "+
+			"destroys %s and cannot be undone: add --yes", what)
+	}
+
+	a.Progress("erasing %s", what)
+	deleted, failure := all.DeleteUnneeded(ctx, c)
+	if !all.IsComplete || failure != nil {
+		cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
+	} else if kept := len(all.Records) - len(deleted); kept > 0 {
+		cmd.PrintErrf("Buyers who are kept for another date of the show, and are erased with it: %d\n", kept)
+	}
+	out, err := destroyKeys(ctx, c, deleted)
+	if err != nil {
+		return err
+	}
+	return a.printErasure(out, failure)
+}
+
+func describeRecords(all person.Records, event string) string {
+	return fmt.Sprintf("the names and addresses of %d orders and holds of %s", len(all), event)
+}
+
+func (f eraseFlags) hasOneSelector(orders []string) bool {
 	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
 		if given {
 			selectors++
 		}
 	}
+	return selectors == 1
+}
+
+// find returns the records whose personal data is to be erased.
+func (f eraseFlags) find(
+	cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string,
+) (found person.Records, err error) {
 	ctx := cmd.Context()
 	switch {
-	case selectors != 1:
-		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --email, --abandoned, --all")
 	case f.mail:
 		vault, mail, err := f.readAddress(cmd, c)
 		if err != nil {
@@ -151,18 +183,6 @@ func (f eraseFlags) find(
 		holds, err := person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
 		found.Add(event.ID, holds...)
 		return found, err
-	case f.all:
-		all, err := person.RecordsOfEvent(ctx, c, event)
-		if err != nil {
-			return nil, err
-		}
-		if !all.IsComplete {
-			cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
-		}
-		if all.Kept > 0 {
-			cmd.PrintErrf("Buyers who are kept for another date of the show, and are erased with it: %d\n", all.Kept)
-		}
-		return all.ToErase, nil
 	}
 	for _, text := range orders {
 		if code, err := holdfast.ParseOrderCode(text); err == nil {
@@ -189,6 +209,20 @@ func (f eraseFlags) find(
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
 // makes the data unreadable, and then deletes the encrypted data and the hash of the address.
 func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found person.Records) error {
+	out, err := destroyKeys(ctx, c, found)
+	if err != nil {
+		return err
+	}
+	var failures []error
+	if out.Complete || !f.mail { // the hash goes with the ciphertext, and the next run needs it to find the orders
+		failures = found.Each(func(r person.Record) error {
+			return person.StoreOf(c).ErasePerson(ctx, holdfast.EventRef{ID: r.Event}, r.Hold)
+		})
+	}
+	return a.printErasure(out, cmp.Or(failures...))
+}
+
+func destroyKeys(ctx context.Context, c *client.Client, found person.Records) (erasedOutput, error) {
 	var events []string
 	for _, event := range found.Events() {
 		events = append(events, event.String())
@@ -204,7 +238,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found p
 	for batch := range slices.Chunk(holds, person.ErasuresPerCallMax) {
 		erasure, err := person.StoreOf(c).ErasePersons(ctx, batch)
 		if err != nil {
-			return err
+			return out, err
 		}
 		out.Complete = out.Complete && erasure.Complete()
 		out.addBatch(erasure)
@@ -212,10 +246,11 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found p
 	for _, hold := range holds {
 		out.Orders = append(out.Orders, hold.Order().String())
 	}
-	var failure error
-	if out.Complete || !f.mail { // the hash goes with the ciphertext, and the next run needs it to find the orders
-		failure = deleteCiphertexts(ctx, c, found)
-	}
+	return out, nil
+}
+
+// printErasure prints the result, and returns the shard's failure or else that of the nodes.
+func (a *app) printErasure(out erasedOutput, failure error) error {
 	if err := a.Print(out); err != nil {
 		return err
 	}
@@ -226,27 +261,6 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found p
 		return &console.CheckFailed{Message: "not all nodes have destroyed the keys yet"}
 	}
 	return nil
-}
-
-// deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
-func deleteCiphertexts(ctx context.Context, c *client.Client, found person.Records) (failure error) {
-	const concurrency = 64
-	var (
-		deleting sync.WaitGroup
-		once     sync.Once
-		slots    = make(chan struct{}, concurrency)
-	)
-	for _, r := range found {
-		slots <- struct{}{}
-		deleting.Go(func() {
-			defer func() { <-slots }()
-			if err := person.StoreOf(c).ErasePerson(ctx, holdfast.EventRef{ID: r.Event}, r.Hold); err != nil {
-				once.Do(func() { failure = err })
-			}
-		})
-	}
-	deleting.Wait()
-	return failure
 }
 
 type erasedOutput struct {

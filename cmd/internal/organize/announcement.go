@@ -65,7 +65,7 @@ func announced[In organizer.EventRequest](c *command, preview organizer.Operatio
 		if err := change(&e, news); err != nil {
 			return err
 		}
-		return printProgress(c, &e, *wait)
+		return printProgress(c, &e, *wait, news.Dates...)
 	}
 	return c
 }
@@ -83,10 +83,12 @@ func describeAnnouncement(o organizer.Announcement) string {
 	return text
 }
 
-func printProgress(c *command, e *organizer.Event, wait bool) error {
-	event := organizer.EventRef{Event: e.Name}
+func printProgress(c *command, e *organizer.Event, wait bool, dates ...string) error {
+	if len(dates) == 0 {
+		dates = []string{e.Name}
+	}
 	var last holdfast.RefundProgress
-	p, err := call(c, organizer.GetProgress, event)
+	p, err := progressOf(c, dates)
 	for wait && err == nil && !p.Done() {
 		if p != last {
 			c.app.Progress("%d of %d orders begun; %d refunds and %d emails are being sent",
@@ -94,7 +96,7 @@ func printProgress(c *command, e *organizer.Event, wait bool) error {
 		}
 		last = p
 		timing.Sleep(c.Context(), time.Second)
-		p, err = call(c, organizer.GetProgress, event)
+		p, err = progressOf(c, dates)
 	}
 	if err != nil {
 		return fmt.Errorf(`the work continues, but its progress cannot be read; see "event progress": %w`, err)
@@ -132,4 +134,26 @@ func (o progress) rows(yield func([]any, error) bool) {
 			return
 		}
 	}
+}
+
+// progressOf adds up the progress of some dates.
+func progressOf(c *command, dates []string) (sum holdfast.RefundProgress, _ error) {
+	for _, date := range dates {
+		p, err := call(c, organizer.GetProgress, organizer.EventRef{Event: date})
+		if err != nil {
+			return sum, err
+		}
+		sum.Orders += p.Orders
+		sum.Unprocessed += p.Unprocessed
+		sum.Refunded += p.Refunded
+		sum.RefundsPending += p.RefundsPending
+		sum.RefundsAtBank += p.RefundsAtBank
+		sum.RefundsFailed += p.RefundsFailed
+		sum.Disputed += p.Disputed
+		sum.PaidElsewhere += p.PaidElsewhere
+		sum.EmailsPending += p.EmailsPending
+		sum.EmailsFailed += p.EmailsFailed
+		sum.RefundedMinor += p.RefundedMinor
+	}
+	return sum, nil
 }

@@ -371,7 +371,8 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	site := v.Site
 	v.Subject = tr.Text(subject, "title", data.Title)
 	isCancellation := reason == holdfast.NotificationEventCancelled
-	if starts := data.Spec.Details.Starts; isCancellation && starts.IsSet() { // its reader may have tickets for other dates
+	isOfOneDate := !slices.ContainsFunc(v.Dates, func(d *dateView) bool { return d.event != data.Event && data.changesDate(d.event) })
+	if starts := data.Spec.Details.Starts; isCancellation && isOfOneDate && starts.IsSet() { // its reader may have other dates
 		v.Subject = tr.Text("{title} on {day} is cancelled", "title", data.Title,
 			"day", tr.Day(eventinfo.VenueTime(starts, data.Spec.TimeZone.Name)))
 	}

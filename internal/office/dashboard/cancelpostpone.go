@@ -110,13 +110,19 @@ func (d *Dashboard) cancel(req *request) error {
 		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
 		Confirm:     true,
 		Text:        req.PostFormValue("cancel-text"),
+		AllDates:    req.PostFormValue("all-dates") != "",
 	}
 	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders",
-		Form: req.fields("cancel-text")}
+		Form: req.fields("cancel-text", "all-dates")}
+	success := "The event is cancelled."
+	if in.AllDates {
+		page.Question = "Cancel all coming dates of the show?"
+		success = "All coming dates are cancelled. Each date shows the progress of its own refunds."
+	}
 	confirmed := req.PostForm.Has("confirm")
 	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
 		return req.refuseOnDatePage(apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
 	}
 	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,
-		func() error { return req.redirectWithSuccess("/date", "The event is cancelled.") })
+		func() error { return req.redirectWithSuccess("/date", success) })
 }

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -37,7 +38,7 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.send(&command.CancelEvent{Confirm: in.Confirm, Text: text})
+		return c.send(&command.CancelEvent{Confirm: in.Confirm, Text: text, AllDates: in.AllDates})
 	}, showEvent)
 
 	handle(organizer.PreviewPostponement, func(c *Call, in *organizer.Postponement) (organizer.Announcement, error) {
@@ -68,7 +69,7 @@ func init() {
 			d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
 			return c.setReturnsAfter(cmd, o)
 		}
-		return c.announcement(holdfast.NotificationPostponed, change, in.Text, pretend)
+		return c.announcement(holdfast.NotificationPostponed, query.AffectedRequest{}, change, in.Text, pretend)
 	})
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
 		venue := c.newVenue(in)
@@ -77,7 +78,7 @@ func init() {
 			s.Details.Venue = venue
 			return nil
 		}
-		return c.announcement(holdfast.NotificationVenueChanged, change, "", pretend)
+		return c.announcement(holdfast.NotificationVenueChanged, query.AffectedRequest{}, change, "", pretend)
 	})
 	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
 		const change = "The sale closes permanently, and every order is refunded, including fees."
@@ -90,7 +91,7 @@ func init() {
 			}
 			return nil
 		}
-		return c.announcement(holdfast.NotificationEventCancelled, change, in.Text, pretend)
+		return c.announcement(holdfast.NotificationEventCancelled, query.AffectedRequest{AllDates: in.AllDates}, change, in.Text, pretend)
 	})
 }
 
@@ -121,25 +122,40 @@ func (c *Call) newVenue(in *organizer.VenueChange) eventspec.Venue {
 
 // announcement asks the shard whom a change would concern, and writes the email for one of them. pretend makes the change
 // in copies of the event and of that order. typed are the organizer's own words.
-func (c *Call) announcement(reason holdfast.NotificationReason, change, typed string,
+func (c *Call) announcement(reason holdfast.NotificationReason, scope query.AffectedRequest, change, typed string,
 	pretend func(*eventspec.Spec, *holdfast.Order) error) (out organizer.Announcement, _ error) {
 	text, err := ownWords(typed)
 	if err != nil {
 		return out, err
 	}
-	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.None{})
+	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, scope)
 	out = organizer.Announcement{Change: change, Orders: affected.Orders, Emails: affected.Emails}
 	if reason == holdfast.NotificationEventCancelled {
 		out.Refund = &holdfast.Money{AmountMinor: affected.RefundMinor, Currency: c.Event.Spec.Currency}
 		out.Manual = &holdfast.Money{AmountMinor: affected.ManualMinor, Currency: c.Event.Spec.Currency}
 	}
+	if err == nil && scope.AllDates {
+		out.Dates, err = c.namesOfDates(affected.Dates)
+		out.Change += " The dates: " + strings.Join(out.Dates, ", ") + "."
+	}
 	if err != nil || affected.Emails == 0 {
 		return out, err
 	}
-	purchase, changed, err := c.pretendChange(affected.Example, c.Event.ID, pretend)
+	purchase, changed, err := c.pretendChange(affected.Example, affected.Dates, pretend)
 	if err != nil {
 		return out, err
 	}
 	err = c.previewEmail(&out, purchase, changed, reason, mail.Words{Text: text})
 	return out, err
+}
+
+// namesOfDates returns the names of some dates of the event's show.
+func (c *Call) namesOfDates(ids []holdfast.EventID) (names []string, _ error) {
+	dates, err := c.DataClient.Dates(c, c.Event)
+	for _, date := range dates {
+		if slices.Contains(ids, date.ID) {
+			names = append(names, date.Name)
+		}
+	}
+	return names, err
 }

@@ -73,7 +73,7 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 			preview, err := conn.Ask(s.Context(), s.client, june, query.RefundPreview,
 				command.Refund{Order: linkedID, Reason: holdfast.RefundBuyer})
 			s.must(err)
-			affected, err := conn.Ask(s.Context(), s.client, june, query.Affected, query.None{})
+			affected, err := conn.Ask(s.Context(), s.client, june, query.Affected, query.AffectedRequest{})
 			s.must(err)
 			progress, err := conn.Ask(s.Context(), s.client, june, query.Progress, query.None{})
 			s.must(err)

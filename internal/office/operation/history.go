@@ -30,30 +30,43 @@ func (c *Call) purchaseHistory(p *ordersummary.Purchase) (all []purchaseEntry, _
 		if err != nil {
 			return nil, err
 		}
-		earlier := all
 		for _, x := range entries {
-			isCopy := isAboutPurchase(&x) && slices.ContainsFunc(earlier, func(other purchaseEntry) bool {
-				return other.At.Equal(x.At) && other.Kind == x.Kind && other.Ledger == x.Ledger
-			})
-			repeatsSale := x.Kind == holdfast.HistoryReplaces || x.Kind == holdfast.HistoryAddOnsBought
-			if !isCopy && !repeatsSale {
+			if !isToldElsewhere(&x, i == 0) {
 				all = append(all, purchaseEntry{x, &p.Summaries[i]})
 			}
 		}
 	}
 	// The first sale stays first, whatever the clock of an offline door says.
 	slices.SortStableFunc(all[1:], func(a, b purchaseEntry) int { return a.At.Compare(b.At) })
-	return all, nil
+	return withEachBanLiftedOnce(all), nil
 }
 
-// isAboutPurchase reports whether one command can add such an entry to several orders.
-func isAboutPurchase(x *holdfast.HistoryEntry) bool {
+// isToldElsewhere reports whether another entry is the purchase's line for the same action. A change of the buyer is
+// recorded with every order, and the first order has seen all of them.
+func isToldElsewhere(x *holdfast.HistoryEntry, isOfFirstOrder bool) bool {
 	switch x.Kind {
-	case holdfast.HistoryAddressChanged, holdfast.HistoryDetailsChanged, holdfast.HistoryErased, holdfast.HistoryEmailRequested,
-		holdfast.HistoryEmailBounced:
+	case holdfast.HistoryReplaces, holdfast.HistoryAddOnsBought, holdfast.HistoryLinkedDispute:
 		return true
+	case holdfast.HistoryAddressChanged, holdfast.HistoryDetailsChanged:
+		return !isOfFirstOrder
+	case holdfast.HistoryErased: // that of a friend names their ticket
+		return !isOfFirstOrder && len(x.Tickets) == 0
 	}
-	return x.Ledger == holdfast.LedgerDisputeOpened || x.Ledger == holdfast.LedgerDisputeWon || x.Ledger == holdfast.LedgerDisputeInquiry
+	return false
+}
+
+// withEachBanLiftedOnce keeps one line for the end of a ban, which is recorded with each order that the ban has cancelled.
+func withEachBanLiftedOnce(all []purchaseEntry) (kept []purchaseEntry) {
+	isLifted := false
+	for _, x := range all {
+		if x.Kind != holdfast.HistoryBanLifted || !isLifted {
+			kept = append(kept, x)
+		}
+		if x.Kind == holdfast.HistoryBanned || x.Kind == holdfast.HistoryBanLifted {
+			isLifted = x.Kind == holdfast.HistoryBanLifted
+		}
+	}
+	return kept
 }
 
 func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, err error) {

@@ -56,7 +56,7 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 	if err != nil {
 		return out, err
 	}
-	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.None{})
+	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.AffectedRequest{})
 	if err != nil {
 		return out, err
 	}
@@ -70,8 +70,8 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 }
 
 // pretendChange reads the purchase of an order, and lets pretend change copies of each order that has open tickets, and of its
-// event. It returns the orders that were changed. If date is not 0, the orders of other dates are left alone.
-func (c *Call) pretendChange(example holdfast.OrderID, date holdfast.EventID,
+// event. It returns the orders that were changed. Unless dates is nil, the orders of other dates are left alone.
+func (c *Call) pretendChange(example holdfast.OrderID, dates []holdfast.EventID,
 	pretend func(*eventspec.Spec, *holdfast.Order) error) (p ordersummary.Purchase, changed []holdfast.OrderID, err error) {
 	p.Purchase, err = c.Client.GetPurchase(c, holdfast.EventRef{ID: example.Event()}, example)
 	if err != nil {
@@ -83,7 +83,7 @@ func (c *Call) pretendChange(example holdfast.OrderID, date holdfast.EventID,
 			return p, nil, err
 		}
 		isOpen := slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })
-		if isOpen && (date == 0 || date == o.Event.ID) {
+		if isOpen && (dates == nil || slices.Contains(dates, o.Event.ID)) {
 			if err := pretend(&event.Spec, &o); err != nil {
 				return p, nil, err
 			}

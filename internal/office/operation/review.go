@@ -241,7 +241,7 @@ func previewGroupCancellation(c *Call, in *organizer.GroupCancellation) (out org
 	if at < 0 {
 		return out, nil
 	}
-	purchase, changed, err := c.pretendChange(review.Members[at].ID.Order(), 0, func(_ *eventspec.Spec, o *holdfast.Order) error {
+	purchase, changed, err := c.pretendChange(review.Members[at].ID.Order(), nil, func(_ *eventspec.Spec, o *holdfast.Order) error {
 		for i, t := range o.Tickets {
 			if !t.Ended {
 				o.Tickets[i].Status = holdfast.TicketRefunded

@@ -190,8 +190,8 @@ price type|adult|4|14.00|30.80|184.80
 price type|child|1|2.50|5.50|33.00
 price type|add-ons|0|1.00|2.20|13.20
 price type|kept fees|0|10.00|2.00|12.00
-payment method|invoice|1|||26.40
-payment method|payment|4|||216.60
+payment method|invoice|1|2.00|4.40|26.40
+payment method|payment|4|25.50|36.10|216.60
 phase|early|2|8.50|18.70|112.20
 phase|general|3|19.00|21.80|130.80
 day|2026-01-01|2|8.50|18.70|112.20

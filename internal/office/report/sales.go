@@ -66,7 +66,8 @@ func salesTable(s *view.Sales) sheet.Table {
 		add("price type", slices.Concat(s.PriceTypes, otherGroups(s))...)
 	}
 	for _, t := range s.PaymentMethods {
-		rows = append(rows, appendMoney([]any{"payment method", t.By, t.Tickets, currency, nil, nil}, &s.Event, t.RevenueMinor))
+		row := []any{"payment method", t.By, t.Tickets, currency}
+		rows = append(rows, appendMoney(row, &s.Event, t.FeesMinor, t.TaxMinor, t.RevenueMinor))
 	}
 	add("phase", s.Phases...)
 	add("day", s.Days...)

@@ -164,6 +164,8 @@ type CancelEvent struct {
 	Header  `cbor:"-"`
 	Confirm bool   `cbor:"1,keyasint,omitzero" audit:"-"` // needed if the event has orders
 	Text    string `cbor:"2,keyasint,omitzero"`           // the organizer's own words in the email; may be empty
+	// AllDates also cancels each other published date of the show that has not started.
+	AllDates bool `cbor:"3,keyasint,omitzero"`
 }
 
 func (c *CancelEvent) Validate() error {

@@ -44,6 +44,9 @@ func (c *CorrectPerson) Validate() error {
 type ErasePerson struct {
 	Header `cbor:"-"`
 	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero" audit:"order"`
+	// UnlessNeeded is for the erasure of everyone of a date. A buyer whom another date of the show still needs is then kept, and
+	// the outcome is holdfast.BuyerStillNeeded.
+	UnlessNeeded bool `cbor:"2,keyasint,omitzero" audit:"-"`
 }
 
 // AddNote adds a note by the command's author to the purchase of an order.

@@ -152,7 +152,7 @@ var (
 	Payments = define[None, holdfast.EventPayments]("payments", trusted|role.Owner|role.Support|role.Auditor,
 		FromView|Paged)
 	Progress      = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
-	Affected      = define[None, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
+	Affected      = define[AffectedRequest, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
 	Messages      = define[None, []holdfast.Message]("messages", role.Operator|office&^role.Viewer, FromView)
 	Effects       = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
 	LeaseEffects  = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)

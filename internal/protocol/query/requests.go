@@ -394,6 +394,11 @@ func (q *ChangeRequest) Validate() error {
 	return cmp.Or(q.Hold.Validate(), (&command.ChangeOrder{Method: q.Method, Discount: q.Discount}).Validate())
 }
 
+// AffectedRequest asks whom a change of an event would concern.
+type AffectedRequest struct {
+	AllDates bool `cbor:",omitzero"` // as in command.CancelEvent
+}
+
 // PostponementRequest names an order, and a postponement of its event that is not made yet.
 type PostponementRequest struct {
 	Order        holdfast.OrderID

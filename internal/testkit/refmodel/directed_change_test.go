@@ -149,7 +149,7 @@ func directedChanges(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).refuseSeats, (*changeScene).refuseSteps, (*changeScene).refusePeople,
 		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).emailOfDisputes,
 		(*changeScene).fillAnInvoice, (*changeScene).coolDown, (*changeScene).refundWhatIsUnbooked,
-		(*changeScene).waiveRounding, (*changeScene).refuseAtTheGate} {
+		(*changeScene).waiveRounding, (*changeScene).eraseADate, (*changeScene).refuseAtTheGate} {
 		s := newChangeScene(t, reached)
 		play(s)
 		s.restore(t)
@@ -299,6 +299,20 @@ func (s *changeScene) refuseAtTheBoxOffice() {
 	must(s.t, "status", s.order(held).Status, holdfast.StatusRefundFailed)
 	s.do(ok, 0, &command.SetAccount{Account: "acct", Connected: true})
 	must(s.t, "status", s.order(held).Status, holdfast.StatusRefundPending)
+}
+
+// eraseADate tries to erase a buyer with their first date, while the second has their hold, their ticket and their refund.
+func (s *changeScene) eraseADate() {
+	order := s.buy(daySection, 1, holdfast.Traits{})
+	erase := func(want holdfast.Outcome) { s.do(want, 1, &command.ErasePerson{Hold: order, UnlessNeeded: true}) }
+	exchanged := s.hold(holdfast.OK, 2, order, placesOf(daySection, 1), 1)
+	erase(holdfast.BuyerStillNeeded)
+	s.free(holdfast.OK, exchanged)
+	erase(holdfast.BuyerStillNeeded)
+	s.do(holdfast.OK, 2, &command.Refund{Order: exchanged.Order(), Reason: holdfast.RefundOrganizer})
+	erase(holdfast.BuyerStillNeeded)
+	s.wantEmails("paid", "exchanged", "refunded")
+	erase(holdfast.OK)
 }
 
 // chargeBackAChain takes back the first payment of a ticket that was exchanged twice, with its show offloaded in between.

@@ -80,3 +80,16 @@ func TestAPurchaseHearsOfEachActionOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestAPurchaseHearsOfACancelledShowOnce(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	order := s.buy(daySection, 2, holdfast.Traits{})
+	s.do(holdfast.ConfirmationRequired, 2, &command.CancelEvent{AllDates: true}) // for the orders of the other date
+	s.free(holdfast.OK, s.hold(holdfast.OK, 2, order, placesOf(daySection, 1), 1))
+	s.wantEmails("paid", "exchanged")
+	for range 2 {
+		s.do(holdfast.OK, 2, &command.CancelEvent{AllDates: true, Confirm: true})
+	}
+	s.wantEmails("event_cancelled")
+	must(s.t, "the first date's ticket", s.order(order).Tickets[1].Status, holdfast.TicketEventCancelled)
+}

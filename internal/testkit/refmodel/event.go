@@ -62,8 +62,9 @@ type modelEvent struct {
 	decidedMs      map[holdfast.Group]int64
 	lostPerformers []string                            // buyers were told that they do not perform
 	toTell         map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
-	allocated      map[seatName]string                 // the seats that Allocate has put into an allocation
-	removedBlocks  map[seatName]int                    // seats that were blocked when a description removed them
+	cancelText     string
+	allocated      map[seatName]string // the seats that Allocate has put into an allocation
+	removedBlocks  map[seatName]int    // seats that were blocked when a description removed them
 }
 
 // modelRow is a row of seats, or all units of a general-admission section.

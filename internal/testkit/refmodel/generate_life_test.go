@@ -44,7 +44,7 @@ func (d *driver) cancelEvent(t *dice, h command.Header, e *modelEvent) command.C
 	if len(e.orders) == 0 && e.spec.Status != eventspec.StatusDraft && often(t, "spare it", 9, 10) {
 		h.Event = unknownEvent
 	}
-	return &command.CancelEvent{Header: h, Confirm: often(t, "confirm", 1, 5)}
+	return &command.CancelEvent{Header: h, Confirm: often(t, "confirm", 1, 5), AllDates: len(d.holdIDs)%2 == 0}
 }
 
 func (d *driver) deleteEvent(t *dice, h command.Header, e *modelEvent) command.Command {

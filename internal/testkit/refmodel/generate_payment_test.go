@@ -401,7 +401,7 @@ func (d *driver) removeNote(t *dice, h command.Header, e *modelEvent) command.Co
 
 func (d *driver) erasePerson(t *dice, h command.Header, e *modelEvent) command.Command {
 	if id, ok := preferring(t, d.holdIDs, func(id holdfast.HoldID) bool { return d.model.person(id) != nil }); ok {
-		return &command.ErasePerson{Header: h, Hold: id}
+		return &command.ErasePerson{Header: h, Hold: id, UnlessNeeded: len(d.holdIDs)%2 == 0}
 	}
 	return &command.ErasePerson{Header: h, Hold: holdfast.HoldID{1, 2, 3}}
 }

@@ -67,7 +67,7 @@ func (m *model) rememberBooking(h *modelHold, kind holdfast.LedgerEntryKind, tic
 func (m *model) rememberDispute(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) {
 	m.rememberBooking(p.order, kind, nil, amount)
 	for _, h := range p.paidFor() {
-		m.rememberBooking(h, kind, nil, 0)
+		m.remember(h, holdfast.HistoryEntry{Kind: holdfast.HistoryLinkedDispute, Ledger: kind})
 	}
 }
 

@@ -215,22 +215,40 @@ func (m *model) changeVenue(e *modelEvent, c *command.ChangeVenue) holdfast.Outc
 	return holdfast.OK
 }
 
+// withComingDates returns an event, and the other published dates of its show that have not started.
+func (m *model) withComingDates(e *modelEvent) []*modelEvent {
+	return append([]*modelEvent{e}, filter(m.datesOf(e), func(date *modelEvent) bool {
+		starts := date.spec.Details.Starts
+		return date != e && date.spec.Status == eventspec.StatusPublished && (!starts.IsSet() || m.wallMs < starts.UnixMs)
+	})...)
+}
+
 func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outcome {
+	dates := []*modelEvent{e}
+	if c.AllDates {
+		dates = m.withComingDates(e)
+	}
+	if e.isCancelled() {
+		dates = dates[1:]
+	}
 	switch {
-	case e.isCancelled():
+	case len(dates) == 0:
 		return holdfast.OK
-	case e.spec.Status == eventspec.StatusDraft:
+	case e.spec.Status == eventspec.StatusDraft, c.AllDates && m.isOver(e):
 		return holdfast.EventConflict
-	case len(e.orders) > 0 && !c.Confirm:
+	case !c.Confirm && slices.ContainsFunc(dates, func(date *modelEvent) bool { return len(date.orders) > 0 }):
 		return holdfast.ConfirmationRequired
 	}
-	m.takeBackOffers(e)
-	e.spec.Status = eventspec.StatusCancelled
-	e.saleAtEnd = holdfast.SaleClosed
-	m.endSale(e, holdfast.HoldReleased)
-	clear(e.toTell)
-	e.tellBuyers(holdfast.NotificationEventCancelled)
-	m.specChanged(e)
+	for _, date := range dates {
+		m.takeBackOffers(date)
+		date.spec.Status = eventspec.StatusCancelled
+		date.cancelText = c.Text
+		date.saleAtEnd = holdfast.SaleClosed
+		m.endSale(date, holdfast.HoldReleased)
+		clear(date.toTell)
+		date.tellBuyers(holdfast.NotificationEventCancelled)
+		m.specChanged(date)
+	}
 	return holdfast.OK
 }
 
@@ -299,7 +317,7 @@ func (e *modelEvent) tellBuyers(reasons ...holdfast.NotificationReason) {
 	}
 }
 
-// sweepOrders tells each purchase of the event's changes. Edits and decisions are told for all dates of the show at once.
+// sweepOrders tells each purchase of the event's changes. Edits, decisions and cancellations are told for all dates at once.
 func (m *model) sweepOrders(e *modelEvent) {
 	if len(e.toTell) == 0 {
 		return
@@ -307,7 +325,8 @@ func (m *model) sweepOrders(e *modelEvent) {
 	const venue, details = holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged
 	own := []*modelEvent{e}
 	show := m.datesOf(e)
-	m.sweep(e, own, holdfast.NotificationEventCancelled)
+	withSameText := filter(show, func(date *modelEvent) bool { return date.cancelText == e.cancelText })
+	m.sweep(e, withSameText, holdfast.NotificationEventCancelled)
 	m.sweep(e, own, holdfast.NotificationPostponed, venue, details)
 	if e.toTell[venue]+e.toTell[details] > 0 {
 		m.sweepDates(show, venue, details)

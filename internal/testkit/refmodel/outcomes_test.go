@@ -79,7 +79,7 @@ var possibleOutcomes = map[string]string{
 	"correct_person": ofEvent + "order_unknown",
 	"add_note":       ofEvent + "order_unknown notes_full",
 	"remove_note":    ofEvent + "order_unknown note_unknown",
-	"erase_person":   ofEvent,
+	"erase_person":   ofEvent + "buyer_still_needed",
 
 	"scan":             ofEvent + "scan_id_reused scans_full",
 	"undo_scan":        ofEvent + "scan_unknown",

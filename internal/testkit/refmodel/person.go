@@ -38,6 +38,9 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 }
 
 func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
+	if h := m.findOrder(e, c.Hold.Order()); c.UnlessNeeded && h != nil && m.isNeededElsewhere(h) {
+		return holdfast.BuyerStillNeeded
+	}
 	var offer *modelHold
 	if h := m.holds[c.Hold]; h != nil && h.event == e && c.Hold.IsEmailedOffer() {
 		offer = h
@@ -75,6 +78,25 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 	delete(e.persons, c.Hold)
 	e.eraseFriendsHash(c.Hold)
 	return holdfast.OK
+}
+
+// isNeededElsewhere reports whether the erasure of everyone of an order's date leaves its buyer to another date.
+func (m *model) isNeededElsewhere(named *modelHold) bool {
+	isOutstanding := func(r *modelRefund) bool {
+		return !slices.Contains([]holdfast.RefundState{holdfast.RefundIsPaid, holdfast.RefundIsOffset, holdfast.RefundIsVoid},
+			r.view().State)
+	}
+	open := filter(named.order.orders, func(h *modelHold) bool {
+		return len(h.order.openTickets()) > 0 || slices.ContainsFunc(h.order.refunds, isOutstanding)
+	})
+	if named.order.pending != nil {
+		open = append(open, named.order.pending)
+	}
+	isKnown := named.hasAddress() || named.buyersData() != nil || len(named.order.notes) > 0
+	return isKnown && slices.ContainsFunc(open, func(h *modelHold) bool {
+		isComing := h.event != named.event && !h.event.isCancelled() && !m.isOver(h.event)
+		return isComing || h.event.spec.Details.Starts.UnixMs > named.event.spec.Details.Starts.UnixMs
+	})
 }
 
 // eraseBuyer erases all that the purchase of an order knows of its buyer.

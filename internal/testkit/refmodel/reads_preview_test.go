@@ -254,14 +254,22 @@ func (r *reader) compareChangePreview(e *modelEvent) {
 }
 
 func (r *reader) compareAffected(e *modelEvent) {
-	var want holdfast.Affected
-	orders := filter(e.orders, hasTickets)
+	wantAnswer(r, e.id, query.Affected, query.AffectedRequest{}, r.affectedOn(e))
+	wantAnswer(r, e.id, query.Affected, query.AffectedRequest{AllDates: true}, r.affectedOn(r.model.withComingDates(e)...))
+}
+
+func (r *reader) affectedOn(dates ...*modelEvent) (want holdfast.Affected) {
+	var orders []*modelHold
+	for _, date := range dates {
+		want.Dates = append(want.Dates, date.id)
+		orders = append(orders, filter(date.orders, hasTickets)...)
+	}
 	holders := map[holdfast.EmailHash]bool{}
 	for _, h := range orders {
 		o := h.order
 		want.Entered += int64(count(o.openTickets(), (*modelTicket).isUsed))
 		for _, t := range filter(o.openTickets(), func(t *modelTicket) bool { return !h.awaitsResale(t) }) {
-			if x := o.transfer(t.Holder); x != nil && e.persons[x.ID.Hold()] != nil {
+			if x := o.transfer(t.Holder); x != nil && h.event.persons[x.ID.Hold()] != nil {
 				holders[x.EmailHash] = true
 			} else if x == nil && h.buyersData() != nil {
 				holders[o.mail] = true
@@ -286,5 +294,5 @@ func (r *reader) compareAffected(e *modelEvent) {
 	if len(orders) > 0 {
 		want.Example = cmp.Or(first(orders, (*modelHold).hasAddress), orders[len(orders)-1]).id.Order()
 	}
-	wantAnswer(r, e.id, query.Affected, query.None{}, want)
+	return want
 }

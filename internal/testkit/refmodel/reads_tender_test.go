@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -107,12 +108,40 @@ func (o *modelOrder) firstMethod() string {
 	return o.kind.String()
 }
 
+// addFeesAndTax gives each method of an order the sale's proportion of both, and the largest what is left.
+func (h *modelHold) addFeesAndTax(byName map[string]view.MethodTotal) {
+	add := func(tender holdfast.Tender, fees, tax int64) {
+		total := byName[tender.String()]
+		total.FeesMinor += fees
+		total.TaxMinor += tax
+		byName[tender.String()] = total
+	}
+	revenue := (&modelEvent{orders: []*modelHold{h}}).revenueByTender()
+	sale := h.order.entries[0].Amounts()
+	left := sumOfRows("", h.salesRows(), false)
+	var largest holdfast.Tender
+	for tender := range holdfast.Tender(holdfast.TenderCount) {
+		sign := int64(cmp.Compare(revenue[tender], 0))
+		size := min(sign*revenue[tender], sale.Total())
+		fees := sign * rounded(sale.FeesMinor, size, sale.Total())
+		tax := sign * rounded(sale.Tax(), size, sale.Total())
+		add(tender, fees, tax)
+		left.FeesMinor -= fees
+		left.TaxMinor -= tax
+		if revenue[tender] > revenue[largest] {
+			largest = tender
+		}
+	}
+	add(largest, left.FeesMinor, left.TaxMinor)
+}
+
 func paymentMethodsOf(e *modelEvent) (all []view.MethodTotal) {
 	byName := map[string]view.MethodTotal{}
 	for tender, amount := range e.revenueByTender() {
 		byName[tender.String()] = view.MethodTotal{RevenueMinor: amount}
 	}
 	for _, h := range e.orders {
+		h.addFeesAndTax(byName)
 		total := byName[h.order.firstMethod()]
 		total.Tickets += sumOfRows("", h.salesRows(), false).NetSold()
 		byName[h.order.firstMethod()] = total

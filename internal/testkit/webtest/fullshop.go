@@ -6,11 +6,13 @@ import (
 	"encoding/base64"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -100,16 +102,46 @@ type FullShop struct {
 type SentEmail struct {
 	mail.Message
 	holdfast.Effect
+	Refunds []holdfast.Refund // those that it names, as they were while it was written
 }
 
-type effectKey struct{}
+type emailKey struct{}
+
+// errRefundsChanged has an email written again, because it could tell either state of a refund.
+var errRefundsChanged = errors.New("a refund has changed while its email was written")
+
+// refundsIn reads each refund that the topics of an email name.
+func refundsIn(ctx context.Context, g *Cluster, e holdfast.Effect) (all []holdfast.Refund, _ error) {
+	seen := map[holdfast.RefundID]bool{}
+	for _, topic := range ordersummary.NotificationFor(e).Topics() {
+		id := holdfast.RefundID{Order: topic.Order, Number: topic.Refund}
+		if id.Number == 0 || id.Order.Hold().IsZero() || seen[id] {
+			continue
+		}
+		seen[id] = true
+		o, err := g.Client.GetOrder(ctx, holdfast.EventRef{ID: id.Order.Event()}, id.Order)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, o.Refunds[id.Number-1])
+	}
+	return all, nil
+}
 
 func (s *FullShop) Deliver(ctx context.Context, m mail.Message) error {
 	missingvalue.CheckEmail(s.T, m.Subject, m.Text, m.HTML, m.Tickets, m.Invoice)
+	email, _ := ctx.Value(emailKey{}).(SentEmail)
+	email.Message = m
+	refunds, err := refundsIn(ctx, s.Cluster, email.Effect)
+	if err != nil {
+		return err
+	}
+	if !reflect.DeepEqual(refunds, email.Refunds) {
+		return errRefundsChanged
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	effect, _ := ctx.Value(effectKey{}).(holdfast.Effect)
-	s.emails = append(s.emails, SentEmail{m, effect})
+	s.emails = append(s.emails, email)
 	return nil
 }
 
@@ -174,7 +206,15 @@ func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentwor
 	return map[holdfast.EffectKind]paymentworker.EffectHandler{
 		holdfast.EffectNotify: hooks.Handle,
 		holdfast.EffectReceipt: func(ctx context.Context, e holdfast.Effect) error {
-			return receipts.Handle(context.WithValue(ctx, effectKey{}, e), e)
+			for {
+				refunds, err := refundsIn(ctx, g, e)
+				if err == nil {
+					err = receipts.Handle(context.WithValue(ctx, emailKey{}, SentEmail{Effect: e, Refunds: refunds}), e)
+				}
+				if !errors.Is(err, errRefundsChanged) {
+					return err
+				}
+			}
 		},
 	}
 }

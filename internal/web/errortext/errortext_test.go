@@ -102,7 +102,7 @@ var forPrograms = []string{"payment_forged", "too_large"}
 // staffOutcomes lists the outcomes that only staff and programs can meet.
 var staffOutcomes = []holdfast.Outcome{
 	holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
-	holdfast.SearchDeferred, holdfast.DecisionsFull, holdfast.NotesFull, holdfast.NoteUnknown,
+	holdfast.SearchDeferred, holdfast.DecisionsFull, holdfast.NotesFull, holdfast.NoteUnknown, holdfast.BuyerStillNeeded,
 	holdfast.UpgradePending, holdfast.EventMigrated, holdfast.EventNotMigratable, holdfast.EventOffloaded,
 	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.ImagesFull, holdfast.UsersFull,
 	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown,

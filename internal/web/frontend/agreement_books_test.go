@@ -246,8 +246,14 @@ func (h *history) salesByMethod(atProvider int64) byMethod {
 	for _, date := range h.Dates {
 		sales, err := report.Sales(h.T.Context(), h.Cluster.Client, date)
 		must(h.T, err)
+		var fees, tax int64
 		for _, total := range sales.PaymentMethods {
 			sum.add(total.By, total.RevenueMinor)
+			fees += total.FeesMinor
+			tax += total.TaxMinor
+		}
+		if fees != sales.Total.FeesMinor || tax != sales.Total.TaxMinor {
+			h.T.Errorf("the fees and the tax of %+v do not add up to %+v", sales.PaymentMethods, sales.Total)
 		}
 		payout += sales.Total.RevenueMinor
 		for _, a := range report.Adjustments(&sales.Figures) {

@@ -445,7 +445,7 @@ func (h *history) compareMessages(step historyStep) []webtest.SentEmail {
 		h.compareRefundsIn(email, step)
 		isOnline := func(r holdfast.Refund) bool { return r.Method == holdfast.Online }
 		claimsMoney := strings.Contains(text, "We have refunded") || strings.Contains(text, "We are refunding")
-		if claimsMoney && !slices.ContainsFunc(slices.Concat(o.Refunds, h.refundsIn(email)), isOnline) {
+		if claimsMoney && !slices.ContainsFunc(slices.Concat(o.Refunds, email.Refunds), isOnline) {
 			t.Errorf("%s: the provider refunds nothing, but the email says:\n%s", step.name, text)
 		}
 		if o.InvoiceOpen && !strings.Contains(text, "Please pay "+webtest.Euros(o.Balance.DueMinor)) {
@@ -458,31 +458,16 @@ func (h *history) compareMessages(step historyStep) []webtest.SentEmail {
 	return emails
 }
 
-// refundsIn returns the refunds that the topics of an email name, each once.
-func (h *history) refundsIn(email webtest.SentEmail) (all []holdfast.Refund) {
-	seen := map[string]bool{}
-	for _, topic := range append(email.Also, holdfast.EmailTopic{Order: email.Order, Refund: email.Refund}) {
-		if id := fmt.Sprint(topic.Order, topic.Refund); topic.Refund != 0 && !seen[id] {
-			seen[id] = true
-			all = append(all, h.Order(topic.Order.String()).Refunds[topic.Refund-1])
-		}
-	}
-	return all
-}
-
 var onlineRefundSentence = regexp.MustCompile(`(?:We have refunded|We are refunding|Your refund of|A refund of) €([\d,]+)\.(\d\d)`)
 
-// compareRefundsIn checks that an email tells the whole amount of its refunds. It is written while the provider works on
-// them, so only the manual ones are sure to be in their present state.
+// compareRefundsIn checks that an email tells the amount and the state of each of its refunds, and of no other online refund.
 func (h *history) compareRefundsIn(email webtest.SentEmail, step historyStep) {
-	refunds := h.refundsIn(email)
 	text := email.Message.Text
 	var untold int64
-	manual := map[holdfast.RefundState]int64{}
-	for _, r := range refunds {
-		if r.Method != holdfast.Online {
-			manual[r.State] += r.AmountMinor
-		} else if r.State != holdfast.RefundIsOffset {
+	sums := map[string]int64{}
+	for _, r := range email.Refunds {
+		sums[sentenceOf(r.State, r.Method, 0)] += r.AmountMinor
+		if r.Method == holdfast.Online && r.State != holdfast.RefundIsOffset {
 			untold += r.AmountMinor
 		}
 	}
@@ -490,12 +475,13 @@ func (h *history) compareRefundsIn(email webtest.SentEmail, step historyStep) {
 		minor, _ := strconv.ParseInt(strings.ReplaceAll(amount[1], ",", "")+amount[2], 10, 64)
 		untold -= minor
 	}
-	isRight := len(refunds) == 0 || untold == 0
-	for state, minor := range manual {
-		isRight = isRight && strings.Contains(text, sentenceOf(state, holdfast.InCash, minor))
+	isRight := len(email.Refunds) == 0 || untold == 0
+	for _, r := range email.Refunds {
+		sum := sums[sentenceOf(r.State, r.Method, 0)]
+		isRight = isRight && strings.Contains(text, sentenceOf(r.State, r.Method, sum))
 	}
 	if !isRight {
-		h.T.Errorf("%s: the email about %+v says:\n%s", step.name, refunds, text)
+		h.T.Errorf("%s: the email about %+v says:\n%s", step.name, email.Refunds, text)
 	}
 }
 
@@ -523,7 +509,7 @@ func sentenceOf(state holdfast.RefundState, method holdfast.PaymentMethod, minor
 		holdfast.RefundIsPaid:    "We have refunded AMOUNT",
 		holdfast.RefundIsPending: "We are refunding AMOUNT",
 		holdfast.RefundIsDue:     "The organizer owes you AMOUNT",
-		holdfast.RefundIsOnHold:  "A refund of AMOUNT waits",
+		holdfast.RefundIsOnHold:  "A refund of AMOUNT is on hold",
 		holdfast.RefundHasFailed: "Your refund of AMOUNT could not be sent",
 	}[state], "AMOUNT", webtest.Euros(minor), 1)
 }

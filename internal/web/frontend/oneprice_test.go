@@ -640,10 +640,9 @@ func (w *priceWorld) checkReports(e *pricedEvent, codes map[string]string) {
 		w.t.Helper()
 		w.same("sales by "+what, w.sums(rows, "fees tax revenue"), []int64{want.fees, want.tax, want.revenue})
 	}
-	for _, by := range []string{"total", "tier,add-on,other", "price type", "day"} {
+	for _, by := range []string{"total", "tier,add-on,other", "price type", "payment method", "day"} {
 		check(by, rowsWith(sales, "by", strings.Split(by, ",")...), e.books())
 	}
-	w.same("sales by payment method", w.sums(rowsWith(sales, "by", "payment method"), "revenue")[0], e.books().revenue)
 	for _, by := range []string{"total", "tier", "price type", "payment method", "day"} {
 		w.same("tickets by "+by, w.sums(rowsWith(sales, "by", by), "count")[0], valid)
 	}

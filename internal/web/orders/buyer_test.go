@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
@@ -25,12 +26,19 @@ func (p *party) ref(order string) organizer.OrderRef {
 	return organizer.OrderRef{Event: p.Action(order).Event, Order: order}
 }
 
-// wantRecords checks how many buyers an erasure of a whole date would erase, and how many it would keep.
-func (p *party) wantRecords(date, erased, kept int) {
+func (p *party) recordsOf(date int) person.EventRecords {
+	all, err := person.RecordsOfEvent(p.T.Context(), p.Cluster.Client, p.Dates[date])
+	must(p.T, err)
+	return all
+}
+
+// wantDeleted checks how many buyers the erasure of a whole date deletes, and how many it keeps. It destroys no keys, like an
+// erasure that is interrupted, so the next one finds all of them again.
+func (p *party) wantDeleted(all person.EventRecords, deleted, kept int) {
 	p.T.Helper()
-	got, err := person.RecordsOfEvent(p.T.Context(), p.Cluster.Client, p.Dates[date])
-	if err != nil || len(got.ToErase) != erased || got.Kept != kept {
-		p.T.Errorf("date %d has %+v, %v; want %d to erase and %d kept", date, got, err, erased, kept)
+	got, err := all.DeleteUnneeded(p.T.Context(), p.Cluster.Client)
+	if err != nil || len(got) != deleted || len(all.Records) != deleted+kept {
+		p.T.Errorf("deleted %v of %v, %v; want %d deleted and %d kept", got, all.Records, err, deleted, kept)
 	}
 }
 
@@ -60,19 +68,59 @@ func TestABuyerIsErasedWithTheirLastDate(t *testing.T) {
 	t.Parallel()
 	p := newParty(t)
 	p.Buy(webtest.NewBrowser(t), 1, "bob@example.org")
+	listedBefore := p.recordsOf(0)
 	second := p.exchange(p.order, "second", []string{"1"}, "Stalls/B/1")
-	p.wantRecords(0, 1, 1)
-	p.wantRecords(1, 0, 1) // the first date is still to come
+	p.wantDeleted(listedBefore, 1, 1)
+	p.wantDeleted(p.recordsOf(1), 0, 1) // the first date is still to come
 
 	webtest.StaffCall(p.FullShop, organizer.CancelEvent,
 		organizer.Cancellation{EventAction: organizer.EventAction{Event: "first"}, Confirm: true})
-	p.wantRecords(0, 1, 1)
-	p.wantRecords(1, 1, 0)
+	p.wantDeleted(p.recordsOf(0), 1, 1)
+	p.wantGuests(second, seatsByGuest{"Ada": "B1"})
+	p.wantDeleted(p.recordsOf(1), 1, 0)
+	p.wantDeleted(p.recordsOf(0), 2, 0)
+}
 
-	webtest.StaffCall(p.FullShop, organizer.Refund, organizer.RefundRequest{OrderAction: p.Action(second), All: true})
+func TestCancellingAShowSendsAPurchaseOneEmail(t *testing.T) {
+	t.Parallel()
+	p := newParty(t)
+	paid := webtest.Euros(p.Order(p.order).Amount.AmountMinor)
+	p.exchange(p.order, "second", []string{"1"}, "Stalls/B/1")
 	p.Settle()
-	p.wantRecords(0, 2, 0)
-	p.wantRecords(1, 1, 0)
+	const page = "/dashboard/events/second/date"
+	form := url.Values{"all-dates": {"on"}, "cancel-text": {"Ill"}}
+	p.Owner.Form(p.Frontend, page, page+"/cancel", form).WantText("The dates: first, second.", paid, `name="all-dates"`).
+		WantNoText("Still valid")
+	form.Set("confirm", "second")
+	p.Owner.Form(p.Frontend, page, page+"/cancel", form)
+	emails, _ := p.Settle()
+	if len(emails) != 1 {
+		t.Fatalf("the buyer has got %d emails, want 1", len(emails))
+	}
+	m := emails[0].Message
+	if strings.Contains(m.Subject, " on ") || strings.Count(m.Text, "(cancelled)") != 3 || len(emails[0].Refunds) != 2 {
+		t.Errorf("the email is not about both dates: %s\n%s", m.Subject, m.Text)
+	}
+}
+
+func TestTheHistoryOfAPurchaseHasEachActionOnce(t *testing.T) {
+	t.Parallel()
+	p := newParty(t)
+	second := p.exchange(p.order, "second", []string{"1"}, "Stalls/B/1")
+	webtest.StaffCall(p.FullShop, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: p.Action(second), Email: "bob@example.org"})
+	p.AtBank(p.order, sandbox.ActDispute)
+	p.AtBank(p.order, sandbox.ActLoseDispute)
+	p.Settle()
+	webtest.StaffCall(p.FullShop, organizer.EraseBuyer, p.ref(second))
+	lines := map[string]int{}
+	for _, x := range webtest.StaffCall(p.FullShop, organizer.GetOrderHistory, p.ref(second)).Items {
+		lines[x.Kind]++
+	}
+	for _, kind := range []string{"exchanged", "details_changed", "address_changed", "dispute_opened", "chargeback", "erased"} {
+		if lines[kind] != 1 {
+			t.Errorf("the history has %s %d times, want once", kind, lines[kind])
+		}
+	}
 }
 
 func TestAPendingChangeDoesNotUndoAnErasure(t *testing.T) {
@@ -82,7 +130,7 @@ func TestAPendingChangeDoesNotUndoAnErasure(t *testing.T) {
 	_, path := p.Change(p.buyer, p.order, upgrade, "pm_card_visa_chargeDeclined")
 	var begun checkouthttp.CheckoutResponse
 	p.buyer.API(p.Frontend, "POST", path+"/checkout", checkouthttp.ChangeConfirmation{DifferenceMinor: 25_00}).Want(200).Into(&begun)
-	p.wantRecords(0, 0, 1)
+	p.wantDeleted(p.recordsOf(0), 0, 1)
 	webtest.StaffCall(p.FullShop, organizer.EraseBuyer, p.ref(p.order))
 	p.Bank.Pay(begun.ClientSecret, "pm_card_visa")
 	o := p.Show(p.buyer.API(p.Frontend, "POST", path+"/confirm", nil).WantPayment("sold").Order)
