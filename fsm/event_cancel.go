@@ -17,8 +17,8 @@ func (e *event) isCancelled() bool { return e.spec.Status == eventspec.StatusCan
 func (s *state) datesToCancel(e *event, allDates bool) []*event {
 	return slices.DeleteFunc(s.showOf(e), func(date *event) bool {
 		starts := date.spec.Details.Starts
-		hasStarted := starts.IsSet() && starts.UnixMs <= s.wallMs
-		isComing := date.spec.Status == eventspec.StatusPublished && !hasStarted
+		hasStarted := date.Life.Over || starts.IsSet() && starts.UnixMs <= s.wallMs
+		isComing := date.isPublished() && !date.isCancelled() && !hasStarted
 		return date != e && !(allDates && isComing)
 	})
 }

@@ -219,7 +219,8 @@ func (m *model) changeVenue(e *modelEvent, c *command.ChangeVenue) holdfast.Outc
 func (m *model) withComingDates(e *modelEvent) []*modelEvent {
 	return append([]*modelEvent{e}, filter(m.datesOf(e), func(date *modelEvent) bool {
 		starts := date.spec.Details.Starts
-		return date != e && date.spec.Status == eventspec.StatusPublished && (!starts.IsSet() || m.wallMs < starts.UnixMs)
+		isComing := !date.over && !date.isCancelled() && (!starts.IsSet() || m.wallMs < starts.UnixMs)
+		return date != e && date.isVisible() && isComing
 	})...)
 }
 
