@@ -28,6 +28,9 @@ type StaffHoldRequest struct {
 	// PriceTypes names the price types of the tickets: first those of named seats, then those of the other selections.
 	// An empty or missing name means the event's first type.
 	PriceTypes []string
+	// Code is the customer's access code, if any. It counts as one use, and is the default for Allocation and PriceTypes. Give it
+	// again with each change of the hold. A bad one is refused with holdfast.CodeInvalid or holdfast.CodeUsedUp.
+	Code holdfast.AccessCode
 	// Order, if set, makes a new hold that of a change of this order, which is of any date of the show. The hold replaces
 	// the tickets Replaces, in the order of their numbers. Their seats, price types and add-ons are the default. Without any,
 	// it has only add-ons.
@@ -36,7 +39,7 @@ type StaffHoldRequest struct {
 }
 
 // StaffHold reserves seats like Hold, but past the waiting room, before and between the phases of the sale, after it has
-// closed, and without access codes or the limits for buyers. Each call gives the hold its full time again. It is refused
+// closed, and without needing an access code or keeping the limits for buyers. Each call gives the hold its full time again. It is refused
 // for a draft, while the sale is paused, and once the event is over or cancelled. Pass the hold's Buyer to Release.
 func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.Hold, error) {
 	scope := hashdomain.StaffHold.Sum([]byte(req.IdempotencyKey)) // the hold has no buyer yet
@@ -52,11 +55,11 @@ func (req *StaffHoldRequest) command(head command.Header, e *view.Event) (*comma
 	s, err := resolveChange(e, req.Allocation, req.Selections, req.Replaces)
 	cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: countSeats(s.selections),
 		SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes)),
-		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}}
+		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}, Code: req.Code}
 	for i, name := range req.PriceTypes {
-		if name == "" && cmd.Change.IsSet() {
+		if name == "" {
 			cmd.Types[i] = command.KeepPriceType
-		} else if name != "" && err == nil {
+		} else if err == nil {
 			cmd.Types[i], err = e.Spec.FindPriceType(name)
 		}
 	}

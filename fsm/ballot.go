@@ -167,13 +167,12 @@ func (m *Machine) enterBallot(c *command.EnterBallot) holdfast.Outcome {
 		return holdfast.CommandReused
 	}
 	e := m.event(c.Event)
-	switch {
-	case e == nil:
+	if e == nil {
 		return holdfast.EventUnknown
-	case e.saleState != holdfast.SaleOpen:
-		return e.saleRefusal()
-	case m.state.pausedAfterRestore:
-		return holdfast.EventPaused
+	}
+	switch sale := m.askAhead(e, pathBallotOffer, saleRules, gateRequest{}); {
+	case sale != holdfast.OK:
+		return sale
 	case !e.inBallotPhase || m.state.wallMs >= e.currentPhase().Ballot.Closes.UnixMs:
 		return holdfast.BallotNotOpen
 	}
@@ -221,7 +220,7 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot ballotEntrySlot, c *comma
 	isFull := slot == 0 && b.entries.Len() >= m.state.limits.BallotEntriesMax ||
 		len(b.sections)+b.newSections(w) > m.state.limits.BallotSectionsMax ||
 		b.entries.Len() == 0 && len(e.ballots) >= ballotsPerEventMax
-	switch limits := m.askGate(e, gateRequest{rules: rulesOfPath[pathBallotWin] & countRules, buyer: c.Buyer, tickets: count}); {
+	switch limits := m.askAhead(e, pathBallotWin, countRules, gateRequest{buyer: c.Buyer, tickets: count}); {
 	case !m.isPossibleWish(e, b, w):
 		return holdfast.SelectionInvalid
 	case limits != holdfast.OK:
@@ -237,7 +236,7 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot ballotEntrySlot, c *comma
 	if slot != 0 {
 		traits = b.entries.At(slot).Traits
 	}
-	outcome := m.askGate(e, gateRequest{rules: rulesOfPath[pathBallotWin] & traitRules, traits: *traits.all(), tickets: count})
+	outcome := m.askAhead(e, pathBallotWin, traitRules, gateRequest{traits: *traits.all(), tickets: count})
 	if outcome != holdfast.BuyerBanned && slot == 0 && b.entries.findMailbox(traits[holdfast.Mailbox]) != 0 {
 		return holdfast.MailboxHasEntry
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding"
 	"hash"
@@ -222,19 +223,14 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 	*b.order.Edit(uint32(b.order.Len() - 1)) = slot
 	data := b.entries.data(slot)
 	wish := &data.wish
-	buyer := b.entries.At(slot).Buyer
-	tickets := m.ticketsInShow(dates[0], buyer)
-	for _, date := range dates {
-		if wish.ticketCount() > date.remainingLimit(tickets) || m.hasOpenHold(date, m.findBuyer(date, buyer)) {
-			b.entries.Edit(slot).Excluded = true
-		}
-	}
-	switch entry := b.entries.Edit(slot); {
-	case m.isBanned(dates[0], entry.Traits.all()):
-		entry.Excluded = true
+	entry := b.entries.Edit(slot)
+	outcome := m.gateAtClose(dates, gateRequest{buyer: entry.Buyer, traits: *entry.Traits.all(), tickets: wish.ticketCount()})
+	entry.Excluded = outcome != holdfast.OK
+	switch outcome {
+	case holdfast.BuyerBanned:
 		entry.Banned = true
 		b.banned++
-	case !entry.Excluded:
+	case holdfast.OK:
 		entry.Crowd = b.crowds.add(entry.Traits[holdfast.Network])
 	}
 	if wish.code == (holdfast.AccessCode{}) && b.key.Audience == eventspec.ForEveryone {
@@ -251,6 +247,17 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 		wish.terms = append(wish.terms, terms)
 	}
 	b.entries.setData(slot, wish, data.person)
+}
+
+// gateAtClose returns OK if an entrant could win on each of the dates. A ban comes before other refusals. Bans and a person's
+// tickets count across the show, so only the date with the lowest limit is asked about them.
+func (m *Machine) gateAtClose(dates []*event, r gateRequest) holdfast.Outcome {
+	strictest := slices.MinFunc(dates, func(a, b *event) int { return cmp.Compare(a.remainingLimit(0), b.remainingLimit(0)) })
+	outcome := m.askAhead(strictest, pathBallotWin, ruleBan|rulePersonLimit, r)
+	for i := 0; i < len(dates) && outcome == holdfast.OK; i++ {
+		outcome = m.askAhead(dates[i], pathBallotWin, ruleOneHold, r)
+	}
+	return outcome
 }
 
 // continueDraw gives the next positions to entries, and to each the best seats of the sealed seating plans that fit its wish.

@@ -98,7 +98,7 @@ func (m *Machine) entryView(b *ballot, slot ballotEntrySlot) *holdfast.BallotEnt
 	if entry.State == entryWaiting && !b.ended {
 		v.Obstacle = m.obstacleOf(b, entry.Buyer, wish)
 	}
-	if !b.ended && m.isBanned(m.event(b.host), entry.Traits.all()) {
+	if !b.ended && m.askAhead(m.event(b.host), pathBallotOffer, ruleBan, gateRequest{traits: *entry.Traits.all()}) != holdfast.OK {
 		v.Obstacle = holdfast.BuyerBanned
 	}
 	switch {
@@ -180,13 +180,13 @@ func (m *Machine) obstacleOf(b *ballot, buyer holdfast.BuyerID, w *entryWish) ho
 			continue
 		}
 		_, mayBuy := m.entryAccess(date, w.code)
-		limit := min(uint32(date.rules.SeatsPerHold), date.remainingLimit(m.ticketsInShow(date, buyer)))
+		limits := m.askAhead(date, pathBallotOffer, countRules, gateRequest{buyer: buyer, tickets: w.ticketCount()})
 		switch {
 		case date.phaseIndex != date.spec.PhaseOfBallot(&b.key):
 			return 0
 		case !mayBuy:
 			obstacle = holdfast.CodeInvalid
-		case w.ticketCount() > limit:
+		case limits != holdfast.OK:
 			obstacle = holdfast.BuyerOverLimit
 		default:
 			return 0

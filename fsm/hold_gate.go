@@ -148,6 +148,15 @@ func (m *Machine) describePurchase(e *event, r *gateRequest, order orderSlot, en
 	r.kept = m.ticketsKeptOn(e, order, ending)
 }
 
+// enterCode gives staff's request the customer's access code, unless that is zero. Staff need no code, but one that they enter
+// must be good for a buyer.
+func (r *gateRequest) enterCode(code holdfast.AccessCode) {
+	if code != (holdfast.AccessCode{}) {
+		r.givenCode = code
+		r.rules |= ruleCode
+	}
+}
+
 // gate returns OK if a plan passes those rules of its path that are in stage, and otherwise the first refusal. It changes
 // no state. A path ends with allRules, and may ask earlier for a stage, to refuse before it searches for seats. Only
 // seatRules are judged more than once, because a search can be repeated.
@@ -175,6 +184,12 @@ func (m *Machine) gate(e *event, p *ticketPlan, stage gateRules) holdfast.Outcom
 // askGate is gate for a request whose seats need no judging.
 func (m *Machine) askGate(e *event, r gateRequest) holdfast.Outcome {
 	return m.gate(e, &ticketPlan{gateRequest: r}, allRules&^seatRules)
+}
+
+// askAhead says whether an entry of a waitlist or a ballot would pass some rules of the path that its offer will take.
+func (m *Machine) askAhead(e *event, path gatePath, rules gateRules, r gateRequest) holdfast.Outcome {
+	r.rules = rulesOfPath[path] & rules
+	return m.askGate(e, r)
 }
 
 // isOpenTo reports whether the state of the sale lets anyone pass the gate on a path.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
@@ -58,8 +59,10 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome
 		}
 	}
 	p := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathStaffHold], buyer: buyer}, slot, c.Allocation)
+	p.code = 0 // the command states the whole basket
+	p.enterCode(c.Code)
 	tickets := int(seating.SelectedTickets(c.Selections))
-	switch outcome := m.gate(e, p, saleRules); {
+	switch outcome := m.gate(e, p, saleRules|accessRules); {
 	case outcome != holdfast.OK:
 		return outcome
 	case !e.validSelections(c.Allocation, c.Selections), tickets == 0, len(c.Types) > tickets,
@@ -69,13 +72,43 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome
 		return lookup
 	}
 	request := m.staffRequest(e, c, p.before)
+	if c.Allocation == holdfast.Public {
+		request.Allocation = m.allocationFor(e, c.Allocation, p.code)
+	}
 	if outcome := pickForStaff(e, &request, m.pickInShare); outcome != holdfast.OK {
 		return outcome
 	}
 	p.units = m.picker.Units
 	clear(p.types[:])
-	copy(p.types[:], c.Types)
+	m.applyStaffTypes(e, c.Types, p.units[:e.units.TicketsAmong(p.units)], p.types[:])
 	return m.checkPlan(e)
+}
+
+// applyStaffTypes overwrites types, which has an element for each of the seats, with those that staff have chosen. If they have
+// entered an access code for m.plan, other tickets of the default type get the code's, up to its limit for an order.
+func (m *Machine) applyStaffTypes(
+	e *event, chosen []holdfast.PriceTypeIndex, seats []holdfast.SeatIndex, types []holdfast.PriceTypeIndex,
+) {
+	isChosen := func(i int) bool { return i < len(chosen) && chosen[i] != command.KeepPriceType }
+	var counts [eventspec.PriceTypesMax]int
+	for i := range seats {
+		if isChosen(i) {
+			types[i] = chosen[i]
+		}
+		counts[types[i]]++
+	}
+	if m.plan.givenCode == (holdfast.AccessCode{}) {
+		return
+	}
+	for _, t := range m.plan.kept {
+		counts[t.Type]++
+	}
+	for i, seat := range seats {
+		if t := m.codePriceType(e, m.plan.code, seat); !isChosen(i) && types[i] == 0 && counts[t] < e.typeLimit(t) {
+			types[i] = t
+			counts[t]++
+		}
+	}
 }
 
 // pickForStaff spreads a group over several rows if no row has room for it.
@@ -89,7 +122,7 @@ func pickForStaff(e *event, request *seating.Request, pick pickFunc) holdfast.Ou
 }
 
 func (e *event) lacksPriceType(t holdfast.PriceTypeIndex) bool {
-	return t != 0 && (int(t) >= e.priceTypeCount || e.spec.Prices.Types[t].Removed)
+	return t != 0 && t != command.KeepPriceType && (int(t) >= e.priceTypeCount || e.spec.Prices.Types[t].Removed)
 }
 
 func staffHoldID(c *command.StaffHold) holdfast.HoldID { return cmp.Or(c.Hold, holdfast.HoldID(c.ID)) }

@@ -40,7 +40,8 @@ type changePlan struct {
 	units              []holdfast.SeatIndex // of the new order: one for each ending ticket, by its number, and then the add-ons
 	prices             []holdfast.SeatPrice // of the units
 	promo              holdfast.PromoCode   // the promotion that the new order keeps, or zero
-	discountMinor      int64                // what that takes off the prices
+	discountMinor      int64                // what that, or staff's discount, takes off the prices
+	staffDiscountMinor int64                // see changeRecord
 	newMinor, oldMinor int64                // see holdfast.ChangeQuote
 	quote              eventspec.Quote      // of the new order
 	old                refundPlan           // what leaves the old order

@@ -20,20 +20,14 @@ type changeChoice struct {
 	selections []command.SeatSelection
 	network    holdfast.Trait
 	byStaff    bool
-	allocation holdfast.AllocationIndex  // only of staff, like types
+	allocation holdfast.AllocationIndex  // only of staff, like types and code
 	types      []holdfast.PriceTypeIndex // see command.StaffHold
+	code       holdfast.AccessCode
 }
 
 func choiceOfStaff(c *command.StaffHold) *changeChoice {
-	return &changeChoice{OrderChange: c.Change, selections: c.Selections, byStaff: true, allocation: c.Allocation, types: c.Types}
-}
-
-// typeOf returns the price type of the i-th new ticket, whose old one has the type kept.
-func (c *changeChoice) typeOf(i int, kept holdfast.PriceTypeIndex) holdfast.PriceTypeIndex {
-	if i < len(c.types) && c.types[i] != command.KeepPriceType {
-		return c.types[i]
-	}
-	return kept
+	return &changeChoice{OrderChange: c.Change, selections: c.Selections, byStaff: true, allocation: c.Allocation,
+		types: c.Types, code: c.Code}
 }
 
 // holdChange reserves what a buyer wants in a change.
@@ -112,7 +106,8 @@ func (m *Machine) beginPlanOfChoice(e *event, c *changeChoice) (changeRequest, h
 	}
 	p.tickets = cmp.Or(seating.SelectedTickets(c.selections), p.givenUp)
 	p.rules = rulesOfPath[c.path(p.tickets)]
-	switch outcome := m.gate(e, p, saleRules); {
+	p.enterCode(c.code)
+	switch outcome := m.gate(e, p, saleRules|accessRules); {
 	case outcome != holdfast.OK:
 		return r, outcome
 	case !c.isValidOn(e):
@@ -138,8 +133,7 @@ func (c *changeChoice) path(tickets uint32) gatePath {
 }
 
 func (c *changeChoice) isValidOn(e *event) bool {
-	isUnknown := func(t holdfast.PriceTypeIndex) bool { return t != command.KeepPriceType && e.lacksPriceType(t) }
-	return e.validSelections(c.allocation, c.selections) && !slices.ContainsFunc(c.types, isUnknown)
+	return e.validSelections(c.allocation, c.selections) && !slices.ContainsFunc(c.types, e.lacksPriceType)
 }
 
 // keepsAddOns reports whether the purchase keeps the add-ons among the choice's tickets: on their own date they stay, and on
@@ -161,11 +155,14 @@ func (s *state) offersChangeToBuyer(e *event, r *changeRequest) bool {
 	return (r.tickets == 0 || takesExchanges) && s.hasChangeHoldsLeft(s.orders.At(r.order))
 }
 
-// accessCodeOfPurchase returns the slot, on the date e, of the code with which an order's purchase was made. It returns 0 if
-// there is none, or if it is not valid there now. It may be used up.
+// accessCodeOfPurchase returns the slot, on the date e, of the code with which an order was made, or else the nearest order
+// that it has come from. It returns 0 if there is none, or if it is not valid there now. It may be used up.
 func (m *Machine) accessCodeOfPurchase(e *event, order orderSlot) accesscode.Slot {
 	s := &m.state
-	used := m.accessCodeOf(s.orders.At(s.purchaseOf(s.orders.At(order)).First).Hold)
+	var used accesscode.Slot
+	for ; order != 0 && used == 0; order = s.changeThatMade(s.orders.At(order)).Origin {
+		used = m.accessCodeOf(s.orders.At(order).Hold)
+	}
 	if used == 0 {
 		return 0
 	}
@@ -181,9 +178,18 @@ func (m *Machine) planTypesOfChange(e *event, c *changeChoice, r *changeRequest)
 	s := &m.state
 	ending := r.tickets &^ s.addOnsOf(r.order)
 	old := s.ticketsIn(r.order, ending)
+	seats := slices.Clone(m.plan.units)
+	types := make([]holdfast.PriceTypeIndex, len(old))
+	for i, number := range ending.numbers() {
+		types[i] = e.samePriceType(s.dateOf(r.order), old[i].Type)
+		if r.inPlace.Tickets.has(int(number) - 1) {
+			seats = slices.Insert(seats, i, old[i].Seat)
+		}
+	}
+	m.applyStaffTypes(e, c.types, seats[:len(old)], types)
 	held := 0
 	for i, number := range ending.numbers() {
-		t := c.typeOf(i, e.samePriceType(s.dateOf(r.order), old[i].Type))
+		t := types[i]
 		switch index := int(number) - 1; {
 		case r.inPlace.Tickets.has(index):
 			r.inPlace.Types[index] = t

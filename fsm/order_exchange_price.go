@@ -26,6 +26,9 @@ const (
 func (p *changePlan) price(s *state, e *event) {
 	p.old = s.planRefund(p.order, p.tickets, 0, false)
 	rules := e.paymentRules
+	if s.changeThatMade(s.orders.At(p.order)).WithoutFees {
+		p.discount.WithoutFees = true
+	}
 	if p.discount.WithoutFees || s.isWithoutFees(s.orders.At(p.order)) {
 		rules = *rules.WithoutFees()
 	}
@@ -36,7 +39,7 @@ func (p *changePlan) price(s *state, e *event) {
 	for i, unit := range p.units {
 		basket.Add(p.prices[i].AmountMinor, e.units.IsAddOn(unit))
 	}
-	var discount eventspec.Discounts
+	discount := p.keptStaffDiscount(s, basket)
 	if promo := p.keptPromo(s, e); promo != nil {
 		p.promo = promo.Code
 		discount = keptDiscount(promo, s.ticketsIn(p.order, p.tickets), basket)
@@ -47,6 +50,9 @@ func (p *changePlan) price(s *state, e *event) {
 		p.quote = rules.Quote(basket, new(e.reductionOf(p.discount, basket.PriceMinor)))
 	}
 	p.discountMinor = p.quote.DiscountMinor
+	if p.promo == (holdfast.PromoCode{}) {
+		p.staffDiscountMinor = p.discountMinor
+	}
 	p.newMinor = p.quote.TotalMinor
 	p.oldMinor = p.old.owed
 	p.waiver = p.chooseWaiver(s, e)

@@ -10,7 +10,8 @@ import (
 )
 
 // This file gives buyers back the orders that a restore has lost. Each capture stores a short record of its sale
-// with the payment at the provider. It has no name or address, which could not be erased there.
+// with the payment at the provider. It has no name or address, which could not be erased there. The payment of a change
+// is captured automatically, so it has no record, and is refunded.
 //
 //	buyer [16] | promotion: its position in the event's list + 1, or 0 | for each unit: unit, price type, price
 //

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -179,5 +180,46 @@ func TestAnEntrantWhoseOrderIsMadeAgainHasBought(t *testing.T) {
 				t.Error("the buyer is told that they have lost")
 			}
 		}
+	}
+}
+
+// An exchange is charged at once, so no capture leaves a SaleRecord from which a restore would make its tickets beside the old ones.
+func TestALostExchangeIsCompletedOrRefunded(t *testing.T) {
+	for _, backupHas := range []string{"the order", "the hold", "the payment", "the payment of an ended hold"} {
+		t.Run(backupHas, func(t *testing.T) {
+			s := newGateScene(t)
+			old := s.buy(theEvent, seatsWanted(0, 1))
+			s.edit(gateOtherDate, func(spec *eventspec.Spec) { spec.Prices.Types[childType].TierMinor[0] += 10_00 })
+			head := command.Header{Event: gateOtherDate}
+			h := command.Result{Hold: holdfast.HoldID{9}, Amount: eur(10_00)}
+			if backupHas != "the order" {
+				change := command.OrderChange{Order: old, Tickets: []holdfast.TicketNumber{1}}
+				h.Hold = s.ok(&command.HoldChange{Header: head, Change: change}).Hold
+			}
+			checkout := checkoutOf(gateOtherDate, h, h.Hold.StaffBuyer(), gateTraits)
+			if strings.HasPrefix(backupHas, "the payment") {
+				capturedLater := *checkout[0].(*command.BeginPayment)
+				capturedLater.Capture = holdfast.CaptureManual
+				s.must(holdfast.ChangeNotAllowed, &capturedLater)
+				s.ok(checkout[0])
+			}
+			if backupHas == "the payment of an ended hold" {
+				s.ok(&command.StaffHold{Change: command.OrderChange{Order: old}, Selections: []command.SeatSelection{parking(1)}})
+			}
+
+			s.ok(&command.SetRestoreEpoch{RestoreEpoch: 1})
+			sale := checkout[1].(*command.Sell)
+			if s.sending(sale)() != holdfast.OK { // as the payment worker does
+				s.ok(&command.ReportUnmatchedPayment{Header: head, Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true,
+					Mode: sale.Mode, Account: sale.Account, Payment: sale.Payment})
+			}
+			s.ok(&command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
+			s.compareWithRestored()
+			refunds, _ := s.finishEffects()
+			isCompleted := backupHas == "the payment"
+			equal(t, "refunded", refunds[sale.Payment] == h.Amount.AmountMinor, !isCompleted)
+			equal(t, "the old ticket is valid", s.orderOf(old).Tickets[0].Valid(), !isCompleted)
+			equal(t, "the new seat is sold", s.m.event(gateOtherDate).units.State(0) == holdfast.Sold, isCompleted)
+		})
 	}
 }

@@ -14,6 +14,10 @@ type changeRecord struct {
 	Tickets ticketSet // those of Origin that Order replaces; none if it only adds add-ons
 	Order   orderSlot
 	Origin  orderSlot // an earlier order of the purchase
+
+	// What staff have granted for Order, in this change or before it. The next exchange keeps it.
+	StaffDiscountMinor int64 // without a waived difference
+	WithoutFees        bool
 }
 
 // pendingChange is a change whose new seats are held. It is deleted when that hold ends or is sold.
@@ -106,7 +110,8 @@ func (m *Machine) endChange(hold holdfast.HoldID) {
 // joinPurchase lists the new order of a change in its purchase, and gives it the money of the old tickets.
 func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
 	p := m.editPurchase(order)
-	m.state.changes.Append(&p.Changes, changeRecord{Tickets: plan.tickets, Order: order, Origin: plan.order})
+	m.state.changes.Append(&p.Changes, changeRecord{Tickets: plan.tickets, Order: order, Origin: plan.order,
+		StaffDiscountMinor: plan.staffDiscountMinor, WithoutFees: plan.discount.WithoutFees})
 	isFeeKept := plan.old.kept > 0 && plan.quote.TotalMinor == 0 // a free ticket, for which nothing was refunded
 	if m.state.passesOrderFee(plan.order, &plan.old) && !isFeeKept {
 		p.FeeOrder = order

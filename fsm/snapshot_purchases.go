@@ -129,12 +129,16 @@ func (c *changeRecord) write(f *frame.Writer) {
 	f.U64(uint64(c.Tickets))
 	f.U32(uint32(c.Order))
 	f.U32(uint32(c.Origin))
+	writeAmounts(f, c.StaffDiscountMinor)
+	f.Bool(c.WithoutFees)
 }
 
 func (c *changeRecord) read(f *frame.Reader) {
 	c.Tickets = ticketSet(f.U64())
 	c.Order = orderSlot(f.U32())
 	c.Origin = orderSlot(f.U32())
+	readAmounts(f, &c.StaffDiscountMinor)
+	c.WithoutFees = f.Bool()
 }
 
 func (c *creditRecord) write(f *frame.Writer) {

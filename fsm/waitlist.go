@@ -65,7 +65,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	}
 	// There is no waitlist during a restricted presale. Otherwise buyers could get seats from the waitlist without an
 	// access code.
-	if e.audience != eventspec.ForEveryone {
+	if m.askAhead(e, pathWaitlistOffer, rulePublicSale, gateRequest{}) != holdfast.OK {
 		return holdfast.CodeRequired
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer,
@@ -76,9 +76,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if addOn || !entry.isPossible(e) || !e.validSelections(entry.allocation(e), selections) {
 		return holdfast.SelectionInvalid
 	}
-	offer := gateRequest{rules: rulesOfPath[pathWaitlistOffer] & (ruleOneHold | countRules), buyer: c.Key.Buyer(),
-		tickets: uint32(c.Count)}
-	if outcome := m.askGate(e, offer); outcome != holdfast.OK {
+	offer := gateRequest{buyer: c.Key.Buyer(), traits: *entry.Traits.all(), tickets: uint32(c.Count)}
+	if outcome := m.askAhead(e, pathWaitlistOffer, ruleOneHold|countRules, offer); outcome != holdfast.OK {
 		return outcome
 	}
 	var b buyerRecord
@@ -96,8 +95,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.WaitlistFull
 	case picked == holdfast.SearchTooLong: // the entry would end every pass through the waitlist
 		return picked
-	case m.isBanned(e, entry.Traits.all()):
-		return holdfast.BuyerBanned
+	}
+	if outcome := m.askAhead(e, pathWaitlistOffer, ruleBan, offer); outcome != holdfast.OK {
+		return outcome
 	}
 	mailbox := entry.Traits[holdfast.Mailbox]
 	if other := e.waitlistByMailbox[mailbox]; other != 0 && other != b.WaitlistSlot || m.hasOpenOffer(e, mailbox) {
@@ -127,12 +127,13 @@ func (m *Machine) isIDInUse(id holdfast.HoldID) bool {
 // Otherwise the waitlist would be a way around the waiting room's bot check. A date that uses another's queue takes no
 // proof, but knows the visitors who have had their turn there.
 func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Outcome {
-	switch {
-	case e != nil && e.saleState != holdfast.SaleOpen:
-		return e.saleRefusal()
-	case e != nil && e.inBallotPhase:
-		return holdfast.BallotOnly
-	case e != nil && c.WithoutQueueEntry && !e.needsSession:
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	switch sale := m.askAhead(e, pathWaitlistOffer, ruleSaleOpen|ruleNoBallot, gateRequest{}); {
+	case sale != holdfast.OK:
+		return sale
+	case c.WithoutQueueEntry && !e.needsSession:
 		return holdfast.OK
 	}
 	room := m.state.roomOf(e)

@@ -50,6 +50,7 @@ func init() {
 		reflect.TypeFor[holdfast.PaymentMethod](): oneOf(holdfast.InCash, holdfast.ByBankTransfer),
 		reflect.TypeFor[command.StaffHold](): func(f *filler) any {
 			return command.StaffHold{Types: []holdfast.PriceTypeIndex{1}, SpecVersion: uint32(f.next()),
+				Code:       holdfast.AccessCode{1},
 				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
 				Change:     command.OrderChange{Order: filled[holdfast.OrderID](f), Tickets: []holdfast.TicketNumber{2}}}
 		},

@@ -7,7 +7,7 @@ package organizer
 //   - ORGANIZATION in Row.Args is the organization that the call is for. Without it, an operation that has no event gets
 //     the flag --organization.
 //   - The tag cli gives a field another name, or with "-" keeps it from the command line. Options may follow after commas:
-//     required, and commas for a list that is given as a,b,c instead of by repeating the flag.
+//     required, signed for an amount that may be negative, and commas for a list that is given as a,b,c instead of by repeating the flag.
 //   - The tag help describes a flag. It also describes the field in the API's reference, unless that has a comment. The tag
 //     default is the flag's value if it is not given.
 //   - A name that ends in _minor loses that ending, and is an amount in the event's currency, such as 12.50. A []byte is

@@ -37,6 +37,7 @@ type BoxOfficeHoldRequest struct {
 	SeatIndexes []holdfast.SeatIndex `json:"seat_indexes,omitempty" cli:"-"`
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"those of the tickets, in their order"`
+	AccessCode string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 }
 
 // GetHold reads a hold. One that has expired or was released is refused.

@@ -12,11 +12,11 @@ var ChangeOrder = define[ChangeRequest, Order](Row{Name: "changeOrder",
 	Needs:   MasterKeys,
 	Help: `What was paid for the old tickets counts towards the new ones. If they cost more, say with --by how you have taken
 the difference. If they cost less, it goes back to the original payment method. With --waive no money moves. "order quote" shows the
-difference first.`,
+difference first. Unless it is 0 or waived, confirm it with --difference.`,
 	Example: `holdfast order exchange hamlet K7M3QXA --ticket 2 --seat Stalls/C/7 --by cash --difference 15.00
 holdfast order exchange hamlet-2027-03-12-1930 K7M3QXA --all --date hamlet-2027-03-13-1930 --waive
-holdfast order exchange hamlet K7M3QXA --ticket 1 --price-type concession
-holdfast order exchange hamlet K7M3QXA --add-on Parking=1 --by card`,
+holdfast order exchange hamlet K7M3QXA --ticket 1 --price-type concession --difference -8.00
+holdfast order exchange hamlet K7M3QXA --add-on Parking=1 --by card --difference 8.00`,
 })
 
 // PreviewChange returns what ChangeOrder would do now. It holds and changes nothing.
@@ -26,7 +26,7 @@ var PreviewChange = define[ChangeRequest, ChangePreview](Row{Name: "previewChang
 })
 
 // ChangeRequest names the tickets that end, and what changes. Select one new seat for each, or none to keep the seats.
-// Price types, wheelchair spaces, add-ons and the discount of a promo code stay unless others are asked for.
+// Price types, wheelchair spaces, add-ons and discounts stay unless others are asked for.
 type ChangeRequest struct {
 	OrderAction
 	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"a ticket or add-on that ends, by its number, name or id"`
@@ -34,12 +34,14 @@ type ChangeRequest struct {
 	Date    string   `json:"date,omitempty" help:"the name or the id of another date of the show"`
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"of the new tickets; by default those of the old ones"`
+	AccessCode string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 
 	Discount
 	By    string `json:"by,omitempty" help:"how you have taken the difference, or paid it out: cash, card or transfer"`
 	Waive bool   `json:"waive,omitempty" help:"charge and refund nothing"`
-	// The change is refused with holdfast.AmountMismatch if the difference is another now.
-	DifferenceMinor *int64 `json:"difference_minor,omitempty" help:"refuse it unless this is the difference; negative for a refund"`
+	// The change is refused with holdfast.AmountMismatch if the difference is another now. It is required unless the difference
+	// is 0 or waived, or the buyer pays it through a link.
+	DifferenceMinor *int64 `json:"difference_minor,omitempty" cli:",signed" help:"the difference that the buyer has agreed to; negative for a refund"`
 }
 
 // ChangePreview is what a change would do.

@@ -20,6 +20,7 @@ type PaymentLinkRequest struct {
 	EventAction
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"the price types of the tickets, in their order"`
+	AccessCode string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 	Hold       string   `json:"hold,omitempty" help:"an open hold of the box office, instead of a selection"`
 	Discount
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"send it only if the tickets cost this, such as 98.00"`

@@ -206,7 +206,7 @@ func keepShop(t *testing.T, release string) {
 	})
 	s.buy(&newSurfer(t).Client, "tour-turku", "cleo@example.org")
 	run("order mark-paid tour-turku " + invoice)
-	run("order exchange tour-kiel " + cash + " --ticket 2 --date tour-turku --best 1 --by card")
+	run("order exchange tour-kiel " + cash + " --ticket 2 --date tour-turku --best 1 --by card --difference 10.70")
 	facts.UsedCode = find(t, `"code": "(HF\w+)"`, run("order tickets tour-kiel "+cash+" -o json"))
 	facts.UnusedCode = find(t, `"code": "(HF\w+)"`, run("order tickets tour-kiel "+facts.Order+" -o json"))
 	run("checkin scan tour-kiel " + facts.UsedCode)

@@ -154,6 +154,7 @@ func TestExchangeGuide(t *testing.T) {
 	sold := r.run("holdfast order sell hamlet --general 2 --section Gallery --by cash -o json")
 	r.followText(readTerminalGuide(t).take(exchangeSection), "K7M3QXA", find(t, `"code": ?"(\w+)"`, sold))
 	mustContain(t, r.run("holdfast order list hamlet"), "8.00 GBP", "32.00 GBP")
+	r.run("holdfast order exchange hamlet " + find(t, `"code": ?"(\w+)"`, sold) + " --ticket 1 --discount 2.00 --by cash --difference -2.00")
 }
 
 // The guides begin where docs/start.md ends, with an order of three seats for Hamlet.

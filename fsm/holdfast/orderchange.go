@@ -78,7 +78,7 @@ type ChangeQuote struct {
 	Tickets []TicketNumber `cbor:",omitempty"` // those of its tickets that end
 	Seats   []SeatIndex    // the new seat for each of those tickets, and then the add-ons
 	Prices  []SeatPrice    // of Seats, before the discount, fees and tax
-	// DiscountMinor is what the purchase's promotion code takes off those prices. It is 0 or more.
+	// DiscountMinor is what a promotion code or staff's discount takes off those prices. It is 0 or more.
 	DiscountMinor int64          `cbor:",omitzero"`
 	Notices       []ChangeNotice `cbor:",omitempty"` // show them before anyone agrees to the change
 

@@ -223,11 +223,17 @@ func (c *command) complete(f *field) error {
 		if err != nil {
 			return err
 		}
-		money, err := holdfast.ParseMoney(f.text, event.Currency)
+		text := f.text
+		sign := int64(1)
+		if f.signed && strings.HasPrefix(text, "-") {
+			text = text[1:]
+			sign = -1
+		}
+		money, err := holdfast.ParseMoney(text, event.Currency)
 		if err != nil {
 			return c.usage("--%s: %v", f.name, err)
 		}
-		f.target().SetInt(money.AmountMinor)
+		f.target().SetInt(sign * money.AmountMinor)
 	}
 	return nil
 }

@@ -28,6 +28,7 @@ type field struct {
 	required bool
 	commas   bool // one flag gives several items of the list
 	isMoney  bool
+	signed   bool // the amount may be negative
 
 	text string // the last that was given
 }
@@ -71,6 +72,7 @@ func newField(tag reflect.StructTag, value reflect.Value) *field {
 	}
 	f.required = slices.Contains(options[1:], "required")
 	f.commas = slices.Contains(options[1:], "commas")
+	f.signed = slices.Contains(options[1:], "signed")
 	f.help = cmp.Or(tag.Get("help"), commonHelp[f.name])
 	return f
 }

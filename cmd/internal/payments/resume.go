@@ -211,7 +211,7 @@ func (o resumedOutput) needAttention() (n int) {
 
 var recoveryTexts = map[paymentworker.RecoveryResult]string{
 	paymentworker.OrderRestored:  "the buyer has the order again",
-	paymentworker.WillBeRefunded: "the seats are gone or unknown: it is refunded, and the order's link says so",
+	paymentworker.WillBeRefunded: "the seats are gone or unknown: it is refunded; if it paid for an exchange, the old tickets are valid",
 	paymentworker.WillBeVoided:   "never charged: it is cancelled",
 	paymentworker.EventLost:      "the event is lost: refund it at the provider",
 }

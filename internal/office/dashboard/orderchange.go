@@ -124,7 +124,7 @@ func (d *Dashboard) changeOrder(req *request) error {
 // request parses the form.
 func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organizer.ChangeRequest, error) {
 	change := organizer.ChangeRequest{OrderAction: req.orderAction(p.ID), Date: p.Date.Event.Name,
-		DifferenceMinor: req.shownMinor("difference")}
+		DifferenceMinor: req.shownMinor("difference"), AccessCode: req.PostFormValue("access_code")}
 	var seated, others []holdfast.Ticket
 	for _, t := range p.Summary.Tickets { // not only the valid ones, so that a repeated form makes the same request
 		switch {
@@ -172,7 +172,7 @@ func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organiz
 }
 
 func (p *changePage) renderReview(req *request, preview organizer.ChangePreview) error {
-	fields := []string{"date", "ticket", "seat", "standing", "discount", "promo"}
+	fields := []string{"date", "ticket", "seat", "standing", "discount", "promo", "access_code"}
 	for _, addOn := range p.AddOns {
 		fields = append(fields, addOn.Field)
 	}

@@ -332,7 +332,7 @@ func (d *Dashboard) changeBasket(req *request) error {
 	query := req.sellQuery()
 	if basket.Hold != "" {
 		query.Set("hold", basket.Hold)
-		for _, name := range []string{"discount", "promo"} { // they end with the basket
+		for _, name := range []string{"discount", "promo", "access_code"} { // they end with the basket
 			if value := req.PostFormValue(name); value != "" {
 				query.Set(name, value)
 			}
@@ -362,8 +362,7 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		name := fmt.Sprint(uint32(seat))
 		if !slices.Contains(seats, seat) && req.PostFormValue("remove") != name {
 			seats = append(seats, seat)
-			change.PriceTypes = append(change.PriceTypes,
-				cmp.Or(req.PostFormValue("type."+name), req.PostFormValue("type")))
+			change.PriceTypes = append(change.PriceTypes, req.chosenPriceType(req.PostFormValue("type."+name)))
 		}
 		if len(seats) > holdfast.UnitsPerHoldMax {
 			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerHoldMax)
@@ -381,9 +380,10 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		}
 		change.Selection = options[at].choose(count)
 		change.Allocation = req.PostFormValue("from")
-		change.PriceTypes = append(change.PriceTypes, slices.Repeat([]string{req.PostFormValue("type")}, count)...)
+		change.PriceTypes = append(change.PriceTypes, slices.Repeat([]string{req.chosenPriceType("")}, count)...)
 	}
 	change.SeatIndexes = seats
+	change.AccessCode = req.PostFormValue("access_code")
 	change.AddOns = map[string]int{}
 	for _, x := range req.AddOns(*h) {
 		if count, err := strconv.Atoi(req.PostFormValue(x.Field)); err == nil && count != x.Count {
@@ -391,6 +391,22 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		}
 	}
 	return change, nil
+}
+
+// chosenPriceType returns the price type that the cashier wants for a ticket, or "" to leave it to the access code. shown is the
+// ticket's type in the basket, and empty for a new ticket.
+func (req *request) chosenPriceType(shown string) string {
+	name := cmp.Or(shown, req.PostFormValue("type"))
+	t, err := req.Event.Spec.FindPriceType(name)
+	isNewCode := req.PostFormValue("access_code") != req.PostFormValue("shown_access_code")
+	switch {
+	case err != nil:
+	case t == 0 && (shown == "" || isNewCode):
+		return ""
+	case isNewCode && req.Event.Spec.Prices.Types[t].NeedsCode: // it ends with the old code
+		return ""
+	}
+	return name
 }
 
 // completeSale sells the basket for the total that the cashier has seen, and leads to an empty one.

@@ -264,3 +264,32 @@ func TestCashierGivesADiscountAndSendsAPaymentLink(t *testing.T) {
 	b.post(gala+"/sell/payment-links/resend", "hold", hold).want(200, "on its way again", "ann@example.org")
 	b.post(gala+"/sell/payment-links/cancel", "hold", hold).want(200, "No open payment links", "Cancelled")
 }
+
+func TestCashierEntersAnAccessCode(t *testing.T) {
+	s := newSite(t, func(spec *eventspec.Spec) {
+		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "member", NeedsCode: true, TierMinor: []int64{10_00}}}
+	})
+	const code = "FRIEND-1"
+	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.PutCodes{
+		Codes: []holdfast.AccessCode{eventspec.AccessCodeOf(code)}, CodeTerms: holdfast.CodeTerms{PriceType: 1, UsesMax: 1}}))
+	b := s.as(holdfast.RoleBoxOffice)
+	hold := b.post(gala+"/sell", "key", "1", "seat", "0", "type", "adult").find(holdField)
+	for _, step := range []struct {
+		shown, entered, priceType string
+		status                    int
+		want                      string
+	}{
+		{"", "wrong", "adult", 403, "not currently valid"},
+		{"wrong", code, "adult", 200, `id="total">€10.00`},
+		{code, code, "adult", 200, `id="total">€25.00`},
+		{code, "", "member", 200, `id="total">€25.00`},
+	} {
+		b.post(gala+"/sell", "key", "2", "hold", hold, "type.0", step.priceType, "shown_access_code", step.shown,
+			"access_code", step.entered).want(step.status, step.want)
+	}
+	order := b.post(gala+"/sell/complete", "hold", hold, "by", "cash", "total", "2500").find(`/orders/(ord_\w+)`)
+	change := gala + "/orders/" + order + "/change"
+	b.post(change, "ticket", "1", "access_code", code).want(200, "(member)", `value="-1500"`, code)
+	b.post(change, "ticket", "1", "access_code", code, "difference", "-1500", "by", "cash").want(200, "The order was changed")
+	b.post(gala+"/sell", "key", "3", "seat", "1", "access_code", code).want(403, "already been used")
+}

@@ -113,6 +113,8 @@ func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ err
 			"skip the questions", most)
 	case in.DiscountMinor != nil, in.Promo != "":
 		return nil, notSold("best", "more than %d tickets need several orders: give their discount as a percentage", most)
+	case in.AccessCode != "":
+		return nil, notSold("access_code", "more than %d tickets need several orders: choose their price types instead", most)
 	case len(in.PriceTypes) > in.Best:
 		return nil, notSold("price_types", "%d for %d tickets", len(in.PriceTypes), in.Best)
 	}
@@ -175,8 +177,12 @@ func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
 	case in.Hold == "" && len(selections) == 0:
 		return holdfast.Hold{}, notSold("seats", "give seats, best, wheelchair, general or a hold")
 	case in.Hold == "":
-		return c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey),
-			Event: c.Event.EventRef, Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes})
+		h, err := c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey),
+			Event: c.Event.EventRef, Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes,
+			Code: parseAccessCode(in.AccessCode)})
+		return h, explainCode(err)
+	case in.AccessCode != "":
+		return holdfast.Hold{}, notSold("access_code", "give it when you make or change the hold")
 	case len(selections)+len(in.PriceTypes) > 0:
 		return holdfast.Hold{}, notSold("hold", "give either a hold, or seats and price types")
 	}

@@ -160,3 +160,21 @@ func TestThePreviewOfACancellationLeavesAnExchangedTicketExchanged(t *testing.T)
 	s.equal("cancelled tickets", strings.Count(text, "(cancelled)"), "2")
 	s.equal("lists of tickets that stay valid", strings.Count(text, "Still valid"), "1")
 }
+
+func TestAnExchangeMovesNoAmountThatItsRequestDoesNotName(t *testing.T) {
+	s := newShopWithTwoDates(t)
+	sold := do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "may"},
+		Selection: organizer.Selection{Best: 1}, By: "cash", Discount: organizer.Discount{DiscountPercent: "20"}})
+	change := organizer.ChangeRequest{OrderAction: organizer.OrderAction{Event: "may", Order: sold.Code},
+		Date: "june", All: true, By: "cash"}
+	for percent, want := range map[string]string{"10": "is 2.00 EUR", "30": "is -2.00 EUR"} {
+		change.DiscountPercent = percent
+		err := s.send(s.owner, stepOf(organizer.ChangeOrder, change))
+		if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), want) {
+			t.Fatalf("%v, want %q", err, want)
+		}
+	}
+	change.DiscountPercent = "30"
+	change.DifferenceMinor = new(int64(-2_00))
+	do(s, organizer.ChangeOrder, change)
+}

@@ -35,21 +35,36 @@ func parseDiscount(in *organizer.Discount) (holdfast.Discount, error) {
 	return d, command.ValidDiscount(d)
 }
 
+// parseAccessCode returns zero for a blank text.
+func parseAccessCode(text string) holdfast.AccessCode {
+	if strings.TrimSpace(text) == "" {
+		return holdfast.AccessCode{}
+	}
+	return eventspec.AccessCodeOf(text)
+}
+
 // discountedQuote returns what an unsold hold costs with a discount.
 func (c *Call) discountedQuote(hold holdfast.HoldID, d holdfast.Discount) (holdfast.Quote, error) {
 	quote, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: hold, Discount: d})
 	hasPrice := quote.Refused == 0 || quote.Refused == holdfast.AmountTooSmall || quote.Refused == holdfast.PaymentsPaused
 	if err == nil && !hasPrice {
-		err = explainPromo(&holdfast.Refusal{Op: "quote", Outcome: quote.Refused})
+		err = explainCode(&holdfast.Refusal{Op: "quote", Outcome: quote.Refused})
 	}
 	return quote, err
 }
 
-// explainPromo tells staff what to do with a caller's access code, which they do not need.
-func explainPromo(err error) error {
-	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.PromoUnknown {
+// explainCode names the field of a promo code or an access code that is refused.
+func explainCode(err error) error {
+	refusal, ok := errors.AsType[*holdfast.Refusal](err)
+	if !ok {
+		return err
+	}
+	switch refusal.Outcome {
+	case holdfast.PromoUnknown:
 		refusal.Field = "promo"
-		refusal.Reason = "this event has no such promo code; for an access code, choose its price type or allocation instead"
+		refusal.Reason = "this event has no such promo code; if it is an access code, enter it as one"
+	case holdfast.CodeInvalid, holdfast.CodeUsedUp:
+		refusal.Field = "access_code"
 	}
 	return err
 }

@@ -136,7 +136,7 @@ func releaseHold(c *Call, in *organizer.ReleaseRequest) (organizer.ReleasedHold,
 
 func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer.Hold, err error) {
 	request := client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey), Event: c.Event.EventRef,
-		Allocation: in.Allocation, PriceTypes: in.PriceTypes}
+		Allocation: in.Allocation, PriceTypes: in.PriceTypes, Code: parseAccessCode(in.AccessCode)}
 	if in.Hold != "" {
 		request.Hold, err = holdfast.ParseHoldID(in.Hold)
 		if err != nil {
@@ -147,7 +147,8 @@ func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer
 		request.Selections = []client.Selection{client.SeatIndexes(in.SeatIndexes)}
 	}
 	request.Selections = append(request.Selections, Selections(&in.Selection)...)
-	return c.showHold(c.Client.StaffHold(c, request))
+	h, err := c.Client.StaffHold(c, request)
+	return c.showHold(h, explainCode(err))
 }
 
 // showHold returns the JSON form of the hold that a call has returned, or that call's error.

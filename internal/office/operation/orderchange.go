@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -99,14 +100,18 @@ func changeOrder(c *Call, row *organizer.Row, in *organizer.ChangeRequest) (out 
 // and money. So after any error the buyer has either the old tickets or the new ones. The call is about the new date.
 func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) (made holdfast.OrderID, err error) {
 	o := &change.order
+	agreed, err := c.agreedDifference(change, in)
+	if err != nil {
+		return made, err
+	}
 	change.hold.IdempotencyKey = c.key(in.IdempotencyKey)
 	h, err := c.Client.StaffHold(c, change.hold)
 	if err != nil || h.State == holdfast.HoldSold {
 		return h.ID.Order(), err
 	}
-	cmd := &command.ChangeOrder{Order: o.ID, Hold: h.ID, Method: change.method, Waive: in.Waive, Discount: change.discount}
-	cmd.DifferenceMinor, err = c.agreedDifference(change, h.ID, in)
-	if err == nil && (cmd.DifferenceMinor > 0 || len(in.AddOns) > 0) && !c.May(organizer.SeatManagers) {
+	cmd := &command.ChangeOrder{Order: o.ID, Hold: h.ID, Method: change.method, Waive: in.Waive, Discount: change.discount,
+		DifferenceMinor: agreed}
+	if (agreed > 0 || len(in.AddOns) > 0) && !c.May(organizer.SeatManagers) {
 		err = errOnlyCashiersSell
 	}
 	if err == nil {
@@ -122,16 +127,22 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 var errOnlyCashiersSell = &holdfast.Error{Kind: holdfast.Denied,
 	Message: "only the box office and owners can take payments or sell add-ons; nothing was changed"}
 
-// agreedDifference returns the difference that a request names, or else what its hold costs now.
-func (c *Call) agreedDifference(change *orderChange, hold holdfast.HoldID, in *organizer.ChangeRequest) (int64, error) {
+// agreedDifference returns the difference that a request names. A request without one agrees only to 0, which the shard enforces.
+// The preview serves to name the amount, before a new hold ends the purchase's pending change. The hold reports any other refusal.
+func (c *Call) agreedDifference(change *orderChange, in *organizer.ChangeRequest) (int64, error) {
 	if in.DifferenceMinor != nil {
 		return *in.DifferenceMinor, nil
 	}
 	if in.Waive {
 		return 0, nil
 	}
-	quote, err := c.Client.PreviewChange(c, change.hold, client.ChangeTerms{Held: hold, Discount: change.discount})
-	return quote.DifferenceMinor, err
+	quote, err := c.Client.PreviewChange(c, change.hold, client.ChangeTerms{Discount: change.discount})
+	if err == nil && quote.DifferenceMinor != 0 {
+		difference := holdfast.Money{AmountMinor: quote.DifferenceMinor, Currency: quote.Currency}
+		return 0, invalidOrder("difference_minor", "the difference is %s %s: give it once the buyer agrees, or waive it; "+
+			"nothing was changed", difference.Decimal(), strings.ToUpper(string(quote.Currency)))
+	}
+	return 0, nil
 }
 
 // explainChange replaces the texts of those outcomes that other commands have too.
@@ -158,7 +169,7 @@ func explainChange(err error) error {
 		refusal.Field = "by"
 		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it"
 	}
-	return explainPromo(err)
+	return explainCode(err)
 }
 
 // resolveChange reads the order, and finds the tickets and seats that a request names. there is the call for the new date.
@@ -202,7 +213,8 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 	selection := in.Selection
 	selection.Seats = nil
 	change.hold = client.StaffHoldRequest{Event: there.Event.EventRef, Order: change.order.ID, Allocation: in.Allocation,
-		Selections: Selections(&selection), PriceTypes: holdfast.ByTicketNumber(change.tickets, types)}
+		Selections: Selections(&selection), PriceTypes: holdfast.ByTicketNumber(change.tickets, types),
+		Code: parseAccessCode(in.AccessCode)}
 	if len(units) > 0 {
 		change.hold.Selections = slices.Insert(change.hold.Selections, 0, client.Selection(client.SeatIndexes(units)))
 	}
@@ -243,8 +255,11 @@ func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets 
 func checkChangeRequest(in *organizer.ChangeRequest, tickets int, isSameDate bool) error {
 	seats := len(in.Seats) + in.Best + in.Wheelchair + in.General
 	namesTickets := in.All || len(in.Tickets) > 0
-	changesTickets := seats > 0 || !isSameDate || cmp.Or(in.PriceTypes...) != "" || in.Discount != organizer.Discount{}
+	changesPrices := cmp.Or(in.PriceTypes...) != "" || in.AccessCode != "" || in.Discount != organizer.Discount{}
+	changesTickets := seats > 0 || !isSameDate || changesPrices
 	switch {
+	case in.AccessCode != "" && tickets == 0:
+		return invalidOrder("access_code", "choose the tickets that the access code is for; nothing was changed")
 	case seats != 0 && seats != tickets:
 		return invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was changed", tickets, seats)
 	case len(in.PriceTypes) > tickets:

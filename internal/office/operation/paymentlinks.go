@@ -56,7 +56,7 @@ func sendPaymentLink(c *Call, in *organizer.PaymentLinkRequest) (none organizer.
 		return none, err
 	}
 	h, err := c.holdToSell(&organizer.SellRequest{EventAction: in.EventAction, Selection: in.Selection,
-		PriceTypes: in.PriceTypes, Hold: in.Hold})
+		PriceTypes: in.PriceTypes, AccessCode: in.AccessCode, Hold: in.Hold})
 	if err != nil {
 		return none, err
 	}
@@ -144,7 +144,7 @@ func sendChangeLink(c *Call, in *organizer.ChangeLinkRequest) (none organizer.Pa
 			return err
 		}
 		cmd.Hold = h.ID
-		cmd.AmountMinor, err = there.agreedDifference(&change, h.ID, &in.ChangeRequest)
+		cmd.AmountMinor, err = there.differenceOfLink(&change, h.ID, &in.ChangeRequest)
 		if err == nil {
 			err = there.send(cmd)
 		}
@@ -160,6 +160,15 @@ func sendChangeLink(c *Call, in *organizer.ChangeLinkRequest) (none organizer.Pa
 		return none, explainLink(explainChange(err))
 	}
 	return there.readChangedLink(organizer.SendChangeLink.Row, cmd.Hold)
+}
+
+// differenceOfLink returns the difference that a request names, or else what its hold costs now. The buyer sees it before paying.
+func (c *Call) differenceOfLink(change *orderChange, hold holdfast.HoldID, in *organizer.ChangeRequest) (int64, error) {
+	if in.DifferenceMinor != nil {
+		return *in.DifferenceMinor, nil
+	}
+	quote, err := c.Client.PreviewChange(c, change.hold, client.ChangeTerms{Held: hold, Discount: change.discount})
+	return quote.DifferenceMinor, err
 }
 
 // latestLinkOf returns the hold of the latest link on a date that changes an order.
@@ -193,7 +202,7 @@ func explainLink(err error) error {
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && linkRefusals[refusal.Outcome] != "" {
 		refusal.Reason = linkRefusals[refusal.Outcome]
 	}
-	return explainPromo(err)
+	return explainCode(err)
 }
 
 func listPaymentLinks(c *Call, _ *organizer.EventRef) (out organizer.PaymentLinks, _ error) {

@@ -28,6 +28,9 @@ type StaffHold struct {
 	// add-ons. Types then follows the numbers of the old tickets, whose types are the default. A ticket for which its own
 	// seat or ticket type is selected stays in place.
 	Change OrderChange `cbor:"6,keyasint,omitzero"`
+	// Code is the customer's access code, or zero for none. It is judged and counted as in a Hold. It gives its price type to
+	// the tickets for which none is chosen, and its allocation unless another is named.
+	Code holdfast.AccessCode `cbor:"7,keyasint,omitzero"`
 }
 
 func (c *StaffHold) Validate() error {

@@ -44,7 +44,8 @@ func (c *OrderChange) validSelections(all []SeatSelection) error {
 	return validSelections(all)
 }
 
-// KeepPriceType, in StaffHold.Types, gives a new ticket the price type of the one that it replaces.
+// KeepPriceType, in StaffHold.Types, chooses no type. A new ticket keeps that of the one that it replaces, or else gets
+// that of StaffHold.Code or the default.
 const KeepPriceType holdfast.PriceTypeIndex = 0xFF
 
 // HoldChange reserves seats and add-ons for a change that the order's buyer makes. It ends the hold of any earlier change
@@ -73,7 +74,7 @@ type ChangeOrder struct {
 	Waive  bool                   `cbor:"4,keyasint,omitzero"` // no money moves, in either direction
 	// DifferenceMinor must equal that of holdfast.ChangeQuote. Otherwise the outcome is holdfast.AmountMismatch.
 	DifferenceMinor int64 `cbor:"5,keyasint,omitzero"`
-	// Discount applies to the new tickets. If it lowers their prices, it replaces the promotion of the old ones.
+	// Discount applies to the new tickets. If it lowers their prices, it replaces the discount of the old ones.
 	Discount holdfast.Discount `cbor:"10,keyasint,omitzero"`
 }
 

@@ -404,9 +404,9 @@ func (t *transcript) workAtBoxOffice() {
 		organizer.ReseatRequest{OrderAction: sold, Tickets: []string{"2"}, To: []string{"Gallery/A/10"}, Block: true})
 	upgrade := organizer.ChangeRequest{OrderAction: sold, Tickets: []string{"2", "4"}, Date: thirdDate,
 		Selection: organizer.Selection{Seats: []string{"Gallery/A/6"}}, By: "cash"}
-	call(t.cashier, organizer.PreviewChange, upgrade)
+	upgrade.DifferenceMinor = minor(call(t.cashier, organizer.PreviewChange, upgrade).DifferenceMinor)
 	lisbon := actionOn(call(t.cashier, organizer.ChangeOrder, upgrade))
-	call(t.cashier, organizer.ChangeOrder, organizer.ChangeRequest{OrderAction: lisbon, By: "card",
+	call(t.cashier, organizer.ChangeOrder, organizer.ChangeRequest{OrderAction: lisbon, By: "card", DifferenceMinor: minor(2_40),
 		Selection: organizer.Selection{AddOns: map[string]int{"Cloakroom": 2}}})
 	moved := actionOn(call(t.support, organizer.ChangeDate,
 		organizer.DateChange{OrderAction: sold, Date: helsinki.Event}))

@@ -33,6 +33,7 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 
 // planStaffHold returns the hold as the command would leave it, or why that is refused. It changes nothing.
 func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, holdfast.Outcome) {
+	code, access := m.checkEnteredCode(e, c.Allocation, c.Code, m.codeOf(e, c.Hold))
 	switch count := ticketsRequested(c.Selections); {
 	case e.over, e.isCancelled(), e.isDeleted(), e.sale == holdfast.SaleClosed && e.spec.EndMs() == 0:
 		return nil, holdfast.EventClosed
@@ -44,6 +45,8 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 		return nil, holdfast.EventPaused
 	case c.Change.IsSet():
 		return m.planStaffChange(e, c)
+	case access != holdfast.OK:
+		return nil, access
 	case !e.validSelections(c.Allocation, c.Selections), count == 0, len(c.Types) > count, slices.ContainsFunc(c.Types, e.lacksType):
 		return nil, holdfast.SelectionInvalid
 	}
@@ -56,6 +59,9 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 		return nil, outcome
 	}
 	req := e.staffRequest(c, h.units)
+	if c.Allocation == holdfast.Public {
+		req.allocation = e.allocationFor(c.Allocation, code)
+	}
 	var addOns []command.SeatSelection
 	req.selections, addOns = splitSelections(c.Selections)
 	pick := e.pickAll(req, addOns)
@@ -66,16 +72,36 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 	next.units = pick.units
 	for i, u := range next.units {
 		next.setType(u, 0)
-		if i < len(c.Types) {
+		if isChosen(c.Types, i) {
 			next.setType(u, c.Types[i])
+		}
+	}
+	next.code = code
+	for i, u := range e.withoutAddOns(next.units) {
+		if t := next.typeFromCode(u); !isChosen(c.Types, i) && next.canGet(u, t) {
+			next.setType(u, t)
 		}
 	}
 	m.price(next, h)
 	return next, outcome
 }
 
+// checkEnteredCode is checkAccess for staff, who need no code.
+func (m *model) checkEnteredCode(
+	e *modelEvent, asked holdfast.AllocationIndex, code, own holdfast.AccessCode,
+) (holdfast.AccessCode, holdfast.Outcome) {
+	if code == (holdfast.AccessCode{}) {
+		return code, holdfast.OK
+	}
+	return m.checkAccess(e, asked, code, own)
+}
+
+func isChosen(types []holdfast.PriceTypeIndex, i int) bool {
+	return i < len(types) && types[i] != command.KeepPriceType
+}
+
 func (e *modelEvent) lacksType(t holdfast.PriceTypeIndex) bool {
-	return int(t) >= e.priceTypeCount() || t > 0 && e.spec.Prices.Types[t].Removed
+	return t != command.KeepPriceType && (int(t) >= e.priceTypeCount() || t > 0 && e.spec.Prices.Types[t].Removed)
 }
 
 func (e *modelEvent) staffRequest(c *command.StaffHold, own []holdfast.SeatIndex) seatRequest {

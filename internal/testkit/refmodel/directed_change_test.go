@@ -149,7 +149,7 @@ func directedChanges(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).refuseSeats, (*changeScene).refuseSteps, (*changeScene).refusePeople,
 		(*changeScene).refuseAtTheBoxOffice, (*changeScene).chargeBackAChain, (*changeScene).emailOfDisputes,
 		(*changeScene).fillAnInvoice, (*changeScene).coolDown, (*changeScene).refundWhatIsUnbooked,
-		(*changeScene).waiveRounding, (*changeScene).eraseADate, (*changeScene).refuseAtTheGate} {
+		(*changeScene).waiveRounding, (*changeScene).eraseADate, (*changeScene).enterAccessCodes, (*changeScene).refuseAtTheGate} {
 		s := newChangeScene(t, reached)
 		play(s)
 		s.restore(t)

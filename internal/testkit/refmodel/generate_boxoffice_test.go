@@ -23,6 +23,9 @@ func (d *driver) staffHold(t *dice, h command.Header, e *modelEvent) command.Com
 	if hold, err := command.Decode(command.Encode(&command.Hold{Selections: c.Selections})); err == nil {
 		c.Selections = hold.(*command.Hold).Selections
 	}
+	if len(e.codes) > 0 && often(t, "the customer's code", 1, 2) {
+		c.Code = drawCode(t, e)
+	}
 	for range below(t, "types", 3) {
 		c.Types = append(c.Types, holdfast.PriceTypeIndex(indexOrBeyond(t, "type", e.priceTypeCount())))
 	}

@@ -64,6 +64,9 @@ func (d *driver) drawChange(t *dice, e *modelEvent) (c command.OrderChange, sele
 func (d *driver) staffChange(t *dice, h command.Header, e *modelEvent) command.Command {
 	c := &command.StaffHold{Header: h}
 	c.Change, c.Selections = d.drawChange(t, e)
+	if len(e.codes) > 0 && often(t, "the customer's code", 1, 2) {
+		c.Code = drawCode(t, e)
+	}
 	for len(c.Types) < len(c.Change.Tickets) && often(t, "a price type", 1, 3) {
 		c.Types = append(c.Types, one(t, "type", command.KeepPriceType, 0, holdfast.PriceTypeIndex(e.priceTypeCount()-1)))
 	}

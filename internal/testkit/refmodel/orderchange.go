@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"cmp"
+	"math/big"
 	"slices"
 	"sort"
 
@@ -20,9 +21,11 @@ type modelChange struct {
 	byStaff bool
 	atMs    int64
 
-	discount holdfast.Discount // that staff give
+	discount holdfast.Discount   // that staff give
+	code     holdfast.AccessCode // that staff enter, or else that of the old tickets
 
-	isFreeUpgrade bool // staff have waived what the buyer owed for it
+	price         changePrice // once it is complete
+	isFreeUpgrade bool        // staff have waived what the buyer owed for it
 }
 
 // changePrice is what a change costs.
@@ -30,7 +33,9 @@ type changePrice struct {
 	bill             modelBill // of the new order
 	full, old, moves int64     // the new order without a waiver; the old tickets; what they give to the new order
 	promo            holdfast.PromoCode
-	discount         int64 // of the promotion
+	discount         int64 // of the promotion or of staff
+	ofStaff          int64 // the same, unless it is a promotion's
+	withoutFees      bool  // staff have waived them in this change, or in one that led to it
 	isWaived         bool
 }
 
@@ -45,6 +50,10 @@ func (m *model) findChange(e *modelEvent, c *command.OrderChange, byStaff, keeps
 		tickets: filter(h.order.tickets, func(t *modelTicket) bool { return slices.Contains(c.Tickets, t.Number) })}
 	if len(change.tickets) < len(c.Tickets) {
 		return nil, holdfast.SeatNotInOrder
+	}
+	change.code = h.code
+	if h.order.origin != nil {
+		change.code = h.order.origin.code
 	}
 	outcome := h.mayGiveUp(change.tickets)
 	if keepsAddOns && h.event == e {
@@ -148,6 +157,40 @@ func (h *modelHold) billWithKeptPromo(rules eventspec.PaymentRules, promo *event
 	return h.billWith(rules, offTickets+offAddOns, offAddOns)
 }
 
+// ofStaff returns amount × the discount that staff have given for the order ÷ whole, rounded down.
+func (o *modelOrder) ofStaff(amount, whole int64) int64 {
+	given := int64(0)
+	if o.origin != nil {
+		given = min(o.origin.price.ofStaff, o.bill.discount)
+	} else if o.promo == (holdfast.PromoCode{}) && o.kind != holdfast.SoldComplimentary {
+		given = o.bill.discount
+	}
+	product := new(big.Int).Mul(big.NewInt(amount), big.NewInt(given))
+	return product.Div(product, big.NewInt(max(whole, 1))).Int64()
+}
+
+// billWithKeptDiscount returns the bill of a change with what is left of staff's discount on the old tickets.
+func (h *modelHold) billWithKeptDiscount(rules eventspec.PaymentRules) modelBill {
+	o := h.change.from.order
+	first := o.orders[0].order
+	currency, _ := h.event.spec.Currency.Rule()
+	off := map[bool]int64{}
+	for isAddOn, price := range map[bool]int64{false: h.seatsPrice() - h.addOnsPrice(), true: h.addOnsPrice()} {
+		var oldPrice, discount int64
+		for _, t := range filter(h.change.tickets, func(t *modelTicket) bool { return t.AddOn == isAddOn }) {
+			oldPrice += t.Amounts.PriceMinor
+			discount -= t.Amounts.DiscountMinor
+		}
+		discount = o.ofStaff(discount, o.bill.discount)
+		pays := price - discount
+		if price < oldPrice {
+			pays = max(pays, min(oldPrice-discount, price-first.ofStaff(price, first.bill.price)))
+		}
+		off[isAddOn] = (price - pays) / currency.ChargeStep * currency.ChargeStep
+	}
+	return h.billWith(rules, off[false]+off[true], off[true])
+}
+
 // priceChange returns what the change of a hold costs now, or why it is refused.
 func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast.Outcome) {
 	e := h.event
@@ -170,7 +213,8 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	if sold := o.orders[0].order.bill; sold.fees == 0 && sold.totals().Total() > 0 {
 		rules = *rules.WithoutFees()
 	}
-	if c.discount.WithoutFees || slices.ContainsFunc(o.orders, func(h *modelHold) bool { return h.order.feesRefunded }) {
+	p.withoutFees = c.discount.WithoutFees || o.origin != nil && o.origin.price.withoutFees
+	if p.withoutFees || slices.ContainsFunc(o.orders, func(h *modelHold) bool { return h.order.feesRefunded }) {
 		rules = *rules.WithoutFees()
 	}
 	if !last || o.feeOrder != c.from {
@@ -178,7 +222,7 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	}
 	p.old = min(lines.sum(), o.remaining)
 	p.moves = p.old
-	p.bill = h.billBy(rules, 0)
+	p.bill = h.billWithKeptDiscount(rules)
 	promo, _ := e.promo(o.promo)
 	if promo != nil && len(c.tickets) > 0 {
 		p.promo = o.promo
@@ -190,6 +234,9 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 		p.bill = h.billBy(rules, e.takenOff(h.seatsPrice(), c.discount))
 	}
 	p.discount = p.bill.discount
+	if p.promo == (holdfast.PromoCode{}) {
+		p.ofStaff = p.discount
+	}
 	p.full = p.bill.totals().Total()
 	oldPrice := int64(0)
 	for _, t := range c.tickets {
@@ -428,6 +475,7 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	from := c.from
 	old := from.order
 	whole := h.withSeatsInPlace()
+	c.price = price
 	h.change = nil
 	old.pending = nil
 	funds := firstOf(from.funds(), price.moves, how)

@@ -14,8 +14,15 @@ import (
 func (m *model) planStaffChange(e *modelEvent, c *command.StaffHold) (*modelHold, holdfast.Outcome) {
 	_, addOns := splitSelections(c.Selections)
 	change, outcome := m.findChange(e, &c.Change, true, len(addOns) == 0)
+	var own holdfast.AccessCode
+	if outcome == holdfast.OK {
+		own = change.code
+	}
+	code, access := m.checkEnteredCode(e, holdfast.Public, c.Code, own)
 	switch {
-	case !e.validSelections(c.Allocation, c.Selections), slices.ContainsFunc(without(c.Types, command.KeepPriceType), e.lacksType):
+	case access != holdfast.OK:
+		return nil, access
+	case !e.validSelections(c.Allocation, c.Selections), slices.ContainsFunc(c.Types, e.lacksType):
 		return nil, holdfast.SelectionInvalid
 	case outcome != holdfast.OK:
 		return nil, outcome
@@ -23,8 +30,12 @@ func (m *model) planStaffChange(e *modelEvent, c *command.StaffHold) (*modelHold
 		len(c.Types) > cmp.Or(ticketsRequested(c.Selections), len(change.admissions())):
 		return nil, holdfast.SelectionInvalid
 	}
+	change.code = cmp.Or(code, own)
 	h, outcome := m.chooseChange(e, change, c)
 	if outcome == holdfast.OK {
+		if code != own {
+			h.code = code
+		}
 		_, outcome = m.priceChange(h, false)
 	}
 	return h, outcome
@@ -63,6 +74,9 @@ func (m *model) chooseChange(e *modelEvent, c *modelChange, asked *command.Staff
 	h.change = c
 	h.units = c.pair(e, pick.units, len(tickets) == 0)
 	h.setTypesOfChange(asked.Types)
+	if asked.Code != (holdfast.AccessCode{}) {
+		h.setTypesFromEnteredCode(asked.Types)
+	}
 	m.price(h, empty)
 	return h, holdfast.OK
 }
@@ -149,7 +163,7 @@ func (c *modelChange) seatRequests(e *modelEvent, asked holdfast.AllocationIndex
 		had[c.from.event.units[t.Seat].access]++
 	}
 	try := func(selections []command.SeatSelection, namesAny bool) {
-		code := c.from.order.orders[0].code
+		code := c.code
 		ofCode := e.allocationFor(holdfast.Public, code)
 		opensSeats := e.codeIsValid(code) && len(e.codes[code].Seats) == 0 && ofCode != holdfast.Public && !e.isAccessible(ofCode)
 		if opensSeats && asked == holdfast.Public {
@@ -239,14 +253,14 @@ func (h *modelHold) setTypesOfChange(chosen []holdfast.PriceTypeIndex) {
 	e := h.event
 	c := h.change
 	purchase := h.clone() // as one hold with the code
-	purchase.code = c.from.order.orders[0].code
+	purchase.code = c.code
 	for _, t := range c.ticketsKeptOn(e) {
 		purchase.units = append(purchase.units, t.Seat)
 		purchase.setType(t.Seat, t.Type)
 	}
 	for i, t := range c.admissions() {
 		priceType := e.typeLike(c.from.event, t.Type)
-		if i < len(chosen) && chosen[i] != command.KeepPriceType {
+		if isChosen(chosen, i) {
 			priceType = chosen[i]
 		}
 		if at := slices.Index(filter(c.admissions(), c.moves), t); at < 0 {
@@ -254,6 +268,29 @@ func (h *modelHold) setTypesOfChange(chosen []holdfast.PriceTypeIndex) {
 		} else if c.byStaff || purchase.canGet(h.units[at], priceType) {
 			purchase.setType(h.units[at], priceType)
 			h.setType(h.units[at], priceType)
+		}
+	}
+}
+
+func (h *modelHold) setTypesFromEnteredCode(chosen []holdfast.PriceTypeIndex) {
+	c := h.change
+	purchase := h.withSeatsInPlace()
+	purchase.code = c.code
+	for _, t := range c.ticketsKeptOn(h.event) {
+		purchase.units = append(purchase.units, t.Seat)
+		purchase.setType(t.Seat, t.Type)
+	}
+	for i, t := range c.admissions() {
+		u := purchase.units[i]
+		priceType := purchase.typeFromCode(u)
+		if isChosen(chosen, i) || purchase.prices[u].Type != 0 || !purchase.canGet(u, priceType) {
+			continue
+		}
+		purchase.setType(u, priceType)
+		if c.moves(t) {
+			h.setType(u, priceType)
+		} else {
+			c.inPlace[t] = priceType
 		}
 	}
 }

@@ -37,7 +37,8 @@ var possibleOutcomes = map[string]string{
 	"extend":          ofOwnHold + "hold_not_extendable",
 	"release":         ofOwnHold,
 
-	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
+	"staff_hold": ofOwnHold + notOnSale + `event_changed code_invalid code_used_up
+		selection_invalid seat_restricted seat_sold seat_in_payment
 		seat_held not_enough sold_out add_on_unavailable seating_plan_sealed` + ofChange,
 	"record_payment":  ofEvent + "order_unknown invoice_not_open amount_mismatch ledger_full",
 	"correct_payment": ofEvent + "order_unknown payment_fixed ledger_full",

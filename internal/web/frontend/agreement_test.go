@@ -280,6 +280,7 @@ func (h *history) changeAtCounter(in organizer.ChangeRequest) error {
 	if err != nil {
 		return err
 	}
+	in.DifferenceMinor = &preview.DifferenceMinor
 	made, err := organizer.ChangeOrder.Call(h.T.Context(), h.Staff, in)
 	if err != nil {
 		return err

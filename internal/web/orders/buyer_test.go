@@ -51,7 +51,7 @@ func TestGuestsFollowAChainOfExchangesWithoutACopy(t *testing.T) {
 	p.wantGuests(third, seatsByGuest{"Cy": "C1"})
 	p.wantGuests(p.order, seatsByGuest{"Ada": "A1"})
 	parking := webtest.StaffCall(p.FullShop, organizer.ChangeOrder, organizer.ChangeRequest{OrderAction: p.Action(second),
-		Selection: organizer.Selection{AddOns: map[string]int{"Parking": 1}}, By: "cash"})
+		Selection: organizer.Selection{AddOns: map[string]int{"Parking": 1}}, By: "cash", DifferenceMinor: new(int64(8_00))})
 	p.wantGuests(parking.Order, nil)
 
 	p.buyer.Get(p.Frontend, p.Link(second)).WantText("Ben")

@@ -55,7 +55,7 @@ function show(next) {
 function rememberHold() {
   const query = new URLSearchParams({ hold: field("hold")?.value ?? "" });
   if (field("without_fees")?.checked) query.set("without_fees", "on");
-  for (const name of ["discount", "promo"]) if (field(name)?.value) query.set(name, field(name).value);
+  for (const name of ["discount", "promo", "access_code"]) if (field(name)?.value) query.set(name, field(name).value);
   history.replaceState(null, "", `${form.action}?${query}`);
 }
 
