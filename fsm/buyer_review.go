@@ -197,6 +197,7 @@ func (s *state) judge(e *event, g *holdfast.ReviewedGroup, all *holdfast.Review)
 // addMembers lists the members of a review's only group, and computes what its cancellation would do.
 func (s *state) addMembers(e *event, review *holdfast.Review) {
 	g := &review.Groups[0]
+	var refunds refundForecast
 	purchases := map[purchaseSlot]bool{}
 	var ofItem []holdfast.Group
 	s.eachReviewItem(e, func(item *reviewItem) {
@@ -213,11 +214,12 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 				purchases[o.Purchase] = true
 				g.CancelOrders = len(purchases)
 				g.CancelTickets += s.countAdmissions(o, tickets)
-				g.RefundMinor += s.planRefund(s.holds.At(o.Hold).Order, tickets, 0, false).owed
+				refunds.add(s, o, tickets)
 			}
 		}
 		if len(review.Members) < s.limits.ReviewMembersMax {
 			review.Members = append(review.Members, member)
 		}
 	})
+	g.RefundMinor, _, _ = refunds.sums(s)
 }

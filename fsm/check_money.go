@@ -137,7 +137,7 @@ func (c *checker) checkOrderMoney() {
 		}
 		details := c.state.detailsOf(o)
 		unrefunded := len(c.state.openTickets(o).numbers())
-		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d",
+		c.require(unrefunded > 0 || details.FeeStays || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d",
 			h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {

@@ -82,7 +82,10 @@ func (c *checker) checkExchangesOf(o *orderRecord, details *orderDetails) {
 	if given := s.exchangedOf(details); given != passedMinor {
 		c.require(false, RuleMoney, "%s has given %d in exchanges, but its successors have got %d", id, given, passedMinor)
 	}
-	if details.Quote.OrderFeeMinor > 0 && s.openTickets(o) != 0 && p.FeeOrder != s.slotOf(o) {
+	if details.FeeStays && (s.openTickets(o) != 0 || s.endsPurchase(o, nil)) {
+		c.require(false, RuleMoney, "the fee per order of %s waits for the tickets of other orders, but should not", id)
+	}
+	if details.Quote.OrderFeeMinor > 0 && (s.openTickets(o) != 0 || details.FeeStays) && p.FeeOrder != s.slotOf(o) {
 		c.require(false, RuleMoney, "%s has the fee per order, which %s carries", id, s.orderID(p.FeeOrder))
 	}
 }

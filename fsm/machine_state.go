@@ -239,7 +239,8 @@ type orderDetails struct {
 	Quote          eventspec.Quote // price breakdown at the time of the sale
 	RemainingMinor int64           // the total minus refunds and Kept; for an unpaid order, the amount to pay
 	Kept           taxedSums       // what the organizer kept of refunded tickets
-	FeesRefunded   bool            // the fees of the open tickets have gone back: see refund_fees.go
+	FeesRefunded   bool            // the fees of the open tickets have gone back: see planFeeRefund
+	FeeStays       bool            // no ticket is left, but the fee per order is, until the purchase's last ticket is refunded
 
 	Refunded          ticketSet
 	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled

@@ -1,9 +1,6 @@
 package fsm
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
@@ -34,49 +31,6 @@ func (m *Machine) beginAction() {
 	}
 	if len(m.emailsOfAction) > 0 {
 		clear(m.emailsOfAction)
-	}
-}
-
-// nextCommandWaitMs is how long the emails of an action wait for a further command that its sender has announced.
-const nextCommandWaitMs = 10_000
-
-// resumeAction makes the emails of an order's purchase that wait for a further command those of the current action. No
-// worker has seen them.
-func (m *Machine) resumeAction(order orderSlot) {
-	s := &m.state
-	m.emailsOfAction = map[recipient]holdfast.EffectID{}
-	for _, date := range s.showOf(s.eventOf(s.orders.At(order))) {
-		for _, x := range s.effectsOf(date) {
-			if !x.awaitsNextCommand(s.clock) || !s.isSamePurchase(x.Order, order) {
-				continue
-			}
-			to := recipient{purchase: s.purchaseOf(s.orders.At(order)).First}
-			if transfer, _ := m.findTransferByID(x.Subject.transfer()); transfer != 0 {
-				to.friend = s.transfers.At(transfer).EmailHash
-			}
-			if x.isEmailToBuyer() || to.friend != (holdfast.EmailHash{}) { // a friend may have been erased
-				m.emailsOfAction[to] = x.ID
-			}
-		}
-	}
-}
-
-func (x *effectRecord) awaitsNextCommand(now holdfast.Clock) bool {
-	isUntried := x.State == holdfast.EffectPending && x.Tries == 0
-	return x.Kind == holdfast.EffectReceipt && x.Order != 0 && isUntried && x.NotBefore > now
-}
-
-// scheduleEmailsOfAction makes the current action's emails due now or, if more commands follow, after nextCommandWaitMs.
-func (m *Machine) scheduleEmailsOfAction(moreFollow bool) {
-	due := m.state.clock
-	if moreFollow {
-		due += clockFromMs(nextCommandWaitMs)
-	}
-	for _, id := range slices.Sorted(maps.Values(m.emailsOfAction)) {
-		slot := m.findEffect(id)
-		m.unscheduleEffect(slot)
-		m.state.effects.Edit(slot).NotBefore = due
-		m.scheduleEffect(slot)
 	}
 }
 

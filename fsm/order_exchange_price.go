@@ -24,7 +24,7 @@ const (
 
 // price sets the amounts of a plan that has its units and their prices.
 func (p *changePlan) price(s *state, e *event) {
-	p.old = s.planRefund(p.order, p.tickets, 0, false)
+	p.old = s.planRefund(s.exchangedLines(p.order, p.tickets), 0, false)
 	rules := e.paymentRules
 	if s.changeThatMade(s.orders.At(p.order)).WithoutFees {
 		p.discount.WithoutFees = true
@@ -125,6 +125,6 @@ func (p *changePlan) waiveDifference(s *state, rules *eventspec.PaymentRules, ba
 		}
 	}
 	if p.quote.TotalMinor < p.oldMinor {
-		p.old = s.planRefund(p.order, p.tickets, cmp.Or(p.quote.TotalMinor, nothingBack), false)
+		p.old = s.planRefund(s.exchangedLines(p.order, p.tickets), cmp.Or(p.quote.TotalMinor, nothingBack), false)
 	}
 }

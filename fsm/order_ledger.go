@@ -148,7 +148,8 @@ type lineSum struct {
 type orderValue struct {
 	quote     eventspec.Quote
 	open      ticketSet // see openTickets
-	lines     lineSum   // the sum of those tickets and, if there are any, of the fee per order
+	orderFee  bool      // the fee per order is open too, as it always is while a ticket is
+	lines     lineSum   // the sum of what is open
 	remaining int64     // lines less the credit: money that went back without a ticket
 	kept      taxedSums // what the organizer kept of refunded tickets
 
@@ -162,13 +163,14 @@ func (s *state) valueOf(o *orderRecord) orderValue {
 	details := s.detailsOf(o)
 	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept, feesRefunded: details.FeesRefunded}
 	v.open = s.openTickets(o)
+	v.orderFee = v.open != 0 || details.FeeStays
 	s.sumOpenLines(o, &v)
 	return v
 }
 
 // sumOpenLines sets the lines of a value to those of its open tickets.
 func (s *state) sumOpenLines(o *orderRecord, v *orderValue) {
-	v.lines, _, v.refundedFees = s.worthOfLines(o, v, v.open, v.open != 0)
+	v.lines, _, v.refundedFees = s.worthOfLines(o, v, v.open, v.orderFee)
 }
 
 // worthOfLines is sumLines without the fees that have been refunded alone, which it returns last.
@@ -239,7 +241,7 @@ func (s *state) newEntry(order orderSlot, kind holdfast.LedgerEntryKind, minor i
 	before, after *orderValue) entryRecord {
 	entry := entryRecord{
 		AtMs: s.wallMs, Kind: kind, AmountMinor: minor,
-		Tickets: before.open ^ after.open, OrderFee: (before.open == 0) != (after.open == 0),
+		Tickets: before.open ^ after.open, OrderFee: before.orderFee != after.orderFee,
 		Kept: after.kept.minus(before.kept), Credit: before.credit().minus(after.credit()),
 		RefundedFees: before.refundedFees.minus(after.refundedFees),
 	}
@@ -253,13 +255,14 @@ func (m *Machine) setValue(order orderSlot, v *orderValue) {
 	details.RemainingMinor = v.remaining
 	details.Kept = v.kept
 	details.FeesRefunded = v.feesRefunded
+	details.FeeStays = v.orderFee && v.open == 0
 	m.updateAttention(order)
 }
 
 // book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
 // entry that changes no revenue if the ledger is full.
 func (m *Machine) book(order orderSlot, entry entryRecord) {
-	changesRevenue := entry.Tickets != 0 || entry.hasSums()
+	changesRevenue := entry.Tickets != 0 || entry.OrderFee || entry.hasSums()
 	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
 		return
 	}

@@ -39,7 +39,7 @@ func (s *shard) mustRefund(want int64, c *command.Refund) {
 	s.Helper()
 	c.Event = theEvent
 	c.Reason = max(c.Reason, holdfast.RefundBuyer)
-	preview := s.m.PreviewRefund(c)
+	preview := s.m.PreviewRefund(c).Orders[0]
 	before := s.orderOf(c.Order).Balance
 	s.must(holdfast.OK, c)
 	o := s.orderOf(c.Order)

@@ -215,6 +215,7 @@ func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Af
 	}
 	holders := map[holdfast.EmailHash]bool{}
 	buyers := map[purchaseSlot]bool{}
+	var refunds refundForecast
 	for _, slot := range orders {
 		o := s.orders.At(slot)
 		if s.openTickets(o) == 0 {
@@ -232,16 +233,9 @@ func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Af
 		for address := range s.holdersOf(o) {
 			holders[address] = true
 		}
-		plan := s.planRefund(slot, s.openTickets(o), 0, false)
-		plan.payOut(s, s.fundsOf(o), payoutChoice{})
-		for _, r := range plan.refunds {
-			if r.waitsForStaff() {
-				a.ManualMinor += r.AmountMinor
-			} else {
-				a.RefundMinor += r.AmountMinor
-			}
-		}
+		refunds.add(s, o, s.openTickets(o))
 	}
+	_, a.RefundMinor, a.ManualMinor = refunds.sums(s)
 	a.Emails = int64(len(buyers))
 	a.Holders = int64(len(holders))
 	return a

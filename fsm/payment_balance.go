@@ -66,8 +66,8 @@ func (s *state) payoutViews(refunds []refundRecord) (views []holdfast.Payout) {
 		case s.lacksAccount(s.eventOf(payer)), isChargedBack:
 			v.State = holdfast.RefundHasFailed
 		}
-		if n := len(views); n > 0 && views[n-1].Method == v.Method && views[n-1].State == v.State {
-			views[n-1].AmountMinor += v.AmountMinor
+		if at := slices.IndexFunc(views, func(p holdfast.Payout) bool { return p.Method == v.Method && p.State == v.State }); at >= 0 {
+			views[at].AmountMinor += v.AmountMinor
 		} else {
 			views = append(views, v)
 		}

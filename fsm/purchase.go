@@ -122,6 +122,11 @@ func (s *state) ticketsInPurchase(p *purchaseRecord, except orderSlot) (tickets 
 	return tickets
 }
 
+// exchangedLines returns what leaves an order if some of its open tickets are exchanged: see passesOrderFee.
+func (s *state) exchangedLines(order orderSlot, tickets ticketSet) refundLines {
+	return refundLines{order, tickets, tickets != 0 && tickets == s.openTickets(s.orders.At(order))}
+}
+
 // passesOrderFee reports whether an exchange takes the fee per order along to its new order. leaving is what the old
 // order gives up. A purchase pays that fee once, and it moves with the last ticket of the order that carries it.
 func (s *state) passesOrderFee(order orderSlot, leaving *refundPlan) bool {

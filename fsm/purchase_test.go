@@ -132,3 +132,15 @@ func TestADamagedPurchaseIsNoticed(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOrderFeeIsRefundedWithTheLastTicketOfThePurchase(t *testing.T) {
+	s := newExchangesWithFees(t)
+	first := s.paidOrder("pi_1", 10, 11)
+	second := s.exchangeAtNoCost(first, 1, 12)
+	s.must(holdfast.OK, &command.Refund{Order: first, Reason: holdfast.RefundOrganizer})
+	p, _ := s.m.PurchaseView(theEvent, first)
+	equal(t, "the fee while a ticket is left", p.Breakdown.OrderFeeMinor, s.orderOf(first).OrderFee.Total())
+	s.must(holdfast.OK, &command.Refund{Order: second, Reason: holdfast.RefundOrganizer})
+	p, _ = s.m.PurchaseView(theEvent, first)
+	equal(t, "the refunds after the last ticket", p.Balance.OwedMinor(), p.Balance.PaidMinor)
+}

@@ -56,7 +56,7 @@ func (s *state) addToBreakdown(b *holdfast.Breakdown, o *orderRecord, view *hold
 
 	value := s.valueOf(o)
 	tickets, _ := s.sumLines(o, &value.quote, value.open, false)
-	b.RefundedMinor -= value.refundedFees.minor()
+	b.RefundedFeesMinor -= value.refundedFees.minor()
 	b.OrderFeeMinor += value.lines.Total() + value.refundedFees.minor() - tickets.Total()
 
 	kept := value.kept.total()

@@ -8,58 +8,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file decides what a refund gives back, and records money that goes back without a request. refund_record.go follows
-// the money from there.
+// This file decides what a refund gives back of one order, and records money that goes back without a request.
+// refund_purchase.go divides a refund among orders, and refund_record.go follows the money.
 
-// refund refunds one order. Staff refund several orders of a purchase with a command for each, and those share their emails.
-func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
-	_, hold, outcome := m.findOrder(c.Event, c.Order)
-	if outcome != holdfast.OK {
-		return m.refundOneOrder(c)
-	}
-	order := m.state.holds.At(hold).Order
-	if m.state.purchaseOf(m.state.orders.At(order)).Changes == 0 {
-		return m.refundOneOrder(c)
-	}
-	m.resumeAction(order)
-	outcome = m.refundOneOrder(c)
-	if outcome == holdfast.OK {
-		m.scheduleEmailsOfAction(c.MoreFollow)
-	}
-	return outcome
-}
-
-// refundOneOrder records a refund of tickets or of an amount. Their seats go back on sale at once, without waiting for the money
-// to reach the buyer, or else are blocked.
-func (m *Machine) refundOneOrder(c *command.Refund) holdfast.Outcome {
-	if c.OnlyFees {
-		return m.refundFees(c)
-	}
-	plan, outcome := m.checkRefund(c)
-	if outcome != holdfast.OK {
-		return outcome
-	}
-	o := *m.state.orders.At(plan.order)
-	used, toBlock := m.state.usedTickets(&o)
-	if used&plan.tickets != 0 && !c.EvenIfUsed {
-		return holdfast.TicketUsed
-	}
-	if !c.ReturnSeats {
-		toBlock = plan.tickets
-	}
-	toBlock &= plan.tickets &^ m.state.detailsOf(&o).Returned
-
-	m.applyRefund(&plan, !c.NoTickets)
-	m.notifyOfRefundWithoutMoney(&plan)
-	for index, t := range m.state.ticketsOf(&o) {
-		if toBlock.has(index) {
-			m.transitionUnit(m.event(c.Event), t.Seat, holdfast.Available, holdfast.Blocked, 0)
-		}
-	}
-	return holdfast.OK
-}
-
-// A refundPlan is a refund that is computed, but not yet recorded.
+// A refundPlan is one order's part of a refund that is computed, but not yet recorded.
 type refundPlan struct {
 	order   orderSlot
 	tickets ticketSet      // the tickets to refund
@@ -70,89 +22,30 @@ type refundPlan struct {
 	refunds []refundRecord // how the money goes back: see payOut
 }
 
-// checkRefund computes a refund, or returns why it is refused.
-func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Outcome) {
-	s := &m.state
-	amount := c.Amount.AmountMinor
-	e, slot, outcome := m.findOrder(c.Event, c.Order)
-	if e != nil && amount != 0 {
-		if rule, _ := e.spec.Currency.Rule(); c.Amount.Currency != e.spec.Currency || amount%rule.ChargeStep != 0 {
-			return plan, holdfast.AmountMismatch
-		}
-	}
-	if outcome != holdfast.OK {
-		return plan, outcome
-	}
-	o := s.orders.At(s.holds.At(slot).Order)
-	details := s.detailsOf(o)
-	selected := ticketSet(0)
-	inOrder := true
-	if !c.NoTickets {
-		selected, inOrder = s.selectTickets(o, c.Seats)
-	}
-	if outcome := s.checkMayRefund(o, c); outcome != holdfast.OK {
-		return plan, outcome
-	}
-	switch {
-	case !inOrder:
-		return plan, holdfast.SeatNotInOrder
-	case amount > details.worth():
-		return plan, holdfast.RefundTooLarge
-	case amount != 0 && selected == 0 && s.isLedgerFull(o):
-		return plan, holdfast.LedgerFull
-	case c.IsManual() && amount == 0 && selected&s.openTickets(o) == 0 &&
-		slices.ContainsFunc(s.refundViews(o), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() }):
-		return plan, holdfast.RefundOwed
-	case o.State == holdfast.OrderExchanged && amount == 0 && len(c.Seats) == 0: // staff mean the tickets of another order
-		return plan, holdfast.TicketNotValid
-	}
-
-	plan = s.planRefund(s.holds.At(slot).Order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
-	plan.payOut(s, s.fundsOf(o), payoutChoiceOf(c))
-	if !isAsExpected(c, plan.owed, s.payoutViews(plan.refunds)) {
-		return plan, holdfast.AmountMismatch
-	}
-	return plan, holdfast.OK
-}
-
-// checkMayRefund returns OK if the money of an order can go back as the command says.
-func (s *state) checkMayRefund(o *orderRecord, c *command.Refund) holdfast.Outcome {
-	hasNoMoney := o.State == holdfast.OrderUnpaid || o.State == holdfast.OrderCapturing ||
-		s.invoiceDue(o, new(s.detailsOf(o))) > 0 && len(s.fundsOf(o)) == 0
-	namesMoney := c.Amount.AmountMinor != 0 || c.OnlyFees
-	switch {
-	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && namesMoney, hasNoMoney && c.IsManual():
-		return holdfast.OrderNotPaid
-	case s.refundsWait(o):
-		return holdfast.OrderDisputed
-	}
-	return holdfast.OK
-}
-
-func payoutChoiceOf(c *command.Refund) payoutChoice {
-	return payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
-}
-
-// isAsExpected reports whether a refund has the amount and the manual method of its preview, if the command names one.
-func isAsExpected(c *command.Refund, minor int64, payouts []holdfast.Payout) bool {
-	return c.ExpectedMinor == 0 || c.ExpectedMinor == minor && c.ExpectedMethod == holdfast.ManualMethodOf(payouts)
-}
-
 // nothingBack is the amount of a refund for which the buyer gets nothing.
 const nothingBack = -1
 
-// planRefund computes a refund of the selected tickets, of which it skips those that are refunded already. If amount is
-// not 0, the buyer gets that, and it must not exceed what the order is worth. It may be nothingBack. docs/concepts/money.md has the rules in words.
-func (s *state) planRefund(order orderSlot, selected ticketSet, amount int64, keepFees bool) refundPlan {
+// refundLines are the lines of one order that a refund ends. They must be open.
+type refundLines struct {
+	order    orderSlot
+	tickets  ticketSet
+	orderFee bool
+}
+
+// planRefund computes the refund of some lines. If amount is not 0, the buyer gets that, and it must not exceed what the order
+// is worth. It may be nothingBack. docs/concepts/money.md has the rules in words.
+func (s *state) planRefund(ending refundLines, amount int64, keepFees bool) refundPlan {
+	order := ending.order
 	o := s.orders.At(order)
 	before := s.valueOf(o)
-	plan := refundPlan{order: order, tickets: selected & before.open, after: before}
+	plan := refundPlan{order: order, tickets: ending.tickets, after: before}
 	after := &plan.after
-	after.open &^= plan.tickets
-	lines, fees, _ := s.worthOfLines(o, &before, plan.tickets, plan.tickets != 0 && after.open == 0)
+	after.open &^= ending.tickets
+	after.orderFee = before.orderFee && !ending.orderFee
+	lines, fees, _ := s.worthOfLines(o, &before, ending.tickets, ending.orderFee)
 	s.sumOpenLines(o, after)
 	value := after.takeRemaining(lines.Total())
-	if o.State == holdfast.OrderUnpaid || plan.tickets == 0 && amount == 0 {
+	if o.State == holdfast.OrderUnpaid || ending == (refundLines{order: order}) && amount <= 0 {
 		return plan
 	}
 
@@ -178,12 +71,21 @@ func (s *state) planRefund(order orderSlot, selected ticketSet, amount int64, ke
 	return plan
 }
 
-// payOut decides how the money of a plan goes back from the funds of its order. It first lowers an open invoice.
-func (p *refundPlan) payOut(s *state, funds []fund, how payoutChoice) {
-	o := s.orders.At(p.order)
-	unpaid := min(p.owed, s.invoiceDue(o, new(s.detailsOf(o))))
-	p.refunds = s.planPayouts(takeFunds(funds, p.owed-unpaid, how.manual), how)
-	p.entry.setTenders(p.refunds, holdfast.TenderInvoice)
+// refundableFees returns the fees of the open tickets and of the order, with their tax, as far as the order still has the money.
+func (v *orderValue) refundableFees() int64 { return min(v.lines.taxed.total().FeesMinor, v.remaining) }
+
+// planFeeRefund computes the refund of one order's fees. Its tickets stay valid, and are then worth only their prices: see
+// worthOfLines. Earlier credit counts against those alone.
+func (s *state) planFeeRefund(order orderSlot) refundPlan {
+	o := s.orders.At(order)
+	before := s.valueOf(o)
+	plan := refundPlan{order: order, after: before}
+	plan.owed = plan.after.takeRemaining(before.refundableFees())
+	plan.after.feesRefunded = true
+	plan.after.orderFee = before.open != 0
+	s.sumOpenLines(o, &plan.after)
+	plan.entry = s.newEntry(order, holdfast.LedgerRefund, plan.owed, &before, &plan.after)
+	return plan
 }
 
 // applyRefund books a refund, marks its tickets as refunded, and sends its money. If returnSeats is set, their seats go back
@@ -201,6 +103,9 @@ func (m *Machine) applyRefund(plan *refundPlan, returnSeats bool) {
 		m.emailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
 	}
 	m.editDetails(plan.order).Refunded |= plan.tickets
+	for i := range plan.refunds {
+		plan.refunds[i].Entry = m.state.detailsOf(m.state.orders.At(plan.order)).EntryCount
+	}
 	m.grantRefunds(plan.order, plan.refunds, plan.tickets)
 	if plan.entry.Kind != 0 || plan.tickets != 0 {
 		m.record(plan.order, refundGranted(plan.tickets, plan.owed, plan.refunds))
@@ -227,45 +132,6 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 	movesMoney := slices.ContainsFunc(plan.refunds, func(r refundRecord) bool { return !r.waitsForStaff() })
 	if plan.entry.Kind != 0 && !movesMoney {
 		m.record(plan.order, changeRefundUnneeded.of(plan.tickets, 0))
-	}
-}
-
-// refundInFull refunds some of an order's open tickets, with their fees, even if the payment is disputed. What staff have
-// taken becomes due. If returnSeats is set, the seats go back on sale.
-func (m *Machine) refundInFull(order orderSlot, tickets ticketSet, returnSeats bool) refundPlan {
-	plan := m.state.planRefund(order, tickets, 0, false)
-	plan.payOut(&m.state, m.state.fundsOf(m.state.orders.At(order)), payoutChoice{})
-	m.applyRefund(&plan, returnSeats)
-	return plan
-}
-
-// PreviewRefund returns what a refund would do now, or why it would be refused.
-func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
-	if c.OnlyFees {
-		_, preview := m.checkFeeRefund(c)
-		return preview
-	}
-	plan, outcome := m.checkRefund(c)
-	if outcome != holdfast.OK {
-		return holdfast.RefundPreview{Refused: outcome}
-	}
-	o := m.state.orders.At(plan.order)
-	used, inside := m.state.usedTickets(o)
-	return holdfast.RefundPreview{
-		Entry:       m.state.entryView(o, &plan.after.quote, &plan.entry),
-		Tickets:     plan.tickets.numbers(),
-		Used:        (plan.tickets & used).numbers(),
-		Inside:      (plan.tickets & inside).numbers(),
-		Transferred: (plan.tickets & m.state.transferred(new(m.state.detailsOf(o)))).numbers(),
-		KeptMinor:   plan.kept,
-		Payouts:     m.state.payoutViews(plan.refunds),
-		Currency:    m.event(c.Event).spec.Currency,
-	}
-}
-
-func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
-	if o != holdfast.EventUnknown && o != holdfast.OrderUnknown {
-		m.addHoldToResult(c.Event, c.Order.Hold())
 	}
 }
 

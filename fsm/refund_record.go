@@ -29,6 +29,7 @@ type refundRecord struct {
 	Tickets     ticketSet  // of Order
 	Effect      effectSlot // while the stage is refundSent
 	Number      uint16     // among those of Order, from 1
+	Entry       uint16     // see holdfast.Refund
 	Cashier     uint16     // who has paid it out: see state.cashierNumber
 	Method      holdfast.PaymentMethod
 	Stage       refundStage
@@ -385,7 +386,7 @@ func (s *state) stateOfRefundEffect(x *effectRecord) holdfast.RefundState {
 // refundViews returns the refunds that were granted on an order, oldest first.
 func (s *state) refundViews(o *orderRecord) (views []holdfast.Refund) {
 	for _, r := range s.refundsOf(o) {
-		v := holdfast.Refund{Number: r.Number, State: s.refundState(&r, s.paymentOf(r.Payer)), Method: r.Method,
+		v := holdfast.Refund{Number: r.Number, State: s.refundState(&r, s.paymentOf(r.Payer)), Method: r.Method, Entry: r.Entry,
 			AmountMinor: r.AmountMinor, Tickets: r.Tickets.numbers(), GrantedAt: holdfast.WallTime(r.GrantedMs),
 			PaidAt: holdfast.WallTime(r.PaidMs), Author: s.eventOf(o).cashier(r.Cashier), Reference: r.Reference.String()}
 		if r.Payer != r.Order {

@@ -125,6 +125,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	writeAmounts(f, d.RemainingMinor)
 	d.Kept.write(f)
 	f.Bool(d.FeesRefunded)
+	f.Bool(d.FeeStays)
 	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.ForResale, d.Exchanged} {
 		f.U64(uint64(set))
 	}
@@ -144,6 +145,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	readAmounts(f, &d.RemainingMinor)
 	d.Kept.read(f)
 	d.FeesRefunded = f.Bool()
+	d.FeeStays = f.Bool()
 	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.ForResale, &d.Exchanged} {
 		*set = ticketSet(f.U64())
 	}

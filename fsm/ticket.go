@@ -299,7 +299,7 @@ func (s *state) billView(h *holdRecord, q eventspec.Quote) (tickets []holdfast.T
 		tickets = slices.DeleteFunc(s.ticketViews(o, &details), func(t holdfast.Ticket) bool {
 			return !value.open.has(int(t.Number) - 1)
 		})
-		if value.open != 0 {
+		if value.orderFee {
 			fee = value.quote.AmountsOf(value.quote.OrderFee())
 		}
 		return tickets, fee, value.remainingAmounts()

@@ -230,10 +230,9 @@ func (m *Machine) refundResales() {
 		if e.wasUsed(t) {
 			continue
 		}
-		plan := m.state.planResale(e, order, index, t)
-		plan.payOut(&m.state, m.state.fundsOf(o), payoutChoice{})
-		m.applyRefund(&plan, false)
-		m.notifyOfRefundWithoutMoney(&plan)
+		plans := m.state.planResale(e, order, index, t)
+		m.applyRefunds(plans, false)
+		m.notifyOfRefundWithoutMoney(&plans[0])
 	}
 }
 
@@ -251,29 +250,31 @@ func (s *state) ticketAt(o *orderRecord, seat holdfast.SeatIndex, among ticketSe
 // planResale computes the refund of a returned ticket whose seat is sold or blocked. It is at most what the next buyer has
 // paid for the seat. If the organizer has taken the seat instead, to block it, give it away or reseat someone to it, the
 // refund is not lowered.
-func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord) refundPlan {
-	plan := s.planRefund(order, 1<<index, 0, e.paymentRules.KeepFees)
+func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord) refundPlans {
+	selected := ticketsByOrder{order: 1 << index}
+	lines := s.linesToRefund(s.orders.At(order), selected)
+	plans := s.planRefunds(lines, holdfast.RefundBuyer)
 	if e.units.State(t.Seat) != holdfast.Sold {
-		return plan
+		return plans
 	}
 	next := s.orders.At(s.holds.At(e.units.Owner(t.Seat)).Order)
 	details := s.detailsOf(next)
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
 	isPaidByPromo := sold.PriceMinor > 0 && sold.DiscountMinor == sold.PriceMinor
 	if sold.IsGift || isPaidByPromo && sold.PriceMinor >= t.PriceMinor {
-		return plan
+		return plans
 	}
 	earned := details.Quote.AmountsOf(sold.Line).Total()
 	if isPaidByPromo {
 		earned += sold.PriceMinor
 	}
-	if plan.after.open == 0 { // the fee per order goes back too
+	if s.endsPurchase(s.orders.At(order), selected) { // the fee per order goes back too
 		earned += details.Quote.AmountsOf(details.Quote.OrderFee()).Total()
 	}
-	if plan.owed > earned {
-		return s.planRefund(order, 1<<index, cmp.Or(earned, nothingBack), false)
+	if plans.owed() > earned {
+		plans, _ = s.divideAmount(earned, lines, nil) // less than they are worth
 	}
-	return plan
+	return plans
 }
 
 // indexResales recomputes Machine.resales.

@@ -273,31 +273,33 @@ func testPayments(t *testing.T, w *wire) {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
 	type refund struct {
-		ID                     holdfast.CommandID
-		Event                  holdfast.EventRef
-		Key                    holdfast.IdempotencyKey
-		Order                  holdfast.OrderID
-		Reason                 holdfast.RefundReason
-		Seats                  []holdfast.SeatIndex
-		Reference              string
-		Amount                 holdfast.Money
-		ReturnSeats, NoTickets bool
-		EvenIfUsed             bool
-		OnlyFees, MoreFollow   bool
-		Method, ExpectedMethod holdfast.PaymentMethod
-		ExpectedMinor          int64
+		ID                      holdfast.CommandID
+		Event                   holdfast.EventRef
+		Key                     holdfast.IdempotencyKey
+		Order                   holdfast.OrderID
+		Reason                  holdfast.RefundReason
+		Seats                   []holdfast.SeatIndex
+		Reference               string
+		Amount                  holdfast.Money
+		ReturnSeats, NoTickets  bool
+		EvenIfUsed              bool
+		OnlyFees, WholePurchase bool
+		LinkedTickets           []holdfast.TicketID
+		Method, ExpectedMethod  holdfast.PaymentMethod
+		ExpectedMinor           int64
 	}
 	refundOf := func(q refund) *command.Refund {
 		cmd := &command.Refund{Header: command.Header{ID: q.ID, Event: q.Event.ID, IdempotencyKey: q.Key},
 			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets,
 			EvenIfUsed: q.EvenIfUsed, Method: q.Method, ExpectedMinor: q.ExpectedMinor, ExpectedMethod: q.ExpectedMethod}
-		cmd.MoreFollow = q.MoreFollow
+		cmd.WholePurchase = q.WholePurchase
 		if q.OnlyFees { // it excludes tickets and an amount
 			cmd.OnlyFees = true
 			cmd.NoTickets = false
 			cmd.Amount = holdfast.Money{}
 		} else if !q.NoTickets { // it excludes these
 			cmd.Seats = q.Seats
+			cmd.LinkedTickets = q.LinkedTickets
 			cmd.ReturnSeats = q.ReturnSeats
 		}
 		return cmd

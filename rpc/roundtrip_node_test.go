@@ -224,7 +224,7 @@ func (p *shop) sale() {
 	}
 	goodwill := command.Refund{NoTickets: true, Order: sold[0].ID.Order(), Reason: holdfast.RefundOrganizer,
 		Amount: holdfast.Money{AmountMinor: 7, Currency: sold[0].Amount.Currency}}
-	if v, err := conn.Ask(ctx, c, p.event, query.RefundPreview, goodwill); err != nil || v.Entry.Amounts().Total() != -7 || len(v.Tickets) > 0 {
+	if v, err := conn.Ask(ctx, c, p.event, query.RefundPreview, goodwill); err != nil || v.Orders[0].Entry.Amounts().Total() != -7 || len(v.Orders[0].Tickets) > 0 {
 		p.Errorf("the preview of goodwill is %+v, %v; want v.Entry.Amounts().Total() = %v, len(v.Tickets) = 0",
 			v, err, -7)
 	}

@@ -52,6 +52,7 @@ func testReads(t *testing.T, w *wire) {
 				}
 				if q.NoTickets || q.OnlyFees { // each excludes these
 					q.Seats = nil
+					q.LinkedTickets = nil
 					q.ReturnSeats = false
 				}
 			}

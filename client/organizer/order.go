@@ -49,7 +49,9 @@ type Order struct {
 	// An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.
 	EmailFailed bool `json:"email_failed,omitempty"`
 
-	Kind    string           `json:"kind"`
+	Kind string `json:"kind"` // how it was sold; it never changes
+	// The payment methods after corrections: payment, cash, card, transfer, invoice or exchange; or else free or complimentary.
+	PaidBy  []string         `json:"paid_by"`
 	Cashier string           `json:"cashier,omitempty"` // who sold it at the box office
 	Payment string           `json:"payment,omitempty"`
 	Attempt holdfast.Attempt `json:"attempt,omitempty"`

@@ -118,6 +118,9 @@ With --reason buyer the event's rules decide whether fees are kept; with --reaso
 --key or --command-id to repeat one whose result is unknown. With --seat, --ticket or --all the buyer gets the amount
 instead of what the tickets cost. Without any of the four, all tickets are refunded.
 
+--purchase extends all tickets, or the amount, to the order's exchanges and add-ons. --ticket takes the name of any of
+their tickets. Such a refund is made as a whole or not at all, and sends one email.
+
 With --manual you have returned the money yourself, and the provider is not asked. For a refund that is due
 or has failed, use "order pay-out".`,
 	Example: `holdfast order refund hamlet K7M3QXA --seat 105/A/2 --reason organizer --keep-seats
@@ -137,7 +140,7 @@ type RefundRequest struct {
 	OrderAction
 
 	All      bool     `json:"all,omitempty" help:"all tickets that are left"`
-	Tickets  []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, its name or its id"`
+	Tickets  []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, or by the name or id of any ticket of the purchase"`
 	Seats    []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on"`
 	OnlyFees bool     `json:"only_fees,omitempty" help:"only the booking fees, of the whole purchase; all tickets stay valid"`
 	// What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.
@@ -155,15 +158,16 @@ type RefundRequest struct {
 	// The refund is refused with holdfast.AmountMismatch if it would now have others.
 	ExpectedMinor  *int64 `json:"expected_minor,omitempty" help:"refuse it unless the buyer gets this amount, as in a preview"`
 	ExpectedMethod string `json:"expected_paid_out,omitempty" help:"with the expected amount: the method by which the preview had you pay out, if any"`
-	// The buyer's email waits up to 10 seconds for the next refund of the purchase, and then tells of both.
-	MoreFollow bool `json:"more_follow,omitempty" help:"you refund another order of this purchase next: send one email for both"`
+	// With all: the tickets of every order of the purchase. With an amount: what this order cannot cover comes from the others.
+	Purchase bool `json:"purchase,omitempty" help:"all tickets, or the amount, of the whole purchase with its exchanges and add-ons"`
 }
 
 // RefundPreview is what a refund would do.
 type RefundPreview struct {
-	Amount    holdfast.Money `json:"amount"`     // for the buyer
-	KeptMinor int64          `json:"kept_minor"` // for the organizer
-	Tickets   []string       `json:"tickets"`    // names
+	Amount    holdfast.Money `json:"amount"`           // for the buyer
+	KeptMinor int64          `json:"kept_minor"`       // for the organizer
+	Tickets   []string       `json:"tickets"`          // names
+	Orders    []string       `json:"orders,omitempty"` // the ids of the purchase's orders that it changes
 	// Of those tickets: the ones that have entered, whose guests are still inside, and that friends of the buyer hold.
 	Used        []string     `json:"used,omitempty"`
 	Inside      []string     `json:"inside,omitempty"`

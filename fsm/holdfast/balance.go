@@ -131,6 +131,9 @@ type Refund struct {
 	Payer       OrderID        `cbor:",omitzero"` // the linked order whose payment it comes from; zero for this one
 	Author      string         `cbor:",omitzero"` // who has paid it out manually, as in the audit log
 	Reference   string         `cbor:",omitzero"`
+	// Entry is the index in Order.Entries of the LedgerRefund that has granted it. It is 0 for money that goes back for
+	// another reason, such as the difference of an exchange.
+	Entry uint16 `cbor:",omitzero"`
 	// Only a failed refund has these: the effect that RetryEffect takes, on the payer's event, and the reason.
 	Effect EffectID `cbor:",omitzero"`
 	Code   string   `cbor:",omitzero"` // the provider's error code, or CodeAccountDisconnected
@@ -202,18 +205,4 @@ func ManualMethodOf(payouts []Payout) PaymentMethod {
 		}
 	}
 	return 0
-}
-
-// SoldAs returns the order's SaleKind, unless staff have corrected the method of a sale for cash or by card.
-func (o *Order) SoldAs() SaleKind {
-	if o.SaleKind != SoldForCash && o.SaleKind != SoldByCard || len(o.Payments) == 0 {
-		return o.SaleKind
-	}
-	switch o.Payments[len(o.Payments)-1].Method {
-	case InCash:
-		return SoldForCash
-	case ByCard:
-		return SoldByCard
-	}
-	return SoldByInvoice
 }

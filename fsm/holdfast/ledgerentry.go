@@ -134,19 +134,24 @@ func (k LedgerPartKind) String() string {
 // with LedgerFull, and entries without parts are left out. The other entries are few by their nature.
 const LedgerEntriesMax = 256
 
-// RefundPreview says what a refund would do now.
+// RefundPreview says what a refund would do now. Amounts are in minor units.
 type RefundPreview struct {
-	Refused Outcome // why the refund would be refused, or 0
-	// Entry is what the refund would add to the ledger. Entry.AmountMinor is what the buyer would get. If the order is
-	// unpaid, that is 0 and there are no parts.
-	Entry     LedgerEntry
-	Tickets   []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
-	KeptMinor int64          `cbor:",omitzero"` // what the organizer would keep of them
+	Refused     Outcome       // why the refund would be refused, or 0
+	AmountMinor int64         `cbor:",omitzero"`  // what the buyer would get
+	KeptMinor   int64         `cbor:",omitzero"`  // what the organizer would keep of the tickets
+	Orders      []OrderRefund `cbor:",omitempty"` // the orders of the purchase that it would change
 	// Payouts says how the money would go back. The rest of the amount lowers an open invoice.
-	Payouts []Payout `cbor:",omitempty"`
+	Payouts     []Payout `cbor:",omitempty"`
+	Currency    Currency
+	LogPosition LogPosition `cbor:"-"`
+}
+
+// OrderRefund is one order's part of a RefundPreview.
+type OrderRefund struct {
+	Order   OrderID
+	Entry   LedgerEntry    // what its ledger would get; zero if the order is unpaid
+	Tickets []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
 	// Of those tickets, Used have entered, so the refund needs command.Refund.EvenIfUsed. The guests of Inside have not left,
 	// so their seats would be blocked. Friends hold those of Transferred.
 	Used, Inside, Transferred []TicketNumber `cbor:",omitempty"`
-	Currency                  Currency
-	LogPosition               LogPosition `cbor:"-"`
 }

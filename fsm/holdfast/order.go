@@ -23,7 +23,7 @@ type Order struct {
 	// Tickets has every ticket that was sold: Tickets[i] has the number i+1. Together with OrderFee they add up to
 	// Amounts, whose total is Amount. Refunds change none of these amounts.
 	Tickets []Ticket
-	// OrderFee is the fee for the whole order, with its tax. It is refunded with the last ticket.
+	// OrderFee is the fee for the whole order, with its tax. It is refunded with the last ticket of the purchase.
 	OrderFee Amounts `cbor:",omitzero"`
 	Amounts  Amounts
 	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
@@ -78,7 +78,7 @@ type Order struct {
 // TicketID returns the id of one of the order's tickets.
 func (o *Order) TicketID(t Ticket) TicketID { return TicketID{o.ID, t.Number} }
 
-// SaleKind says how an order is paid.
+// SaleKind says how an order was sold, and never changes. Order.PaidBy says how it is paid now.
 type SaleKind uint8
 
 // The ways in which an order can be paid.

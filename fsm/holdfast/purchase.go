@@ -26,9 +26,10 @@ type Breakdown struct {
 	RoundingMinor int64 `cbor:",omitzero"` // fees and tax are rounded for a whole sale, and not for each ticket
 	OrderFeeMinor int64 `cbor:",omitzero"`
 	KeptMinor     int64 `cbor:",omitzero"` // what the organizer has kept of tickets that have ended
-	// These two are negative: money that has gone back to the buyer although the tickets stay.
-	RefundedMinor    int64 `cbor:",omitzero"`
-	ChargedBackMinor int64 `cbor:",omitzero"`
+	// These three are negative: money that has gone back to the buyer although the tickets stay.
+	RefundedFeesMinor int64 `cbor:",omitzero"`
+	RefundedMinor     int64 `cbor:",omitzero"`
+	ChargedBackMinor  int64 `cbor:",omitzero"`
 
 	Total Money
 	// What the total contains. The fees are without the tax on top of them, and include the order fee.

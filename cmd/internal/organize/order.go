@@ -112,7 +112,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 		}
 		console.Row(w, name, console.Minor(l.AmountMinor, o.Amount.Currency))
 	}
-	console.Row(w, "sold by", o.Kind)
+	console.Row(w, "paid by", strings.Join(o.PaidBy, ", "))
 	if o.Payment != "" {
 		console.Row(w, "payment", o.Payment)
 	}

@@ -68,6 +68,7 @@ func billOf(b *holdfast.Breakdown, tickets []LineItem, spec *eventspec.Spec) Bil
 	bill.add(locale.Message("Order fee"), b.OrderFeeMinor)
 	bill.add(locale.Message("Rounding"), b.RoundingMinor)
 	bill.add(locale.Message("Non-refunded amount"), b.KeptMinor)
+	bill.add(locale.Message("Refunded fees"), b.RefundedFeesMinor)
 	bill.add(locale.Message("Partial refund"), b.RefundedMinor)
 	bill.add(locale.Message("Charged back"), b.ChargedBackMinor)
 	if bill.FeesIncludedMinor != 0 {

@@ -139,8 +139,8 @@ func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
 	return fmt.Sprintf("The buyer's personal data was erased. Records: %d. Events: %d.", erased.Records, erased.Events), err
 }
 
-// SoldBy returns the name of the order's kind of sale, as corrected.
-func (o orderView) SoldBy() string { return o.SoldAs().String() }
+// PaymentMethods returns the names of what has paid for the order.
+func (o orderView) PaymentMethods() []string { return o.PaidBy() }
 
 // MayReseat reports whether staff can give a ticket of the order another seat.
 func (o orderView) MayReseat() bool { return o.AllowsAny(holdfast.StaffMayReseat, time.Time{}) }

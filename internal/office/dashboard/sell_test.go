@@ -252,8 +252,9 @@ func TestCashierGivesADiscountAndSendsAPaymentLink(t *testing.T) {
 		want(200, "Cash, €21.00").find(`/orders/(ord_\w+)`)
 	b.get(order).want(200, "Refund only the booking fees")
 	b.post(order+"/refund/preview", "only_fees", "1").want(200, "Refund €1.00")
-	b.post(order+"/refund", "only_fees", "1", "expected", "100", "paid_out", "cash").want(200, "The refund is recorded").
-		lacks("Refund only the booking fees")
+	b.post(order+"/refund", "only_fees", "1", "expected", "100", "paid_out", "cash").want(200, "The refund is recorded", "Refunded fees<td>−€1.00").
+		lacks("Refund only the booking fees", "Partial refund")
+	b.post(order+"/correct-payment", "payment", "1", "by", "transfer").want(200, "Bank transfer · sold by")
 
 	hold = b.post(gala+"/sell", "key", "2", "seat", "1").find(holdField)
 	for range 2 {

@@ -82,7 +82,7 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 				s.must(err)
 				uses += code.Uses
 			}
-			return fmt.Sprint(preview.Entry.AmountMinor, preview.Tickets, affected.ManualMinor, progress.PaidElsewhere, uses)
+			return fmt.Sprint(preview.AmountMinor, preview.Orders[0].Tickets, affected.ManualMinor, progress.PaidElsewhere, uses)
 		}
 		const want = "2000 [1] 2000 1 1"
 		if got := read(); got != want {

@@ -3,9 +3,11 @@ package operation
 import (
 	"errors"
 	"slices"
+	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -78,7 +80,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	}
 	cmd.OnlyFees = in.OnlyFees
 	cmd.NoTickets = !in.All && !named && !in.OnlyFees
-	cmd.MoreFollow = in.MoreFollow
+	cmd.WholePurchase = in.Purchase
 	cmd.ReturnSeats = (in.All || named) && !in.KeepSeats
 	if in.AmountMinor != nil {
 		cmd.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}
@@ -94,7 +96,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
 		err = apierror.Invalid("tickets", "give only one of all, tickets and seats; nothing was refunded")
 	case len(in.Tickets) > 0:
-		cmd.Seats, err = seatsOfTickets(&o.Order, in.Tickets)
+		err = c.nameTickets(cmd, &o.Order, in.Tickets)
 	case named:
 		cmd.Seats, err = c.seatsNamed(&o.Order, "seats", in.Seats)
 	}
@@ -111,11 +113,36 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	return cmd, nil
 }
 
-func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPreview, err error) {
-	o, err := c.Order(in.Order)
-	if err != nil {
-		return out, err
+// nameTickets adds tickets of an order's purchase to a refund. A bare number is that of a ticket of the order itself.
+func (c *Call) nameTickets(cmd *command.Refund, o *holdfast.Order, names []string) (err error) {
+	var purchase holdfast.Purchase
+	if len(o.Links) > 0 {
+		if purchase, err = c.DataClient.GetPurchase(c, c.Event.EventRef, o.ID); err != nil {
+			return err
+		}
 	}
+	for _, name := range names {
+		owner := o
+		_, notNumber := strconv.Atoi(name)
+		for i := range purchase.Orders {
+			if _, err := ticketNamed(&purchase.Orders[i], name); err == nil && notNumber != nil {
+				owner = &purchase.Orders[i]
+			}
+		}
+		t, err := openTicketNamed(owner, name)
+		switch {
+		case err != nil:
+			return err
+		case owner.ID == o.ID:
+			cmd.Seats = append(cmd.Seats, t.Seat)
+		default:
+			cmd.LinkedTickets = append(cmd.LinkedTickets, owner.TicketID(t))
+		}
+	}
+	return nil
+}
+
+func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPreview, err error) {
 	refund, err := c.refundOf(in)
 	if err != nil {
 		return out, err
@@ -126,22 +153,31 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 	p, err := conn.Ask(c, c.Client, c.Event.EventRef, query.RefundPreview, *refund)
 	if err != nil {
 		return out, err
-	} else if p.Refused > holdfast.OK {
+	}
+	dates := map[holdfast.EventID]*view.Event{}
+	purchase, err := c.readPurchase(c.finder(), refund.Order, dates) // after the preview, so it has every order of that
+	if err != nil {
+		return out, err
+	}
+	if p.Refused > holdfast.OK {
 		return out, explainExchanged(&holdfast.Refusal{Op: "refund", Outcome: p.Refused})
 	}
-	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
+	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.AmountMinor, Currency: p.Currency},
 		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}, Payouts: payouts(p.Payouts)}
-	for _, part := range p.Entry.Parts {
-		shown := organizer.RefundPart{Kind: part.Kind.String(), AmountMinor: -part.Amounts.Total()}
-		if part.Ticket != 0 {
-			shown.Seat = c.Event.Layout.Label(o.Tickets[part.Ticket-1].Seat)
+	for _, refunded := range p.Orders {
+		o := purchase.Order(refunded.Order)
+		for _, part := range refunded.Entry.Parts {
+			shown := organizer.RefundPart{Kind: part.Kind.String(), AmountMinor: -part.Amounts.Total()}
+			if part.Ticket != 0 {
+				shown.Seat = dates[o.Event.ID].Layout.Label(o.Tickets[part.Ticket-1].Seat)
+			}
+			out.Parts = append(out.Parts, shown)
 		}
-		out.Parts = append(out.Parts, shown)
+		out.Orders = append(out.Orders, o.ID.String())
+		out.Tickets = append(out.Tickets, orderjson.TicketNames(o.Code, refunded.Tickets)...)
+		out.Used = append(out.Used, orderjson.TicketNames(o.Code, refunded.Used)...)
+		out.Inside = append(out.Inside, orderjson.TicketNames(o.Code, refunded.Inside)...)
+		out.Transferred = append(out.Transferred, orderjson.TicketNames(o.Code, refunded.Transferred)...)
 	}
-	names := func(numbers []holdfast.TicketNumber) []string { return orderjson.TicketNames(o.Code, numbers) }
-	out.Tickets = append(out.Tickets, names(p.Tickets)...)
-	out.Used = names(p.Used)
-	out.Inside = names(p.Inside)
-	out.Transferred = names(p.Transferred)
 	return out, nil
 }

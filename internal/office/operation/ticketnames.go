@@ -44,15 +44,9 @@ func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]ho
 // such as K7M3QXA-2, or its id, in any case.
 func seatsOfTickets(o *holdfast.Order, names []string) (seats []holdfast.SeatIndex, err error) {
 	for _, name := range names {
-		t, err := ticketNamed(o, name)
-		switch {
-		case err != nil:
+		t, err := openTicketNamed(o, name)
+		if err != nil {
 			return nil, err
-		case t.Status == holdfast.TicketExchanged:
-			return nil, invalidOrder("ticket",
-				"ticket %s was exchanged: use its new order; nothing was changed", name)
-		case t.Ended:
-			return nil, invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}
 		seats = append(seats, t.Seat)
 	}
@@ -82,4 +76,17 @@ func (c *Call) findSeats(
 		return nil, invalidOrder(field, "%v", err)
 	}
 	return units, nil
+}
+
+// openTicketNamed is ticketNamed for a ticket that must be neither exchanged nor refunded.
+func openTicketNamed(o *holdfast.Order, name string) (holdfast.Ticket, error) {
+	t, err := ticketNamed(o, name)
+	switch {
+	case err != nil:
+	case t.Status == holdfast.TicketExchanged:
+		err = invalidOrder("ticket", "ticket %s was exchanged: use its new order; nothing was changed", name)
+	case t.Ended:
+		err = invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
+	}
+	return t, err
 }

@@ -8,8 +8,8 @@ import (
 
 // This file has the commands that change an order after the sale.
 
-// Refund refunds an order, some of its tickets, or an amount: see docs/concepts/money.md. Each ticket is refunded once, but an
-// amount is refunded by every command that has an id of its own.
+// Refund refunds tickets, an amount or the fees of a purchase, all or nothing: see docs/concepts/money.md. Each ticket is refunded
+// once, but an amount is refunded by every command that has an id of its own.
 type Refund struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
@@ -17,7 +17,7 @@ type Refund struct {
 	// ReturnSeats: put the seats back on sale now, without waiting for the bank. Otherwise they are blocked, as
 	// are those of guests who are inside.
 	ReturnSeats bool `cbor:"3,keyasint,omitzero"`
-	// Seats: the seats to refund; empty means all that are not refunded yet.
+	// Seats: the seats of Order to refund. Without these and LinkedTickets, all that are not refunded yet.
 	Seats []holdfast.SeatIndex `cbor:"4,keyasint,omitempty"`
 	// ManualReference is set if the organizer has refunded the money directly. It is the reference of the bank transfer
 	// or cash payment, at most ReferenceBytesMax bytes. If it is empty, the refund goes through the payment provider.
@@ -38,21 +38,29 @@ type Refund struct {
 	ExpectedMethod holdfast.PaymentMethod `cbor:"11,keyasint,omitzero"`
 	// OnlyFees refunds the fees of the open tickets of the order's whole purchase, and leaves the tickets as they are.
 	OnlyFees bool `cbor:"12,keyasint,omitzero"`
-	// MoreFollow: a refund of another order of the purchase comes next. The emails wait a few seconds, to tell of both.
-	MoreFollow bool `cbor:"13,keyasint,omitzero"`
+	// WholePurchase: Amount may come from any order of the purchase, and a refund that names no ticket is of all its tickets.
+	WholePurchase bool `cbor:"13,keyasint,omitzero"`
+	// LinkedTickets are refunded together with Seats: at most holdfast.UnitsPerHoldMax open tickets of the purchase's other
+	// orders. For any other ticket the outcome is holdfast.SeatNotInOrder.
+	LinkedTickets []holdfast.TicketID `cbor:"14,keyasint,omitempty"`
 }
+
+// NamesTickets reports whether the command lists the tickets to refund.
+func (c *Refund) NamesTickets() bool { return len(c.Seats)+len(c.LinkedTickets) > 0 }
 
 func (c *Refund) Validate() error {
 	switch {
 	case c.Method > holdfast.ByBankTransfer:
 		return validMethod(c.Method)
-	case c.OnlyFees && (c.NoTickets || c.ReturnSeats || len(c.Seats) > 0 || c.Amount != holdfast.Money{}):
+	case c.OnlyFees && (c.NoTickets || c.ReturnSeats || c.NamesTickets() || c.Amount != holdfast.Money{}):
 		return malformed("only_fees", "give neither tickets nor an amount with it; nothing was refunded")
 	case c.NoTickets && c.Amount == holdfast.Money{}:
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
 	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:
 		return malformed("amount_minor", "it must be more than 0; nothing was refunded")
-	case c.NoTickets && (len(c.Seats) > 0 || c.ReturnSeats):
+	case len(c.LinkedTickets) > holdfast.UnitsPerHoldMax:
+		return malformed("tickets", "give at most %d of other orders; nothing was refunded", holdfast.UnitsPerHoldMax)
+	case c.NoTickets && (c.NamesTickets() || c.ReturnSeats):
 		return malformed("seats", "a refund without tickets can neither name seats nor return them")
 	case c.Amount != holdfast.Money{}:
 		if err := validMoney(c.Amount); err != nil {

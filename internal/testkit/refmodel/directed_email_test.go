@@ -68,10 +68,8 @@ func TestAPurchaseHearsOfEachActionOnce(t *testing.T) {
 				s.do(holdfast.OK, 1, &command.Dispute{Payment: "pi_1", State: state, Amount: s.money(3000)})
 			}
 			s.wantEmails("disputed", "dispute_won")
-			for i, h := range s.model.holds[order].order.orders[1:] {
-				s.do(holdfast.OK, h.event.id, &command.Refund{Order: h.id.Order(), Reason: holdfast.RefundOrganizer,
-					NoTickets: true, Amount: s.money(100), MoreFollow: i < 2})
-			}
+			s.do(holdfast.OK, 1, &command.Refund{Order: order.Order(), Reason: holdfast.RefundOrganizer,
+				NoTickets: true, Amount: s.money(5100), WholePurchase: true})
 			s.wantEmails("refunded")
 			for _, date := range []holdfast.EventID{1, 2} {
 				s.do(holdfast.OK, date, &command.CancelEvent{Confirm: true})

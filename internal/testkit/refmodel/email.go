@@ -2,7 +2,6 @@ package refmodel
 
 import (
 	"slices"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -11,26 +10,6 @@ import (
 
 // beginAction marks the start of a command, or of what a sweep does to one purchase.
 func (m *model) beginAction() { m.emailsOfAction = nil }
-
-// resumeAction continues the emails that wait for the next refund of an order's purchase.
-func (m *model) resumeAction(h *modelHold) {
-	m.emailsOfAction = filter(m.allEffects(), func(x *modelEffect) bool {
-		if x.kind != holdfast.EffectReceipt || !slices.Contains(h.order.orders, x.order) {
-			return false
-		}
-		isUntried := x.tries == 0 && !x.dead && !x.postponed
-		return isUntried && x.notBefore > m.clock && (x.emailsBuyer() || x.friend() != holdfast.EmailHash{})
-	})
-}
-
-func (m *model) scheduleEmails(moreFollow bool) {
-	for _, x := range m.emailsOfAction {
-		x.notBefore = m.clock
-		if moreFollow {
-			x.notBefore = m.clock.Add(10 * time.Second)
-		}
-	}
-}
 
 // friend returns the address of the friend who gets an email about an order; zero for the buyer.
 func (x *modelEffect) friend() holdfast.EmailHash {

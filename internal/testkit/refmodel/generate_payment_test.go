@@ -326,7 +326,7 @@ func hasTickets(h *modelHold) bool { return isOrder(h) && len(h.order.openTicket
 func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, hasTickets)
 	c := &command.Refund{
-		MoreFollow:      often(t.aside(), "more follow", 1, 3),
+		WholePurchase:   often(t.aside(), "whole purchase", 1, 3),
 		Header:          h,
 		Order:           held.id.Order(),
 		ReturnSeats:     often(t, "return the seats", 1, 2),
@@ -350,6 +350,14 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 			c.NoTickets = true
 			c.Seats = nil
 			c.ReturnSeats = false
+		}
+	}
+	if aside := t.aside(); isOrder(held) && !c.NoTickets {
+		for _, other := range held.order.orders {
+			if other != held && often(aside, "a linked ticket", 1, 3) {
+				number := one[holdfast.TicketNumber](aside, "its number", 1, 1, 1, 2, 0)
+				c.LinkedTickets = append(c.LinkedTickets, holdfast.TicketID{Order: other.id.Order(), Number: number})
+			}
 		}
 	}
 	return c

@@ -44,6 +44,8 @@ func (o *modelOrder) openTickets() []*modelTicket {
 	return filter(o.tickets, func(t *modelTicket) bool { return !t.Refunded && !t.exchanged && o.state != holdfast.OrderCancelled })
 }
 
+func (o *modelOrder) hasOrderFee() bool { return o.feeStays || len(o.openTickets()) > 0 }
+
 // lines returns the ledger's parts for some tickets, and for the fee per order if it goes with them; their sum; and the
 // fees in that sum.
 func (o *modelOrder) lines(tickets []*modelTicket, withOrderFee bool) (parts []holdfast.LedgerPart, all, fees byRate) {
@@ -55,7 +57,7 @@ func (o *modelOrder) lines(tickets []*modelTicket, withOrderFee bool) (parts []h
 		fees.add(feeBps, taxedSum{fee, t.feeTax, fee, t.feeTax}, +1)
 		all.add(t.TaxBps, taxedSum{sum: t.Amounts.Total() - fee, tax: t.Amounts.Tax() - t.feeTax}, +1)
 	}
-	if withOrderFee && len(tickets) > 0 && o.orderFee != (holdfast.Amounts{}) {
+	if withOrderFee && o.hasOrderFee() && o.orderFee != (holdfast.Amounts{}) {
 		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartOrderFee, Amounts: o.orderFee, TaxBps: feeBps})
 		fees.add(feeBps, taxedSum{o.orderFee.Total(), o.orderFee.Tax(), o.orderFee.Total(), o.orderFee.Tax()}, +1)
 	}

@@ -187,7 +187,7 @@ func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outc
 	}
 	for _, other := range h.order.orders {
 		if other.event == e && len(m.returnable(other)) > 0 && !other.refundsWait() {
-			m.refundBy(other, refundTerms{tickets: m.returnable(other), most: math.MaxInt64, returnsSeats: true, tells: true})
+			m.refundTickets(other, refundTerms{tickets: m.returnable(other), most: math.MaxInt64, returnsSeats: true, tells: true})
 		}
 	}
 	return holdfast.OK
@@ -385,7 +385,7 @@ func (m *model) sweepOrder(h *modelHold, reason holdfast.NotificationReason) {
 		m.cancelIfBanned(h)
 	case len(h.order.openTickets()) > 0:
 		if reason == holdfast.NotificationEventCancelled {
-			m.refundBy(h, refundTerms{tickets: h.order.openTickets(), most: math.MaxInt64})
+			m.refundTickets(h, refundTerms{tickets: h.order.openTickets(), most: math.MaxInt64})
 		}
 		m.notify(h, modelEffect{reason: reason})
 	}

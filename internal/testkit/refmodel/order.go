@@ -37,6 +37,7 @@ type modelOrder struct {
 	tickets   []*modelTicket
 	transfers []*holdfast.Transfer
 	orderFee  holdfast.Amounts
+	feeStays  bool // without tickets, for those of the purchase's other orders
 	remaining int64
 	kept      byRate
 	tenders   map[int]byTender // of some credit notes, by their index in entries
@@ -208,6 +209,7 @@ func (m *model) cancelUnpaid(h *modelHold) {
 	h.usesPromo = holdfast.PromoCode{}
 	h.order.state = holdfast.OrderCancelled
 	h.order.remaining = 0
+	h.order.feeStays = false
 	for _, t := range inside {
 		h.event.keepSeatOfGuest(t)
 	}

@@ -33,53 +33,49 @@ func (h *modelHold) scratchCopy(terms *refundTerms) *modelHold {
 	return scratch
 }
 
-// refundView returns what a refund would do. It changes nothing.
-func (m *model) refundView(h *modelHold, terms refundTerms) holdfast.RefundPreview {
-	numbersWhere := func(matches func(*modelTicket) bool) []holdfast.TicketNumber {
-		return numbersOf(filter(terms.tickets, matches))
-	}
-	v := holdfast.RefundPreview{Tickets: numbersOf(terms.tickets), Currency: h.event.spec.Currency,
-		Used:        numbersWhere((*modelTicket).isUsed),
-		Inside:      numbersWhere(func(t *modelTicket) bool { return t.Inside }),
-		Transferred: numbersWhere(func(t *modelTicket) bool { return !t.Holder.IsZero() })}
-	if len(terms.tickets) == 0 && terms.amount == 0 {
-		return v
-	}
-	after := h.scratchCopy(&terms)
-	gets := m.lowerByRefund(after, terms)
-	if added := after.order.entries[len(h.order.entries):]; len(added) > 0 {
-		v.Entry = added[0]
-		v.Entry.Receipt = "" // it has no document yet
-	}
-	v.KeptMinor = max(after.order.kept.sum()-h.order.kept.sum(), 0)
-	v.Payouts = m.payoutsOf(firstOf(h.funds(), max(gets-h.order.invoiceDue(), 0), terms.how), terms.how)
-	return v
-}
-
-// feeRefundView adds up the refunds of the fees of a purchase's orders.
-func (m *model) feeRefundView(e *modelEvent, c *command.Refund) holdfast.RefundPreview {
-	orders, outcome := m.ordersWithFees(e, c)
-	if outcome != holdfast.OK {
-		return holdfast.RefundPreview{Refused: outcome}
-	}
-	v := holdfast.RefundPreview{Currency: e.spec.Currency, Entry: holdfast.LedgerEntry{Kind: holdfast.LedgerRefund, At: holdfast.WallTime(m.wallMs)}}
+// refundView returns what a refund would do. It leaves the model as it was.
+func (m *model) refundView(parts []refundTerms) (v holdfast.RefundPreview) {
 	var funds []modelFund
-	for _, h := range orders {
-		terms := h.feeTerms(c)
-		v.Entry.AmountMinor += terms.amount
-		v.Entry.Parts = append(v.Entry.Parts, m.refundView(h, terms).Entry.Parts...)
-		funds = append(funds, firstOf(h.funds(), max(terms.amount-h.order.invoiceDue(), 0), terms.how)...)
+	for _, terms := range parts {
+		h := terms.h
+		numbersWhere := func(matches func(*modelTicket) bool) []holdfast.TicketNumber {
+			return numbersOf(filter(terms.tickets, matches))
+		}
+		part := holdfast.OrderRefund{Order: h.id.Order(), Tickets: numbersOf(terms.tickets),
+			Used:        numbersWhere((*modelTicket).isUsed),
+			Inside:      numbersWhere(func(t *modelTicket) bool { return t.Inside }),
+			Transferred: numbersWhere(func(t *modelTicket) bool { return !t.Holder.IsZero() })}
+		after := h.scratchCopy(&terms)
+		gets := m.lowerByRefund(after, terms)
+		if added := after.order.entries[len(h.order.entries):]; len(added) > 0 {
+			part.Entry = added[0]
+			part.Entry.Receipt = "" // it has no document yet
+		}
+		v.Orders = append(v.Orders, part)
+		v.AmountMinor += gets
+		v.KeptMinor += max(after.order.kept.sum()-h.order.kept.sum(), 0)
+		for _, f := range firstOf(h.funds(), max(gets-h.order.invoiceDue(), 0), terms.how) {
+			funds = append(funds, f)
+			if p := f.payer.order.payment; p != nil && !terms.how.manual { // the next order finds less that is unbooked
+				p.reportedRefunds -= f.amount
+				defer func() { p.reportedRefunds += f.amount }()
+			}
+		}
 		v.Payouts = m.payoutsOf(funds, terms.how)
 	}
 	return v
 }
 
 // fullRefundView is refundView for what the shard refunds by itself.
-func (m *model) fullRefundView(h *modelHold, tickets []*modelTicket) holdfast.RefundPreview {
-	return m.refundView(h, refundTerms{tickets: tickets, most: math.MaxInt64})
+func (m *model) fullRefundView(tickets map[*modelPurchase][]*modelTicket) holdfast.RefundPreview {
+	var parts []refundTerms
+	for p := range tickets {
+		parts = append(parts, p.byOrder(refundTerms{tickets: tickets[p], most: math.MaxInt64})...)
+	}
+	return m.refundView(parts)
 }
 
-// payoutsOf says how funds would go back. Neighbours that look the same are joined.
+// payoutsOf says how funds would go back. Those that look the same are joined.
 func (m *model) payoutsOf(funds []modelFund, how modelPayout) (payouts []holdfast.Payout) {
 	for _, f := range funds {
 		payer := f.payer.order
@@ -96,8 +92,8 @@ func (m *model) payoutsOf(funds []modelFund, how modelPayout) (payouts []holdfas
 		default:
 			next.State = holdfast.RefundIsPending
 		}
-		if n := len(payouts); n > 0 && payouts[n-1].Method == next.Method && payouts[n-1].State == next.State {
-			payouts[n-1].AmountMinor += next.AmountMinor
+		if at := slices.IndexFunc(payouts, func(p holdfast.Payout) bool { return p.Method == next.Method && p.State == next.State }); at >= 0 {
+			payouts[at].AmountMinor += next.AmountMinor
 		} else {
 			payouts = append(payouts, next)
 		}
@@ -115,16 +111,13 @@ func (r *reader) compareRefundPreview(e *modelEvent) {
 }
 
 func (r *reader) comparePreviewOfRefund(e *modelEvent, c *command.Refund) {
-	if c.OnlyFees {
-		wantAnswer(r, e.id, query.RefundPreview, *c, r.model.feeRefundView(e, c))
-		return
-	}
 	insisting := *c
 	insisting.EvenIfUsed = true // a preview lists the used tickets, and does not refuse them
 	terms, outcome := r.model.planRefund(e, &insisting)
 	want := holdfast.RefundPreview{Refused: outcome}
 	if outcome == holdfast.OK {
-		want = r.model.refundView(r.model.findOrder(e, c.Order), terms)
+		want = r.model.refundView(terms)
+		want.Currency = e.spec.Currency
 	}
 	wantAnswer(r, e.id, query.RefundPreview, *c, want)
 }
@@ -264,6 +257,7 @@ func (r *reader) affectedOn(dates ...*modelEvent) (want holdfast.Affected) {
 		want.Dates = append(want.Dates, date.id)
 		orders = append(orders, filter(date.orders, hasTickets)...)
 	}
+	refunded := map[*modelPurchase][]*modelTicket{}
 	holders := map[holdfast.EmailHash]bool{}
 	for _, h := range orders {
 		o := h.order
@@ -275,12 +269,13 @@ func (r *reader) affectedOn(dates ...*modelEvent) (want holdfast.Affected) {
 				holders[o.mail] = true
 			}
 		}
-		for _, payout := range r.model.fullRefundView(h, o.openTickets()).Payouts {
-			if payout.State == holdfast.RefundIsDue {
-				want.ManualMinor += payout.AmountMinor
-			} else {
-				want.RefundMinor += payout.AmountMinor
-			}
+		refunded[o.modelPurchase] = append(refunded[o.modelPurchase], o.openTickets()...)
+	}
+	for _, payout := range r.model.fullRefundView(refunded).Payouts {
+		if payout.State == holdfast.RefundIsDue {
+			want.ManualMinor += payout.AmountMinor
+		} else {
+			want.RefundMinor += payout.AmountMinor
 		}
 	}
 	delete(holders, holdfast.EmailHash{})

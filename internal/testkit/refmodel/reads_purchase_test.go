@@ -41,11 +41,11 @@ func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {
 	b := &p.Breakdown
 	for i, h := range holds {
 		must(r.dice, "the purchase of an order", orders[i].PurchaseID(), p.ID)
-		b.RefundableFeesMinor += h.feeTerms(&command.Refund{}).amount
+		b.RefundableFeesMinor += h.order.refundableFees()
 		addTicketsToBreakdown(b, h, &orders[i])
 		addRevenueToBreakdown(b, *h.order, orders[i].Balance.ChargedBackMinor)
 	}
-	total := b.DiscountMinor + b.RoundingMinor + b.OrderFeeMinor + b.KeptMinor + b.RefundedMinor + b.ChargedBackMinor
+	total := b.DiscountMinor + b.RoundingMinor + b.OrderFeeMinor + b.KeptMinor + b.RefundedFeesMinor + b.RefundedMinor + b.ChargedBackMinor
 	for _, item := range b.Items {
 		total += item.AmountMinor
 	}
@@ -100,7 +100,7 @@ func addRevenueToBreakdown(b *holdfast.Breakdown, o modelOrder, chargedBackMinor
 		case holdfast.PartKeptFees, holdfast.PartKeptPrice:
 			b.KeptMinor += part.Amounts.Total()
 		case holdfast.PartRefundedFees:
-			b.RefundedMinor += part.Amounts.Total()
+			b.RefundedFeesMinor += part.Amounts.Total()
 		case holdfast.PartCredit:
 			credit += part.Amounts.Total()
 		}

@@ -140,7 +140,7 @@ func (m *model) reviewedGroup(e *modelEvent, group holdfast.Group, all []suspect
 // addMembers lists the members of a review's only group, and adds what its cancellation would do.
 func (m *model) addMembers(e *modelEvent, all []suspect, review *holdfast.Review) {
 	g := &review.Groups[0]
-	purchases := map[*modelPurchase]bool{}
+	purchases := map[*modelPurchase][]*modelTicket{}
 	for _, s := range filter(all, func(s suspect) bool { return s.isIn(g.Group) && !s.id.IsZero() }) {
 		member := holdfast.GroupMember{ID: s.id, Event: s.date.ref(), Tickets: s.tickets, Traits: s.traits,
 			Allowed: m.isAllowed(e, s.traits)}
@@ -148,13 +148,13 @@ func (m *model) addMembers(e *modelEvent, all []suspect, review *holdfast.Review
 			member.Code = h.shortCode()
 			unused := filter(h.order.openTickets(), func(t *modelTicket) bool { return !t.isUsed() })
 			if len(unused) > 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
-				purchases[h.order.modelPurchase] = true
+				purchases[h.order.modelPurchase] = append(purchases[h.order.modelPurchase], unused...)
 				g.CancelOrders = len(purchases)
 				g.CancelTickets += count(unused, isAdmission)
-				g.RefundMinor += m.fullRefundView(h, unused).Entry.AmountMinor
 			}
 		}
 		review.Members = append(review.Members, member)
 	}
+	g.RefundMinor = m.fullRefundView(purchases).AmountMinor
 	review.Members = review.Members[:min(len(review.Members), m.limits.ReviewMembersMax)]
 }

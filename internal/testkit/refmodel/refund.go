@@ -1,7 +1,6 @@
 package refmodel
 
 import (
-	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,94 +9,10 @@ import (
 
 // This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
-func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
-	h := m.findOrder(e, c.Order)
-	if h == nil || len(h.order.orders) == 1 {
-		return m.refundOneOrder(e, c)
-	}
-	m.resumeAction(h)
-	outcome := m.refundOneOrder(e, c)
-	if outcome == holdfast.OK {
-		m.scheduleEmails(c.MoreFollow)
-	}
-	return outcome
-}
-
-func (m *model) refundOneOrder(e *modelEvent, c *command.Refund) holdfast.Outcome {
-	if c.OnlyFees {
-		return m.refundFees(e, c)
-	}
-	terms, outcome := m.planRefund(e, c)
-	if outcome != holdfast.OK {
-		return outcome
-	}
-	h := m.findOrder(e, c.Order)
-	toBlock := filter(h.order.tickets, func(t *modelTicket) bool {
-		return slices.Contains(terms.tickets, t) && !t.SeatReturned && (t.Inside || !c.ReturnSeats)
-	})
-	m.refundBy(h, terms)
-	for _, t := range toBlock {
-		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
-	}
-	return holdfast.OK
-}
-
-// planRefund returns the terms of a refund, or why it is refused. It changes nothing.
-func (m *model) planRefund(e *modelEvent, c *command.Refund) (refundTerms, holdfast.Outcome) {
-	h := m.findOrder(e, c.Order)
-	amount := c.Amount.AmountMinor
-	currency, _ := e.spec.Currency.Rule()
-	switch {
-	case amount > 0 && (c.Amount.Currency != e.spec.Currency || amount%currency.ChargeStep != 0):
-		return refundTerms{}, holdfast.AmountMismatch
-	case h == nil:
-		return refundTerms{}, holdfast.OrderUnknown
-	}
-	tickets, ok := h.order.ticketsNamedBy(c)
-	o := h.order
-	switch {
-	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || c.IsManual()),
-		c.IsManual() && (o.state == holdfast.OrderCapturing || o.invoiceDue() > 0 && len(h.funds()) == 0):
-		return refundTerms{}, holdfast.OrderNotPaid
-	case h.refundsWait():
-		return refundTerms{}, holdfast.OrderDisputed
-	case !ok:
-		return refundTerms{}, holdfast.SeatNotInOrder
-	case amount > o.worth():
-		return refundTerms{}, holdfast.RefundTooLarge
-	case amount > 0 && len(tickets) == 0 && o.ledgerIsFull():
-		return refundTerms{}, holdfast.LedgerFull
-	case c.IsManual() && amount == 0 && !slices.ContainsFunc(tickets, func(t *modelTicket) bool {
-		return slices.Contains(o.openTickets(), t)
-	}) && slices.ContainsFunc(o.refunds, func(r *modelRefund) bool { return r.view().State.CanBePaidOut() }):
-		return refundTerms{}, holdfast.RefundOwed
-	case o.state == holdfast.OrderExchanged && amount == 0 && len(c.Seats) == 0:
-		return refundTerms{}, holdfast.TicketNotValid
-	case slices.ContainsFunc(tickets, (*modelTicket).isUsed) && !c.EvenIfUsed:
-		return refundTerms{}, holdfast.TicketUsed
-	}
-	how := modelPayout{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}
-	return refundTerms{tickets: tickets, amount: amount, most: math.MaxInt64, returnsSeats: true, tells: true,
-		keepFees: c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees, how: how}, holdfast.OK
-}
-
-// ticketsNamedBy returns the tickets that a refund is about.
-func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, ok bool) {
-	if len(c.Seats) == 0 && !c.NoTickets {
-		return o.openTickets(), true
-	}
-	for _, seat := range c.Seats {
-		t := o.ticketFor(seat)
-		if t == nil || slices.Contains(tickets, t) || t.Refunded {
-			return nil, false
-		}
-		tickets = append(tickets, t)
-	}
-	return tickets, true
-}
-
-// refundTerms describes a refund of open tickets, of an amount, or of both.
+// refundTerms describes a refund of open tickets, of an amount, or of both, on one order.
 type refundTerms struct {
+	h            *modelHold
+	orderFee     bool // it ends too
 	tickets      []*modelTicket
 	amount, most int64 // the buyer gets no more than most
 	keepFees     bool
@@ -107,13 +22,11 @@ type refundTerms struct {
 	tells        bool // the buyer hears of it even if no money is on its way
 }
 
-func (m *model) refundBy(h *modelHold, terms refundTerms) {
+// refundBy makes a refund. tell informs the buyer if no money is on its way.
+func (m *model) refundBy(terms refundTerms) (tell func()) {
+	h := terms.h
 	o := h.order
 	tickets := terms.tickets
-	if len(tickets) == 0 && terms.amount == 0 {
-		m.afterRefund(h)
-		return
-	}
 	if !h.event.isCancelled() {
 		m.tellHolders(h, tickets, holdfast.NotificationRefunded)
 	}
@@ -125,6 +38,9 @@ func (m *model) refundBy(h *modelHold, terms refundTerms) {
 		o.writeOffs = append(o.writeOffs, modelWriteOff{m.wallMs, unpaid})
 	}
 	refunds := m.grant(h, firstOf(funds, max(gets-due, 0), terms.how), tickets, terms.how)
+	for _, r := range refunds {
+		r.Entry = uint16(len(o.entries) - 1)
+	}
 	o.noteTenders(refunds, holdfast.TenderInvoice, min(gets, due))
 	granted := modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets}
 	if len(refunds) > 0 {
@@ -137,15 +53,18 @@ func (m *model) refundBy(h *modelHold, terms refundTerms) {
 	m.afterRefund(h)
 	m.send(refunds)
 	moves := func(r *modelRefund) bool { return r.payment != nil || r.State == holdfast.RefundIsPaid }
-	if terms.tells && isPaid && !slices.ContainsFunc(refunds, moves) {
-		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
+	return func() {
+		if isPaid && !slices.ContainsFunc(refunds, moves) {
+			m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
+		}
 	}
 }
 
 // lowerByRefund books a refund, and returns what the buyer gets.
 func (m *model) lowerByRefund(h *modelHold, terms refundTerms) (gets int64) {
 	o := h.order
-	_, lines, fees := o.lines(terms.tickets, len(terms.tickets) == len(o.openTickets()))
+	_, lines, fees := o.lines(terms.tickets, terms.orderFee)
+	o.feeStays = o.hasOrderFee() && len(terms.tickets) == len(o.openTickets()) && !terms.orderFee && !terms.onlyFees
 	value := min(lines.sum(), o.remaining)
 	o.remaining -= value
 	for _, t := range terms.tickets {

@@ -195,7 +195,7 @@ func (m *model) cancelIfBanned(h *modelHold) {
 	if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
 		return
 	}
-	m.refundBy(h, refundTerms{tickets: tickets, most: math.MaxInt64, returnsSeats: true})
+	m.refundTickets(h, refundTerms{tickets: tickets, most: math.MaxInt64, returnsSeats: true})
 	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationBanned, tickets: numbersOf(tickets)})
 	h.order.knowsOfBan = true
 }

@@ -359,7 +359,7 @@ func (m *model) refundResales(e *modelEvent) {
 	}
 	slices.SortFunc(due, func(a, b resale) int { return int(a.t.Seat) - int(b.t.Seat) })
 	for _, r := range due {
-		m.refundBy(r.h, refundTerms{tickets: []*modelTicket{r.t}, keepFees: e.spec.PaymentRules.KeepFees,
+		m.refundTickets(r.h, refundTerms{tickets: []*modelTicket{r.t}, keepFees: true,
 			most: r.h.resaleEarns(r.t), tells: true})
 	}
 }
@@ -384,7 +384,7 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 		return math.MaxInt64
 	case isPaidByPromo && sold.Amounts.PriceMinor >= t.Amounts.PriceMinor:
 		return math.MaxInt64
-	case len(h.order.openTickets()) == 1:
+	case len(h.order.ticketsLeft()) == 1:
 		return earns + next.orderFee.Total()
 	}
 	return earns

@@ -444,7 +444,7 @@ func (w *priceWorld) refundEach(e *pricedEvent) {
 		o.changed = true
 		preview, err := conn.Ask(w.t.Context(), w.g.Client, e.ref, query.RefundPreview, request)
 		must(w.t, err)
-		w.same("the preview", preview.Entry.AmountMinor, o.lastRefund)
+		w.same("the preview", preview.AmountMinor, o.lastRefund)
 		must(w.t, conn.Of(w.g.Client).Send(w.t.Context(), e.ref, &request))
 	}
 }

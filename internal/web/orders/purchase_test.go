@@ -158,10 +158,19 @@ func TestStaffRefundAnyTicketsOfAPurchase(t *testing.T) {
 	// No single order is worth this much.
 	confirmTwice(review(url.Values{"amount": {"60"}}, "€60.00"), "The refund is recorded", 28_00)
 
-	// Another refund comes between the review and its second part.
+	// Another refund comes between the review and its confirmation, which then refunds nothing.
 	stale := review(url.Values{"amount": {"28"}}, "€28.00")
-	webtest.StaffCall(p.FullShop, organizer.Refund, organizer.RefundRequest{OrderAction: p.Action(p.orders[2]), AmountMinor: new(int64(1_00))})
-	confirmTwice(stale, "€26.50 of the refund is confirmed", 50)
+	webtest.StaffCall(p.FullShop, organizer.Refund,
+		organizer.RefundRequest{OrderAction: p.Action(p.orders[2]), Purchase: true, AmountMinor: new(int64(1_00))})
+	confirmTwice(stale, "more than", 27_00)
+
+	p.Settle()
+	webtest.StaffCall(p.FullShop, organizer.Refund,
+		organizer.RefundRequest{OrderAction: p.Action(p.orders[3]), Purchase: true, All: true, Reason: "organizer"})
+	emails, _ := p.Settle()
+	if left := p.Show(p.orders[0]).Purchase.TotalMinor; left != 0 || len(emails) != 1 {
+		t.Errorf("the refund of the whole purchase leaves %d and sends %d emails, want 0 and 1", left, len(emails))
+	}
 }
 
 func TestTheEmailOfAnAddOnOpensNoOtherTicket(t *testing.T) {

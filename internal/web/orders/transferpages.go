@@ -113,7 +113,7 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		if err != nil {
 			return err
 		}
-		v.Refund = present.Money(p, preview.Entry.AmountMinor)
+		v.Refund = present.Money(p, preview.AmountMinor)
 		v.Kept = present.Money(p, preview.KeptMinor)
 	}
 	status := http.StatusOK

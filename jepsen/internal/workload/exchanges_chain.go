@@ -258,6 +258,7 @@ func (c *chain) startRefund(w wantedChange, isOnline bool) *sync.WaitGroup {
 	switch c.random.IntN(4) {
 	case 0:
 		refund.NoTickets = true
+		refund.WholePurchase = true
 		refund.Amount = euroCents(333)
 	case 1:
 		refund.OnlyFees = true
@@ -288,10 +289,10 @@ func (c *chain) refund(s *script, refund *command.Refund) {
 	ctx, cancel := context.WithTimeout(s.ctx, staffTimeout)
 	defer cancel()
 	preview, err := conn.Ask(ctx, s.Client, s.event, query.RefundPreview, *refund)
-	if err != nil || preview.Entry.AmountMinor == 0 {
+	if err != nil || preview.AmountMinor == 0 {
 		return
 	}
-	refund.ExpectedMinor = preview.Entry.AmountMinor
+	refund.ExpectedMinor = preview.AmountMinor
 	refund.ExpectedMethod = refund.Method
 	if s.submit(refund).Outcome == holdfast.OK {
 		c.load.addToTill(refund.Method, -refund.ExpectedMinor)
