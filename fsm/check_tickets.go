@@ -93,6 +93,11 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	booked := s.allTickets(o)
 	chargedBack := int64(0)
 	records := s.entriesOf(details)
+	for _, r := range s.refundsOf(o) {
+		if r.Entry != 0 && (int(r.Entry) > len(records) || records[r.Entry-1].Kind != holdfast.LedgerRefund) {
+			c.require(false, RulePrice, "refund %d of %s names the ledger entry %d, which is no refund", r.Number, id, r.Entry)
+		}
+	}
 	for _, record := range records {
 		unrounded := *record // rounding is no part of what the order is worth
 		clear(unrounded.Rounding[:])

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )

@@ -144,3 +144,25 @@ func TestTheOrderFeeIsRefundedWithTheLastTicketOfThePurchase(t *testing.T) {
 	p, _ = s.m.PurchaseView(theEvent, first)
 	equal(t, "the refunds after the last ticket", p.Balance.OwedMinor(), p.Balance.PaidMinor)
 }
+
+func TestARefundOfSeveralOrdersIsAllOrNothing(t *testing.T) {
+	s := newExchangesWithFees(t)
+	first := s.paidOrder("pi_1", 10, 11)
+	second := s.exchangeAtNoCost(first, 1, 12)
+	foreign := s.paidOrder("pi_2", 13)
+	paid := s.orderOf(first).Amount.AmountMinor
+	with := func(linked holdfast.OrderID, number holdfast.TicketNumber, minor int64) *command.Refund {
+		return &command.Refund{Order: first, Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{11},
+			LinkedTickets: []holdfast.TicketID{{Order: linked, Number: number}}, Amount: eur(minor)}
+	}
+	s.must(holdfast.SeatNotInOrder, with(foreign, 1, paid))
+	s.must(holdfast.SeatNotInOrder, with(second, 0, paid))
+	s.must(holdfast.RefundTooLarge, with(second, 1, paid+1))
+	s.must(holdfast.OK, with(second, 1, paid-50))
+	p, _ := s.m.PurchaseView(theEvent, first)
+	equal(t, "refunded", p.Balance.OwedMinor(), paid-50)
+	equal(t, "kept", p.Balance.KeptMinor, 50)
+	for _, o := range p.Orders {
+		equal(t, "the entry that a refund names", int(o.Refunds[0].Entry), len(o.Entries)-1)
+	}
+}

@@ -35,6 +35,20 @@ func (e LedgerEntry) Taxes() (all Taxes) {
 	return all
 }
 
+// RefundsOnlyFees reports whether the entry gives back fees, and neither a ticket nor any other money.
+func (e LedgerEntry) RefundsOnlyFees() bool {
+	var feesMinor int64
+	for _, part := range e.Parts {
+		switch part.Kind {
+		case PartTicket:
+			return false
+		case PartOrderFee, PartRefundedFees:
+			feesMinor -= part.Amounts.Total()
+		}
+	}
+	return e.Kind == LedgerRefund && e.AmountMinor <= feesMinor
+}
+
 // LedgerPart is what a ledger entry books for one ticket, or for the order as a whole. Kept prices and credit have a part
 // for each tax rate.
 type LedgerPart struct {

@@ -32,16 +32,22 @@ func (v *messageView) addRefunds(data *messageData, reason holdfast.Notification
 	// An email that is sent again names nothing, and is about the whole purchase.
 	if len(refunds) == 0 && len(tickets) == 0 && slices.Contains(reasonsWithRefunds, reason) {
 		for _, order := range data.orders() {
-			refunds = append(refunds, order.Refunds...)
+			for _, r := range order.Refunds {
+				refunds = append(refunds, withEntry(r, &order))
+			}
 		}
 		tickets = data.tickets(func(t orderTicket) bool { return t.Refunded })
 	}
-	for _, note := range ordersummary.RefundNotes(refunds, data.Total.Currency, tr) {
+	var records []holdfast.Refund
+	for _, r := range refunds {
+		records = append(records, r.Refund)
+	}
+	for _, note := range ordersummary.RefundNotes(records, data.Total.Currency, tr) {
 		v.Paragraphs = append(v.Paragraphs, note.Text)
 	}
 	switch reason {
 	case holdfast.NotificationRefunded:
-		v.explainRefund(data, tickets)
+		v.explainRefund(data, tickets, refunds)
 		v.itemizeRefund(data, tickets, refunds)
 	case holdfast.NotificationUnpaid, holdfast.NotificationCancelled:
 		if slices.ContainsFunc(data.Refunds, isVoid) {
@@ -51,10 +57,10 @@ func (v *messageView) addRefunds(data *messageData, reason holdfast.Notification
 }
 
 // explainRefund says what a refund of some tickets, or of none, means for the rest of the purchase.
-func (v *messageView) explainRefund(data *messageData, about []orderTicket) {
+func (v *messageView) explainRefund(data *messageData, about []orderTicket, refunds []bookedRefund) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	if slices.ContainsFunc(about, orderTicket.hasKeptMoney) && !data.InvoiceOpen {
+	if hasKeptMoney(refunds, about) && !data.InvoiceOpen {
 		add(tr.Text("Part of your payment is not refunded, for example fees, or the difference if a returned ticket was resold for less."))
 	}
 	if data.InvoiceOpen {
@@ -75,12 +81,16 @@ func (v *messageView) explainRefund(data *messageData, about []orderTicket) {
 }
 
 // itemizeRefund lists what the money of some refunds is for.
-func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, refunds []holdfast.Refund) {
+func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, refunds []bookedRefund) {
 	tr := v.Locale
-	var total int64
+	var total, fees int64
 	for _, r := range refunds {
-		if !isVoid(r) && r.State != holdfast.RefundIsOffset {
-			total += r.AmountMinor
+		if isVoid(r.Refund) || r.State == holdfast.RefundIsOffset {
+			continue
+		}
+		total += r.AmountMinor
+		if r.entry.RefundsOnlyFees() {
+			fees += r.AmountMinor
 		}
 	}
 	var rows []lineItemView
@@ -90,6 +100,10 @@ func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, re
 		minor := -booked.Amounts.Total()
 		rows = append(rows, lineItemView{data.label(t, tr), tr.Money(data.Money(minor))})
 		rest -= minor
+	}
+	if fees > 0 {
+		rows = append(rows, lineItemView{tr.Text("Refunded fees"), tr.Money(data.Money(fees))})
+		rest -= fees
 	}
 	switch {
 	case rest < 0 || total == 0: // a part was kept, or is not paid by these refunds, so the rows would not add up
@@ -109,15 +123,28 @@ func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, re
 func hasFailed(r holdfast.Refund) bool { return r.State == holdfast.RefundHasFailed }
 func isVoid(r holdfast.Refund) bool    { return r.State == holdfast.RefundIsVoid }
 
+// bookedRefund is a refund with the ledger entry that it names, if any.
+type bookedRefund struct {
+	holdfast.Refund
+	entry holdfast.LedgerEntry
+}
+
+func withEntry(r holdfast.Refund, order *ordersummary.Summary) bookedRefund {
+	if r.Entry == 0 {
+		return bookedRefund{Refund: r}
+	}
+	return bookedRefund{r, order.Entries[r.Entry]}
+}
+
 // namedRefunds returns each refund that a topic of the email names, once, in its current state.
-func (data *messageData) namedRefunds() (all []holdfast.Refund) {
+func (data *messageData) namedRefunds() (all []bookedRefund) {
 	for _, order := range data.orders() {
 		seen := map[uint16]bool{}
 		for _, topic := range data.topics {
 			for _, r := range refundsOf(topic, &order) {
 				if !seen[r.Number] {
 					seen[r.Number] = true
-					all = append(all, r)
+					all = append(all, withEntry(r, &order))
 				}
 			}
 		}
@@ -135,7 +162,7 @@ func refundsOf(topic holdfast.EmailTopic, order *ordersummary.Summary) []holdfas
 	parts := []holdfast.Refund{named}
 	missing := topic.AmountMinor - named.AmountMinor
 	for _, r := range slices.Backward(order.Refunds[at+1:]) {
-		isPart := r.GrantedAt.Equal(named.GrantedAt) && r.Payer == named.Payer && slices.Equal(r.Tickets, named.Tickets)
+		isPart := r.GrantedAt.Equal(named.GrantedAt) && r.Payer == named.Payer && r.Entry == named.Entry
 		if isPart && r.AmountMinor <= missing {
 			parts = append(parts, r)
 			missing -= r.AmountMinor
@@ -157,10 +184,18 @@ func (t orderTicket) refund() (holdfast.LedgerEntry, holdfast.LedgerPart) {
 	return holdfast.LedgerEntry{}, holdfast.LedgerPart{}
 }
 
-// hasKeptMoney reports whether the organizer has kept a part of the money when it refunded a ticket.
-func (t orderTicket) hasKeptMoney() bool {
-	entry, _ := t.refund()
-	return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
+// hasKeptMoney reports whether the organizer has kept a part of the money of some refunds. The tickets matter because one for
+// which nothing goes back has no refund record.
+func hasKeptMoney(refunds []bookedRefund, tickets []orderTicket) bool {
+	var parts []holdfast.LedgerPart
+	for _, r := range refunds {
+		parts = append(parts, r.entry.Parts...)
+	}
+	for _, t := range tickets {
+		entry, _ := t.refund()
+		parts = append(parts, entry.Parts...)
+	}
+	return slices.ContainsFunc(parts, func(part holdfast.LedgerPart) bool {
 		return (part.Kind == holdfast.PartKeptFees || part.Kind == holdfast.PartKeptPrice) && part.Amounts.Total() > 0
 	})
 }

@@ -117,7 +117,8 @@ var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields
 // that look like ids but that it does not know.
 func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Type) {
-	values := []any{t.event, t.buyer, t.hold, t.order, t.orderCode, t.effect, t.code, t.promo, t.emailHash, t.spec}
+	values := []any{t.event, t.buyer, t.hold, t.order, t.orderCode, t.effect, t.code, t.promo, t.emailHash, t.spec,
+		holdfast.TicketID{Order: t.order, Number: 1}}
 	if i := slices.IndexFunc(values, func(x any) bool { return reflect.TypeOf(x) == v.Type() }); i >= 0 {
 		v.Set(reflect.ValueOf(values[i]))
 		return []reflect.Type{v.Type()}, nil

@@ -29,11 +29,17 @@ var chainedOrders = map[string]func(*modelOrder) bool{
 	"three dates": func(o *modelOrder) bool {
 		return len(distinct(mapped(o.orders, func(h *modelHold) *modelEvent { return h.event }))) == 3
 	},
-	"buyer and staff in turn": func(o *modelOrder) bool { return o.origin.byStaff != o.origin.from.order.origin.byStaff },
-	"later add-ons":           func(o *modelOrder) bool { return len(o.origin.tickets) == 0 },
-	"two cards":               func(o *modelOrder) bool { return len(o.otherCards) > 0 },
-	"a corrected address":     func(o *modelOrder) bool { return o.corrections > 0 },
-	"the fee per order":       func(o *modelOrder) bool { return o.orderFee.Total() > 0 },
+	"buyer and staff in turn":         func(o *modelOrder) bool { return o.origin.byStaff != o.origin.from.order.origin.byStaff },
+	"later add-ons":                   func(o *modelOrder) bool { return len(o.origin.tickets) == 0 },
+	"two cards":                       func(o *modelOrder) bool { return len(o.otherCards) > 0 },
+	"a corrected address":             func(o *modelOrder) bool { return o.corrections > 0 },
+	"the fee per order":               func(o *modelOrder) bool { return o.orderFee.Total() > 0 },
+	"a fee per order without tickets": func(o *modelOrder) bool { return o.feeOrder.order.feeStays },
+	"a fee per order that was refunded after its tickets": func(o *modelOrder) bool {
+		return !o.feeOrder.order.feesRefunded && slices.ContainsFunc(o.feeOrder.order.entries, func(entry holdfast.LedgerEntry) bool {
+			return len(entry.Parts) > 0 && entry.Parts[0].Kind == holdfast.PartOrderFee
+		})
+	},
 	"funds of two methods": func(o *modelOrder) bool {
 		return differ(o.credits, func(c *modelCredit) holdfast.PaymentMethod { return c.payer.order.method() })
 	},

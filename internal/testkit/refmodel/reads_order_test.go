@@ -123,6 +123,8 @@ func (h *modelHold) openLines() (tickets []holdfast.Ticket, orderFee holdfast.Am
 		v := t.Ticket
 		v.Status = h.statusOf(t)
 		tickets = append(tickets, v)
+	}
+	if h.order.hasOrderFee() {
 		orderFee = h.order.orderFee
 	}
 	return tickets, orderFee

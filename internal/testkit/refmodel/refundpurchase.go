@@ -33,7 +33,10 @@ func (m *model) refundTickets(h *modelHold, whole refundTerms) {
 	if gets > whole.most {
 		payInTurn(parts, whole.most)
 	}
-	tell := mapped(parts, m.refundBy)[0]
+	tell := m.refundBy(parts[0])
+	for _, fee := range parts[1:] {
+		m.refundBy(fee)
+	}
 	if whole.tells {
 		tell()
 	}
@@ -50,7 +53,7 @@ func (p *modelPurchase) ticketsLeft() (tickets []*modelTicket) {
 // byOrder returns the terms for each order that loses tickets or its fee. Fees are kept only where the event says so too.
 func (p *modelPurchase) byOrder(whole refundTerms) (parts []refundTerms) {
 	isChosen := func(t *modelTicket) bool { return slices.Contains(whole.tickets, t) }
-	endsAll := count(p.ticketsLeft(), isChosen) == len(p.ticketsLeft())
+	endsAll := len(filter(p.ticketsLeft(), isChosen)) == len(p.ticketsLeft())
 	var fee []refundTerms
 	for _, h := range p.orders {
 		o := h.order

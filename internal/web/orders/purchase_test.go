@@ -173,6 +173,17 @@ func TestStaffRefundAnyTicketsOfAPurchase(t *testing.T) {
 	}
 }
 
+func TestTheEmailOfRefundedFeesNamesThem(t *testing.T) {
+	t.Parallel()
+	p := newChangedPurchase(t)
+	p.Settle()
+	webtest.StaffCall(p.FullShop, organizer.Refund, organizer.RefundRequest{OrderAction: p.Action(p.orders[0]), OnlyFees: true})
+	emails, _ := p.Settle()
+	if text := emails[0].Message.Text; strings.Count(text, "Refunded fees:") != 2 || strings.Contains(text, "Partial refund") {
+		t.Errorf("want the fees named in the refund and in the breakdown:\n%s", text)
+	}
+}
+
 func TestTheEmailOfAnAddOnOpensNoOtherTicket(t *testing.T) {
 	t.Parallel()
 	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
