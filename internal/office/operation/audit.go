@@ -142,6 +142,8 @@ func describeChange(c command.Command) (map[string]any, error) {
 			shown[name] = v.Order().String()
 		case []holdfast.SeatIndex, holdfast.ShardID:
 			shown[name] = v
+		case []holdfast.TicketID:
+			shown[name] = strings.Trim(fmt.Sprint(v), "[]")
 		case fmt.Stringer:
 			shown[name] = v.String()
 		default:

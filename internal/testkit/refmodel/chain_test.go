@@ -29,17 +29,11 @@ var chainedOrders = map[string]func(*modelOrder) bool{
 	"three dates": func(o *modelOrder) bool {
 		return len(distinct(mapped(o.orders, func(h *modelHold) *modelEvent { return h.event }))) == 3
 	},
-	"buyer and staff in turn":         func(o *modelOrder) bool { return o.origin.byStaff != o.origin.from.order.origin.byStaff },
-	"later add-ons":                   func(o *modelOrder) bool { return len(o.origin.tickets) == 0 },
-	"two cards":                       func(o *modelOrder) bool { return len(o.otherCards) > 0 },
-	"a corrected address":             func(o *modelOrder) bool { return o.corrections > 0 },
-	"the fee per order":               func(o *modelOrder) bool { return o.orderFee.Total() > 0 },
-	"a fee per order without tickets": func(o *modelOrder) bool { return o.feeOrder.order.feeStays },
-	"a fee per order that was refunded after its tickets": func(o *modelOrder) bool {
-		return !o.feeOrder.order.feesRefunded && slices.ContainsFunc(o.feeOrder.order.entries, func(entry holdfast.LedgerEntry) bool {
-			return len(entry.Parts) > 0 && entry.Parts[0].Kind == holdfast.PartOrderFee
-		})
-	},
+	"buyer and staff in turn": func(o *modelOrder) bool { return o.origin.byStaff != o.origin.from.order.origin.byStaff },
+	"later add-ons":           func(o *modelOrder) bool { return len(o.origin.tickets) == 0 },
+	"two cards":               func(o *modelOrder) bool { return len(o.otherCards) > 0 },
+	"a corrected address":     func(o *modelOrder) bool { return o.corrections > 0 },
+	"the fee per order":       func(o *modelOrder) bool { return o.orderFee.Total() > 0 },
 	"funds of two methods": func(o *modelOrder) bool {
 		return differ(o.credits, func(c *modelCredit) holdfast.PaymentMethod { return c.payer.order.method() })
 	},
@@ -60,11 +54,12 @@ const (
 	chainRenumbered = "new slots with a pending change"
 	chainMigrated   = "a migration"
 	chainReloaded   = "an offload and a reload"
+	chainFeeStayed  = "a fee per order that outlasts the tickets of its order"
 )
 
 func TestChainsOfChangesAgainstTheModel(t *testing.T) {
 	goals := slices.Sorted(maps.Keys(chainedOrders))
-	goals = append(goals, chainPaidLate, chainRestored, chainRenumbered, chainMigrated, chainReloaded)
+	goals = append(goals, chainPaidLate, chainRestored, chainRenumbered, chainMigrated, chainReloaded, chainFeeStayed)
 	strike := func(seen map[string]bool) {
 		goals = filter(goals, func(goal string) bool { return !seen[goal] })
 	}
@@ -100,8 +95,10 @@ func chainRun(t *dice) (seen map[string]bool) {
 		s.change()
 		s.disturb()
 	}
+	s.refundAll(func(h *modelHold) bool { return h.order.feeOrder == h })
 	s.offloadAndReload()
 	s.moveMoney(6)
+	s.refundAll(func(*modelHold) bool { return often(t, "refund it", 3, 4) })
 	for _, s.shard = range s.shards {
 		s.verifyReplica(t)
 		s.compareAllReports(t)
@@ -121,6 +118,9 @@ func (s *tour) addDate() {
 	spec.Tiers[passSection].PriceMinor = one[int64](s.t, "price", 2500, 4100)
 	spec.HoldRules = eventspec.HoldRules{SkipCoolDown: true, SeatsPerBuyer: one[uint16](s.t, "limit", 4, 100, 100)}
 	spec.PaymentRules = drawPaymentRules(s.t, "acct")
+	if often(s.t.aside(), "a fee per order", 1, 2) {
+		spec.PaymentRules.FeePerOrderMinor = 150
+	}
 	spec.Resale.Enabled = true
 	s.expect(s.t, holdfast.OK, s.lastEvent, &command.PutEvent{Spec: spec})
 	s.expect(s.t, holdfast.OK, s.lastEvent, &command.SetSale{State: holdfast.SaleOpen})
@@ -238,6 +238,19 @@ func (s *tour) moveMoney(n int) {
 			s.ackEffect, s.markRefunded, s.retryEffect, s.emailOrder, s.reportBounce)
 		return draw(s.t, s.header(date.id), date)
 	})
+}
+
+// refundAll refunds the tickets of the chosen orders, one order after the other.
+func (s *tour) refundAll(isChosen func(*modelHold) bool) {
+	for _, h := range filter(filter(s.orders(), hasTickets), isChosen) {
+		c := &command.Refund{Header: s.header(h.event.id), Order: h.id.Order(), EvenIfUsed: true,
+			Reason: one(s.t, "reason", holdfast.RefundBuyer, holdfast.RefundOrganizer), WholePurchase: often(s.t, "all", 1, 5)}
+		if often(s.t, "an amount", 1, 3) {
+			c.Amount = h.event.money(max(h.order.worth()+one[int64](s.t, "more", -300, 20), 1))
+		}
+		s.send(s.t, c)
+		s.note(chainFeeStayed, h.order.feeStays)
+	}
 }
 
 func (s *tour) chargeBackAndReverse() {

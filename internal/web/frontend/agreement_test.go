@@ -194,7 +194,7 @@ func (h *history) refundTicket(o *holdfast.Order) error {
 }
 
 func (h *history) refundAmount(o *holdfast.Order) error {
-	return h.refund(organizer.RefundRequest{OrderAction: h.Action(o.ID.String()), AmountMinor: new(int64(3_33))})
+	return h.refund(organizer.RefundRequest{OrderAction: h.Action(o.ID.String()), AmountMinor: new(int64(3_33)), Purchase: true})
 }
 
 func (h *history) refund(in organizer.RefundRequest) error {

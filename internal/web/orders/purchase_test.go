@@ -162,14 +162,14 @@ func TestStaffRefundAnyTicketsOfAPurchase(t *testing.T) {
 	stale := review(url.Values{"amount": {"28"}}, "€28.00")
 	webtest.StaffCall(p.FullShop, organizer.Refund,
 		organizer.RefundRequest{OrderAction: p.Action(p.orders[2]), Purchase: true, AmountMinor: new(int64(1_00))})
-	confirmTwice(stale, "more than", 27_00)
+	confirmTwice(stale, "nothing was refunded", 27_00)
 
 	p.Settle()
 	webtest.StaffCall(p.FullShop, organizer.Refund,
 		organizer.RefundRequest{OrderAction: p.Action(p.orders[3]), Purchase: true, All: true, Reason: "organizer"})
 	emails, _ := p.Settle()
-	if left := p.Show(p.orders[0]).Purchase.TotalMinor; left != 0 || len(emails) != 1 {
-		t.Errorf("the refund of the whole purchase leaves %d and sends %d emails, want 0 and 1", left, len(emails))
+	if left := p.Show(p.orders[0]).Purchase.TotalMinor; left != 50 || len(emails) != 1 {
+		t.Errorf("the refund of the whole purchase leaves %d and sends %d emails, want 50 of fees kept earlier, and 1", left, len(emails))
 	}
 }
 
