@@ -488,7 +488,7 @@ func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
 	s.wait(100) // for the erasure
 	s.offload(theEvent)
 
-	cold := s.m.Cold(second.Event)
+	cold := s.m.Cold(second.Event).File()
 	show, err := cold.Open(s.m.shard, cold.Data)
 	if err != nil {
 		t.Fatal(err)

@@ -14,24 +14,49 @@ import (
 
 // This file has what stays in the state of an offloaded show. event_offload.go has the commands.
 
-// ColdShow describes the export of an offloaded show. An event without other dates is a show too, and so is a deleted
-// draft. A record is replaced, never changed.
+// ColdShow is an offloaded show. An event without other dates is a show too, and so is a deleted draft. A record is
+// replaced, never changed.
 type ColdShow struct {
-	Event holdfast.EventID // the date with the lowest id
-	Dates int              // how many the export has
-	Hash  [32]byte         // SHA-256 of the export
-	Bytes int              // length of the export
-	// Data is as much of the export's beginning as the state has: all of it until the offload is finished, and later
-	// the parts that a reload has brought so far. It must not be modified.
-	Data []byte
-
+	Event       holdfast.EventID  // the date with the lowest id
+	Dates       int               // how many the export has
 	Sold        int               // units, on all dates
 	OffloadedMs int64             // wall clock of the OffloadEvent command
 	key         eventspec.ShowKey // zero for a deleted draft
+	file        func() *ColdFile  // always returns the same
+}
+
+// File returns the show's export, or nil if c is nil. It is safe for concurrent use. The first call after an offload
+// builds the export, which can take seconds, and other calls wait for that. So do not hold the shard's lock meanwhile.
+// Like Apply, it panics if the show's records are inconsistent.
+func (c *ColdShow) File() *ColdFile {
+	if c == nil {
+		return nil
+	}
+	return c.file()
+}
+
+// withData returns a copy of the record that has this much of the export.
+func (c *ColdShow) withData(data []byte) *ColdShow {
+	file := *c.File()
+	file.Data = data
+	next := *c
+	next.file = func() *ColdFile { return &file }
+	return &next
+}
+
+// ColdFile describes the export of a ColdShow. It must not be modified.
+type ColdFile struct {
+	Event holdfast.EventID // as in ColdShow
+	Dates int              // as in ColdShow
+	Hash  [32]byte         // SHA-256 of the export
+	Bytes int              // length of the export
+	// Data is as much of the export's beginning as the state has: all of it until the offload is finished, and later
+	// the parts that a reload has brought so far.
+	Data []byte
 }
 
 // Export returns the show's export if the state has all of it, and otherwise nil.
-func (c *ColdShow) Export() []byte {
+func (c *ColdFile) Export() []byte {
 	if len(c.Data) < c.Bytes {
 		return nil
 	}
@@ -110,9 +135,10 @@ func (m *Machine) coldShowOf(spec *eventspec.Spec) *ColdShow {
 // ColdShows returns the offloaded shows, sorted by ColdShow.Event. Neither the slice nor the records ever change.
 func (m *Machine) ColdShows() []*ColdShow { return m.state.coldShows }
 
-// ColdFiles lists the files of the offloaded shows.
-func (m *Machine) ColdFiles() (all []query.ColdFileID) {
-	for _, c := range m.state.coldShows {
+// coldFiles lists the files of the offloaded shows.
+func (s *state) coldFiles() (all []query.ColdFileID) {
+	for _, show := range s.coldShows {
+		c := show.File()
 		all = append(all, query.ColdFileID{Event: c.Event, Hash: c.Hash, Bytes: uint32(c.Bytes)})
 	}
 	return all
@@ -156,6 +182,7 @@ func (s *state) readCold(f *frame.Reader) {
 			return
 		}
 		show.Dates++
+		show.File().Dates++
 		s.coldDates = append(s.coldDates, date)
 	}
 	for _, show := range s.coldShows {
@@ -177,25 +204,27 @@ func (s *state) validateCold() error {
 }
 
 func (c *ColdShow) write(f *frame.Writer) {
+	file := c.File()
 	f.Record()
 	f.U32(uint32(c.Event))
-	f.Bytes(c.Hash[:])
-	f.U32(uint32(c.Bytes))
+	f.Bytes(file.Hash[:])
+	f.U32(uint32(file.Bytes))
 	f.U32(uint32(c.Sold))
 	f.U64(uint64(c.OffloadedMs))
-	f.U32(uint32(len(c.Data)))
-	f.Long(c.Data)
+	f.U32(uint32(len(file.Data)))
+	f.Long(file.Data)
 	f.Text(c.key.Organization)
 	f.Text(c.key.Name)
 }
 
 func readColdShow(f *frame.Reader) *ColdShow {
-	c := &ColdShow{Event: holdfast.EventID(f.U32())}
-	f.Bytes(c.Hash[:])
-	c.Bytes = f.Count("bytes of an export", migrations.DataBytesMax)
+	file := &ColdFile{Event: holdfast.EventID(f.U32())}
+	c := &ColdShow{Event: file.Event, file: func() *ColdFile { return file }}
+	f.Bytes(file.Hash[:])
+	file.Bytes = f.Count("bytes of an export", migrations.DataBytesMax)
 	c.Sold = int(f.U32())
 	c.OffloadedMs = int64(f.U64())
-	c.Data = f.Long(f.Count("bytes of an export", c.Bytes))
+	file.Data = f.Long(f.Count("bytes of an export", file.Bytes))
 	c.key.Organization = f.Text(holdfast.SpecBytesMax)
 	c.key.Name = f.Text(holdfast.SpecBytesMax)
 	return c

@@ -85,15 +85,15 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 				With: e.id, Organization: migration.Organization})
 		}
 	}
-	exported := m.exportOf(dates)
+	exported := m.draftExport(dates).build()
 	exported.audit = ofShow
 	exported.migrations = carried
-	data, fits := exported.encodeFor(migration.To)
-	if !fits {
+	size := exported.writeExport(io.Discard, migration.To)
+	if size > m.state.limits.ExportBytesMax {
 		return holdfast.EventNotMigratable
 	}
 
-	migration.Data = data
+	migration.Data = exported.encodeExport(migration.To, size)
 	m.state.audit = ofOthers
 	m.state.orderIndex.Depart(&exported.orderIndex)
 	m.dropExported(dates)
@@ -110,41 +110,49 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 // event, and so discover that it has left.
 const departureRevisions = 2
 
-// exportOf returns a state that has only the dates of one show, with the revisions that dropExported will give them. It
-// leaves the show in the machine, and is valid until that changes.
-func (m *Machine) exportOf(dates []*event) *state {
+// exportDraft has all that the export of one show is built from. It shares the machine's tables, so it is valid until
+// the machine writes to them. After dropExported it stays valid, in any goroutine: the machine then has new tables.
+type exportDraft struct {
+	all   state    // the records of all events, with the index of the show alone
+	dates []*event // drafts, with the revisions that dropExported will give them
+}
+
+// draftExport copies no records, and leaves the show in the machine.
+func (m *Machine) draftExport(dates []*event) *exportDraft {
 	m.publishQueueChanges() // they raise revisions too
 	s := &m.state
-	drafts := s.freezeRecords(container.DraftPin(), dates).events
-	var copies []*event
+	d := &exportDraft{all: s.withoutEvents()}
+	d.all.eventRecords = s.eventRecords
+	d.all.orderIndex = *s.indexOf(dates...)
+	d.all.events = s.freezeRecords(container.DraftPin(), dates).events
 	for _, e := range dates {
-		draft := drafts[e.index]
+		draft := d.all.events[e.index]
 		draft.revision += departureRevisions
-		copies = append(copies, draft)
+		d.dates = append(d.dates, draft)
 	}
-	exported := s.withoutEvents()
-	exported.commandOutcomes = dedup.NewTable(1)
-	exported.endedHolds = dedup.NewEndedHolds()
-	exported.orderIndex = *s.indexOf(dates...)
-	exported.takeEvents(s, copies...)
+	return d
+}
+
+// build returns a state that has only the show. It may be called once.
+func (d *exportDraft) build() *state {
+	exported := d.all.withoutEvents()
+	exported.orderIndex = d.all.orderIndex
+	exported.takeEvents(&d.all, d.dates...)
 	return &exported
 }
 
-// encodeFor returns the result of exportOf as a snapshot of a shard. fits is false if that would be too large for the
-// snapshots that must contain it.
-func (s *state) encodeFor(shard holdfast.ShardID) (data []byte, fits bool) {
-	write := func(w io.Writer) int64 {
-		size, err := (&StateView{shard: shard, state: *s, pin: &container.Pin{}}).WriteTo(w)
-		invariant.Require(err == nil, "a show cannot be exported: %v", err)
-		return size
-	}
-	size := write(io.Discard) // takes less time than a growing buffer
-	if size > int64(s.limits.ExportBytesMax) {
-		return nil, false
-	}
-	buffer := bytes.NewBuffer(make([]byte, 0, size))
-	write(buffer)
-	return buffer.Bytes(), true
+// writeExport writes the state as a snapshot of a shard, and returns the number of bytes.
+func (s *state) writeExport(w io.Writer, shard holdfast.ShardID) int {
+	size, err := (&StateView{shard: shard, state: *s, pin: &container.Pin{}}).WriteTo(w)
+	invariant.Require(err == nil, "a show cannot be exported: %v", err)
+	return int(size)
+}
+
+// encodeExport returns what writeExport writes. Measuring its size first takes less time than a growing buffer.
+func (s *state) encodeExport(shard holdfast.ShardID, sizeBytes int) []byte {
+	buffer := bytes.NewBuffer(make([]byte, 0, sizeBytes))
+	s.writeExport(buffer, shard)
+	return buffer.Bytes()
 }
 
 // dropExported takes the dates of a show out of memory, and tells their watchers.
@@ -158,6 +166,7 @@ func (m *Machine) dropExported(dates []*event) {
 }
 
 // dropEvents takes events and their records out of memory. It copies all other records, and rebuilds the indexes.
+// It must leave the old tables as they are: see exportDraft.
 func (m *Machine) dropEvents(dropped ...*event) {
 	old := m.state
 	others := slices.DeleteFunc(slices.Clone(old.events), func(e *event) bool { return slices.Contains(dropped, e) })
@@ -293,11 +302,12 @@ func (m *Machine) adoptEvents(from *Machine) {
 	m.applyDueSchedules()
 	m.publishQueueChanges()
 
-	m.state.takeEvents(&from.state, events...)
+	firstNew := len(m.state.events)
+	arrived := m.state.takeEvents(&from.state, events...)
 	for _, r := range from.state.audit.Records() {
 		m.state.audit.Add(r)
 	}
-	m.rebuildDerived(afterRenumbering)
+	m.addDerived(firstNew, &arrived)
 	for _, e := range events {
 		m.addDate(e)
 	}
@@ -396,8 +406,8 @@ func (s *state) withoutEvents() state {
 		lastEffectID:    s.lastEffectID,
 		hasEmailWorker:  s.hasEmailWorker,
 		clusterVersion:  s.clusterVersion,
-		commandOutcomes: s.commandOutcomes,
-		endedHolds:      s.endedHolds,
+		commandOutcomes: dedup.NewTable(1),
+		endedHolds:      dedup.NewEndedHolds(),
 		eventRecords:    newEventRecords(),
 	}
 }
@@ -406,18 +416,25 @@ func (s *state) withoutEvents() state {
 type eventCopy struct {
 	from, to *state
 	events   map[eventIndex]eventIndex // maps an event's old index to its new one
+	recordSlots
+}
 
-	holds    container.NewSlots[holdSlot]
-	orders   container.NewSlots[orderSlot]
-	buyers   container.NewSlots[buyerSlot]
-	waitlist container.NewSlots[waitlistSlot]
-	payments container.NewSlots[paymentSlot]
-	effects  container.NewSlots[effectSlot]
+// recordSlots names the records of some shows. Its zero value stands for all records of the shard.
+type recordSlots struct {
+	holds     container.NewSlots[holdSlot]
+	orders    container.NewSlots[orderSlot]
+	buyers    container.NewSlots[buyerSlot]
+	waitlist  container.NewSlots[waitlistSlot]
+	payments  container.NewSlots[paymentSlot]
+	effects   container.NewSlots[effectSlot]
+	purchases container.NewSlots[purchaseSlot]
+	promos    container.NewSlots[promoSlot]
+	persons   container.NewSlots[personSlot]
 }
 
 // takeEvents copies the given events, with all their records, from another state into s. It modifies the event structs,
-// so the other state must not use them afterwards. The caller must then call Machine.rebuildDerived.
-func (s *state) takeEvents(from *state, events ...*event) {
+// so the other state must not use them afterwards. It returns the new records, which have no derived state yet.
+func (s *state) takeEvents(from *state, events ...*event) recordSlots {
 	c := eventCopy{from: from, to: s, events: map[eventIndex]eventIndex{}}
 	ids := map[holdfast.EventID]bool{}
 	for _, e := range events {
@@ -449,6 +466,7 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	}
 	s.accessCodes.CopyEvents(&from.accessCodes, c.events)
 	s.requestOutcomes.CopyEvents(&from.requestOutcomes, ids, from.clock, s.clock)
+	return c.recordSlots
 }
 
 // copyRecords copies the events' records, such as holds and orders, into the target state. The copies still refer to
@@ -474,7 +492,7 @@ func (c *eventCopy) copyRecords() {
 		x.NotBefore = c.convertTime(x.NotBefore)
 		return renumber(&x.Event)
 	})
-	container.CopySlab(&to.promos, &from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
+	c.promos = container.CopySlab(&to.promos, &from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
 }
 
 func (c *eventCopy) linkHolds() {
@@ -503,7 +521,9 @@ func (c *eventCopy) linkHolds() {
 func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	var tickets ticketList
 	for _, t := range c.from.ticketsOf(o) {
-		c.to.appendTicket(&tickets, *t)
+		ticket := *t
+		ticket.LastScan = 0 // rebuildScans links the scans again
+		c.to.appendTicket(&tickets, ticket)
 	}
 	o.Tickets = tickets.first
 	if o.Details == 0 {
@@ -540,6 +560,7 @@ func (c *eventCopy) copyPurchases() {
 		}
 		o.Purchase = slots[o.Purchase]
 	}
+	c.purchases = slots
 }
 
 func (c *eventCopy) copyPurchase(p purchaseRecord) purchaseSlot {
@@ -603,6 +624,7 @@ func (c *eventCopy) linkPayments() {
 // record or an email about one, to a waitlist entry, or to a transfer.
 func (c *eventCopy) copyPersons() {
 	if c.from.persons.Len() == 0 {
+		c.persons = container.NewSlots[personSlot]{} // nil would stand for all
 		return
 	}
 	copied := make(map[holdfast.HoldID]bool, c.from.persons.Len())
@@ -626,7 +648,7 @@ func (c *eventCopy) copyPersons() {
 			copied[x.ID.Hold()] = true
 		}
 	}
-	container.CopySlab(&c.to.persons, &c.from.persons, func(p *personRecord) bool {
+	c.persons = container.CopySlab(&c.to.persons, &c.from.persons, func(p *personRecord) bool {
 		if copied[p.Hold] {
 			p.BuyerOf = c.orders.Of(p.BuyerOf)
 			p.First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.First, int(p.Bytes), nil))

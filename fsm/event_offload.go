@@ -5,13 +5,17 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/fsm/internal/images"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file takes finished shows out of memory, and brings them back. All dates of a show go together, because their
@@ -34,7 +38,7 @@ type ColdChanges struct {
 	Offloaded bool // a show has left memory, and its export should be written to a file
 	// Dropped has the shows whose export the entry has deleted from the state, with that export. A replica that lacks
 	// the file must write it now.
-	Dropped []*ColdShow
+	Dropped []*ColdFile
 	Wanted  []holdfast.EventID // commands were refused until the leader has reloaded the shows of these events
 }
 
@@ -50,6 +54,8 @@ const eventIndexes = math.MaxUint16
 const offloadRecordsMax = 500_000
 
 // offloadEvent replaces a finished show or a deleted draft by its export. Its records in the audit log stay.
+//
+// The entry decides every byte of the export, but ColdShow.File copies, encodes and hashes it while the shard sells.
 func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	s := &m.state
 	e := m.event(c.Event)
@@ -63,20 +69,24 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	case s.pausedAfterRestore:
 		return holdfast.PaymentsPaused
 	}
+	for _, earlier := range s.coldShows {
+		earlier.File() // until then it keeps the old tables of the whole shard, so only one may be waiting
+	}
 	dates := s.showByID(e)
-	exported := m.exportOf(dates)
-	data, fits := exported.encodeFor(m.shard)
-	if !fits {
+	draft := m.draftExport(dates)
+	exported := sync.OnceValue(draft.build)
+	if !m.surelyFits(draft) && exported().writeExport(io.Discard, m.shard) > s.limits.ExportBytesMax {
 		dates[0].exportWasTooLarge = true
 		return holdfast.EventNotFinished
 	}
 
-	show := &ColdShow{Event: dates[0].id, Dates: len(dates), Hash: sha256.Sum256(data), Bytes: len(data), Data: data,
-		OffloadedMs: s.wallMs}
+	shard := m.shard
+	show := &ColdShow{Event: dates[0].id, Dates: len(dates), OffloadedMs: s.wallMs}
+	show.file = sync.OnceValue(func() *ColdFile { return newColdFile(exported(), shard) })
 	if e.spec.Status != eventspec.StatusDeleted {
 		show.key = e.spec.ShowKey()
 	}
-	digests := s.indexForOffload(dates, &exported.orderIndex)
+	digests := s.indexForOffload(dates, &draft.all.orderIndex)
 	var kept []*coldDate
 	for _, date := range dates {
 		show.Sold += int(date.units.Total()[holdfast.Sold])
@@ -87,6 +97,30 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	m.dropExported(dates)
 	m.output.cold.Offloaded = true
 	return holdfast.OK
+}
+
+// measuresPerCopy is about how many orders can be measured in the time that it takes to copy one.
+const measuresPerCopy = 4
+
+// surelyFits reports whether an export is within its limit because the records of all events together are far below
+// that. It also returns false if building the export is the faster way to find out.
+func (m *Machine) surelyFits(draft *exportDraft) bool {
+	orders := 0
+	for _, date := range draft.dates {
+		orders += len(date.orders)
+	}
+	if orders*measuresPerCopy <= m.state.orders.Len() {
+		return false
+	}
+	all := draft.all
+	all.events = m.state.events
+	return all.writeExport(io.Discard, m.shard) <= m.state.limits.ExportBytesMax/2
+}
+
+func newColdFile(exported *state, shard holdfast.ShardID) *ColdFile {
+	data := exported.encodeExport(shard, exported.writeExport(io.Discard, shard))
+	return &ColdFile{Event: exported.events[0].id, Dates: len(exported.events), Hash: sha256.Sum256(data),
+		Bytes: len(data), Data: data}
 }
 
 func newColdDate(e *event, show *ColdShow, indexDigest uint64) *coldDate {
@@ -208,7 +242,8 @@ func offloadDueMs(dates []*event, afterMs int64) (dueMs int64) {
 
 // finishOffload deletes the export from the state, or the parts that an interrupted reload has left.
 func (m *Machine) finishOffload(c *command.FinishOffload) holdfast.Outcome {
-	cold := m.Cold(c.Event)
+	show := m.Cold(c.Event)
+	cold := show.File()
 	if cold == nil || cold.Hash != c.Hash {
 		return holdfast.EventChanged
 	}
@@ -216,40 +251,39 @@ func (m *Machine) finishOffload(c *command.FinishOffload) holdfast.Outcome {
 	if cold.Export() != nil {
 		m.output.cold.Dropped = append(m.output.cold.Dropped, cold)
 	}
-	next := *cold
-	next.Data = nil
 	m.opened = openedShow{}
-	m.state.coldShows = m.state.coldShows.with(&next)
+	m.state.coldShows = m.state.coldShows.with(show.withData(nil))
 	return holdfast.OK
 }
 
 // reloadEvent appends a part to what the state has of the export. Once that is complete, a command without data returns
 // the show to memory. Opening the export and adopting the show take about equally long, and other commands can run between.
 func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
-	cold := m.Cold(c.Event)
+	show := m.Cold(c.Event)
+	cold := show.File()
 	if cold == nil || cold.Hash != c.Hash || int(c.Offset) != len(cold.Data) ||
 		len(cold.Data)+len(c.Data) > cold.Bytes {
 		return holdfast.EventChanged
 	}
 	if cold.Export() != nil {
-		return m.adoptColdShow(cold)
+		return m.adoptColdShow(show)
 	}
 
-	next := *cold
-	next.Data = slices.Grow(next.Data, next.Bytes-len(next.Data))
-	next.Data = append(next.Data, c.Data...)
-	if next.Export() != nil {
-		opened, err := next.Open(m.shard, next.Data)
+	data := slices.Grow(cold.Data, cold.Bytes-len(cold.Data))
+	data = append(data, c.Data...)
+	next := show.withData(data)
+	if len(data) == cold.Bytes {
+		opened, err := cold.Open(m.shard, data)
 		if err != nil {
 			return holdfast.EventConflict
 		}
-		m.opened = openedShow{&next, opened}
+		m.opened = openedShow{next, opened}
 	}
-	m.state.coldShows = m.state.coldShows.with(&next)
+	m.state.coldShows = m.state.coldShows.with(next)
 	return holdfast.OK
 }
 
-// openedShow caches the result of ColdShow.Open between the last two commands of a reload.
+// openedShow caches the result of ColdFile.Open between the last two commands of a reload.
 type openedShow struct {
 	show    *ColdShow
 	machine *Machine
@@ -262,7 +296,8 @@ func (m *Machine) takeOpened(show *ColdShow) (*Machine, error) {
 	if opened.show == show {
 		return opened.machine, nil
 	}
-	return show.Open(m.shard, show.Data)
+	file := show.File()
+	return file.Open(m.shard, file.Data)
 }
 
 func (m *Machine) adoptColdShow(cold *ColdShow) holdfast.Outcome {
@@ -289,7 +324,7 @@ func (m *Machine) adoptColdShow(cold *ColdShow) holdfast.Outcome {
 
 // Open returns a machine that has only this show, and fails if export is not the show's. The machine is for reads:
 // call ShareView before each.
-func (c *ColdShow) Open(shard holdfast.ShardID, export []byte) (*Machine, error) {
+func (c *ColdFile) Open(shard holdfast.ShardID, export []byte) (*Machine, error) {
 	if sha256.Sum256(export) != c.Hash {
 		return nil, fmt.Errorf("the export of %s has another hash than the shard has recorded", c.Event)
 	}
@@ -302,6 +337,44 @@ func (c *ColdShow) Open(shard holdfast.ShardID, export []byte) (*Machine, error)
 	}
 	m.offloaded = true
 	return m, nil
+}
+
+// PublicPart returns what the event pages of a machine from ColdFile.Open show, and about how much memory that takes. The
+// part has no orders, buyers or payments, and gives the same answers to Event, Image, Queue and StateView.Seats. It shares
+// memory with m, so only one of the two may be used at a time.
+func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
+	const dateBytes, unitBytes, batchBytes = 16 << 10, 32, 64
+	part = New(Config{Shard: m.shard})
+	part.offloaded = m.offloaded
+	part.eventByID = m.eventByID
+	part.datesByShow = m.datesByShow
+	part.state.clock = m.state.clock
+	part.state.images = m.state.images
+	counted := map[images.Key]bool{}
+	for _, e := range m.state.events {
+		date := *e
+		date.topicRecords = topicRecords{Life: e.Life, InShow: e.InShow}
+		date.scans = container.Slab[scanSlot, scanRecord]{}
+		date.scanByID = container.Index[scanSlot]{}
+		date.ballots = nil
+		date.changes = nil
+		date.waitlistByMailbox = nil
+		date.purchasesByTrait = traitIndex{}
+		if e.queue != nil {
+			date.queue = new(*e.queue)
+			date.queue.listedJoins = dedup.Joins{}
+			date.queue.networks = networkTable{}
+			sizeBytes += batchBytes * e.queue.batches.Len()
+		}
+		part.state.events = append(part.state.events, &date)
+
+		sizeBytes += dateBytes + unitBytes*e.units.Len() + len(e.spec.Append(nil))
+		if key := imageKey(e.spec); !counted[key] {
+			counted[key] = true
+			sizeBytes += len(m.Image(e.id))
+		}
+	}
+	return part, sizeBytes
 }
 
 // SharedView has the parts of a shard's state that reads of an offloaded event show, but that its export lacks.
@@ -324,7 +397,7 @@ func (m *Machine) SharedView() SharedView {
 	}
 }
 
-// ShareView brings a machine from ColdShow.Open up to date with its shard.
+// ShareView brings a machine from ColdFile.Open up to date with its shard.
 func (m *Machine) ShareView(v SharedView) {
 	s := &m.state
 	s.limits = v.limits

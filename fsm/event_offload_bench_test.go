@@ -33,7 +33,9 @@ func BenchmarkOffloadShow(b *testing.B) {
 				}
 			})
 			began := threadCPU()
-			cold := s.m.Cold(1)
+			cold := s.m.Cold(1).File()
+			b.ReportMetric(float64(threadCPU()-began)/1e6, "background-ms")
+			began = threadCPU()
 			if _, err := cold.Open(s.m.shard, cold.Data); err != nil {
 				b.Fatal(err)
 			}
@@ -47,6 +49,21 @@ func BenchmarkOffloadShow(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 		})
 	}
+}
+
+// BenchmarkOffloadBesideOrders offloads and reloads an event of one seat, beside 120,000 orders that stay in memory.
+func BenchmarkOffloadBesideOrders(b *testing.B) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	s := &timedShard{shard: newShard(b)}
+	small := putSmall(1)
+	s.send(small)
+	s.finish(1)
+	s.sellOut(command.Header{Event: 2}, 120_000)
+	date := command.Header{Event: small.Event}
+	s.measure(b, "offload", func() { s.send(&command.OffloadEvent{Header: date}) })
+	s.measure(b, "reload", func() { s.reloadInParts(date) })
+	b.ReportMetric(0, "ns/op")
 }
 
 // timedShard measures its entries, and checks no invariants.
@@ -135,7 +152,7 @@ func (s *timedShard) checkout(date command.Header) []command.Command {
 
 // reloadInParts sends the commands of a leader, unless the date is in memory.
 func (s *timedShard) reloadInParts(date command.Header) {
-	cold := s.m.Cold(date.Event)
+	cold := s.m.Cold(date.Event).File()
 	if cold == nil {
 		return
 	}

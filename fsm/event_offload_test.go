@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"bytes"
 	"fmt"
+	"runtime"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -30,7 +32,7 @@ func (s *shard) offload(id holdfast.EventID) {
 func (s *shard) reload(id holdfast.EventID) {
 	s.Helper()
 	at := command.Header{Event: id}
-	cold := s.m.Cold(id)
+	cold := s.m.Cold(id).File()
 	s.must(holdfast.OK, &command.FinishOffload{Header: at, Hash: cold.Hash})
 	s.must(holdfast.OK, &command.ReloadEvent{Header: at, Hash: cold.Hash, Data: cold.Data})
 	s.must(holdfast.OK, &command.ReloadEvent{Header: at, Hash: cold.Hash, Offset: uint32(cold.Bytes)})
@@ -146,7 +148,7 @@ func TestAShowThatIsTooLargeStaysUnharmed(t *testing.T) {
 	s.must(holdfast.EventNotFinished, &command.OffloadEvent{Header: first})
 	limits.OffloadRecordsMax = 200
 	s.offload(1)
-	limits.ExportBytesMax = s.m.Cold(2).Bytes / 2
+	limits.ExportBytesMax = s.m.Cold(2).File().Bytes / 2
 	s.reload(2)
 
 	equal(t, "due", s.m.NextOffload(s.m.WallMs(), 0), 1)
@@ -154,4 +156,54 @@ func TestAShowThatIsTooLargeStaysUnharmed(t *testing.T) {
 	equal(t, "due after a failed try", s.m.NextOffload(s.m.WallMs(), 0), 0)
 	s.must(holdfast.EventNotMigratable,
 		&command.MigrateEvent{Header: first, Step: command.MigrationExport, MigrationNumber: 1, To: 4})
+}
+
+func bytesAllocatedBy(run func()) int {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	run()
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc - before.TotalAlloc)
+}
+
+func TestTheEntryOfAnOffloadDoesNotBuildTheExport(t *testing.T) {
+	s := timedShard{shard: newShard(t)}
+	date := command.Header{Event: 1}
+	s.sellOut(date, 4000)
+	allocated := bytesAllocatedBy(func() { s.send(&command.OffloadEvent{Header: date}) })
+	if export := s.m.Cold(1).File().Bytes; allocated > export {
+		t.Errorf("the entry has allocated %d bytes for an export of %d", allocated, export)
+	}
+}
+
+func TestAReloadDoesNotIndexTheOrdersOfOtherShows(t *testing.T) {
+	allocatedBeside := func(orders int) int {
+		s := timedShard{shard: newShard(t)}
+		s.must(holdfast.OK, putSmall(1))
+		s.finish(1)
+		s.offload(1)
+		s.m.Cold(1).File()
+		s.sellOut(command.Header{Event: 2}, orders)
+		return bytesAllocatedBy(func() { s.reloadInParts(command.Header{Event: 1}) })
+	}
+	if few, many := allocatedBeside(100), allocatedBeside(4000); many > few+100_000 {
+		t.Errorf("%d bytes beside 100 orders, and %d beside 4,000", few, many)
+	}
+}
+
+func TestAnExportIsTheSameWheneverItIsBuilt(t *testing.T) {
+	run := func(afterOffload func(*ColdShow)) []byte {
+		s := timedShard{shard: newShard(t)}
+		s.addNeighbour()
+		s.finishEffects()
+		date := command.Header{Event: 1}
+		s.sellOut(date, 100)
+		s.send(&command.OffloadEvent{Header: date})
+		afterOffload(s.m.Cold(1))
+		randomSale(s.shard, 1, 100)
+		return snapshot(t, s.m)
+	}
+	atOnce := run(func(show *ColdShow) { show.File() })
+	equal(t, "built during a sale", bytes.Equal(run(func(show *ColdShow) { go show.File() }), atOnce), true)
+	equal(t, "built by a later snapshot", bytes.Equal(run(func(*ColdShow) {}), atOnce), true)
 }

@@ -37,7 +37,7 @@ type Machine struct {
 // machineScratch has what can differ between replicas, or matters only while one log entry is applied. No result of a
 // later entry depends on it.
 type machineScratch struct {
-	offloaded        bool   // the machine has only an offloaded show: see ColdShow.Open
+	offloaded        bool   // the machine has only an offloaded show: see ColdFile.Open
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 	opened           openedShow
 

@@ -13,7 +13,7 @@ import (
 // it. Commands keep it up to date, and between two log entries it always equals what rebuildDerived would make of it.
 // Otherwise a restored replica would decide differently from the others. check_derived.go compares the two.
 //
-// To add an index, a timer or a counter, add a field to one of these structs, and fill it in rebuildDerived.
+// To add an index, a timer or a counter, add a field to one of these structs, and fill it in addDerived.
 //
 // A few derived fields are inside records, so that a read finds them without an index: holdRecord.UsesCode, the Person
 // of an order and of a transfer, ticketRecord.LastScan, and Previous and OfTicket of a scan.
@@ -132,7 +132,7 @@ type rebuildScope uint8
 
 const (
 	everything rebuildScope = iota
-	// afterRenumbering is enough after events have entered or left memory. It keeps what is large and names no slot of
+	// afterRenumbering is enough after events have left memory. It keeps what is large and names no slot of
 	// the shard's tables, such as the index of a ballot's million entries, because the shard stands still meanwhile.
 	afterRenumbering
 )
@@ -141,24 +141,11 @@ const (
 // changes nothing that is stored, and writes to no map or slice that it has not made: Check runs it on a draft.
 func (m *Machine) rebuildDerived(scope rebuildScope) {
 	s := &m.state
-	m.machineDerived = machineDerived{datesByShow: m.datesByShow}
-	s.recordsDerived = recordsDerived{}
+	m.clearDerived()
 	if scope == everything {
 		m.datesByShow = s.datesByShow()
 	}
-	s.accessCodes.Rebuild(m.hashSeed)
-	m.rebuildEvents()
-	m.rebuildBuyers()
-	m.rebuildWaitlists()
-	m.rebuildHolds()
-	m.rebuildOrders()
-	m.rebuildPurchases()
-	m.rebuildPayments()
-	m.rebuildOutbox()
-	m.rebuildPersons()
-	m.rebuildScans()
-	m.listBallots()
-	m.updateNextScheduled()
+	m.addDerived(0, &recordSlots{})
 	if scope == afterRenumbering {
 		return
 	}
@@ -175,12 +162,55 @@ func (m *Machine) rebuildDerived(scope rebuildScope) {
 	}
 }
 
-// rebuildEvents leaves the lists and counters of events and queues empty, for the later steps to fill.
-func (m *Machine) rebuildEvents() {
+// clearDerived makes the indexes and timers of the shard empty, with room for its records.
+func (m *Machine) clearDerived() {
 	s := &m.state
+	m.machineDerived = machineDerived{datesByShow: m.datesByShow}
+	s.recordsDerived = recordsDerived{}
 	m.eventByID = make(map[holdfast.EventID]eventIndex, len(s.events))
-	for index, e := range s.events {
-		e.eventDerived = eventDerived{index: eventIndex(index), changes: e.changes, emailed: e.emailed}
+	m.buyerByID = container.NewIndex[buyerSlot](s.buyers.Len(), nil)
+	m.sessionTimers = container.NewWheel[buyerSlot](s.clock)
+	m.holdByID = container.NewIndex[holdSlot](s.holds.Len(), nil)
+	m.holdTimers = container.NewWheel[holdSlot](s.clock)
+	m.orderByProviderPaymentID = container.NewIndex[orderSlot](s.orders.Len(), nil)
+	m.orderByCode = container.NewIndex[orderSlot](s.orders.Len(), nil)
+	m.pendingChanges = map[holdfast.HoldID]pendingSlot{}
+	m.paymentByAttempt = container.NewIndex[paymentSlot](s.payments.Len(), nil)
+	m.effectByID = container.NewIndex[effectSlot](s.effects.Len(), nil)
+	m.delayedEffects = container.NewWheel[effectSlot](s.clock)
+	m.orderByTransfer = container.NewIndex[orderSlot](s.transfers.Len(), nil)
+	m.resales = map[resaleSeat]orderSlot{}
+	for slot, t := range s.tickets.All() {
+		if t.LastScan != 0 {
+			s.tickets.Edit(slot).LastScan = 0
+		}
+	}
+}
+
+// addDerived adds the events from an index on, and their records, to the derived state. It visits no order of the others.
+func (m *Machine) addDerived(firstEvent int, added *recordSlots) {
+	s := &m.state
+	events := s.events[firstEvent:]
+	s.accessCodes.Rebuild(m.hashSeed)
+	m.rebuildEvents(firstEvent)
+	m.rebuildBuyers(added)
+	m.rebuildWaitlists(events, added)
+	m.rebuildHolds(added)
+	m.rebuildOrders(added)
+	m.rebuildPurchases(added)
+	m.rebuildPayments(added)
+	m.rebuildOutbox(added)
+	m.rebuildPersons(added)
+	m.rebuildScans(events)
+	m.listBallots()
+	m.updateNextScheduled()
+}
+
+// rebuildEvents leaves the lists and counters of events and queues empty, for the later steps to fill.
+func (m *Machine) rebuildEvents(first int) {
+	s := &m.state
+	for i, e := range s.events[first:] {
+		e.eventDerived = eventDerived{index: eventIndex(first + i), changes: e.changes, emailed: e.emailed}
 		e.phaseIndex = e.spec.PhaseAt(s.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(s.wallMs); slices.Equal(soldAs, e.units.SoldAs()) {
@@ -211,11 +241,9 @@ func (q *queueRecord) rebuild(event holdfast.EventID) {
 	}
 }
 
-func (m *Machine) rebuildBuyers() {
+func (m *Machine) rebuildBuyers(added *recordSlots) {
 	s := &m.state
-	m.buyerByID = container.NewIndex[buyerSlot](s.buyers.Len(), nil)
-	m.sessionTimers = container.NewWheel[buyerSlot](s.clock)
-	for slot, b := range s.buyers.All() {
+	for slot, b := range container.Among(&s.buyers, added.buyers) {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
 		m.coolDownsEndAt = max(m.coolDownsEndAt, b.CoolDownUntil)
 		state, isQueued := b.queueState()
@@ -230,22 +258,20 @@ func (m *Machine) rebuildBuyers() {
 	}
 }
 
-func (m *Machine) rebuildWaitlists() {
-	for slot, r := range m.state.waitlist.All() {
+func (m *Machine) rebuildWaitlists(events []*event, added *recordSlots) {
+	for slot, r := range container.Among(&m.state.waitlist, added.waitlist) {
 		e := m.state.events[r.Event]
 		e.waitlist = append(e.waitlist, slot)
 		e.indexWaitlistMailbox(r, slot)
 	}
-	for _, e := range m.state.events {
+	for _, e := range events {
 		slices.SortFunc(e.waitlist, m.compareWaitlist)
 	}
 }
 
-func (m *Machine) rebuildHolds() {
+func (m *Machine) rebuildHolds(added *recordSlots) {
 	s := &m.state
-	m.holdByID = container.NewIndex[holdSlot](s.holds.Len(), nil)
-	m.holdTimers = container.NewWheel[holdSlot](s.clock)
-	for slot, h := range s.holds.All() {
+	for slot, h := range container.Among(&s.holds, added.holds) {
 		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
 			m.orderCounts.increment(h.Buyer)
@@ -261,11 +287,9 @@ func (m *Machine) rebuildHolds() {
 	}
 }
 
-func (m *Machine) rebuildOrders() {
+func (m *Machine) rebuildOrders(added *recordSlots) {
 	s := &m.state
-	m.orderByProviderPaymentID = container.NewIndex[orderSlot](s.orders.Len(), nil)
-	m.orderByCode = container.NewIndex[orderSlot](s.orders.Len(), nil)
-	for slot, o := range s.orders.All() {
+	for slot, o := range container.Among(&s.orders, added.orders) {
 		e := s.eventOf(o)
 		e.orders = append(e.orders, slot)
 		s.putOrderInto(&e.problems, slot)
@@ -273,43 +297,42 @@ func (m *Machine) rebuildOrders() {
 		if o.Kind == holdfast.SoldByPayment {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
+		if o.Details != 0 {
+			m.indexTransfers(slot, o)
+			m.indexResales(slot, o)
+		}
 	}
-	m.indexTransfers()
-	m.indexResales()
 }
 
-func (m *Machine) rebuildPurchases() {
+func (m *Machine) rebuildPurchases(added *recordSlots) {
 	s := &m.state
-	for slot, p := range s.purchases.All() {
+	for slot, p := range container.Among(&s.purchases, added.purchases) {
 		index := s.traitIndexOf(p)
 		index.add(slot, &p.Traits)
 		for card := range s.cards.Backward(p.OtherCards) {
 			index.link(holdfast.Group{Kind: holdfast.Card, Trait: *card}, slot)
 		}
-	}
-	m.pendingChanges = map[holdfast.HoldID]pendingSlot{}
-	for slot, c := range s.pending.All() {
-		m.pendingChanges[s.holds.At(c.Hold).ID] = slot
+		if p.Pending != 0 {
+			hold := s.holds.At(s.pending.At(p.Pending).Hold)
+			m.pendingChanges[hold.ID] = p.Pending
+		}
 	}
 }
 
-func (m *Machine) rebuildPayments() {
+func (m *Machine) rebuildPayments(added *recordSlots) {
 	s := &m.state
-	m.paymentByAttempt = container.NewIndex[paymentSlot](s.payments.Len(), nil)
-	for slot, p := range s.payments.All() {
+	for slot, p := range container.Among(&s.payments, added.payments) {
 		m.indexPayment(slot)
 		s.events[p.Event].problems.disputes.put(slot, p.hasUndecidedDispute())
 	}
-	for slot, p := range s.promos.All() {
+	for slot, p := range container.Among(&s.promos, added.promos) {
 		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}
 }
 
-func (m *Machine) rebuildOutbox() {
+func (m *Machine) rebuildOutbox(added *recordSlots) {
 	s := &m.state
-	m.effectByID = container.NewIndex[effectSlot](s.effects.Len(), nil)
-	m.delayedEffects = container.NewWheel[effectSlot](s.clock)
-	for slot, x := range s.effects.All() {
+	for slot, x := range container.Among(&s.effects, added.effects) {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.indexEmail(slot)
 		s.effectLists.Add(&s.events[x.Event].effects, slot)
@@ -317,31 +340,29 @@ func (m *Machine) rebuildOutbox() {
 	}
 }
 
-func (m *Machine) rebuildPersons() {
+func (m *Machine) rebuildPersons(added *recordSlots) {
 	s := &m.state
-	for slot, p := range s.persons.All() {
+	for slot, p := range container.Among(&s.persons, added.persons) {
 		m.personByHold.Add(container.HashID(m.hashSeed, p.Hold), slot)
 		m.indexOfferedTo(slot)
 	}
-	for slot, o := range s.orders.All() {
+	for slot, o := range container.Among(&s.orders, added.orders) {
 		if person := m.findPerson(s.holds.At(o.Hold).ID); person != o.Person {
 			s.orders.Edit(slot).Person = person
 		}
-	}
-	for slot, x := range s.transfers.All() {
-		s.transfers.Edit(slot).Person = m.findPerson(x.ID.Hold())
+		if o.Details == 0 {
+			continue
+		}
+		for at := s.orderDetails.At(o.Details).NewestTransfer; at != 0; at = s.transfers.At(at).Older {
+			x := s.transfers.Edit(at)
+			x.Person = m.findPerson(x.ID.Hold())
+		}
 	}
 }
 
 // rebuildScans needs the index of order codes.
-func (m *Machine) rebuildScans() {
-	s := &m.state
-	for slot, t := range s.tickets.All() {
-		if t.LastScan != 0 {
-			s.tickets.Edit(slot).LastScan = 0
-		}
-	}
-	for _, e := range s.events {
+func (m *Machine) rebuildScans(events []*event) {
+	for _, e := range events {
 		for slot, x := range e.scans.All() {
 			var ticket ticketSlot
 			if x.Known {

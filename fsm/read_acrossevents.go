@@ -225,12 +225,16 @@ func (s *state) indexOfCodes(events []*event) *orderindex.Index {
 }
 
 // indexForOffload completes the index for dates that are about to be offloaded, and returns the digest of each. own is
-// their indexOf, which is completed too.
+// their indexOf.
 func (s *state) indexForOffload(dates []*event, own *orderindex.Index) map[holdfast.EventID]uint64 {
 	codes := s.indexOfCodes(dates)
 	s.orderIndex.Add(codes)
-	own.Add(codes)
-	return own.Digests()
+	digests := own.Digests()
+	ofCodes := codes.Digests()
+	for _, date := range dates {
+		digests[date.id] += ofCodes[date.id] // a digest is a sum over records
+	}
+	return digests
 }
 
 func (x *indexedEvent) write(f *frame.Writer) {

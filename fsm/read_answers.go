@@ -173,9 +173,6 @@ var machineAnswers = query.Table(
 		}
 		return show, nil
 	}),
-	query.Answer(query.ColdFiles, func(m *Machine, _ *query.Call, _ query.None) ([]query.ColdFileID, error) {
-		return m.ColdFiles(), nil
-	}),
 )
 
 // Sizes of pages. They keep a page well below gRPC's flow-control window.
@@ -195,6 +192,9 @@ const (
 
 // viewAnswers run on a copy-on-write view, while the shard goes on.
 var viewAnswers = query.Table(
+	query.Answer(query.ColdFiles, func(sv *StateView, _ *query.Call, _ query.None) ([]query.ColdFileID, error) {
+		return sv.state.coldFiles(), nil
+	}),
 	query.Answer(query.Seats, func(sv *StateView, c *query.Call, _ query.None) (holdfast.SeatMap, error) {
 		states, revision, _ := sv.Seats(c.Event)
 		return holdfast.SeatMap{Revision: revision, States: states}, nil

@@ -277,19 +277,17 @@ func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord
 	return plans
 }
 
-// indexResales recomputes Machine.resales.
-func (m *Machine) indexResales() {
-	m.resales = map[resaleSeat]orderSlot{}
-	for slot, o := range m.state.orders.All() {
-		if o.Details == 0 || m.state.orderDetails.At(o.Details).ForResale == 0 {
-			continue
-		}
-		for index, t := range m.state.ticketsOf(o) {
-			if m.state.orderDetails.At(o.Details).ForResale.has(index) {
-				e := m.state.events[m.state.holds.At(o.Hold).Event]
-				m.resales[resaleSeat{e.index, t.Seat}] = slot
-				e.units.SetReturned(t.Seat, true)
-			}
+// indexResales adds the returned seats of an order that has details to Machine.resales.
+func (m *Machine) indexResales(slot orderSlot, o *orderRecord) {
+	forResale := m.state.orderDetails.At(o.Details).ForResale
+	if forResale == 0 {
+		return
+	}
+	e := m.state.eventOf(o)
+	for index, t := range m.state.ticketsOf(o) {
+		if forResale.has(index) {
+			m.resales[resaleSeat{e.index, t.Seat}] = slot
+			e.units.SetReturned(t.Seat, true)
 		}
 	}
 }

@@ -69,17 +69,10 @@ func (m *Machine) findTransferByID(id holdfast.TransferID) (transfer transferSlo
 	return transfer, order
 }
 
-// indexTransfers recomputes Machine.orderByTransfer.
-func (m *Machine) indexTransfers() {
-	s := &m.state
-	m.orderByTransfer = container.NewIndex[orderSlot](s.transfers.Len(), nil)
-	for slot, o := range s.orders.All() {
-		if o.Details == 0 {
-			continue
-		}
-		for _, x := range s.transfersOf(s.orderDetails.At(o.Details)) {
-			m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), slot)
-		}
+// indexTransfers adds the transfers of an order that has details to Machine.orderByTransfer.
+func (m *Machine) indexTransfers(slot orderSlot, o *orderRecord) {
+	for _, x := range m.state.transfersOf(m.state.orderDetails.At(o.Details)) {
+		m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), slot)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
+	"runtime/debug"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -66,14 +67,37 @@ func (t *coldTasks) entryApplied(index uint64, changes fsm.ColdChanges) error {
 	return nil
 }
 
-// coldShows returns the shard's offloaded shows; none for the directory or a halted shard.
-func (g *group) coldShows() (all []*fsm.ColdShow) {
+// coldFiles returns the files of the shard's offloaded shows; none for the directory or a halted shard.
+func (g *group) coldFiles() (all []*fsm.ColdFile) {
+	var shows []*fsm.ColdShow
 	_, _ = g.applier.withMachine(func(m machine) {
 		if sales, ok := m.(salesMachine); ok {
-			all = sales.Machine.ColdShows()
+			shows = sales.Machine.ColdShows()
 		}
 	})
+	for _, show := range shows {
+		file, err := g.fileOf(show)
+		if err != nil {
+			return nil
+		}
+		all = append(all, file)
+	}
 	return all
+}
+
+// fileOf waits until the export of a show is built. If that panics, it halts the shard, as a panic in Apply does. The
+// caller must not hold the shard's lock.
+func (g *group) fileOf(show *fsm.ColdShow) (_ *fsm.ColdFile, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			halt := &haltCause{index: g.raft.AppliedIndex(), reason: cause, stack: debug.Stack()}
+			if g.applier.haltErr.CompareAndSwap(nil, halt.toError(g.shard)) {
+				g.halt(halt)
+			}
+			err = g.applier.haltErr.Load()
+		}
+	}()
+	return show.File(), nil
 }
 
 // keepColdFiles is the goroutine that writes or fetches the files that this node lacks, replaces damaged ones, and
@@ -96,7 +120,7 @@ func (g *group) keepColdFiles(ctx context.Context) {
 			// Without a new snapshot, a restart would load the shows and offload them again.
 			g.applier.snapshotSchedule.requestUpTo(g.cold.droppedAt.Load())
 		case <-check.C:
-			if all := g.coldShows(); len(all) > 0 {
+			if all := g.coldFiles(); len(all) > 0 {
 				next++
 				_, _ = g.readColdFile(all[next%len(all)]) // if it is damaged, it counts as missing below
 			}
@@ -116,7 +140,7 @@ func (g *group) keepColdFiles(ctx context.Context) {
 
 // addMissingColdFiles returns how many files are still missing afterwards, and the last reason.
 func (g *group) addMissingColdFiles(ctx context.Context) (missing int, failure error) {
-	for _, cold := range g.coldShows() {
+	for _, cold := range g.coldFiles() {
 		if g.cold.files.Has(cold.Hash) || ctx.Err() != nil {
 			continue
 		}
@@ -145,7 +169,7 @@ func (g *group) removeUnusedColdFiles(unusedSince map[coldstore.Hash]time.Time) 
 	for _, hash := range g.cold.files.Hashes() {
 		unused[hash] = true
 	}
-	for _, cold := range g.coldShows() {
+	for _, cold := range g.coldFiles() {
 		delete(unused, cold.Hash)
 	}
 	maps.DeleteFunc(unusedSince, func(hash coldstore.Hash, _ time.Time) bool { return !unused[hash] })
@@ -160,7 +184,7 @@ func (g *group) removeUnusedColdFiles(unusedSince map[coldstore.Hash]time.Time) 
 	}
 }
 
-func (g *group) readColdFile(cold *fsm.ColdShow) ([]byte, error) {
+func (g *group) readColdFile(cold *fsm.ColdFile) ([]byte, error) {
 	had := g.cold.files.Has(cold.Hash)
 	export, err := g.cold.files.Get(cold.Hash, cold.Bytes)
 	if err != nil && had {
@@ -172,7 +196,7 @@ func (g *group) readColdFile(cold *fsm.ColdShow) ([]byte, error) {
 }
 
 // exportOf returns an offloaded show's export: from the state, from this node's file, or from another node.
-func (g *group) exportOf(ctx context.Context, cold *fsm.ColdShow) ([]byte, error) {
+func (g *group) exportOf(ctx context.Context, cold *fsm.ColdFile) ([]byte, error) {
 	if export := cold.Export(); export != nil {
 		return export, nil
 	}
@@ -208,7 +232,7 @@ func (g *group) dialColdFiles(id raft.ServerID) (net.Conn, error) {
 }
 
 // hasColdFiles reports whether a node confirms that it has the files of all these shows on disk.
-func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdShow) bool {
+func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdFile) bool {
 	var hashes []coldstore.Hash
 	for _, cold := range events {
 		hashes = append(hashes, cold.Hash)
@@ -244,7 +268,7 @@ func (n *Node) serveColdFiles(conn net.Conn, peerID string, shard holdfast.Shard
 }
 
 // ColdExport returns the export of one of a shard's offloaded shows. If this node lacks the file, it asks the others.
-func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm.ColdShow) ([]byte, error) {
+func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm.ColdFile) ([]byte, error) {
 	g, err := n.group(shard)
 	if err != nil {
 		return nil, err
@@ -262,7 +286,7 @@ func (n *Node) ColdFiles(shard holdfast.ShardID) (offloaded, missing int) {
 	if err != nil {
 		return 0, 0
 	}
-	for _, cold := range g.coldShows() {
+	for _, cold := range g.coldFiles() {
 		offloaded += cold.Dates
 		if cold.Export() == nil && !g.cold.files.Has(cold.Hash) {
 			missing += cold.Dates

@@ -22,7 +22,7 @@ import (
 // haltCause describes the failure that halted a shard.
 type haltCause struct {
 	index, term uint64
-	entry       []byte // the entry that caused the halt; nil if the cause was a failed snapshot restore
+	entry       []byte // the entry that caused the halt; nil if a snapshot restore or an export has failed
 	reason      any    // the panic value, or the error of the restore
 	stack       []byte
 }

@@ -137,7 +137,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	if peer, known := g.peers.ByID(member.ID); change == Promote && known && peer.PersonKeysMissing {
 		return refuse("%s has not copied the keys to personal data yet", member.ID)
 	}
-	cold := g.coldShows()
+	cold := g.coldFiles()
 	if change == Promote && !g.hasColdFiles(member.ID, cold) {
 		return refuse("%s has not copied the files of offloaded events yet", member.ID)
 	}

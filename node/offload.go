@@ -22,7 +22,7 @@ const (
 	OffloadAfterDefault = 30 * 24 * time.Hour
 
 	offloadCheckInterval = time.Minute // between two looks for shows that are due
-	// An offload stops its shard about as long as loading a snapshot takes. So the leader begins none while the shard has
+	// An offload stops its shard while it copies the events that stay. So the leader begins none while the shard has
 	// offloadHoldsMax holds, and pauses between two for offloadPauseFactor times as long as the last one took.
 	offloadHoldsMax    = 50
 	offloadPauseFactor = 4
@@ -93,9 +93,11 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 // must be called again. On a follower that is so until the leader has finished, because the follower may become leader.
 func (g *group) finishOffloads(ctx context.Context) (done bool) {
 	done = true
-	for _, cold := range g.coldShows() {
+	for _, cold := range g.coldFiles() {
 		switch {
 		case len(cold.Data) == 0:
+		case !g.cold.files.Has(cold.Hash): // the shard would stand still until it is written: see entryApplied
+			done = false
 		case !g.proposer.isServing(), !g.quorumHas(cold), g.execute(ctx, cold.Event,
 			&command.FinishOffload{Hash: cold.Hash}) != nil:
 			done = false
@@ -107,13 +109,13 @@ func (g *group) finishOffloads(ctx context.Context) (done bool) {
 	return done
 }
 
-func (g *group) quorumHas(cold *fsm.ColdShow) bool {
+func (g *group) quorumHas(cold *fsm.ColdFile) bool {
 	voters := 0
 	have := 0
 	for _, s := range g.servers() {
 		if s.Suffrage == raft.Voter {
 			voters++
-			if g.hasColdFiles(s.ID, []*fsm.ColdShow{cold}) {
+			if g.hasColdFiles(s.ID, []*fsm.ColdFile{cold}) {
 				have++
 			}
 		}
@@ -123,9 +125,13 @@ func (g *group) quorumHas(cold *fsm.ColdShow) bool {
 
 // reload brings an offloaded show back through the log. It does nothing on a follower, or if the show is in memory.
 func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
-	var cold *fsm.ColdShow
-	if _, err := g.applier.withMachine(func(m machine) { cold = m.(salesMachine).Machine.Cold(event) }); err != nil ||
-		cold == nil || !g.proposer.isServing() {
+	var show *fsm.ColdShow
+	if _, err := g.applier.withMachine(func(m machine) { show = m.(salesMachine).Machine.Cold(event) }); err != nil ||
+		show == nil || !g.proposer.isServing() {
+		return err
+	}
+	cold, err := g.fileOf(show)
+	if err != nil {
 		return err
 	}
 	export, err := g.exportOf(ctx, cold)

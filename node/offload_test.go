@@ -71,8 +71,8 @@ func (f *finished) ordersOn(i int) []holdfast.Order {
 	return slices.Collect(view.Orders(f.event))
 }
 
-func (f *finished) coldOn(i int) (cold *fsm.ColdShow) {
-	f.read(i, f.shard, true, func(m *fsm.Machine) { cold = m.Cold(f.event) })
+func (f *finished) coldOn(i int) (cold *fsm.ColdFile) {
+	f.read(i, f.shard, true, func(m *fsm.Machine) { cold = m.Cold(f.event).File() })
 	return cold
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 )
 
 // This file implements reads. For a linearizable read, the leader proves after the read has arrived that it still leads,
@@ -67,7 +68,7 @@ func (n *Node) StateView(
 func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowStale bool,
 	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
 	var view *fsm.StateView
-	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
+	event := eventReadOf(ctx).event
 	at, err := n.read(ctx, shard, allowStale, (*applier).withMachineExclusive, func(m machine) bool {
 		sales, ok := m.(salesMachine)
 		if ok {
@@ -97,7 +98,7 @@ func (n *Node) read(
 		return holdfast.LogPosition{}, err
 	}
 	ok := false
-	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
+	event := eventReadOf(ctx).event
 	at, err := g.withEvent(ctx, event, withMachine, func(m machine) { ok = visit(m) })
 	switch {
 	case err != nil:
@@ -138,8 +139,18 @@ func (g *group) withEvent(
 	if cold == nil {
 		return at, cmp.Or(err, migrated)
 	}
-	export := func() ([]byte, error) { return g.exportOf(ctx, cold) }
-	err = g.coldCache.With(ctx, g.shard, cold, export, func(m *fsm.Machine) {
+	file, err := g.fileOf(cold)
+	if err != nil {
+		return at, err
+	}
+	open := func() (*fsm.Machine, error) {
+		export, err := g.exportOf(ctx, file)
+		if err != nil {
+			return nil, err
+		}
+		return file.Open(g.shard, export)
+	}
+	err = g.coldCache.With(ctx, file, eventReadOf(ctx).cold, open, func(m *fsm.Machine) {
 		m.ShareView(shared)
 		visit(newSalesMachine(m))
 	})
@@ -153,10 +164,25 @@ func (g *group) withEvent(
 // the shard. If the event is offloaded, they get a machine that has only its show. Their views are
 // those of fsm.Machine.StateViewOf.
 func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
-	return context.WithValue(ctx, eventKey{}, event)
+	return ForReader(ctx, event, coldstore.Read{})
+}
+
+// ForReader is ForEvent for reads that need less than the whole of an offloaded show, or that a visitor may have caused.
+func ForReader(ctx context.Context, event holdfast.EventID, read coldstore.Read) context.Context {
+	return context.WithValue(ctx, eventKey{}, eventRead{event, read})
 }
 
 type eventKey struct{}
+
+type eventRead struct {
+	event holdfast.EventID
+	cold  coldstore.Read
+}
+
+func eventReadOf(ctx context.Context) eventRead {
+	read, _ := ctx.Value(eventKey{}).(eventRead)
+	return read
+}
 
 // migratedError returns a holdfast.MigratedError if the event has migrated from this shard to another, and nil otherwise.
 func migratedError(m machine, event holdfast.EventID) error {

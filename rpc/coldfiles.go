@@ -4,22 +4,36 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 	"github.com/holdfast-db/holdfast/node"
 )
 
 // This file has what the server must know of offloaded events. For all other reads, the node loads them unnoticed.
 
+// coldReadOf says what a call needs if its event is offloaded. A node cannot tell for whom a frontend asks. So every read
+// that a public frontend may make counts as a visitor's, unless it names a user.
+func coldReadOf(c *query.Call) coldstore.Read {
+	read := coldstore.Read{ByVisitor: c.Roles&role.Edge != 0 && c.User.Role == holdfast.NoRole}
+	switch c.Row {
+	case query.Event.Row, query.Image.Row, query.Seats.Row, query.Watch.Row, query.Queue.Row:
+		read.PublicPart = true
+	}
+	return read
+}
+
 // coldFile sends the file of an offloaded show. Nodes keep it for a while after the show was reloaded.
 func (r *reading) coldFile(c *query.Call, q query.ColdFileID, send func([]byte) error) (err error) {
-	var cold *fsm.ColdShow
-	if r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { cold = m.Cold(q.Event) }); err != nil {
+	var show *fsm.ColdShow
+	if r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { show = m.Cold(q.Event) }); err != nil {
 		return err
 	}
+	cold := show.File()
 	current := cold != nil && cold.Hash == q.Hash
 	if !current {
-		cold = &fsm.ColdShow{Event: q.Event, Hash: q.Hash, Bytes: max(int(q.Bytes), 1)}
+		cold = &fsm.ColdFile{Event: q.Event, Hash: q.Hash, Bytes: max(int(q.Bytes), 1)}
 	}
 	export, err := r.node.ColdExport(r.ctx, c.Shard, cold)
 	if err != nil && !current {

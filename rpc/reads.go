@@ -94,7 +94,7 @@ func (s *Server) serveRead(ctx context.Context, req *api.ReadRequest, streamed b
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
-	r := &reading{Server: s, ctx: node.ForEvent(ctx, c.Event)}
+	r := &reading{Server: s, ctx: node.ForReader(ctx, c.Event, coldReadOf(c))}
 	// A search pauses for at most one second for each page, because the client waits only 3 s for a page.
 	pagePacer := pace.Pacer{}
 	searchPacer := pace.Pacer{Limit: time.Second}

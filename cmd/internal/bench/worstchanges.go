@@ -78,7 +78,7 @@ func (s *commandSearch) tryLargeEvent(h *slowVenue, orders int) error {
 	if s.err != nil {
 		return s.err
 	}
-	cold := s.machine.Cold(s.event)
+	cold := s.machine.Cold(s.event).File()
 	s.need(byCluster, "reload"+with, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(cold.Bytes)})
 
 	const target = 2

@@ -203,6 +203,6 @@ var (
 
 // The files of offloaded events, for backups. The pages of ColdFile are the parts of one compressed file.
 var (
-	ColdFiles = define[None, []ColdFileID]("cold_files", role.Operator, OfShard|NeverStale)
+	ColdFiles = define[None, []ColdFileID]("cold_files", role.Operator, OfShard|FromView|NeverStale)
 	ColdFile  = define[ColdFileID, []byte]("cold_file", role.Operator, OfShard|Paged)
 )

@@ -86,6 +86,20 @@ func EditEach[S Slot, T any](s *Slab[S, T], slots []S) iter.Seq[*T] {
 	}
 }
 
+// Among yields the records in the given slots, skipping slot 0. If slots is nil, it yields all records.
+func Among[S Slot, T any](s *Slab[S, T], slots NewSlots[S]) iter.Seq2[S, *T] {
+	if slots == nil {
+		return s.All()
+	}
+	return func(yield func(S, *T) bool) {
+		for _, slot := range slots {
+			if slot != 0 && !yield(slot, s.At(slot)) {
+				return
+			}
+		}
+	}
+}
+
 // NewSlots says where CopySlab has put the records of a slab.
 type NewSlots[S Slot] []S
 

@@ -14,7 +14,7 @@ import (
 // This file checks the shows that are offloaded at the end of a replay. Their orders are in cold files, not in the state.
 
 // An ExportReader returns the export of an offloaded show.
-type ExportReader func(*fsm.ColdShow) ([]byte, error)
+type ExportReader func(*fsm.ColdFile) ([]byte, error)
 
 // VerifyWith is like Verify for an archive that has no folder of cold files beside it. It calls read for each offloaded
 // show whose export the replay has not seen.
@@ -23,7 +23,7 @@ func VerifyWith(path string, read ExportReader) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	v.exports = map[holdfast.EventID]*fsm.ColdShow{}
+	v.exports = map[holdfast.EventID]*fsm.ColdFile{}
 	v.readExport = read
 	return v.verify(nil)
 }
@@ -35,7 +35,7 @@ func coldFilesBeside(path string) ExportReader {
 	if !dirExists(dir) {
 		return nil
 	}
-	return func(cold *fsm.ColdShow) ([]byte, error) {
+	return func(cold *fsm.ColdFile) ([]byte, error) {
 		return coldstore.ReadFile(disk.OSDir(dir), cold.Hash, cold.Bytes)
 	}
 }
@@ -50,12 +50,13 @@ func (v *verifier) keepExports() {
 }
 
 // coldShows returns the offloaded shows, each with its export if the replay has seen it.
-func (v *verifier) coldShows() (all []*fsm.ColdShow) {
+func (v *verifier) coldShows() (all []*fsm.ColdFile) {
 	m, ok := v.machine.(replayShard)
 	if !ok {
 		return nil
 	}
-	for _, cold := range m.Machine.ColdShows() {
+	for _, show := range m.Machine.ColdShows() {
+		cold := show.File()
 		if seen := v.exports[cold.Event]; seen != nil && seen.Hash == cold.Hash {
 			cold = seen
 		}

@@ -16,7 +16,7 @@ type State struct {
 	Shards      int // initial number of shards, not counting the directory
 	Index, Term uint64
 	Snapshot    []byte
-	Cold        []*fsm.ColdShow // the offloaded shows, each with its export if the replay has seen it
+	Cold        []*fsm.ColdFile // the offloaded shows, each with its export if the replay has seen it
 }
 
 // errTimeReached stops a replay when it reaches an entry written after the requested time.
@@ -31,7 +31,7 @@ func Replay(path string, until time.Time) (State, error) {
 		return State{}, err
 	}
 	v.until = until
-	v.exports = map[holdfast.EventID]*fsm.ColdShow{}
+	v.exports = map[holdfast.EventID]*fsm.ColdFile{}
 	if err := v.run(nil); err != nil && !errors.Is(err, errTimeReached) {
 		return State{}, err
 	}

@@ -132,7 +132,7 @@ type verifier struct {
 	term       uint64 // term of the last replayed record
 	chain      uint32 // running checksum up to the last record that was read
 
-	exports    map[holdfast.EventID]*fsm.ColdShow // the latest that the replay has seen; nil if they are not kept
+	exports    map[holdfast.EventID]*fsm.ColdFile // the latest that the replay has seen; nil if they are not kept
 	readExport ExportReader                       // nil: offloaded events are not checked
 
 	until        time.Time // time at which the replay stops; zero means no limit

@@ -174,8 +174,8 @@ func (b *coldCopier) finish(ctx context.Context) error {
 // exportReader returns a function that downloads and checks the export of an offloaded show.
 func (l coldList) exportReader(
 	ctx context.Context, from Location, key age.Identity,
-) func(*fsm.ColdShow) ([]byte, error) {
-	return func(cold *fsm.ColdShow) ([]byte, error) {
+) func(*fsm.ColdFile) ([]byte, error) {
+	return func(cold *fsm.ColdFile) ([]byte, error) {
 		f, ok := l.Files[coldstore.FileName(cold.Hash)]
 		if !ok {
 			return nil, invalid("location",

@@ -24,7 +24,7 @@ func (s server) offloadHall(t *testing.T) {
 	t.Helper()
 	must(t, admin.Of(s.Client).OffloadEvent(t.Context(), client.Named("hall")))
 	for done := false; !done; time.Sleep(5 * time.Millisecond) {
-		_, err := s.node.Read(t.Context(), 1, false, func(m *fsm.Machine) { done = len(m.Cold(1).Data) == 0 })
+		_, err := s.node.Read(t.Context(), 1, false, func(m *fsm.Machine) { done = len(m.Cold(1).File().Data) == 0 })
 		must(t, err)
 	}
 }

@@ -1,5 +1,5 @@
 // Package coldstore keeps the cold files of one shard on one node. A cold file is the export of an offloaded show
-// (see fsm.ColdShow), compressed with gzip. It is named after the SHA-256 of the export, and never changes.
+// (see fsm.ColdFile), compressed with gzip. It is named after the SHA-256 of the export, and never changes.
 //
 // Store has the files, peers.go copies them between nodes, and Cache holds the shows that were read recently.
 package coldstore

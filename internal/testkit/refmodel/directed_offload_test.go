@@ -80,7 +80,7 @@ func TestANewDateReloadsItsShowWithoutItsDeletedDrafts(t *testing.T) {
 	s.doAfterReload(4, &command.PutEvent{Spec: changeSpec("revival")})
 	revival, _ := s.answering.Event(4)
 	must(s.t, "dates", revival.Dates, []holdfast.EventID{1, 2, 4})
-	must(s.t, "files", len(s.answering.ColdFiles()), 1)
+	must(s.t, "files", len(s.answering.ColdShows()), 1)
 	s.restore(s.t)
 }
 

@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"bytes"
+	"reflect"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -11,7 +12,7 @@ import (
 )
 
 // exportPair has the exports of one offload. That of the machine "singly" differs, because it has had other entries.
-type exportPair struct{ answering, singly *fsm.ColdShow }
+type exportPair struct{ answering, singly *fsm.ColdFile }
 
 // firstPartBytes is the size of the first part of a reload in two parts.
 const firstPartBytes = 100
@@ -22,11 +23,11 @@ func (d *driver) learnColdExports(t *dice) {
 		if cold.parcel.data != nil {
 			continue
 		}
-		record := d.answering.Cold(id)
+		record := d.answering.Cold(id).File()
 		cold.parcel.data = record.Data
 		cold.inState = record.Data
 		cold.hash = record.Hash
-		d.coldExports[record.Hash] = exportPair{record, d.singly.Cold(id)}
+		d.coldExports[record.Hash] = exportPair{record, d.singly.Cold(id).File()}
 		m, err := record.Open(d.model.shard, record.Data)
 		if err != nil {
 			t.Fatalf("the offloaded %s cannot be read: %v", id, err)
@@ -34,6 +35,13 @@ func (d *driver) learnColdExports(t *dice) {
 		m.ShareView(d.answering.SharedView()) // as a node does; Check needs the shard's limits
 		for _, v := range m.Check() {
 			t.Fatalf("the offloaded %s: %s", id, v)
+		}
+		part, _ := m.PublicPart()
+		part.ShareView(d.answering.SharedView())
+		for _, date := range cold.parcel.dates {
+			if got, want := publicAnswers(part, date.id), publicAnswers(m, date.id); !reflect.DeepEqual(got, want) {
+				t.Fatalf("the public part of %s answers %+v, want %+v", date.id, got, want)
+			}
 		}
 		r := d.newReader(t, m)
 		r.model = d.model.withOnly(cold.parcel)
@@ -46,6 +54,15 @@ func (d *driver) learnColdExports(t *dice) {
 		}
 		r.view.Release()
 	}
+}
+
+func publicAnswers(m *fsm.Machine, id holdfast.EventID) []any {
+	view := m.StateViewOf(id)
+	defer view.Release()
+	seats, revision, _ := view.Seats(id)
+	event, _ := m.Event(id)
+	queue, _ := m.Queue(id)
+	return []any{seats, revision, event, queue, m.Image(id)}
 }
 
 // withOnly returns a model for reads that has only the show of a parcel.

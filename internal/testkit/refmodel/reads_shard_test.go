@@ -323,7 +323,7 @@ func (r *reader) changeNumbers(e *modelEvent) []uint64 {
 	m := r.machine
 	if cold := r.model.cold[e.id]; cold != nil {
 		var err error
-		if m, err = r.machine.Cold(e.id).Open(r.model.shard, cold.parcel.data); err != nil {
+		if m, err = r.machine.Cold(e.id).File().Open(r.model.shard, cold.parcel.data); err != nil {
 			r.Fatal(err)
 		}
 	}

@@ -121,6 +121,7 @@ var bannedInMachines = map[string]string{
 // bannedExcept lists the files and folders that may import a banned package, with the reason.
 var bannedExcept = map[string]string{
 	"internal/state/container/sharing.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
+	"fsm/event_offload.go":                `"sync"`,        // the first goroutine that needs an export builds it
 	"fsm/holdfast":                        `"time"`,        // for time.Duration
 	"internal/protocol/query":             `"time"`,        // for time.Duration
 	"fsm/view":                            `"time"`,        // for time.Time
