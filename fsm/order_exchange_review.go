@@ -113,6 +113,10 @@ func (m *Machine) noticesOfEndingTickets(e *event, plan *changePlan) (all change
 		})
 		all.addIf(transfer != 0, holdfast.TransferEnds, t)
 	}
+	if ending := s.ticketsIn(plan.order, plan.tickets); len(ending) > 0 && plan.waiver == notWaived {
+		cost, _, _ := s.worthOfLines(s.orders.At(plan.order), &plan.old.after, plan.tickets, plan.old.entry.OrderFee)
+		all.addIf(plan.oldMinor < cost.Total(), holdfast.RefundDeducted, &ending[0])
+	}
 	return all
 }
 

@@ -249,7 +249,7 @@ func (s *state) ticketAt(o *orderRecord, seat holdfast.SeatIndex, among ticketSe
 
 // planResale computes the refund of a returned ticket whose seat is sold or blocked. It is at most what the next buyer has
 // paid for the seat. If the organizer has taken the seat instead, to block it, give it away or reseat someone to it, the
-// refund is not lowered.
+// refund is not lowered. Nor is it by a discount that staff give or fees that they waive, which sellers cannot give themselves.
 func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord) refundPlans {
 	selected := ticketsByOrder{order: 1 << index}
 	lines := s.linesToRefund(s.orders.At(order), selected)
@@ -261,20 +261,40 @@ func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord
 	details := s.detailsOf(next)
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
 	isPaidByPromo := sold.PriceMinor > 0 && sold.DiscountMinor == sold.PriceMinor
-	if sold.IsGift || isPaidByPromo && sold.PriceMinor >= t.PriceMinor {
+	hasStaffDiscount := s.staffDiscountOf(next) > 0
+	if sold.IsGift || (isPaidByPromo || hasStaffDiscount) && sold.PriceMinor >= t.PriceMinor {
 		return plans
 	}
 	earned := details.Quote.AmountsOf(sold.Line).Total()
 	if isPaidByPromo {
 		earned += sold.PriceMinor
 	}
-	if s.endsPurchase(s.orders.At(order), selected) { // the fee per order goes back too
+	withOrderFee := s.endsPurchase(s.orders.At(order), selected) // the fee per order goes back too
+	if withOrderFee {
 		earned += details.Quote.AmountsOf(details.Quote.OrderFee()).Total()
+	}
+	if hasStaffDiscount || s.isWithoutFees(next) || s.changeThatMade(next).WithoutFees {
+		promo := eventspec.Promo{}
+		if !hasStaffDiscount {
+			promo.AmountMinor = sold.DiscountMinor
+		}
+		earned = max(earned, e.onlineTotal(sold, &promo, withOrderFee))
 	}
 	if plans.owed() > earned {
 		plans, _ = s.divideAmount(earned, lines, nil) // less than they are worth
 	}
 	return plans
+}
+
+// onlineTotal returns what a ticket alone would cost in the shop at its price, with today's fees and tax, in minor units.
+func (e *event) onlineTotal(t *ticketRecord, promo *eventspec.Promo, withOrderFee bool) int64 {
+	rules := e.paymentRules
+	if !withOrderFee {
+		rules.FeePerOrderMinor = 0
+	}
+	basket := eventspec.Basket{Currency: e.spec.Currency}
+	basket.Add(t.PriceMinor, t.AddOn)
+	return rules.Quote(basket, promo).TotalMinor
 }
 
 // indexResales adds the returned seats of an order that has details to Machine.resales.

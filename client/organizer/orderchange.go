@@ -30,7 +30,7 @@ var PreviewChange = define[ChangeRequest, ChangePreview](Row{Name: "previewChang
 type ChangeRequest struct {
 	OrderAction
 	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"a ticket or add-on that ends, by its number, name or id"`
-	All     bool     `json:"all,omitempty" help:"all valid tickets and add-ons that the buyer holds"`
+	All     bool     `json:"all,omitempty" help:"all valid tickets and add-ons that the buyer holds; refused if they are in several orders"`
 	Date    string   `json:"date,omitempty" help:"the name or the id of another date of the show"`
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"of the new tickets; by default those of the old ones"`
@@ -63,7 +63,7 @@ type ChangePreview struct {
 // ChangeNotice names something that a change does not keep, or leaves behind.
 type ChangeNotice struct {
 	// One of wheelchair_space_ends, companion_seat_ends, seat_differs, price_type_ends, discount_ends, transfer_ends,
-	// companion_left_alone, add_on_left_alone and ticket_stays.
+	// companion_left_alone, add_on_left_alone, ticket_stays and refund_deducted.
 	Kind string             `json:"kind"`
 	Seat holdfast.SeatIndex `json:"seat"` // of the present ticket that it is about, on the old date
 	Text string             `json:"text"`

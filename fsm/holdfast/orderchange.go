@@ -104,7 +104,7 @@ type ChangeNotice struct {
 // ChangeNoticeKind says what a change means for a ticket.
 type ChangeNoticeKind uint8
 
-// The kinds: first for tickets that end, and then for those that stay. The numbers are sent on the wire.
+// The kinds. 7 to 9 are about tickets that stay, and the others about those that end. The numbers are sent on the wire.
 const (
 	WheelchairSpaceEnds ChangeNoticeKind = 1 // the new seat is none
 	CompanionSeatEnds   ChangeNoticeKind = 2
@@ -115,10 +115,13 @@ const (
 	CompanionLeftAlone  ChangeNoticeKind = 7 // without a wheelchair space; only staff can do that
 	AddOnLeftAlone      ChangeNoticeKind = 8 // on a date for which the purchase has no ticket any more
 	TicketStays         ChangeNoticeKind = 9 // on the old date
+	// RefundDeducted: the ending tickets count for less than they cost, because money has gone back without a ticket, as goodwill
+	// or in a chargeback. It names the first of them.
+	RefundDeducted ChangeNoticeKind = 10
 )
 
 var changeNoticeNames = []string{"", "wheelchair_space_ends", "companion_seat_ends", "seat_differs", "price_type_ends",
-	"discount_ends", "transfer_ends", "companion_left_alone", "add_on_left_alone", "ticket_stays"}
+	"discount_ends", "transfer_ends", "companion_left_alone", "add_on_left_alone", "ticket_stays", "refund_deducted"}
 
 func (k ChangeNoticeKind) String() string { return enumName(changeNoticeNames, "notice_", uint8(k)) }
 

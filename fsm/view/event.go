@@ -100,6 +100,18 @@ func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex)
 	return holdfast.Money{AmountMinor: e.FullPrices[int(tier)*e.Spec.PriceTypes()+int(kind)], Currency: e.Spec.Currency}
 }
 
+// WithoutOrderFee returns a shallow copy of the event whose full prices leave out the fee per order. They are the regular prices
+// in an exchange, which does not charge that fee again.
+func (e *Event) WithoutOrderFee() *Event {
+	without := *e
+	without.Spec.PaymentRules.FeePerOrderMinor = 0
+	without.FullPrices = make([]int64, len(e.Prices))
+	for i, price := range e.Prices {
+		without.FullPrices[i] = without.Spec.FullPrice(holdfast.TierIndex(i/e.Spec.PriceTypes()), price)
+	}
+	return &without
+}
+
 // AvailableIn returns how many tickets of a section can still be sold.
 func (e *Event) AvailableIn(section holdfast.SectionIndex) int {
 	return e.Available.InSection(&e.Spec.Sections[section], e.Sections[section].Available)

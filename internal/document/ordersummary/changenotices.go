@@ -16,6 +16,7 @@ var changeNoticeTexts = map[holdfast.ChangeNoticeKind]string{
 	holdfast.CompanionLeftAlone:  locale.Message("{ticket}: this companion seat is left without a wheelchair space."),
 	holdfast.AddOnLeftAlone:      locale.Message("{ticket}: this add-on stays on the old date, for which no ticket is left."),
 	holdfast.TicketStays:         locale.Message("{ticket}: stays valid for the old date."),
+	holdfast.RefundDeducted:      locale.Message("{ticket}: money that was already paid back is deducted from its value."),
 }
 
 // ChangeNotice returns a notice as a sentence in the language l. layout is that of the order that changes.

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -22,7 +23,8 @@ type changePage struct {
 	reseatPage
 	Date       *request // of the new seats
 	AddOns     []addOnField
-	PriceTypes []string // those of the date
+	PriceTypes []string       // those of the date
+	Others     []purchasePart // the purchase's other orders with tickets to exchange
 }
 
 // PriceTypeField returns the name of the field for a ticket's new price type.
@@ -58,14 +60,19 @@ func (req *request) DatesToCome() []*request {
 
 // changeOrder shows and handles the form, and its review. If it is refused, the form says why, and keeps what was chosen.
 func (d *Dashboard) changeOrder(req *request) error {
-	o, err := req.order()
+	o, err := req.purchase()
 	if err == nil {
 		err = req.loadDates()
 	}
 	if err != nil {
 		return err
 	}
-	page := changePage{reseatPage: reseatPage{orderView: req.orderView(o)}}
+	page := changePage{reseatPage: reseatPage{orderView: o.orderView}}
+	for _, part := range o.Parts {
+		if part.ID != o.ID && part.AllowsAny(holdfast.StaffMayExchange, time.Time{}) {
+			page.Others = append(page.Others, part)
+		}
+	}
 	for _, date := range req.DatesToCome() {
 		if date.Event.Name == cmp.Or(req.FormValue("date"), req.Event.Name) {
 			page.Date = date

@@ -178,3 +178,19 @@ func TestAnExchangeMovesNoAmountThatItsRequestDoesNotName(t *testing.T) {
 	change.DifferenceMinor = new(int64(-2_00))
 	do(s, organizer.ChangeOrder, change)
 }
+
+func TestAnExchangeOfAllLeavesNoTicketBehind(t *testing.T) {
+	s := newShopWithTwoDates(t)
+	sold := do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "may"},
+		Selection: organizer.Selection{Best: 2}, By: "cash"})
+	first := organizer.OrderAction{Event: "may", Order: sold.Code}
+	split := do(s, organizer.ChangeOrder,
+		organizer.ChangeRequest{OrderAction: first, Tickets: []string{"1"}, Selection: organizer.Selection{Best: 1}, Waive: true})
+
+	err := s.send(s.owner, stepOf(organizer.ChangeDate, organizer.DateChange{OrderAction: first, Date: "june"}))
+	if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), split.Code) {
+		t.Fatalf("%v, want a refusal that names order %s", err, split.Code)
+	}
+	do(s, organizer.ChangeDate, organizer.DateChange{OrderAction: first, Date: "june", Tickets: []string{"2"}})
+	do(s, organizer.ChangeDate, organizer.DateChange{OrderAction: organizer.OrderAction{Event: "may", Order: split.Code}, Date: "june"})
+}

@@ -3,12 +3,14 @@ package operation
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/report"
@@ -186,6 +188,11 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 	if change.order, err = c.Order(in.Order); err != nil {
 		return change, err
 	}
+	if in.All && len(change.order.Links) > 0 {
+		if err := c.checkOrderHasAll(change.order.ID, there.Event.ID); err != nil {
+			return change, err
+		}
+	}
 	if change.tickets, err = ticketsToExchange(&change.order.Order, in); err != nil {
 		return change, err
 	}
@@ -224,12 +231,42 @@ func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change o
 	return change, nil
 }
 
+// checkOrderHasAll refuses "all" if other orders of the purchase have tickets, because one exchange takes those of one order.
+// In an exchange for another date, tickets that are already for that date do not count.
+func (c *Call) checkOrderHasAll(id holdfast.OrderID, to holdfast.EventID) error {
+	dates := map[holdfast.EventID]*view.Event{}
+	purchase, err := c.readPurchase(c.finder(), id, dates)
+	if err != nil {
+		return err
+	}
+	var lists []string
+	leavesSome := false
+	for _, o := range purchase.Orders {
+		var numbers []string
+		for _, t := range validTicketsOfBuyer(&o) {
+			numbers = append(numbers, fmt.Sprint(t.Number))
+		}
+		isThere := to != c.Event.ID && o.Event.ID == to
+		if len(numbers) > 0 && !isThere {
+			lists = append(lists, fmt.Sprintf("%s of order %s in %s", strings.Join(numbers, ", "), o.Code, dates[o.Event.ID].Name))
+			leavesSome = leavesSome || o.ID != id
+		}
+	}
+	if !leavesSome {
+		return nil
+	}
+	return invalidOrder("tickets", "this order does not have all tickets of the purchase: name the tickets, in one exchange for "+
+		"each order (%s); nothing was changed", strings.Join(lists, "; "))
+}
+
+func validTicketsOfBuyer(o *holdfast.Order) []holdfast.Ticket {
+	return slices.DeleteFunc(slices.Clone(o.Tickets), func(t holdfast.Ticket) bool { return !t.Valid() || !t.Holder.IsZero() })
+}
+
 // ticketsToExchange returns the tickets that a request names, each once.
 func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets []holdfast.Ticket, _ error) {
 	if in.All {
-		tickets = slices.DeleteFunc(slices.Clone(o.Tickets), func(t holdfast.Ticket) bool {
-			return !t.Valid() || !t.Holder.IsZero()
-		})
+		tickets = validTicketsOfBuyer(o)
 		if len(tickets) == 0 || len(in.Tickets) > 0 {
 			return nil, invalidOrder("tickets", "give either all or tickets, with at least one valid ticket; nothing was changed")
 		}

@@ -409,7 +409,7 @@ func (t *transcript) workAtBoxOffice() {
 	call(t.cashier, organizer.ChangeOrder, organizer.ChangeRequest{OrderAction: lisbon, By: "card", DifferenceMinor: minor(2_40),
 		Selection: organizer.Selection{AddOns: map[string]int{"Cloakroom": 2}}})
 	moved := actionOn(call(t.support, organizer.ChangeDate,
-		organizer.DateChange{OrderAction: sold, Date: helsinki.Event}))
+		organizer.DateChange{OrderAction: sold, Date: helsinki.Event, Tickets: []string{"1", "3"}}))
 	refused(t.support, organizer.Refund, organizer.RefundRequest{OrderAction: sold, All: true})
 	call(t.cashier, organizer.GetTickets, refOf(moved))
 	call(t.cashier, organizer.PrintTickets, organizer.TicketsPrintRequest{Paper: "stock",

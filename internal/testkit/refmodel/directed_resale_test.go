@@ -188,3 +188,43 @@ func TestAPostponementRefundsAUsedReturnWhoseSeatIsSold(t *testing.T) {
 		Confirm: true})
 	must(dice, "refunded after it", seller.order.tickets[0].Refunded, true)
 }
+
+// Sellers could buy their own seats again with a code or a cheaper price type. They cannot give themselves staff's discount.
+func TestWhatStaffTakeOffAResaleIsTheOrganizersCost(t *testing.T) {
+	const ok = holdfast.OK
+	promo := holdfast.PromoCode{1}
+	for _, c := range []struct {
+		name         string
+		sale         command.Sell
+		priceType    holdfast.PriceTypeIndex
+		paid, refund int64
+	}{
+		{"a percentage", command.Sell{DiscountBps: 9000}, 0, 400, 1300},
+		{"an amount", command.Sell{DiscountMinor: 100}, 0, 1200, 1300},
+		{"waived fees", command.Sell{WithoutFees: true}, 0, 1000, 1300},
+		{"a percentage off a child's price", command.Sell{DiscountBps: 9000}, 1, 350, 800},
+		{"a code", command.Sell{Promo: promo}, 0, 400, 400},
+		{"a code and waived fees", command.Sell{Promo: promo, WithoutFees: true}, 0, 100, 400},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newResaleScene(t)
+			s.edit(1, func(spec *eventspec.Spec) {
+				spec.Resale.Enabled = true
+				spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{500, 500, 500, 0}}}
+				spec.PaymentRules.Promos = []eventspec.Promo{{Code: promo, Bps: 9000}}
+				spec.PaymentRules.FeePerUnitMinor = 100
+				spec.PaymentRules.FeePerOrderMinor = 200
+			})
+			seller := s.do(ok, 1, &command.Hold{Buyer: people[0], Selections: placesOf(daySection, 1)})
+			s.begin(ok, seller, 1300, holdfast.Traits{})
+			s.charge(ok, seller, 1300, holdfast.Traits{})
+			s.do(ok, 1, &command.ReturnTicket{Order: seller.Order(), Ticket: 1})
+
+			c.sale.Hold = s.do(ok, 1, &command.StaffHold{Selections: placesOf(daySection, 1), Types: []holdfast.PriceTypeIndex{c.priceType}})
+			c.sale.SaleKind = holdfast.SoldForCash
+			c.sale.Amount = s.money(c.paid)
+			s.do(ok, 1, &c.sale)
+			must(s.t, "the refund", s.order(seller).Ledger.Owed, c.refund)
+		})
+	}
+}

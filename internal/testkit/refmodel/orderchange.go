@@ -32,6 +32,7 @@ type modelChange struct {
 type changePrice struct {
 	bill             modelBill // of the new order
 	full, old, moves int64     // the new order without a waiver; the old tickets; what they give to the new order
+	deducted         int64     // what earlier refunds and chargebacks take off old
 	promo            holdfast.PromoCode
 	discount         int64 // of the promotion or of staff
 	ofStaff          int64 // the same, unless it is a promotion's
@@ -210,16 +211,14 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 	last := len(c.tickets) > 0 && len(c.tickets) == len(o.openTickets())
 	_, lines, _ := o.lines(c.tickets, last)
 	rules := e.spec.PaymentRules
-	if sold := o.orders[0].order.bill; sold.fees == 0 && sold.totals().Total() > 0 {
-		rules = *rules.WithoutFees()
-	}
 	p.withoutFees = c.discount.WithoutFees || o.origin != nil && o.origin.price.withoutFees
-	if p.withoutFees || slices.ContainsFunc(o.orders, func(h *modelHold) bool { return h.order.feesRefunded }) {
+	if p.withoutFees || o.paysNoFees() {
 		rules = *rules.WithoutFees()
 	}
 	if !last || o.feeOrder != c.from {
 		rules.FeePerOrderMinor = 0
 	}
+	p.deducted = max(lines.sum()-o.remaining, 0)
 	p.old = min(lines.sum(), o.remaining)
 	p.moves = p.old
 	p.bill = h.billWithKeptDiscount(rules)

@@ -217,6 +217,9 @@ func (m *model) noticesOf(h *modelHold, price changePrice) (all []holdfast.Chang
 			return x.Ticket == t.Number && x.IsOpen(holdfast.WallTime(m.wallMs))
 		}))
 	}
+	if price.deducted > 0 {
+		note(holdfast.RefundDeducted, c.tickets[0], !price.isWaived)
+	}
 	for _, t := range c.ticketsKeptOn(from) {
 		note(holdfast.CompanionLeftAlone, t, from.units[t.Seat].access == eventspec.CompanionSeat && h.leavesCompanion())
 		kind := holdfast.TicketStays

@@ -365,7 +365,7 @@ func (m *model) refundResales(e *modelEvent) {
 }
 
 // resaleEarns returns what the next buyer has paid for the seat of a returned ticket. There is no limit if the organizer has
-// taken the seat.
+// taken the seat. What staff have taken off counts as paid.
 func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 	at := h.event.units[t.Seat]
 	if at.state == holdfast.Blocked {
@@ -382,10 +382,29 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 	case sold.reseated, sold.forGuest, next.kind == holdfast.SoldComplimentary,
 		next.origin != nil && next.origin.isFreeUpgrade:
 		return math.MaxInt64
-	case isPaidByPromo && sold.Amounts.PriceMinor >= t.Amounts.PriceMinor:
+	case (isPaidByPromo || next.ofStaff(1, 1) > 0) && sold.Amounts.PriceMinor >= t.Amounts.PriceMinor:
 		return math.MaxInt64
-	case len(h.order.ticketsLeft()) == 1:
-		return earns + next.orderFee.Total()
+	}
+	rules := h.event.spec.PaymentRules
+	if len(h.order.ticketsLeft()) == 1 {
+		earns += next.orderFee.Total()
+	} else {
+		rules.FeePerOrderMinor = 0
+	}
+	alone := &modelHold{event: h.event, units: []holdfast.SeatIndex{t.Seat},
+		prices: map[holdfast.SeatIndex]holdfast.SeatPrice{t.Seat: {AmountMinor: sold.Amounts.PriceMinor}}}
+	switch off := -sold.Amounts.DiscountMinor; {
+	case next.ofStaff(1, 1) > 0:
+		return max(earns, alone.billWith(rules, 0, 0).totals().Total())
+	case next.paysNoFees():
+		return max(earns, alone.billWith(rules, off, min(off, alone.addOnsPrice())).totals().Total())
 	}
 	return earns
+}
+
+// paysNoFees reports whether the fees of an order, and so of its changes, were waived or refunded.
+func (o *modelOrder) paysNoFees() bool {
+	sold := o.orders[0].order.bill
+	return sold.fees == 0 && sold.totals().Total() > 0 || o.origin != nil && o.origin.price.withoutFees ||
+		slices.ContainsFunc(o.orders, func(h *modelHold) bool { return h.order.feesRefunded })
 }

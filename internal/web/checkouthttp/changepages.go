@@ -23,7 +23,7 @@ import (
 
 // This file has the pages of a buyer's change: the choice, its review, and the payment of the difference.
 
-func (s *Service) changePage(r *server.Request, order holdfast.Order) error {
+func (s *Service) changePage(r *server.Request, order holdfast.Order, others []page.Option) error {
 	token := s.cfg.Orders.LinkToken(r, order)
 	own := r.Event.Settings()
 	date, err := s.dateOfShow(r, r.FormValue("date"))
@@ -31,15 +31,15 @@ func (s *Service) changePage(r *server.Request, order holdfast.Order) error {
 		return err
 	}
 	isOtherDate := date.Ref.ID != own.ID
-	v := page.ChangeView{Action: orders.ChangePath(order.ID, "", token), Token: token, Date: date.Ref.Name,
+	v := page.ChangeView{Action: orders.ChangePath(order.ID, "", token), Date: date.Ref.Name, Others: others,
 		Order: clustersecret.OrderPagePath(order.ID, token)}
 	for _, t := range order.Tickets {
 		if order.Allows(t, holdfast.MayExchange, s.cfg.Now()) && (isOtherDate || !t.AddOn) {
-			v.Tickets = append(v.Tickets, page.Option{Value: strconv.Itoa(int(t.Number)), Price: money(order, t.Amounts.Total()),
+			v.Tickets = append(v.Tickets, page.Option{Value: strconv.Itoa(int(t.Number)),
 				Text: ordersummary.NewTicket(own.Layout, order.Code, t).LabelIn(r.Language())})
 		}
 	}
-	if len(v.Tickets) > 0 && len(own.Dates) > 0 {
+	if order.AllowsAny(holdfast.MayExchange, s.cfg.Now()) && len(own.Dates) > 0 {
 		if v.Dates, err = s.datesToExchangeFor(r); err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (s *Service) datesToExchangeFor(r *server.Request) (options []page.Option, 
 	for _, date := range dates {
 		if date.ID == r.Event.Ref.ID || date.Sale == holdfast.SaleOpen && date.Spec.Exchanges.Enabled {
 			l := r.Language()
-			from, _ := present.PriceRange(&date, eventcache.TiersOnSale(&date.Spec))
+			from, _ := present.PriceRange(date.WithoutOrderFee(), eventcache.TiersOnSale(&date.Spec))
 			text := eventinfo.WhenAndWhere(&date.Spec, l) + " · " + l.Text("from {price}", "price", l.Money(from))
 			options = append(options, page.Option{Value: date.Name, Text: strings.Trim(text, " ·")})
 		}
@@ -83,22 +83,24 @@ const (
 )
 
 // exchangeTargets returns what tickets can be exchanged for: each price category that has seats, and each
-// general-admission section.
+// general-admission section. Their prices are the regular ones: what a buyer pays depends on the tickets that they choose.
 func exchangeTargets(p *server.PageRequest) (options []page.Option) {
 	spec := &p.View.Event.Spec
 	sections := present.Sections(p)
+	regular := p.View.Event.WithoutOrderFee()
 	for _, tier := range present.Tiers(p) {
+		price := regular.FullPrice(tier.Index, 0)
 		standing := 0
 		for _, section := range sections {
 			if section.General && section.Tier == tier.Index {
 				standing += section.Total
 				options = append(options, page.Option{Value: targetSection + p.Event.Spec().Sections[section.Index].Name,
-					Text: section.Name, Note: eventinfo.Days(spec, spec.Tiers[tier.Index].Days), Price: tier.Price})
+					Text: section.Name, Note: eventinfo.Days(spec, spec.Tiers[tier.Index].Days), Price: price})
 			}
 		}
 		if tier.Total > standing {
 			options = append(options, page.Option{Value: targetTier + p.Event.Spec().Tiers[tier.Index].Name, Text: tier.Name,
-				Note: p.Locale.Text("Best available seats"), Price: tier.Price})
+				Note: p.Locale.Text("Best available seats"), Price: price})
 		}
 	}
 	return options

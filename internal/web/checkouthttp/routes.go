@@ -32,7 +32,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /o/{order}/pay", server.Visit, s.cfg.Orders.WithOrder(s.payAgainForm))
 
 	provenPage := s.cfg.Orders.WithProvenBuyerPage
-	routes.Add("GET /o/{order}/change", server.Visit, provenPage(s.changePage))
+	routes.Add("GET /o/{order}/change", server.Visit, s.cfg.Orders.WithOtherExchanges(s.changePage))
 	routes.Add("POST /o/{order}/change", server.Visit, provenPage(s.changeForm))
 	routes.Add("GET /o/{order}/change/{change}", server.Visit, provenPage(s.withChangePage(s.changeReviewPage)))
 	routes.Add("POST /o/{order}/change/{change}", server.Visit, provenPage(s.withChangePage(s.changeReviewForm)))

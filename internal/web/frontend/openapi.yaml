@@ -1365,7 +1365,7 @@ components:
         notices:
           items:
             properties:
-              kind: {type: string, description: 'One of wheelchair_space_ends, companion_seat_ends, seat_differs, price_type_ends, discount_ends, transfer_ends, companion_left_alone, add_on_left_alone and ticket_stays.'}
+              kind: {type: string, description: 'One of wheelchair_space_ends, companion_seat_ends, seat_differs, price_type_ends, discount_ends, transfer_ends, companion_left_alone, add_on_left_alone, ticket_stays and refund_deducted.'}
               seat: {type: integer, description: 'of the present ticket that it is about, on the old date'}
               text: {type: string}
             additionalProperties: false

@@ -2,6 +2,9 @@ package orders
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -24,12 +27,49 @@ func (s *Service) WithProvenBuyer(next func(*server.Request, holdfast.Order) err
 
 // WithProvenBuyerPage is WithProvenBuyer for a page. It sends other visitors to the page that asks for a code.
 func (s *Service) WithProvenBuyerPage(next func(*server.Request, holdfast.Order) error) server.Handler {
+	return s.withProvenLink(func(r *server.Request, link ticketLink) error { return next(r, link.order) })
+}
+
+func (s *Service) withProvenLink(next func(*server.Request, ticketLink) error) server.Handler {
 	return s.withBuyersLink(func(r *server.Request, link ticketLink) error {
 		if !s.mayChange(r, link) {
 			return r.SeeOther(link.verifyPath(0))
 		}
-		return next(r, link.order)
+		return next(r, link)
 	})
+}
+
+// WithOtherExchanges is WithProvenBuyerPage for the choice of a change. next also gets page.ChangeView.Others.
+func (s *Service) WithOtherExchanges(next func(*server.Request, holdfast.Order, []page.Option) error) server.Handler {
+	return s.withProvenLink(func(r *server.Request, link ticketLink) error {
+		parts, err := s.partsOf(r, link)
+		if err != nil {
+			return err
+		}
+		var others []page.Option
+		for _, part := range parts {
+			if text := s.exchangeText(&part); text != "" && part.order.ID != link.order.ID {
+				others = append(others, page.Option{Value: ChangePath(part.order.ID, "", part.token), Text: text,
+					Note: eventinfo.When(part.request.Event.Spec(), r.Language())})
+			}
+		}
+		return next(r, link.order, others)
+	})
+}
+
+// exchangeText returns the text of the link that exchanges an order's tickets, or "" if the buyer can exchange none.
+func (s *Service) exchangeText(part *purchasePart) string {
+	var tickets []ordersummary.Ticket
+	for _, t := range part.order.Tickets {
+		if part.order.Allows(t, holdfast.MayExchange, s.cfg.Now()) {
+			tickets = append(tickets, ordersummary.NewTicket(part.request.Event.Settings().Layout, part.order.Code, t))
+		}
+	}
+	if len(tickets) == 0 {
+		return ""
+	}
+	l := part.request.Language()
+	return l.Text("Exchange {tickets}", "tickets", ordersummary.ShortList(tickets, l))
 }
 
 // mayProveBuyer reports whether a link to a page of WithProvenBuyerPage leads anywhere: the visitor is known to be the

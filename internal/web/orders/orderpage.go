@@ -116,7 +116,7 @@ func (p *purchasePage) addDate(date ordersummary.Date) error {
 	}
 	shown := page.OrderDate{TicketList: list}
 	if !p.link.ofStaff {
-		shown.Changes = p.changeLinks(date, parts)
+		shown.Changes = p.changeLinks(parts)
 		shown.Return = p.returnForm(date, parts)
 	}
 	p.view.Dates = append(p.view.Dates, shown)
@@ -125,7 +125,7 @@ func (p *purchasePage) addDate(date ordersummary.Date) error {
 
 // changeLinks returns the links that exchange the tickets of a date, or buy add-ons for it. One change takes the tickets of
 // one order, so the links name their tickets if there are several.
-func (p *purchasePage) changeLinks(date ordersummary.Date, parts []purchasePart) (links []page.Link) {
+func (p *purchasePage) changeLinks(parts []purchasePart) (links []page.Link) {
 	if !p.mayProveBuyer(p.request.Request, p.link) {
 		return nil
 	}
@@ -142,14 +142,7 @@ func (p *purchasePage) changeLinks(date ordersummary.Date, parts []purchasePart)
 		if part.order.MayBuyAddOns {
 			addOns = cmp.Or(addOns, pathOf(part))
 		}
-		var exchangeable []ordersummary.Ticket
-		for _, t := range date.Tickets {
-			if t.Order.Order == part.order.ID && part.order.Allows(t.Ticket.Ticket, holdfast.MayExchange, p.cfg.Now()) {
-				exchangeable = append(exchangeable, t.Ticket)
-			}
-		}
-		if len(exchangeable) > 0 {
-			text := l.Text("Exchange {tickets}", "tickets", ordersummary.ShortList(exchangeable, l))
+		if text := p.exchangeText(part); text != "" {
 			links = append(links, page.Link{Text: text, URL: pathOf(part)})
 		}
 	}

@@ -9,14 +9,16 @@ import (
 // ChangeView is the page on which a buyer chooses an exchange or add-ons: /o/ORDER/change.
 type ChangeView struct {
 	Frame
-	Event         EventHead // the chosen date, whose name is Date
-	Date          string
-	Action, Token string
-	Order         string   // the path of the order's page
-	Dates         []Option // empty if there is no choice
-	Tickets       []Option // those that can be exchanged
-	Targets       []Option // what they can be exchanged for
-	AddOns        []AddOn
+	Event   EventHead // the chosen date, whose name is Date
+	Date    string
+	Action  string   // the path of this page, with a query
+	Order   string   // the path of the order's page
+	Dates   []Option // empty if there is no choice
+	Tickets []Option // those that can be exchanged
+	Targets []Option // what they can be exchanged for, at regular prices
+	AddOns  []AddOn
+	// Others are the purchase's other orders with tickets to exchange. Value is the Action of each, and Note its date.
+	Others []Option
 }
 
 // Option is one choice in a form. Note and Price may be zero.

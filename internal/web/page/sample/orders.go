@@ -136,9 +136,10 @@ func orders() []State {
 			v.Verify = "/o/1/verify"
 		}),
 		variants("change-", (*page.Pages).Change, func() page.ChangeView {
-			return page.ChangeView{Frame: frame(), Event: Head(), Date: "friday", Action: "/o/1/change", Order: "/o/1",
+			return page.ChangeView{Frame: frame(), Event: Head(), Date: "friday", Action: "/o/1/change?t=x", Order: "/o/1",
 				Dates:   []page.Option{{Value: "friday", Text: "Friday"}, {Value: "saturday", Text: "Saturday"}},
-				Tickets: []page.Option{{Value: "1", Text: "Stalls centre, row F, seat 12", Price: euros(9100)}},
+				Tickets: []page.Option{{Value: "1", Text: "Stalls centre, row F, seat 12"}},
+				Others:  []page.Option{{Value: "/o/2/change?t=x", Text: "Exchange Box, row A, seat 1", Note: "Friday"}},
 				Targets: []page.Option{{Value: "tier:Box", Text: "Box", Note: "Best available seats", Price: euros(12_000)}},
 				AddOns:  []page.AddOn{{Field: "add-on-4", Name: "Parking", Price: euros(1200), Max: 2}}}
 		})("choice", func(*page.ChangeView) {}),
