@@ -19,6 +19,9 @@ type ChangeRequest struct {
 	Replaces   []holdfast.TicketNumber
 	Selections []Selection
 	Network    holdfast.Trait // see HoldRequest.Network
+	// CancelPaymentLink says that the buyer gives up Purchase.PaymentLink. Without it, a purchase whose link can be paid is
+	// refused with holdfast.HoldHasPaymentLink.
+	CancelPaymentLink bool
 }
 
 // HoldChange reserves what a buyer wants in an exchange, or add-ons for their order, and ends the hold of any earlier
@@ -28,7 +31,8 @@ func (c *Client) HoldChange(ctx context.Context, req ChangeRequest) (holdfast.Ho
 	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
 		s, err := resolveChange(e, "", req.Selections, req.Replaces)
 		return &command.HoldChange{Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces},
-			Selections: countSeats(s.selections), SpecVersion: s.specVersion, Network: req.Network}, err
+			Selections: countSeats(s.selections), SpecVersion: s.specVersion, Network: req.Network,
+			CancelPaymentLink: req.CancelPaymentLink}, err
 	})
 	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
 }

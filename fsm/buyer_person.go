@@ -147,6 +147,9 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		m.deletePerson(c.Hold)
 		m.eraseFriendsHash(holdfast.TransferID(c.Hold))
 	case m.firstOrderFor(c.Hold) != 0: // a change only refers to its buyer
+	case slot != 0 && e.findPaymentLink(c.Hold) != nil:
+		m.deletePerson(c.Hold)
+		m.cancelLinkWithoutEmail(e, c.Hold)
 	case slot != 0 || m.eventNeedingPerson(c.Hold) == e:
 		m.deletePerson(c.Hold)
 	}
@@ -221,6 +224,9 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 	s.eraseNotes(order)
 	if hasAddress {
 		m.setEmailHash(order, holdfast.EmailHash{})
+	}
+	if link, date := s.linkOfPurchase(order); link != nil { // its tickets could not reach the buyer
+		m.cancelLinkWithoutEmail(date, link.Hold)
 	}
 }
 
@@ -327,6 +333,8 @@ func answerPerson(m *Machine, c *query.Call, q query.HoldRequest) (answer query.
 	if first := m.firstOrderFor(q.Hold); first != 0 {
 		answer.FirstEvent = s.eventOf(s.orders.At(first)).id
 		answer.FirstOrder = s.orderID(first)
+	} else if link := m.event(c.Event).findPaymentLink(q.Hold); link != nil {
+		answer.LinkRecipient = link.Recipient
 	}
 	return answer, nil
 }

@@ -41,6 +41,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: text}}))
 	}
 
+	m.cancelLinksOfTicketHolders(dates)
 	for _, date := range dates {
 		m.cancelDate(date, c.Text)
 	}

@@ -56,7 +56,7 @@ func (m *Machine) addEmail(friend holdfast.EmailHash, email effectRecord) effect
 	if id, exists := m.emailsOfAction[to]; exists {
 		slot := m.findEffect(id)
 		earlier := s.effects.Edit(slot)
-		if !isConsequence(earlier.Reason) || isConsequence(email.Reason) {
+		if topicRank(earlier.Reason) >= topicRank(email.Reason) {
 			s.emailTopics.Append(&earlier.Also, s.topicOf(&email))
 			return 0
 		}
@@ -75,10 +75,16 @@ func (m *Machine) addEmail(friend holdfast.EmailHash, email effectRecord) effect
 	return slot
 }
 
-// isConsequence reports whether a topic gives way to any other as the main one, as a refund does to the cancellation that
-// has caused it.
-func isConsequence(reason holdfast.NotificationReason) bool {
-	return reason.IsAboutRefund() || reason == holdfast.NotificationTransferCancelled
+// topicRank decides which topic of an email is the main one: the first with the highest rank. A consequence ranks below its
+// cause, as a refund does below a cancellation.
+func topicRank(reason holdfast.NotificationReason) int {
+	switch {
+	case reason == holdfast.NotificationPaymentLinkCancelled:
+		return 0
+	case reason.IsAboutRefund(), reason == holdfast.NotificationTransferCancelled:
+		return 1
+	}
+	return 2
 }
 
 func (s *state) topicOf(email *effectRecord) topicRecord {

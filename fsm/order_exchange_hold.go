@@ -20,6 +20,7 @@ type changeChoice struct {
 	selections []command.SeatSelection
 	network    holdfast.Trait
 	byStaff    bool
+	keepsLink  bool                      // it must not replace a payment link that can be paid
 	allocation holdfast.AllocationIndex  // only of staff, like types and code
 	types      []holdfast.PriceTypeIndex // see command.StaffHold
 	code       holdfast.AccessCode
@@ -32,7 +33,8 @@ func choiceOfStaff(c *command.StaffHold) *changeChoice {
 
 // holdChange reserves what a buyer wants in a change.
 func (m *Machine) holdChange(c *command.HoldChange) holdfast.Outcome {
-	return m.holdChoice(&c.Header, &changeChoice{OrderChange: c.Change, selections: c.Selections, network: c.Network})
+	return m.holdChoice(&c.Header, &changeChoice{OrderChange: c.Change, selections: c.Selections, network: c.Network,
+		keepsLink: !c.CancelPaymentLink})
 }
 
 // holdChoice makes the hold of a change. Until it is sold, it has a buyer of its own, so that its tickets count for no limit.
@@ -56,6 +58,8 @@ func (m *Machine) holdChoice(head *command.Header, c *changeChoice) holdfast.Out
 		return holdfast.ChangeNotAllowed
 	case !c.byStaff && plan.isTooSmallToCharge(e):
 		return holdfast.AmountTooSmall
+	case c.keepsLink && m.hasPayableLink(r.order):
+		return holdfast.HoldHasPaymentLink
 	}
 
 	slot := m.addPlannedHold(e, id, m.addBuyer(e, id.StaffBuyer()), m.state.clock+clockFromMs(e.rules.HoldTTLMs))

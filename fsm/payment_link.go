@@ -27,10 +27,13 @@ type paymentLink struct {
 	SentMs   int64                     `cbor:"6,keyasint"` // wall clock
 	Cashier  uint16                    `cbor:"7,keyasint,omitzero"`
 	Emails   uint8                     `cbor:"8,keyasint,omitzero"`
+	// Recipient is the encrypted person to whom staff have sent the link of a sale, while it is open. The hold's own person is
+	// replaced by each checkout, which anyone with the link can begin.
+	Recipient []byte `cbor:"9,keyasint,omitempty"`
 }
 
 // paymentLinkBytesMax limits an encoded paymentLink.
-const paymentLinkBytesMax = 512
+const paymentLinkBytesMax = 512 + holdfast.PersonBytesMax
 
 func (l paymentLink) hasEnded() bool { return l.State != holdfast.PaymentLinkOpen }
 
@@ -80,6 +83,9 @@ func (m *Machine) sendPaymentLink(c *command.SendPaymentLink) holdfast.Outcome {
 	link.Cashier = m.state.cashierNumber(e, m.author)
 	if link.Discount.Promo != (holdfast.PromoCode{}) {
 		m.incrementPromo(e.index, link.Discount.Promo)
+	}
+	if !m.isForChange(link.Hold) {
+		link.Recipient, _ = m.Person(link.Hold)
 	}
 	if m.hasRecipient(&link) {
 		link.Emails = 1
@@ -173,7 +179,7 @@ func (m *Machine) hasRecipient(link *paymentLink) bool {
 	if r, ok := m.pendingChangeOf(link.Hold); ok {
 		return m.hasAddress(m.state.orders.At(r.order))
 	}
-	return m.findPerson(link.Hold) != 0
+	return len(link.Recipient) > 0
 }
 
 func (m *Machine) emailAboutLink(e *event, link *paymentLink, reason holdfast.NotificationReason) {
@@ -187,13 +193,81 @@ func (m *Machine) endPaymentLink(e *event, hold holdfast.HoldID, endReason holdf
 	if link.Discount.Promo != (holdfast.PromoCode{}) {
 		m.decrementPromo(e.index, link.Discount.Promo)
 	}
-	if endReason == holdfast.HoldExpired {
+	switch {
+	case link.hasEnded(): // see cancelLinkWithoutEmail
+	case endReason == holdfast.HoldExpired:
 		link.State = holdfast.PaymentLinkExpired
+	default:
+		link.State = holdfast.PaymentLinkCancelled
+		m.emailCancelledLink(e, link)
+	}
+	link.Recipient = nil
+}
+
+// emailCancelledLink tells the customer. For a change, it joins any other email of the same action to that buyer.
+func (m *Machine) emailCancelledLink(e *event, link *paymentLink) {
+	if r, ok := m.pendingChangeOf(link.Hold); ok {
+		m.emailBuyer(r.order, unlisted(holdfast.NotificationPaymentLinkCancelled, itemized).of(0, link.Quote.TotalMinor))
+	} else if m.hasRecipient(link) {
+		m.setPerson(link.Hold, link.Recipient) // no checkout of this hold can become an order any more
+		m.emailAboutLink(e, link, holdfast.NotificationPaymentLinkCancelled)
+	}
+}
+
+func (m *Machine) cancelLinkWithoutEmail(e *event, hold holdfast.HoldID) {
+	e.editPaymentLink(hold).State = holdfast.PaymentLinkCancelled
+	m.endHold(m.findHold(hold), holdfast.HoldReleased)
+}
+
+// linkOfPurchase returns the open link that would change an order's purchase, or nil, and the date of its seats.
+func (s *state) linkOfPurchase(order orderSlot) (*paymentLink, *event) {
+	pending := s.purchaseOf(s.orders.At(order)).Pending
+	if pending == 0 {
+		return nil, nil
+	}
+	h := s.holds.At(s.pending.At(pending).Hold)
+	return s.paymentLinkOf(h), s.events[h.Event]
+}
+
+// hasPayableLink reports whether an order's purchase has an open link that is not outdated.
+func (m *Machine) hasPayableLink(order orderSlot) bool {
+	link, e := m.state.linkOfPurchase(order)
+	if link == nil {
+		return false
+	}
+	_, outcome := m.planBuyersChange(e, m.state.holds.At(m.findHold(link.Hold)))
+	return outcome == holdfast.OK
+}
+
+// cancelLinkThatNeeds cancels the link of an order's purchase if it cannot be paid without some tickets that are about to
+// end: it exchanges one of them, or it has only add-ons and no ticket is left on its date.
+func (m *Machine) cancelLinkThatNeeds(order orderSlot, ending ticketSet) {
+	link, e := m.state.linkOfPurchase(order)
+	if link == nil || ending == 0 {
 		return
 	}
-	link.State = holdfast.PaymentLinkCancelled
-	if m.hasRecipient(link) {
-		m.emailAboutLink(e, link, holdfast.NotificationPaymentLinkCancelled)
+	r, _ := m.pendingChangeOf(link.Hold)
+	exchangesOne := r.order == order && r.tickets&ending != 0
+	hasOnlyAddOns := r.tickets&^m.state.addOnsOf(r.order) == 0
+	if exchangesOne || hasOnlyAddOns && e.units.TicketsAmong(seatsOfTickets(m.ticketsKeptOn(e, order, ending))) == 0 {
+		m.releasePendingChange(order)
+	}
+}
+
+// cancelLinksOfTicketHolders cancels the links, on dates that are being cancelled, of the buyers who have tickets for one of
+// those dates. The email about the cancellation is the only one that they get.
+func (m *Machine) cancelLinksOfTicketHolders(dates []*event) {
+	s := &m.state
+	isCancelled := func(order orderSlot) bool {
+		return slices.Contains(dates, s.dateOf(order)) && s.openTickets(s.orders.At(order)) != 0
+	}
+	for _, e := range dates {
+		for _, link := range e.PaymentLinks {
+			r, ok := m.pendingChangeOf(link.Hold)
+			if ok && slices.ContainsFunc(s.ordersOfPurchase(s.orders.At(r.order)), isCancelled) {
+				m.cancelLinkWithoutEmail(e, link.Hold)
+			}
+		}
 	}
 }
 
@@ -215,6 +289,7 @@ func (m *Machine) settlePaymentLink(e *event, hold holdfast.HoldID, o *orderReco
 		}
 	}
 	link.State = holdfast.PaymentLinkPaid
+	link.Recipient = nil
 }
 
 func (m *Machine) paymentLinkView(c *query.Call, e *event, link *paymentLink) holdfast.PaymentLink {
@@ -264,6 +339,7 @@ func (c *checker) checkPaymentLinks(uses map[promoRecord]uint32) {
 				fits = link.State == holdfast.PaymentLinkOpen
 			}
 			c.require(fits, RuleHold, "the payment link of %s is %s, unlike its hold", link.Hold, link.State)
+			c.require(!link.hasEnded() || len(link.Recipient) == 0, RulePerson, "the ended link of %s has a recipient", link.Hold)
 			if !link.hasEnded() && link.Discount.Promo != (holdfast.PromoCode{}) {
 				uses[promoRecord{Code: link.Discount.Promo, Event: e.index}]++
 			}

@@ -43,7 +43,9 @@ func (x *effectRecord) subjectKind() subjectKind {
 	case holdfast.NotificationOffered:
 		return subjectOffer
 	case holdfast.NotificationPaymentReturned, holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
-		return subjectUnsoldHold
+		if x.Order == 0 { // the cancelled link of a change is a topic of its purchase
+			return subjectUnsoldHold
+		}
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotLost, holdfast.NotificationBallotReminder:
 		return subjectBallotEntry
 	}

@@ -10,6 +10,11 @@ import (
 // answerPurchase may show orders of other dates than c.Event. Those belong to the same show, and so to the same organization.
 func answerPurchase(m *Machine, c *query.Call, q query.OrderRequest) (holdfast.Purchase, error) {
 	p, ok := m.PurchaseView(c.Event, q.Order)
+	if ok {
+		if link, date := m.state.linkOfPurchase(m.state.holds.At(m.findHold(q.Order.Hold())).Order); link != nil {
+			p.PaymentLink = new(m.paymentLinkView(c, date, link))
+		}
+	}
 	return p, found(ok, "order", q.Order)
 }
 

@@ -91,6 +91,7 @@ func (s *state) planFeeRefund(order orderSlot) refundPlan {
 // applyRefund books a refund, marks its tickets as refunded, and sends its money. If returnSeats is set, their seats go back
 // on sale.
 func (m *Machine) applyRefund(plan *refundPlan, returnSeats bool) {
+	m.cancelLinkThatNeeds(plan.order, plan.tickets)
 	hold := m.state.orders.At(plan.order).Hold
 	m.setValue(plan.order, &plan.after)
 	m.endResales(plan.order, plan.tickets)

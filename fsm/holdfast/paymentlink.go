@@ -35,8 +35,8 @@ const (
 	PaymentLinkOpen      PaymentLinkState = 1
 	PaymentLinkPaid      PaymentLinkState = 2
 	PaymentLinkExpired   PaymentLinkState = 3
-	PaymentLinkCancelled PaymentLinkState = 4 // by staff, with its event, or by another change of its purchase
-	// PaymentLinkOutdated: its seats are held, but its change is no longer possible for its amount, as after a refund.
+	PaymentLinkCancelled PaymentLinkState = 4 // by staff, with its event or its old tickets, or by an erasure or another change
+	// PaymentLinkOutdated: its seats are held, but its change is no longer possible for its amount, as during a dispute.
 	// Only reads have this state.
 	PaymentLinkOutdated PaymentLinkState = 5
 )

@@ -15,6 +15,13 @@ type Purchase struct {
 	// Balance is the sum over the orders. CreditMinor and ExchangedMinor are 0, because that money stays in the purchase.
 	Balance   Balance
 	Breakdown Breakdown // its total is Balance.TotalMinor
+	// PaymentLink is the open or outdated link that would change the purchase, or nil.
+	PaymentLink *PaymentLink `cbor:",omitempty"`
+}
+
+// HasPayableLink reports whether the purchase has a PaymentLink that can be paid now.
+func (p *Purchase) HasPayableLink() bool {
+	return p.PaymentLink != nil && p.PaymentLink.State == PaymentLinkOpen
 }
 
 // Breakdown is the price of what a buyer has now: tickets that were refunded or exchanged are not in it. Its items and the

@@ -303,6 +303,11 @@ func compose(
 		v.Dates[0].tickets = data.Tickets
 	} else {
 		v.addDetails(data, reason)
+		for _, topic := range data.topics {
+			if topic.Reason == holdfast.NotificationPaymentLinkCancelled {
+				v.addCancelledLink(data.Money(topic.AmountMinor))
+			}
+		}
 		for _, summary := range data.orders() {
 			order, _ := summary.Source()
 			v.Paragraphs = append(v.Paragraphs, receipt.Reminder(&order, data.documents[order.ID], tr)...)

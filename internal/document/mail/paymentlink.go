@@ -36,15 +36,21 @@ func aboutPaymentLink(data *messageData, reason holdfast.NotificationReason, nam
 	v.Footnote = tr.Text("You are receiving this email because this address was given to the box office.")
 	amount := tr.Money(data.amount)
 	if reason == holdfast.NotificationPaymentLinkCancelled {
-		v.Paragraphs = []string{
-			tr.Text("Your payment link for {amount} no longer works, and its reservation has ended.", "amount", amount),
-			tr.Text("If you were paying just now, we will refund your payment."),
-		}
+		v.addCancelledLink(data.amount)
 		return finish(v, data, reason, locale.Message("Your payment link for {title} was cancelled"))
 	}
 	v.Paragraphs = []string{tr.Text("The box office has made this reservation for you. To get your tickets, please pay {amount} by {time}.",
 		"amount", amount, "time", eventinfo.Deadline(data.offerEnds, data.Spec, tr))}
-	if data.paymentLink.Changes != (holdfast.OrderID{}) {
+	if link := data.paymentLink; link.Change != nil {
+		ending, notices := link.Origin.DescribeChange(link.Change, tr)
+		v.Paragraphs = append(v.Paragraphs, notices...)
+		returned := listView{Heading: tr.Text("You return")}
+		for _, label := range ending {
+			returned.Rows = append(returned.Rows, lineItemView{What: label})
+		}
+		if len(ending) > 0 {
+			v.Lists = append(v.Lists, returned)
+		}
 		v.Paragraphs = append(v.Paragraphs, tr.Text("Your order stays as it is until you have paid."))
 	}
 	v.Buttons = []brand.Link{{Text: tr.Text("Pay online"), URL: data.link}}
@@ -54,4 +60,11 @@ func aboutPaymentLink(data *messageData, reason holdfast.NotificationReason, nam
 		date.Seats = append(date.Seats, seatView{Label: t.LabelIn(tr)})
 	}
 	return finish(v, data, reason, locale.Message("Your payment link for {title}"))
+}
+
+func (v *messageView) addCancelledLink(amount holdfast.Money) {
+	tr := v.Locale
+	v.Paragraphs = append(v.Paragraphs,
+		tr.Text("Your payment link for {amount} no longer works, and its reservation has ended.", "amount", tr.Money(amount)),
+		tr.Text("If you were paying just now, we will refund your payment."))
 }

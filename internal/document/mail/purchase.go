@@ -50,7 +50,9 @@ func (data *messageData) tickets(matches func(orderTicket) bool) (found []orderT
 
 // isAbout reports whether a topic of the email names an order.
 func (data *messageData) isAbout(order holdfast.OrderID) bool {
-	return slices.ContainsFunc(data.topics, func(t holdfast.EmailTopic) bool { return t.Order == order })
+	return slices.ContainsFunc(data.topics, func(t holdfast.EmailTopic) bool {
+		return t.Order == order && t.Reason != holdfast.NotificationPaymentLinkCancelled // which leaves its order as it is
+	})
 }
 
 // names reports whether a topic of the email with this reason names a ticket.

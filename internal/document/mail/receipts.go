@@ -95,7 +95,11 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	if ends := time.Now().Add(time.Duration(notification.OfferMs) * time.Millisecond); notification.OfferMs > 0 && ends.After(data.offerEnds) {
 		data.offerEnds = ends
 	}
-	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Recipient())
+	lookup := r.cfg.Vault.Lookup
+	if notification.Reason == holdfast.NotificationPaymentLink {
+		lookup = r.cfg.Vault.LookupLinkRecipient
+	}
+	to, found, err := lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Recipient())
 	if notification.Reason == holdfast.NotificationAddressChanged {
 		to = person.Person{Email: to.PreviousEmail, Language: to.Language}
 	}
@@ -289,7 +293,7 @@ var reasonsWithInvoice = []holdfast.NotificationReason{
 // reasonsAfterCancellation are the emails that the buyers of a cancelled event still get.
 var reasonsAfterCancellation = []holdfast.NotificationReason{
 	holdfast.NotificationEventCancelled, holdfast.NotificationRefunded, holdfast.NotificationRefundFailed,
-	holdfast.NotificationRefundRetried, holdfast.NotificationAddressChanged,
+	holdfast.NotificationRefundRetried, holdfast.NotificationAddressChanged, holdfast.NotificationPaymentLinkCancelled,
 }
 
 // ticketSet returns what is printed of an order for a holder. It is empty if tickets are not attached.
@@ -328,7 +332,7 @@ type messageData struct {
 	ballot               ballotResult
 	amount               holdfast.Money // of the main topic
 	words                Words
-	paymentLink          *holdfast.PaymentLink // nil unless the email is about one
+	paymentLink          *ordersummary.PaymentLink // nil unless the email is about one
 
 	// Only an email about an order has the following.
 	purchase  ordersummary.Purchase
@@ -377,7 +381,9 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder, holdfast.NotificationBallotLost:
 		return r.readBallotResult(ctx, notification)
 	case holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
-		return r.readPaymentLink(ctx, notification)
+		if notification.Order == (holdfast.OrderID{}) {
+			return r.readPaymentLink(ctx, notification)
+		}
 	case holdfast.NotificationPaymentReturned:
 		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
 		return &messageData{Summary: event, link: r.cfg.PublicURL, amount: notification.Amount}, err

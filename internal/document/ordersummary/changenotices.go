@@ -3,6 +3,7 @@ package ordersummary
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
@@ -23,4 +24,21 @@ var changeNoticeTexts = map[holdfast.ChangeNoticeKind]string{
 func ChangeNotice(n holdfast.ChangeNotice, layout *eventspec.Layout, l *locale.Locale) string {
 	ticket := NewTicket(layout, 0, holdfast.Ticket{Seat: n.Seat, Type: n.Type, AddOn: n.AddOn})
 	return l.Text(changeNoticeTexts[n.Kind], "ticket", ticket.LabelIn(l))
+}
+
+// DescribeChange names the tickets that a change of this order ends, each with its date, and words the change's notices.
+func (s Summary) DescribeChange(q *holdfast.ChangeQuote, l *locale.Locale) (ending, notices []string) {
+	order, layout := s.Source()
+	for _, number := range q.Tickets {
+		t := order.Tickets[number-1]
+		label := NewTicket(layout, order.Code, t).LabelIn(l)
+		if when := eventinfo.When(eventinfo.OnDays(s.Spec, t.Days), l); when != "" {
+			label += " · " + when
+		}
+		ending = append(ending, label)
+	}
+	for _, n := range q.Notices {
+		notices = append(notices, ChangeNotice(n, layout, l))
+	}
+	return ending, notices
 }

@@ -165,3 +165,22 @@ func (p *Purchase) EndedTickets(l *locale.Locale) (all []EndedTicket) {
 	}
 	return all
 }
+
+// PurchaseReceipt is a ledger entry that has a receipt or a credit note.
+type PurchaseReceipt struct {
+	holdfast.LedgerEntry
+	OrderIndex int // in Purchase.Orders
+}
+
+// Receipts returns the documents of all orders, oldest first.
+func (p *Purchase) Receipts() (all []PurchaseReceipt) {
+	for i := range p.Orders {
+		for _, entry := range p.Orders[i].Entries {
+			if entry.Receipt != "" {
+				all = append(all, PurchaseReceipt{entry, i})
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b PurchaseReceipt) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Receipt, b.Receipt)) })
+	return all
+}

@@ -105,3 +105,15 @@ func (v purchaseView) FormValue(t ordersummary.PurchaseTicket) string {
 	}
 	return t.ID().String()
 }
+
+// AnswersFor returns what a ticket's holder has answered for it, such as the guest's name, each with its question.
+func (v purchaseView) AnswersFor(t ordersummary.PurchaseTicket) (lines []string) {
+	holder := v.Person
+	if !t.Holder.IsZero() {
+		holder = v.Holders[t.Holder]
+	}
+	for _, answer := range holder.AnswersFor(t.Ticket.Ticket) {
+		lines = append(lines, capitalize(t.Order.Spec.QuestionName(answer.Question))+": "+answer.Value)
+	}
+	return lines
+}

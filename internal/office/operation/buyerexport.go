@@ -17,8 +17,13 @@ func exportBuyer(c *Call, in *organizer.OrderRef) (out organizer.PersonalData, _
 	if err != nil {
 		return out, err
 	}
-	for _, r := range append(person.Records{named}, others...) {
-		item, err := c.exportRecord(r)
+	buyer, err := c.exportRecord(named, "")
+	if err != nil {
+		return out, err
+	}
+	out.Items = append(out.Items, buyer)
+	for _, r := range others {
+		item, err := c.exportRecord(r, buyer.Email)
 		if err != nil {
 			return out, err
 		}
@@ -27,7 +32,8 @@ func exportBuyer(c *Call, in *organizer.OrderRef) (out organizer.PersonalData, _
 	return out, nil
 }
 
-func (c *Call) exportRecord(r person.Record) (out organizer.PersonalRecord, _ error) {
+// exportRecord takes the buyer's address, if known, because the hold of a payment link can also have another person's data.
+func (c *Call) exportRecord(r person.Record, address string) (out organizer.PersonalRecord, _ error) {
 	e, err := c.DataClient.Event(c, holdfast.EventRef{ID: r.Event})
 	if err != nil {
 		return out, err
@@ -35,6 +41,15 @@ func (c *Call) exportRecord(r person.Record) (out organizer.PersonalRecord, _ er
 	p, _, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), e.EventRef, r.Hold)
 	if err != nil {
 		return out, err
+	}
+	if address != "" && p.Email.String() != address {
+		recipient, found, err := c.Vault.LookupLinkRecipient(c, person.StoreOf(c.DataClient), e.EventRef, r.Hold)
+		if err != nil {
+			return out, err
+		}
+		if found {
+			p = recipient
+		}
 	}
 	out = organizer.PersonalRecord{Event: e.Name, Name: p.Name, Email: p.Email.String(),
 		PreviousEmail: p.PreviousEmail.String(), Language: p.Language}

@@ -105,6 +105,10 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		case x.Kind == holdfast.HistoryExchanged: // its amount stays in the purchase
 		case x.Ledger == holdfast.LedgerSale && origin != nil && len(origin.Tickets) > 0:
 			entry.Text = "Issued in exchange"
+			if o.Balance.PaidMinor > 0 {
+				entry.Text += ", difference paid"
+				entry.Amount = new(x.order.Money(o.Balance.PaidMinor))
+			}
 		case x.AmountMinor != 0:
 			entry.Amount = &holdfast.Money{AmountMinor: x.AmountMinor, Currency: o.Amount.Currency}
 		}

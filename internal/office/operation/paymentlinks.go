@@ -242,7 +242,7 @@ func (c *Call) showLink(link *holdfast.PaymentLink) (organizer.PaymentLink, erro
 	if c.Vault == nil {
 		return out, nil
 	}
-	customer, _, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), c.Event.EventRef, link.Hold)
+	customer, _, err := c.Vault.LookupLinkRecipient(c, person.StoreOf(c.DataClient), c.Event.EventRef, link.Hold)
 	out.Name = customer.Name
 	out.Email = customer.Email.String()
 	return out, err

@@ -56,6 +56,9 @@ type HoldChange struct {
 	Selections  []SeatSelection `cbor:"2,keyasint,omitempty"`
 	SpecVersion uint32          `cbor:"3,keyasint,omitzero"` // optional: see SpecVersionOf
 	Network     holdfast.Trait  `cbor:"4,keyasint,omitzero"` // optional: see Hold.Network
+	// CancelPaymentLink lets the change replace one whose payment link can be paid. Otherwise the outcome is then
+	// holdfast.HoldHasPaymentLink.
+	CancelPaymentLink bool `cbor:"5,keyasint,omitzero"`
 }
 
 func (c *HoldChange) Validate() error {

@@ -177,6 +177,8 @@ type EncryptedPerson struct {
 	// For a change and its order, these name the purchase's first order, for which the data is encrypted. Otherwise they are zero.
 	FirstEvent holdfast.EventID `cbor:",omitzero"`
 	FirstOrder holdfast.OrderID `cbor:",omitzero"`
+	// LinkRecipient is the encrypted person to whom staff have sent the open payment link of a sale, or nil.
+	LinkRecipient []byte `cbor:",omitempty"`
 }
 
 // EncryptedNote is a note on a purchase: see command.AddNote. Its number is its position in the list, from 1. A note that was

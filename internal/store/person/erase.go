@@ -39,12 +39,15 @@ func (v *Vault) FindByEmail(
 			continue
 		}
 		seen[match.Hold] = true
-		r, blob, err := readRecord(ctx, StoreOf(c), event, match.Hold)
+		r, stored, err := readRecord(ctx, StoreOf(c), event, match.Hold)
 		if err != nil {
 			return nil, err
 		}
 		if !match.Certain {
-			p, _, err := v.decryptIfKept(ctx, r, blob)
+			p, _, err := v.decryptIfKept(ctx, r, stored.Ciphertext)
+			if err == nil && p.Email != mail {
+				p, _, err = v.decryptIfKept(ctx, r, stored.LinkRecipient)
+			}
 			if err != nil {
 				return nil, err
 			}

@@ -247,15 +247,29 @@ type CiphertextReader interface {
 func (v *Vault) Lookup(
 	ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID,
 ) (p Person, found bool, err error) {
-	r, blob, err := readRecord(ctx, from, event, hold)
+	r, stored, err := readRecord(ctx, from, event, hold)
 	if err != nil {
 		return Person{}, false, err
 	}
-	return v.decryptIfKept(ctx, r, blob)
+	return v.decryptIfKept(ctx, r, stored.Ciphertext)
 }
 
-// readRecord returns the record under which the personal data of a hold is encrypted, and its ciphertext, which may be nil.
-func readRecord(ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID) (Record, []byte, error) {
+// LookupLinkRecipient is Lookup for the person to whom staff have sent a hold's open payment link.
+func (v *Vault) LookupLinkRecipient(
+	ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID,
+) (p Person, found bool, err error) {
+	r, stored, err := readRecord(ctx, from, event, hold)
+	if err != nil {
+		return Person{}, false, err
+	}
+	if r.Hold != hold { // the link of a change goes to the buyer of its purchase
+		return v.decryptIfKept(ctx, r, stored.Ciphertext)
+	}
+	return v.decryptIfKept(ctx, r, stored.LinkRecipient)
+}
+
+// readRecord returns the record under which the personal data of a hold is encrypted, and what the shard has stored.
+func readRecord(ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID) (Record, query.EncryptedPerson, error) {
 	stored, err := from.EncryptedPerson(ctx, event, hold)
 	r := Record{event.ID, hold}
 	if stored.FirstEvent != 0 {
@@ -263,7 +277,7 @@ func readRecord(ctx context.Context, from CiphertextReader, event holdfast.Event
 	} else if hold.IsBallotEntry() { // any date of the show can answer for it
 		r.Event = hold.Event()
 	}
-	return r, stored.Ciphertext, err
+	return r, stored, err
 }
 
 func (v *Vault) decryptIfKept(ctx context.Context, r Record, blob []byte) (p Person, found bool, err error) {

@@ -17,7 +17,7 @@ func TestPaymentLinksDiscountsAndRefundsOfFees(t *testing.T) {
 
 func directedCallers(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).sellByLink, (*changeScene).payLinksLate, (*changeScene).changeByLink,
-		(*changeScene).refuseLinks, (*changeScene).applyAForgottenCode, (*changeScene).refundOnlyFees} {
+		(*changeScene).refuseLinks, (*changeScene).keepRecipients, (*changeScene).applyAForgottenCode, (*changeScene).refundOnlyFees} {
 		s := newChangeScene(t, reached)
 		s.edit(1, withFeesAndACode)
 		s.edit(2, withFeesAndACode)
@@ -25,6 +25,59 @@ func directedCallers(t *dice, reached reachedPairs) {
 		s.verify(t)
 	}
 	fillPaymentLinks(t, reached)
+	endPaymentLinks(t, reached)
+}
+
+// endPaymentLinks plays each end of a purchase against each kind of link, while that is being paid.
+func endPaymentLinks(t *dice, reached reachedPairs) {
+	type id = holdfast.HoldID
+	for _, end := range []func(s *changeScene, order id){
+		func(s *changeScene, order id) { s.refund(order, 1) },
+		func(s *changeScene, order id) { s.do(holdfast.OK, 1, &command.ErasePerson{Hold: order}) },
+		func(s *changeScene, order id) {
+			s.do(holdfast.OK, 1, &command.EmailOrder{Order: order.Order(), EmailHash: holdfast.EmailHash{99}})
+		},
+		func(s *changeScene, _ id) { s.do(holdfast.OK, 1, &command.CancelEvent{Confirm: true}) },
+		func(s *changeScene, _ id) { s.do(holdfast.OK, 2, &command.CancelEvent{Confirm: true, AllDates: true}) },
+		func(s *changeScene, _ id) {
+			s.do(holdfast.OK, 1, &command.DecideGroup{Kind: holdfast.Mailbox, Trait: holdfast.Trait{1},
+				Decision: holdfast.BannedAndCancelled, Appeal: "Write to us."})
+		},
+	} {
+		for _, hold := range []func(s *changeScene, order id) id{
+			func(s *changeScene, order id) id {
+				return s.staffHold(holdfast.OK, 2, order, placesOf(passSection, 1), 1)
+			},
+			func(s *changeScene, order id) id {
+				return s.staffHold(holdfast.OK, 1, order, placesOf(parkingSection, 1))
+			},
+		} {
+			s := newChangeScene(t, reached)
+			order := s.payOnline(s.basket(1), 1000)
+			link := hold(s, order)
+			due, _ := s.model.dueWith(s.model.holds[link], holdfast.Discount{})
+			s.sendLink(holdfast.OK, link, due, holdfast.Discount{})
+			s.begin(holdfast.OK, link, due, holdfast.Traits{})
+			end(s, order)
+			must(t, "the end of the link's hold", s.model.endReasons[link], holdfast.HoldReleased)
+			s.verify(t)
+		}
+	}
+}
+
+func (s *changeScene) keepRecipients() {
+	cancelled := s.basket(1)
+	erased := s.basket(1)
+	for _, id := range []holdfast.HoldID{cancelled, erased} {
+		s.sendLink(holdfast.OK, id, 1300, holdfast.Discount{})
+		s.do(holdfast.OK, 1, &command.PutPerson{Hold: id, Ciphertext: []byte("stranger")})
+		s.begin(holdfast.OK, id, 1300, holdfast.Traits{})
+	}
+	s.verify(s.t)
+	s.do(holdfast.OK, 1, &command.CancelPaymentLink{Hold: cancelled})
+	must(s.t, "who is told", string(s.model.person(cancelled)), "caller")
+	s.do(holdfast.OK, 1, &command.ErasePerson{Hold: erased})
+	s.do(holdfast.HoldReleased, 1, &command.ResendPaymentLink{Hold: erased})
 }
 
 func fillPaymentLinks(t *dice, reached reachedPairs) {
@@ -140,13 +193,15 @@ func (s *changeScene) changeByLink() {
 	}
 	id := upgrade(1)
 	s.do(holdfast.HoldHasPaymentLink, 2, &command.ChangeOrder{Order: order.Order(), Hold: id, Waive: true})
-	own := s.hold(holdfast.OK, 1, order, placesOf(parkingSection, 1))
+	s.hold(holdfast.HoldHasPaymentLink, 1, order, placesOf(parkingSection, 1))
+	own := s.do(holdfast.OK, 1, &command.HoldChange{Change: command.OrderChange{Order: order.Order()},
+		Selections: placesOf(parkingSection, 1), CancelPaymentLink: true})
 	must(s.t, "the link after the buyer's own change", s.model.events[2].paymentLink(id).State, holdfast.PaymentLinkCancelled)
 	s.sendLink(holdfast.ChangeNotAllowed, own, 500, holdfast.Discount{})
 
 	id = upgrade(1)
 	s.begin(holdfast.OK, id, 250, holdfast.Traits{})
-	s.refund(order, 1)
+	s.scan(order, 1)
 	s.charge(holdfast.ChangeNotAllowed, id, 250, holdfast.Traits{})
 
 	id = upgrade(2)

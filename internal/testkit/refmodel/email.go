@@ -45,7 +45,10 @@ func (m *model) email(h *modelHold, message modelEffect) {
 	switch {
 	case earlier == nil:
 		m.emailsOfAction = append(m.emailsOfAction, m.addEffect(h.event, message))
-	case slices.Contains(minorTopics, earlier.reason) && !slices.Contains(minorTopics, message.reason):
+	case message.reason == holdfast.NotificationPaymentLinkCancelled:
+		earlier.also = append(earlier.also, message.topic())
+	case earlier.reason == holdfast.NotificationPaymentLinkCancelled,
+		slices.Contains(minorTopics, earlier.reason) && !slices.Contains(minorTopics, message.reason):
 		message.also = slices.Insert(earlier.also, 0, earlier.topic())
 		dropEffect(earlier)
 		m.emailEnded(earlier)

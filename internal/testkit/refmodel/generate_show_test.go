@@ -74,7 +74,7 @@ func (d *driver) staffChange(t *dice, h command.Header, e *modelEvent) command.C
 }
 
 func (d *driver) holdChange(t *dice, h command.Header, e *modelEvent) command.Command {
-	c := &command.HoldChange{Header: h, SpecVersion: d.specVersion(t, e)}
+	c := &command.HoldChange{Header: h, SpecVersion: d.specVersion(t, e), CancelPaymentLink: one(t, "cancels a link", false, true)}
 	c.Change, c.Selections = d.drawChange(t, e)
 	return c
 }

@@ -240,6 +240,7 @@ func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outc
 	case !c.Confirm && slices.ContainsFunc(dates, func(date *modelEvent) bool { return len(date.orders) > 0 }):
 		return holdfast.ConfirmationRequired
 	}
+	m.cancelLinksBeforeDates(dates)
 	for _, date := range dates {
 		m.takeBackOffers(date)
 		date.spec.Status = eventspec.StatusCancelled

@@ -365,6 +365,8 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 		return outcome
 	case e.tooSmall(price.difference()):
 		return holdfast.AmountTooSmall
+	case !c.CancelPaymentLink && m.canPayLink(from.order.pending):
+		return holdfast.HoldHasPaymentLink
 	}
 	from.order.changeHolds++
 	m.addHold(h, m.clock.Add(ms(e.rules().HoldTTLMs)))

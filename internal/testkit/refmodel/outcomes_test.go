@@ -73,7 +73,7 @@ var possibleOutcomes = map[string]string{
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken seating_plan_sealed reseat_changes_days",
 	"hold_change": ofEvent + notOnSale + ofChange + ofPerson + `event_changed ballot_only selection_invalid hold_too_large
 		buyer_over_limit card_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out seat_orphaned
-		add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down wheelchair_limit companion_alone`,
+		hold_has_payment_link add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down wheelchair_limit companion_alone`,
 	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required promo_unknown promo_used_up",
 	"email_order":    ofEvent + "order_unknown order_without_email",
 	"put_person":     ofHold + " change_not_allowed",

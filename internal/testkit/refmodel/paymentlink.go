@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -14,6 +15,8 @@ type modelPaymentLink struct {
 	holdfast.PaymentLink // without what follows from its hold
 	discount             holdfast.Discount
 	bill                 modelBill // of a sale
+	recipient            []byte    // of a sale
+	endsUntold           bool      // its cancellation is not emailed
 }
 
 func (e *modelEvent) paymentLink(id holdfast.HoldID) *modelPaymentLink {
@@ -89,6 +92,7 @@ func (m *model) sendPaymentLink(e *modelEvent, c *command.SendPaymentLink) holdf
 		l.Changes = h.change.from.id.Order()
 		h.change.discount = c.Discount
 	}
+	l.recipient = e.persons[h.id]
 	e.paymentLinks = append(e.paymentLinks, l)
 	h.usesPromo = c.Discount.Promo
 	valid := cmp.Or(ms(c.ValidMs), 24*time.Hour)
@@ -105,7 +109,7 @@ func (h *modelHold) canBeEmailed() bool {
 	if h.change != nil {
 		return h.change.from.hasAddress()
 	}
-	return h.event.persons[h.id] != nil
+	return h.openLink().recipient != nil
 }
 
 func (m *model) holdOfLink(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfast.Outcome) {
@@ -153,7 +157,12 @@ func (m *model) endPaymentLink(h *modelHold, endReason holdfast.Outcome) {
 		h.openLink().State = holdfast.PaymentLinkExpired
 		return
 	}
-	if h.canBeEmailed() {
+	switch l := h.openLink(); {
+	case l.endsUntold, !h.canBeEmailed():
+	case h.change != nil:
+		m.emailBuyer(h.change.from, modelEffect{reason: holdfast.NotificationPaymentLinkCancelled, amount: l.Amount.AmountMinor})
+	default:
+		h.event.persons[h.id] = l.recipient
 		m.emailAboutLink(h, holdfast.NotificationPaymentLinkCancelled)
 	}
 	h.openLink().State = holdfast.PaymentLinkCancelled
@@ -162,5 +171,48 @@ func (m *model) endPaymentLink(h *modelHold, endReason holdfast.Outcome) {
 // keepsPerson reports whether an email needs the personal data of a hold that may have ended.
 func (x *modelEffect) keepsPerson() bool {
 	return x.reason == holdfast.NotificationPaymentReturned || x.reason == holdfast.NotificationPaymentLink ||
-		x.reason == holdfast.NotificationPaymentLinkCancelled
+		x.reason == holdfast.NotificationPaymentLinkCancelled && x.order == nil
+}
+
+// cancelLinkUntold does nothing if h is nil, or has no open link.
+func (m *model) cancelLinkUntold(h *modelHold) {
+	if h != nil && h.openLink() != nil {
+		h.openLink().endsUntold = true
+		m.endHold(h, holdfast.HoldReleased)
+	}
+}
+
+// canPayLink takes the hold of a change, or nil.
+func (m *model) canPayLink(h *modelHold) bool {
+	if h == nil || h.openLink() == nil {
+		return false
+	}
+	_, outcome := m.priceBuyersChange(h)
+	return outcome == holdfast.OK
+}
+
+// cancelLinkBeforeRefund ends a link that depends on one of the tickets.
+func (m *model) cancelLinkBeforeRefund(order *modelHold, tickets []*modelTicket) {
+	h := order.order.pending
+	if h == nil || h.openLink() == nil || len(tickets) == 0 {
+		return
+	}
+	ends := func(t *modelTicket) bool { return slices.Contains(tickets, t) }
+	admits := func(t *modelTicket) bool { return !t.AddOn && !ends(t) }
+	all := slices.Concat(h.change.tickets, h.change.ticketsKeptOn(h.event))
+	if slices.ContainsFunc(h.change.tickets, ends) || !slices.ContainsFunc(all, admits) {
+		m.endHold(h, holdfast.HoldReleased)
+	}
+}
+
+// cancelLinksBeforeDates ends the links on some dates whose buyers will hear of the cancellation of one of these.
+func (m *model) cancelLinksBeforeDates(dates []*modelEvent) {
+	willHear := func(h *modelHold) bool { return slices.Contains(dates, h.event) && len(h.order.openTickets()) > 0 }
+	for _, e := range dates {
+		for _, l := range e.paymentLinks {
+			if h := m.holds[l.Hold]; h != nil && h.change != nil && slices.ContainsFunc(h.change.from.order.orders, willHear) {
+				m.cancelLinkUntold(h)
+			}
+		}
+	}
 }

@@ -60,6 +60,7 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil {
 		m.eraseBuyer(h)
+		m.cancelLinkUntold(h.order.pending)
 	}
 	for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == c.Hold }) {
 		p.traits = holdfast.Traits{}
@@ -74,6 +75,9 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 	}
 	if h := m.holds[c.Hold]; h != nil && h.event == e {
 		h.offeredTo = holdfast.Trait{}
+		if h.change == nil {
+			m.cancelLinkUntold(h)
+		}
 	}
 	delete(e.persons, c.Hold)
 	e.eraseFriendsHash(c.Hold)

@@ -367,6 +367,9 @@ func (r *reader) comparePerson(e *modelEvent) {
 			want.FirstEvent = first.event.id
 			want.FirstOrder = first.id.Order()
 		}
+		if h := r.model.holds[id]; h != nil && h.openLink() != nil {
+			want.LinkRecipient = h.openLink().recipient
+		}
 		if h := r.model.holds[id]; h != nil && h.event != e || id.IsTransfer() && id.Event() != e.id {
 			want = query.EncryptedPerson{}
 		}

@@ -11,7 +11,13 @@ import (
 // the money that has moved.
 
 func (r *reader) comparePurchase(e *modelEvent) {
-	wantOfOrders(r, e, r.someOrders(e), query.Purchase, r.purchaseView)
+	wantOfOrders(r, e, r.someOrders(e), query.Purchase, func(h *modelHold) holdfast.Purchase {
+		p := r.purchaseView(h)
+		if pending := h.order.pending; pending != nil && pending.openLink() != nil {
+			p.PaymentLink = new(r.paymentLinkView(pending.openLink()))
+		}
+		return p
+	})
 }
 
 func (r *reader) purchaseView(h *modelHold) holdfast.Purchase {

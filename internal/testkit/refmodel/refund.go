@@ -25,6 +25,7 @@ type refundTerms struct {
 // refundBy makes a refund. tell informs the buyer if no money is on its way.
 func (m *model) refundBy(terms refundTerms) (tell func()) {
 	h := terms.h
+	m.cancelLinkBeforeRefund(h, terms.tickets)
 	o := h.order
 	tickets := terms.tickets
 	if !h.event.isCancelled() {

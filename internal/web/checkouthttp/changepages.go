@@ -44,6 +44,15 @@ func (s *Service) changePage(r *server.Request, order holdfast.Order, others []p
 			return err
 		}
 	}
+	if len(order.Links) > 0 { // a pending change is among the links of one order
+		purchase, err := s.cfg.Checkout.Client.GetPurchase(r.Context(), r.Event.Ref, order.ID)
+		if err != nil {
+			return err
+		}
+		if purchase.HasPayableLink() {
+			v.PaymentLinkAmount = purchase.PaymentLink.Amount
+		}
+	}
 	r.Event = date
 	p := r.NewPage()
 	v.Frame = p.Frame
@@ -112,6 +121,7 @@ func (s *Service) changeForm(r *server.Request, order holdfast.Order) error {
 	}
 	c := change{order: order, token: s.cfg.Orders.LinkToken(r, order)}
 	in := ChangeRequest{Date: r.PostFormValue("date"), AddOns: map[string]int{}}
+	in.CancelPaymentLink = r.PostFormValue("cancel_payment_link") != ""
 	date, err := s.dateOfShow(r, in.Date)
 	if err != nil {
 		return err

@@ -31,6 +31,8 @@ type ChangeRequest struct {
 	Section string               `json:"section,omitempty"` // tickets of this ticket type
 	// How many more of each add-on, by its name. Those among the tickets are kept: on another date, the same replace them.
 	AddOns map[string]int `json:"add_ons,omitempty"`
+	// Gives up a payment link that the box office has sent for this purchase. Without it, the answer is then hold_has_payment_link.
+	CancelPaymentLink bool `json:"cancel_payment_link,omitempty"`
 }
 
 // ChangeResponse is a change that is held, and not yet confirmed. The old tickets are still valid.
@@ -140,6 +142,7 @@ func ticketsAmong(order *holdfast.Order, numbers []holdfast.TicketNumber) (count
 // resolve returns the request without its date.
 func (in *ChangeRequest) resolve(order *holdfast.Order, isOtherDate bool) (out client.ChangeRequest, _ error) {
 	out.Order = order.ID
+	out.CancelPaymentLink = in.CancelPaymentLink
 	var ending []holdfast.Ticket
 	for _, number := range in.Tickets {
 		if number < 1 || number > len(order.Tickets) {
@@ -232,10 +235,17 @@ var errChangeTooSmall = apierror.New(http.StatusConflict, holdfast.AmountTooSmal
 	"the difference is below the smallest amount that can be charged; the order is as it was: choose something else, or ask the organizer").
 	WithSubcode("change_too_small")
 
+var errLinkOpen = apierror.New(http.StatusConflict, holdfast.HoldHasPaymentLink.String(),
+	"the purchase has an open payment link; nothing was changed: pay it first, or give it up with cancel_payment_link").
+	WithSubcode("payment_link_open")
+
 // errorOfChange replaces a refusal whose advice fits only a checkout. err may be nil.
 func errorOfChange(err error) error {
 	if errors.Is(err, holdfast.AmountTooSmall) {
 		return errChangeTooSmall
+	}
+	if errors.Is(err, holdfast.HoldHasPaymentLink) {
+		return errLinkOpen
 	}
 	return err
 }

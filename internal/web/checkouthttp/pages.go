@@ -115,7 +115,9 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	v.Location = present.Location(p, h.Seats)
 	v.Bill = present.Bill(p, quote)
 	if hasLink(p.Request) {
-		showLink(p, &v, h)
+		if err := s.showLink(p, &v, h); err != nil {
+			return err
+		}
 	}
 	if v.State == page.CheckoutDetails && !v.IsLinkOfChange {
 		v.Questions = questions(p, &v)

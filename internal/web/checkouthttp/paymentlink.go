@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -43,6 +44,11 @@ func checkoutPath(r *server.Request) string {
 }
 
 var errLinkUnknown = apierror.NotFound("payment link")
+
+// errLinkEnded has the code that makes the checkout's script load the page again, which then says what has become of the link.
+var errLinkEnded = apierror.New(http.StatusConflict, "hold_changed",
+	"the payment link has expired, was cancelled or is out of date; nothing was charged: ask the box office for a new one").
+	WithSubcode("payment_link_ended")
 
 // linkedHold verifies the request's payment link, applies the rate limit of a buyer to it, and returns its hold.
 func (s *Service) linkedHold(r *server.Request) (client.HoldRef, error) {
@@ -110,11 +116,25 @@ func (s *Service) withOpenLink(p *server.PageRequest, next func(*server.PageRequ
 }
 
 // showLink makes v the checkout of a payment link. It states the deadline, because the timer knows only a buyer's own hold.
-func showLink(p *server.PageRequest, v *page.CheckoutView, h holdfast.Hold) {
+func (s *Service) showLink(p *server.PageRequest, v *page.CheckoutView, h holdfast.Hold) error {
 	v.LinkQuery = linkQuery(p.Request)
 	v.IsLinkOfChange = h.Change != nil
 	v.Hold.PayByMs = p.Now().Add(h.TimeLeft()).Truncate(time.Minute).UnixMilli()
 	v.Hold.Zone = v.Event.Zone
+	if h.Change == nil {
+		return nil
+	}
+	from, err := s.cfg.Events.DateOfOrder(p.Context(), h.Change.Order.Event())
+	if err != nil {
+		return err
+	}
+	order, err := s.cfg.Checkout.Client.GetOrder(p.Context(), from.Ref, h.Change.Order)
+	if err != nil {
+		return err
+	}
+	date := from.Settings()
+	v.Ending, v.ChangeNotices = ordersummary.New(order, date.Spec, date.Layout).DescribeChange(h.Change, p.Locale)
+	return nil
 }
 
 func (s *Service) beginLinkCheckout(r *server.Request, ref client.HoldRef, body *CheckoutRequest) error {
@@ -134,7 +154,7 @@ func (s *Service) beginLinkPayment(r *server.Request, ref client.HoldRef, body *
 	h, err := s.cfg.Checkout.Client.GetHold(r.Context(), ref.Event, ref.Hold)
 	switch {
 	case errors.Is(err, holdfast.HoldExpired), errors.Is(err, holdfast.HoldReleased), h.Change != nil && h.Change.Refused != 0:
-		return none, checkout.ErrHoldChanged // the page then loads again, and says why
+		return none, errLinkEnded
 	case err != nil:
 		return none, err
 	case h.State == holdfast.HoldSold:

@@ -175,6 +175,8 @@ var texts = map[string]string{
 	"reseat_changes_days":   locale.Message("A new seat is valid on different days from the old one. Exchange the ticket instead."),
 	"refund_unknown":        locale.Message("The order has no such refund, or it has already been completed. Nothing was recorded."),
 	"hold_has_payment_link": locale.Message("These seats are reserved for a payment link. Nothing was changed. Please pay through the link, or ask the box office to cancel it."),
+	"payment_link_ended":    locale.Message("This payment link can no longer be paid. Nothing was charged. Please ask the box office for a new link."),
+	"payment_link_open":     locale.Message("Your order has an open payment link. Please pay it first, or confirm that you want to cancel it."),
 	"payment_link_limit":    locale.Message("Too many payment links have been sent. Nothing was sent this time."),
 	"no_fees_to_refund":     locale.Message("There are no fees left to refund. Nothing was refunded."),
 	"refund_owed":           locale.Message("The order has already been refunded. Nothing was recorded. Record the payout of that refund instead."),

@@ -1350,6 +1350,7 @@ components:
         tier: {type: string, description: 'the best seats of this price category, side by side'}
         section: {type: string, description: tickets of this ticket type}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'How many more of each add-on, by its name. Those among the tickets are kept: on another date, the same replace them.'}
+        cancel_payment_link: {type: boolean, description: 'Gives up a payment link that the box office has sent for this purchase. Without it, the answer is then hold_has_payment_link.'}
       additionalProperties: false
       type: object
       description: ChangeRequest names the tickets that end, and what the buyer wants instead or in addition.

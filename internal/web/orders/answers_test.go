@@ -93,6 +93,7 @@ func TestAnswersFollowTheirTicketsAndNotTheirSeats(t *testing.T) {
 	p.reseat([]string{"3"}, "Stalls/A/2") // the last seat of ticket 2
 	p.wantGuests(p.order, seatsByGuest{"Ada": "A1", "Cy": "A2"})
 	p.wantGuests(exchange("3", "Stalls/D/2"), seatsByGuest{"Cy": "D2"})
+	p.Dashboard(p.order).WantText("Guest: Ada", "Guest: Ben", "Guest: Cy")
 
 	next := p.buy(webtest.NewBrowser(t), []holdfast.SeatIndex{2, 1}, "Dee", "Eve")
 	p.wantGuests(next, seatsByGuest{"Dee": "A3", "Eve": "A2"})

@@ -49,6 +49,10 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 		State:           pageState(link.purchase),
 		BoughtMs:        p.purchase.Orders[0].SoldAt.UnixMilli(),
 		HasValidTickets: slices.ContainsFunc(p.purchase.Summaries, ordersummary.Summary.TicketsValid),
+		IsChargedBack:   p.purchase.Balance.ChargedBackMinor > 0,
+	}
+	if err := p.addPaymentLink(); err != nil {
+		return err
 	}
 	if err := p.addTickets(); err != nil {
 		return err
@@ -82,6 +86,23 @@ func pageState(p *holdfast.Purchase) page.OrderState {
 		return page.OrderRefunded
 	}
 	return page.OrderCancelled
+}
+
+// addPaymentLink gives the link itself only to the buyer, because its payment can end tickets.
+func (p *purchasePage) addPaymentLink() error {
+	if !p.purchase.HasPayableLink() {
+		return nil
+	}
+	link := p.purchase.PaymentLink
+	p.view.PaymentLinkAmount = link.Amount
+	if p.link.ofStaff || !p.mayChange(p.request.Request, p.link) {
+		return nil
+	}
+	date, err := p.cfg.Events.DateOfOrder(p.request.Context(), link.Hold.Event())
+	if err == nil {
+		p.view.PaymentLinkPath = p.cfg.Secret.PaymentLinkPath(date.Ref, link.Hold)
+	}
+	return err
 }
 
 func (p *purchasePage) addTickets() error {
@@ -237,8 +258,8 @@ func (p *purchasePage) transactions() (all []page.Transaction) {
 func (p *purchasePage) addBuyersActions() {
 	v := &p.view
 	r := p.request
+	v.Receipts = p.receiptLinks()
 	for _, part := range p.parts {
-		v.Receipts = append(v.Receipts, p.receiptsOf(&part)...)
 		if part.isLocked {
 			hasTickets := slices.ContainsFunc(part.order.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })
 			v.IsPartlyHidden = v.IsPartlyHidden || hasTickets
@@ -260,19 +281,4 @@ func (p *purchasePage) addBuyersActions() {
 		v.EmailAgain = emailOrderPath(p.link.order.ID, p.link.token)
 		v.MayChangeEmail = p.isBuyerOf(r.Request, &p.link.order)
 	}
-}
-
-// receiptsOf returns the links to an order's documents. Those of a locked order ask for the proof of being the buyer.
-func (p *purchasePage) receiptsOf(part *purchasePart) []page.Link {
-	links := receiptLinks(part.order, p.buyer, part.token, p.request.Locale)
-	if !part.isLocked {
-		return links
-	}
-	if !p.canEmailTickets() {
-		return nil
-	}
-	for i := range links {
-		links[i].URL = p.link.verifyPath(0)
-	}
-	return links
 }

@@ -4,24 +4,26 @@ import (
 	"net/http"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
-	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // This file gives buyers their receipts and credit notes. A friend who holds a ticket does not get them.
 
-// receiptLinks returns a link for each document of an order. token is that of the order's link.
-func receiptLinks(order holdfast.Order, buyer person.Person, token string, l *locale.Locale) (links []page.Link) {
-	isInvoice := receipt.IsInvoice(order.SaleKind, buyer)
-	for _, entry := range order.Entries {
-		if entry.Receipt != "" {
-			links = append(links, page.Link{Text: receipt.Heading(entry.Kind, entry.Receipt, isInvoice, l),
-				URL: "/o/" + order.ID.String() + "/receipts.pdf?number=" + entry.Receipt + "&t=" + token})
+// receiptLinks returns a link for each document. Those of a locked order ask for the proof of being the buyer.
+func (p *purchasePage) receiptLinks() (links []page.Link) {
+	for _, entry := range p.purchase.Receipts() {
+		part := &p.parts[entry.OrderIndex]
+		text := receipt.Heading(entry.Kind, entry.Receipt, receipt.IsInvoice(part.order.SaleKind, p.buyer), p.request.Locale)
+		switch {
+		case !part.isLocked:
+			links = append(links, page.Link{Text: text,
+				URL: "/o/" + part.order.ID.String() + "/receipts.pdf?number=" + entry.Receipt + "&t=" + part.token})
+		case p.canEmailTickets():
+			links = append(links, page.Link{Text: text, URL: p.link.verifyPath(0)})
 		}
 	}
 	return links

@@ -19,6 +19,8 @@ type ChangeView struct {
 	AddOns  []AddOn
 	// Others are the purchase's other orders with tickets to exchange. Value is the Action of each, and Note its date.
 	Others []Option
+
+	PaymentLinkAmount holdfast.Money // of the link that a change would cancel; zero if there is none
 }
 
 // Option is one choice in a form. Note and Price may be zero.

@@ -385,6 +385,8 @@ type CheckoutView struct {
 	// LinkQuery is the query that keeps a payment link in the checkout's URLs, or empty. Its holder can only pay.
 	LinkQuery      string
 	IsLinkOfChange bool // the purchase has its buyer, so the page asks for no details
+	// Only the link of a change has these: the tickets that it ends, and what it does not keep.
+	Ending, ChangeNotices []string
 }
 
 // PaymentLinkView says why a payment link cannot be paid.
@@ -458,6 +460,10 @@ type OrderView struct {
 	Dates           []OrderDate
 	Ended           []EndedTicket
 	HasValidTickets bool
+	IsChargedBack   bool // a dispute was lost
+
+	PaymentLinkAmount holdfast.Money // zero unless a payment link waits to change the purchase
+	PaymentLinkPath   string         // empty unless the visitor is known to be the buyer
 
 	Bill                         // of what the buyer has now
 	Transactions   []Transaction // they add up to its total
