@@ -111,18 +111,20 @@ func (s *state) planRequestedRefund(named orderSlot, c *command.Refund) (refundP
 	switch {
 	case c.Amount.AmountMinor != 0:
 		return s.divideAmount(c.Amount.AmountMinor, lines, scope)
+	case c.IsManual() && !c.NamesTickets() && slices.ContainsFunc(scope, s.onlyAwaitsPayout): // staff mean that payout
+		return nil, holdfast.RefundOwed
 	case len(lines) > 0:
 		return s.planRefunds(lines, c.Reason), holdfast.OK
-	case c.IsManual() && slices.ContainsFunc(scope, s.hasRefundToPayOut):
-		return nil, holdfast.RefundOwed
 	case o.State == holdfast.OrderExchanged && !c.WholePurchase: // staff mean the tickets of another order
 		return nil, holdfast.TicketNotValid
 	}
 	return nil, holdfast.OK // all is refunded already
 }
 
-func (s *state) hasRefundToPayOut(order orderSlot) bool {
-	return slices.ContainsFunc(s.refundViews(s.orders.At(order)), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() })
+// onlyAwaitsPayout reports whether an order has no ticket left, and a refund that staff can pay out.
+func (s *state) onlyAwaitsPayout(order orderSlot) bool {
+	o := s.orders.At(order)
+	return s.openTickets(o) == 0 && slices.ContainsFunc(s.refundViews(o), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() })
 }
 
 // selectForRefund returns the tickets that a command names or, if it names none, those of the orders in scope. The first of

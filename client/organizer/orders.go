@@ -118,8 +118,9 @@ With --reason buyer the event's rules decide whether fees are kept; with --reaso
 --key or --command-id to repeat one whose result is unknown. With --seat, --ticket or --all the buyer gets the amount
 instead of what the tickets cost. Without any of the four, all tickets are refunded.
 
---purchase extends all tickets, or the amount, to the order's exchanges and add-ons. --ticket takes the name of any of
-their tickets. Such a refund is made as a whole or not at all, and sends one email.
+With the purchase's own code, all tickets include those of its exchanges and add-ons. --purchase does the same for the
+code of a later order, and lets an amount come from any order. --ticket takes the name of any ticket of the purchase.
+Such a refund is made as a whole or not at all, and sends one email.
 
 With --manual you have returned the money yourself, and the provider is not asked. For a refund that is due
 or has failed, use "order pay-out".`,
@@ -139,7 +140,7 @@ var PreviewRefund = define[RefundRequest, RefundPreview](
 type RefundRequest struct {
 	OrderAction
 
-	All      bool     `json:"all,omitempty" help:"all tickets that are left"`
+	All      bool     `json:"all,omitempty" help:"all tickets that are left: of the purchase, or of one later order if you name that"`
 	Tickets  []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, or by the name or id of any ticket of the purchase"`
 	Seats    []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on"`
 	OnlyFees bool     `json:"only_fees,omitempty" help:"only the booking fees, of the whole purchase; all tickets stay valid"`

@@ -56,8 +56,7 @@ func explainUsed(err error) error {
 	return err
 }
 
-// refundOf returns the command for a request. It reads the order only to find the tickets or seats that the request names.
-// Otherwise the shard says whether the order exists.
+// refundOf returns the command for a request. Unless that names tickets or seats, the shard says whether the order exists.
 func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	named := len(in.Seats)+len(in.Tickets) > 0
 	var o report.Order
@@ -81,6 +80,11 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	cmd.OnlyFees = in.OnlyFees
 	cmd.NoTickets = !in.All && !named && !in.OnlyFees
 	cmd.WholePurchase = in.Purchase
+	if in.All && !in.Purchase {
+		if cmd.WholePurchase, err = c.namesChangedPurchase(o.ID); err != nil {
+			return nil, err
+		}
+	}
 	cmd.ReturnSeats = (in.All || named) && !in.KeepSeats
 	if in.AmountMinor != nil {
 		cmd.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}
@@ -111,6 +115,15 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	slices.Sort(cmd.Seats)
 	cmd.Seats = slices.Compact(cmd.Seats)
 	return cmd, nil
+}
+
+// namesChangedPurchase reports whether an order has the id of its purchase, and that has other orders.
+func (c *Call) namesChangedPurchase(id holdfast.OrderID) (bool, error) {
+	o, err := c.DataClient.GetOrder(c, c.Event.EventRef, id)
+	if e, ok := errors.AsType[*holdfast.Error](err); ok && e.Kind == holdfast.NotFound {
+		return false, nil
+	}
+	return len(o.Links) > 0 && o.PurchaseID() == id, err
 }
 
 // nameTickets adds tickets of an order's purchase to a refund. A bare number is that of a ticket of the order itself.

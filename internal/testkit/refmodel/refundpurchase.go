@@ -155,7 +155,8 @@ func (h *modelHold) partsOfRefund(c *command.Refund) (parts []refundTerms, _ hol
 	tickets, ok := h.ticketsNamedBy(c)
 	scope := append([]*modelHold{h}, filter(h.order.orders, func(other *modelHold) bool { return c.WholePurchase && other != h })...)
 	owes := func(h *modelHold) bool {
-		return slices.ContainsFunc(h.order.refunds, func(r *modelRefund) bool { return r.view().State.CanBePaidOut() })
+		return len(h.order.openTickets()) == 0 &&
+			slices.ContainsFunc(h.order.refunds, func(r *modelRefund) bool { return r.view().State.CanBePaidOut() })
 	}
 	parts = h.order.byOrder(refundTerms{tickets: tickets, most: math.MaxInt64, returnsSeats: true, keepFees: c.Reason == holdfast.RefundBuyer})
 	switch {
@@ -163,7 +164,7 @@ func (h *modelHold) partsOfRefund(c *command.Refund) (parts []refundTerms, _ hol
 		return nil, holdfast.SeatNotInOrder
 	case c.Amount.AmountMinor > 0:
 		return withAmount(parts, c.Amount.AmountMinor, scope)
-	case len(parts) == 0 && c.IsManual() && slices.ContainsFunc(scope, owes):
+	case !c.NamesTickets() && c.IsManual() && slices.ContainsFunc(scope, owes):
 		return nil, holdfast.RefundOwed
 	case len(parts) == 0 && h.order.state == holdfast.OrderExchanged && !c.WholePurchase:
 		return nil, holdfast.TicketNotValid
