@@ -129,6 +129,8 @@ func newColdDate(e *event, show *ColdShow, indexDigest uint64) *coldDate {
 	date.Performers = ""
 	if e.Life.Over {
 		date.closedMs = e.endMs()
+	} else if e.isCancelled() {
+		date.closedMs = e.Life.CancelledMs
 	}
 	return date
 }

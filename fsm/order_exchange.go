@@ -200,8 +200,11 @@ func (m *Machine) planBuyersChange(e *event, h *holdRecord) (changePlan, holdfas
 		return changePlan{}, holdfast.ChangeNotAllowed
 	}
 	plan, outcome := m.planChangeOfHold(e, h, r)
-	if outcome == holdfast.OK && link != nil && plan.difference() != link.Quote.TotalMinor {
+	if outcome != holdfast.OK || link == nil {
+		return plan, outcome
+	}
+	if plan.difference() != link.Quote.TotalMinor || m.gateCheckoutOfChange(e, &plan, holdfast.Trait{}) != holdfast.OK {
 		return plan, holdfast.ChangeNotAllowed
 	}
-	return plan, outcome
+	return plan, holdfast.OK
 }

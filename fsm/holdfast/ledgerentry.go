@@ -73,14 +73,15 @@ func (p LedgerPart) Taxed() (rest, fees Taxed) {
 		TaxMinor: p.Amounts.Tax() - fees.TaxMinor}, fees
 }
 
-// NetFeesMinor returns the fees in the part, without any tax.
-func (p LedgerPart) NetFeesMinor() int64 {
+// NetFeesMinor returns the fees in the part, without any tax. isTaxIncluded says whether the order's prices and fees contain
+// their tax. The part cannot say so: credit that only shifts from prices to fees has no tax in all.
+func (p LedgerPart) NetFeesMinor(isTaxIncluded bool) int64 {
 	switch {
 	case p.Kind == PartRounding:
 		return 0
 	case p.Kind == PartOrderFee, p.Kind == PartKeptFees, p.Kind == PartRefundedFees:
 		return p.Amounts.FeesMinor - p.Amounts.TaxIncludedMinor
-	case p.Amounts.TaxIncludedMinor != 0:
+	case isTaxIncluded:
 		return p.Amounts.FeesMinor - p.FeeTaxMinor
 	}
 	return p.Amounts.FeesMinor

@@ -87,7 +87,7 @@ func (s *Statement) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, pa
 	spec *eventspec.Spec) {
 	amounts := part.Amounts
 	s.TaxMinor -= amounts.Tax()
-	s.BookingFeesMinor -= part.NetFeesMinor()
+	s.BookingFeesMinor -= part.NetFeesMinor(o.Amounts.TaxIncludedMinor != 0)
 	isTicket := part.Kind == holdfast.PartTicket && !o.Tickets[part.Ticket-1].AddOn
 	switch kind {
 	case holdfast.LedgerSale:

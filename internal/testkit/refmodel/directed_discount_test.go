@@ -104,3 +104,19 @@ func (s *changeScene) enterAccessCodes() {
 }
 
 func TestStaffEnterAnAccessCode(t *testing.T) { newResaleScene(t).enterAccessCodes() }
+
+// Refunding the expensive ticket shifts earlier goodwill from the prices to the fees, which changes no tax.
+func TestTheStatementOfARefundedOrderKeepsNoFees(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	s.edit(1, func(spec *eventspec.Spec) {
+		spec.PaymentRules.FeePerOrderMinor = 1000
+		spec.PaymentRules.TaxBps = 2500
+		spec.PaymentRules.TaxIncluded = true
+	})
+	order := s.do(holdfast.OK, 1, &command.StaffHold{Selections: append(placesOf(passSection, 1), placesOf(parkingSection, 1)...)})
+	s.do(holdfast.OK, 1, &command.Sell{Hold: order, SaleKind: holdfast.SoldForCash, Amount: s.money(4000)})
+	s.do(holdfast.OK, 1, &command.Refund{Order: order.Order(), Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: s.money(1000)})
+	s.refund(order, 1)
+	s.refund(order, 2)
+	s.compareAllReports(s.t)
+}

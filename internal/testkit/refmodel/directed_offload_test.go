@@ -118,3 +118,11 @@ func TestARestoredReplicaExportsTheSameNotes(t *testing.T) {
 	s.offloadShow(1)
 	s.verifyReplica(s.t)
 }
+
+func TestAVisitorCannotReloadAShowThatWasCancelledLongAgo(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	s.do(holdfast.OK, 1, &command.CancelEvent{AllDates: true})
+	s.letPass(s.t, dayMs+100)
+	s.do(holdfast.OK, 1, &command.OffloadEvent{})
+	s.do(holdfast.EventClosed, 2, &command.Hold{Buyer: holdfast.BuyerID{9}, Selections: placesOf(daySection, 1)})
+}

@@ -257,3 +257,29 @@ func (s *changeScene) refundOnlyFees() {
 	last := s.payOnline(s.hold(holdfast.OK, 1, order, placesOf(passSection, 2), 2, 3), 3000)
 	s.do(holdfast.OK, 1, &command.Refund{Order: last.Order(), Reason: holdfast.RefundOrganizer, ExpectedMinor: 5000})
 }
+
+func TestABannedBuyerIsNotChargedThroughALink(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	link := s.staffHold(holdfast.OK, 2, s.payOnline(s.basket(1), 1000), placesOf(passSection, 1), 1)
+	s.sendLink(holdfast.OK, link, 1500, holdfast.Discount{})
+	decision := command.DecideGroup{Kind: holdfast.Mailbox, Trait: holdfast.Trait{1}, Decision: holdfast.Banned}
+	s.do(holdfast.OK, 1, new(decision))
+	s.begin(holdfast.ChangeNotAllowed, link, 1500, holdfast.Traits{})
+	decision.Decision = holdfast.Undecided
+	s.do(holdfast.OK, 1, &decision)
+	s.payOnline(link, 1500)
+}
+
+func TestLateMoneyOfAnErasedBuyerLeavesNoReferenceToThem(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	order := s.payOnline(s.basket(1), 1000)
+	link := s.staffHold(holdfast.OK, 2, order, placesOf(passSection, 1), 1)
+	s.sendLink(holdfast.OK, link, 1500, holdfast.Discount{})
+	s.wantEmails("paid", "payment_link")
+	s.begin(holdfast.OK, link, 1500, holdfast.Traits{})
+	s.do(holdfast.OK, 1, &command.ErasePerson{Hold: order})
+	s.do(holdfast.OK, 2, &command.ReportUnmatchedPayment{Hold: link, Attempt: 1, Payment: "pi_late", Captured: true,
+		Amount: s.money(1500), Mode: holdfast.ModeTest, Account: "acct"})
+	must(s.t, "the hold refers to its buyer", s.model.firstOrderFor(link) != nil, false)
+	s.verify(s.t)
+}

@@ -63,6 +63,7 @@ type modelEvent struct {
 	lostPerformers []string                            // buyers were told that they do not perform
 	toTell         map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
 	cancelText     string
+	cancelledMs    int64
 	allocated      map[seatName]string // the seats that Allocate has put into an allocation
 	removedBlocks  map[seatName]int    // seats that were blocked when a description removed them
 }

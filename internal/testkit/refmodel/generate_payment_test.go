@@ -352,7 +352,8 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 			c.ReturnSeats = false
 		}
 	}
-	if aside := t.aside(); isOrder(held) && !c.NoTickets {
+	aside := t.aside()
+	if isOrder(held) && !c.NoTickets {
 		for _, other := range held.order.orders {
 			if other != held && often(aside, "a linked ticket", 1, 3) {
 				number := one[holdfast.TicketNumber](aside, "its number", 1, 1, 1, 2, 0)

@@ -51,8 +51,11 @@ func (m *model) recordsToOffload(e *modelEvent) int {
 
 // closedMs returns since when the sale of a date is known to be closed.
 func (c *modelCold) closedMs(id holdfast.EventID) int64 {
-	if e := c.parcel.date(id); e.over {
+	switch e := c.parcel.date(id); {
+	case e.over:
 		return e.spec.EndMs()
+	case e.isCancelled():
+		return e.cancelledMs
 	}
 	return c.parcel.wallMs
 }

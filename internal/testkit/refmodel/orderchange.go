@@ -297,6 +297,9 @@ func (m *model) priceBuyersChange(h *modelHold) (changePrice, holdfast.Outcome) 
 	if l := h.openLink(); h.change.byStaff && (l == nil || outcome == holdfast.OK && price.difference() != l.Amount.AmountMinor) {
 		return changePrice{}, holdfast.ChangeNotAllowed
 	}
+	if c := h.change; c.byStaff && outcome == holdfast.OK && m.checkBuyerOfChange(h.event, c, 0, c.from.order.traits) != holdfast.OK {
+		return changePrice{}, holdfast.ChangeNotAllowed
+	}
 	return price, outcome
 }
 

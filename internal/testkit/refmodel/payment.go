@@ -556,5 +556,8 @@ func (m *model) capturedWithoutOrder(p *modelPayment, amount int64) {
 			modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationPaymentReturned, offer: p.hold, amount: amount})
 	}
 	m.addRefund(p, nil, amount)
+	if !p.unmatched {
+		m.dropUnneededPerson(p.event, p.hold)
+	}
 	m.payOut(p)
 }

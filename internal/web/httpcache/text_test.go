@@ -40,6 +40,7 @@ func FuzzPartsMakeOneGzipBody(f *testing.F) {
 		var want []byte
 		for _, step := range plan[:min(len(plan), 8)] {
 			part := bytes.Repeat(content, int(step/2))
+			part = part[:min(len(part), 3*storedBytesMax)] // more blocks only make the fuzzer slow
 			want = append(want, part...)
 			if step%2 == 1 {
 				text.Include(NewPart(part))
