@@ -116,7 +116,7 @@ func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (resu
 }
 
 // rareSeeds reach the outcomes and the irregularOrders that the first runs miss. With -v the test names them.
-var rareSeeds = []int{53, 31, 37, 45}
+var rareSeeds = []int{31, 37, 45, 72, 73, 215}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 
