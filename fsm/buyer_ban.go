@@ -164,6 +164,30 @@ func (m *Machine) dropDecision(e *event, g holdfast.Group) {
 	}
 }
 
+// dropOverruledDecisions leaves a show one decision about each group. It can have two after a migration has joined dates
+// from different shards. The later one holds, or the stricter if both have the same time.
+func (m *Machine) dropOverruledDecisions(e *event) {
+	dates := m.state.showByID(e)
+	latest := map[holdfast.Group]*decision{}
+	for _, date := range dates {
+		for i, d := range date.Review.Decisions {
+			other := latest[d.Group]
+			if other == nil || d.AtMs > other.AtMs || d.AtMs == other.AtMs && d.Decision > other.Decision {
+				latest[d.Group] = &date.Review.Decisions[i]
+			}
+		}
+	}
+	for _, date := range dates {
+		var kept []decision // views share the old slice
+		for i, d := range date.Review.Decisions {
+			if latest[d.Group] == &date.Review.Decisions[i] {
+				kept = append(kept, d)
+			}
+		}
+		date.Review.Decisions = kept
+	}
+}
+
 // eraseDecisionsOn deletes the decisions that name one person, whose data is being erased.
 func (m *Machine) eraseDecisionsOn(e *event, traits *holdfast.Traits) {
 	for _, kind := range [...]holdfast.TraitKind{holdfast.Mailbox, holdfast.Card, holdfast.Name} {

@@ -233,6 +233,7 @@ func (m *Machine) importEvent(migration migrations.Migration) holdfast.Outcome {
 	}
 	from.state.orderIndex = *from.state.indexOf(from.state.events...) // without the changes before the arrival
 	m.adoptEvents(from)
+	m.dropOverruledDecisions(m.event(migration.Event))
 	return holdfast.OK
 }
 

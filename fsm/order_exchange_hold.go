@@ -87,6 +87,8 @@ func (m *Machine) planChoice(e *event, c *changeChoice, pick pickFunc) (changeRe
 		return r, outcome
 	case p.tickets != p.givenUp:
 		return r, holdfast.ChangeNotAllowed
+	case len(units) == 0 && r.inPlace.Tickets == 0: // to end add-ons for nothing new is a refund
+		return r, holdfast.SelectionInvalid
 	case len(units)+len(r.inPlace.Tickets.numbers()) > holdfast.UnitsPerHoldMax:
 		return r, holdfast.HoldTooLarge
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
-// This file keeps the audit log. The model never drops a record: package auditlog tests that.
+// This file keeps the audit log. The model drops only repeats. No run fills a log: package auditlog tests that.
 
 // executeAudited is execute for a command that may belong in the audit log.
 func (m *model) executeAudited(c command.Command) holdfast.Outcome {
@@ -36,7 +36,37 @@ func (m *model) addToAudit(c, before command.Command, outcome holdfast.Outcome) 
 	if e := m.events[id]; e != nil {
 		r.Organization = e.spec.Organization
 	}
+	m.appendAudit(id, r)
+}
+
+// appendAudit adds a record to those of an event, which are in the order of their arrival. Repeats have the room of 100
+// small records. Beyond that, the middle ones are dropped, but two always stay.
+func (m *model) appendAudit(id holdfast.EventID, r *auditlog.Record) {
+	const smallBytes = auditlog.BytesMax / auditlog.RecordsMax
+	const overheadBytes = 128
 	m.audit[id] = append(m.audit[id], r)
+	for {
+		repeats := filter(m.audit[id], func(other *auditlog.Record) bool { return isRepeat(r, other) })
+		size := 0
+		for _, x := range repeats {
+			size += max(overheadBytes+len(x.Author)+len(x.Command)+len(x.Before), smallBytes)
+		}
+		if len(repeats) <= 2 || size <= 100*smallBytes {
+			return
+		}
+		m.audit[id] = without(m.audit[id], repeats[len(repeats)/2])
+	}
+}
+
+// isRepeat reports whether one author has sent the same command twice, and both or neither were refused.
+func isRepeat(a, b *auditlog.Record) bool {
+	haveSameSender := a.Author == b.Author && a.Organization == b.Organization
+	if !haveSameSender || command.KindOf(a.Command) != command.KindOf(b.Command) {
+		return false
+	}
+	_, intentOfA := command.IntentOf(a.Command)
+	_, intentOfB := command.IntentOf(b.Command)
+	return intentOfA == intentOfB && (a.Outcome == holdfast.OK) == (b.Outcome == holdfast.OK)
 }
 
 // settingBefore returns a command that sets what c is about to change to its present value, or nil.

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // changeScene is a show of two dates on which a directed test changes orders.
@@ -469,4 +470,25 @@ func (s *changeScene) fillAnInvoice() {
 	s.do(holdfast.LedgerFull, 1, &command.RecordPayment{Order: order.Order(), AmountMinor: 10})
 	s.do(holdfast.LedgerFull, 1, &command.CorrectPayment{Order: order.Order(), Payment: 1, Method: holdfast.InCash})
 	s.do(ok, 1, &command.RecordPayment{Order: order.Order()})
+}
+
+// A snapshot with the empty hold of such a change could not be restored.
+func TestAnAddOnCannotBeExchangedForNothing(t *testing.T) {
+	s := newChangeScene(newDice(t, 0), reachedPairs{})
+	first := s.buy(daySection, 2, holdfast.Traits{})
+	s.free(holdfast.OK, s.hold(holdfast.OK, 2, first, placesOf(daySection, 1), 1))
+	parking := s.hold(holdfast.OK, 1, first, placesOf(parkingSection, 1))
+	s.begin(holdfast.OK, parking, 500, holdfast.Traits{})
+	s.charge(holdfast.OK, parking, 500, holdfast.Traits{})
+	nothing := placesOf(parkingSection, 0)
+	for _, date := range []holdfast.EventID{1, 2} {
+		c := command.StaffHold{Selections: nothing,
+			Change: command.OrderChange{Order: parking.Order(), Tickets: []holdfast.TicketNumber{1}}}
+		preview := s.answering.PreviewChange(date, &query.ChangeRequest{Hold: c})
+		must(s.t, "the preview", preview.Refused, holdfast.SelectionInvalid)
+		s.do(holdfast.SelectionInvalid, date, &c)
+	}
+	s.hold(holdfast.SelectionInvalid, 1, parking, nothing, 1)
+	s.hold(holdfast.OK, 2, parking, nothing, 1) // a buyer gets the same add-on on the other date
+	s.restore(s.t)
 }

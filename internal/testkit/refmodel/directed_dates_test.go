@@ -61,6 +61,34 @@ func TestTheLatestDecisionOnAnyDateHoldsForAllDates(t *testing.T) {
 	s.restore(s.t)
 }
 
+func TestTheLatestDecisionHoldsWhenAMigrationJoinsDates(t *testing.T) {
+	for _, dates := range [][]holdfast.EventID{{1, 3}, {3, 1}} {
+		t.Run(fmt.Sprint("banned on ", dates[1]), func(t *testing.T) {
+			s := newChangeScene(newDice(t, 0), reachedPairs{})
+			home := s.model
+			first := home.events[1]
+			s.migrateAtOnce(s.t, first)
+			s.goTo(home)
+			s.do(holdfast.OK, 3, &command.PutEvent{Spec: changeSpec("gala-3")})
+			s.do(holdfast.OK, 3, &command.SetSale{State: holdfast.SaleOpen})
+			shards := map[holdfast.EventID]*model{1: first.shard, 3: home}
+			for i, decision := range []holdfast.Decision{holdfast.Allowed, holdfast.Banned} {
+				s.t.wallMs += 1000
+				s.goTo(shards[dates[i]])
+				s.do(holdfast.OK, dates[i], decide(holdfast.Mailbox, 1, decision))
+			}
+			s.migrateAtOnce(s.t, home.events[3])
+			s.goTo(first.shard)
+			for _, date := range dates {
+				s.do(holdfast.OK, date, &command.SetSale{State: holdfast.SaleOpen})
+				hold := &command.Hold{Buyer: holdfast.BuyerID{byte(date)}, Selections: placesOf(daySection, 1)}
+				s.begin(holdfast.BuyerBanned, s.do(holdfast.OK, date, hold), 1000, personWith(1, 0, 0))
+			}
+			s.restore(s.t)
+		})
+	}
+}
+
 // Nobody is asked to confirm an edit that another date refuses, in whichever order the dates are listed.
 func TestAShowAsksForConfirmationOnlyIfEveryDateCanChange(t *testing.T) {
 	for _, ids := range [][]holdfast.EventID{{1, 2}, {2, 1}} {

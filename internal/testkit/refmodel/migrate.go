@@ -169,10 +169,12 @@ func (m *model) unpack(p *parcel, c *command.MigrateEvent) holdfast.Outcome {
 	m.migrations[c.Event] = modelMigration{number: c.MigrationNumber, to: c.To}
 	maps.Copy(m.migrations, p.carried)
 	for id, records := range p.audit {
-		m.audit[id] = append(m.audit[id], records...)
-		slices.SortStableFunc(m.audit[id], func(a, b *auditlog.Record) int { return cmp.Compare(a.WallMs, b.WallMs) })
+		for _, r := range records {
+			m.appendAudit(id, r)
+		}
 	}
 	m.adopt(p)
+	m.dropOverruledDecisions(p.event)
 	return holdfast.OK
 }
 

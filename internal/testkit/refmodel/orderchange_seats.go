@@ -68,6 +68,8 @@ func (m *model) chooseChange(e *modelEvent, c *modelChange, asked *command.Staff
 		return nil, pick.outcome
 	case !fits:
 		return nil, holdfast.ChangeNotAllowed
+	case len(pick.units)+len(c.inPlace) == 0:
+		return nil, holdfast.SelectionInvalid
 	}
 	empty := e.newHold(holdfast.HoldID(asked.ID), holdfast.BuyerID(asked.ID))
 	h := empty.clone()

@@ -292,7 +292,8 @@ func (r *reader) compareMessages(e *modelEvent) {
 }
 
 func (r *reader) compareAudit(e *modelEvent) {
-	want := r.model.audit[e.id]
+	want := slices.Clone(r.model.audit[e.id])
+	slices.SortStableFunc(want, func(a, b *auditlog.Record) int { return cmp.Compare(a.WallMs, b.WallMs) })
 	got, _ := r.machine.Audit(e.id, 0, 0)
 	must(r.dice, "audit log", got, want)
 	if len(want) > 0 {

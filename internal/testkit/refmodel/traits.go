@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"math/bits"
@@ -186,6 +187,20 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 		date.mayHaveOffers()
 	}
 	return holdfast.OK
+}
+
+// dropOverruledDecisions leaves a show one decision about each group: the latest, or else the strictest.
+func (m *model) dropOverruledDecisions(e *modelEvent) {
+	for _, date := range m.datesOf(e) {
+		for _, other := range date.otherDates() {
+			for g, decision := range other.decisions {
+				later := cmp.Compare(other.decidedMs[g], date.decidedMs[g])
+				if cmp.Or(later, cmp.Compare(decision, date.decisions[g]), cmp.Compare(date.id, other.id)) > 0 {
+					delete(date.decisions, g)
+				}
+			}
+		}
+	}
 }
 
 // cancelIfBanned refunds the unused tickets of an order of a cancelled group, and puts their seats on sale.
