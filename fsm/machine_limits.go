@@ -7,7 +7,7 @@ import (
 )
 
 // DefaultLimits returns the limits of production. Rules read them from state.limits. Only the readers of snapshots, and
-// Machine.Check, use the constants themselves.
+// Machine.Check, use the constants themselves. Check still needs the state's own limits to know that a ledger is full.
 func DefaultLimits() *holdfast.ShardLimits {
 	return &holdfast.ShardLimits{
 		OutcomesMax:       OutcomesMaxDefault,

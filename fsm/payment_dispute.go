@@ -163,9 +163,12 @@ func (m *Machine) reverseChargeback(payment paymentSlot, lost disputeRecord) {
 	p.ChargedBack -= lost.AmountMinor
 	loss := min(rest, p.ChargebackLoss)
 	p.ChargebackLoss -= loss
-	offset := m.takeRefunds(payment, s.providerRefunds(payment, refundOffset), rest-loss)
+	// Those of linked orders are due first, because the payer's may be an excess that was never owed.
+	ofPayer, ofLinked := ownAndLinked(s.providerRefunds(payment, refundOffset))
+	offset := m.takeRefunds(payment, slices.Concat(ofPayer, ofLinked), rest-loss)
 	m.setRefundState(payment, offset, refundDue, 0)
 	owe(payer, rest-loss-sumOfRefunds(offset))
+	m.allocateExcessRefunds(payment)
 	if rest > loss {
 		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
 	}

@@ -227,6 +227,7 @@ func (m *Machine) settleByChargeback(slot effectSlot) {
 	p.ChargebackLoss -= covered
 	m.setRefundState(payment, m.takeRefunds(payment, m.state.refundsIn(slot), covered), refundOffset, 0)
 	m.setRefundState(payment, m.state.refundsIn(slot), refundDue, 0)
+	m.allocateExcessRefunds(payment)
 	m.dropEffect(slot)
 	m.enqueueRefund(payment)
 	m.closeReturnedPayment(payment)

@@ -261,13 +261,38 @@ func (m *Machine) lowerValue(order orderSlot, kind holdfast.LedgerEntryKind, min
 }
 
 // reopenRefund handles refunds that were reported as completed and later failed. The provider does not say which, so they
-// are taken to be the latest.
+// are taken to be the latest. The part that only lowers the organizer's loss is first taken from the payment's own order,
+// because recordProviderRefund books any excess there.
 func (m *Machine) reopenRefund(payment paymentSlot, amount int64, code string) {
 	chargedBack := min(amount, m.state.payments.At(payment).ChargebackLoss) // the buyer has got this part all the same
 	m.editPayment(payment).ChargebackLoss -= chargedBack
-	m.setRefundState(payment, m.takeRefunds(payment, m.state.providerRefunds(payment, refundPaid), chargedBack), refundOffset, 0)
+	own, linked := ownAndLinked(m.state.providerRefunds(payment, refundPaid))
+	m.setRefundState(payment, m.takeRefunds(payment, slices.Concat(linked, own), chargedBack), refundOffset, 0)
 	if failed := m.takeRefunds(payment, m.state.providerRefunds(payment, refundPaid), amount-chargedBack); len(failed) > 0 {
 		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
 		m.announceFailure(m.addFailedRefund(payment, failed, code))
+	}
+}
+
+// allocateExcessRefunds handles refunds of linked orders that are offset by more than chargebacks have returned. The buyer got
+// that money as the excess of a refund at the provider, which is booked on the payment's own order. So they become paid, and
+// the excess is offset instead. No money moves.
+func (m *Machine) allocateExcessRefunds(payment paymentSlot) {
+	s := &m.state
+	_, offset := ownAndLinked(s.providerRefunds(payment, refundOffset))
+	minor := sumOfRefunds(offset)
+	for _, d := range s.payments.At(payment).disputes() {
+		if d.State == holdfast.DisputeLost {
+			minor -= d.AmountMinor - d.ValueMinor - d.LinkedMinor
+		}
+	}
+	if minor <= 0 {
+		return
+	}
+	paid, _ := ownAndLinked(s.providerRefunds(payment, refundPaid))
+	excess := m.takeRefunds(payment, paid, minor)
+	m.setRefundState(payment, excess, refundOffset, 0)
+	for _, r := range m.takeRefunds(payment, offset, sumOfRefunds(excess)) {
+		m.markRefundPaid(payment, &r)
 	}
 }

@@ -16,6 +16,7 @@ import (
 //	due ──▶ paid                 paid out by staff, as a failed one can be too
 //	paid ──▶ sent                the buyer's bank has returned it, so it has failed after all
 //	due, sent, paid ──▶ offset   a chargeback has returned the money instead; due again if that is reversed
+//	offset ──▶ paid              see allocateExcessRefunds
 //	due ──▶ void                 the capture has failed
 
 // refundRecord is money that goes back from one payer by one method. It is stored with its purchase or, if the payment
@@ -112,6 +113,18 @@ func (s *state) refundsIn(effect effectSlot) []refundRecord {
 		func(r refundRecord) bool { return r.Effect != effect })
 }
 
+// ownAndLinked divides refunds from one payment into those of its own order and those of linked orders.
+func ownAndLinked(all []refundRecord) (own, linked []refundRecord) {
+	for _, r := range all {
+		if r.Order == r.Payer {
+			own = append(own, r)
+		} else {
+			linked = append(linked, r)
+		}
+	}
+	return own, linked
+}
+
 func sumOfRefunds(all []refundRecord) (minor int64) {
 	for i := range all {
 		minor += all[i].AmountMinor
@@ -155,7 +168,7 @@ func (m *Machine) setRefundState(payment paymentSlot, all []refundRecord, stage 
 	}
 }
 
-// takeRefunds returns the newest of some refunds of a payment that add up to an amount, or all if they are less. It splits
+// takeRefunds returns the last of some refunds of a payment that add up to an amount, or all if they are less. It splits
 // one if necessary.
 func (m *Machine) takeRefunds(payment paymentSlot, all []refundRecord, minor int64) (taken []refundRecord) {
 	for _, r := range slices.Backward(all) {

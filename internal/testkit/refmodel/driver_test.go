@@ -216,7 +216,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	for id, migration := range d.model.migrations { // tell the model which bytes stand for an event that has just been exported
 		if migration.parcel != nil && migration.parcel.data == nil {
 			migration.parcel.data = d.answering.Migrations().Of(id).Data
-			exported, err := fsm.Restore(fsm.Config{Shard: migration.to}, bytes.NewReader(migration.parcel.data))
+			exported, err := fsm.Restore(fsm.Config{Shard: migration.to, Limits: d.cfg.Limits}, bytes.NewReader(migration.parcel.data))
 			if err != nil {
 				t.Fatalf("the exported %s cannot be read: %v", id, err)
 			}

@@ -172,6 +172,30 @@ func (m *model) settleByChargeback(p *modelPayment, x *modelEffect) {
 	p.ledger.ChargebackLoss -= covered
 	setState(m.latest(x.refunds(), covered), holdfast.RefundIsOffset, nil)
 	setState(x.refunds(), holdfast.RefundIsDue, nil)
+	m.allocateExcess(p)
+}
+
+func (p *modelPayment) ownRefunds(state holdfast.RefundState) []*modelRefund {
+	return filter(p.atProvider(state, nil), func(r *modelRefund) bool { return r.order == p.order })
+}
+
+func (p *modelPayment) linkedRefunds(state holdfast.RefundState) []*modelRefund {
+	return filter(p.atProvider(state, nil), func(r *modelRefund) bool { return r.order != p.order })
+}
+
+// allocateExcess counts what was refunded too much at the provider for the offset refunds of linked orders, as far as no
+// chargeback explains them.
+func (m *model) allocateExcess(p *modelPayment) {
+	explained := p.ledger.ChargedBack
+	for _, d := range filter(p.disputes, func(d *modelDispute) bool { return d.State == holdfast.DisputeLost }) {
+		explained -= d.credit + d.linked
+	}
+	offset := p.linkedRefunds(holdfast.RefundIsOffset)
+	excess := m.latest(p.ownRefunds(holdfast.RefundIsPaid), max(sumOf(offset)-explained, 0))
+	setState(excess, holdfast.RefundIsOffset, nil)
+	for _, r := range m.latest(offset, sumOf(excess)) {
+		m.paidOut(r, holdfast.Online, "")
+	}
 }
 
 // deduct accounts for money that went back to the buyer without the shard's request. It returns what the tickets of the
@@ -287,6 +311,7 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 	default:
 		if was.State == holdfast.DisputeLost {
 			m.reverseChargeback(p, was)
+			m.allocateExcess(p)
 			m.rememberDispute(p, holdfast.LedgerChargebackReversed, was.AmountMinor)
 		} else {
 			m.bookFor(p, holdfast.LedgerDisputeWon, d.AmountMinor)
@@ -341,7 +366,7 @@ func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
 	loss := min(rest, p.ledger.ChargebackLoss)
 	p.ledger.ChargebackLoss -= loss
 	if owed := rest - loss; owed > 0 {
-		again := m.latest(p.atProvider(holdfast.RefundIsOffset, nil), owed)
+		again := m.latest(append(p.ownRefunds(holdfast.RefundIsOffset), p.linkedRefunds(holdfast.RefundIsOffset)...), owed)
 		setState(again, holdfast.RefundIsDue, nil)
 		if sumOf(again) < owed {
 			m.addRefund(p, p.order, owed-sumOf(again))
@@ -412,7 +437,8 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 	// A refund that seemed complete has failed. The buyer is owed it again, unless a chargeback has returned it.
 	covered := min(-more, p.ledger.ChargebackLoss)
 	p.ledger.ChargebackLoss -= covered
-	setState(m.latest(p.atProvider(holdfast.RefundIsPaid, nil), covered), holdfast.RefundIsOffset, nil)
+	paid := append(p.linkedRefunds(holdfast.RefundIsPaid), p.ownRefunds(holdfast.RefundIsPaid)...)
+	setState(m.latest(paid, covered), holdfast.RefundIsOffset, nil)
 	if owed := -more - covered; owed > 0 {
 		p.state = holdfast.PaymentCaptured
 		p.endedMs = 0
