@@ -402,6 +402,11 @@ func testPayments(t *testing.T, w *wire) {
 	}), func(q personOfHold) command.Command {
 		return &command.ErasePerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold}
 	}, nothing)
+	claims(t, w, plain(func(c *client.Client, ctx context.Context, q personOfHold) error {
+		return conn.Of(c).Send(ctx, q.Event, &command.ErasePerson{Hold: q.Hold, UnlessNeeded: true})
+	}), func(q personOfHold) command.Command {
+		return &command.ErasePerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold, UnlessNeeded: true}
+	}, nothing)
 }
 
 // testOrganizers covers the commands that change an event.

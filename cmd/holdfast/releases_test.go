@@ -14,7 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/tarball"
 )
 
@@ -206,7 +208,10 @@ func keepShop(t *testing.T, release string) {
 	})
 	s.buy(&newSurfer(t).Client, "tour-turku", "cleo@example.org")
 	run("order mark-paid tour-turku " + invoice)
-	run("order exchange tour-kiel " + cash + " --ticket 2 --date tour-turku --best 1 --by card --difference 10.70")
+	exchange := "tour-kiel " + cash + " --ticket 2 --date tour-turku --best 1 --by card"
+	var quote organizer.ChangePreview
+	must(t, json.Unmarshal([]byte(run("order quote "+exchange+" -o json")), &quote))
+	run("order exchange " + exchange + " --difference " + holdfast.Money{AmountMinor: quote.DifferenceMinor, Currency: "eur"}.Decimal())
 	facts.UsedCode = find(t, `"code": "(HF\w+)"`, run("order tickets tour-kiel "+cash+" -o json"))
 	facts.UnusedCode = find(t, `"code": "(HF\w+)"`, run("order tickets tour-kiel "+facts.Order+" -o json"))
 	run("checkin scan tour-kiel " + facts.UsedCode)

@@ -61,8 +61,8 @@ type TicketNumber uint8
 
 // TicketID identifies a ticket.
 type TicketID struct {
-	Order  OrderID
-	Number TicketNumber
+	Order  OrderID      `cbor:"1,keyasint,omitzero"`
+	Number TicketNumber `cbor:"2,keyasint,omitzero"`
 }
 
 // String returns the order's id, a hyphen and the ticket's number.

@@ -410,7 +410,8 @@ func (t *transcript) workAtBoxOffice() {
 		Selection: organizer.Selection{AddOns: map[string]int{"Cloakroom": 2}}})
 	moved := actionOn(call(t.support, organizer.ChangeDate,
 		organizer.DateChange{OrderAction: sold, Date: helsinki.Event, Tickets: []string{"1", "3"}}))
-	refused(t.support, organizer.Refund, organizer.RefundRequest{OrderAction: sold, All: true})
+	refused(t.support, organizer.Refund, organizer.RefundRequest{OrderAction: sold, Tickets: []string{"1"}})
+	call(t.support, organizer.PreviewRefund, organizer.RefundRequest{OrderAction: sold, All: true})
 	call(t.cashier, organizer.GetTickets, refOf(moved))
 	call(t.cashier, organizer.PrintTickets, organizer.TicketsPrintRequest{Paper: "stock",
 		PrintRequest: organizer.PrintRequest{OrderRef: refOf(moved), Language: "de"}})

@@ -72,6 +72,7 @@ var namingFields = map[string][]string{
 	"Webhook":               {"webhook"},
 	"Delivery":              {"delivery"},
 	"Rehearsal":             {"rehearsal"},
+	"AccessCode":            {"access code"},
 	"Codes":                 {"access code"},
 	"Cursor":                {"order", "event id"},
 	"Query":                 searches,
@@ -91,7 +92,7 @@ var plainFields = strings.Fields(`Address Allocation Alternative Appeal Attacker
 	OrderNote Paper Payment Period Phase PriceType PriceTypes PrivacyURL PublishableKey Reason Reference Refund
 	RefundUntil Report Scan Seats SecretKey Section SellerAddress SellerName SellerPayTo SellerTaxID Signature Since
 	Starts State Subject TaxPercent TaxPercentAddOns TaxPercentFees Terms TermsURL Text Tickets Tier TimeZone Title To
-	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor`)
+	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor Note`)
 
 // requiredFields has values without which a request would be refused before its names are looked up. Its keys are like
 // those of namingFields.

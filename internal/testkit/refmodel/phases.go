@@ -95,6 +95,7 @@ func sameDrawRules(a, b *eventspec.QueueRules) bool {
 			Beacon:     l.Beacon,
 			FallbackMs: l.FallbackMs,
 			Identity:   l.Identity,
+			Unweighted: l.Unweighted,
 		}
 	}
 	return x == y

@@ -1979,6 +1979,7 @@ components:
         change: {type: string, description: 'in English, with all times'}
         orders: {type: integer, description: those that have tickets}
         emails: {type: integer, description: 'For a change: the orders with an address; friends who hold tickets get an email too. For an email to the holders: the people who get it.'}
+        dates: {items: {type: string}, type: array, description: 'For a cancellation of all dates: their names.'}
         refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
         manual: {$ref: '#/components/schemas/Money'}
         subject: {type: string, description: 'The email for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
@@ -2145,6 +2146,7 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'those of the tickets, in their order'}
+        access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
       additionalProperties: false
       type: object
       description: BoxOfficeHoldRequest asks for seats for a customer of the box office.
@@ -2185,6 +2187,7 @@ components:
       description: BuyerChange has the values to replace.
     Cancellation:
       properties:
+        all_dates: {type: boolean, description: 'also cancel the show''s other published dates that have not started, with one email for each purchase'}
         text: {type: string, description: 'a custom message for the email, as plain text of at most 4000 bytes'}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
@@ -2216,7 +2219,7 @@ components:
     ChangeLinkRequest:
       properties:
         tickets: {items: {type: string}, type: array, description: 'a ticket or add-on that ends, by its number, name or id'}
-        all: {type: boolean, description: all valid tickets and add-ons that the buyer holds}
+        all: {type: boolean, description: all valid tickets and add-ons that the buyer holds; refused if they are in several orders}
         date: {type: string, description: the name or the id of another date of the show}
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
         best: {type: integer, description: 'this many of the best available seats, side by side'}
@@ -2228,13 +2231,14 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: of the new tickets; by default those of the old ones}
+        access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
         discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
         promo: {type: string, description: a promo code of the event; it counts as one use}
         without_fees: {type: boolean, description: leave out the fees of the online shop}
         by: {type: string, description: 'how you have taken the difference, or paid it out: cash, card or transfer'}
         waive: {type: boolean, description: charge and refund nothing}
-        difference_minor: {type: integer, description: The change is refused with holdfast.AmountMismatch if the difference is another now.}
+        difference_minor: {type: integer, description: 'The change is refused with holdfast.AmountMismatch if the difference is another now. It is required unless the difference is 0 or waived, or the buyer pays it through a link.'}
         valid_for: {type: string, description: 'how long the seats are held, from 1m to 168h; by default 24h'}
       additionalProperties: false
       type: object
@@ -2267,7 +2271,7 @@ components:
     ChangeRequest:
       properties:
         tickets: {items: {type: string}, type: array, description: 'a ticket or add-on that ends, by its number, name or id'}
-        all: {type: boolean, description: all valid tickets and add-ons that the buyer holds}
+        all: {type: boolean, description: all valid tickets and add-ons that the buyer holds; refused if they are in several orders}
         date: {type: string, description: the name or the id of another date of the show}
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
         best: {type: integer, description: 'this many of the best available seats, side by side'}
@@ -2279,13 +2283,14 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: of the new tickets; by default those of the old ones}
+        access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
         discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
         promo: {type: string, description: a promo code of the event; it counts as one use}
         without_fees: {type: boolean, description: leave out the fees of the online shop}
         by: {type: string, description: 'how you have taken the difference, or paid it out: cash, card or transfer'}
         waive: {type: boolean, description: charge and refund nothing}
-        difference_minor: {type: integer, description: The change is refused with holdfast.AmountMismatch if the difference is another now.}
+        difference_minor: {type: integer, description: 'The change is refused with holdfast.AmountMismatch if the difference is another now. It is required unless the difference is 0 or waived, or the buyer pays it through a link.'}
       additionalProperties: false
       type: object
       description: ChangeRequest names the tickets that end, and what changes.
@@ -2878,7 +2883,8 @@ components:
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         email_failed: {type: boolean, description: An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.}
-        kind: {type: string}
+        kind: {type: string, description: how it was sold; it never changes}
+        paid_by: {items: {type: string}, type: array, description: 'The payment methods after corrections: payment, cash, card, transfer, invoice or exchange; or else free or complimentary.'}
         cashier: {type: string, description: who sold it at the box office}
         payment: {type: string}
         attempt: {type: integer}
@@ -2899,7 +2905,7 @@ components:
         time_zone: {type: string}
       additionalProperties: false
       type: object
-      required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, captured_minor, payments, refunds, tickets, ledger, shard, index]
+      required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, paid_by, captured_minor, payments, refunds, tickets, ledger, shard, index]
       description: FoundOrder is an order with its event.
     FoundOrders:
       properties:
@@ -3232,9 +3238,11 @@ components:
         by: {type: string, description: 'by is payment (online), cash, card, transfer, invoice, exchange, refund_due, free or complimentary.'}
         tickets: {type: integer, description: 'tickets counts those that are sold and not refunded, under the first method that has paid for their order.'}
         revenue_minor: {type: integer}
+        fees_minor: {type: integer, description: The fees and the tax in revenue_minor. Those of an order with several methods are divided in proportion.}
+        tax_minor: {type: integer}
       additionalProperties: false
       type: object
-      required: [by, tickets, revenue_minor]
+      required: [by, tickets, revenue_minor, fees_minor, tax_minor]
       description: 'MethodTotal is the part of the revenue that one payment method has: its payments less its refunds.'
     Money:
       properties:
@@ -3308,7 +3316,8 @@ components:
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         email_failed: {type: boolean, description: An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.}
-        kind: {type: string}
+        kind: {type: string, description: how it was sold; it never changes}
+        paid_by: {items: {type: string}, type: array, description: 'The payment methods after corrections: payment, cash, card, transfer, invoice or exchange; or else free or complimentary.'}
         cashier: {type: string, description: who sold it at the box office}
         payment: {type: string}
         attempt: {type: integer}
@@ -3326,7 +3335,7 @@ components:
         index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
       additionalProperties: false
       type: object
-      required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, captured_minor, payments, refunds, tickets, ledger, shard, index]
+      required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, paid_by, captured_minor, payments, refunds, tickets, ledger, shard, index]
       description: Order is an order with its buyer, its tickets and its ledger.
     OrderChange:
       properties:
@@ -3571,6 +3580,7 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'the price types of the tickets, in their order'}
+        access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         hold: {type: string, description: 'an open hold of the box office, instead of a selection'}
         discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
         discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
@@ -3993,6 +4003,7 @@ components:
         amount: {$ref: '#/components/schemas/Money', description: for the buyer}
         kept_minor: {type: integer, description: for the organizer}
         tickets: {items: {type: string}, type: array, description: names}
+        orders: {items: {type: string}, type: array, description: the ids of the purchase's orders that it changes}
         used: {items: {type: string}, type: array, description: 'Of those tickets: the ones that have entered, whose guests are still inside, and that friends of the buyer hold.'}
         inside: {items: {type: string}, type: array}
         transferred: {items: {type: string}, type: array}
@@ -4021,8 +4032,8 @@ components:
       description: RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
     RefundRequest:
       properties:
-        all: {type: boolean, description: all tickets that are left}
-        tickets: {items: {type: string}, type: array, description: 'each by its number in the order, its name or its id'}
+        all: {type: boolean, description: 'all tickets that are left: of the purchase, or of one later order if you name that'}
+        tickets: {items: {type: string}, type: array, description: 'each by its number in the order, or by the name or id of any ticket of the purchase'}
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on'}
         only_fees: {type: boolean, description: 'only the booking fees, of the whole purchase; all tickets stay valid'}
         amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
@@ -4034,7 +4045,7 @@ components:
         command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
         expected_minor: {type: integer, description: 'The amount of a preview, and the method of its first payout with the state paid. The refund is refused with holdfast.AmountMismatch if it would now have others.'}
         expected_paid_out: {type: string, description: 'with the expected amount: the method by which the preview had you pay out, if any'}
-        more_follow: {type: boolean, description: 'The buyer''s email waits up to 10 seconds for the next refund of the purchase, and then tells of both.'}
+        purchase: {type: boolean, description: 'With all: the tickets of every order of the purchase. With an amount: what this order cannot cover comes from the others.'}
       additionalProperties: false
       type: object
       description: RefundRequest has one of all, tickets, seats and only_fees, or only an amount.
@@ -4413,6 +4424,7 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'price_types has the price types of the tickets, in the order of seats, best, wheelchair and general. Further tickets get the event''s first type.'}
+        access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         hold: {type: string, description: 'an open hold to sell, instead of a selection'}
         by: {type: string, description: 'cash, card, invoice or complimentary'}
         paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
