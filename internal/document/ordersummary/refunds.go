@@ -15,7 +15,7 @@ type RefundNote struct {
 
 var (
 	paidOutText = locale.Message("The organizer has paid {amount} back to you.")
-	pendingText = locale.Message("We are refunding {amount} to your original payment method. You do not need to do anything.")
+	pendingText = locale.Message("We are refunding {amount} to your original payment method. That happens automatically.")
 
 	refundTexts = map[holdfast.RefundState]string{
 		holdfast.RefundIsPaid:    locale.Message("We have refunded {amount}. It can take a few days for the refund to appear on your statement."),

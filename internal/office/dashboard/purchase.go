@@ -71,11 +71,6 @@ func (v purchaseView) HasValidTickets() bool {
 	return slices.ContainsFunc(v.Purchase.Summaries, ordersummary.Summary.TicketsValid)
 }
 
-// HasReceipts reports whether anything was sold for money.
-func (v purchaseView) HasReceipts() bool {
-	return slices.ContainsFunc(v.Parts, func(part purchasePart) bool { return part.Amount.AmountMinor > 0 })
-}
-
 // Changeable returns the orders whose tickets staff may exchange or reseat.
 func (v purchaseView) Changeable() []purchasePart {
 	return slices.DeleteFunc(slices.Clone(v.Parts), func(part purchasePart) bool {

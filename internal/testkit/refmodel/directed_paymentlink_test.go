@@ -17,7 +17,8 @@ func TestPaymentLinksDiscountsAndRefundsOfFees(t *testing.T) {
 
 func directedCallers(t *dice, reached reachedPairs) {
 	for _, play := range []func(*changeScene){(*changeScene).sellByLink, (*changeScene).payLinksLate, (*changeScene).changeByLink,
-		(*changeScene).refuseLinks, (*changeScene).keepRecipients, (*changeScene).applyAForgottenCode, (*changeScene).refundOnlyFees} {
+		(*changeScene).refuseLinks, (*changeScene).keepRecipients, (*changeScene).cancelAFormerDate,
+		(*changeScene).applyAForgottenCode, (*changeScene).refundOnlyFees} {
 		s := newChangeScene(t, reached)
 		s.edit(1, withFeesAndACode)
 		s.edit(2, withFeesAndACode)
@@ -63,6 +64,15 @@ func endPaymentLinks(t *dice, reached reachedPairs) {
 			s.verify(t)
 		}
 	}
+}
+
+// cancelAFormerDate cancels the date of a link, whose buyer has an order there, but no ticket any more.
+func (s *changeScene) cancelAFormerDate() {
+	moved := s.hold(holdfast.OK, 2, s.payOnline(s.basket(1), 1300), placesOf(daySection, 1), 1)
+	s.free(holdfast.OK, moved)
+	s.sendLink(holdfast.OK, s.staffHold(holdfast.OK, 1, moved, placesOf(passSection, 1), 1), 1500, holdfast.Discount{})
+	s.do(holdfast.OK, 1, &command.CancelEvent{Confirm: true})
+	s.wantEmails("paid", "exchanged", "payment_link", "payment_link_cancelled")
 }
 
 func (s *changeScene) keepRecipients() {

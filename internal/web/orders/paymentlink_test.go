@@ -101,7 +101,8 @@ func TestAPurchaseShowsAndKeepsItsPaymentLink(t *testing.T) {
 	c.Dashboard(c.order).WantText(notice)
 	c.browser.Get(c.Frontend, c.Link(c.order)).WantText(notice, pathOfLink(link))
 	webtest.NewBrowser(t).Get(c.Frontend, c.Link(c.order)).WantText(notice).WantNoText(pathOfLink(link))
-	c.browser.Get(c.Frontend, webtest.Below(c.Link(c.order), "/change")).WantText(notice, "cancel_payment_link")
+	c.browser.Get(c.Frontend, webtest.Below(c.Link(c.order), "/change")).WantText(notice, "cancel_payment_link").
+		WantNoText("Nothing changes")
 
 	parking["cancel_payment_link"] = true
 	c.browser.API(c.Frontend, "POST", changes, parking).Want(201)

@@ -220,3 +220,12 @@ func TestATemporaryLinkDoesNotRenewItselfThroughAnotherOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestThePageOffersAddOnsOnlyIfThereAreAny(t *testing.T) {
+	c := newCaller(t)
+	c.browser.Get(c.Frontend, c.Link(c.order)).WantText("Exchange tickets or buy add-ons")
+	withoutAddOns := regexp.MustCompile(`(?m)^add_ons:.*\n(?: .*\n)*`).ReplaceAllString(webtest.TwoDatesFile, "")
+	s := webtest.NewFullShop(t, withoutAddOns+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	b.Get(s.Frontend, s.Link(s.Buy(b, 1, "ann@example.org"))).WantText("Exchange or upgrade tickets").WantNoText("add-ons</a>")
+}
