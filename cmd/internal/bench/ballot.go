@@ -36,8 +36,9 @@ const (
 
 	// A trial with this many entries, at most, shows how fast the machine takes them.
 	trialEntries = 30_000
-	// The ballot is open this many times as long as the trial predicts, because the nodes get slower as they fill up.
-	entryTimeFactor = 2
+	// The ballot is open this many times as long as the trial predicts, because the nodes get slower as they fill up. A
+	// million entries can take twice as long each as those of the trial.
+	entryTimeFactor = 3
 	entryTimeExtra  = 2 * time.Second
 	// ballotTries is how often a ballot with a predicted time is run before the command gives up.
 	ballotTries = 5
@@ -79,7 +80,7 @@ holds of that sample are compared with the record. Exit code 3: that failed, or 
 	flags := c.Flags()
 	flags.IntVar(&f.entries, "entries", 1_000_000, "number of entries")
 	flags.IntVar(&f.seats, "seats", 50_000, "number of seats")
-	flags.DurationVar(&f.entryTime, "entry-time", 0, "how long the ballot takes entries; 0: twice what a trial predicts")
+	flags.DurationVar(&f.entryTime, "entry-time", 0, "how long the ballot takes entries; 0: three times what a trial predicts")
 	flags.BoolVar(&f.short, "short", false, "read the memory at once, with the deduplication table in it")
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the entrants' wishes")
 	flags.StringVar(&f.profileDir, "profiles", "", "folder for a heap profile of each node, taken with bytes_per_entry")
