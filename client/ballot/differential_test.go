@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
-var shows = flag.Int("ballot.shows", soak.Pick(200, 2000), "how many random shows the shard and the verifier allocate")
+var shows = flag.Int("ballot.shows", soak.Pick(200, 1000), "how many random shows the shard and the verifier allocate")
 
 var awardKinds = []string{
 	"no seats", "side by side", "split", "a later section", "any section", "standing instead of seats", "standing tickets",

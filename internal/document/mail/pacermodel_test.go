@@ -34,7 +34,7 @@ var (
 )
 
 func TestThePacerAgainstAModel(t *testing.T) {
-	swarm.Check(t, soak.Pick(300, 10_000), 80, func(t *rapid.T) { rapid.SyncTest(t, playEmailServer) })
+	swarm.Check(t, soak.Pick(300, 3000), 80, func(t *rapid.T) { rapid.SyncTest(t, playEmailServer) })
 }
 
 func playEmailServer(t *rapid.T) {

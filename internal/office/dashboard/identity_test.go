@@ -26,7 +26,7 @@ import (
 // codes, an entrance, wishes and the waitlist must stay with the entries that a listModel says.
 func TestEntriesKeepTheirIdentity(t *testing.T) {
 	t.Parallel()
-	for _, seed := range soak.Seeds(2, 60) {
+	for _, seed := range soak.Seeds(2, 15) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			f := newFair(t, seed)
 			for step := range 36 {

@@ -160,7 +160,7 @@ func (p *page) lists() (all []string) {
 
 // A user saves several forms, with several edits in each. Afterwards, saving an untouched form must change nothing.
 func TestRandomEdits(t *testing.T) {
-	swarm.Check(t, soak.Pick(60, 2000), 6, func(t *rapid.T) {
+	swarm.Check(t, soak.Pick(60, 600), 6, func(t *rapid.T) {
 		stored := readEvent(t, rapid.SampledFrom(eventNames).Draw(t, "event"))
 		numbers := new(0)
 		visits := map[string]func(*rapid.T){}

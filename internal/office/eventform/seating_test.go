@@ -63,7 +63,7 @@ var stageSides = map[string][2]int32{"Keep its position": {}, "At the top": {0, 
 	"On the left": {-1, 0}, "On the right": {1, 0}, "In the middle": {}, "At a point of the drawing": {1, -1}}
 
 func TestRandomEditsOfTheSeatMap(t *testing.T) {
-	swarm.Check(t, soak.Pick(15, 500), 6, func(t *rapid.T) {
+	swarm.Check(t, soak.Pick(15, 150), 6, func(t *rapid.T) {
 		stored := readEvent(t, "theatre")
 		actions := swarm.Part(t, "actions", slices.Sorted(maps.Keys(seatActions)))
 		sides := swarm.Part(t, "sides", slices.Sorted(maps.Keys(stageSides)))

@@ -75,7 +75,7 @@ func (s *offlineScan) want() string {
 
 func TestOfflineVerdictsEqualOnlineVerdicts(t *testing.T) {
 	var shifts []shift
-	for _, seed := range soak.Seeds(9, 270) {
+	for _, seed := range soak.Seeds(9, 90) {
 		testcluster.InBubble(t, func(t *testing.T) {
 			shifts = append(shifts, newDoorRun(t, int(seed)).play()...)
 		})

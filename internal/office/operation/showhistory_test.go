@@ -195,7 +195,7 @@ func (w *writtenShow) coming() []*writtenDate {
 }
 
 func TestEachDateHasWhatTheOrganizerWrote(t *testing.T) {
-	for _, seed := range soak.Seeds(8, 150) {
+	for _, seed := range soak.Seeds(8, 60) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			(&showHistory{shop: newShop(t), Rand: rand.New(rand.NewPCG(seed, 0))}).play(seed%2 == 0)

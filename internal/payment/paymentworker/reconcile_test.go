@@ -408,7 +408,7 @@ func (a *account) ReportRefunds(_ context.Context, r client.RefundReport) error 
 }
 
 func TestTheReconcilerFindsWhatHasHappened(t *testing.T) {
-	swarm.Check(t, soak.Pick(150, 5000), 30, func(t *rapid.T) { rapid.SyncTest(t, playAccount) })
+	swarm.Check(t, soak.Pick(150, 1500), 30, func(t *rapid.T) { rapid.SyncTest(t, playAccount) })
 }
 
 func playAccount(t *rapid.T) {

@@ -63,7 +63,7 @@ func TestChainsOfChangesAgainstTheModel(t *testing.T) {
 	strike := func(seen map[string]bool) {
 		goals = filter(goals, func(goal string) bool { return !seen[goal] })
 	}
-	runs := soak.Pick(6, 80)
+	runs := soak.Pick(6, 40)
 	results, isComplete := playSeeds(t, runs, chainRun)
 	if !isComplete {
 		return

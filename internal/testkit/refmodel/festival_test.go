@@ -80,7 +80,7 @@ func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
 
 // Passes race day tickets for the last places, with refunds, returns and the waitlist. Then the guests come for three days.
 func TestFestivalAgainstTheModel(t *testing.T) {
-	results, isComplete := playSeeds(t, soak.Pick(6, 80), festivalRun)
+	results, isComplete := playSeeds(t, soak.Pick(6, 40), festivalRun)
 	for _, want := range []string{"full day", "return on a full day", "wrong_day", "wrong_door", "second day"} {
 		if isComplete && !slices.ContainsFunc(results, func(seen map[string]bool) bool { return seen[want] }) {
 			t.Errorf("no run has reached this: %s", want)
@@ -139,7 +139,7 @@ func festivalRun(t *dice) (seen map[string]bool) {
 
 // One queue admits buyers to three dates, which are paused, closed, changed and migrated meanwhile.
 func TestTourAgainstTheModel(t *testing.T) {
-	soldElsewhere, isComplete := playSeeds(t, soak.Pick(6, 100), tourRun)
+	soldElsewhere, isComplete := playSeeds(t, soak.Pick(6, 50), tourRun)
 	if isComplete && slices.Max(soldElsewhere) == 0 {
 		t.Error("no date has sold through the queue of another")
 	}

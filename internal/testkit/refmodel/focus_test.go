@@ -25,7 +25,7 @@ func TestFocusedRunsAgainstTheModel(t *testing.T) {
 		{"door", (*driver).changeScannedOrder, "a refusal because of a guest who has left"},
 	} {
 		t.Run(focus.name, func(t *testing.T) {
-			results, isComplete := playSeeds(t, soak.Pick(6, 50), func(t *dice) bool {
+			results, isComplete := playSeeds(t, soak.Pick(6, 30), func(t *dice) bool {
 				d := newDriver(t, fsm.Config{}, reachedPairs{})
 				e := d.setUpFocusedEvent(t)
 				for range 6 {

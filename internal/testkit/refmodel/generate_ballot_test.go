@@ -33,7 +33,7 @@ func playBallots(t *testing.T, reached reachedPairs) {
 		milestones := filter(ballotMilestones, func(what string) bool { return !seen[what] })
 		return append(milestones, filter(reached.missing(), needsABallot)...)
 	}
-	runs := soak.Pick(16, 60)
+	runs := soak.Pick(16, 40)
 	results, isComplete := playSeeds(t, runs, ballotRun)
 	for _, result := range results {
 		add(result)

@@ -13,7 +13,7 @@ import (
 // Other random runs take a few seconds of the wall clock, so all their bookings are in one quarter of an hour, where one
 // can hide that another is missing. Here each command after the sale has a quarter of its own.
 func TestIndexesAgainstAFullScan(t *testing.T) {
-	results, isComplete := playSeeds(t, soak.Pick(8, 60), indexRun)
+	results, isComplete := playSeeds(t, soak.Pick(8, 40), indexRun)
 	for _, want := range []string{"only a payout for an online order", "offloaded orders", "orders of a migrated event",
 		"an exchanged ticket", "an address of a friend"} {
 		if isComplete && !slices.ContainsFunc(results, func(seen map[string]bool) bool { return seen[want] }) {

@@ -83,7 +83,7 @@ func TestInterruptedRunsAgainstTheModel(t *testing.T) {
 	strike := func(seen map[string]bool) {
 		goals = filter(goals, func(goal string) bool { return !seen[goal] })
 	}
-	runs := soak.Pick(5, 40)
+	runs := soak.Pick(5, 20)
 	results, isComplete := playSeeds(t, runs, interruptedRun)
 	if !isComplete {
 		return

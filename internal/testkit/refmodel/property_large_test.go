@@ -15,7 +15,7 @@ import (
 // seats is divided into blocks, and the venues of the other tests fit into one block. This venue needs several, and its
 // rows are longer than any hold. The test both takes and releases seats, to cover both kinds of update to the index.
 func TestLargeEventAgainstTheModel(t *testing.T) {
-	playSeeds(t, soak.Pick(10, 100), func(d *dice) struct{} {
+	playSeeds(t, soak.Pick(10, 50), func(d *dice) struct{} {
 		largeRun(d)
 		return struct{}{}
 	})

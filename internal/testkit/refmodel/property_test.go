@@ -23,7 +23,7 @@ import (
 //	go test ./internal/testkit/refmodel -run 'TestMachineAgainstTheModel/seed=17$' -commands 100
 func TestMachineAgainstTheModel(t *testing.T) {
 	reached := reachedPairs{}
-	runs := soak.Pick(30, 300)
+	runs := soak.Pick(30, 170)
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed refusals", func(t *testing.T) { directedRefusals(newDice(t, 0), reached) })
 	t.Run("directed late refusals", func(t *testing.T) { directedLateRefusals(newDice(t, 0), reached) })

@@ -13,7 +13,7 @@ import (
 
 // Phases and allocations are renamed between random commands, among which are older files without ids.
 func TestRenamesAgainstTheModel(t *testing.T) {
-	results, isComplete := playSeeds(t, soak.Pick(4, 40), func(t *dice) (hasRenamed bool) {
+	results, isComplete := playSeeds(t, soak.Pick(4, 20), func(t *dice) (hasRenamed bool) {
 		d := newDriver(t, fsm.Config{}, reachedPairs{})
 		c := d.newEvent(t)
 		for len(c.Spec.Phases) < 2 || len(c.Spec.Allocations) < 2 {

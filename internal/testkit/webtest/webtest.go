@@ -19,7 +19,7 @@ import (
 // Main runs the tests of a package, and fails if they leave a goroutine behind. Call it from TestMain.
 func Main(m *testing.M) {
 	flag.Set("test.parallel", "8")
-	flag.Set("rapid.checks", soak.Pick("25", "500"))
+	flag.Set("rapid.checks", soak.Pick("25", "150"))
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"),
 		goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"))
 }

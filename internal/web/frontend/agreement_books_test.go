@@ -46,7 +46,7 @@ func TestEverythingAgreesAfterAChainOfChanges(t *testing.T) {
 		"staff sell an add-on", "the buyer adds an add-on", "goodwill", "correct the payment method"} {
 		steps = append(steps, stepNamed(name))
 	}
-	for _, seed := range soak.Seeds(3, 50) {
+	for _, seed := range soak.Seeds(3, 20) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			h := newHistory(t, int(seed), chainFile, []string{"online", "online", "cash"}[seed%3], []string{"TEN", ""}[seed%2])

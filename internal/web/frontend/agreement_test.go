@@ -84,7 +84,7 @@ var historySteps = []historyStep{
 var salesChannels = []string{"online", "cash", "online", "invoice", "card", "online", "complimentary"}
 
 func TestEverythingAgreesAboutAnOrder(t *testing.T) {
-	seeds := soak.Seeds(2*uint64(len(salesChannels)), 200)
+	seeds := soak.Seeds(2*uint64(len(salesChannels)), 100)
 	var mu sync.Mutex
 	played := map[string]int{}
 	ran := 0

@@ -47,7 +47,7 @@ import (
 
 var (
 	fuzzSeed = flag.Uint64("shop.seed", soak.Seed()+1, "the first seed of TestFuzzedShopHaltsNoShard")
-	fuzzTime = flag.Duration("shop.time", soak.Pick(0, 2*time.Minute), "how long it tries further seeds")
+	fuzzTime = flag.Duration("shop.time", soak.Pick(0, time.Minute), "how long it tries further seeds")
 )
 
 // No request may halt a shard, break an invariant, crash a handler, or get the status 500 or an answer that

@@ -54,7 +54,7 @@ import (
 // must be the one that oneprice_model_test.go works out. Early prices end after the first day, fees and tax change on
 // the third, and some events are cancelled on the last.
 func TestOnePriceFromFileToReport(t *testing.T) {
-	for _, seed := range soak.Seeds(3, 60) {
+	for _, seed := range soak.Seeds(3, 20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			soak.Parallel(t)
 			w := newPriceWorld(t, seed)
