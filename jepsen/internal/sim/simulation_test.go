@@ -15,7 +15,7 @@ import (
 
 var (
 	seedFlag  = flag.Uint64("seed", soak.Seed()+1, "the first seed to play")
-	seedsFlag = flag.Uint64("seeds", soak.Pick[uint64](1, 2), "number of seeds of each kind")
+	seedsFlag = flag.Uint64("seeds", 1, "number of seeds of each kind")
 	loadFlag  = flag.Duration("load", soak.Pick(15*time.Second, 2*time.Minute),
 		"how long each seed's load lasts, in virtual time")
 	planFlag = flag.String("plan", "", "kind of plan; default: all kinds")

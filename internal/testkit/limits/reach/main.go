@@ -132,6 +132,7 @@ func runTests(texts map[string][]byte, folders []string) (hits string, err error
 		cmd.Args = append(cmd.Args, "./"+folder)
 	}
 	cmd.Env = append(os.Environ(), probe.FileEnvVar+"="+hitsFile, "HOLDFAST_SOAK=0")
+	cmd.Env = append(cmd.Env, "GOGC=400") // the probes make it compile everything again, which is faster so
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
 	testErr := cmd.Run()
