@@ -67,19 +67,23 @@ func TestWriteGapBelongsToTheFault(t *testing.T) {
 		}
 		return d
 	}
+	sent := func(atMs, answeredMs time.Duration) sample {
+		return sample{at: atMs * time.Millisecond, took: (answeredMs - atMs) * time.Millisecond}
+	}
 	for _, c := range []struct {
 		name string
 		acks Latencies
 		at   int
 		want int
 	}{
-		{"simple", ms(10, 20, 30, 900, 910), 35, 870},
-		{"answers in flight still arrive", ms(10, 20, 30, 40, 900), 25, 860},
-		{"answers out of order", ms(900, 10, 30, 20), 25, 870},
-		{"a gap long before the fault does not count", ms(10, 2000, 2010, 2020, 2500), 2015, 480},
-		{"a gap long after the fault does not count", ms(10, 20, 30, 800, 5000), 25, 770},
-		{"late answers do not hide the gap", append(ms(10, 100, 200, 300, 400), sample{30 * time.Millisecond, 400 * time.Millisecond}), 25, 405},
+		{"simple", append(ms(10, 20, 30, 910), sent(40, 900)), 35, 870},
+		{"answers in flight still arrive", append(ms(10, 20, 30, 40), sent(50, 900)), 25, 875},
+		{"answers out of order", append(Latencies{sent(30, 900)}, ms(10, 20)...), 25, 880},
+		{"a gap long before the fault does not count", append(ms(10, 2000, 2010), sent(2016, 2020), sent(2030, 2500)), 2015, 480},
+		{"a gap long after the fault does not count", append(ms(10, 20, 5000), sent(26, 30), sent(40, 800)), 25, 770},
+		{"late answers do not hide the gap", append(ms(10, 100, 200, 300, 400), sent(30, 430)), 25, 405},
 		{"never again", ms(10, 20), 25, 0},
+		{"only late answers", ms(10, 20, 30, 40), 25, 0},
 	} {
 		w := &Record{acks: c.acks}
 		got := w.WriteGap(epoch.Add(time.Duration(c.at) * time.Millisecond))

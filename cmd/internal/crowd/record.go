@@ -95,7 +95,7 @@ func (r *Record) Writes() int { return len(r.acks) }
 const gapStartMax = 500 * time.Millisecond
 
 // WriteGap measures the outage caused by a fault at the given time. It returns the longest interval between two
-// acknowledged writes around that time, or 0 if no write was acknowledged afterwards.
+// acknowledged writes around that time, or 0 if no write that was sent afterwards has been acknowledged.
 //
 // On an overloaded machine, late responses to earlier writes can hide the outage. The result is therefore at least the
 // time until the first acknowledgement of a write that was sent after the fault.
@@ -108,9 +108,10 @@ func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
 			ofNewWrites = append(ofNewWrites, s.at+s.took)
 		}
 	}
-	if len(ofNewWrites) > 0 {
-		longest = slices.Min(ofNewWrites) - at
+	if len(ofNewWrites) == 0 {
+		return 0
 	}
+	longest = slices.Min(ofNewWrites) - at
 	slices.Sort(acks)
 	for i := 1; i < len(acks); i++ {
 		if acks[i] >= at && acks[i-1] <= at+gapStartMax {
