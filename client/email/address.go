@@ -170,6 +170,15 @@ func (a Address) Mailbox() Address {
 	return Address{local + "@" + domain}
 }
 
+// Inbox returns one form for all addresses that are certain to reach the same person. At Gmail that is the Mailbox. Elsewhere
+// it is the address itself, because a server may give ann+1@ and ann+2@ to different people.
+func (a Address) Inbox() Address {
+	if mailbox := a.Mailbox(); mailbox.Domain() == "gmail.com" {
+		return mailbox
+	}
+	return a
+}
+
 // AccessCode returns the hash that represents the address in a phase's list of invited buyers. Never change this
 // computation: stored events contain the hashes.
 func (a Address) AccessCode() holdfast.AccessCode {

@@ -13,7 +13,6 @@ import (
 	"log/slog"
 	"net/http"
 
-	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -55,9 +54,12 @@ type Config struct {
 	// Preview writes an event's page as buyers get it, with its image at the given URL.
 	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, image string) error
 
-	Explain     func(error) *apierror.Error                   // maps an error to an HTTP status and message
-	LimitEmails func(r *http.Request, to email.Address) error // rate-limits emailed sign-in codes
-	Draining    func() bool                                   // reports whether the frontend is stopping
+	// BeginEmail and FinishEmail are those of Staff, within the limits on the request's network.
+	BeginEmail  func(*http.Request, *staff.EmailRequest) (staff.EmailResponse, error)
+	FinishEmail func(*http.Request, *staff.CodeRequest) (staff.Session, error)
+
+	Explain  func(error) *apierror.Error // maps an error to an HTTP status and message
+	Draining func() bool                 // reports whether the frontend is stopping
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.

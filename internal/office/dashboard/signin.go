@@ -31,14 +31,7 @@ func (req *request) signInFailed(err error) error {
 }
 
 func (d *Dashboard) emailCode(req *request) error {
-	var sent staff.EmailResponse
-	to, err := email.Parse(req.PostFormValue("email"))
-	if err == nil {
-		err = d.LimitEmails(req.Request, to)
-	}
-	if err == nil {
-		sent, err = d.Staff.BeginEmail(req.Context(), &staff.EmailRequest{Email: to.String()})
-	}
+	sent, err := d.BeginEmail(req.Request, &staff.EmailRequest{Email: req.PostFormValue("email")})
 	if err != nil {
 		return req.signInFailed(err)
 	}
@@ -47,7 +40,7 @@ func (d *Dashboard) emailCode(req *request) error {
 
 func (d *Dashboard) checkCode(req *request) error {
 	proof := staff.CodeRequest{State: req.PostFormValue("state"), Code: req.PostFormValue("code")}
-	return req.startSession(d.Staff.FinishEmail(req.Context(), &proof))
+	return req.startSession(d.FinishEmail(req.Request, &proof))
 }
 
 func (d *Dashboard) checkLink(req *request) error {

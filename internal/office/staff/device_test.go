@@ -229,7 +229,7 @@ func TestOtherWayToSignInIsNamed(t *testing.T) {
 		t.Errorf("without an email server: %v, want %v", err, errOnlyProvider)
 	}
 	s.Provider = nil
-	s.Email = func(context.Context, email.Address, string) error { return nil }
+	s.Email = func(context.Context, email.Address, string) (string, error) { return "", nil }
 	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyEmail) {
 		t.Errorf("without a provider: %v, want %v", err, errOnlyEmail)
 	}

@@ -50,7 +50,7 @@ func (s *Service) BeginEmail(ctx context.Context, req *EmailRequest) (EmailRespo
 		return EmailResponse{}, err
 	}
 	if known {
-		if err := s.Email(ctx, mail, code); err != nil {
+		if code, err = s.Email(ctx, mail, code); err != nil {
 			return EmailResponse{}, &apierror.Error{
 				Status:  http.StatusServiceUnavailable,
 				Code:    "email_unavailable",
@@ -69,14 +69,15 @@ type CodeRequest struct {
 	Code  string `json:"code"`
 }
 
-var errCode = apierror.New(http.StatusForbidden, "code_wrong",
+// ErrWrongCode is the error of FinishEmail for a wrong code, and for a state that is forged or has expired.
+var ErrWrongCode = apierror.New(http.StatusForbidden, "code_wrong",
 	"this code is invalid or has expired; check it, or ask for a new one")
 
 // FinishEmail verifies an emailed code and returns a session.
 func (s *Service) FinishEmail(ctx context.Context, req *CodeRequest) (Session, error) {
 	state, ok := s.verify(hashdomain.StaffCode, req.State, plainCode(req.Code))
 	if !ok {
-		return Session{}, errCode
+		return Session{}, ErrWrongCode
 	}
 	return s.finishSignIn(ctx, state)
 }

@@ -47,8 +47,8 @@ type Config struct {
 	CheckMAC func(purpose hashdomain.Domain, signed []byte, more ...[]byte) (body []byte, ok bool)
 	// Provider returns the OpenID Connect provider at which staff can sign in.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
-	// Email sends a sign-in code.
-	Email func(ctx context.Context, to email.Address, code string) error
+	// Email sends a sign-in code, and returns it. If the address has had too many emails, it returns the code of the latest instead.
+	Email func(ctx context.Context, to email.Address, code string) (emailed string, _ error)
 	Now   func() time.Time
 }
 

@@ -76,6 +76,8 @@ var (
 	SignInSubject      = define("sign-in subject") // what a VerificationCode for a sign-in is about
 	TicketsSubject     = define("tickets subject") // what one for changing tickets is about
 	VerificationCode   = define("verification code")
+	VerifiedCookie     = define("verified cookie") // a browser has typed the code for some tickets
+	CodePurpose        = define("code purpose")    // what the limit on wrong codes counts
 	OrderLink          = define("order link")
 	TemporaryOrderLink = define("temporary order link")
 	HolderLink         = define("holder link")

@@ -38,6 +38,9 @@ var texts = map[string]string{
 	"email_invalid":       locale.Message("Please enter an email address like name@example.org."),
 	"email_unavailable":   locale.Message("We could not send the email. Please try again."),
 	"link_just_sent":      locale.Message("A link was just sent to this address. Check your inbox."),
+	"too_many_subaddresses": locale.Message(
+		"Many emails were just sent to this mailbox. Use your address without the part from + to @, or try again later."),
+	"too_many_code_attempts": locale.Message("Too many wrong codes were entered. Please try again in a minute."),
 	"too_many_links": locale.Message(
 		"Too many links have been requested from your network. Try again later."),
 

@@ -1050,6 +1050,7 @@ components:
     EmailConfirmation:
       properties:
         confirmation: {type: string, description: send it back with the code}
+        sent_earlier: {type: boolean, description: The address has had too many emails for another one. The code of the latest works for this confirmation.}
       additionalProperties: false
       type: object
       required: [confirmation]

@@ -47,6 +47,10 @@ type Mailer struct {
 	perMailbox      *overload.Buckets[emailKey] // emails to one address, or about one order
 	linksPerNetwork *overload.Buckets[emailKey] // see LimitLinks
 
+	signIns      *overload.Buckets[emailKey] // see CountSignIn
+	subaddresses *overload.Buckets[emailKey] // see LimitSubaddresses
+	wrongCodes   *overload.Buckets[codeKey]  // see CheckCode
+
 	freeOrders           *overload.NetworkBuckets
 	freeOrdersPerMailbox *overload.Buckets[emailKey]
 }
@@ -87,6 +91,10 @@ func New(cfg Config) *Mailer {
 		sentLinks:       cache.Cache[hashdomain.Hash, func()]{Max: sentLinksMax},
 		perMailbox:      overload.NewBuckets[emailKey](1/emailInterval.Seconds(), 3),
 		linksPerNetwork: overload.NewBuckets[emailKey](3/emailInterval.Seconds(), LinksPerNetworkBurst),
+
+		signIns:      overload.NewBuckets[emailKey](1/SignInInterval.Seconds(), SignInBurst),
+		subaddresses: overload.NewBuckets[emailKey](1/SignInInterval.Seconds(), SignInBurst),
+		wrongCodes:   overload.NewBuckets[codeKey](1/wrongCodeInterval.Seconds(), WrongCodesBurst),
 
 		freeOrders:           overload.NewNetworkShare(FreeOrdersPerHour/3600.0, FreeOrdersPerHour, cfg.Frontends),
 		freeOrdersPerMailbox: overload.NewBuckets[emailKey](FreeOrdersPerMailboxPerHour/3600.0, FreeOrdersPerMailboxPerHour),

@@ -5,13 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -42,8 +41,11 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		},
 		Mailbox: s.cfg.Mailbox,
 		Setup:   s.cfg.Setup,
-		LimitEmails: func(r *http.Request, address email.Address) error {
-			return s.cfg.Mailer.LimitLinks(s.cfg.Server.NewRequest(nil, r), mailer.StaffSignIn, address)
+		BeginEmail: func(r *http.Request, req *staff.EmailRequest) (staff.EmailResponse, error) {
+			return s.beginEmail(s.cfg.Server.NewRequest(nil, r), req)
+		},
+		FinishEmail: func(r *http.Request, proof *staff.CodeRequest) (staff.Session, error) {
+			return s.finishEmail(s.cfg.Server.NewRequest(nil, r), proof)
 		},
 		Explain: func(err error) *apierror.Error {
 			status, body := server.HTTPError(err)

@@ -15,8 +15,8 @@ import (
 func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/login/device", server.Staff, loginStep(s, (*staff.Service).BeginDevice))
 	routes.Add("POST /api/v1/login/device/session", server.Staff, loginStep(s, (*staff.Service).FinishDevice))
-	routes.Add("POST /api/v1/login/email", server.Staff, loginStep(s, (*staff.Service).BeginEmail))
-	routes.Add("POST /api/v1/login/email/session", server.Staff, loginStep(s, (*staff.Service).FinishEmail))
+	routes.Add("POST /api/v1/login/email", server.Staff, limitedLoginStep(s, s.beginEmail))
+	routes.Add("POST /api/v1/login/email/session", server.Staff, limitedLoginStep(s, s.finishEmail))
 	routes.Add("POST /api/v1/logout", server.Staff, loginStep(s, (*staff.Service).SignOut))
 
 	routes.Add("GET /dashboard/", server.Staff, s.serveDashboard)

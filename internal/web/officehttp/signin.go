@@ -1,7 +1,9 @@
 package officehttp
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -31,33 +33,60 @@ func (s *Service) newStaff() *staff.Service {
 		cfg.Provider = s.cfg.SignIn.StaffProvider
 	}
 	if s.cfg.Mailer.CanSend() {
-		cfg.Email = func(ctx context.Context, to email.Address, code string) error {
-			letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
-			letter.Subject = "Your sign-in code"
-			letter.Code = code
-			letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
-			letter.Footnote = "If you did not ask for it, ignore this email."
-			return s.cfg.Mailer.Send(ctx, to, letter)
-		}
+		cfg.Email = s.emailCode
 	}
 	return staff.New(cfg)
 }
 
+// latestCodesMax limits the addresses whose latest code a frontend remembers.
+const latestCodesMax = 10_000
+
+// emailCode is staff.Config.Email. Unlike a buyer's code, this one cannot follow from the cluster's secret, which edge frontends
+// have too. So a flood of requests shares the latest code from this frontend's memory.
+func (s *Service) emailCode(ctx context.Context, to email.Address, code string) (string, error) {
+	load := s.cfg.Mailer.CountSignIn(mailer.StaffSignIn, to)
+	if latest, ok := s.latestCodes.Get(to); ok && load == mailer.Flooded {
+		return latest, nil
+	}
+	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
+	letter.Subject = "Your sign-in code"
+	letter.Code = code
+	letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
+	letter.Footnote = "If you did not ask for it, ignore this email."
+	if err := s.cfg.Mailer.Send(ctx, to, letter); err != nil {
+		return "", err
+	}
+	s.latestCodes.Set(to, code, mailer.SignInInterval)
+	return code, nil
+}
+
+// finishEmail is staff.Service.FinishEmail within the limit on wrong codes. Each state has a limit of its own, because a stranger
+// may share the venue's network. beginEmail bounds how many states a network gets.
+func (s *Service) finishEmail(r *server.Request, proof *staff.CodeRequest) (session staff.Session, err error) {
+	_, tooMany := s.cfg.Mailer.CheckCode(r, proof.State, func() bool {
+		session, err = s.staff.FinishEmail(r.Context(), proof)
+		return !errors.Is(err, staff.ErrWrongCode)
+	})
+	return session, cmp.Or(tooMany, err)
+}
+
 // loginStep returns the handler for one step of the staff sign-in.
 func loginStep[In, Out any](s *Service, step func(*staff.Service, context.Context, *In) (Out, error)) server.Handler {
+	return limitedLoginStep(s, func(r *server.Request, in *In) (Out, error) { return step(s.staff, r.Context(), in) })
+}
+
+// limitedLoginStep is loginStep for a step that needs the request, to limit its network.
+func limitedLoginStep[In, Out any](s *Service, step func(*server.Request, *In) (Out, error)) server.Handler {
 	return func(r *server.Request) error {
 		var in In
 		err := s.staff.Available()
 		if err == nil {
 			err = r.ReadJSON(&in)
 		}
-		if q, ok := any(&in).(*staff.EmailRequest); ok && err == nil {
-			err = s.limitCodes(r, q.Email)
-		}
 		if err != nil {
 			return err
 		}
-		out, err := step(s.staff, r.Context(), &in)
+		out, err := step(r, &in)
 		if err != nil {
 			return err
 		}
@@ -65,12 +94,16 @@ func loginStep[In, Out any](s *Service, step func(*staff.Service, context.Contex
 	}
 }
 
-func (s *Service) limitCodes(r *server.Request, typed string) error {
-	address, err := email.Parse(typed)
-	if err != nil {
-		return err
+// beginEmail is staff.Service.BeginEmail within the limits on the emails that a network causes.
+func (s *Service) beginEmail(r *server.Request, req *staff.EmailRequest) (none staff.EmailResponse, _ error) {
+	address, err := email.Parse(req.Email)
+	if err == nil {
+		err = s.cfg.Mailer.LimitLinks(r, mailer.StaffSignIn, address)
 	}
-	return s.cfg.Mailer.LimitLinks(r, mailer.StaffSignIn, address)
+	if err != nil {
+		return none, err
+	}
+	return s.staff.BeginEmail(r.Context(), req)
 }
 
 // DashboardLink returns a URL that signs the user with the given email address in to the dashboard. site is the

@@ -18,8 +18,8 @@ func ChangePath(id holdfast.OrderID, below, token string) string {
 // WithProvenBuyer is WithOrder for an API request that needs more than the link: see mayChange.
 func (s *Service) WithProvenBuyer(next func(*server.Request, holdfast.Order) error) server.Handler {
 	return s.withBuyersLink(func(r *server.Request, link ticketLink) error {
-		if !s.mayChange(r, link) {
-			return errNotVerified
+		if err := s.checkMayChange(r, link); err != nil {
+			return err
 		}
 		return next(r, link.order)
 	})

@@ -37,7 +37,8 @@ var errTransferred = apierror.New(http.StatusConflict, "transferred",
 
 // withHeldTicket wraps a handler that changes the ticket whose number is in the path. If the visitor has only the link,
 // it calls unverified instead.
-func (s *Service) withHeldTicket(next, unverified func(*server.Request, heldTicket) error) server.Handler {
+func (s *Service) withHeldTicket(next func(*server.Request, heldTicket) error,
+	unverified func(*server.Request, heldTicket, error) error) server.Handler {
 	return s.withTickets(func(r *server.Request, link ticketLink) error {
 		number, err := strconv.Atoi(r.PathValue("number"))
 		switch {
@@ -47,8 +48,8 @@ func (s *Service) withHeldTicket(next, unverified func(*server.Request, heldTick
 			return errTransferred
 		}
 		t := heldTicket{link.order.Tickets[number-1], link}
-		if !s.mayChange(r, link) {
-			return unverified(r, t)
+		if err := s.checkMayChange(r, link); err != nil {
+			return unverified(r, t, err)
 		}
 		return next(r, t)
 	})
@@ -165,7 +166,7 @@ func (s *Service) ticketChange(change func(*server.Request, heldTicket) error) s
 			return err
 		}
 		return r.NoContent()
-	}, func(*server.Request, heldTicket) error { return errNotVerified })
+	}, func(_ *server.Request, _ heldTicket, err error) error { return err })
 }
 
 func (s *Service) postAccept(r *server.Request, link transferLink) error {

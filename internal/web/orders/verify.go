@@ -1,6 +1,8 @@
 package orders
 
 import (
+	"cmp"
+	"encoding/base64"
 	"encoding/binary"
 	"io"
 	"net/http"
@@ -25,8 +27,9 @@ import (
 // The code works only for the visitor who asked for it, so forwarding that email gives nothing away either. The visitor
 // types the address, because an edge frontend may not read it.
 
-// cookieCode names the cookie that keeps a code, so that it is typed once.
-const cookieCode = "hf_verified"
+// cookieVerified names the cookie that says until when a typed code holds, so that it is typed once. It does not have the code,
+// which could then be guessed without a limit.
+const cookieVerified = "hf_verified"
 
 var (
 	errNotVerified = apierror.New(http.StatusForbidden, "verification_required",
@@ -39,14 +42,47 @@ var (
 		WithSubcode("verification_without_email")
 )
 
-// mayChange reports whether the visitor has proved to hold the tickets of a link.
-func (s *Service) mayChange(r *server.Request, link ticketLink) bool {
-	return link.only == 0 && s.isBuyerOf(r, &link.order) ||
-		s.isCode(r, link, r.URL.Query().Get("code")) || s.isCode(r, link, r.CookieValue(cookieCode))
+// checkMayChange returns an error unless the visitor has proved to hold the tickets of a link.
+func (s *Service) checkMayChange(r *server.Request, link ticketLink) error {
+	if link.only == 0 && s.isBuyerOf(r, &link.order) || s.hasTypedCode(r, link) {
+		return nil
+	}
+	if ok, err := s.checkCode(r, link, r.URL.Query().Get("code")); !ok {
+		return cmp.Or[error](err, errNotVerified)
+	}
+	return nil
 }
 
-func (s *Service) isCode(r *server.Request, link ticketLink, code string) bool {
-	return r.Visitor.HasSecret && s.cfg.Secret.IsVerificationCode(code, codeSubject(r, link), s.cfg.Now())
+func (s *Service) mayChange(r *server.Request, link ticketLink) bool {
+	return s.checkMayChange(r, link) == nil
+}
+
+// checkCode reports whether a code is right. Its error says that too many were wrong.
+func (s *Service) checkCode(r *server.Request, link ticketLink, code string) (bool, error) {
+	if code == "" || !r.Visitor.HasSecret {
+		return false, nil
+	}
+	return s.cfg.Mailer.CheckCode(r, link.order.PurchaseID().String(), func() bool {
+		return s.cfg.Secret.IsVerificationCode(code, codeSubject(r, link), s.cfg.Now())
+	})
+}
+
+// rememberTypedCode sets cookieVerified. Its MAC covers the code's subject, so a new holder or address ends it.
+func (s *Service) rememberTypedCode(r *server.Request, link ticketLink) {
+	subject := codeSubject(r, link)
+	until := binary.LittleEndian.AppendUint64(nil, uint64(s.cfg.Now().Add(clustersecret.VerificationLife).Unix()))
+	signed := s.cfg.Secret.AddMAC(hashdomain.VerifiedCookie, until, subject[:])
+	r.SetCookie(cookieVerified, base64.RawURLEncoding.EncodeToString(signed), clustersecret.VerificationLife)
+}
+
+func (s *Service) hasTypedCode(r *server.Request, link ticketLink) bool {
+	signed, err := base64.RawURLEncoding.DecodeString(r.CookieValue(cookieVerified))
+	if err != nil || len(signed) == 0 || !r.Visitor.HasSecret {
+		return false
+	}
+	subject := codeSubject(r, link)
+	until, ok := s.cfg.Secret.CheckMAC(hashdomain.VerifiedCookie, signed, subject[:])
+	return ok && s.cfg.Now().Unix() < int64(binary.LittleEndian.Uint64(until))
 }
 
 // codeSubject ties a code to the visitor, and to the purchase's present address or the ticket's present holder.
@@ -143,7 +179,7 @@ func (l ticketLink) verifyPath(number holdfast.TicketNumber) string {
 }
 
 // verifyFirst sends a visitor who has only the link to verifyPage.
-func verifyFirst(r *server.Request, t heldTicket) error {
+func verifyFirst(r *server.Request, t heldTicket, _ error) error {
 	return r.SeeOther(t.link.verifyPath(t.Number))
 }
 
@@ -195,12 +231,14 @@ func (s *Service) verifyForm(r *server.Request, link ticketLink) error {
 		}
 		return s.writeVerify(r, link, page.VerifyView{Sent: true})
 	}
-	code := strings.TrimSpace(r.PostFormValue("code"))
-	if !s.isCode(r, link, code) {
+	if ok, err := s.checkCode(r, link, strings.TrimSpace(r.PostFormValue("code"))); !ok {
 		wrong := map[string]string{"code": l.Text("This code is incorrect or has expired. Check it, or request a new one.")}
+		if err != nil {
+			wrong["code"] = server.ErrorText(l, err)
+		}
 		return s.writeVerify(r, link, page.VerifyView{Sent: true, Errors: wrong})
 	}
-	r.SetCookie(cookieCode, strings.ReplaceAll(code, " ", ""), clustersecret.VerificationLife)
+	s.rememberTypedCode(r, link)
 	s.cfg.Mailer.LinkOpened(codeName(r, link))
 	return r.SeeOther(afterVerifying(r, link))
 }

@@ -2,6 +2,7 @@ package signin
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
@@ -22,6 +23,8 @@ import (
 
 // This file confirms a visitor's email address. The email has a code and a link. Both work only for the browser or the program
 // that has asked for them, but the code can be read anywhere, such as in a phone's email app.
+//
+// While an inbox is flooded with requests, most of them send no email. They share the codes of those that do.
 
 // cookieConfirmation has the browser's latest confirmation, from Service.seal.
 const cookieConfirmation = "hf_confirm"
@@ -32,10 +35,22 @@ type confirmation struct {
 	Email  email.Address
 	// Account is set if the address is for an account of a provider or another shop. Otherwise the address is the account.
 	Account []byte `json:",omitempty"`
+	// SharesCode is set if the inbox had many requests. The confirmation then also takes a code of sharedSubject.
+	SharesCode bool `json:",omitempty"`
 }
 
 func (c *confirmation) subject() hashdomain.Hash {
 	return hashdomain.SignInSubject.Sum(c.Secret, []byte(c.Email.String()), c.Account)
+}
+
+// sharedSubject is the same for all requests to an inbox.
+func (c *confirmation) sharedSubject() hashdomain.Hash {
+	return hashdomain.SignInSubject.Sum(nil, []byte(c.Email.Inbox().String()), nil)
+}
+
+func (s *Service) isCodeOf(c *confirmation, code string) bool {
+	return s.cfg.Secret.IsVerificationCode(code, c.subject(), s.cfg.Now()) ||
+		c.SharesCode && s.cfg.Secret.IsVerificationCode(code, c.sharedSubject(), s.cfg.Now())
 }
 
 func (s *Service) seal(c *confirmation) string {
@@ -48,15 +63,16 @@ func (s *Service) open(text string) (c confirmation, ok bool) {
 	return c, ok && json.Unmarshal(plain, &c) == nil
 }
 
-// sendConfirmation emails a code and, unless to is empty, a link that leads there. It returns the sealed confirmation. Its
-// result is the same for every address, so it does not reveal who is a customer.
-func (s *Service) sendConfirmation(r *server.Request, typed, to string, answer *queue.ChallengeAnswer) (string, error) {
+// sendConfirmation emails a code and, unless to is empty, a link that leads there. Its result is the same for every
+// address, so it does not reveal who is a customer.
+func (s *Service) sendConfirmation(r *server.Request, typed, to string,
+	answer *queue.ChallengeAnswer) (none ConfirmationResponse, _ error) {
 	address, err := email.Parse(typed)
 	if err != nil {
-		return "", err
+		return none, err
 	}
 	if !s.cfg.Mailer.CanSend() {
-		return "", apierror.NotFound("way to sign in: this shop sends no email")
+		return none, apierror.NotFound("way to sign in: this shop sends no email")
 	}
 	c := confirmation{Secret: linkSecret(r), Email: address} // with the same secret, earlier links stay valid until one is used
 	if c.Secret == nil {
@@ -65,33 +81,48 @@ func (s *Service) sendConfirmation(r *server.Request, typed, to string, answer *
 	}
 	if r.Event != nil {
 		if err := s.cfg.Bots.Check(r, "email "+address.String(), answer); err != nil {
-			return "", err
+			return none, err
 		}
 		if a := &r.Visitor.Account; a.Kind != eventspec.Anonymous && a.Kind != eventspec.ByLink && a.IsGoodFor(r.Event.Spec()) {
 			c.Account = a.Hash[:]
 		}
 	}
 	if err := s.cfg.Mailer.LimitLinks(r, mailer.SignIn, address); err != nil {
-		return "", err
+		return none, err
 	}
-	l := r.Language()
-	letter := s.cfg.Mailer.Letter(r)
-	letter.Subject = l.Text("Confirm your email address")
-	letter.Paragraphs = []string{l.Text("Enter this code on the page where you asked for it.")}
-	letter.Code = s.cfg.Secret.VerificationCode(c.subject(), s.cfg.Now())
-	if to != "" && c.Account == nil {
-		letter.Paragraphs = append(letter.Paragraphs, l.Text("In the same browser, you can open the link instead."))
-		letter.Buttons = []brand.Link{{Text: l.Text("Confirm my address"), URL: s.SignInLink(address, to, c.Secret)}}
+	if err := s.cfg.Mailer.LimitSubaddresses(r, address); err != nil {
+		return none, err
 	}
-	letter.Footnote = l.Text("It is valid for 30 minutes. Do not share the code with anyone. If you did not request it, you can ignore this email.")
-	if err := s.cfg.Mailer.SendNow(r, address, letter); err != nil {
-		return "", err
+	load := s.cfg.Mailer.CountSignIn(mailer.SignIn, address.Inbox())
+	c.SharesCode = load != mailer.Quiet
+	if load != mailer.Flooded {
+		if err := s.emailCode(r, &c, to); err != nil {
+			return none, err
+		}
 	}
 	s.cfg.Mailer.LinkSent(r, linkName(s.NewAccount(eventspec.ByLink, address.String()), c.Secret))
 	sealed := s.seal(&c)
 	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(c.Secret), emailLinkLife)
 	r.SetCookie(cookieConfirmation, sealed, emailLinkLife)
-	return sealed, nil
+	return ConfirmationResponse{Confirmation: sealed, SentEarlier: load == mailer.Flooded}, nil
+}
+
+func (s *Service) emailCode(r *server.Request, c *confirmation, to string) error {
+	subject := c.subject()
+	if c.SharesCode {
+		subject = c.sharedSubject()
+	}
+	l := r.Language()
+	letter := s.cfg.Mailer.Letter(r)
+	letter.Subject = l.Text("Confirm your email address")
+	letter.Paragraphs = []string{l.Text("Enter this code on the page where you asked for it.")}
+	letter.Code = s.cfg.Secret.VerificationCode(subject, s.cfg.Now())
+	if to != "" && c.Account == nil {
+		letter.Paragraphs = append(letter.Paragraphs, l.Text("In the same browser, you can open the link instead."))
+		letter.Buttons = []brand.Link{{Text: l.Text("Confirm my address"), URL: s.SignInLink(c.Email, to, c.Secret)}}
+	}
+	letter.Footnote = l.Text("It is valid for 30 minutes. Do not share the code with anyone. If you did not request it, you can ignore this email.")
+	return s.cfg.Mailer.SendNow(r, c.Email, letter)
 }
 
 var errCode = apierror.InvalidInput("code", "confirmation_code",
@@ -100,8 +131,12 @@ var errCode = apierror.InvalidInput("code", "confirmation_code",
 // confirm signs the visitor in if the code is that of a sealed confirmation. It returns the credential of the account.
 func (s *Service) confirm(r *server.Request, sealed, code string) (credential string, _ error) {
 	c, ok := s.open(sealed)
-	if !ok || !s.cfg.Secret.IsVerificationCode(strings.TrimSpace(code), c.subject(), s.cfg.Now()) {
+	if !ok {
 		return "", errCode
+	}
+	ok, err := s.cfg.Mailer.CheckCode(r, c.Email.Inbox().String(), func() bool { return s.isCodeOf(&c, strings.TrimSpace(code)) })
+	if !ok {
+		return "", cmp.Or[error](err, errCode)
 	}
 	ofAddress := s.NewAccount(eventspec.ByLink, c.Email.String())
 	a := ofAddress
@@ -123,10 +158,16 @@ func (s *Service) confirm(r *server.Request, sealed, code string) (credential st
 // SendConfirmation answers a form with the field "email" and the challenge of the request's event. It sends the email, and then
 // the browser to the page at the path to. The caller must have checked the form's CSRF token.
 func (s *Service) SendConfirmation(r *server.Request, to string) error {
-	if _, err := s.sendConfirmation(r, r.PostFormValue("email"), to, botcheck.FormAnswer(r)); err != nil {
+	sent, err := s.sendConfirmation(r, r.PostFormValue("email"), to, botcheck.FormAnswer(r))
+	if err != nil {
 		return err
 	}
-	r.SetNotice(page.NoticeInfo, r.Language().Text("We have sent you an email. Please check your inbox."))
+	l := r.Language()
+	notice := l.Text("We have sent you an email. Please check your inbox.")
+	if sent.SentEarlier {
+		notice = l.Text("We sent several emails to this address a moment ago. Please enter the code from the latest one.")
+	}
+	r.SetNotice(page.NoticeInfo, notice)
 	return r.SeeOther(to)
 }
 
@@ -181,6 +222,8 @@ type ConfirmationRequest struct {
 // ConfirmationResponse says that the email was sent.
 type ConfirmationResponse struct {
 	Confirmation string `json:"confirmation"` // send it back with the code
+	// The address has had too many emails for another one. The code of the latest works for this confirmation.
+	SentEarlier bool `json:"sent_earlier,omitempty"`
 }
 
 // ConfirmationCodeRequest has the code from the email.
@@ -200,11 +243,11 @@ func (s *Service) postConfirmation(r *server.Request) error {
 	if err := r.ReadJSON(&body); err != nil {
 		return err
 	}
-	sealed, err := s.sendConfirmation(r, body.Email, "", &body.ChallengeAnswer)
+	sent, err := s.sendConfirmation(r, body.Email, "", &body.ChallengeAnswer)
 	if err != nil {
 		return err
 	}
-	return r.JSON(http.StatusOK, ConfirmationResponse{sealed})
+	return r.JSON(http.StatusOK, sent)
 }
 
 func (s *Service) postConfirmationCode(r *server.Request) error {
