@@ -18,6 +18,8 @@ type Checkout struct {
 	Mode string `yaml:"mode,omitempty" jsonschema:"required" enum:"test live" example:"live"`
 	// Account of the payment keys that the frontends have. `acct_sandbox` is the account of the test provider.
 	Account string `yaml:"account,omitempty" jsonschema:"required" example:"acct_1PqrStUvWxYz"`
+	// The payment methods that buyers are offered, by Stripe's names. Only those of the account count.
+	Methods []string `yaml:"methods,omitempty" default:"all of the account" example:"[card, paypal]"`
 	// Fees that buyers pay in addition to the prices.
 	Fees Fees `yaml:"fees,omitempty"`
 	// Tax on prices and fees.

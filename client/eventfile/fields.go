@@ -169,6 +169,7 @@ func linksOf(file, spec any) []link {
 		s := spec.(*eventspec.PaymentRules)
 		return []link{
 			{&f.Account, &s.Account},
+			{&f.Methods, &s.Methods},
 			{&f.Fees, s},
 			{&f.Tax, s},
 			{&f.Least, &s.MinimumTotalMinor},

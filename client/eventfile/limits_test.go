@@ -47,6 +47,7 @@ func TestFilesCanHaveExactlyWhatTheLimitsAllow(t *testing.T) {
 			"{name: a#, seats: [{section: Floor, units: #-#}]}"},
 		"price steps": {eventspec.PriceStepsMax, head + sections + "tiers: [{name: all, price: 10, steps: %s}]",
 			"{name: s#, price: 5, until: @ 10:00}"},
+		"payment methods": {eventspec.PaymentMethodsMax, whole + "checkout: {mode: test, account: acct, methods: %s}", "m#"},
 		"promotion codes": {eventspec.PromosMax, whole + "checkout: {mode: test, account: acct, promos: %s}",
 			"{code: CODE#, percent: 10}"},
 		"add-ons of an order": {eventspec.AddOnsPerOrderMax,

@@ -40,6 +40,9 @@ type PaymentRules struct {
 	// Time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault.
 	AutoCaptureWindowMs uint32 `cbor:"12,keyasint,omitzero"`
 
+	// Methods limits the account's payment methods to these, by the provider's names. Empty means all.
+	Methods []string `cbor:"19,keyasint,omitempty"`
+
 	AllowInvoices bool    `cbor:"13,keyasint,omitzero"` // the organizer may sell by invoice
 	Promos        []Promo `cbor:"15,keyasint,omitempty"`
 }
@@ -58,6 +61,7 @@ type Promo struct {
 // Limits and defaults of PaymentRules.
 const (
 	PromosMax                  = 1024
+	PaymentMethodsMax          = 32
 	BpsMax                     = 10_000     // 100 % in basis points
 	PayAgainMsDefault          = 86_400_000 // one day
 	AutoCaptureWindowMsDefault = 1_800_000  // 30 minutes
@@ -115,7 +119,20 @@ func (c *PaymentRules) validate() error {
 		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AutoCaptureWindowMs)
 	}
 	return cmp.Or(c.FeeTax.validate("checkout.tax.fees"), c.AddOnTax.validate("checkout.tax.add_ons"),
-		c.validatePromos())
+		c.validateMethods(), c.validatePromos())
+}
+
+// validateMethods checks only the form of the names, because the provider's list changes.
+func (c *PaymentRules) validateMethods() error {
+	if len(c.Methods) > PaymentMethodsMax {
+		return invalid("checkout.methods", "%d, at most %d", len(c.Methods), PaymentMethodsMax)
+	}
+	for i, name := range c.Methods {
+		if err := validName(fmt.Sprintf("checkout.methods[%d]", i), name, false); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *PaymentRules) validatePromos() error {

@@ -319,3 +319,8 @@ func (s *Spec) SellsToEveryone(a holdfast.AllocationIndex, fromMs int64) bool {
 		return ms >= fromMs && (!s.Details.Starts.IsSet() || ms < s.Details.Starts.UnixMs) && sellsAt(ms)
 	})
 }
+
+// HasLimitPerPerson reports whether the event, or one of its phases, limits the tickets of a person.
+func (s *Spec) HasLimitPerPerson() bool {
+	return s.HoldRules.SeatsPerBuyer > 0 || slices.ContainsFunc(s.Phases, func(p Phase) bool { return p.SeatsPerPerson > 0 })
+}

@@ -20,6 +20,7 @@ const methodCard = "card"
 // payment-method-support (2026).
 type methodRule struct {
 	capturesImmediately bool   // the money is taken when the buyer confirms; others are authorised first
+	identifiesPayer     bool   // a payment has a Fingerprint, by which the limit per person counts
 	takesDays           bool   // the bank takes days to confirm the payment
 	currencies          string // the supported currencies, separated by spaces; empty means all
 	// The method takes only amounts in this range, in hundredths of each of its currencies. A maximum of 0 means none.
@@ -29,17 +30,17 @@ type methodRule struct {
 // methodRules describes the known payment methods. Some methods can show their form only after the payment has been
 // created. They are left out, because our checkout shows the form first.
 var methodRules = map[string]methodRule{
-	methodCard:   {},
+	methodCard:   {identifiesPayer: true},
 	"link":       {},
 	"affirm":     {currencies: "cad usd", minimumMinor: 35_00, maximumMinor: 30_000_00},
 	"alma":       {currencies: "eur", minimumMinor: 50_00, maximumMinor: 5_000_00},
 	"amazon_pay": {currencies: "usd"},
-	"cashapp":    {currencies: "usd"},
+	"cashapp":    {identifiesPayer: true, currencies: "usd"},
 	"klarna":     {currencies: "aud cad chf czk dkk eur gbp nok nzd pln ron sek usd"},
 	"mobilepay":  {currencies: "dkk eur nok sek"},
-	"paypal":     {currencies: "aud cad chf czk dkk eur gbp hkd nok nzd pln sek sgd usd"},
+	"paypal":     {identifiesPayer: true, currencies: "aud cad chf czk dkk eur gbp hkd nok nzd pln sek sgd usd"},
 
-	"alipay": {capturesImmediately: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
+	"alipay": {capturesImmediately: true, identifiesPayer: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
 	"bancontact": {
 		capturesImmediately: true,
 		currencies:          "eur",
@@ -62,12 +63,12 @@ var methodRules = map[string]methodRule{
 		capturesImmediately: true,
 		currencies:          "thb",
 	},
-	"swish": {capturesImmediately: true, currencies: "sek"},
+	"swish": {capturesImmediately: true, identifiesPayer: true, currencies: "sek"},
 	"twint": {capturesImmediately: true, currencies: "chf", maximumMinor: 5_000_00},
 
 	"au_becs_debit":   directDebit("aud"),
 	"bacs_debit":      directDebit("gbp"),
-	"nz_bank_account": directDebit("nzd"),
+	"nz_bank_account": {capturesImmediately: true, takesDays: true, currencies: "nzd"}, // Stripe names no fingerprint
 	"sepa_debit":      directDebit("eur"),
 
 	"acss_debit":       unsupported,
@@ -87,7 +88,7 @@ var unsupported = methodRule{capturesImmediately: true, takesDays: true}
 // directDebit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit. The
 // method can be offered nevertheless, because it needs no further action from the buyer after checkout.
 func directDebit(currency string) methodRule {
-	return methodRule{capturesImmediately: true, takesDays: true, currencies: currency}
+	return methodRule{capturesImmediately: true, identifiesPayer: true, takesDays: true, currencies: currency}
 }
 
 // FirstSlow returns the first method in m that takes days to confirm a payment, or "" if there is none.
@@ -96,6 +97,33 @@ func (m Methods) FirstSlow() string {
 		return m[i]
 	}
 	return ""
+}
+
+// OrDefault returns m, or cards if it is empty.
+func (m Methods) OrDefault() Methods {
+	if len(m) == 0 {
+		return Methods{methodCard}
+	}
+	return m
+}
+
+// Among returns those of an account's methods that an event has chosen: all if it has chosen none, and cards if none is left.
+func (m Methods) Among(chosen []string) Methods {
+	if len(chosen) == 0 {
+		return m
+	}
+	return slices.DeleteFunc(slices.Clone(m), func(name string) bool { return !slices.Contains(chosen, name) }).OrDefault()
+}
+
+// WithoutPayer returns the methods for a currency whose payments do not say who has paid.
+func (m Methods) WithoutPayer(currency holdfast.Currency) Methods {
+	return slices.DeleteFunc(slices.Clone(m), func(name string) bool {
+		return methodRules[name].identifiesPayer || !methodRules[name].takes(currency)
+	})
+}
+
+func (rule methodRule) takes(currency holdfast.Currency) bool {
+	return rule.currencies == "" || strings.Contains(rule.currencies, string(currency))
 }
 
 // ParseMethods validates payment method names. It refuses unknown, unsupported and duplicate names.
@@ -129,9 +157,8 @@ func supportedMethods() []string {
 func (m Methods) forAmount(amount holdfast.Money) Methods {
 	return slices.DeleteFunc(slices.Clone(m), func(name string) bool {
 		rule := methodRules[name]
-		otherCurrency := rule.currencies != "" && !strings.Contains(rule.currencies, string(amount.Currency))
 		tooLarge := rule.maximumMinor != 0 && amount.AmountMinor > rule.maximumMinor
-		return otherCurrency || tooLarge || amount.AmountMinor < rule.minimumMinor
+		return !rule.takes(amount.Currency) || tooLarge || amount.AmountMinor < rule.minimumMinor
 	})
 }
 
@@ -151,8 +178,5 @@ func (m Methods) Usable(amount holdfast.Money, capture holdfast.CaptureMethod) [
 	types := slices.DeleteFunc(m.forAmount(amount), func(name string) bool {
 		return capture != holdfast.CaptureAutomatic && methodRules[name].capturesImmediately
 	})
-	if len(types) == 0 {
-		return []string{methodCard}
-	}
-	return types
+	return types.OrDefault()
 }

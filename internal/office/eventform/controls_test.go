@@ -140,6 +140,7 @@ var controls = map[string]map[string]control{
 		"Account":                     of("checkout.account", typed("First", "acct_one"), typed("Second", "acct_two")),
 		"Mode": of("checkout.mode",
 			typed("Test (no real payments)", "test"), typed("Live", "live")),
+		"Payment methods":           of("checkout.methods", typed("card\r\npaypal", []any{"card", "paypal"}), typed("link", []any{"link"})),
 		"Staff can sell by invoice": box("checkout.invoices"),
 
 		"Waiting room opens":         of("queue.opens", at("2041-01-09 08:{n}")),

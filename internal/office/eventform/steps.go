@@ -221,6 +221,8 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 		{key: accountKey, label: "Account", kind: choice, options: accounts, standIn: "acct"},
 		{key: "checkout.mode", label: "Mode", kind: choice, standIn: "test",
 			options: options("", "No payments", "test", "Test (no real payments)", "live", "Live")},
+		{key: "checkout.methods", label: "Payment methods", kind: lines, width: 6,
+			hint: "One per line, such as card or paypal. Leave empty to offer all that the account has."},
 		{key: "checkout.invoices", label: "Staff can sell by invoice", kind: tick, width: 12},
 	}},
 }}

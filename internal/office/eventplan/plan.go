@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -39,13 +40,16 @@ func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan
 }
 
 // Refusal returns why a plan must not be applied, or nil. That is the shard's *holdfast.Refusal, or a *holdfast.Error
-// if the sale has opened or is scheduled, and the change leaves buyers unable to pay.
+// for an unknown payment method, and if the sale has opened or is scheduled, and the change leaves buyers unable to pay.
 func Refusal(p *view.Plan) error {
-	switch {
+	_, err := payment.ParseMethods(p.Next.PaymentRules.Methods)
+	switch unknown, _ := errors.AsType[*payment.Error](err); {
 	case !p.Changes():
 		return nil
 	case p.Refusal != nil:
 		return p.Refusal
+	case unknown != nil:
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "checkout.methods", Message: unknown.Message}
 	case paymentProblem(&p.Current, &p.Current.Spec) != nil:
 		return nil // the change is not the cause, and a program may be selling the event: see eventcheck.MayOpen
 	}

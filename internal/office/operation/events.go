@@ -33,6 +33,9 @@ func init() {
 		for _, result := range c.checkPaymentKey() {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
+		for _, result := range eventcheck.PaymentMethods(c, c.Payments.Accounts, &c.Event.Spec) {
+			out.Checks = append(out.Checks, organizer.Check(result))
+		}
 		for _, result := range eventcheck.Drand(c, c.Event, c.now(), c.ProbeDrand) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}

@@ -65,13 +65,10 @@ func (c *Call) paymentAccounts() ([]organizer.PaymentAccount, error) {
 
 func (c *Call) paymentAccountOf(a organization.PaymentAccount) organizer.PaymentAccount {
 	out := organizer.PaymentAccount{Account: a.ID, Source: "owner", Provider: a.Provider, Mode: a.Mode.String(),
-		PublishableKey: a.PublishableKey, Methods: a.Methods, RequestsPerSecond: a.RequestsPerSecond,
+		PublishableKey: a.PublishableKey, Methods: payment.Methods(a.Methods).OrDefault(), RequestsPerSecond: a.RequestsPerSecond,
 		WebhookURL: c.PublicURL + accounts.WebhookPathOf(a.Organization)}
 	if a.FromSettings {
 		out.Source = "settings"
-	}
-	if len(a.Methods) == 0 {
-		out.Methods = []string{"card"}
 	}
 	return out
 }

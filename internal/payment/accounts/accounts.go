@@ -262,6 +262,18 @@ func (s *Store) CheckKey(ctx context.Context, id string) error {
 	return err
 }
 
+// MethodsOf returns the payment methods of the account that Find returns. It sends no request to the provider.
+func (s *Store) MethodsOf(ctx context.Context, id string) (payment.Methods, error) {
+	account, err := s.Find(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if account != s.Site {
+		account.Provider.Close()
+	}
+	return account.Methods.OrDefault(), nil
+}
+
 // secretName binds the keys to their account, so that a copy is of no use to another.
 func secretName(a organization.PaymentAccount) person.SecretName {
 	return person.SecretName{Organization: a.Organization, Purpose: "payment account", ID: a.ID}

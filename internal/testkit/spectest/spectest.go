@@ -152,6 +152,7 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 	}
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
 	c.PayAgainMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay again")
+	c.Methods = [][]string{nil, {"card"}, {"paypal", "ideal"}}[c.PayAgainMs%3]
 	c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "at once")
 	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
 		p := eventspec.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}
@@ -590,6 +591,7 @@ func Priced() eventspec.Spec {
 		MinimumTotalMinor:   5,
 		PayAgainMs:          6,
 		AutoCaptureWindowMs: 7,
+		Methods:             []string{"paypal", "card"},
 		AllowInvoices:       true,
 		Promos: []eventspec.Promo{
 			{Code: holdfast.PromoCode{8}, Bps: 9, UsesMax: 10},

@@ -37,7 +37,7 @@ func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs u
 	}
 	if payments := s.Accounts.For(event); payments != nil {
 		provider := payments.ProviderInfo()
-		a.Methods = provider.Methods
+		a.Methods = provider.MethodsFor(event)
 		a.Mode = provider.Mode()
 	}
 	return a

@@ -223,7 +223,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 		return ErrUnavailable
 	}
 	// Cards are authorised first and charged later. If other payment methods are enabled, they may charge at once.
-	p.request.CaptureMethod = p.payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total)
+	p.request.CaptureMethod = p.payments.ProviderInfo().MethodsFor(p.event).CaptureMethod(p.newQuote.Total)
 	if p.result.Hold.State == holdfast.HoldHeld {
 		err = p.startAttempt(ctx)
 	} else {

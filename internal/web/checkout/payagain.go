@@ -45,7 +45,7 @@ func (s *Service) PayAgain(
 		Buyer:          o.Buyer,
 		Hold:           result.Hold.ID,
 		Amount:         result.Hold.Amount,
-		CaptureMethod:  payments.ProviderInfo().Methods.CaptureMethod(result.Hold.Amount),
+		CaptureMethod:  payments.ProviderInfo().MethodsFor(event).CaptureMethod(result.Hold.Amount),
 	}
 	result.Form, err = payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	if err == nil {
@@ -59,7 +59,7 @@ func (s *Service) PayAgain(
 		result.Quote = billOf(event, q.Tickets, q.OrderFee, q.Total)
 		request.Attempt = result.Hold.Attempt + 1
 		request.Amount = q.Total
-		request.CaptureMethod = payments.ProviderInfo().Methods.CaptureMethod(q.Total)
+		request.CaptureMethod = payments.ProviderInfo().MethodsFor(event).CaptureMethod(q.Total)
 		if result.Hold, err = s.Client.BeginPayment(ctx, request); err != nil {
 			return result, explainReusedKey(err)
 		}

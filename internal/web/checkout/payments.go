@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 )
 
 // Payments is the checkout's interface to one account at the payment provider. All methods are idempotent.
@@ -67,6 +68,11 @@ func (p ProviderInfo) Mode() holdfast.PaymentMode {
 		return holdfast.ModeTest
 	}
 	return holdfast.ModeLive
+}
+
+// MethodsFor returns the payment methods that the buyers of an event are offered.
+func (p ProviderInfo) MethodsFor(event *eventcache.Event) payment.Methods {
+	return p.Methods.Among(event.Spec().PaymentRules.Methods)
 }
 
 // TestCard is a fake card that the sandbox accepts, with its description. Number is empty for other payment methods.

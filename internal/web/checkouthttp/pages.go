@@ -313,14 +313,14 @@ func (s *Service) beginFormPayment(
 
 // payView returns what a page needs to know about the payment provider.
 func payView(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money) page.Pay {
-	return payViewFor(p, payments, returnURL, amount, payments.ProviderInfo().Methods.CaptureMethod(amount))
+	return payViewFor(p, payments, returnURL, amount, payments.ProviderInfo().MethodsFor(p.Event).CaptureMethod(amount))
 }
 
 func payViewFor(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money,
 	capture holdfast.CaptureMethod) page.Pay {
 	provider := payments.ProviderInfo()
 	pay := page.Pay{
-		FormMethods:    provider.Methods.Usable(amount, capture),
+		FormMethods:    provider.MethodsFor(p.Event).Usable(amount, capture),
 		AtOnce:         capture == holdfast.CaptureAutomatic,
 		Provider:       provider.Name,
 		PublishableKey: provider.PublishableKey,

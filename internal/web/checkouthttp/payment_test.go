@@ -99,6 +99,34 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	}
 }
 
+func TestAnEventChoosesAmongTheAccountsMethods(t *testing.T) {
+	for _, c := range []struct {
+		chosen, want []string
+		capture      string
+	}{
+		{[]string{"paypal", "card"}, []string{"card", "paypal"}, "manual"},
+		{[]string{"ideal", "klarna"}, []string{"ideal"}, "automatic"},
+		{[]string{"klarna"}, []string{"card"}, "manual"},
+	} {
+		spec := webtest.PricedSpec()
+		spec.PaymentRules.Methods = c.chosen
+		g := webtest.NewCluster(t, spec)
+		money := webtest.NewBank(g)
+		money.Methods = payment.Methods{"card", "ideal", "paypal"}
+		s := g.ServeEdge(money.DirectPayments().ProviderInfo(), g.Serve(money.Configure).URL)
+		b := webtest.NewBrowser(t)
+		h := b.Hold(s, webtest.BestSeats(2))
+		b.Get(s, "/e/evening/checkout").WantText(`data-methods="` + strings.Join(c.want, ",") + `"`)
+		begun := b.Checkout(s, h, webtest.AnnsDetails)
+		id, _, _ := strings.Cut(begun.ClientSecret, "_secret_")
+		terms, _ := money.IntentSettings(payment.Ref(id))
+		if !slices.Equal(begun.PaymentMethods, c.want) || !slices.Equal(terms.Methods, c.want) || terms.CaptureMethod != c.capture {
+			t.Errorf("with %v the form has %v and the payment %+v, want %v captured %s", c.chosen, begun.PaymentMethods, terms,
+				c.want, c.capture)
+		}
+	}
+}
+
 // A live publishable key must not be combined with a test secret key: buyers would enter real cards for test payments.
 func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	settles, money := webtest.NewPaidShop(t, webtest.PricedSpec())
