@@ -179,7 +179,7 @@ func (m *Machine) banSteps(e *event) int {
 	if !m.state.hasDecisions(e) {
 		return 0
 	}
-	return holdfast.TraitKindCount * lookupSteps * (1 + len(e.otherDates))
+	return holdfast.GroupKindCount * lookupSteps * (1 + len(e.otherDates))
 }
 
 // lastEntryMs returns the last instant at which the ballot took entries. Its prices and allocations are those of that instant.

@@ -641,7 +641,8 @@ func TestAnOfferKnowsItsEntryOnEveryDate(t *testing.T) {
 				s.must(holdfast.HoldNotYours, claim(entrant(2)))
 				s.must(holdfast.OK, claim(entrant(1)))
 				atCheckout := holdfast.Traits{holdfast.Mailbox: {2}}
-				equal(t, "the buyer's traits", s.m.traitsOfBuyer(s.m.event(wished), offer, atCheckout), c.Traits)
+				traits := s.m.traitsOfBuyer(s.m.event(wished), s.m.state.holds.At(s.m.findHold(offer)), atCheckout)
+				equal(t, "the buyer's traits", traits, holdfast.Traits{holdfast.Mailbox: {1}, holdfast.ConfirmedMailbox: {1}})
 			})
 		}
 	}

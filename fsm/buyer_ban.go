@@ -23,6 +23,8 @@ type decision struct {
 	Decision holdfast.Decision `cbor:"2,keyasint"`
 	AtMs     int64             `cbor:"3,keyasint"`
 	Appeal   string            `cbor:"4,keyasint,omitzero"`
+	// Retained marks the ban of a card that has outlasted the erasure of its buyer: see buyer_erasedban.go.
+	Retained bool `cbor:"5,keyasint,omitzero"`
 }
 
 // decisionsBytesMax limits an event's encoded decisions.
@@ -31,7 +33,7 @@ const decisionsBytesMax = holdfast.DecisionsMax * (utf8.UTFMax*holdfast.AppealTe
 // hasValidDecisions reports whether the decisions are within their limits, and sorted by group.
 func (review *reviewDecisions) hasValidDecisions() bool {
 	for i, d := range review.Decisions {
-		isKnown := d.Group.Kind < holdfast.TraitKindCount && d.Decision > holdfast.Undecided && d.Decision <= holdfast.BannedAndCancelled
+		isKnown := d.Group.Kind < holdfast.GroupKindCount && d.Decision > holdfast.Undecided && d.Decision <= holdfast.BannedAndCancelled
 		if !isKnown || d.Group.Trait.IsZero() || i > 0 && review.Decisions[i-1].Group.Compare(d.Group) >= 0 {
 			return false
 		}
@@ -41,6 +43,12 @@ func (review *reviewDecisions) hasValidDecisions() bool {
 
 func (review *reviewDecisions) searchDecision(g holdfast.Group) (at int, found bool) {
 	return slices.BinarySearchFunc(review.Decisions, g, func(d decision, g holdfast.Group) int { return d.Group.Compare(g) })
+}
+
+// insert adds a decision about a group that has none. Views keep the old slice.
+func (review *reviewDecisions) insert(d decision) {
+	at, _ := review.searchDecision(d.Group)
+	review.Decisions = slices.Insert(slices.Clip(review.Decisions), at, d)
 }
 
 // hasDecisions reports whether staff have decided about any group of the event's show.
@@ -76,7 +84,7 @@ func (s *state) strictestBan(e *event, traits *holdfast.Traits) (ban decision) {
 	if s.isExempt(e, traits) {
 		return ban
 	}
-	for kind, trait := range traits {
+	for kind, trait := range traits[:holdfast.GroupKindCount] {
 		d := s.findDecision(e, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
 		if d.Decision.Bans() && d.Decision > ban.Decision {
 			ban = d
@@ -96,8 +104,8 @@ func (s *state) strictestBanOfPurchase(e *event, p *purchaseRecord) decision {
 	return ban
 }
 
-// isBanned reports whether a person belongs to a banned group, or has the mailbox or a card of a purchase that does. So a
-// script with a new domain cannot use its old cards.
+// isBanned reports whether a person belongs to a banned group, or has the confirmed mailbox or a card of a purchase that
+// does. So a script with a new domain cannot use its old cards, and cannot get a fan banned by typing their address.
 func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 	s := &m.state
 	switch {
@@ -108,7 +116,8 @@ func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 	}
 	for _, kind := range personalKinds {
 		for p := range m.purchasesWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}) {
-			if s.strictestBanOfPurchase(e, p).Decision.Bans() {
+			isProved := kind == holdfast.Card || p.Traits[holdfast.ConfirmedMailbox] == traits[holdfast.Mailbox]
+			if isProved && s.strictestBanOfPurchase(e, p).Decision.Bans() {
 				return true
 			}
 		}
@@ -134,9 +143,7 @@ func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 	}
 	m.dropDecision(e, c.Group())
 	if c.Decision != holdfast.Undecided {
-		at, _ := e.Review.searchDecision(c.Group())
-		d := decision{c.Group(), c.Decision, m.state.wallMs, strings.Clone(c.Appeal)}
-		e.Review.Decisions = slices.Insert(slices.Clip(e.Review.Decisions), at, d)
+		e.Review.insert(decision{Group: c.Group(), Decision: c.Decision, AtMs: m.state.wallMs, Appeal: strings.Clone(c.Appeal)})
 	}
 	for _, date := range m.state.showOf(e) {
 		m.dropBannedFromWaitlist(date)
@@ -185,13 +192,6 @@ func (m *Machine) dropOverruledDecisions(e *event) {
 			}
 		}
 		date.Review.Decisions = kept
-	}
-}
-
-// eraseDecisionsOn deletes the decisions that name one person, whose data is being erased.
-func (m *Machine) eraseDecisionsOn(e *event, traits *holdfast.Traits) {
-	for _, kind := range [...]holdfast.TraitKind{holdfast.Mailbox, holdfast.Card, holdfast.Name} {
-		m.dropDecision(e, holdfast.Group{Kind: kind, Trait: traits[kind]})
 	}
 }
 

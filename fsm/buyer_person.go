@@ -136,7 +136,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		}
 	}
 	if b, entry := m.findBallotEntry(c.Hold); b != nil && c.Hold.Event() == e.id {
-		m.eraseDecisionsOn(e, b.entries.At(entry).Traits.all())
+		m.eraseDecisionsOn(e, b.entries.At(entry).Traits.all(), nil)
 		m.withdrawEntry(b, entry)
 	}
 	m.eraseTraitsOfAttempts(e, c.Hold)
@@ -220,6 +220,7 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 		m.erasePayer(s.holds.At(s.pending.At(purchase.Pending).Hold))
 	}
 	m.eraseTraitsOfPurchase(s.orders.At(order))
+	m.eraseNetworkOfTurns(s.eventOf(&o), s.buyerIDOf(order))
 	m.deletePerson(s.orderID(purchase.First).Hold())
 	s.eraseNotes(order)
 	if hasAddress {
@@ -260,7 +261,7 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 	}
 	dropChunks(&m.state.chunks, m.state.persons.At(slot).First)
 	m.personByHold.Remove(container.HashID(m.hashSeed, hold), slot)
-	if mailbox := m.state.persons.At(slot).OfferedTo; !mailbox.IsZero() {
+	if mailbox := m.state.persons.At(slot).OfferedTo[holdfast.Mailbox]; !mailbox.IsZero() {
 		m.personByOfferedTo.Remove(m.hashMailbox(mailbox), slot)
 	}
 	m.state.persons.Remove(slot)

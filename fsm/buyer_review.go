@@ -35,7 +35,7 @@ type reviewItem struct {
 
 // groups appends the groups that the item belongs to. Some may have the zero trait.
 func (item *reviewItem) groups(to []holdfast.Group) []holdfast.Group {
-	for kind, trait := range item.traits {
+	for kind, trait := range item.traits[:holdfast.GroupKindCount] {
 		to = append(to, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
 	}
 	for _, card := range item.otherCards {
@@ -144,7 +144,7 @@ func answerReview(sv *StateView, c *query.Call, q query.ReviewRequest) (holdfast
 // groupsToReview returns the groups that are decided or have several members. Most traits occur once, so it counts them first.
 func (s *state) groupsToReview(e *event) map[holdfast.Group]*holdfast.ReviewedGroup {
 	groups := map[holdfast.Group]*holdfast.ReviewedGroup{}
-	var seen [holdfast.TraitKindCount]map[holdfast.Trait]struct{}
+	var seen [holdfast.GroupKindCount]map[holdfast.Trait]struct{}
 	for kind := range seen {
 		seen[kind] = map[holdfast.Trait]struct{}{}
 	}

@@ -186,15 +186,19 @@ func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool 
 	return others > 0 && tickets > e.remainingLimit(others)
 }
 
-// traitsOfBuyer returns the traits of someone who buys a hold. A ballot's winner keeps those of their entry, which are confirmed,
-// so that another address at the checkout hides nothing.
-func (m *Machine) traitsOfBuyer(e *event, hold holdfast.HoldID, atCheckout holdfast.Traits) holdfast.Traits {
-	if entry := m.entryOfOffer(e, hold); entry != nil {
-		for kind, trait := range entry.Traits {
-			atCheckout[kind] = cmp.Or(trait, atCheckout[kind])
-		}
+// traitsOfBuyer returns the traits of someone who buys a hold. What has given them the seats counts before what the checkout
+// says, so that another network or address there hides nothing: their entry in a ballot or a waitlist, or else their turn.
+func (m *Machine) traitsOfBuyer(e *event, h *holdRecord, traits holdfast.Traits) holdfast.Traits {
+	var entered entryTraits
+	if entry := m.entryOfOffer(e, h.ID); entry != nil {
+		entered = entry.Traits
+	} else if h.ID.IsEmailedOffer() {
+		entered = m.offeredTo(h.ID)
 	}
-	return atCheckout
+	traits.Confirm(entered[holdfast.Mailbox], entered[holdfast.Domain])
+	ofTurn := m.networkOfTurn(e, m.state.buyers.At(h.Buyer).ID)
+	traits[holdfast.Network] = cmp.Or(entered[holdfast.Network], ofTurn, traits[holdfast.Network])
+	return traits
 }
 
 // checkTraitsOfHold takes the checkout of a hold, or of an unpaid order, through the gate.
@@ -232,9 +236,7 @@ func (m *Machine) eraseTraitsOfPurchase(o *orderRecord) {
 		return
 	}
 	p := s.purchases.Edit(o.Purchase)
-	for _, card := range s.cardsOf(p) {
-		m.eraseDecisionsOn(s.eventOf(o), new(withCard(p.Traits, card)))
-	}
+	m.eraseDecisionsOn(s.eventOf(o), &p.Traits, s.cardsOf(p))
 	p.Traits = noTraits
 	s.cards.Replace(&p.OtherCards, nil)
 }

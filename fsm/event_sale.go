@@ -54,6 +54,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 		// A closed sale offers no more seats to its waitlist, so delete the waitlist entries that store an email
 		// address.
 		m.dropWaitlistEntries(e, true)
+		m.dropRetainedBans(e)
 	}
 	if e.queue != nil && to == holdfast.SaleClosed {
 		e.queue.saleClosedMs = m.state.wallMs

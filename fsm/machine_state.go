@@ -455,7 +455,8 @@ type waitlistEntry struct {
 	Traits entryTraits
 }
 
-// entryTraits are the first holdfast.Traits: all that is known of a visitor before the checkout.
+// entryTraits are the first holdfast.Traits: all that is known of a visitor before the checkout. An entry has only a
+// mailbox that its owner has confirmed.
 type entryTraits [holdfast.Domain + 1]holdfast.Trait
 
 func entryTraitsOf(traits *holdfast.Traits) entryTraits { return entryTraits(traits[:]) }
@@ -583,8 +584,8 @@ type promoRecord struct {
 // deleted on request, or when the hold has ended and no late payment can still buy its seats.
 type personRecord struct {
 	Hold holdfast.HoldID
-	// OfferedTo is the mailbox of the waitlist entry that got the hold as its offer, or zero. It is erased with the data.
-	OfferedTo holdfast.Trait
+	// OfferedTo has the traits of the waitlist entry that got the hold as its offer, or none. They are erased with the data.
+	OfferedTo entryTraits
 	// BuyerOf is set for the hold of a change, whose record has no data: it is the first order of the purchase. If a payment
 	// arrives after that hold has ended, this says whom to email about its refund.
 	BuyerOf orderSlot

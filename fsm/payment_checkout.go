@@ -57,7 +57,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	}
 
 	if !repeated && !isChange && h.State != holdfast.HoldSold { // the sale checks again, with the card
-		traits := m.traitsOfBuyer(e, h.ID, c.Traits)
+		traits := m.traitsOfBuyer(e, h, c.Traits)
 		if o := m.checkTraitsOfHold(e, h, &traits); o != holdfast.OK {
 			return o
 		}
@@ -225,7 +225,7 @@ func (m *Machine) beginAttempt(e *event, slot holdSlot, c *command.BeginPayment,
 		Hold:      h.ID,
 		Buyer:     c.Buyer,
 		EmailHash: c.EmailHash,
-		Traits:    m.traitsOfBuyer(e, h.ID, c.Traits),
+		Traits:    m.traitsOfBuyer(e, &h, c.Traits),
 		Quote:     quote,
 		Attempt:   c.Attempt,
 		Event:     e.index,

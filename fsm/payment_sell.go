@@ -67,7 +67,7 @@ func (m *Machine) traitsOfSale(h *holdRecord, payment paymentSlot, c *command.Se
 	case h.State == holdfast.HoldSold:
 		return m.state.traitsToPayAgain(h, c.Traits[holdfast.Card])
 	case payment == 0:
-		return m.traitsOfBuyer(m.state.events[h.Event], h.ID, c.Traits)
+		return m.traitsOfBuyer(m.state.events[h.Event], h, c.Traits)
 	}
 	traits := m.state.payments.At(payment).Traits
 	if c.SaleKind == holdfast.SoldByPayment {
@@ -210,7 +210,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 		o.Cashier = m.state.cashierNumber(e, m.author)
 		details.Invoiced = c.InvoiceOpen && details.Quote.TotalMinor > 0
 	} else {
-		traits = m.traitsOfBuyer(e, h.ID, c.Traits)
+		traits = m.traitsOfBuyer(e, &h, c.Traits)
 	}
 	switch {
 	case payment != 0:

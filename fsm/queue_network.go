@@ -19,6 +19,8 @@ type networkTable struct {
 	records container.Array[networkRecord]
 	// latest has the latest entry, and the latest of another network than that one.
 	latest [2]networkEntry
+	// ofEntry has the network from which a visitor has joined, by queue number. It is set when they get a buyer record.
+	ofEntry container.Array[holdfast.Trait]
 
 	networksDerived
 }
@@ -45,7 +47,8 @@ type networkEntry struct {
 }
 
 func (t *networkTable) freeze(pin *container.Pin) networkTable {
-	return networkTable{records: container.FreezeArray(&t.records, pin), latest: t.latest}
+	return networkTable{records: container.FreezeArray(&t.records, pin), latest: t.latest,
+		ofEntry: container.FreezeArray(&t.ofEntry, pin)}
 }
 
 func (t *networkTable) count() uint32 { return uint32(t.records.Len()) }
@@ -80,6 +83,43 @@ func (t *networkTable) add(record networkRecord) (index uint32) {
 func (t *networkTable) addTurn(network holdfast.Trait) {
 	if index, isKnown := t.indexOf[network]; isKnown {
 		t.records.Edit(index).Turns++
+	}
+}
+
+func (t *networkTable) networkOf(number holdfast.QueueNumber) holdfast.Trait {
+	if int(number) >= t.ofEntry.Len() {
+		return holdfast.Trait{}
+	}
+	return *t.ofEntry.At(uint32(number))
+}
+
+func (t *networkTable) setNetworkOf(number holdfast.QueueNumber, network holdfast.Trait) {
+	if t.networkOf(number) != network {
+		t.ofEntry.Grow(max(int(number)+1, t.ofEntry.Len()))
+		*t.ofEntry.Edit(uint32(number)) = network
+	}
+}
+
+// networkOfTurn returns the network from which a buyer has joined the waiting room of a date, or zero.
+func (m *Machine) networkOfTurn(e *event, buyer holdfast.BuyerID) holdfast.Trait {
+	room := m.state.roomOf(e)
+	if room.queue == nil {
+		return holdfast.Trait{}
+	}
+	slot := m.findBuyer(room, buyer)
+	if _, isQueued := m.queueStateOf(slot); !isQueued {
+		return holdfast.Trait{}
+	}
+	return room.queue.networks.networkOf(m.state.buyers.At(slot).QueueNumber)
+}
+
+// eraseNetworkOfTurns erases from which networks a buyer has joined the waiting rooms of a show.
+func (m *Machine) eraseNetworkOfTurns(e *event, buyer holdfast.BuyerID) {
+	for _, date := range m.state.showOf(e) {
+		slot := m.findBuyer(date, buyer)
+		if _, isQueued := m.queueStateOf(slot); isQueued {
+			date.queue.networks.setNetworkOf(m.state.buyers.At(slot).QueueNumber, holdfast.Trait{})
+		}
 	}
 }
 
@@ -160,6 +200,15 @@ func (q *queueRecord) writeNetworks(f *frame.Writer) {
 		f.U32(n.Entries)
 		f.Bool(n.Banned)
 	}
+	for number := range holdfast.QueueNumber(q.networks.ofEntry.Len()) {
+		if network := q.networks.networkOf(number); !network.IsZero() {
+			f.Record()
+			f.Bool(true)
+			f.U32(uint32(number))
+			f.Bytes(network[:])
+		}
+	}
+	f.Bool(false)
 }
 
 func (q *queueRecord) readNetworks(f *frame.Reader) {
@@ -191,4 +240,14 @@ func (q *queueRecord) readNetworks(f *frame.Reader) {
 		return
 	}
 	q.weights = w
+	for f.Bool() && !f.Failed() {
+		number := f.U32()
+		var network holdfast.Trait
+		f.Bytes(network[:])
+		if number >= q.entryCount || int(number) < t.ofEntry.Len() || network.IsZero() {
+			f.Fail("the network of queue entry %d is zero, or out of order", number)
+			return
+		}
+		t.setNetworkOf(holdfast.QueueNumber(number), network)
+	}
 }

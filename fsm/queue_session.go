@@ -180,6 +180,7 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot buyerSlot) 
 	if _, known := m.queueStateOf(slot); !known {
 		b := m.state.buyers.Edit(slot)
 		b.QueueNumber = p.QueueNumber
+		e.queue.networks.setNetworkOf(p.QueueNumber, p.Network)
 		if e.queue.drawn {
 			b.QueuePosition = e.queue.drawnPosition(p)
 		}
@@ -488,5 +489,6 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 	}
 	e.queue.entriesByState[state]--
 	e.queue.purgedCount++
+	e.queue.networks.setNetworkOf(b.QueueNumber, holdfast.Trait{})
 	return true
 }

@@ -391,7 +391,7 @@ func (p *personRecord) write(f *frame.Writer) {
 		f.U32(uint32(p.BuyerOf))
 	}
 	if p.Hold.IsEmailedOffer() {
-		writeTraits(f, []holdfast.Trait{p.OfferedTo})
+		writeTraits(f, p.OfferedTo[:])
 	}
 }
 
@@ -403,9 +403,7 @@ func (p *personRecord) read(f *frame.Reader) {
 		p.BuyerOf = orderSlot(f.U32())
 	}
 	if p.Hold.IsEmailedOffer() {
-		var mailbox [1]holdfast.Trait
-		readTraits(f, mailbox[:])
-		p.OfferedTo = mailbox[0]
+		readTraits(f, p.OfferedTo[:])
 	}
 }
 

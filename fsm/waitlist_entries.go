@@ -120,17 +120,25 @@ func (e *event) indexWaitlistMailbox(entry *waitlistEntry, slot waitlistSlot) {
 	e.waitlistByMailbox[mailbox] = slot
 }
 
-// setOfferedTo records the mailbox of an entry that gets its offer. The entry ends, but the mailbox must not join again
-// while the offer holds seats.
+// setOfferedTo records the traits of an entry that gets its offer. The entry ends, but its order counts for them, and the
+// mailbox must not join again while the offer holds seats.
 func (m *Machine) setOfferedTo(entry *waitlistEntry) {
 	if slot := m.findPerson(entry.Offer); slot != 0 {
-		m.state.persons.Edit(slot).OfferedTo = entry.Traits[holdfast.Mailbox]
+		m.state.persons.Edit(slot).OfferedTo = entry.Traits
 		m.indexOfferedTo(slot)
 	}
 }
 
+// offeredTo returns the traits of the waitlist entry to which a hold was offered by email, if there are any.
+func (m *Machine) offeredTo(hold holdfast.HoldID) entryTraits {
+	if slot := m.findPerson(hold); slot != 0 {
+		return m.state.persons.At(slot).OfferedTo
+	}
+	return entryTraits{}
+}
+
 func (m *Machine) indexOfferedTo(slot personSlot) {
-	if mailbox := m.state.persons.At(slot).OfferedTo; !mailbox.IsZero() {
+	if mailbox := m.state.persons.At(slot).OfferedTo[holdfast.Mailbox]; !mailbox.IsZero() {
 		m.personByOfferedTo.Add(m.hashMailbox(mailbox), slot)
 	}
 }
@@ -144,7 +152,7 @@ func (m *Machine) hasOpenOffer(e *event, mailbox holdfast.Trait) bool {
 	return m.personByOfferedTo.Find(m.hashMailbox(mailbox), func(slot personSlot) bool {
 		p := m.state.persons.At(slot)
 		hold := m.findHold(p.Hold)
-		if p.OfferedTo != mailbox || hold == 0 {
+		if p.OfferedTo[holdfast.Mailbox] != mailbox || hold == 0 {
 			return false
 		}
 		h := m.state.holds.At(hold)

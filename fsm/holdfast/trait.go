@@ -46,16 +46,30 @@ const (
 	Domain                   // the registered domain of an email address, unless a public email provider has it
 	Card                     // the payment provider's fingerprint of a card or an account
 	Name                     // the buyer's name, without case, accents and punctuation
+	// ConfirmedMailbox repeats Mailbox if the buyer has proved to own it. It is zero for an address that was only typed, which
+	// may be someone else's. It makes no Group.
+	ConfirmedMailbox
 
-	TraitKindCount = 5
+	TraitKindCount = 6
+	GroupKindCount = 5 // the first kinds, each of which makes a Group
 )
 
-var traitKindNames = []string{"mailbox", "network", "domain", "card", "name"}
+var traitKindNames = []string{"mailbox", "network", "domain", "card", "name", "confirmed_mailbox"}
 
 func (k TraitKind) String() string { return enumName(traitKindNames, "trait_kind_", uint8(k)) }
 
 // Traits has a Trait for each TraitKind.
 type Traits [TraitKindCount]Trait
+
+// Confirm replaces the mailbox and the domain with those of an address that the buyer has proved to own. It does nothing if
+// the mailbox is zero.
+func (t *Traits) Confirm(mailbox, domain Trait) {
+	if !mailbox.IsZero() {
+		t[Mailbox] = mailbox
+		t[ConfirmedMailbox] = mailbox
+		t[Domain] = domain
+	}
+}
 
 // IsIn reports whether these are the traits of a member of the group.
 func (t *Traits) IsIn(g Group) bool { return t[g.Kind] == g.Trait }
@@ -77,7 +91,7 @@ func (g Group) Compare(other Group) int {
 // ParseGroup is the inverse of Group.String. Its error has the kind Invalid.
 func ParseGroup(id string) (Group, error) {
 	name, digits, _ := strings.Cut(id, "-")
-	kind := slices.Index(traitKindNames, name)
+	kind := slices.Index(traitKindNames[:GroupKindCount], name)
 	trait, ok := ParseTrait(digits)
 	if kind < 0 || !ok || trait.IsZero() {
 		return Group{}, &Error{Kind: Invalid, Field: "group", Message: "not the id of a group, such as domain-3fa1c09b7e5d2a64"}
@@ -94,7 +108,7 @@ const (
 	// Allowed ends the warning about a group. An allowed mailbox is also exempt from the bans of other groups.
 	Allowed
 	// Banned: the group can neither buy nor enter, its ballot entries are excluded, and it gets no offers. The ban extends to
-	// the mailboxes and the cards of its orders, which stay valid.
+	// the confirmed mailboxes and the cards of its orders, which stay valid.
 	Banned
 	// BannedAndCancelled is Banned, and also cancels and refunds the group's orders.
 	BannedAndCancelled

@@ -94,7 +94,7 @@ func (c *Call) describeGroups(groups []holdfast.ReviewedGroup) ([]organizer.Revi
 	return out, err
 }
 
-var groupLabels = [holdfast.TraitKindCount]string{
+var groupLabels = [holdfast.GroupKindCount]string{
 	holdfast.Mailbox: "Mailbox",
 	holdfast.Network: "Network",
 	holdfast.Domain:  "Email domain",

@@ -13,11 +13,10 @@ import (
 
 // IsWorthReviewing reports whether an event expects more demand than it has tickets, and so touts.
 func IsWorthReviewing(s *eventspec.Spec) bool {
-	hasLimit := func(p eventspec.Phase) bool { return p.SeatsPerPerson > 0 }
-	return s.HasDraw() || s.HoldRules.SeatsPerBuyer > 0 || slices.ContainsFunc(s.Phases, hasLimit)
+	return s.HasDraw() || s.HasLimitPerPerson()
 }
 
-var traitWords = [holdfast.TraitKindCount]string{
+var traitWords = [holdfast.GroupKindCount]string{
 	holdfast.Mailbox: "one mailbox",
 	holdfast.Network: "one network",
 	holdfast.Domain:  "one email domain",

@@ -29,7 +29,7 @@ func (c *DecideGroup) Validate() error {
 		return malformed("appeal", "a cancellation must say how to appeal, and no other decision can")
 	}
 	return cmp.Or(
-		inRange("kind", c.Kind, 0, holdfast.TraitKindCount-1),
+		inRange("kind", c.Kind, 0, holdfast.GroupKindCount-1),
 		inRange("decision", c.Decision, 0, holdfast.BannedAndCancelled),
 		validLabel("appeal", strings.ReplaceAll(c.Appeal, "\n", " "), 0, holdfast.AppealTextMax),
 	)

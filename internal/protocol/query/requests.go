@@ -272,7 +272,7 @@ type EntrantsRequest struct {
 type ReviewRequest struct{ Group holdfast.Group }
 
 func (q *ReviewRequest) Validate() error {
-	if q.Group.Kind >= holdfast.TraitKindCount {
+	if q.Group.Kind >= holdfast.GroupKindCount {
 		return invalid("Group", "is of an unknown kind")
 	}
 	return nil

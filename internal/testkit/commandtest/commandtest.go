@@ -103,6 +103,10 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 	case *holdfast.BallotWish:
 		*p = ballotWish(random)
 		return
+	case *holdfast.Traits:
+		fill(reflect.ValueOf((*[holdfast.GroupKindCount]holdfast.Trait)(p[:])).Elem(), random, empty)
+		p[holdfast.ConfirmedMailbox] = p[holdfast.Mailbox]
+		return
 	case *holdfast.Currency:
 		*p = oneOf[holdfast.Currency](random, "eur", "jpy")
 		return

@@ -111,6 +111,81 @@ func directedLimits(t *dice, reached reachedPairs) {
 	d.expect(t, ok, 1, decide(holdfast.Name, 1, holdfast.Banned))
 }
 
+// bannedBuyers sells one ticket to each of three people with their own cards and networks, under one name. Only the second has
+// confirmed their mailbox. begin starts the payment of a fourth hold.
+func bannedBuyers(t *dice, decisionsMax int) (d *driver, orders []holdfast.HoldID, begin func(holdfast.Outcome, holdfast.Traits)) {
+	const ok = holdfast.OK
+	limits := fsm.DefaultLimits()
+	limits.DecisionsMax = decisionsMax
+	d = newDriver(t, fsm.Config{Limits: limits}, reachedPairs{})
+	d.expect(t, ok, 1, &command.PutEvent{Spec: standingSpec(6)})
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+	price := d.events[0].money(1000)
+	var last holdfast.HoldID
+	begin = func(want holdfast.Outcome, traits holdfast.Traits) {
+		t.Helper()
+		h := d.model.holds[last]
+		d.expect(t, want, 1, &command.BeginPayment{Buyer: h.buyer, Hold: last, Attempt: h.attempt + 1, Amount: price, Traits: traits})
+	}
+	for number := byte(1); ; number++ {
+		last = d.expect(t, ok, 1, &command.Hold{Buyer: people[number], Selections: placesOf(0, 1)})
+		if number == 4 {
+			return d, orders, begin
+		}
+		traits := personWith(number, 0, 0)
+		traits[holdfast.Network] = traitOf(holdfast.Network, number)
+		traits[holdfast.Name] = traitOf(holdfast.Name, 1)
+		if number == 2 {
+			traits.Confirm(traits[holdfast.Mailbox], holdfast.Trait{})
+		}
+		begin(ok, traits)
+		d.expect(t, ok, 1, &command.Sell{Hold: last, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price,
+			Payment: refOf(last, 1), Mode: holdfast.ModeTest, Account: "north", Traits: personWith(0, 0, number)})
+		orders = append(orders, last)
+	}
+}
+
+func TestABanExtendsOnlyToConfirmedMailboxes(test *testing.T) {
+	t := newDice(test, 0)
+	d, _, begin := bannedBuyers(t, 1)
+	d.expect(t, holdfast.OK, 1, decide(holdfast.Name, 1, holdfast.Banned))
+	d.restore(t)
+	begin(holdfast.OK, personWith(1, 0, 0))
+	begin(holdfast.BuyerBanned, personWith(2, 0, 0))
+}
+
+func TestTheBansOfCardsOutlastAnErasureUntilTheSaleCloses(test *testing.T) {
+	const ok, banned = holdfast.OK, holdfast.BuyerBanned
+	for name, c := range map[string]struct {
+		ban          *command.DecideGroup
+		decisionsMax int
+		want         [3]holdfast.Outcome // for each card, after the second buyer is erased
+		wantLeft     int                 // decisions after the sale
+	}{
+		"the card":            {decide(holdfast.Card, 2, holdfast.BannedAndCancelled), 1, [...]holdfast.Outcome{ok, banned, ok}, 0},
+		"the network":         {decide(holdfast.Network, 2, holdfast.Banned), 9, [...]holdfast.Outcome{ok, banned, ok}, 1},
+		"the mailbox":         {decide(holdfast.Mailbox, 2, holdfast.Banned), 9, [...]holdfast.Outcome{ok, banned, ok}, 0},
+		"the name of all":     {decide(holdfast.Name, 1, holdfast.Banned), 9, [...]holdfast.Outcome{banned, banned, banned}, 0},
+		"room for only two":   {decide(holdfast.Name, 1, holdfast.Banned), 2, [...]holdfast.Outcome{banned, banned, ok}, 0},
+		"another one's card":  {decide(holdfast.Card, 3, holdfast.Banned), 9, [...]holdfast.Outcome{ok, ok, banned}, 1},
+		"an allowed card too": {decide(holdfast.Card, 2, holdfast.Allowed), 9, [...]holdfast.Outcome{ok, ok, ok}, 0},
+	} {
+		test.Run(name, func(test *testing.T) {
+			t := newDice(test, 0)
+			d, orders, begin := bannedBuyers(t, c.decisionsMax)
+			d.expect(t, ok, 1, c.ban)
+			d.expect(t, ok, 1, &command.ErasePerson{Hold: orders[1]})
+			d.restore(t)
+			for card, want := range c.want {
+				begin(want, personWith(9, 0, byte(card+1)))
+			}
+			d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleClosed})
+			must(t, "the decisions after the sale", len(d.events[0].decisions), c.wantLeft)
+			d.restore(t)
+		})
+	}
+}
+
 // directedNetworks floods a waiting room from one network, before its draw and after it.
 func directedNetworks(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{}, reached)

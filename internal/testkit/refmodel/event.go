@@ -60,6 +60,7 @@ type modelEvent struct {
 	messages       []modelMessage
 	decisions      map[holdfast.Group]holdfast.Decision
 	decidedMs      map[holdfast.Group]int64
+	retainedBans   map[holdfast.Group]bool             // the decisions that have outlasted an erasure
 	lostPerformers []string                            // buyers were told that they do not perform
 	toTell         map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
 	cancelText     string
@@ -106,6 +107,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		codes:         map[holdfast.AccessCode]holdfast.CodeTerms{},
 		decisions:     map[holdfast.Group]holdfast.Decision{},
 		decidedMs:     map[holdfast.Group]int64{},
+		retainedBans:  map[holdfast.Group]bool{},
 		toTell:        map[holdfast.NotificationReason]int{},
 		allocated:     map[seatName]string{},
 		removedBlocks: map[seatName]int{},

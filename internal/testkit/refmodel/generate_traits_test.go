@@ -28,8 +28,11 @@ func drawTrait(t *dice, kind holdfast.TraitKind) holdfast.Trait {
 func networkOf(buyer holdfast.BuyerID) holdfast.Trait { return traitOf(holdfast.Network, buyer[0]%5) }
 
 func drawTraits(t *dice) (traits holdfast.Traits) {
-	for kind := range traits {
-		traits[kind] = drawTrait(t, holdfast.TraitKind(kind))
+	for kind := range holdfast.TraitKind(holdfast.GroupKindCount) {
+		traits[kind] = drawTrait(t, kind)
+	}
+	if traits[holdfast.Name][0]%2 == 0 {
+		traits[holdfast.ConfirmedMailbox] = traits[holdfast.Mailbox]
 	}
 	return traits
 }

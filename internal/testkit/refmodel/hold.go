@@ -28,7 +28,7 @@ type modelHold struct {
 	extended  bool
 	code      holdfast.AccessCode // the access code that it uses
 	usesPromo holdfast.PromoCode  // the promotion that it uses
-	offeredTo holdfast.Trait      // the mailbox of the waiter to whom it was emailed as an offer
+	offeredTo holdfast.Traits     // those of the waiter to whom it was emailed as an offer
 	change    *modelChange        // nil unless it is for a pending change
 	order     *modelOrder         // nil until it is sold
 }

@@ -55,7 +55,8 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		m.removeFromWaitlist(e, w.buyer)
 	}
 	if b, x := m.findEntry(c.Hold); x != nil && c.Hold.Event() == e.id {
-		m.eraseTraits(e, &x.traits)
+		m.eraseDecisions(e, x.traits)
+		x.traits = holdfast.Traits{}
 		b.withdraw(x)
 	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil {
@@ -74,7 +75,7 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		}
 	}
 	if h := m.holds[c.Hold]; h != nil && h.event == e {
-		h.offeredTo = holdfast.Trait{}
+		h.offeredTo = holdfast.Traits{}
 		if h.change == nil {
 			m.cancelLinkUntold(h)
 		}
@@ -106,8 +107,13 @@ func (m *model) isNeededElsewhere(named *modelHold) bool {
 // eraseBuyer erases all that the purchase of an order knows of its buyer.
 func (m *model) eraseBuyer(named *modelHold) {
 	purchase := named.order
-	for _, payer := range purchase.payers() {
-		m.eraseTraits(named.event, &payer)
+	if purchase.traits != (holdfast.Traits{}) {
+		m.eraseDecisions(named.event, purchase.payers()...)
+	}
+	for _, date := range m.datesOf(named.event) {
+		if q := date.queue; q != nil && q.visitors[named.buyer] != nil {
+			q.visitors[named.buyer].network = holdfast.Trait{}
+		}
 	}
 	purchase.traits = holdfast.Traits{}
 	purchase.otherCards = nil
@@ -123,7 +129,7 @@ func (m *model) eraseBuyer(named *modelHold) {
 		holds = append(holds, purchase.pending)
 	}
 	for _, h := range holds {
-		h.offeredTo = holdfast.Trait{}
+		h.offeredTo = holdfast.Traits{}
 		delete(h.event.persons, h.id)
 		for _, p := range filter(h.event.payments, func(p *modelPayment) bool { return p.hold == h.id }) {
 			p.mail = holdfast.EmailHash{}

@@ -105,6 +105,7 @@ type modelCall struct {
 // modelVisitor is a visitor's queue entry. It is created when the visitor first sends a command.
 type modelVisitor struct {
 	number                   holdfast.QueueNumber
+	network                  holdfast.Trait
 	state                    holdfast.QueueEntryState
 	position                 holdfast.QueuePosition
 	missedTurns              int
@@ -291,6 +292,7 @@ func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 		e.publishDraft()
 	case holdfast.SaleClosed:
 		m.dropWaiters(e, (*modelWaiter).byEmail)
+		m.dropRetainedBans(e)
 		if e.queue != nil {
 			e.queue.closedMs = m.wallMs
 		}

@@ -66,7 +66,7 @@ func (r *reader) compareReview(e *modelEvent) {
 		want.Orders += min(s.tickets, 1)
 		want.Tickets += s.tickets
 		want.Entries += s.entries
-		for kind, trait := range s.traits {
+		for kind, trait := range s.traits[:holdfast.GroupKindCount] {
 			groups = append(groups, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
 		}
 		if s.order != nil {

@@ -146,7 +146,7 @@ func (m *model) ensureVisitor(e *modelEvent, p *command.Proof) *modelVisitor {
 	q := e.queue
 	v := q.visitors[p.Key.Buyer()]
 	if v == nil {
-		v = &modelVisitor{number: p.QueueNumber}
+		v = &modelVisitor{number: p.QueueNumber, network: p.Network}
 		if q.drawn {
 			v.position = q.drawnPosition(p)
 		}

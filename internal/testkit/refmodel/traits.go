@@ -18,6 +18,7 @@ import (
 func visitorTraits(traits holdfast.Traits) holdfast.Traits {
 	traits[holdfast.Card] = holdfast.Trait{}
 	traits[holdfast.Name] = holdfast.Trait{}
+	traits[holdfast.ConfirmedMailbox] = holdfast.Trait{}
 	return traits
 }
 
@@ -65,7 +66,8 @@ func (m *model) isAllowed(e *modelEvent, traits holdfast.Traits) bool {
 func (m *model) isBanned(e *modelEvent, traits holdfast.Traits) bool {
 	decisions := m.decisionsOn(e, traits)
 	for _, h := range m.ordersInShow(e) {
-		if h.order.shares(traits, holdfast.Mailbox) || h.order.shares(traits, holdfast.Card) {
+		isConfirmed := h.order.traits[holdfast.ConfirmedMailbox] == traits[holdfast.Mailbox]
+		if isConfirmed && h.order.shares(traits, holdfast.Mailbox) || h.order.shares(traits, holdfast.Card) {
 			decisions = append(decisions, m.decisionsOnPurchase(h)...)
 		}
 	}
@@ -123,14 +125,21 @@ func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Out
 	return m.checkPerson(h.event, traits, len(h.event.withoutAddOns(h.units)), h)
 }
 
-// buyersTraits replaces the traits from a checkout with those that a ballot's winner has entered with.
+// buyersTraits replaces the traits from a checkout with those of the queue entry, and then with those of the entry that has
+// got the hold as its offer.
 func (h *modelHold) buyersTraits(traits holdfast.Traits) holdfast.Traits {
+	if q := h.event.room().queue; q != nil && q.visitors[h.buyer] != nil {
+		traits[holdfast.Network] = cmp.Or(q.visitors[h.buyer].network, traits[holdfast.Network])
+	}
+	entered := h.offeredTo
 	if x := h.event.entrantOffered(h.id); x != nil {
-		for kind, trait := range x.traits {
-			if !trait.IsZero() {
-				traits[kind] = trait
-			}
-		}
+		entered = x.traits
+	}
+	traits[holdfast.Network] = cmp.Or(entered[holdfast.Network], traits[holdfast.Network])
+	if mailbox := entered[holdfast.Mailbox]; !mailbox.IsZero() {
+		traits[holdfast.Mailbox] = mailbox
+		traits[holdfast.ConfirmedMailbox] = mailbox
+		traits[holdfast.Domain] = entered[holdfast.Domain]
 	}
 	return traits
 }
@@ -164,6 +173,7 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 	if c.Decision != holdfast.Undecided {
 		e.decisions[c.Group()] = c.Decision
 		e.decidedMs[c.Group()] = m.wallMs
+		delete(e.retainedBans, c.Group())
 	}
 	for _, date := range dates {
 		for _, w := range filter(date.waitlist, func(w *modelWaiter) bool { return m.isBanned(e, w.traits) }) {
@@ -225,14 +235,64 @@ func (m *model) tellOfLiftedBan(h *modelHold) {
 	}
 }
 
-// eraseTraits erases the traits of a person, and the decisions that name them.
-func (m *model) eraseTraits(e *modelEvent, traits *holdfast.Traits) {
+// eraseDecisions erases the decisions that name a person, who has these traits with each of their cards. No card that is
+// banned becomes usable by it.
+func (m *model) eraseDecisions(e *modelEvent, payers ...holdfast.Traits) {
+	names := func(g holdfast.Group) bool {
+		isIn := func(payer holdfast.Traits) bool { return payer.IsIn(g) }
+		return g.Kind != holdfast.Network && g.Kind != holdfast.Domain && slices.ContainsFunc(payers, isIn)
+	}
+	affected := slices.Clone(payers)
 	for _, date := range m.datesOf(e) {
-		maps.DeleteFunc(date.decisions, func(g holdfast.Group, _ holdfast.Decision) bool {
-			return traits.IsIn(g) && g.Kind != holdfast.Network && g.Kind != holdfast.Domain
+		for g, decision := range date.decisions {
+			for _, h := range m.ordersInShow(e) {
+				if names(g) && g.Kind != holdfast.Card && decision.Bans() && h.order.traits.IsIn(g) {
+					affected = append(affected, h.order.payers()...)
+				}
+			}
+		}
+	}
+	var banned []holdfast.Group
+	for _, payer := range affected {
+		if m.isBanned(e, holdfast.Traits{holdfast.Card: payer[holdfast.Card]}) {
+			banned = append(banned, holdfast.Group{Kind: holdfast.Card, Trait: payer[holdfast.Card]})
+		}
+	}
+	slices.SortFunc(banned, holdfast.Group.Compare)
+	for _, date := range m.datesOf(e) {
+		maps.DeleteFunc(date.decisions, func(g holdfast.Group, decision holdfast.Decision) bool {
+			return names(g) && !(g.Kind == holdfast.Card && decision.Bans())
 		})
 	}
-	*traits = holdfast.Traits{}
+	for _, card := range banned {
+		m.retainBan(e, card)
+	}
+	m.dropRetainedBans(e)
+}
+
+func (m *model) retainBan(e *modelEvent, card holdfast.Group) {
+	for _, date := range m.datesOf(e) {
+		if date.decisions[card].Bans() {
+			date.retainedBans[card] = true
+			return
+		}
+		delete(date.decisions, card)
+	}
+	if len(e.decisions) < m.limits.DecisionsMax {
+		e.decisions[card] = holdfast.Banned
+		e.decidedMs[card] = m.wallMs
+		e.retainedBans[card] = true
+	}
+}
+
+// dropRetainedBans ends the bans that have outlasted an erasure, if no date of the show can sell.
+func (m *model) dropRetainedBans(e *modelEvent) {
+	if slices.ContainsFunc(m.datesOf(e), func(date *modelEvent) bool { return date.sale != holdfast.SaleClosed }) {
+		return
+	}
+	for _, date := range m.datesOf(e) {
+		maps.DeleteFunc(date.decisions, func(g holdfast.Group, _ holdfast.Decision) bool { return date.retainedBans[g] })
+	}
 }
 
 // weightOf returns how many entries of a network count in full. entries has those of every network.

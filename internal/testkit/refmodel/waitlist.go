@@ -121,7 +121,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 
 func (m *model) hasOpenOffer(e *modelEvent, mailbox holdfast.Trait) bool {
 	for _, h := range m.holds {
-		if h.event == e && h.order == nil && !mailbox.IsZero() && h.offeredTo == mailbox {
+		if h.event == e && h.order == nil && !mailbox.IsZero() && h.offeredTo[holdfast.Mailbox] == mailbox {
 			return true
 		}
 	}
@@ -276,7 +276,7 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	e := h.event
 	lasts := ms(e.queueRules().OfferMs)
 	if w.byEmail() {
-		h.offeredTo = w.traits[holdfast.Mailbox]
+		h.offeredTo = w.traits
 		lasts = e.emailedOfferTime(m.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		m.addEffect(e, modelEffect{
 			kind:   holdfast.EffectReceipt,

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 type CheckoutRequest struct {
@@ -124,11 +125,18 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
+	var signedIn traits.Address
+	if !hasLink(r) { // a payment link needs no sign-in
+		if signedIn, err = s.cfg.Queue.SignedInAs(r); err != nil {
+			return checkout.BeginResult{}, err
+		}
+	}
 	done, err := s.cfg.Codes.TryCode(r, details.PromoCode)
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
 	details.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, details.Email, details.Name)
+	details.Traits.Confirm(signedIn.Mailbox, signedIn.Domain)
 	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Email, &body.ChallengeAnswer) }
 	details.OnPromoAccepted = func() { done(false) }
 	p, err := s.cfg.Checkout.Begin(r.Context(), r.Event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)

@@ -30,8 +30,11 @@ func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) 
 	event := p.Event.Ref.ID
 	pass := signin.TabPass{Event: event, Until: s.cfg.Now().Add(signin.TabLife).Unix(), To: to,
 		Cookies: map[string]string{server.CookieLanguage: p.Locale.Tag}}
-	if key, err := s.cfg.SignIn.QueueKey(p.Request); err == nil && key.Buyer() == h.Buyer {
+	key, keyErr := s.cfg.SignIn.QueueKey(p.Request)
+	signedIn, addressErr := s.cfg.Queue.SignedInAs(p.Request)
+	if keyErr == nil && addressErr == nil && key.Buyer() == h.Buyer {
 		pass.Key = key[:]
+		pass.SignedIn = signedIn
 		pass.Cookies[shop.CookieHold] = h.ID.String()
 		for _, name := range []string{queuehttp.TokenCookie(p.Event.Room().Ref.ID), codecheck.CodeCookie(p.Event.FirstDate())} {
 			pass.Cookies[name] = p.CookieValue(name)
@@ -61,7 +64,7 @@ func (s *Service) continueInTab(r *server.Request) error {
 		r.SetCookie(
 			server.CookieTab,
 			s.cfg.SignIn.SignTabPass(hashdomain.TabCookie,
-				signin.TabPass{Event: pass.Event, Until: pass.Until, Key: pass.Key}),
+				signin.TabPass{Event: pass.Event, Until: pass.Until, Key: pass.Key, SignedIn: pass.SignedIn}),
 			signin.TabLife,
 		)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Token proves that a visitor has a queue entry. A frontend issues it when the visitor joins, and the visitor sends it
@@ -34,6 +35,7 @@ type Token struct {
 	State        TokenState
 	Key          holdfast.QueueKey
 	Network      holdfast.Trait // from which the visitor has joined; only the MAC covers it
+	SignedIn     traits.Address // with which the visitor had signed in at the join, or zero; only the MAC covers it
 	IssuedAt     time.Time      // truncated to seconds
 	ExpiresAt    time.Time
 	SignerID     holdfast.KeyID // identifies the key that made the signature
@@ -66,10 +68,11 @@ const (
 	// at most 2¹² = 4,096, and each batch has its own Merkle tree.
 	proofHashesMax = 12
 
-	// payloadBytesMin is the size of a token's payload without Merkle proof hashes: the sum of the fields in
-	// appendPayload.
+	// payloadBytesMin is the size of a token's payload without Merkle proof hashes and without SignedIn, which comes last
+	// unless it is zero: the sum of the fields in appendPayload.
 	payloadBytesMin = 4 + 4 + 4 + 2 + 1 + 32 + 8 + 8 + 8 + len(holdfast.KeyID{}) + 1
-	payloadBytesMax = payloadBytesMin + proofHashesMax*32
+	signedInBytes   = 2 * len(holdfast.Trait{})
+	payloadBytesMax = payloadBytesMin + proofHashesMax*32 + signedInBytes
 	tokenCharsMax   = len(tokenPrefix) + (payloadBytesMax+mac.Size+ed25519.SignatureSize)*4/3 + 8
 )
 
@@ -94,6 +97,10 @@ func (t *Token) appendPayload(b []byte) []byte {
 	for _, node := range t.Proof {
 		b = append(b, node[:]...)
 	}
+	if !t.SignedIn.Mailbox.IsZero() {
+		b = append(b, t.SignedIn.Mailbox[:]...)
+		b = append(b, t.SignedIn.Domain[:]...)
+	}
 	return b
 }
 
@@ -115,7 +122,13 @@ func (t *Token) decodePayload(b []byte) bool {
 	t.ExpiresAt = time.Unix(int64(binary.LittleEndian.Uint64(b[16:])), 0)
 	copy(t.SignerID[:], b[24:])
 	n := int(b[32])
-	if b = b[33:]; n > proofHashesMax || len(b) != n*32 {
+	b = b[33:]
+	if len(b) == n*32+signedInBytes {
+		t.SignedIn.Mailbox = holdfast.Trait(b[n*32:])
+		t.SignedIn.Domain = holdfast.Trait(b[n*32+len(holdfast.Trait{}):])
+		b = b[:n*32]
+	}
+	if n > proofHashesMax || len(b) != n*32 {
 		return false
 	}
 	t.Proof = make([][32]byte, n)
@@ -135,6 +148,7 @@ func (t *Token) signedMessage() []byte {
 	batch.IndexInBatch = 0
 	batch.Proof = nil
 	batch.Network = holdfast.Trait{}
+	batch.SignedIn = traits.Address{}
 	const prefix = "holdfast queue token v1\x00"
 	return batch.appendPayload(append(make([]byte, 0, len(prefix)+payloadBytesMin), prefix...))
 }
@@ -144,7 +158,7 @@ func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
 	t.IssuedAt = now.Truncate(time.Second)
 	t.SignerID = signer.ID
 	t.ExpiresAt = t.IssuedAt.Add(TokenLifetime)
-	payload := t.appendPayload(make([]byte, 0, payloadBytesMin+32*len(t.Proof)))
+	payload := t.appendPayload(make([]byte, 0, payloadBytesMin+32*len(t.Proof)+signedInBytes))
 	var buffer [tokenCharsMax]byte
 	b := append(buffer[:0], tokenPrefix...)
 	b = append(b64.AppendEncode(b, payload), '.')

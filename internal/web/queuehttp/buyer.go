@@ -3,6 +3,7 @@ package queuehttp
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // IdentifyBuyer returns the buyer who sent a request, and applies the per-buyer rate limit.
@@ -36,4 +37,20 @@ func (s *Service) BuyerKey(r *server.Request) (holdfast.QueueKey, error) {
 		return holdfast.QueueKey{}, err
 	}
 	return entry.Token.Key, s.VerifyToken(r, &entry)
+}
+
+// SignedInAs returns the traits of the address with which the buyer of BuyerKey has signed in: see signin.Service.BuyerAddress.
+func (s *Service) SignedInAs(r *server.Request) (traits.Address, error) {
+	if r.Visitor.Token != "" {
+		entry, err := s.OwnEntry(r.InRoom())
+		return entry.Token.SignedIn, err
+	}
+	if pass, ok := s.cfg.SignIn.TabOf(r); ok {
+		return pass.SignedIn, nil
+	}
+	address, err := s.cfg.SignIn.BuyerAddress(r)
+	if address.IsZero() {
+		return traits.Address{}, err
+	}
+	return s.cfg.Traits.Address(r.Event.FirstDate(), address), nil
 }

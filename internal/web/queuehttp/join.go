@@ -81,6 +81,13 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 			return err
 		}
 	}
+	signedIn := entry.Token.SignedIn
+	if r.Visitor.Token == "" {
+		var err error
+		if signedIn, err = s.SignedInAs(r); err != nil {
+			return err
+		}
+	}
 	earlier, err := s.findEarlierEntry(r, entry)
 	switch {
 	case err != nil:
@@ -96,6 +103,7 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 			Position: earlier.Position,
 			State:    queue.TokenAdmitted,
 			Key:      entry.Token.Key,
+			SignedIn: signedIn,
 		}
 		return nil
 	}
@@ -115,6 +123,7 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 		Key:          entry.Token.Key,
 		Proof:        added.Path,
 		Network:      added.Network,
+		SignedIn:     signedIn,
 	}
 	if earlier.State != holdfast.QueueEntryWaiting {
 		// This visitor joined before, but missed their turn or ran out of time, and was moved back in the queue. Keep

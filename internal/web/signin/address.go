@@ -2,6 +2,7 @@ package signin
 
 import (
 	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -25,4 +26,19 @@ func (s *Service) DecryptAddress(a server.Account, text string) (email.Address, 
 // missing, or left over from a different account.
 func (s *Service) VerifiedAddress(r *server.Request) (address email.Address, ok bool) {
 	return s.DecryptAddress(r.Visitor.Account, r.Visitor.Email)
+}
+
+// BuyerAddress returns the address with which the visitor has signed in for the request's event. It is zero if the event needs no
+// sign-in, or the account's provider has named no address. An account that stands for an address is refused without it, because
+// the limit per person counts its mailbox.
+func (s *Service) BuyerAddress(r *server.Request) (email.Address, error) {
+	kind := r.Event.Spec().Queue.Identity
+	if kind == eventspec.Anonymous {
+		return email.Address{}, nil
+	}
+	address, ok := s.VerifiedAddress(r)
+	if !ok && kind == eventspec.ByLink {
+		return email.Address{}, errIdentityRequired(kind)
+	}
+	return address, nil
 }

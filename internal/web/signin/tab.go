@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // TabLife is how long a TabPass and the cookies that it sets are valid.
@@ -17,6 +18,8 @@ type TabPass struct {
 	Event holdfast.EventID
 	Until int64  // Unix seconds
 	Key   []byte // the buyer's holdfast.QueueKey; nil for a visitor who has only the link to an unpaid order
+	// SignedIn has the address with which that buyer has signed in, if there is one.
+	SignedIn traits.Address `json:",omitzero"`
 
 	To      string            `json:",omitempty"` // the page to continue on
 	Cookies map[string]string `json:",omitempty"`
@@ -34,9 +37,14 @@ func (s *Service) OpenTabPass(r *server.Request, purpose hashdomain.Domain, text
 	return pass, ok && pass.Event == r.Event.Ref.ID && s.cfg.Now().Unix() <= pass.Until
 }
 
+// TabOf returns the pass of the purchase that this tab continues, if there is one for the request's event.
+func (s *Service) TabOf(r *server.Request) (_ TabPass, ok bool) {
+	return s.OpenTabPass(r, hashdomain.TabCookie, r.CookieValue(server.CookieTab))
+}
+
 // TabKey returns the key of the buyer whose purchase this tab continues, if there is one for the request's event.
 func (s *Service) TabKey(r *server.Request) (key holdfast.QueueKey, ok bool) {
-	pass, ok := s.OpenTabPass(r, hashdomain.TabCookie, r.CookieValue(server.CookieTab))
+	pass, ok := s.TabOf(r)
 	copy(key[:], pass.Key)
 	return key, ok
 }

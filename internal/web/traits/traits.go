@@ -33,12 +33,21 @@ func (h Hasher) hash(show holdfast.EventID, kind holdfast.TraitKind, value strin
 
 // Of returns the traits of a visitor, which differ between shows. What is not known may be zero.
 func (h Hasher) Of(show holdfast.EventID, from netip.Addr, address email.Address, name string) holdfast.Traits {
+	ofAddress := h.Address(show, address)
 	return holdfast.Traits{
-		holdfast.Mailbox: h.Mailbox(show, address),
+		holdfast.Mailbox: ofAddress.Mailbox,
 		holdfast.Network: h.Network(show, from),
-		holdfast.Domain:  h.hash(show, holdfast.Domain, OwnDomain(address)),
+		holdfast.Domain:  ofAddress.Domain,
 		holdfast.Name:    h.hash(show, holdfast.Name, foldName(name)),
 	}
+}
+
+// Address has the traits of an email address.
+type Address struct{ Mailbox, Domain holdfast.Trait }
+
+// Address returns the traits of an email address, which are zero for the zero address.
+func (h Hasher) Address(show holdfast.EventID, address email.Address) Address {
+	return Address{Mailbox: h.Mailbox(show, address), Domain: h.hash(show, holdfast.Domain, OwnDomain(address))}
 }
 
 // Mailbox returns the trait that all addresses of one mailbox share: see email.Address.Mailbox.
