@@ -200,10 +200,18 @@ func (b *browser) joins(event string) bool { return b.post("/events/"+event+"/qu
 func accountCookie(s *site) credential {
 	b := s.newBrowser()
 	b.get(b.askToSignIn())
+	account := b.cookies[server.CookieAccount]
 	return credential{
-		secret:  b.cookies[server.CookieAccount],
-		works:   func(secret string) bool { return s.with(server.CookieAccount, secret).joins("club") },
-		never:   map[string]func() bool{"another kind of sign-in": func() bool { return b.joins("partner") }},
+		secret: account,
+		works: func(secret string) bool {
+			other := s.with(server.CookieAccount, secret)
+			other.cookies[server.CookieEmail] = b.cookies[server.CookieEmail]
+			return other.joins("club")
+		},
+		never: map[string]func() bool{
+			"another kind of sign-in":              func() bool { return b.joins("partner") },
+			"an email sign-in without its address": func() bool { return s.with(server.CookieAccount, account).joins("club") },
+		},
 		endings: s.onlyNewSecret(),
 	}
 }

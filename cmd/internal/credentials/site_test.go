@@ -12,6 +12,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -31,6 +32,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -146,6 +148,7 @@ func (s *site) start(change func(*frontend.Config)) {
 	cfg := frontend.Config{Name: s.unique("f"), Client: s.client, Listener: listener, Secret: s.secrets,
 		PublicURL: publicURL, Persons: s.vault, Email: s.running, Now: s.now, LeaderTimeout: time.Hour,
 		Shops: []signin.ShopConfig{{Issuer: shopIssuer, HMAC: s.shopKey}}, Webhooks: webhook.Config{AllowPrivate: true}}
+	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	if change != nil {
 		change(&cfg)
 	}
@@ -256,12 +259,16 @@ type response struct {
 	body     string
 }
 
+var requests atomic.Int32
+
 func (b *browser) send(method, path, contentType string, body []byte) response {
 	b.Helper()
 	request, err := http.NewRequestWithContext(b.Context(), method, b.url+path, bytes.NewReader(body))
 	must(b, err)
 	request.Header.Set("Content-Type", contentType)
 	request.Header.Set("Authorization", b.authorization)
+	// Each request has a network of its own, so that no limit on wrong codes hides what a credential does.
+	request.Header.Set("X-Forwarded-For", visitor.NumberedAddress(int(requests.Add(1))))
 	for name, value := range b.cookies {
 		request.AddCookie(&http.Cookie{Name: name, Value: value})
 	}
