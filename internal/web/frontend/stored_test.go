@@ -226,7 +226,9 @@ func formsStored(s *webtest.Frontend) []storedRequest {
 func signInsStored(t *testing.T, s *webtest.Frontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
 		a := s.Parts().SignIn.NewAccount(eventspec.ByLink, address)
-		return "hf_account=" + s.Parts().Server.EncodeAccount(a, at.Add(server.AccountLife)), s.Parts().SignIn.AccountKey(a, 2)
+		cookie = "hf_account=" + s.Parts().Server.EncodeAccount(a, at.Add(server.AccountLife)) +
+			"; hf_email=" + s.Parts().SignIn.EncryptAddress(a, email.MustParse(address))
+		return cookie, s.Parts().SignIn.AccountKey(a, 2)
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
