@@ -88,7 +88,7 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 	b.get(hamlet+"/preview").want(200, "This is a preview", "<em>Danish</em>", "Child", "Presale", hamlet+"/image?v=")
 	f.lacks("needs an access code")
 	f.send().is(200, "The event is published")
-	b.stranger().get("/e/hamlet").want(200, "Hamlet")
+	b.stranger().await("/e/hamlet", "Hamlet")
 	b.stranger().get("/e/hamlet/image").want(200, "\xff\xd8")
 	b.file("hamlet").want(200, "width: 1600 height: 800", "performers: - Ann - Bob", `prices: Child: "19.50"`,
 		"name: Gallery tier: Upper circle capacity: 40", `tax: percent: "7.5" included: true`, "account: acct_test",

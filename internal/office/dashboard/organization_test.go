@@ -101,9 +101,7 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 		t.Errorf("an SVG logo is served with %v", svg.Header)
 	}
 	// The programme names both organizations, and has the look of neither. It learns of a new event within seconds.
-	for end := time.Now().Add(time.Minute); time.Now().Before(end) && !strings.Contains(visitor.get("/").text, "/e/fair"); {
-		time.Sleep(50 * time.Millisecond)
-	}
+	visitor.await("/", "/e/fair")
 	visitor.get("/").want(200, "City Theatre", "Rival Hall").lacks("/static/logos/", "acme.example", "Hello, town.")
 	owner.saveProfile(nil, "remove_logo", "on").want(200, "Saved")
 	visitor.get("/static/logos/acme/old").want(404)

@@ -10,6 +10,7 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -203,6 +204,18 @@ type page struct {
 }
 
 func (b *browser) get(path string) page { return b.read(b.http.Get(b.url + path)) }
+
+// await gets a page of the shop until it has all parts. The shop learns of a change only a moment after the dashboard.
+func (b *browser) await(path string, parts ...string) page {
+	b.Helper()
+	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		p := b.get(path)
+		lacksPart := slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(p.text, part) })
+		if !lacksPart || time.Now().After(end) {
+			return p.want(http.StatusOK, parts...)
+		}
+	}
+}
 
 // post submits a form with the browser's CSRF token. The variadic arguments are pairs of a field name and its value.
 func (b *browser) post(path string, fields ...string) page {

@@ -48,7 +48,7 @@ func TestAnUploadedPlanIsForTheDatesOfItsVenue(t *testing.T) {
 	b.wantOfDates("capacity", capacityOf, "[20 2 20]")
 	b.form(gala+"/edit/prices").send("tiers[loft].name", "Attic", "tiers[loft].price", "12").is(200, "This date changes").confirm()
 	b.form(atBarn+"/edit/plan").send("seating.template", "standing", "for_dates", "gala").is(422, "Conflicting seats: Stalls, row A, seat 1")
-	b.stranger().get("/e/"+secondDate).want(200, "Attic", "€12.00").lacks("stalls")
+	b.stranger().await("/e/"+secondDate, "Attic", "€12.00").lacks("stalls")
 }
 
 func TestANewTicketTypeNamesTheDatesThatLackIt(t *testing.T) {
@@ -71,7 +71,7 @@ func TestADatePicksASavedVenue(t *testing.T) {
 		is(200, "This date changes", "Helsinki, Cable Hall", "set its price").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 20 70]")
 	b.wantOfDates("zones", func(e view.Event) any { return e.Spec.TimeZone.Name }, "[Europe/Berlin Europe/Berlin Europe/Helsinki]")
-	b.stranger().get("/e/gala/dates").want(200, "Leeds, Barn", "Helsinki, Cable Hall", "14 March 2041, 15:00")
+	b.stranger().await("/e/gala/dates", "Leeds, Barn", "Helsinki, Cable Hall", "14 March 2041, 15:00")
 	b.as(holdfast.RoleBoxOffice).get(venues).want(403)
 }
 

@@ -200,18 +200,12 @@ func TestACancelledEventThatIsRepeatedLeadsToItsNewDates(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	owner.post(gala+"/date/cancel", "cancel-text", strings.Repeat("演", 4002)).want(200, "shorten it by 2 ")
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.CancelEvent{Confirm: true}))
-	s.stranger().get("/e/gala").want(200, "cancelled")
+	s.stranger().await("/e/gala", "cancelled")
 
 	const next = "/e/gala-2041-03-29"
 	added := owner.post(gala+"/edit/copy", "weeks", "1").want(200, "/e/gala<")
 	owner.post(added.Request.URL.Path, "open", "yes").want(200, "Share this link", "/e/gala<")
-	// A frontend learns of a new event within seconds.
-	for end := time.Now().Add(time.Minute); !strings.Contains(s.stranger().get("/e/gala").text, next); {
-		if time.Now().After(end) {
-			t.Fatal("the cancelled date does not lead to the new one")
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	s.stranger().await("/e/gala", next) // the cancelled date leads to the new one
 }
 
 func TestAnOwnerWritesToTheHolders(t *testing.T) {
