@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file counts the uses of promotion codes.
@@ -74,6 +75,7 @@ func (m *Machine) removePromoUse(payment paymentSlot) {
 
 func (m *Machine) decrementPromo(event eventIndex, code holdfast.PromoCode) {
 	slot := m.findPromo(event, code)
+	invariant.Require(slot != 0, "a promotion code loses a use that was not counted")
 	m.state.promos.Edit(slot).Uses--
 	if m.state.promos.At(slot).Uses == 0 {
 		m.promoByCode.Remove(m.hashPromo(event, code), slot)
