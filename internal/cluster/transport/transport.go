@@ -397,6 +397,8 @@ type RaftTransport struct {
 	mu          sync.Mutex
 	raft        *raft.Raft
 	unreachable map[raft.ServerID]bool // the followers whose last heartbeat has failed
+	closed      bool
+	handling    sync.WaitGroup // received heartbeats: see SetHeartbeatHandler
 }
 
 var (
@@ -423,6 +425,32 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 		}),
 	}
+}
+
+// SetHeartbeatHandler makes Close wait for the handler. The Raft library handles a heartbeat on the goroutine of its connection,
+// for which Shutdown does not wait, and panics if it then cannot store a new term (hashicorp/raft v1.7.3, processHeartbeat).
+func (t *RaftTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		t.mu.Lock()
+		if t.closed {
+			t.mu.Unlock()
+			return
+		}
+		t.handling.Add(1)
+		t.mu.Unlock()
+		defer t.handling.Done()
+		handle(rpc)
+	})
+}
+
+// Close closes the shard's connections. After it has returned, no received message uses the shard's stores.
+func (t *RaftTransport) Close() error {
+	t.mu.Lock()
+	t.closed = true
+	t.mu.Unlock()
+	err := t.NetworkTransport.Close()
+	t.handling.Wait()
+	return err
 }
 
 // dialAddress returns id@host:port for streamLayer.Dial. It prefers the server's current address to the configured one.

@@ -366,25 +366,54 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 
 // A vote request must succeed even if all pooled connections are broken. A candidate asks each node only once per
 // election, so one lost request could make it lose.
+// listen starts a Mux without Raft. Its id is the name followed by -1.
+func listen(t *testing.T, network *memcluster.Network, name string) *transport.Mux {
+	m, err := transport.Listen(transport.Config{
+		Network:          network.Host(name),
+		Address:          name + ":7000",
+		ID:               name + "-1",
+		Timing:           timing,
+		Log:              slog.New(slog.DiscardHandler),
+		OwnInfo:          func() transport.PeerInfo { return transport.PeerInfo{ID: name + "-1"} },
+		CheckMayCampaign: func() error { return nil },
+		AddressOf:        func(raft.ServerID) string { return "" },
+	})
+	must(t, err)
+	return m
+}
+
+// A heartbeat with a new term writes to the shard's stores, which are closed right after the transport.
+func TestCloseWaitsForAReceivedHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := memcluster.NewNetwork(1)
+		leader := listen(t, network, "n1")
+		follower := listen(t, network, "n2")
+		here := leader.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
+		there := follower.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
+		began := make(chan struct{})
+		var handled atomic.Bool
+		there.SetHeartbeatHandler(func(raft.RPC) {
+			close(began)
+			time.Sleep(time.Second)
+			handled.Store(true)
+		})
+		beat := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("n1:7000")}, Term: 2}
+		go func() { _ = here.AppendEntriesNow("n2-1", "n2:7000", &beat, &raft.AppendEntriesResponse{}) }()
+		<-began
+		must(t, there.Close())
+		if !handled.Load() {
+			t.Error("Close has returned before the heartbeat's handler")
+		}
+		must(t, errors.Join(here.Close(), leader.Close(), follower.Close()))
+		time.Sleep(time.Minute) // for the goroutines of the connection
+	})
+}
+
 func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memcluster.NewNetwork(1)
-		open := func(name string) *transport.Mux {
-			m, err := transport.Listen(transport.Config{
-				Network:          network.Host(name),
-				Address:          name + ":7000",
-				ID:               name + "-1",
-				Timing:           timing,
-				Log:              slog.New(slog.DiscardHandler),
-				OwnInfo:          func() transport.PeerInfo { return transport.PeerInfo{ID: name + "-1"} },
-				CheckMayCampaign: func() error { return nil },
-				AddressOf:        func(raft.ServerID) string { return "" },
-			})
-			must(t, err)
-			return m
-		}
-		candidate := open("n1")
-		voter := open("n2")
+		candidate := listen(t, network, "n1")
+		voter := listen(t, network, "n2")
 		here := candidate.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
 		there := voter.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
 		go func() {
