@@ -124,6 +124,34 @@ func TestEmailsLeaveAtTheServersRateAndUrgentOnesFirst(t *testing.T) {
 	}
 }
 
+// The frontend that tries first in a period can take all its emails. The other must still learn the rate.
+func TestTwoFrontendsDoNotTakeTurnsWithBursts(t *testing.T) {
+	for stagger := 100 * time.Millisecond; stagger < pauseMax; stagger += 200 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			s := &limitedServer{period: time.Minute}
+			s.limit.Store(30)
+			var log strings.Builder
+			monitor := dependency.NewMonitor(slog.New(slog.NewTextHandler(&log, nil)))
+			pacers := []*Pacer{NewPacer(s, monitor), NewPacer(s, monitor)}
+			var bulk sync.WaitGroup
+			for _, p := range pacers {
+				bulk.Go(func() { s.drain(t, p, holdfast.EmailBulk, 90) })
+				time.Sleep(stagger)
+			}
+			time.Sleep(140 * time.Second) // each frontend may need a minute to learn the rate
+			var longest time.Duration
+			for n := range 8 {
+				longest = max(longest, s.drain(t, pacers[n%2], holdfast.EmailTransactional, 1))
+				time.Sleep(13 * time.Second)
+			}
+			bulk.Wait()
+			if longest > 20*time.Second || log.Len() > 0 {
+				t.Errorf("%v apart: a ticket waited %v, want at most 20s and no outage in the log: %s", stagger, longest, &log)
+			}
+		})
+	}
+}
+
 func TestTheBacklogLeavesAtOnceAfterAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer

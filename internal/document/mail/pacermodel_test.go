@@ -135,9 +135,11 @@ func (m *serverModel) work() {
 	case m.outage != nil:
 		m.accepted = 0
 		m.mayPaceUntil = time.Time{}
-	case m.cause != nil && m.accepted >= 4:
+	case m.cause != nil && (m.accepted >= 4 || m.failingSince.Before(m.mayPaceUntil)):
 		m.refusedMax = max(m.refusedMax, time.Second, m.pauseEnd().Sub(m.failingSince))
 		m.mayPaceUntil = m.pauseEnd().Add(16 * m.refusedMax)
+	case m.cause != nil: // a slow start
+		m.mayPaceUntil = m.pauseEnd().Add(m.pauseEnd().Sub(m.failingSince))
 	}
 	clear(m.refused)
 	m.failures = nil

@@ -34,11 +34,18 @@ func (r *rateEstimate) accept(now time.Time) {
 func (r *rateEstimate) measure(from, until time.Time) {
 	if r.gap(from) == 0 {
 		r.period = time.Second
+		r.measuredGap = 0 // a longer period must not bring back a rate that was forgotten
 	}
 	r.period = max(r.period, until.Sub(from))
 	first, _ := slices.BinarySearchFunc(r.accepted, from.Add(-r.period), time.Time.Compare)
 	if recent := r.accepted[first:]; len(recent) >= acceptedMin {
 		r.measuredGap = until.Sub(recent[0]) / time.Duration(len(recent))
+		r.measuredAt = until
+	} else if r.gap(until) == 0 {
+		// Other frontends have used up the limit. A burst now would do the same to them, and all would take turns without ever
+		// learning the rate. So this is a slow start, which lasts as long as the refusals did.
+		r.period = until.Sub(from) / forgetPeriods
+		r.measuredGap = min(pauseMax, r.period)
 		r.measuredAt = until
 	}
 }
