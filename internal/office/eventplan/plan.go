@@ -21,13 +21,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-// Make asks the cluster what Apply would do with this description. It changes nothing. It fails if the event was
-// described with newer time zone rules than this program has.
+// Make asks the cluster what Apply would do with this description. It changes nothing. It fails for an unknown
+// payment method, and if the event was described with newer time zone rules than this program has.
 func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
 	spec.Status = eventspec.StatusDraft
 	plan, err := Preview(ctx, c, spec)
 	if err != nil {
 		return view.Plan{}, err
+	}
+	_, err = payment.ParseMethods(spec.PaymentRules.Methods)
+	if unknown, ok := errors.AsType[*payment.Error](err); ok && plan.Changes() {
+		return view.Plan{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "checkout.methods", Message: unknown.Message}
 	}
 	have := plan.Current.Spec.TimeZone.Release
 	if plan.Changes() && have != "" && !timezone.IsNewerThan(have) && have != timezone.Release() {
@@ -40,16 +44,13 @@ func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan
 }
 
 // Refusal returns why a plan must not be applied, or nil. That is the shard's *holdfast.Refusal, or a *holdfast.Error
-// for an unknown payment method, and if the sale has opened or is scheduled, and the change leaves buyers unable to pay.
+// if the sale has opened or is scheduled, and the change leaves buyers unable to pay.
 func Refusal(p *view.Plan) error {
-	_, err := payment.ParseMethods(p.Next.PaymentRules.Methods)
-	switch unknown, _ := errors.AsType[*payment.Error](err); {
+	switch {
 	case !p.Changes():
 		return nil
 	case p.Refusal != nil:
 		return p.Refusal
-	case unknown != nil:
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "checkout.methods", Message: unknown.Message}
 	case paymentProblem(&p.Current, &p.Current.Spec) != nil:
 		return nil // the change is not the cause, and a program may be selling the event: see eventcheck.MayOpen
 	}

@@ -185,6 +185,16 @@ func (s *shop) twice(x step) {
 	}
 }
 
+func TestANewEventWithAnUnknownPaymentMethodIsRefused(t *testing.T) {
+	s := newShop(t)
+	misspelt := organizer.EventFile{File: strings.Replace(galaFile, "invoices: true", "methods: [card, paypall]", 1)}
+	_, err := organizer.CreateEvent.Call(t.Context(), s.owner, misspelt)
+	if err == nil || !strings.Contains(err.Error(), "checkout.methods") || !strings.Contains(err.Error(), "paypall") {
+		t.Errorf("got %v, want an error that names the field and the method", err)
+	}
+	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile}) // the name is still free
+}
+
 func TestInterruptedChangesOfAnEventHappenOnce(t *testing.T) {
 	s := newShop(t)
 	file := galaFile + "queue: {}\n"
