@@ -3,6 +3,7 @@ package staff
 import (
 	"context"
 	"crypto/rand"
+	"encoding/base64"
 	"net/http"
 	"strings"
 
@@ -67,6 +68,12 @@ func (s *Service) BeginEmail(ctx context.Context, req *EmailRequest) (EmailRespo
 type CodeRequest struct {
 	State string `json:"state"`
 	Code  string `json:"code"`
+}
+
+// DecodedState identifies the sign-in. State does not, because base64 has many spellings of the same bytes.
+func (req *CodeRequest) DecodedState() string {
+	raw, _ := base64.RawURLEncoding.DecodeString(req.State) // FinishEmail refuses a malformed state
+	return string(raw)
 }
 
 // ErrWrongCode is the error of FinishEmail for a wrong code, and for a state that is forged or has expired.

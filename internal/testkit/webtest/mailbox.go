@@ -2,9 +2,11 @@ package webtest
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -16,11 +18,16 @@ func CodeIn(mail string) string {
 
 // Mailbox receives the emails of a test.
 type Mailbox struct {
+	Down atomic.Bool // emails fail while it is set
+
 	mu   sync.Mutex
 	sent []string // each entry is the recipient followed by the email's text
 }
 
 func (m *Mailbox) Deliver(_ context.Context, message mail.Message) error {
+	if m.Down.Load() {
+		return errors.New("the email server is down")
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	attached := ""

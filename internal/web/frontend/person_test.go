@@ -198,7 +198,10 @@ func askForStaffCode(s *webtest.Frontend, b *webtest.Browser, address string) fu
 		return b.Send(r)
 	}
 	state := post("", url.Values{"email": {address}}).Want(200).Find(`name="state" value="([^"]+)"`)
-	return func(code string) webtest.Response { return post("/code", url.Values{"state": {state}, "code": {code}}) }
+	return func(code string) webtest.Response {
+		state += "\n" // base64 ignores it, and so must the limit
+		return post("/code", url.Values{"state": {state}, "code": {code}})
+	}
 }
 
 func addOwner(t *testing.T, s *webtest.Frontend, address string) {
@@ -213,12 +216,9 @@ func TestASignInCodeHasALimitOfAttempts(t *testing.T) {
 		guess(wrongCode).Want(400)
 	}
 	guess(box.Code()).Want(429).WantText("too_many_code_attempts")
-	askForCode(s, browserAt(t, "203.0.113.1"), "annlee+1@gmail.com")(wrongCode).Want(429).WantText("too_many_code_attempts")
 
-	neighbour := askForCode(s, browserAt(t, "203.0.113.1"), "ben@gmail.com")
-	neighbour(box.Code()).Want(200)
-	owner := askForCode(s, browserAt(t, "198.51.100.1"), "ann.lee@gmail.com")
-	for range wrongCodesMax + 1 { // a right code does not count
+	owner := askForCode(s, browserAt(t, "203.0.113.1"), "ann.lee@gmail.com") // on the stranger's network
+	for range wrongCodesMax + 1 {                                            // a right code does not count
 		owner(box.Code()).Want(200)
 	}
 }
@@ -281,6 +281,33 @@ func TestAFloodOfSignInsIsBoundedAndLocksNobodyOut(t *testing.T) {
 			owner(latest).Want(c.wantStatus)
 		})
 	}
+}
+
+func TestSignInEmailsThatFailDoNotCount(t *testing.T) {
+	s, box := newMailingShop(t)
+	box.Down.Store(true)
+	for i := range signInEmailsMax + 1 {
+		browserAt(t, fmt.Sprint("203.0.113.", i)).API(s, "POST", confirmationPath, signin.ConfirmationRequest{Email: "ann+1@example.org"}).
+			WantError(503, "email_unavailable")
+	}
+	box.Down.Store(false)
+	owner := askForCode(s, browserAt(t, "198.51.100.1"), "ann+1@example.org")
+	stranger := askForCode(s, browserAt(t, "198.51.100.2"), "ann+1@example.org")
+	owner(box.Code()).Want(400) // the inbox is not flooded, so each request has its own code
+	stranger(box.Code()).Want(200)
+}
+
+func TestAStaffCodeIsNotSharedAfterItsUse(t *testing.T) {
+	s, box := newMailingShop(t)
+	addOwner(t, s, "ann@example.org")
+	for i := range signInEmailsMax {
+		askForStaffCode(s, browserAt(t, fmt.Sprint("203.0.113.", i)), "ann@example.org")
+	}
+	used := box.Code()
+	askForStaffCode(s, browserAt(t, "198.51.100.1"), "ann@example.org")(used).Want(303)
+	next := askForStaffCode(s, browserAt(t, "198.51.100.2"), "ann@example.org")
+	next(used).Want(403)
+	next(box.Code()).Want(303)
 }
 
 func TestSubaddressesShareABoundThatSparesThePlainAddress(t *testing.T) {

@@ -1,10 +1,13 @@
 package mailer
 
 import (
+	"context"
 	"net/netip"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -13,50 +16,81 @@ import (
 // This file limits the codes that visitors get by email and type in: how many reach one inbox, and how often they can be guessed.
 
 const (
-	// An inbox gets SignInBurst sign-in emails from a frontend at once, and then one in each SignInInterval. That is much
-	// shorter than the life of a code, so a recent email always has one that works.
+	// An inbox gets SignInBurst sign-in emails from a frontend at once, and then one in each signInInterval.
 	SignInBurst    = 20
-	SignInInterval = 5 * time.Minute
+	signInInterval = 5 * time.Minute
+	// sharedCodeLife is how long an email answers later requests. It ends well before the email's code does.
+	sharedCodeLife = 2 * signInInterval
 
 	// A network can type WrongCodesBurst wrong codes for one purpose at once, and then one in each wrongCodeInterval.
 	WrongCodesBurst   = 10
 	wrongCodeInterval = time.Minute
 )
 
-// SignInLoad says how many sign-in emails an inbox has had of late.
-type SignInLoad uint8
+// sharedCodesMax limits the inboxes whose latest shared code a frontend remembers.
+const sharedCodesMax = 10_000
 
-// The loads. A limit on the inbox alone would let a stranger lock its owner out. So before the emails stop, their codes
-// must begin to work for the requests that get none.
-const (
-	Quiet   SignInLoad = iota // send an email
-	Busy                      // send an email whose code also works for later requests
-	Flooded                   // send none, and accept the code of an earlier one
-)
+// SentCode is the code that answers a request to sign in.
+type SentCode struct {
+	Code    string
+	Earlier bool // no email was sent: the code is that of a recent one
+}
 
-// CountSignIn counts a sign-in email to an address, from whatever network.
-func (m *Mailer) CountSignIn(topic Topic, address email.Address) SignInLoad {
-	key := emailKey{topic: topic, to: m.cfg.Secret.ContactHash(address)}
-	if _, ok := m.signIns.Take(key); !ok {
-		return Flooded
+// SendSignIn emails a letter with a sign-in code, within a limit on the inbox that counts the requests of all networks.
+//
+// Such a limit alone would let a stranger lock the owner out. So when half of it is used, the letter gets sharedCode, which must
+// work for other requests too. Beyond the limit, the result is the latest shared code that the email server has accepted, and only
+// if there is none is an email sent. An email that fails does not count, and the end of ctx does not stop one.
+func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, letter mail.Letter, sharedCode string) (SentCode, error) {
+	if !eventspec.ReachesOutside(letter.Organization) { // Deliver would drop it
+		return SentCode{Code: letter.Code}, nil
 	}
-	if m.signIns.Used(key) > 0.5 {
-		return Busy
+	key := m.inboxKey(topic, to)
+	_, isWithinLimit := m.signIns.Take(key)
+	isShared := m.signIns.Used(key) > 0.5
+	if isShared {
+		letter.Code = sharedCode
 	}
-	return Quiet
+	send := func() error { return m.Send(context.WithoutCancel(ctx), to, letter) }
+	if !isWithinLimit {
+		earlier := true
+		code, err := m.sharedCodes.Load(ctx, key, func() (string, time.Duration, error) {
+			earlier = false
+			return letter.Code, sharedCodeLife, send()
+		})
+		return SentCode{code, earlier}, m.errorForVisitor(err)
+	}
+	if err := send(); err != nil {
+		m.signIns.Credit(key, 1)
+		return SentCode{}, m.errorForVisitor(err)
+	}
+	if isShared {
+		m.sharedCodes.Set(key, letter.Code, sharedCodeLife)
+	}
+	return SentCode{Code: letter.Code}, nil
+}
+
+// ForgetSharedCode makes SendSignIn send a new email instead of answering with a code that has been used.
+func (m *Mailer) ForgetSharedCode(topic Topic, to email.Address) {
+	m.sharedCodes.Set(m.inboxKey(topic, to), "", 0)
+}
+
+func (m *Mailer) inboxKey(topic Topic, to email.Address) emailKey {
+	return emailKey{topic: topic, to: m.cfg.Secret.ContactHash(to.Inbox())}
 }
 
 // LimitSubaddresses returns an error if the subaddresses of a mailbox have had too many sign-in emails together. It never refuses
-// the plain address, with which the owner can still sign in.
-func (m *Mailer) LimitSubaddresses(r *server.Request, address email.Address) error {
+// the plain address, with which the owner can still sign in. Otherwise it counts an email; call undo if that is not sent.
+func (m *Mailer) LimitSubaddresses(r *server.Request, address email.Address) (undo func(), _ error) {
 	if address.Inbox() == address.Mailbox() {
-		return nil
+		return func() {}, nil
 	}
-	if wait, ok := m.subaddresses.Take(emailKey{to: m.mailboxOf(address)}); !ok {
-		return r.LimitExceeded(wait, "too_many_subaddresses",
+	key := emailKey{to: m.mailboxOf(address)}
+	if wait, ok := m.subaddresses.Take(key); !ok {
+		return nil, r.LimitExceeded(wait, "too_many_subaddresses",
 			"many emails were just sent to this mailbox; use the address without its + part, or try again later")
 	}
-	return nil
+	return func() { m.subaddresses.Credit(key, 1) }, nil
 }
 
 // codeKey is what the limit on wrong codes counts.
@@ -66,8 +100,8 @@ type codeKey struct {
 }
 
 // CheckCode reports whether a typed code is right, which isRight decides. It returns an error instead if the visitor's network has
-// typed too many wrong ones for the purpose. That is any text for what the code opens, such as an address. Other networks
-// are not affected, so a stranger cannot lock the owner out.
+// typed too many wrong ones for the purpose. That is any text for what the code opens, such as one request to sign in. Other
+// networks are not affected, so a stranger cannot lock the owner out.
 func (m *Mailer) CheckCode(r *server.Request, purpose string, isRight func() bool) (bool, error) {
 	key := codeKey{hashdomain.CodePurpose.Sum([]byte(purpose)), overload.Widest(r.Address)}
 	// The attempt is counted first, so that parallel guesses cannot exceed the limit.

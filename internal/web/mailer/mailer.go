@@ -47,9 +47,10 @@ type Mailer struct {
 	perMailbox      *overload.Buckets[emailKey] // emails to one address, or about one order
 	linksPerNetwork *overload.Buckets[emailKey] // see LimitLinks
 
-	signIns      *overload.Buckets[emailKey] // see CountSignIn
-	subaddresses *overload.Buckets[emailKey] // see LimitSubaddresses
-	wrongCodes   *overload.Buckets[codeKey]  // see CheckCode
+	signIns      *overload.Buckets[emailKey]   // see SendSignIn
+	sharedCodes  cache.Cache[emailKey, string] // see SendSignIn
+	subaddresses *overload.Buckets[emailKey]   // see LimitSubaddresses
+	wrongCodes   *overload.Buckets[codeKey]    // see CheckCode
 
 	freeOrders           *overload.NetworkBuckets
 	freeOrdersPerMailbox *overload.Buckets[emailKey]
@@ -92,8 +93,9 @@ func New(cfg Config) *Mailer {
 		perMailbox:      overload.NewBuckets[emailKey](1/emailInterval.Seconds(), 3),
 		linksPerNetwork: overload.NewBuckets[emailKey](3/emailInterval.Seconds(), LinksPerNetworkBurst),
 
-		signIns:      overload.NewBuckets[emailKey](1/SignInInterval.Seconds(), SignInBurst),
-		subaddresses: overload.NewBuckets[emailKey](1/SignInInterval.Seconds(), SignInBurst),
+		signIns:      overload.NewBuckets[emailKey](1/signInInterval.Seconds(), SignInBurst),
+		sharedCodes:  cache.Cache[emailKey, string]{Max: sharedCodesMax},
+		subaddresses: overload.NewBuckets[emailKey](1/signInInterval.Seconds(), SignInBurst),
 		wrongCodes:   overload.NewBuckets[codeKey](1/wrongCodeInterval.Seconds(), WrongCodesBurst),
 
 		freeOrders:           overload.NewNetworkShare(FreeOrdersPerHour/3600.0, FreeOrdersPerHour, cfg.Frontends),
@@ -139,11 +141,16 @@ func (m *Mailer) Send(ctx context.Context, to email.Address, letter mail.Letter)
 
 // SendNow sends an email that the visitor waits for. It logs why that failed, and returns an error for the visitor.
 func (m *Mailer) SendNow(r *server.Request, to email.Address, letter mail.Letter) error {
-	if err := m.Send(r.Context(), to, letter); err != nil {
-		m.cfg.Log.Warn("an email could not be sent", "err", err)
-		return errEmailUnavailable
+	return m.errorForVisitor(m.Send(r.Context(), to, letter))
+}
+
+// errorForVisitor logs why an email has failed, which the visitor must not learn.
+func (m *Mailer) errorForVisitor(err error) error {
+	if err == nil {
+		return nil
 	}
-	return nil
+	m.cfg.Log.Warn("an email could not be sent", "err", err)
+	return errEmailUnavailable
 }
 
 // SendLater sends an email in the background. It returns false, and drops the email, if too many wait.

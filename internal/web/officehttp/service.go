@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
@@ -21,7 +20,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
-	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -73,7 +71,6 @@ type Service struct {
 	staff        *staff.Service       // nil on edge frontends
 	dashboard    *dashboard.Dashboard // nil on edge frontends
 	scannerRoles operation.Recent[[]holdfast.User]
-	latestCodes  cache.Cache[email.Address, string] // see emailCode
 
 	wrongKeys   *overload.NetworkBuckets    // invalid API keys from each client network
 	workingKeys *overload.Buckets[[16]byte] // empty for an API key that has worked within the last hour
@@ -84,7 +81,6 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg:         cfg,
 		wrongKeys:   overload.NewNetworkShare(wrongKeysPerMinute/60.0, wrongKeysPerMinute, cfg.Frontends),
-		latestCodes: cache.Cache[email.Address, string]{Max: latestCodesMax},
 		workingKeys: overload.NewBuckets[[16]byte](1/time.Hour.Seconds(), 1),
 	}
 	s.staff = s.newStaff()

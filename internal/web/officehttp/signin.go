@@ -38,35 +38,28 @@ func (s *Service) newStaff() *staff.Service {
 	return staff.New(cfg)
 }
 
-// latestCodesMax limits the addresses whose latest code a frontend remembers.
-const latestCodesMax = 10_000
-
 // emailCode is staff.Config.Email. Unlike a buyer's code, this one cannot follow from the cluster's secret, which edge frontends
-// have too. So a flood of requests shares the latest code from this frontend's memory.
+// have too. So the requests of a flood get states that are signed for the code of an earlier email.
 func (s *Service) emailCode(ctx context.Context, to email.Address, code string) (string, error) {
-	load := s.cfg.Mailer.CountSignIn(mailer.StaffSignIn, to)
-	if latest, ok := s.latestCodes.Get(to); ok && load == mailer.Flooded {
-		return latest, nil
-	}
 	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
 	letter.Subject = "Your sign-in code"
 	letter.Code = code
 	letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
 	letter.Footnote = "If you did not ask for it, ignore this email."
-	if err := s.cfg.Mailer.Send(ctx, to, letter); err != nil {
-		return "", err
-	}
-	s.latestCodes.Set(to, code, mailer.SignInInterval)
-	return code, nil
+	sent, err := s.cfg.Mailer.SendSignIn(ctx, mailer.StaffSignIn, to, letter, code)
+	return sent.Code, err
 }
 
 // finishEmail is staff.Service.FinishEmail within the limit on wrong codes. Each state has a limit of its own, because a stranger
 // may share the venue's network. beginEmail bounds how many states a network gets.
 func (s *Service) finishEmail(r *server.Request, proof *staff.CodeRequest) (session staff.Session, err error) {
-	_, tooMany := s.cfg.Mailer.CheckCode(r, proof.State, func() bool {
+	_, tooMany := s.cfg.Mailer.CheckCode(r, proof.DecodedState(), func() bool {
 		session, err = s.staff.FinishEmail(r.Context(), proof)
 		return !errors.Is(err, staff.ErrWrongCode)
 	})
+	if address, err := email.Parse(session.Email); err == nil {
+		s.cfg.Mailer.ForgetSharedCode(mailer.StaffSignIn, address)
+	}
 	return session, cmp.Or(tooMany, err)
 }
 

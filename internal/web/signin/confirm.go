@@ -24,7 +24,7 @@ import (
 // This file confirms a visitor's email address. The email has a code and a link. Both work only for the browser or the program
 // that has asked for them, but the code can be read anywhere, such as in a phone's email app.
 //
-// While an inbox is flooded with requests, most of them send no email. They share the codes of those that do.
+// The exception is an inbox that is flooded with requests. Most of them send no email, so a code then works for them all.
 
 // cookieConfirmation has the browser's latest confirmation, from Service.seal.
 const cookieConfirmation = "hf_confirm"
@@ -90,39 +90,41 @@ func (s *Service) sendConfirmation(r *server.Request, typed, to string,
 	if err := s.cfg.Mailer.LimitLinks(r, mailer.SignIn, address); err != nil {
 		return none, err
 	}
-	if err := s.cfg.Mailer.LimitSubaddresses(r, address); err != nil {
+	sent, err := s.emailCode(r, &c, to)
+	if err != nil {
 		return none, err
-	}
-	load := s.cfg.Mailer.CountSignIn(mailer.SignIn, address.Inbox())
-	c.SharesCode = load != mailer.Quiet
-	if load != mailer.Flooded {
-		if err := s.emailCode(r, &c, to); err != nil {
-			return none, err
-		}
 	}
 	s.cfg.Mailer.LinkSent(r, linkName(s.NewAccount(eventspec.ByLink, address.String()), c.Secret))
 	sealed := s.seal(&c)
 	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(c.Secret), emailLinkLife)
 	r.SetCookie(cookieConfirmation, sealed, emailLinkLife)
-	return ConfirmationResponse{Confirmation: sealed, SentEarlier: load == mailer.Flooded}, nil
+	return ConfirmationResponse{Confirmation: sealed, SentEarlier: sent.Earlier}, nil
 }
 
-func (s *Service) emailCode(r *server.Request, c *confirmation, to string) error {
-	subject := c.subject()
-	if c.SharesCode {
-		subject = c.sharedSubject()
+// emailCode sends the email of a confirmation, and sets its SharesCode.
+func (s *Service) emailCode(r *server.Request, c *confirmation, to string) (mailer.SentCode, error) {
+	undo, err := s.cfg.Mailer.LimitSubaddresses(r, c.Email)
+	if err != nil {
+		return mailer.SentCode{}, err
 	}
 	l := r.Language()
 	letter := s.cfg.Mailer.Letter(r)
 	letter.Subject = l.Text("Confirm your email address")
 	letter.Paragraphs = []string{l.Text("Enter this code on the page where you asked for it.")}
-	letter.Code = s.cfg.Secret.VerificationCode(subject, s.cfg.Now())
+	letter.Code = s.cfg.Secret.VerificationCode(c.subject(), s.cfg.Now())
 	if to != "" && c.Account == nil {
 		letter.Paragraphs = append(letter.Paragraphs, l.Text("In the same browser, you can open the link instead."))
 		letter.Buttons = []brand.Link{{Text: l.Text("Confirm my address"), URL: s.SignInLink(c.Email, to, c.Secret)}}
 	}
 	letter.Footnote = l.Text("It is valid for 30 minutes. Do not share the code with anyone. If you did not request it, you can ignore this email.")
-	return s.cfg.Mailer.SendNow(r, c.Email, letter)
+	sent, err := s.cfg.Mailer.SendSignIn(r.Context(), mailer.SignIn, c.Email, letter,
+		s.cfg.Secret.VerificationCode(c.sharedSubject(), s.cfg.Now()))
+	if err != nil {
+		undo()
+		return sent, err
+	}
+	c.SharesCode = sent.Code != letter.Code
+	return sent, nil
 }
 
 var errCode = apierror.InvalidInput("code", "confirmation_code",
@@ -134,7 +136,9 @@ func (s *Service) confirm(r *server.Request, sealed, code string) (credential st
 	if !ok {
 		return "", errCode
 	}
-	ok, err := s.cfg.Mailer.CheckCode(r, c.Email.Inbox().String(), func() bool { return s.isCodeOf(&c, strings.TrimSpace(code)) })
+	// Each confirmation has a limit of its own, because a stranger may share the owner's network. LimitLinks bounds their number.
+	subject := c.subject()
+	ok, err := s.cfg.Mailer.CheckCode(r, string(subject[:]), func() bool { return s.isCodeOf(&c, strings.TrimSpace(code)) })
 	if !ok {
 		return "", cmp.Or[error](err, errCode)
 	}
