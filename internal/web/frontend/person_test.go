@@ -1,6 +1,7 @@
 package frontend_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -12,10 +13,12 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -295,6 +298,47 @@ func TestSignInEmailsThatFailDoNotCount(t *testing.T) {
 	stranger := askForCode(s, browserAt(t, "198.51.100.2"), "ann+1@example.org")
 	owner(box.Code()).Want(400) // the inbox is not flooded, so each request has its own code
 	stranger(box.Code()).Want(200)
+}
+
+// stallingMailbox lets each email wait for the end of its request, while aborts has a function that ends it.
+type stallingMailbox struct {
+	webtest.Mailbox
+	aborts chan context.CancelFunc
+	ended  chan struct{}
+}
+
+func (m *stallingMailbox) Deliver(ctx context.Context, message mail.Message) error {
+	select {
+	case abort := <-m.aborts:
+		abort()
+		<-ctx.Done()
+		m.ended <- struct{}{}
+		return ctx.Err()
+	default:
+		return m.Mailbox.Deliver(ctx, message)
+	}
+}
+
+func TestAbortedSignInsLockNobodyOut(t *testing.T) {
+	box := &stallingMailbox{aborts: make(chan context.CancelFunc, 1), ended: make(chan struct{})}
+	s := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(behindProxy, webtest.WithEmail(&box.Mailbox),
+		func(c *frontend.Config) { c.Email = box })
+	for i := range signInEmailsMax + 1 {
+		ctx, abort := context.WithCancel(t.Context())
+		box.aborts <- abort
+		r := webtest.NewRequest(t, "POST", s.URL+confirmationPath, signin.ConfirmationRequest{Email: "ann@example.org"}).WithContext(ctx)
+		r.Header.Set("X-Forwarded-For", fmt.Sprint("203.0.113.", i))
+		if resp, err := webtest.NewBrowser(t).HTTP.Do(r); err == nil {
+			resp.Body.Close()
+			t.Fatalf("request %d got the status %d before its email", i, resp.StatusCode)
+		}
+		<-box.ended
+	}
+	owner := askForCode(s, browserAt(t, "198.51.100.1"), "ann@example.org")
+	if sent := len(box.All()); sent != 1 {
+		t.Fatalf("%d emails were sent, want the owner's", sent)
+	}
+	owner(box.Code()).Want(200)
 }
 
 func TestAStaffCodeIsNotSharedAfterItsUse(t *testing.T) {

@@ -40,7 +40,7 @@ type SentCode struct {
 //
 // Such a limit alone would let a stranger lock the owner out. So when half of it is used, the letter gets sharedCode, which must
 // work for other requests too. Beyond the limit, the result is the latest shared code that the email server has accepted, and only
-// if there is none is an email sent. An email that fails does not count, and the end of ctx does not stop one.
+// if there is none is an email sent. An email that fails does not count, unless ctx has ended: then it may have gone out.
 func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, letter mail.Letter, sharedCode string) (SentCode, error) {
 	if !eventspec.ReachesOutside(letter.Organization) { // Deliver would drop it
 		return SentCode{Code: letter.Code}, nil
@@ -51,17 +51,18 @@ func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, 
 	if isShared {
 		letter.Code = sharedCode
 	}
-	send := func() error { return m.Send(context.WithoutCancel(ctx), to, letter) }
 	if !isWithinLimit {
 		earlier := true
 		code, err := m.sharedCodes.Load(ctx, key, func() (string, time.Duration, error) {
 			earlier = false
-			return letter.Code, sharedCodeLife, send()
+			return letter.Code, sharedCodeLife, m.Send(ctx, to, letter)
 		})
 		return SentCode{code, earlier}, m.errorForVisitor(err)
 	}
-	if err := send(); err != nil {
-		m.signIns.Credit(key, 1)
+	if err := m.Send(ctx, to, letter); err != nil {
+		if ctx.Err() == nil {
+			m.signIns.Credit(key, 1)
+		}
 		return SentCode{}, m.errorForVisitor(err)
 	}
 	if isShared {

@@ -120,7 +120,9 @@ func (s *Service) emailCode(r *server.Request, c *confirmation, to string) (mail
 	sent, err := s.cfg.Mailer.SendSignIn(r.Context(), mailer.SignIn, c.Email, letter,
 		s.cfg.Secret.VerificationCode(c.sharedSubject(), s.cfg.Now()))
 	if err != nil {
-		undo()
+		if r.Context().Err() == nil { // the email of an aborted request may have gone out
+			undo()
+		}
 		return sent, err
 	}
 	c.SharesCode = sent.Code != letter.Code
