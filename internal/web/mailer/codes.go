@@ -33,6 +33,7 @@ const sharedCodesMax = 10_000
 // SentCode is the code that answers a request to sign in.
 type SentCode struct {
 	Code    string
+	Shared  bool // the code works for other requests too
 	Earlier bool // no email was sent: the code is that of a recent one
 }
 
@@ -57,7 +58,7 @@ func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, 
 			earlier = false
 			return letter.Code, sharedCodeLife, m.Send(ctx, to, letter)
 		})
-		return SentCode{code, earlier}, m.errorForVisitor(err)
+		return SentCode{Code: code, Shared: true, Earlier: earlier}, m.errorForVisitor(err)
 	}
 	if err := m.Send(ctx, to, letter); err != nil {
 		if ctx.Err() == nil {
@@ -68,7 +69,7 @@ func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, 
 	if isShared {
 		m.sharedCodes.Set(key, letter.Code, sharedCodeLife)
 	}
-	return SentCode{Code: letter.Code}, nil
+	return SentCode{Code: letter.Code, Shared: isShared}, nil
 }
 
 // ForgetSharedCode makes SendSignIn send a new email instead of answering with a code that has been used.

@@ -125,7 +125,7 @@ func (s *Service) emailCode(r *server.Request, c *confirmation, to string) (mail
 		}
 		return sent, err
 	}
-	c.SharesCode = sent.Code != letter.Code
+	c.SharesCode = sent.Shared
 	return sent, nil
 }
 
