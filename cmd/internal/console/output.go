@@ -3,6 +3,7 @@
 package console
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -64,9 +65,15 @@ func (c *Console) Print(v Answer) error {
 	if c.Format == FormatJSON {
 		return PrintJSON(c.Out, v)
 	}
-	w := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
+	// One write, so that a program that follows the output never reads half an answer. tabwriter makes one for each cell.
+	var text bytes.Buffer
+	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	v.Table(w)
-	return w.Flush()
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	_, err := text.WriteTo(c.Out)
+	return err
 }
 
 // PrintCheck prints the answer of a command that checks something. Unless ok is true, it then returns a CheckFailed
