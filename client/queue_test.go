@@ -192,10 +192,8 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		t.Errorf("starting a session after leaving returned %v, want %v", err, holdfast.QueueEntryUsed)
 	}
 	request := command.JoinWaitlist{
-		Proof:   entries[1].Proof(),
-		Count:   2,
-		Section: holdfast.AnySection,
-		Tier:    holdfast.AnyTier,
+		Proof: entries[1].Proof(),
+		Count: 2,
 	}
 	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
 		t.Errorf("joining the waitlist while seats are available returned %v, want %v", err, holdfast.WaitlistNotNeeded)

@@ -101,7 +101,7 @@ func freezeBallots(ballots []*ballot, pin *container.Pin) (frozen []*ballot) {
 		c.entries = b.entries.freeze(pin)
 		c.order = container.FreezeArray(&b.order, pin)
 		c.awards = container.FreezeArray(&b.awards, pin)
-		c.crowds.entries = slices.Clone(b.crowds.entries)
+		c.crowds.crowds = slices.Clone(b.crowds.crowds)
 		c.seatingPlans = nil
 		for _, seatingPlan := range b.seatingPlans {
 			c.seatingPlans = append(c.seatingPlans, &event{spec: seatingPlan.spec, termsVersion: seatingPlan.termsVersion, units: seatingPlan.units.Freeze(pin)})
@@ -322,8 +322,8 @@ func (m *Machine) withdrawEntry(b *ballot, slot ballotEntrySlot) {
 	case slot == 0:
 	case b.state != holdfast.BallotOpen:
 		b.erasePerson(slot)
-		if entry := b.entries.Edit(slot); entry.State == entryWaiting {
-			entry.State = entryWithdrawn
+		if b.entries.At(slot).State == entryWaiting {
+			b.setState(slot, entryWithdrawn)
 			b.withdrawn++
 		}
 	case b.entries.Len() > 1:

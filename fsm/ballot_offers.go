@@ -77,7 +77,7 @@ func (s *entrySearch) firstDate(w *entryWish, fits func(i int) bool) (found *sea
 }
 
 // plan reports whether a date has seats for a wish. If so, they are in Machine.plan.
-func (s *entrySearch) plan(path gatePath, d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code accesscode.Slot) bool {
+func (s *entrySearch) plan(path gatePath, d *searchedDate, entry *ballotEntry, w *entryWish, code accesscode.Slot) bool {
 	requested := holdfast.Public
 	if w.wheelchairs > 0 {
 		requested = d.seatingPlan.spec.Accessible.Allocation
@@ -85,7 +85,12 @@ func (s *entrySearch) plan(path gatePath, d *searchedDate, buyer holdfast.BuyerI
 	if !s.selectOn(d, w) || !d.seatingPlan.validSelections(requested, s.selections) {
 		return false
 	}
-	p := s.machine.beginPlan(d.seatingPlan, gateRequest{rules: rulesOfPath[path] & searchRules, buyer: buyer}, 0, requested)
+	r := gateRequest{rules: rulesOfPath[path] & searchRules, buyer: entry.Buyer, countsFor: entry.Traits[holdfast.Network],
+		inBallot: true, ballotDemand: s.ballot.waitingOutsideCrowds * int(d.seatingPlan.rules.SeatsPerHold)}
+	if entry.Crowd != 0 { // the others have too few entries to reach a share
+		r.rules |= rulesOfPath[path] & networkRules
+	}
+	p := s.machine.beginPlan(d.seatingPlan, r, 0, requested)
 	p.code = code
 	p.steps = s.entrySteps
 	outcome := s.machine.planSelections(d.seatingPlan, s.selections)
@@ -125,6 +130,9 @@ func (s *entrySearch) award(index uint32) {
 	slot := *b.order.At(index)
 	entry := *b.entries.At(slot)
 	w := b.entries.wish(slot)
+	if !b.crowds.mayWin(entry.Crowd, w.ticketCount()) {
+		return
+	}
 	d := s.firstDate(w, func(i int) bool {
 		code := accesscode.Slot(0)
 		if len(w.terms) > 0 && !w.terms[i].mayBuy {
@@ -132,12 +140,15 @@ func (s *entrySearch) award(index uint32) {
 		} else if len(w.terms) > 0 && w.terms[i].usesCode {
 			code = m.state.accessCodes.Find(s.dates[i].event.index, w.code)
 		}
-		return s.plan(pathBallotWin, &s.dates[i], entry.Buyer, w, code)
+		return s.plan(pathBallotWin, &s.dates[i], &entry, w, code)
 	})
 	if d == nil {
 		return
 	}
 	b.winners++
+	if entry.Crowd != 0 {
+		b.crowds.crowds[entry.Crowd-1].won += m.plan.tickets
+	}
 	for _, unit := range m.plan.units {
 		d.seatingPlan.units.Award(unit)
 		b.awards.Grow(b.awards.Len() + 1)
@@ -194,8 +205,8 @@ func (b *ballot) takeEmailTime(now holdfast.Clock) holdfast.Clock {
 func (s *entrySearch) offer(e *event, slot ballotEntrySlot, state entryState) holdSlot {
 	m := s.machine
 	b := s.ballot
+	b.setState(slot, state)
 	entry := b.entries.Edit(slot)
-	entry.State = state
 	entry.Date = e.id
 	b.offers++
 	emailAt := b.takeEmailTime(m.state.clock)
@@ -233,7 +244,7 @@ func (m *Machine) takeBackBallotOffers(e *event) {
 // waitAgain takes back the offer of the entry at an index of ballot.order, and tells its entrant.
 func (m *Machine) waitAgain(b *ballot, index uint32) {
 	slot := *b.order.At(index)
-	b.entries.Edit(slot).State = entryWaiting
+	b.setState(slot, entryWaiting)
 	b.offers--
 	b.next.firstWaiting = min(b.next.firstWaiting, index)
 	b.next.offer = b.next.firstWaiting
@@ -356,7 +367,7 @@ func (s *entrySearch) offerAvailableSeats(slot ballotEntrySlot) {
 	found := s.firstDate(w, func(i int) bool {
 		d := &s.dates[i]
 		code, mayBuy := m.entryAccess(d.event, w.code)
-		return mayBuy && s.plan(pathBallotOffer, d, entry.Buyer, w, code) &&
+		return mayBuy && s.plan(pathBallotOffer, d, &entry, w, code) &&
 			!slices.ContainsFunc(m.plan.units, d.isKeptForLaterPhase) && m.mayOffer(pathBallotOffer, d.event, &entry)
 	})
 	if found != nil {

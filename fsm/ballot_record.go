@@ -15,7 +15,7 @@ import (
 // This file writes the lines of a ballot's public record, which docs/reference/ballot-record.md defines. The digest covers their
 // bytes, and the lines of entries are written again for each download, so the output for a stored entry must never change.
 
-const ballotRecordFormat = 2
+const ballotRecordFormat = 3
 
 // recordLine returns a line that has one object under a name.
 func recordLine(name string, value any) []byte {
@@ -71,10 +71,11 @@ type (
 		PerOrder uint8  `json:"per_order,omitempty"`
 	}
 	recordTier struct {
-		Name   string        `json:"name"`
-		Taken  uint32        `json:"taken,omitempty"`
-		Days   []int         `json:"days,omitempty"`
-		Prices []recordPrice `json:"prices"`
+		Name     string        `json:"name"`
+		Taken    uint32        `json:"taken,omitempty"`
+		PerOrder uint8         `json:"per_order,omitempty"`
+		Days     []int         `json:"days,omitempty"`
+		Prices   []recordPrice `json:"prices"`
 	}
 	recordPrice struct {
 		UntilTaken uint32  `json:"until_taken,omitempty"`
@@ -122,7 +123,8 @@ func dateLine(seatingPlan *event) []byte {
 	}
 	for i := range spec.Tiers {
 		index := holdfast.TierIndex(i)
-		tier := recordTier{Name: spec.Tiers[i].Name, Taken: seatingPlan.units.TakenInTier(index), Prices: recordPrices(seatingPlan, index)}
+		tier := recordTier{Name: spec.Tiers[i].Name, Taken: seatingPlan.units.TakenInTier(index),
+			PerOrder: spec.Tiers[i].PerPersonMax, Prices: recordPrices(seatingPlan, index)}
 		if limits.Any() {
 			tier.Days = slices.Collect(limits.Days[i].All())
 		}
@@ -274,12 +276,13 @@ func (l *entryLines) list(before string, count int, writeItem func(i int)) {
 
 func (b *ballot) sealLine() []byte {
 	return recordLine("seal", struct {
-		AtMs     int64  `json:"at_ms"`
-		Entries  int    `json:"entries"`
-		Networks uint32 `json:"networks,omitempty"`
-		Banned   uint32 `json:"banned,omitempty"`
-		Round    uint64 `json:"round,omitempty"`
-	}{b.sealedMs, b.order.Len(), b.crowds.networks, b.banned, b.roundNumber()})
+		AtMs         int64  `json:"at_ms"`
+		Entries      int    `json:"entries"`
+		Networks     uint32 `json:"networks,omitempty"`
+		NetworkLimit uint32 `json:"network_limit,omitempty"`
+		Banned       uint32 `json:"banned,omitempty"`
+		Round        uint64 `json:"round,omitempty"`
+	}{b.sealedMs, b.order.Len(), b.crowds.networks, b.crowds.limit, b.banned, b.roundNumber()})
 }
 
 func (b *ballot) drawLine() []byte {

@@ -103,7 +103,7 @@ func (m *Machine) closeBallot(b *ballot, dates []*event) {
 		b.sealedDates = append(b.sealedDates, date.id)
 	}
 	if !dates[0].spec.Queue.Unweighted {
-		b.crowds = b.entries.findCrowds()
+		b.crowds = b.entries.findCrowds(dates)
 	}
 	abandoned := 0
 	for _, earlier := range m.state.ballotsOfShow(dates[0]) {
@@ -167,10 +167,10 @@ func (m *Machine) continueSeal(b *ballot) {
 		return
 	}
 	b.sealedMs = m.state.wallMs
+	b.crowds.seal(b.seatingPlans)
 	digest.Write(b.sealLine())
 	digest.Sum(b.digest[:0])
 	b.hashState = nil
-	b.crowds.ids = nil
 	m.setBallotState(b, holdfast.BallotSealed)
 }
 
@@ -231,8 +231,9 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 		entry.Banned = true
 		b.banned++
 	case holdfast.OK:
-		entry.Crowd = b.crowds.add(entry.Traits[holdfast.Network])
+		entry.Crowd = b.crowds.add(entry.Traits[holdfast.Network], wish.ticketCount())
 	}
+	b.countWaiting(slot, +1)
 	if wish.code == (holdfast.AccessCode{}) && b.key.Audience == eventspec.ForEveryone {
 		return
 	}

@@ -134,7 +134,11 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord, buyer buyerSlot)
 	if h.Extended {
 		holdTimeMs += uint64(e.rules.ExtensionMs)
 	}
-	leftMs := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
+	deadline := h.Deadline
+	if h.Attempt == 0 {
+		deadline = max(deadline, h.UsualDeadline)
+	}
+	leftMs := uint64(max(deadline, m.state.clock)-m.state.clock) / 1000
 	usedMs := holdTimeMs - min(leftMs, holdTimeMs) // the min prevents an underflow if the hold time was shortened meanwhile
 	seconds := uint64(e.rules.CoolDownMs) * usedMs / max(holdTimeMs, 1) / 1000
 	m.extendCoolDown(buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -109,8 +110,10 @@ func (s *state) strictestBanOfPurchase(e *event, p *purchaseRecord) decision {
 func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 	s := &m.state
 	switch {
-	case !s.hasDecisions(e) || s.isExempt(e, traits):
+	case !s.hasDecisions(e):
 		return false
+	case s.isExempt(e, traits):
+		return !m.ownsMailbox(e, traits) && m.isBanned(e, &holdfast.Traits{holdfast.Card: traits[holdfast.Card]})
 	case s.strictestBan(e, traits).Decision.Bans():
 		return true
 	}
@@ -125,12 +128,24 @@ func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
 	return false
 }
 
+// ownsMailbox reports whether a person has confirmed their mailbox, or their card has paid for one of its orders. Otherwise a
+// banned card could pass by typing an address that staff have allowed.
+func (m *Machine) ownsMailbox(e *event, traits *holdfast.Traits) bool {
+	mailbox := holdfast.Group{Kind: holdfast.Mailbox, Trait: traits[holdfast.Mailbox]}
+	for p := range m.purchasesWithTrait(e, holdfast.Group{Kind: holdfast.Card, Trait: traits[holdfast.Card]}) {
+		if p.Traits.IsIn(mailbox) {
+			return true
+		}
+	}
+	return traits[holdfast.ConfirmedMailbox] == mailbox.Trait
+}
+
 // isNetworkBanned is isBanned for a visitor of whom only the network is known.
 func (s *state) isNetworkBanned(e *event, network holdfast.Trait) bool {
 	return !network.IsZero() && s.decisionOn(e, holdfast.Group{Kind: holdfast.Network, Trait: network}).Bans()
 }
 
-// decideGroup records a decision. A ban ends the group's waitlist entries and unpaid ballot offers at once, and an order sweep
+// decideGroup records a decision. A ban ends the group's waitlist entries, open holds and unpaid offers at once, and an order sweep
 // then cancels its orders. Any other decision may end a ban, which a sweep tells the buyers whose orders were cancelled.
 func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 	e := m.liveEvent(c.Event)
@@ -147,6 +162,7 @@ func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 	}
 	for _, date := range m.state.showOf(e) {
 		m.dropBannedFromWaitlist(date)
+		m.endBannedHolds(date)
 		if c.Decision == holdfast.BannedAndCancelled {
 			m.startOrderSweep(date, holdfast.NotificationBanned, m.nextOrderSlot())
 		}
@@ -200,6 +216,26 @@ func (m *Machine) dropBannedFromWaitlist(e *event) {
 	m.dropFromWaitlist(e, func(r *waitlistEntry) bool { return m.isBanned(e, r.Traits.all()) })
 	if len(e.waitlist) < before {
 		m.markQueueChanged(e)
+	}
+}
+
+// endBannedHolds releases the open holds that banned buyers have chosen, or were offered from the waitlist. A hold in payment
+// stays, because its sale judges the whole buyer.
+func (m *Machine) endBannedHolds(e *event) {
+	var banned []holdfast.HoldID
+	for h := range m.state.unsoldHoldsOf(e) {
+		if h.State != holdfast.HoldHeld || m.isForChange(h.ID) || m.entryOfOffer(e, h.ID) != nil {
+			continue
+		}
+		offeredTo := m.offeredTo(h.ID)
+		offeredTo[holdfast.Network] = h.Network
+		if m.isBanned(e, offeredTo.all()) {
+			banned = append(banned, h.ID)
+		}
+	}
+	slices.SortFunc(banned, func(a, b holdfast.HoldID) int { return bytes.Compare(a[:], b[:]) })
+	for _, id := range banned {
+		m.endHold(m.findHold(id), holdfast.HoldReleased)
 	}
 }
 

@@ -129,11 +129,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	slot, _ := m.findEventHold(e, c.Hold)
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
 	// reserved for a buyer who can no longer be notified.
-	if c.Hold.IsEmailedOffer() {
-		i := slices.IndexFunc(e.waitlist, func(r waitlistSlot) bool { return m.state.waitlist.At(r).Offer == c.Hold })
-		if i >= 0 {
-			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
-		}
+	if entry := m.waitlistByOffer[c.Hold]; entry != 0 && m.state.waitlist.At(entry).Event == e.index {
+		m.removeFromWaitlist(e, m.state.waitlist.At(entry).Buyer)
 	}
 	if b, entry := m.findBallotEntry(c.Hold); b != nil && c.Hold.Event() == e.id {
 		m.eraseDecisionsOn(e, b.entries.At(entry).Traits.all(), nil)
@@ -211,13 +208,13 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 	hasAddress := m.hasAddress(&o)
 	wasKnown := hasAddress || s.hasBuyer(&o)
 	for _, each := range s.ordersOfPurchase(&o) {
-		m.erasePayer(s.holds.At(s.orders.At(each).Hold))
+		m.erasePayer(s.orders.At(each).Hold)
 		if wasKnown {
 			m.record(each, changeErased.of(0, 0))
 		}
 	}
 	if purchase.Pending != 0 {
-		m.erasePayer(s.holds.At(s.pending.At(purchase.Pending).Hold))
+		m.erasePayer(s.pending.At(purchase.Pending).Hold)
 	}
 	m.eraseTraitsOfPurchase(s.orders.At(order))
 	m.eraseNetworkOfTurns(s.eventOf(&o), s.buyerIDOf(order))
@@ -231,8 +228,10 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 	}
 }
 
-// erasePayer erases the traits and the hash of the address from the payments of a hold.
-func (m *Machine) erasePayer(h *holdRecord) {
+// erasePayer erases the network of a hold, and the traits and the hash of the address from its payments.
+func (m *Machine) erasePayer(slot holdSlot) {
+	m.eraseNetworkOfHold(slot)
+	h := m.state.holds.At(slot)
 	m.eraseTraitsOfAttempts(m.state.events[h.Event], h.ID)
 	for attempt := holdfast.Attempt(1); attempt <= h.Attempt; attempt++ {
 		if slot := m.findAttempt(h.ID, attempt); slot != 0 {
@@ -275,9 +274,11 @@ func (m *Machine) deletePersonAfter(p *paymentRecord) {
 	}
 }
 
-// deleteUnneededPerson deletes the personal data of a hold that has ended without an order, unless a payment needs it.
+// deleteUnneededPerson deletes the personal data of a hold that has ended without an order, unless a payment, an email
+// or a waitlist entry needs it.
 func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
-	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.eventNeedingPerson(hold) == nil {
+	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.waitlistByOffer[hold] == 0 &&
+		m.eventNeedingPerson(hold) == nil {
 		m.deletePerson(hold)
 	}
 }

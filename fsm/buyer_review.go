@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file groups the orders and entries of a show by their traits, so that staff can find a tout among them.
+// This file groups the orders, holds and entries of a show by their traits, so that staff can find a tout among them.
 
 const (
 	// usualTickets is what most people buy.
@@ -20,16 +20,17 @@ const (
 	suspiciousShare = 50
 )
 
-// A reviewItem is an order, an entry or a voided payment, or the entries that a network has in a waiting room.
+// A reviewItem is an order, a hold, an entry or a voided payment, or the entries that a network has in a waiting room.
 type reviewItem struct {
 	traits holdfast.Traits
-	id     holdfast.HoldID // of an order or a ballot's entry
+	id     holdfast.HoldID // of an order, or an entry with personal data
 	date   *event
 	order  *orderRecord
 
 	otherCards []holdfast.Trait // see purchaseRecord
 
 	tickets, entries, refusals int
+	unpaid                     holdfast.Unpaid
 	isNewPerson                bool // no earlier order has its card, or its mailbox if it has no card
 }
 
@@ -88,7 +89,27 @@ func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
 				visit(&item)
 			}
 		}
+		for _, slot := range date.waitlist {
+			entry := s.waitlist.At(slot)
+			item = reviewItem{traits: *entry.Traits.all(), id: entry.Offer, date: date,
+				unpaid: holdfast.Unpaid{Waitlisted: 1, WaitlistedTickets: int(entry.Count)}}
+			visit(&item)
+		}
+		for h := range s.unsoldHoldsOf(date) {
+			if !h.Network.IsZero() {
+				item = reviewItem{unpaid: holdfast.Unpaid{Holds: 1, HeldTickets: int(date.ticketCount(h))}}
+				item.traits[holdfast.Network] = h.Network
+				visit(&item)
+			}
+		}
 	}
+}
+
+func addUnpaid(sum *holdfast.Unpaid, more holdfast.Unpaid) {
+	sum.Holds += more.Holds
+	sum.HeldTickets += more.HeldTickets
+	sum.Waitlisted += more.Waitlisted
+	sum.WaitlistedTickets += more.WaitlistedTickets
 }
 
 // countAdmissions counts those of an order's tickets in a set that are no add-ons.
@@ -114,6 +135,7 @@ func answerReview(sv *StateView, c *query.Call, q query.ReviewRequest) (holdfast
 		review.Orders += min(item.tickets, 1)
 		review.Tickets += item.tickets
 		review.Entries += item.entries
+		addUnpaid(&review.Unpaid, item.unpaid)
 		ofItem = item.groups(ofItem[:0])
 		for _, group := range ofItem {
 			if g := groups[group]; g != nil {
@@ -175,6 +197,7 @@ func (item *reviewItem) addTo(g *holdfast.ReviewedGroup) {
 	g.Tickets += item.tickets
 	g.Entries += item.entries
 	g.Refusals += item.refusals
+	addUnpaid(&g.Unpaid, item.unpaid)
 	if item.isNewPerson {
 		g.People++
 	}
@@ -189,8 +212,13 @@ func (s *state) judge(e *event, g *holdfast.ReviewedGroup, all *holdfast.Review)
 	g.Decision = d.Decision
 	g.DecidedAt = holdfast.WallTime(d.AtMs)
 	g.People = max(g.People, min(g.Orders, 1))
-	g.Score = max(g.Entries-1, g.Orders-1, 0) + g.Refusals + max(g.Tickets-usualTickets*g.People, 0)
-	isLarge := g.Orders > 0 && g.Tickets*suspiciousShare >= all.Tickets || g.Entries > 0 && g.Entries*suspiciousShare >= all.Entries
+	requests := g.Holds + g.Waitlisted
+	unpaid := g.HeldTickets + g.WaitlistedTickets
+	g.Score = max(g.Entries-1, g.Orders+requests-1, 0) + g.Refusals + max(g.Tickets-usualTickets*g.People, 0) +
+		max(unpaid-usualTickets*requests, 0)
+	isLargeIn := func(own, all int) bool { return own > 0 && own*suspiciousShare >= all }
+	isLarge := isLargeIn(g.Tickets+unpaid, all.Tickets+all.HeldTickets+all.WaitlistedTickets) || isLargeIn(g.Tickets, all.Tickets) ||
+		isLargeIn(g.Entries, all.Entries)
 	g.Suspicious = d.Decision == holdfast.Undecided && g.Score >= suspiciousScore && isLarge
 }
 

@@ -166,7 +166,12 @@ func (m *Machine) exceedsMailboxLimit(e *event, r *gateRequest) bool {
 // exceedsLimit applies the limit per person to one mailbox or card. As a hold keeps what it has when the limit is lowered, a
 // person's only order always passes.
 func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool {
-	if e.rules.SeatsPerBuyer == 0 || r.tickets == 0 || g.Trait.IsZero() {
+	switch {
+	case r.tickets == 0 || g.Trait.IsZero():
+		return false
+	case e.limitsTiers && m.exceedsTierLimit(e, r, g):
+		return true
+	case e.rules.SeatsPerBuyer == 0:
 		return false
 	}
 	tickets := r.tickets // of the order
@@ -184,6 +189,39 @@ func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool 
 		}
 	}
 	return others > 0 && tickets > e.remainingLimit(others)
+}
+
+// exceedsTierLimit is exceedsLimit for the limits of the tiers of r.chosen.
+func (m *Machine) exceedsTierLimit(e *event, r *gateRequest, g holdfast.Group) bool {
+	s := &m.state
+	var orders []orderSlot
+	if r.order != 0 {
+		orders = s.ordersOfPurchase(s.orders.At(r.order))
+	}
+	for p := range m.purchasesWithTrait(e, g) {
+		if !slices.Contains(orders, p.First) {
+			orders = append(orders, s.ordersOfPurchase(s.orders.At(p.First))...)
+		}
+	}
+	others := map[string]uint32{} // by the id of the tier
+	for _, order := range orders {
+		o := s.orders.At(order)
+		ended := s.detailsOf(o).Returned
+		if order == r.order {
+			ended |= r.ending
+		}
+		date := s.eventOf(o)
+		for index, t := range s.ticketsOf(o) {
+			if !ended.has(index) {
+				others[date.spec.Tiers[date.units.Tier(t.Seat)].ID]++
+			}
+		}
+	}
+	return slices.ContainsFunc(r.chosen, func(u holdfast.SeatIndex) bool {
+		tier := &e.spec.Tiers[e.units.Tier(u)]
+		has := others[tier.ID]
+		return tier.PerPersonMax > 0 && has > 0 && has+e.countTier(r.chosen, e.units.Tier(u)) > uint32(tier.PerPersonMax)
+	})
 }
 
 // traitsOfBuyer returns the traits of someone who buys a hold. What has given them the seats counts before what the checkout
@@ -211,8 +249,13 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 		path = pathPaymentLink
 	}
 	tickets := e.ticketCount(h)
-	return m.askGate(e, gateRequest{rules: rulesOfPath[path], buyer: m.state.buyers.At(h.Buyer).ID, traits: *traits,
-		tickets: tickets, givenUp: tickets, order: h.Order})
+	r := gateRequest{rules: rulesOfPath[path], buyer: m.state.buyers.At(h.Buyer).ID, traits: *traits,
+		tickets: tickets, givenUp: tickets, order: h.Order}
+	if e.limitsTiers {
+		r.chosen = e.unitsOf(h, nil)
+		r.ending = ^ticketSet(0) // an unpaid order does not count beside itself
+	}
+	return m.askGate(e, r)
 }
 
 // traitsToPayAgain returns the traits that an unpaid order would have after a payment with a card.

@@ -22,7 +22,9 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	drawn.enterMany(3, rowOfLeft)
 	drawn.decide()
 	drawn.authored([]string{"operator/anna"}, &command.SetSale{State: holdfast.SalePaused})
-	sold := usedOrder(t).m
+	used := usedOrder(t)
+	used.must(holdfast.OK, &command.Refund{Order: used.m.state.orderID(1), Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{11}})
+	sold := used.m
 	sold.state.manualPayments.Append(&sold.editPurchase(1).Payments, manualPayment{})
 	sold.state.changes.Append(&sold.editPurchase(1).Changes, changeRecord{})
 	sold.state.credits.Append(&sold.editPurchase(1).Credits, creditRecord{})

@@ -93,6 +93,9 @@ func (c *checker) checkLimits(e *event, h *holdRecord, units []holdfast.SeatInde
 		if e.units.IsAddOn(unit) {
 			within("of an add-on", int(e.countTier(units, tier)), int(e.spec.Tiers[tier].PerOrderMax))
 		}
+		if limit := int(e.spec.Tiers[tier].PerPersonMax); limit > 0 {
+			within("tickets of a tier", int(e.countTier(units, tier)), limit)
+		}
 	}
 	for t, priceType := range e.spec.Prices.Types {
 		if priceType.PerOrderMax > 0 {

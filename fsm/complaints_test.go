@@ -247,20 +247,16 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 4})
 	q.redeem(holdfast.OK, 0)
 	q.must(holdfast.WaitlistNotNeeded, &command.JoinWaitlist{
-		Proof:   q.proof(4),
-		Section: holdfast.AnySection,
-		Tier:    holdfast.AnyTier,
-		Count:   2,
+		Proof: q.proof(4),
+		Count: 2,
 	})
 	q.blockAllBut(1, 2)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	// Join the waitlist out of order: ranks must follow the queue positions, not the order of these requests.
 	for _, i := range []int{4, 2, 5} {
 		q.must(holdfast.OK, &command.JoinWaitlist{
-			Proof:   q.proof(i),
-			Section: holdfast.AnySection,
-			Tier:    holdfast.AnyTier,
-			Count:   2,
+			Proof: q.proof(i),
+			Count: 2,
 		})
 	}
 	equal(t, "waitlist rank of person 2", q.entryView(2).WaitlistRank, 0)
@@ -290,10 +286,8 @@ func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	q.blockAllBut(1)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
 	q.must(holdfast.OK, &command.JoinWaitlist{
-		Proof:   q.proof(1),
-		Section: holdfast.AnySection,
-		Tier:    holdfast.AnyTier,
-		Count:   1,
+		Proof: q.proof(1),
+		Count: 1,
 	})
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
@@ -340,10 +334,8 @@ func TestPollingForReturnsGetsNothing(t *testing.T) {
 	q.blockAllBut(1)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
 	q.must(holdfast.OK, &command.JoinWaitlist{
-		Proof:   q.proof(2),
-		Section: holdfast.AnySection,
-		Tier:    holdfast.AnyTier,
-		Count:   1,
+		Proof: q.proof(2),
+		Count: 1,
 	})
 	// Another buyer tries to grab the seat right after its release, in the same log entry. The waitlist must still get
 	// it first.

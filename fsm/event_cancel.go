@@ -51,6 +51,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 func (m *Machine) cancelDate(e *event, text string) {
 	next := *e.spec
 	next.Status = eventspec.StatusCancelled
+	m.tellWaitlistOfCancellation(e)
 	m.takeBackBallotOffers(e)
 	m.setSpec(e, &next)
 	if e.Life.Over {

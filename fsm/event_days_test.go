@@ -163,7 +163,7 @@ const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_
 	send_payment_link resend_payment_link cancel_payment_link
 	put_show set_sale put_image put_codes publish_event postpone_event change_venue cancel_event email_holders delete_event
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
-	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
+	join_waitlist leave_waitlist remove_from_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_bounce report_refunds subscribe retry_effect set_restore_epoch mark_refunded
 	refund reseat_order email_order return_order undo_scan give_out_tickets start_transfer cancel_transfer accept_transfer recall_ticket
 	return_ticket put_person correct_person erase_person add_note remove_note
@@ -466,8 +466,7 @@ func (f *festival) allocate(to string) {
 }
 
 func (f *festival) joinWaitlist() {
-	f.must(&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}}, WithoutQueueEntry: true, Section: f.wanted,
-		Tier: holdfast.AnyTier, Count: 1, Person: []byte("address"),
+	f.must(&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}}, WithoutQueueEntry: true, Wish: command.Wish{Sections: []holdfast.SectionIndex{f.wanted}}, Count: 1, Person: []byte("address"),
 		Offer: holdfast.NewOfferID(festivalID, time.UnixMilli(f.wallMs), [6]byte{1})})
 }
 

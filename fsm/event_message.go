@@ -42,6 +42,7 @@ type message struct {
 	Subject, Text string
 	AtMs          int64  // wall clock of the command
 	Recipients    uint32 // set when its sweep ends
+	ToWaitlist    bool
 }
 
 // emailHoldersOfEvent stores a message, and starts its sweep. The same words as the last, within a day, are a repeated
@@ -50,11 +51,13 @@ func (m *Machine) emailHoldersOfEvent(e *event, c *command.EmailHolders) holdfas
 	all := e.Notices.Messages
 	recent := slices.DeleteFunc(slices.Clone(all), func(x message) bool { return x.AtMs+messageDayMs <= m.state.wallMs })
 	switch last := len(recent) - 1; {
-	case last >= 0 && recent[last].Subject == c.Subject && recent[last].Text == c.Text:
+	case last >= 0 && recent[last].Subject == c.Subject && recent[last].Text == c.Text && recent[last].ToWaitlist == c.Waitlist:
 		return holdfast.OK
 	case e.spec.Status == eventspec.StatusCancelled:
 		return e.refuse(c, conflict("event", "the event is cancelled, so there are no ticket holders"))
-	case len(e.orders) == 0:
+	case c.Waitlist && len(m.waitlistAddresses(e)) == 0:
+		return e.refuse(c, conflict("event", "nobody on its waitlist has given an email address"))
+	case !c.Waitlist && len(e.orders) == 0:
 		return e.refuse(c, conflict("event", "the event has no orders, so there are no ticket holders"))
 	case len(all) >= m.state.limits.MessagesPerEventMax:
 		return e.refuse(c, conflict("event", "its holders have had %d emails, which is the limit for one date", len(all)))
@@ -67,11 +70,18 @@ func (m *Machine) emailHoldersOfEvent(e *event, c *command.EmailHolders) holdfas
 		return e.refuse(c, conflict("event", "the previous email is still being sent: try again when that is done"))
 	case !c.Confirm:
 		return e.refuse(c, newRefusal(holdfast.ConfirmationRequired, "text",
-			"this emails everyone who holds a ticket, so it needs a confirmation"))
+			"this emails many people, so it needs a confirmation"))
 	}
 
-	e.Notices.Messages = append(slices.Clip(all), message{Subject: c.Subject, Text: c.Text, AtMs: m.state.wallMs})
-	m.startOrderSweep(e, holdfast.NotificationMessage, m.nextOrderSlot())
+	written := message{Subject: c.Subject, Text: c.Text, AtMs: m.state.wallMs, ToWaitlist: c.Waitlist}
+	if c.Waitlist {
+		to := m.waitlistAddresses(e)
+		written.Recipients = uint32(len(to))
+		m.emailWaitlist(e, to, effectRecord{Reason: holdfast.NotificationWaitlistMessage, Message: uint8(len(all) + 1)})
+	} else {
+		m.startOrderSweep(e, holdfast.NotificationMessage, m.nextOrderSlot())
+	}
+	e.Notices.Messages = append(slices.Clip(all), written)
 	return holdfast.OK
 }
 
@@ -151,12 +161,12 @@ func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 	notices := &s.events[x.Event].Notices
 	switch {
 	case x.Kind != holdfast.EffectReceipt:
-	case x.Reason == holdfast.NotificationMessage:
+	case x.hasMessage():
 		v.Subject = notices.Messages[x.Message-1].Subject
 		v.Text = notices.Messages[x.Message-1].Text
 	case x.Reason == holdfast.NotificationPostponed:
 		v.Text = notices.PostponementText
-	case x.Reason == holdfast.NotificationEventCancelled:
+	case x.Reason == holdfast.NotificationEventCancelled, x.Reason == holdfast.NotificationWaitlistCancelled:
 		v.Text = notices.CancellationText
 	case x.Reason == holdfast.NotificationBanned:
 		v.Text = s.strictestBanOfPurchase(s.events[x.Event], new(s.purchaseOf(s.orders.At(x.Order)))).Appeal
@@ -164,10 +174,14 @@ func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 	return v
 }
 
+// hasMessage reports whether an effect emails one of its event's messages.
+func (x *effectRecord) hasMessage() bool {
+	return x.Reason == holdfast.NotificationMessage || x.Reason == holdfast.NotificationWaitlistMessage
+}
+
 // hasItsMessage reports whether an effect names a message of its event if, and only if, it emails one.
 func (s *state) hasItsMessage(x *effectRecord) bool {
-	isMessage := x.Reason == holdfast.NotificationMessage
-	return isMessage == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].Notices.Messages)
+	return x.hasMessage() == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].Notices.Messages)
 }
 
 func (notices *holderNotices) withinLimits() bool {
@@ -180,7 +194,7 @@ func (sv *StateView) Messages(id holdfast.EventID) (all []holdfast.Message) {
 	e := sv.event(id)
 	for _, x := range e.Notices.Messages {
 		all = append(all, holdfast.Message{Subject: x.Subject, Text: x.Text, SentAt: holdfast.WallTime(x.AtMs),
-			Recipients: int(x.Recipients)})
+			Recipients: int(x.Recipients), ToWaitlist: x.ToWaitlist})
 	}
 	if e.messageSweep().running() {
 		all[len(all)-1].Sending = true

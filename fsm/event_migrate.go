@@ -503,6 +503,7 @@ func (c *eventCopy) linkHolds() {
 		h.Newer = c.holds.Of(h.Newer)
 		h.Older = c.holds.Of(h.Older)
 		h.Deadline = c.convertTime(h.Deadline)
+		h.UsualDeadline = c.convertTime(h.UsualDeadline)
 	}
 	for o := range container.EditEach(&c.to.orders, c.orders) {
 		o.Hold = c.holds.Of(o.Hold)

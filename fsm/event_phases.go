@@ -77,6 +77,7 @@ func (e *event) setRules() {
 	e.dayEnds = e.spec.DayEnds()
 	e.priceTypeCount = e.spec.PriceTypes()
 	e.audience = eventspec.ForEveryone
+	e.limitsTiers = e.spec.LimitsTiers()
 	e.hasBallotPhase = e.spec.BallotPhaseAt(0) >= 0
 	e.inBallotPhase = false
 	if phase := e.currentPhase(); phase != nil {

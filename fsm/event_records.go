@@ -25,8 +25,9 @@ type topicRecords struct {
 	Review    reviewDecisions `cbor:"7,keyasint"`
 	Refusals  []explanation   `cbor:"8,keyasint,omitempty"` // oldest first
 	// Cashiers has the authors who have sold, changed or scanned tickets of the event: see cashierNumber.
-	Cashiers []string `cbor:"9,keyasint,omitempty"`
-	Serials  serials  `cbor:"10,keyasint"`
+	Cashiers []string       `cbor:"9,keyasint,omitempty"`
+	Serials  serials        `cbor:"10,keyasint"`
+	AtLimit  networkHistory `cbor:"11,keyasint"`
 
 	PaymentLinks []paymentLink `cbor:"15,keyasint,omitempty"` // oldest first
 }

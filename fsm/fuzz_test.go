@@ -117,7 +117,7 @@ func FuzzApply(f *testing.F) {
 		{&command.StartSession{Header: of(1), Proof: proof(0)}, &command.Hold{Header: of(2), Buyer: keyOf("0").Buyer(), Selections: seats(0, 1)}, &command.AdvanceQueue{Header: of(3), Count: 3},
 			&command.Release{Header: of(4), Buyer: keyOf("0").Buyer(), Hold: holdfast.HoldID(id(2))}, &command.LeaveQueue{Header: of(5), Proof: proof(1)}},
 		{&command.StartSession{Header: of(1), Proof: proof(0)}, &command.Hold{Header: of(2), Buyer: keyOf("0").Buyer(), Selections: seats(9, 10)},
-			&command.Block{Header: of(3), Seats: []holdfast.SeatIndex{11, 12, 13}}, &command.JoinWaitlist{Header: of(4), Proof: proof(2), Section: holdfast.AnySection, Tier: 1, Count: 2},
+			&command.Block{Header: of(3), Seats: []holdfast.SeatIndex{11, 12, 13}}, &command.JoinWaitlist{Header: of(4), Proof: proof(2), Wish: command.Wish{PriceMaxMinor: 1}, Count: 2},
 			&command.Release{Header: of(5), Buyer: keyOf("0").Buyer(), Hold: holdfast.HoldID(id(2))}, &command.LeaveWaitlist{Header: of(6), Buyer: keyOf("2").Buyer()}},
 		{&command.SetQueue{Header: of(1), Change: holdfast.QueuePause}, &command.JoinBatch{Header: of(2), Count: 3, Root: [32]byte{1}}, &command.SetQueue{Header: of(3), Change: holdfast.QueueResume},
 			&command.OpenQueue{Header: of(4), Secret: holdfast.QueueSecret{1}}, &command.Draw{Header: of(5)}, &command.SetQueue{Header: of(6), Change: holdfast.QueueClose}},

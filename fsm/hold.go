@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -42,6 +43,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if outcome := m.gate(e, p, buyerRules); outcome != holdfast.OK {
 		return outcome
 	}
+	p.countsFor = cmp.Or(m.networkOfTurn(e, c.Buyer), c.Network)
 	if outcome := m.planInShare(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
@@ -50,10 +52,11 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if buyer == 0 {
 		buyer = m.addBuyer(e, c.Buyer)
 	}
-	m.addPlannedHold(e, id, buyer, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
+	slot := m.addPlannedHold(e, id, buyer, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
 	if room != e {
 		m.goAway(room, m.findBuyer(room, c.Buyer))
 	}
+	m.shortenIfOnCredit(e, slot)
 	return holdfast.OK
 }
 
@@ -75,7 +78,7 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 }
 
 // swap atomically replaces the seats of an open hold with a new selection, which may include seats that the hold
-// already has. The hold keeps its deadline, and the seats that stay keep their prices.
+// already has. The hold gets no more time, and the seats that stay keep their prices.
 func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -103,6 +106,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 
 	m.applyPlan(e, slot)
+	m.shortenIfOnCredit(e, slot)
 	return holdfast.OK
 }
 
@@ -167,24 +171,17 @@ func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	m.addSeatConflictsToResult(e, &request, outcome)
 }
 
-// extend postpones the deadline of an open hold. Each hold can be extended at most once.
+// extend postpones the deadline of an open hold. Each hold can be extended once, and once more in a shortened payment.
 func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 	e, slot, outcome := m.findCommandHold(c.Event, c.Hold)
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	h := m.state.holds.At(slot)
-	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
+	if outcome := m.checkExtension(e, m.state.holds.At(slot), c.Buyer); outcome != holdfast.OK {
 		return outcome
 	}
-	if !e.rules.MayExtend(h.Extended) {
-		return holdfast.HoldNotExtendable
-	}
 
-	deadline := h.Deadline + clockFromMs(e.rules.ExtensionMs)
-
-	m.setDeadline(slot, deadline)
-	m.state.holds.Edit(slot).Extended = true
+	m.extendDeadline(e, slot)
 	return holdfast.OK
 }
 

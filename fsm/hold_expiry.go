@@ -10,6 +10,7 @@ import (
 // expireHolds processes all deadlines up to now, ordered by time and then by id, so that all replicas publish the same
 // changes:
 //
+//   - A hold whose time was shortened may get the rest: see restoreDeadline.
 //   - An open hold expires, unless it is an offer whose email is still queued.
 //   - A hold whose payment is still in progress gets a grace period, in which a payment that was authorised in time can
 //     still buy the seats.
@@ -28,6 +29,9 @@ func (m *Machine) expireHolds() {
 		}
 		if m.awaitsItsEmail(slot) {
 			m.setDeadline(slot, now+clockFromMs(offerRecheckMs))
+			continue
+		}
+		if m.restoreDeadline(slot) {
 			continue
 		}
 		h := m.state.holds.At(slot)

@@ -45,6 +45,10 @@ const (
 	ruleWheelchairLimit
 	ruleCompanion // a companion seat needs a wheelchair space
 	rulePriceType // the code allows the price type, and the order is within the type's limit
+	ruleTierLimit // the order is within each tier's limit per person; ruleMailboxLimit and ruleCardLimit count other orders
+
+	ruleNetworkLimit     // see hold_network.go
+	ruleNetworkAllowance // the tickets are held too long to be on credit
 
 	allRules gateRules = 1<<iota - 1
 )
@@ -53,9 +57,12 @@ const (
 const (
 	saleRules = ruleSaleOpen | ruleBoxOffice | ruleNotClosed | ruleRestore | ruleNotCalledOff | ruleNoBallot |
 		rulePublicSale | ruleNobodyWaits | ruleNetworkBan
-	accessRules = ruleTurn | ruleCode
-	buyerRules  = ruleSignIn | ruleOneDate | ruleOneHold | ruleCoolDown | countRules | traitRules
-	seatRules   = ruleAddOnLimit | ruleWheelchairLimit | ruleCompanion | rulePriceType
+	accessRules  = ruleTurn | ruleCode
+	buyerRules   = ruleSignIn | ruleOneDate | ruleOneHold | ruleCoolDown | countRules | traitRules
+	seatRules    = ruleAddOnLimit | ruleWheelchairLimit | ruleCompanion | rulePriceType | ruleTierLimit
+	networkRules = ruleNetworkLimit | ruleNetworkAllowance
+	// planRules are judged anew for each result of a search.
+	planRules = seatRules | networkRules
 )
 
 // Rules that often go together.
@@ -94,20 +101,20 @@ const (
 // rulesOfPath says which rules bind each path. hold_gate_test.go gives the reason for each exemption.
 var rulesOfPath = [pathCount]gateRules{
 	pathHold: onSale | ruleNoBallot | ruleNetworkBan | ruleTurn | ruleCode | ruleOneDate | ruleOneHold | ruleCoolDown |
-		countRules | seatRules,
-	pathSwap:         onSale | ruleNoBallot | ruleNetworkBan | ruleTurn | ruleCode | countRules | seatRules,
+		countRules | seatRules | ruleNetworkLimit,
+	pathSwap:         onSale | ruleNoBallot | ruleNetworkBan | ruleTurn | ruleCode | countRules | seatRules | ruleNetworkLimit,
 	pathAddOnsOfHold: onSale | ruleCode | ruleAddOnLimit | rulePriceType,
 	pathPriceTypes:   rulePriceType,
 	pathCheckout:     traitRules,
-	pathLatePayment:  ruleSaleOpen | rulePublicSale | ruleOneHold | countRules | traitRules | seatRules,
+	pathLatePayment:  ruleSaleOpen | rulePublicSale | ruleOneHold | countRules | traitRules | seatRules | ruleNetworkLimit,
 
-	pathWaitlistOffer: onSale | ruleNoBallot | rulePublicSale | ruleOneHold | countRules | traitRules | seatRules,
+	pathWaitlistOffer: onSale | ruleNoBallot | rulePublicSale | ruleOneHold | countRules | traitRules | seatRules | networkRules,
 	pathBallotWin:     ruleNotClosed | ruleOneHold | countRules | traitRules | seatRules,
-	pathBallotOffer:   onSale | ruleOneHold | countRules | traitRules | seatRules,
+	pathBallotOffer:   onSale | ruleOneHold | countRules | traitRules | seatRules | networkRules,
 	pathClaimedOffer:  ruleOneHold | ruleCoolDown | rulePersonLimit,
 
 	pathExchange: onSale | ruleNoBallot | rulePublicSale | ruleNobodyWaits | ruleNetworkBan | ruleSignIn | ruleCoolDown |
-		countRules | traitRules | seatRules,
+		countRules | traitRules | seatRules | ruleNetworkLimit,
 	pathLaterAddOns:      onSale | ruleNetworkBan | ruleCoolDown | ruleBan | ruleAddOnLimit,
 	pathCheckoutOfChange: rulePersonLimit | traitRules | ruleAddOnLimit,
 	pathWithdrawnReturn:  ruleRestore | ruleNotCalledOff | rulePersonLimit | traitRules | ruleAddOnLimit,
@@ -121,8 +128,9 @@ var rulesOfPath = [pathCount]gateRules{
 type gateRequest struct {
 	rules     gateRules // those of its path that it has yet to pass
 	buyer     holdfast.BuyerID
-	buyerSlot buyerSlot // set by the gate with buyerRules; 0 if the buyer has no record on the date
-	network   holdfast.Trait
+	buyerSlot buyerSlot      // set by the gate with buyerRules; 0 if the buyer has no record on the date
+	network   holdfast.Trait // from which the request comes
+	countsFor holdfast.Trait // see holdRecord.Network
 	traits    holdfast.Traits
 	givenCode holdfast.AccessCode // the one in the command
 
@@ -131,6 +139,11 @@ type gateRequest struct {
 	// wereSetAside says that a draw or an offer has set the tickets aside earlier. As a hold keeps what it has when the limit
 	// is lowered, they pass if they are the person's only ones.
 	wereSetAside bool
+	// chosen has the units of a path that ends in a sale, for the limits of tiers.
+	chosen []holdfast.SeatIndex
+	// inBallot says that the request is that of a ballot's entry, and ballotDemand how many tickets its other entries could want.
+	inBallot     bool
+	ballotDemand int
 
 	order  orderSlot      // the order that gets or exchanges the tickets; 0 for a new purchase
 	ending ticketSet      // its tickets that end
@@ -159,7 +172,7 @@ func (r *gateRequest) enterCode(code holdfast.AccessCode) {
 
 // gate returns OK if a plan passes those rules of its path that are in stage, and otherwise the first refusal. It changes
 // no state. A path ends with allRules, and may ask earlier for a stage, to refuse before it searches for seats. Only
-// seatRules are judged more than once, because a search can be repeated.
+// planRules are judged more than once, because a search can be repeated.
 func (m *Machine) gate(e *event, p *ticketPlan, stage gateRules) holdfast.Outcome {
 	rules := p.rules & stage
 	outcome := holdfast.OK
@@ -175,15 +188,18 @@ func (m *Machine) gate(e *event, p *ticketPlan, stage gateRules) holdfast.Outcom
 	if rules&seatRules != 0 && outcome == holdfast.OK {
 		outcome = m.checkSeatRules(e, p, rules)
 	}
+	if rules&networkRules != 0 && outcome == holdfast.OK && m.exceedsNetworkLimit(e, p) {
+		outcome = holdfast.NetworkAtLimit
+	}
 	if outcome == holdfast.OK {
-		p.rules &^= rules &^ seatRules
+		p.rules &^= rules &^ planRules
 	}
 	return outcome
 }
 
 // askGate is gate for a request whose seats need no judging.
 func (m *Machine) askGate(e *event, r gateRequest) holdfast.Outcome {
-	return m.gate(e, &ticketPlan{gateRequest: r}, allRules&^seatRules)
+	return m.gate(e, &ticketPlan{gateRequest: r}, allRules&^planRules)
 }
 
 // askAhead says whether an entry of a waitlist or a ballot would pass some rules of the path that its offer will take.
@@ -278,8 +294,25 @@ func (m *Machine) checkSeatRules(e *event, p *ticketPlan, rules gateRules) holdf
 		return holdfast.CompanionAlone
 	case rules&rulePriceType != 0 && e.priceTypeCount > 1 && m.hasForbiddenType(e, p):
 		return holdfast.PriceTypeLimit
+	case rules&ruleTierLimit != 0 && p.tierOverLimit(e) != holdfast.AnyTier:
+		return holdfast.TierLimit
 	}
 	return holdfast.OK
+}
+
+// tierOverLimit returns the first tier to which the plan adds a ticket beyond the tier's limit per person, or AnyTier.
+func (p *ticketPlan) tierOverLimit(e *event) holdfast.TierIndex {
+	if !e.limitsTiers {
+		return holdfast.AnyTier
+	}
+	for i, unit := range p.units {
+		tier := e.units.Tier(unit)
+		limit := uint32(e.spec.Tiers[tier].PerPersonMax)
+		if limit > 0 && p.adds(e, i) && e.countTier(p.units, tier)+e.countTier(seatsOfTickets(p.kept), tier) > limit {
+			return tier
+		}
+	}
+	return holdfast.AnyTier
 }
 
 // boxOfficeOutcome returns OK from an event's publication to its end, unless its sale is paused. An event without a date

@@ -23,13 +23,13 @@ cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO 
 ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff   staff
 presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
 queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff   staff
-network    NO    NO    pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff   NO
+network    NO    NO    pay   pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO
 challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff   staff
 orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
 otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff   staff
 otherHold  NO    held  held  held  held  NO    NO    NO    NO    NO    one   one   one   own   staff staff   staff
 coolDown   NO    held  held  held  held  paid  rank  drawn rank  NO    NO    NO    held  own   staff staff   staff
-ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    NO    NO    NO    staff staff   NO
+ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO
 person     NO    NO    extra held  held  NO    NO    NO    NO    NO    NO    extra NO    NO    staff staff   staff
 mailbox    pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    extra NO    NO    staff staff   staff
 card       pay   pay   pay   pay   NO    NO    pay   pay   pay   pay   NO    extra NO    NO    staff staff   staff
@@ -38,6 +38,8 @@ spaces     NO    NO    extra held  held  NO    NO    NO    NO    held  NO    ext
 companion  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
 typeLimit  plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff
 typeCode   plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff
+tierLimit  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  NO    staff staff   staff
+share      NO    held  extra held  held  NO    NO    drawn few   held  NO    extra held  own   staff staff   staff
 `
 
 var gateExemptions = map[string]string{
@@ -50,6 +52,7 @@ var gateExemptions = map[string]string{
 	"drawn": "the result must follow from the ballot's record",
 	"shop":  "the frontend asks for the sign-in or the challenge",
 	"one":   "a purchase has one pending change, which is no basket",
+	"few":   "its network has too few entries in the ballot to reach a share",
 	"own":   "the ticket is paid for, and is not refunded",
 	"staff": "staff decide for themselves",
 }
@@ -110,7 +113,7 @@ var gateSituations = map[string]struct {
 		s.nextPhase(eventspec.Phase{Audience: eventspec.ForCodes})
 	}},
 	"queue":   {ruleTurn | ruleNobodyWaits, "session_required change_not_allowed", (*gateScene).addWaitingRoom},
-	"network": {ruleNetworkBan, "buyer_banned", func(s *gateScene) { s.ban(holdfast.Network) }},
+	"network": {ruleNetworkBan, "buyer_banned hold_released", func(s *gateScene) { s.ban(holdfast.Network) }},
 	"challenge": {ruleSignIn, "change_not_allowed", editing(func(spec *eventspec.Spec) {
 		spec.Queue.Challenge = eventspec.ChallengeCaptcha
 	})},
@@ -121,7 +124,7 @@ var gateSituations = map[string]struct {
 		s.wait(500)
 		s.ok(&command.Release{Buyer: gateBuyer, Hold: s.spare, CoolDown: true})
 	}},
-	"ban":     {ruleBan, "buyer_banned", func(s *gateScene) { s.ban(holdfast.Mailbox) }},
+	"ban":     {ruleBan, "buyer_banned hold_released", func(s *gateScene) { s.ban(holdfast.Mailbox) }},
 	"person":  {rulePersonLimit, "buyer_over_limit", editing(func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 2 })},
 	"mailbox": {ruleMailboxLimit, "mailbox_over_limit buyer_over_limit", func(s *gateScene) { s.useUpLimitOf(holdfast.Mailbox) }},
 	"card":    {ruleCardLimit, "card_over_limit buyer_over_limit", func(s *gateScene) { s.useUpLimitOf(holdfast.Card) }},
@@ -134,6 +137,8 @@ var gateSituations = map[string]struct {
 	})},
 	"typeLimit": {rulePriceType, "price_type_limit", editing(func(spec *eventspec.Spec) { spec.Prices.Types[1].PerOrderMax = 1 })},
 	"typeCode":  {rulePriceType, "price_type_limit", editing(func(spec *eventspec.Spec) { spec.Prices.Types[1].NeedsCode = true })},
+	"tierLimit": {ruleTierLimit, "tier_limit buyer_over_limit", editing(func(spec *eventspec.Spec) { spec.Tiers[0].PerPersonMax = 1 })},
+	"share":     {networkRules, "network_at_limit", (*gateScene).useUpShare},
 }
 
 // notGiven stands for a path that makes no hold, or one without the wanted price type, and has no outcome to say so.
@@ -367,7 +372,7 @@ func (s *gateScene) waitForSpaces(key holdfast.QueueKey) holdfast.HoldID {
 	s.ok(&command.Block{Seats: gateSpaces})
 	c := s.joinByEmail(1, 2)
 	c.Key = key
-	c.Wheelchair = true
+	c.Wish.Wheelchairs = 2
 	c.Traits = withCard(gateTraits, holdfast.Trait{})
 	s.ok(c)
 	return c.Offer
@@ -445,4 +450,16 @@ func (s *gateScene) useUpLimitOf(kind holdfast.TraitKind) {
 	h := s.ok(&command.Hold{Header: command.Header{Event: gateOtherDate}, Buyer: buyerNo(2), Selections: seatsWanted(0, 1)})
 	equal(s, "the other checkout", s.sending(checkoutOf(gateOtherDate, h, buyerNo(2), traits)...)(), holdfast.OK)
 	s.edit(theEvent, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 3 })
+}
+
+// useUpShare gives the buyer's network a full order, and lets other networks wait. In a ballot's phase neither is possible.
+func (s *gateScene) useUpShare() {
+	s.edit(theEvent, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerHold = 4 })
+	s.entry(0, &command.Hold{Buyer: buyerNo(2), Selections: seatsWanted(2, 3, 4, 5), Network: gateNetwork})
+	for other := range byte(8) {
+		c := s.joinByEmail(20+other, 4)
+		c.Wish.PriceMaxMinor = 1
+		c.Traits[holdfast.Network] = holdfast.Trait{20 + other}
+		s.entry(0, c)
+	}
 }

@@ -27,7 +27,7 @@ type ticketPlan struct {
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	ticketsBefore   uint32
-	skippedTiers    holdfast.TierSet     // tiers that a wish has found too expensive
+	skippedTiers    holdfast.TierSet     // tiers that a wish has found too expensive, or too limited
 	steps           int                  // that the plan's searches have taken: see seating.StepsMax
 	units           []holdfast.SeatIndex // the hold's units after the command
 	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
@@ -53,6 +53,7 @@ func (m *Machine) beginPlan(e *event, r gateRequest, hold holdSlot, requested ho
 		p.before = e.unitsOf(h, p.before)
 		p.ticketsBefore = e.ticketCount(h)
 		p.givenUp = p.ticketsBefore
+		p.countsFor = h.Network
 	}
 	p.code = p.oldCode
 	return p
@@ -197,6 +198,7 @@ func (m *Machine) planAgain(e *event, r gateRequest, units []holdfast.SeatIndex,
 		return outcome
 	}
 	p.setUnits(e, m.picker.Units)
+	p.chosen = p.units
 	copy(p.types[:], types) // in both lists the seats come first, in the same order
 	return m.checkPlan(e)
 }
@@ -308,7 +310,7 @@ func (p *ticketPlan) countPricedBefore(e *event, i int, tier holdfast.TierIndex)
 
 // addPlannedHold creates a hold with the units of m.plan, which checkPlan has accepted, and returns its slot.
 func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyer buyerSlot, deadline holdfast.Clock) holdSlot {
-	slot := m.addHold(holdRecord{ID: id, Deadline: deadline, Buyer: buyer, Event: e.index,
+	slot := m.addHold(holdRecord{ID: id, Deadline: deadline, Buyer: buyer, Event: e.index, Network: m.plan.countsFor,
 		UnitCount: uint8(m.plan.tickets), State: holdfast.HoldHeld}) // applyPlan adds the add-ons to UnitCount
 	m.applyPlan(e, slot)
 	return slot
@@ -317,7 +319,10 @@ func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyer buyerSlot, 
 // applyPlan gives a hold the units, prices and code of m.plan, which checkPlan has accepted.
 func (m *Machine) applyPlan(e *event, slot holdSlot) {
 	p := &m.plan
-	invariant.Require(p.rules&^seatRules == 0, "a plan has not passed the gate")
+	invariant.Require(p.rules&^planRules == 0, "a plan has not passed the gate")
+	if p.tickets < p.ticketsBefore {
+		m.chargeDefault(e, m.state.holds.At(slot), p.ticketsBefore-p.tickets)
+	}
 	for _, unit := range p.before {
 		if !slices.Contains(p.units, unit) {
 			m.transitionUnit(e, unit, holdfast.Held, holdfast.Available, slot)

@@ -87,6 +87,7 @@ func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 
 	m.abandonAttempt(&h)
 	e := m.state.events[h.Event]
+	m.chargeDefault(e, &h, e.ticketCount(&h))
 	if m.state.paymentLinkOf(&h) != nil {
 		m.endPaymentLink(e, h.ID, endReason)
 	} else { // the dashboard counts abandoned baskets
@@ -146,6 +147,9 @@ func (m *Machine) transitionUnits(e *event, slot holdSlot, from, to holdfast.Sea
 func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot holdSlot) {
 	e.units.Transition(unit, from, to, slot)
 	e.revision++
+	if slot != 0 {
+		e.countTransition(m.state.holds.At(slot).Network, unit, from, to)
+	}
 	// A sale or a block can release the accessible seats.
 	if to == holdfast.Available || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
 		m.queueOffers(e)

@@ -20,15 +20,22 @@ func (e *event) validWish(allocation holdfast.AllocationIndex, w *command.Wish) 
 }
 
 // planWish is planSelections for selections with a wish. A ticket's price depends on the code, the price steps and the
-// other tickets of the hold, so the plan is priced as usual. If a ticket then costs more than priceMax (0: no limit), its
-// tier is left out, and the search is repeated: at most once for each tier. So a refusal for the add-ons
-// or the accessible seats comes before WishUnmet if only the price is in the way.
+// other tickets of the hold, so the plan is priced as usual. If a ticket then costs more than priceMax (0: no limit), or is
+// beyond its tier's limit, that tier is left out, and the search is repeated: at most once for each tier. So a refusal for the
+// add-ons, the accessible seats or the network comes before WishUnmet if only the price is in the way.
 func (m *Machine) planWish(e *event, selections []command.SeatSelection, priceMax int64) holdfast.Outcome {
 	for p := &m.plan; ; {
 		switch outcome := m.planAtAnyPrice(e, selections); outcome {
 		case holdfast.OK:
 		case holdfast.SeatRestricted: // the code is for certain seats, and too few of them are available
 			return holdfast.WishUnmet
+		case holdfast.TierLimit:
+			tier := p.tierOverLimit(e)
+			if p.skippedTiers.Has(tier) {
+				return outcome
+			}
+			p.skippedTiers = p.skippedTiers.With(tier)
+			continue
 		default:
 			return outcome
 		}

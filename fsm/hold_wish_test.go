@@ -91,18 +91,18 @@ func TestReplicasCountTheSameSteps(t *testing.T) {
 
 func TestAPassThroughTheWaitlistIsBounded(t *testing.T) {
 	s := newSale(t, manySections(4096, 64, 1, 1))
-	join := func(buyer byte, tier holdfast.TierIndex, count uint8) {
-		s.must(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{buyer}}, WithoutQueueEntry: true,
-			Section: holdfast.AnySection, Tier: tier, Count: count, Person: []byte{1},
+	join := func(buyer byte, priceMax int64, count uint8) {
+		s.must(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{buyer}}, WithoutQueueEntry: true, Count: count,
+			Wish: command.Wish{PriceMaxMinor: priceMax}, Person: []byte{1},
 			Offer: holdfast.NewOfferID(theEvent, time.Unix(1, 0), [6]byte{buyer})})
 	}
-	for tier := range byte(unmetSelectionsMax) {
-		join(tier+1, holdfast.TierIndex(tier), 2)
+	for i := range byte(unmetWishesMax) {
+		join(i+1, 1_000_000+int64(i), 2)
 	}
 	s.m.offerUnits(s.m.event(theEvent))
-	if n := len(s.m.unmetSelections); n == 0 || n == unmetSelectionsMax || s.m.plan.steps > seating.StepsMax*11/10 {
+	if n := len(s.m.unmetWishes); n == 0 || n == unmetWishesMax || s.m.plan.steps > seating.StepsMax*11/10 {
 		t.Errorf("the pass has made %d searches in %d steps; want n != 0, n != %v, s.m.plan.steps <= %v",
-			n, s.m.plan.steps, unmetSelectionsMax, seating.StepsMax*11/10)
+			n, s.m.plan.steps, unmetWishesMax, seating.StepsMax*11/10)
 	}
 }
 

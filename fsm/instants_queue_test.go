@@ -60,10 +60,8 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		r := q.must(holdfast.OK, holdBy(queueKey(1), 1, 2))
 		for _, i := range []int{2, 3} {
 			q.must(holdfast.OK, &command.JoinWaitlist{
-				Proof:   q.proof(i),
-				Section: holdfast.AnySection,
-				Tier:    holdfast.AnyTier,
-				Count:   2,
+				Proof: q.proof(i),
+				Count: 2,
 			})
 		}
 		q.must(holdfast.OK, &command.Release{Buyer: queueKey(1).Buyer(), Hold: r.Hold})

@@ -51,23 +51,24 @@ func TestOfferWaitsForALimitedTime(t *testing.T) {
 	equalAll(t, "the seat after the next check", s.states(0), holdfast.Available)
 }
 
-func TestWaitlistIsSearchedUpToTheLimitOfUnmetRequests(t *testing.T) {
-	for unmet, wantOffers := range map[byte]int{unmetSelectionsMax - 1: 1, unmetSelectionsMax: 0} {
-		s := newSale(t, manySections(int(unmet)+1, 1, 1, 1))
-		last := []holdfast.SeatIndex{holdfast.SeatIndex(unmet)}
-		s.must(holdfast.OK, &command.Block{Seats: last})
-		for section := range unmet + 1 {
-			join := s.joinByEmail(section+1, 2)
-			join.Section = holdfast.SectionIndex(section)
-			if section == unmet {
-				join.Count = 1
-			}
-			s.must(holdfast.OK, join)
-		}
-		s.must(holdfast.OK, &command.Block{Seats: last, Unblock: true})
-		equal(t, fmt.Sprint("offers behind ", unmet), len(s.emailsFor(holdfast.NotificationOffered)), wantOffers)
-		equal(t, "buyers who still wait", len(s.m.event(theEvent).waitlist), int(unmet)+1-wantOffers)
+// A script must not be able to end the pass with wishes that cannot be met.
+func TestWaitlistIsSearchedBeyondTheUnmetWishesThatItRemembers(t *testing.T) {
+	const unmet = unmetWishesMax + 1
+	s := newSale(t, manySections(unmet+1, 1, 1, 1))
+	all := make([]holdfast.SeatIndex, unmet+1)
+	for i := range all {
+		all[i] = holdfast.SeatIndex(i)
 	}
+	s.must(holdfast.OK, &command.Block{Seats: all})
+	for section := range holdfast.SectionIndex(unmet + 1) {
+		join := s.joinByEmail(byte(section+1), 1)
+		join.Wish.Sections = []holdfast.SectionIndex{section}
+		s.must(holdfast.OK, join)
+	}
+	s.must(holdfast.OK, &command.Block{Seats: all[unmet:], Unblock: true})
+	equal(t, "remembered wishes", len(s.m.unmetWishes), unmetWishesMax)
+	equal(t, "offers", len(s.emailsFor(holdfast.NotificationOffered)), 1)
+	equal(t, "buyers who still wait", len(s.m.event(theEvent).waitlist), unmet)
 }
 
 func TestBallotsOfAnEventAreLimited(t *testing.T) {

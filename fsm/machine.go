@@ -68,7 +68,7 @@ type machineScratch struct {
 	dueSessions         []buyerSlot          // returned by sessionTimers
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with available units to offer to their waitlist
-	unmetSelections     []unmetSelection     // waitlist requests that the available units could not satisfy
+	unmetWishes         []waitlistWish       // waitlist wishes that the available units could not satisfy
 	activatedEffects    []effectSlot         // returned by delayedEffects
 	resalesDue          []resaleSeat         // returned seats that the current command may have sold
 }
@@ -132,15 +132,6 @@ func (c *orderCounts) Matches(rebuilt any) bool {
 		}
 	}
 	return true
-}
-
-// unmetSelection is a waitlist request that the available units could not satisfy. Requests for as many or more seats in the
-// same section and tier would fail too, so offerUnits skips them.
-type unmetSelection struct {
-	section    holdfast.SectionIndex
-	tier       holdfast.TierIndex
-	count      uint8
-	wheelchair bool
 }
 
 // StateView is a read-only view of a machine's state at one log index. It is created in microseconds, because it shares

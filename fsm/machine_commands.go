@@ -63,6 +63,7 @@ var handlers = byKind(
 	newHandler((*Machine).advanceQueue, (*Machine).fillAdvanceQueueResult),
 	withEventInResult(newHandler((*Machine).setQueue, nil)),
 	newHandler((*Machine).leaveQueue, (*Machine).fillLeaveQueueResult),
+	newHandler((*Machine).removeWaitlistEntry, nil),
 	newHandler((*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
 	newHandler((*Machine).leaveWaitlist, nil),
 	newHandler((*Machine).claimOffer, nil),

@@ -30,12 +30,13 @@ type machineDerived struct {
 	paymentByAttempt           container.Index[paymentSlot] // by hold and attempt number
 	emailsByOffer              container.Index[effectSlot]  // the effects that are emails about a hold, by hashOffer
 	effectByID                 container.Index[effectSlot]
-	promoByCode                container.Index[promoSlot]      // by event and promotion code
-	orderByTransfer            container.Index[orderSlot]      // by the id of a transfer
-	personByHold               container.Index[personSlot]     // the personal data of a hold or order
-	personByOfferedTo          container.Index[personSlot]     // the personal data of a waitlist's offer, by its mailbox
-	pendingChanges             map[holdfast.HoldID]pendingSlot // the change that a hold is for
-	resales                    map[resaleSeat]orderSlot        // the order that has returned a seat, and waits for its refund
+	promoByCode                container.Index[promoSlot]       // by event and promotion code
+	orderByTransfer            container.Index[orderSlot]       // by the id of a transfer
+	personByHold               container.Index[personSlot]      // the personal data of a hold or order
+	personByOfferedTo          container.Index[personSlot]      // the personal data of a waitlist's offer, by its mailbox
+	waitlistByOffer            map[holdfast.HoldID]waitlistSlot // the entries that have an email address
+	pendingChanges             map[holdfast.HoldID]pendingSlot  // the change that a hold is for
+	resales                    map[resaleSeat]orderSlot         // the order that has returned a seat, and waits for its refund
 
 	holdTimers      container.Wheel[holdSlot]           // the deadlines of holds
 	sessionTimers   container.Wheel[buyerSlot]          // expiry timers of shopping sessions: see queue_session.go
@@ -74,6 +75,7 @@ type eventDerived struct {
 	audience       eventspec.Audience     // who may buy in the current phase
 	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
 	dayEnds        holdfast.DayEnds       // spec.DayEnds()
+	limitsTiers    bool                   // spec.LimitsTiers()
 	hasBallotPhase bool                   // some phase of spec is a ballot
 	inBallotPhase  bool                   // the current phase is
 	// sealedAtMs is set only in a ballot's copy of the event. Its seats have the prices of that time.
@@ -87,17 +89,19 @@ type eventDerived struct {
 	payments container.List[paymentSlot]
 	effects  container.List[effectSlot]
 
-	holdCount      uint32 // unsold holds
-	unknownScans   int    // scans of tickets that the event does not have
-	dueEffectCount int    // effects that are ready to run
-	dueEmailCount  int    // how many of those are emails
-	lostEmailCount int    // pending emails to entrants without seats
+	holdCount            uint32 // unsold holds
+	unknownScans         int    // scans of tickets that the event does not have
+	dueEffectCount       int    // effects that are ready to run
+	dueEmailCount        int    // how many of those are emails
+	emailedWaitlistCount int    // entries of the waitlist that have an email address
+	lostEmailCount       int    // pending emails to entrants without seats
 
-	// The rest is changed in place. A StateView may read only the length of waitlist.
+	// The rest is changed in place. A StateView may read only waitlist, of which it has a copy.
 	waitlist          []waitlistSlot // in the order in which the entries get offers
 	waitlistByMailbox map[holdfast.Trait]waitlistSlot
 	scanByID          container.Index[scanSlot]
 	purchasesByTrait  traitIndex
+	networks          networkCounts
 	problems          openProblems
 	emailed           map[holdfast.EmailHash]bool // the addresses in Notices.Emailed
 }
@@ -111,12 +115,17 @@ type queueDerived struct {
 	idleSessions   uint32                                // number of sessions without a hold
 	deferredSize   uint32                                // weights.Deferred()
 	crowded        string                                // see holdfast.QueueSummary.Crowded
+
+	// The visitors of each network who no longer wait for a turn, and those of them who have a session without a hold. A
+	// StateView must not use these.
+	servedByNetwork, browsingByNetwork map[holdfast.Trait]uint32
 }
 
 // ballotDerived is what follows from a ballot and its place.
 type ballotDerived struct {
-	host          holdfast.EventID  // the event that stores it
-	sectionByName map[string]uint16 // positions in ballot.sections; a StateView must not use it
+	host                 holdfast.EventID  // the event that stores it
+	sectionByName        map[string]uint16 // positions in ballot.sections; a StateView must not use it
+	waitingOutsideCrowds int               // see countWaiting
 }
 
 // entriesDerived finds and counts the entries of a ballot. A StateView has none of it.
@@ -174,6 +183,7 @@ func (m *Machine) clearDerived() {
 	m.holdTimers = container.NewWheel[holdSlot](s.clock)
 	m.orderByProviderPaymentID = container.NewIndex[orderSlot](s.orders.Len(), nil)
 	m.orderByCode = container.NewIndex[orderSlot](s.orders.Len(), nil)
+	m.waitlistByOffer = map[holdfast.HoldID]waitlistSlot{}
 	m.pendingChanges = map[holdfast.HoldID]pendingSlot{}
 	m.paymentByAttempt = container.NewIndex[paymentSlot](s.payments.Len(), nil)
 	m.effectByID = container.NewIndex[effectSlot](s.effects.Len(), nil)
@@ -251,7 +261,7 @@ func (m *Machine) rebuildBuyers(added *recordSlots) {
 			continue
 		}
 		e := s.events[b.Event]
-		e.queue.entriesByState[state]++
+		e.queue.countEntry(b, +1)
 		if state == holdfast.QueueEntryAdmitted && b.NewestHold == 0 && !b.isAway() {
 			m.startIdleTimer(e, slot)
 		}
@@ -262,7 +272,7 @@ func (m *Machine) rebuildWaitlists(events []*event, added *recordSlots) {
 	for slot, r := range container.Among(&m.state.waitlist, added.waitlist) {
 		e := m.state.events[r.Event]
 		e.waitlist = append(e.waitlist, slot)
-		e.indexWaitlistMailbox(r, slot)
+		m.indexWaitlistEntry(r, slot)
 	}
 	for _, e := range events {
 		slices.SortFunc(e.waitlist, m.compareWaitlist)
@@ -278,6 +288,7 @@ func (m *Machine) rebuildHolds(added *recordSlots) {
 		} else {
 			s.events[h.Event].holdCount++
 		}
+		s.events[h.Event].countHold(h, +1)
 		if h.Deadline != 0 {
 			m.holdTimers.Add(slot, h.Deadline)
 		}
@@ -385,6 +396,7 @@ func (b *ballot) rebuild(host holdfast.EventID) {
 	t.entriesDerived = entriesDerived{}
 	for slot, entry := range t.All() {
 		t.index(slot)
+		b.countWaiting(slot, +1)
 		if b.state == holdfast.BallotOpen {
 			t.countCode(t.wish(slot).code, +1)
 			countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)

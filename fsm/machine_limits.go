@@ -20,6 +20,7 @@ func DefaultLimits() *holdfast.ShardLimits {
 		JoinBatchesMax:      holdfast.JoinBatchesMax,
 		ListedJoinsMax:      holdfast.ListedJoinsMax,
 		QueueNetworksMax:    holdfast.QueueNetworksMax,
+		WaitlistPageMax:     holdfast.WaitlistPageMax,
 		WaitlistMax:         holdfast.WaitlistMax,
 		BallotEntriesMax:    holdfast.BallotEntriesMax,
 		BallotSectionsMax:   holdfast.BallotSectionsMax,

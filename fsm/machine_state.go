@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -134,6 +136,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 		frozen := *e
 		frozen.units = e.units.Freeze(pin)
 		frozen.queue = e.queue.freeze(pin)
+		frozen.waitlist = slices.Clone(e.waitlist)
 		frozen.scans = container.FreezeSlab(&e.scans, pin)
 		frozen.ballots = freezeBallots(e.ballots, pin)
 		view.events[e.index] = &frozen
@@ -172,7 +175,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 // not scan them. Fields named _ are padding.
 
 // holdRecord stores a hold until its seats are available again. If the hold is sold, the record stays as part of the
-// order. Its size is 64 bytes, which is one cache line.
+// order. Its size is 80 bytes.
 //
 // It owns exactly the units in its list, and Amount is the sum of their prices. A sold hold has an order, and any other
 // is in its buyer's list. Its deadline is 0 or in the future.
@@ -185,7 +188,10 @@ type holdRecord struct {
 	//	HoldClosing  the grace period for a late payment result ends
 	//	HoldSold     only if the capture failed: the order is cancelled unless the buyer has paid again
 	Deadline holdfast.Clock
-	Amount   int64 // sum of the prices of the hold's units, before fees and discounts
+	// UsualDeadline is 0, or the later deadline of an unsold hold whose time is shortened: see hold_deadline.go.
+	UsualDeadline holdfast.Clock
+	Amount        int64          // sum of the prices of the hold's units, before fees and discounts
+	Network       holdfast.Trait // for which its tickets count, or zero: see hold_network.go
 
 	Buyer     buyerSlot
 	FirstUnit holdfast.SeatIndex // head of the linked list of units (see event.units.Next), or NoSeat
@@ -435,19 +441,16 @@ type calledGroup struct {
 // movingAverage is an exponential moving average, as a fixed-point number: 65536 means 1.
 type movingAverage uint32
 
-// waitlistEntry is a buyer's request for Count seats in a section and tier, should any become available.
+// waitlistEntry is a buyer's request for tickets, should any become available.
 //
 // An entry and its buyer refer to each other. No two entries of an event have the same rank or the same mailbox.
 type waitlistEntry struct {
 	waitlistKey
+	waitlistWish
 
-	Buyer      buyerSlot
-	Event      eventIndex
-	Section    holdfast.SectionIndex // may be AnySection
-	Tier       holdfast.TierIndex    // may be AnyTier
-	Count      uint8
-	Wheelchair bool // the first seat is a wheelchair space
-	_          uint8
+	Buyer buyerSlot
+	Event eventIndex
+	_     [2]uint8
 	// Offer is set only if the buyer wants to be emailed when seats are offered to them. It is the ID reserved for the
 	// hold on those seats. The buyer's email address is stored under this ID in state.persons.
 	Offer holdfast.HoldID
@@ -541,7 +544,7 @@ type effectRecord struct {
 	Reason      holdfast.NotificationReason     // what an email or webhook is about
 	BlocksSeats bool                            // whether seats stay unavailable to other buyers until this effect is done
 	CodeBytes   uint8                           // length of Code
-	Message     uint8                           // for NotificationMessage, the number of the event's message
+	Message     uint8                           // if hasMessage, the number of the event's message
 	Refund      uint16                          // the number of the refund that a message is about, or 0
 	Code        [command.ErrorCodeBytesMax]byte // error code of the last try
 

@@ -286,8 +286,6 @@ func (s *shard) joinByEmail(buyer, count byte) *command.JoinWaitlist {
 		Proof:             command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}},
 		WithoutQueueEntry: true,
 		Count:             count,
-		Section:           holdfast.AnySection,
-		Tier:              holdfast.AnyTier,
 		Offer:             holdfast.NewOfferID(theEvent, time.Unix(int64(s.ids), 0), [6]byte{}),
 		Person:            []byte{buyer},
 	}
@@ -436,7 +434,7 @@ func TestOnlyAnotherAddressRaisesTheTicketVersion(t *testing.T) {
 func TestWaitlistIsNotForAddOns(t *testing.T) {
 	s := newCheckout(t, twoSeatHall, func(spec *eventspec.Spec) { spec.AddAddOn("parking", 800, 3, 2) })
 	join := s.joinByEmail(2, 1)
-	join.Tier = holdfast.TierIndex(len(s.m.event(theEvent).spec.Tiers) - 1)
+	join.Wish.Sections = []holdfast.SectionIndex{holdfast.SectionIndex(len(s.m.event(theEvent).spec.Sections) - 1)}
 	s.must(holdfast.SelectionInvalid, join)
 }
 

@@ -183,6 +183,7 @@ func (m *Machine) gateCheckoutOfChange(e *event, plan *changePlan, card holdfast
 	p.tickets = e.units.TicketsAmong(plan.units)
 	m.describePurchase(e, &p.gateRequest, plan.order, plan.tickets)
 	p.traits[holdfast.Card] = cmp.Or(card, p.traits[holdfast.Card])
+	p.chosen = plan.units
 	return m.gate(e, &p, allRules)
 }
 

@@ -107,6 +107,7 @@ func (m *Machine) beginPlanOfChoice(e *event, c *changeChoice) (changeRequest, h
 			r.tickets &^= s.addOnsOf(r.order)
 		}
 		m.describePurchase(e, &p.gateRequest, r.order, r.tickets)
+		p.countsFor = cmp.Or(s.holds.At(s.orders.At(r.order).Hold).Network, c.network)
 		p.code = m.accessCodeOfPurchase(e, r.order)
 		p.oldCode = p.code // the purchase has had its use
 	}

@@ -187,9 +187,8 @@ func (m *Machine) creditRecoveredOrder(b *ballot, slot ballotEntrySlot, dates ..
 		}
 		hold := m.findHold(b.entries.At(slot).ID.BallotOffer(date.id))
 		if hold != 0 && m.state.holds.At(hold).State == holdfast.HoldSold {
-			entry := b.entries.Edit(slot)
-			entry.State = entryOffered
-			entry.Date = date.id
+			b.setState(slot, entryOffered)
+			b.entries.Edit(slot).Date = date.id
 			b.offers++
 		}
 	}

@@ -77,7 +77,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		if c.Capture == holdfast.CaptureAutomatic {
 			windowMs = e.paymentRules.AutoCaptureWindowMs
 		}
-		m.setDeadline(slot, max(m.state.clock+clockFromMs(windowMs), m.state.holds.At(slot).Deadline))
+		m.startPayWindow(e, slot, windowMs)
 	}
 	return holdfast.OK
 }

@@ -106,10 +106,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 			return &command.LeaveWaitlist{Buyer: r.proof().Key.Buyer()}
 		}
 		return &command.JoinWaitlist{
-			Proof:   r.proof(),
-			Section: holdfast.AnySection,
-			Tier:    holdfast.AnyTier,
-			Count:   uint8(1 + r.IntN(3)),
+			Proof: r.proof(),
+			Count: uint8(1 + r.IntN(3)),
 		}
 	case 14:
 		return &command.LeaveWaitlist{Buyer: r.proof().Key.Buyer()}
@@ -230,7 +228,7 @@ func checkNoOvertaking(s *shard) {
 			continue
 		}
 		if s.m.picker.Pick(&e.units,
-			&seating.Request{Selections: []command.SeatSelection{r.selection(e)}}) == holdfast.OK {
+			&seating.Request{Selections: r.selections()}) == holdfast.OK {
 			s.Fatalf("entry %d: seats %v are available, but %s is on the waitlist for %d",
 				s.index, s.m.picker.Units, b.ID, r.Count)
 		}

@@ -42,10 +42,8 @@ func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) comman
 	q.must(holdfast.OK, c)
 	if withWaitlist {
 		q.must(holdfast.OK, &command.JoinWaitlist{
-			Proof:   q.proof(1),
-			Section: holdfast.AnySection,
-			Tier:    holdfast.AnyTier,
-			Count:   2,
+			Proof: q.proof(1),
+			Count: 2,
 		})
 	}
 	return r

@@ -103,7 +103,7 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case holdfast.EffectRetry:
 		m.repeatEffect(slot, c)
 	case holdfast.EffectInProgress:
-		m.pollEffect(slot, c.ErrorCode)
+		m.awaitProvider(slot, c)
 	case holdfast.EffectPostponed:
 		m.postponeEffect(slot, c.ErrorCode)
 	}
@@ -119,6 +119,17 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 		m.enqueueRefund(effect.Payment)
 	}
 	return holdfast.OK
+}
+
+// awaitProvider handles an effect whose work is pending at the provider. If that is the payment of a shortened hold, the hold
+// gets its whole pay window or, on credit, ends as if the buyer had not tried.
+func (m *Machine) awaitProvider(slot effectSlot, c *command.AckEffect) {
+	switch effect := m.state.effects.At(slot); {
+	case effect.Kind != holdfast.EffectCheckStatus || !m.hasTimeWithheld(effect.Payment):
+		m.pollEffect(slot, c.ErrorCode)
+	case !m.resumePayment(effect.Payment):
+		m.failEffect(slot, c)
+	}
 }
 
 func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) {

@@ -276,6 +276,7 @@ func (m *Machine) makeOrder(
 	sold := m.state.holds.Edit(slot)
 	sold.State = holdfast.HoldSold
 	sold.Deadline = 0
+	sold.UsualDeadline = 0
 	order = m.addOrder(e, o)
 	m.state.holds.Edit(slot).Order = order
 	m.transitionUnits(e, slot, from, holdfast.Sold)
@@ -328,5 +329,6 @@ func (m *Machine) addOrder(e *event, o orderRecord) orderSlot {
 	m.orderCounts.increment(buyer)
 	m.updateEntriesAfterHold(m.state.holds.At(o.Hold), holdfast.OK)
 	m.removeFromWaitlist(e, buyer)
+	m.offerAgain(e)
 	return slot
 }

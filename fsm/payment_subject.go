@@ -13,7 +13,7 @@ type subjectKind uint8
 
 const (
 	subjectOffer       subjectKind = iota + 1 // the hold that a waitlist offers
-	subjectUnsoldHold                         // the hold of a payment link or a returned payment; the email keeps its person
+	subjectUnsoldHold                         // the hold of a payment link, a returned payment or a future offer; the email keeps its person
 	subjectTransfer                           // the transfer whose friend gets the email
 	subjectBallotEntry                        // the entry whose entrant gets the email
 )
@@ -42,6 +42,8 @@ func (x *effectRecord) subjectKind() subjectKind {
 	switch x.Reason {
 	case holdfast.NotificationOffered:
 		return subjectOffer
+	case holdfast.NotificationWaitlistMessage, holdfast.NotificationWaitlistCancelled:
+		return subjectUnsoldHold
 	case holdfast.NotificationPaymentReturned, holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
 		if x.Order == 0 { // the cancelled link of a change is a topic of its purchase
 			return subjectUnsoldHold

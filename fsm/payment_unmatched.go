@@ -131,7 +131,8 @@ func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	request := gateRequest{rules: rulesOfPath[pathLatePayment], buyer: p.Buyer, traits: p.Traits}
+	request := gateRequest{rules: rulesOfPath[pathLatePayment], buyer: p.Buyer, traits: p.Traits,
+		countsFor: p.Traits[holdfast.Network]}
 	if m.planAgain(e, request, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
 		return false
 	}

@@ -17,7 +17,8 @@ import (
 // networkTable has the networks of one queue, in the order of their first entries.
 type networkTable struct {
 	records container.Array[networkRecord]
-	// latest has the latest entry, and the latest of another network than that one.
+	// latest has the network with the last position, and the one with the last among the others. Before the draw, an entry's
+	// position is its number. The position of a deferred turn does not count.
 	latest [2]networkEntry
 	// ofEntry has the network from which a visitor has joined, by queue number. It is set when they get a buyer record.
 	ofEntry container.Array[holdfast.Trait]
@@ -42,8 +43,8 @@ type networkRecord struct {
 }
 
 type networkEntry struct {
-	network holdfast.Trait
-	number  holdfast.QueueNumber
+	network  holdfast.Trait
+	position holdfast.QueuePosition
 }
 
 func (t *networkTable) freeze(pin *container.Pin) networkTable {
@@ -63,10 +64,21 @@ func (t *networkTable) addEntry(network holdfast.Trait, number holdfast.QueueNum
 		index = t.add(networkRecord{ID: network})
 	}
 	t.records.Edit(index).Entries++
-	if t.latest[0].network != network {
+	t.notePosition(network, holdfast.QueuePosition(number))
+}
+
+// notePosition keeps t.latest up to date.
+func (t *networkTable) notePosition(network holdfast.Trait, position holdfast.QueuePosition) {
+	switch _, isKnown := t.indexOf[network]; {
+	case !isKnown:
+	case t.latest[0].network == network:
+		t.latest[0].position = max(t.latest[0].position, position)
+	case position >= t.latest[0].position:
 		t.latest[1] = t.latest[0]
+		t.latest[0] = networkEntry{network, position}
+	case position >= t.latest[1].position:
+		t.latest[1] = networkEntry{network, position}
 	}
-	t.latest[0] = networkEntry{network, number}
 }
 
 func (t *networkTable) add(record networkRecord) (index uint32) {
@@ -118,7 +130,14 @@ func (m *Machine) eraseNetworkOfTurns(e *event, buyer holdfast.BuyerID) {
 	for _, date := range m.state.showOf(e) {
 		slot := m.findBuyer(date, buyer)
 		if _, isQueued := m.queueStateOf(slot); isQueued {
-			date.queue.networks.setNetworkOf(m.state.buyers.At(slot).QueueNumber, holdfast.Trait{})
+			q := date.queue
+			b := m.state.buyers.At(slot)
+			if m.sessionTimers.Has(slot) {
+				countIn(&q.browsingByNetwork, q.networks.networkOf(b.QueueNumber), -1)
+			}
+			q.countEntry(b, -1)
+			q.networks.setNetworkOf(b.QueueNumber, holdfast.Trait{})
+			q.countEntry(b, +1)
 		}
 	}
 }
@@ -129,12 +148,61 @@ func (t *networkTable) hasUsedItsTurns(network holdfast.Trait) bool {
 	return isKnown && t.records.At(index).Turns >= draw.NetworkWeight(t.records.At(index).Entries, t.count())
 }
 
-// latestOfOthers returns the number of the latest entry of any other network, or 0.
-func (t *networkTable) latestOfOthers(network holdfast.Trait) holdfast.QueueNumber {
+// latestOfOthers returns the last position of any other network. Its network is zero if there is none.
+func (t *networkTable) latestOfOthers(network holdfast.Trait) networkEntry {
 	if t.latest[0].network == network {
-		return t.latest[1].number
+		return t.latest[1]
 	}
-	return t.latest[0].number
+	return t.latest[0]
+}
+
+// waitsForTurn reports whether an entry in a state wants a turn.
+func waitsForTurn(s holdfast.QueueEntryState) bool {
+	return s == holdfast.QueueEntryWaiting || s == holdfast.QueueEntryRequeued || s == holdfast.QueueEntrySessionExpired
+}
+
+// countEntry adds a buyer's queue entry to the queue's counters if sign is +1, and subtracts it if it is -1.
+func (q *queueRecord) countEntry(b *buyerRecord, sign int) {
+	state, isQueued := b.queueState()
+	if !isQueued {
+		return
+	}
+	q.entriesByState[state] += uint32(sign)
+	if !waitsForTurn(state) {
+		countIn(&q.servedByNetwork, q.networks.networkOf(b.QueueNumber), sign)
+	}
+}
+
+// isCalling reports whether the event has a queue that gives turns to its buyers, or is going to.
+func (e *event) isCalling() bool {
+	return e.needsSession && e.queue != nil && e.queue.state != holdfast.QueueOver
+}
+
+// queued counts the positions of the event's queue whose turn is still to come, or is open.
+func (e *event) queued(clock holdfast.Clock) uint32 {
+	q := e.queue
+	return uint32(q.tail-q.calledUpTo) + q.expectedArrivals(clock, e.queueRules().CallMs)
+}
+
+// queuedOfOthers returns how many visitors of other networks may still come for a turn. The shard does not know the positions
+// of the draw, so it expects them until the last position that one of them can have has had its turn.
+func (e *event) queuedOfOthers(network holdfast.Trait, clock holdfast.Clock) int {
+	q := e.queue
+	other := q.networks.latestOfOthers(network)
+	last := max(other.position, holdfast.QueuePosition(max(q.drawSize, 1)-1))
+	if turn, _ := q.turnState(last, clock, e.queueRules().CallMs); other.network.IsZero() || turn == holdfast.QueueEntryNoShow {
+		return 0
+	}
+	waiting := int(q.entryCount - q.purgedCount)
+	for state, n := range q.entriesByState {
+		if !waitsForTurn(holdfast.QueueEntryState(state)) {
+			waiting -= int(n)
+		}
+	}
+	if index, isKnown := q.networks.indexOf[network]; isKnown {
+		waiting -= int(q.networks.records.At(index).Entries) - int(q.servedByNetwork[network])
+	}
+	return min(max(waiting, 0), int(e.queued(clock)))
 }
 
 // weighNetworks returns the weights for the draw of an event's queue, with the entries that it has now.
@@ -173,8 +241,8 @@ func (q *queueRecord) frontSize() holdfast.QueuePosition {
 // has not given them that turn, their network has had its share of turns, and a visitor of another network waits behind them.
 func (e *event) mustGiveWay(position holdfast.QueuePosition, network holdfast.Trait) bool {
 	q := e.queue
-	other := q.networks.latestOfOthers(network)
-	otherWaits := uint32(other) >= q.drawSize && holdfast.QueuePosition(other) > position
+	other := q.networks.latestOfOthers(network).position
+	otherWaits := uint32(other) >= q.drawSize && other > position
 	return !e.queueSpec.Unweighted && position >= q.frontSize() && otherWaits && q.networks.hasUsedItsTurns(network)
 }
 
@@ -182,7 +250,7 @@ func (q *queueRecord) writeNetworks(f *frame.Writer) {
 	f.Record()
 	for _, entry := range q.networks.latest {
 		f.Bytes(entry.network[:])
-		f.U32(uint32(entry.number))
+		f.U32(uint32(entry.position))
 	}
 	f.U32(q.networks.count())
 	for index := range q.networks.count() {
@@ -215,7 +283,7 @@ func (q *queueRecord) readNetworks(f *frame.Reader) {
 	t := &q.networks
 	for i := range t.latest {
 		f.Bytes(t.latest[i].network[:])
-		t.latest[i].number = holdfast.QueueNumber(f.U32())
+		t.latest[i].position = holdfast.QueuePosition(f.U32())
 	}
 	for i, count := 0, f.Count("networks", holdfast.QueueNetworksMax); i < count && !f.Failed(); i++ {
 		var n networkRecord

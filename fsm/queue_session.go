@@ -49,11 +49,9 @@ const notInQueue = 0
 // setQueueState changes the state of a buyer's queue entry, and updates the queue's count of entries per state.
 func (m *Machine) setQueueState(e *event, slot buyerSlot, to holdfast.QueueEntryState) {
 	b := m.state.buyers.Edit(slot)
-	if from, ok := b.queueState(); ok {
-		e.queue.entriesByState[from]--
-	}
+	e.queue.countEntry(b, -1)
 	b.QueueEntryState = uint8(to) + 1
-	e.queue.entriesByState[to]++
+	e.queue.countEntry(b, +1)
 	m.markQueueChanged(e)
 }
 
@@ -116,7 +114,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	switch turn, _ := q.turnState(position, m.state.clock, rules.CallMs); {
 	case turn == holdfast.QueueEntryWaiting:
 		return holdfast.TurnPending
-	case state == holdfast.QueueEntryWaiting && e.mustGiveWay(position, c.Network):
+	case state == holdfast.QueueEntryWaiting && e.mustGiveWay(position, c.Network),
+		waitsForTurn(state) && m.lacksRoomForTurn(e, c.Network):
 		m.deferTurn(e, m.ensureQueueEntry(e, &c.Proof), position)
 		return holdfast.TurnDeferred
 	case turn == holdfast.QueueEntryNoShow && state != holdfast.QueueEntryOffered:
@@ -204,7 +203,13 @@ func (m *Machine) openSession(e *event, slot buyerSlot, position holdfast.QueueP
 // startIdleTimer starts the timer that ends a session while its visitor has no hold.
 func (m *Machine) startIdleTimer(e *event, slot buyerSlot) {
 	m.sessionTimers.Add(slot, m.state.buyers.At(slot).sessionDeadline())
-	e.queue.idleSessions++
+	m.countIdleSession(e, slot, +1)
+}
+
+func (m *Machine) countIdleSession(e *event, slot buyerSlot, sign int) {
+	q := e.queue
+	q.idleSessions += uint32(sign)
+	countIn(&q.browsingByNetwork, q.networks.networkOf(m.state.buyers.At(slot).QueueNumber), sign)
 }
 
 // sessionDeadline returns when the session ends if the buyer does nothing.
@@ -258,14 +263,21 @@ func (m *Machine) requeue(e *event, slot buyerSlot) {
 		m.moveToBack(e, slot)
 	}
 	m.state.buyers.Edit(slot).MissedTurns = min(b.MissedTurns+1, requeuesNearFrontMax+1)
-	m.setQueueState(e, slot, holdfast.QueueEntryRequeued)
+	m.waitForTurn(e, slot, holdfast.QueueEntryRequeued)
+}
+
+// waitForTurn lets a visitor wait at the new position that they have got for a turn that they missed or used.
+func (m *Machine) waitForTurn(e *event, slot buyerSlot, state holdfast.QueueEntryState) {
+	b := m.state.buyers.At(slot)
+	e.queue.networks.notePosition(e.queue.networks.networkOf(b.QueueNumber), b.QueuePosition)
+	m.setQueueState(e, slot, state)
 }
 
 // stopIdleTimer stops the session's timer when its visitor gets a hold. The hold's deadline applies instead.
 func (m *Machine) stopIdleTimer(e *event, slot buyerSlot) {
 	if m.sessionTimers.Has(slot) {
 		m.sessionTimers.Remove(slot)
-		e.queue.idleSessions--
+		m.countIdleSession(e, slot, -1)
 	}
 }
 
@@ -292,7 +304,7 @@ func (m *Machine) updateEntryAfterHold(e *event, slot buyerSlot, h *holdRecord, 
 	switch state, _ := b.queueState(); {
 	case state == holdfast.QueueEntryOffered && isOffer(h.ID):
 		m.moveToBack(e, slot)
-		m.setQueueState(e, slot, holdfast.QueueEntrySessionExpired)
+		m.waitForTurn(e, slot, holdfast.QueueEntrySessionExpired)
 	case state != holdfast.QueueEntryAdmitted:
 	case endReason == holdfast.HoldExpired || hasNoHold && b.SessionEnds <= m.state.clock:
 		m.expireSession(e, slot)
@@ -306,7 +318,10 @@ func (m *Machine) updateEntryAfterHold(e *event, slot buyerSlot, h *holdRecord, 
 func (m *Machine) expireSession(e *event, slot buyerSlot) {
 	m.closeSession(e, slot)
 	m.moveToBack(e, slot)
-	m.setQueueState(e, slot, holdfast.QueueEntrySessionExpired)
+	m.waitForTurn(e, slot, holdfast.QueueEntrySessionExpired)
+	for date := range m.state.datesIn(e) {
+		m.offerAgain(date)
+	}
 }
 
 // finishQueueEntry marks a queue entry as finished, after its visitor has bought the seats of hold h.
@@ -487,7 +502,7 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 	if state == holdfast.QueueEntryAdmitted || b.WaitlistSlot != 0 || !m.state.purgesEntries(e) {
 		return false
 	}
-	e.queue.entriesByState[state]--
+	e.queue.countEntry(b, -1)
 	e.queue.purgedCount++
 	e.queue.networks.setNetworkOf(b.QueueNumber, holdfast.Trait{})
 	return true

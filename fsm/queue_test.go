@@ -106,10 +106,8 @@ func randomQueue(t testing.TB) (*queue, []buyerSlot) {
 	q.must(holdfast.OK, holdBy(queueKey(1), 1, 2))
 	for _, i := range []int{3, 5} {
 		q.must(holdfast.OK, &command.JoinWaitlist{
-			Proof:   q.proof(i),
-			Section: holdfast.AnySection,
-			Tier:    holdfast.AnyTier,
-			Count:   2,
+			Proof: q.proof(i),
+			Count: 2,
 		})
 	}
 	q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(7)})

@@ -126,6 +126,7 @@ var machineAnswers = query.Table(
 	query.Answer(query.Ballot, answerBallot),
 	query.Answer(query.BallotEntry, answerBallotEntry),
 	query.Answer(query.Entrants, answerEntrants),
+	query.Answer(query.Waitlist, answerWaitlist),
 	query.Answer(query.Code, func(m *Machine, c *query.Call, q query.CodeRequest) (holdfast.Code, error) {
 		code, ok := m.Code(c.Event, q.Code)
 		if !ok {

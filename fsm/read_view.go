@@ -179,6 +179,8 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 		Attempt:   h.Attempt,
 		Extended:  h.Extended,
 		Remaining: m.state.clock.Until(h.Deadline),
+
+		Extendable: m.checkExtension(e, h, m.state.buyers.At(h.Buyer).ID) == holdfast.OK,
 	}, true
 }
 

@@ -42,7 +42,8 @@ func (s *state) readBallot(f *frame.Reader, hashSeed uint64) {
 func (b *ballot) counters() []*uint32 {
 	n := &b.next
 	return []*uint32{&b.winners, &b.offers, &b.withdrawn, (*uint32)(&n.seal), (*uint32)(&n.erase), &n.draw, &n.offer,
-		&n.mail, &n.firstWaiting, &n.remind, &n.deferred, &b.banned, &b.crowds.networks}
+		&n.mail, &n.firstWaiting, &n.remind, &n.deferred, &b.banned, &b.crowds.networks,
+		&b.crowds.otherWishes, &b.crowds.limit}
 }
 
 func writeBlob(f *frame.Writer, b []byte) {
@@ -97,11 +98,13 @@ func (b *ballot) write(f *frame.Writer) {
 
 func (c *ballotCrowds) write(f *frame.Writer) {
 	f.Record()
-	f.U32(uint32(len(c.entries)))
+	f.U32(uint32(len(c.crowds)))
 	f.Bool(len(c.ids) > 0)
-	for i, entries := range c.entries {
+	for i, crowd := range c.crowds {
 		f.Record()
-		f.U32(entries)
+		f.U32(crowd.entries)
+		f.U32(crowd.wished)
+		f.U32(crowd.won)
 		if len(c.ids) > 0 {
 			f.Bytes(c.ids[i][:])
 		}
@@ -115,7 +118,7 @@ func (c *ballotCrowds) read(f *frame.Reader) {
 		f.Fail("a ballot lists the ids of no networks")
 	}
 	for i := 0; i < count && !f.Failed(); i++ {
-		c.entries = append(c.entries, f.U32())
+		c.crowds = append(c.crowds, crowdCounts{entries: f.U32(), wished: f.U32(), won: f.U32()})
 		if hasIDs {
 			c.ids = append(c.ids, holdfast.Trait{})
 			f.Bytes(c.ids[i][:])
@@ -221,7 +224,7 @@ func (b *ballot) readEntries(f *frame.Reader) {
 		readTraits(f, entry.Traits[:])
 		t.scratch.bytes = readBlob(f, math.MaxInt16)
 		if !t.scratch.decode() || !b.isValidWish(&t.scratch.wish) || entry.State > entryWithdrawn || !entry.ID.IsBallotEntry() ||
-			int(entry.Crowd) > len(b.crowds.entries) {
+			int(entry.Crowd) > len(b.crowds.crowds) {
 			f.Fail("the entry %s of a ballot is invalid", entry.ID)
 		}
 		entry.Data = putChunks(&t.chunks, t.scratch.bytes)

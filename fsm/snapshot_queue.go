@@ -134,10 +134,7 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U64(r.Cohort)
 	f.U64(r.Arrival)
 	f.U16(uint16(r.Event))
-	f.U16(uint16(r.Section))
-	f.U8(uint8(r.Tier))
-	f.U8(r.Count)
-	f.Bool(r.Wheelchair)
+	r.waitlistWish.write(f)
 	f.Bytes(r.Offer[:])
 	writeTraits(f, r.Traits[:])
 }
@@ -269,10 +266,7 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Cohort = f.U64()
 	r.Arrival = f.U64()
 	r.Event = eventIndex(f.U16())
-	r.Section = holdfast.SectionIndex(f.U16())
-	r.Tier = holdfast.TierIndex(f.U8())
-	r.Count = f.U8()
-	r.Wheelchair = f.Bool()
+	r.waitlistWish.read(f)
 	r.Offer = f.ID()
 	readTraits(f, r.Traits[:])
 	if !r.Offer.IsZero() && !r.Offer.IsEmailedOffer() {

@@ -15,7 +15,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 9
+	snapshotFormat = 10
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -111,6 +111,10 @@ func (h *holdRecord) write(f *frame.Writer) {
 	f.U8(h.UnitCount)
 	f.U8(uint8(h.State))
 	f.Bool(h.Extended)
+	writeTraits(f, []holdfast.Trait{h.Network})
+	if h.State != holdfast.HoldSold {
+		f.U64(uint64(h.UsualDeadline))
+	}
 }
 
 func (h *holdRecord) read(f *frame.Reader) {
@@ -128,6 +132,12 @@ func (h *holdRecord) read(f *frame.Reader) {
 	h.UnitCount = f.U8()
 	h.State = holdfast.HoldState(f.U8())
 	h.Extended = f.Bool()
+	var network [1]holdfast.Trait
+	readTraits(f, network[:])
+	h.Network = network[0]
+	if h.State != holdfast.HoldSold {
+		h.UsualDeadline = holdfast.Clock(f.U64())
+	}
 }
 
 func (b *buyerRecord) write(f *frame.Writer) {
@@ -327,7 +337,7 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.U8(uint8(x.Kind))
 	f.U8(uint8(x.State))
 	f.U8(uint8(x.Reason))
-	if x.Reason == holdfast.NotificationMessage {
+	if x.hasMessage() {
 		f.U8(x.Message)
 	}
 	f.Bool(x.BlocksSeats)
@@ -353,7 +363,7 @@ func (x *effectRecord) read(f *frame.Reader) {
 	x.Kind = holdfast.EffectKind(f.U8())
 	x.State = holdfast.EffectState(f.U8())
 	x.Reason = holdfast.NotificationReason(f.U8())
-	if x.Reason == holdfast.NotificationMessage {
+	if x.hasMessage() {
 		x.Message = f.U8()
 	}
 	x.BlocksSeats = f.Bool()

@@ -12,7 +12,7 @@ import (
 // mayResell reports whether the event and the order's money allow a ticket to be returned for resale.
 func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *ticketRecord) bool {
 	e := s.eventOf(o)
-	return e.spec.Resale.IsOpen(e.spec, s.wallMs) && e.saleState != holdfast.SaleClosed &&
+	return e.spec.ResaleRules().IsOpen(e.spec, s.wallMs) && e.saleState != holdfast.SaleClosed &&
 		int(t.Returns) < s.limits.ReturnsPerTicketMax && !s.transferred(details).has(index) && s.refundsOnline(o)
 }
 
@@ -55,7 +55,7 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 		isUsable := ticket.Valid() && !e.wasUsed(t)
 		isExchangeable := isUsable && s.checkExchange(o, 1<<index) == holdfast.OK
 		hasValidTicket = hasValidTicket || ticket.Valid() && !t.AddOn
-		allow(holdfast.MayTransfer, isUsable && e.spec.Transfers.IsOpen(e.spec, s.wallMs))
+		allow(holdfast.MayTransfer, isUsable && e.spec.TransferRules().IsOpen(e.spec, s.wallMs))
 		allow(holdfast.MayResell, isUsable && s.mayResell(o, details, index, t))
 		allow(holdfast.MayWithdrawResale, details.ForResale.has(index) && !e.isCalledOff())
 		allow(holdfast.MayReturn, returnable.has(index) && !refundsWait)
@@ -68,7 +68,7 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&
 		s.hasChangeHoldsLeft(o) && s.isOpenTo(e, pathLaterAddOns) &&
 		s.checkExchange(o, 0) == holdfast.OK
-	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(e.spec))
-	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(e.spec))
+	v.TransferUntil = holdfast.WallTime(e.spec.TransferRules().EndMs(e.spec))
+	v.ResaleUntil = holdfast.WallTime(e.spec.ResaleRules().EndMs(e.spec))
 	v.ExchangeUntil = holdfast.WallTime(e.spec.Exchanges.EndMs(e.spec))
 }

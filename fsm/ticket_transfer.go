@@ -156,7 +156,7 @@ func (m *Machine) checkUsable(t *namedTicket) holdfast.Outcome {
 
 // checkMayTransfer returns OK if the event's rules and the ticket's state allow a transfer now.
 func (m *Machine) checkMayTransfer(t *namedTicket) holdfast.Outcome {
-	if !t.e.spec.Transfers.IsOpen(t.e.spec, m.state.wallMs) {
+	if !t.e.spec.TransferRules().IsOpen(t.e.spec, m.state.wallMs) {
 		return holdfast.TransferNotAllowed
 	}
 	return m.checkUsable(t)

@@ -228,8 +228,7 @@ func TestAReturnedSeatGoesToTheWaitlist(t *testing.T) {
 	s.must(holdfast.OK, &command.Block{Seats: slices.Delete(others, 10, 11)})
 	waitlistOffer := holdfast.NewOfferID(theEvent, time.Unix(1, 0), [6]byte{1})
 	s.must(holdfast.OK,
-		&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{5}}, WithoutQueueEntry: true, Count: 1,
-			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: waitlistOffer, Person: []byte{1}})
+		&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{5}}, WithoutQueueEntry: true, Count: 1, Offer: waitlistOffer, Person: []byte{1}})
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
 	held, _ := s.m.Hold(waitlistOffer)
 	equalAll(t, "seats offered", held.Seats, 10)

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"encoding/binary"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -18,37 +19,6 @@ import (
 // The waitlist is ordered by each buyer's position in the waiting room, so joining the waitlist early gives no
 // advantage, and a buyer gets no offer before everyone ahead in the queue has been called. Buyers who were not in the
 // waiting room go to the end, and get their offers by email.
-
-// selection returns the units that the entry waits for: adjacent seats, tickets of a general-admission section, or a
-// wheelchair space with its companions.
-func (r *waitlistEntry) selection(e *event) command.SeatSelection {
-	if r.Wheelchair {
-		return command.SeatSelection{Kind: command.SelectWheelchair, Section: r.Section, Tier: r.Tier, Count: r.Count}
-	}
-	if int(r.Section) < len(e.spec.Sections) && e.spec.Sections[r.Section].General() {
-		return command.SeatSelection{Kind: command.SelectGeneral, Section: r.Section, Count: r.Count}
-	}
-	return command.SeatSelection{
-		Kind:     command.SelectBest,
-		Section:  r.Section,
-		Tier:     r.Tier,
-		Count:    r.Count,
-		Adjacent: true,
-	}
-}
-
-// allocation returns the allocation that a hold of the selection would name.
-func (r *waitlistEntry) allocation(e *event) holdfast.AllocationIndex {
-	if r.Wheelchair {
-		return e.spec.Accessible.Allocation
-	}
-	return holdfast.Public
-}
-
-// isPossible is false if the entry waits for a wheelchair space that the event does not have, or for too many companions.
-func (r *waitlistEntry) isPossible(e *event) bool {
-	return !r.Wheelchair || r.allocation(e) != holdfast.Public && r.Count <= 1+eventspec.CompanionsPerSpaceMax
-}
 
 // joinWaitlist adds a buyer to the waitlist, or changes which seats they are waiting for.
 func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
@@ -68,15 +38,16 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if m.askAhead(e, pathWaitlistOffer, rulePublicSale, gateRequest{}) != holdfast.OK {
 		return holdfast.CodeRequired
 	}
-	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer,
-		Wheelchair: c.Wheelchair, Traits: entryTraitsOf(&c.Traits)}
-	selections := []command.SeatSelection{entry.selection(e)}
-	// Buyers cannot wait for an add-on such as parking, because its tier has no seats to offer.
-	addOn := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].AddOn
-	if addOn || !entry.isPossible(e) || !e.validSelections(entry.allocation(e), selections) {
+	entry := waitlistEntry{Event: e.index, waitlistWish: waitlistWishOf(c), Offer: c.Offer, Traits: entryTraitsOf(&c.Traits)}
+	if !entry.isPossible(e) {
 		return holdfast.SelectionInvalid
 	}
-	offer := gateRequest{buyer: c.Key.Buyer(), traits: *entry.Traits.all(), tickets: uint32(c.Count)}
+	ofTurn := m.networkOfTurn(e, c.Key.Buyer())
+	if !c.WithoutQueueEntry {
+		ofTurn = c.Network
+	}
+	entry.Traits[holdfast.Network] = cmp.Or(ofTurn, entry.Traits[holdfast.Network])
+	offer := entry.request(c.Key.Buyer())
 	if outcome := m.askAhead(e, pathWaitlistOffer, ruleOneHold|countRules, offer); outcome != holdfast.OK {
 		return outcome
 	}
@@ -84,8 +55,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if slot != 0 {
 		b = *m.state.buyers.At(slot)
 	}
-	picked := m.pickInShare(e, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans,
-		Allocation: m.allocationFor(e, entry.allocation(e), 0)})
+	offer.rules &= planRules
+	m.beginPlan(e, offer, 0, entry.allocation(e))
+	picked := m.planInShare(e, entry.selections())
 	switch {
 	case picked == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
@@ -111,15 +83,22 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	}
 	entry.Buyer = slot
 	m.putWaitlistEntry(e, entry)
+	e.AtLimit.PassedOver = e.AtLimit.PassedOver || picked == holdfast.NetworkAtLimit
 	if !c.Offer.IsZero() {
 		m.setPerson(c.Offer, c.Person)
 	}
 	return holdfast.OK
 }
 
+// request returns what the offer to an entry asks of the gate.
+func (r *waitlistEntry) request(buyer holdfast.BuyerID) gateRequest {
+	return gateRequest{rules: rulesOfPath[pathWaitlistOffer], buyer: buyer, traits: *r.Traits.all(), tickets: uint32(r.Count),
+		countsFor: r.Traits[holdfast.Network]}
+}
+
 // isIDInUse reports whether a hold, a payment or personal data has the id that is meant for an offer.
 func (m *Machine) isIDInUse(id holdfast.HoldID) bool {
-	return m.findPerson(id) != 0 || m.findHold(id) != 0 || m.findAttempt(id, 1) != 0
+	return m.findPerson(id) != 0 || m.waitlistByOffer[id] != 0 || m.findHold(id) != 0 || m.findAttempt(id, 1) != 0
 }
 
 // waitlistRefusal returns OK if the state of the sale and of the queue allows joining the waitlist, or else the reason
@@ -159,17 +138,14 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 	b := m.state.buyers.At(entry.Buyer)
 	if b.WaitlistSlot != 0 {
 		existing := m.state.waitlist.Edit(b.WaitlistSlot)
-		existing.Section = entry.Section
-		existing.Tier = entry.Tier
-		existing.Count = entry.Count
-		existing.Wheelchair = entry.Wheelchair
+		m.unindexWaitlistEntry(existing)
+		existing.waitlistWish = entry.waitlistWish
 		if !entry.Offer.IsZero() {
 			m.deletePerson(existing.Offer)
 			existing.Offer = entry.Offer
-			delete(e.waitlistByMailbox, existing.Traits[holdfast.Mailbox])
 			existing.Traits = entry.Traits
-			e.indexWaitlistMailbox(existing, b.WaitlistSlot)
 		}
+		m.indexWaitlistEntry(existing, b.WaitlistSlot)
 		return
 	}
 	entry.waitlistKey = m.nextWaitlistKey(e, b.ID)
@@ -222,9 +198,9 @@ func (m *Machine) makeWaitlistOffers() {
 // These bound the work of one pass through the waitlist. When it stops, the remaining buyers wait until more seats become
 // available.
 const (
-	// unmetSelectionsMax is the number of distinct seat requests that could not be met, after which the pass stops.
-	unmetSelectionsMax = 64
-	// The pass also stops after seating.StepsMax, but each offer that it makes allows offerSteps more. So a pass costs a
+	// unmetWishesMax is how many wishes that could not be met a pass remembers, so that it need not search for them again.
+	unmetWishesMax = 64
+	// The pass stops after seating.StepsMax, but each offer that it makes allows offerSteps more. So a pass costs a
 	// constant and a share for each hold, and thousands of released seats still go to the waitlist first.
 	offerSteps = seating.StepsMax / holdfast.UnitsPerHoldMax
 )
@@ -235,7 +211,8 @@ func (m *Machine) offerUnits(e *event) {
 	if !m.state.isOpenTo(e, pathWaitlistOffer) {
 		return
 	}
-	m.unmetSelections = m.unmetSelections[:0]
+	m.unmetWishes = m.unmetWishes[:0]
+	var passedOver map[holdfast.Trait]bool // networks that are at their limit
 	available := e.units.OnSale()[holdfast.Available]
 	if e.spec.Accessible.Allocation != holdfast.Public { // wheelchair spaces are not on general sale
 		available = e.units.Total()[holdfast.Available]
@@ -245,27 +222,34 @@ func (m *Machine) offerUnits(e *event) {
 	steps := withheld
 	for i := 0; i < len(e.waitlist) && available > 0; {
 		entry := *m.state.waitlist.At(e.waitlist[i])
-		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || room.othersWaitBefore(&entry) {
+		if steps > seating.StepsMax || room.othersWaitBefore(&entry) {
 			break
 		}
-		steps += 1 + len(m.unmetSelections)/8
-		if m.isUnmet(&entry) || !entry.isPossible(e) {
+		steps += 1 + len(m.unmetWishes)/8
+		network := entry.Traits[holdfast.Network]
+		if uint32(entry.Count) > available || passedOver[network] || slices.Contains(m.unmetWishes, entry.waitlistWish) ||
+			!entry.isPossible(e) {
 			i++
 			continue
 		}
-		p := m.beginPlan(e, gateRequest{rules: rulesOfPath[pathWaitlistOffer], buyer: m.state.buyers.At(entry.Buyer).ID,
-			traits: *entry.Traits.all(), tickets: uint32(entry.Count)}, 0, entry.allocation(e))
+		p := m.beginPlan(e, entry.request(m.state.buyers.At(entry.Buyer).ID), 0, entry.allocation(e))
 		steps += e.checkSteps(0)
 		if m.gate(e, p, buyerRules) != holdfast.OK {
 			i++
 			continue
 		}
 		p.steps = steps
-		outcome := m.planSelections(e, []command.SeatSelection{entry.selection(e)})
+		outcome := m.planSelections(e, entry.selections())
 		steps = p.steps
+		switch {
+		case outcome == holdfast.NetworkAtLimit && passedOver == nil:
+			passedOver = map[holdfast.Trait]bool{network: true}
+		case outcome == holdfast.NetworkAtLimit:
+			passedOver[network] = true
+		case outcome != holdfast.OK && len(m.unmetWishes) < unmetWishesMax:
+			m.unmetWishes = append(m.unmetWishes, entry.waitlistWish)
+		}
 		if outcome != holdfast.OK {
-			m.unmetSelections = append(m.unmetSelections,
-				unmetSelection{entry.Section, entry.Tier, entry.Count, entry.Wheelchair})
 			i++
 			continue
 		}
@@ -275,25 +259,14 @@ func (m *Machine) offerUnits(e *event) {
 		available -= uint32(entry.Count)
 		steps = max(steps-offerSteps, withheld)
 	}
+	e.AtLimit.PassedOver = passedOver != nil
 	m.searches.add(e, steps-withheld)
-}
-
-// isUnmet reports whether the current pass has already failed to find the entry's seats, or fewer of them.
-func (m *Machine) isUnmet(entry *waitlistEntry) bool {
-	for _, unmet := range m.unmetSelections {
-		isSameKind := unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.wheelchair == entry.Wheelchair
-		if isSameKind && unmet.count <= entry.Count {
-			return true
-		}
-	}
-	return false
 }
 
 // othersWaitBefore reports whether an entry's position is from the event's queue, and one before it is still to be
 // called.
 func (e *event) othersWaitBefore(entry *waitlistEntry) bool {
-	isCalling := e.needsSession && e.queue != nil && e.queue.state != holdfast.QueueOver
-	return isCalling && entry.Queue == e.queueID() && e.queue.calledUpTo < entry.Position
+	return e.isCalling() && entry.Queue == e.queueID() && e.queue.calledUpTo < entry.Position
 }
 
 // makeOffer holds the seats of m.plan for a buyer on the waitlist. If id is not zero, it becomes the hold's ID and the

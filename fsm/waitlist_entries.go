@@ -78,7 +78,7 @@ func (m *Machine) dropFromWaitlist(e *event, drops func(*waitlistEntry) bool) {
 func (m *Machine) deleteWaitlistRecord(buyer buyerSlot) {
 	b := m.state.buyers.Edit(buyer)
 	entry := m.state.waitlist.At(b.WaitlistSlot)
-	delete(m.state.events[entry.Event].waitlistByMailbox, entry.Traits[holdfast.Mailbox])
+	m.unindexWaitlistEntry(entry)
 	m.deleteUnneededPerson(entry.Offer)
 	m.state.waitlist.Remove(b.WaitlistSlot)
 	b.WaitlistSlot = 0
@@ -106,10 +106,26 @@ func (m *Machine) compareWaitlist(x, y waitlistSlot) int {
 func (e *event) insertWaitlistEntry(m *Machine, slot waitlistSlot) {
 	at, _ := e.findWaitlistEntry(m, slot)
 	e.waitlist = slices.Insert(e.waitlist, at, slot)
-	e.indexWaitlistMailbox(m.state.waitlist.At(slot), slot)
+	m.indexWaitlistEntry(m.state.waitlist.At(slot), slot)
 }
 
-func (e *event) indexWaitlistMailbox(entry *waitlistEntry, slot waitlistSlot) {
+func (m *Machine) unindexWaitlistEntry(entry *waitlistEntry) {
+	e := m.state.events[entry.Event]
+	e.networks.countWaitlisted(entry, -1)
+	delete(e.waitlistByMailbox, entry.Traits[holdfast.Mailbox])
+	if !entry.Offer.IsZero() {
+		e.emailedWaitlistCount--
+		delete(m.waitlistByOffer, entry.Offer)
+	}
+}
+
+func (m *Machine) indexWaitlistEntry(entry *waitlistEntry, slot waitlistSlot) {
+	e := m.state.events[entry.Event]
+	e.networks.countWaitlisted(entry, +1)
+	if !entry.Offer.IsZero() {
+		e.emailedWaitlistCount++
+		m.waitlistByOffer[entry.Offer] = slot
+	}
 	mailbox := entry.Traits[holdfast.Mailbox]
 	if mailbox.IsZero() {
 		return

@@ -17,6 +17,7 @@ const (
 // A Rule is one part of the allocation, with a way to switch it off.
 type Rule struct {
 	Name    string
+	seal    func(*seal)
 	date    func(*date)
 	seat    func(*seat)
 	request func(*request)
@@ -43,6 +44,12 @@ var Rules = []Rule{
 			d.PriceTypes[i].PerOrder = 0
 		}
 	}},
+	{Name: "tiers.per_order", date: func(d *date) {
+		for i := range d.Tiers {
+			d.Tiers[i].PerOrder = 0
+		}
+	}},
+	{Name: "network_limit", seal: func(s *seal) { s.NetworkLimit = 0 }},
 	{Name: "aisle", seat: func(s *seat) { s.Aisle = false }},
 	{Name: "free", seat: func(s *seat) { s.Free = true }},
 	{Name: "allocation", seat: func(s *seat) { s.Allocation = 0 }},
@@ -73,6 +80,9 @@ func eachTerms(change func(*terms)) func(*request) {
 func (rule Rule) Decides(record []byte) bool {
 	in := newReader(bytes.NewReader(record))
 	s, _ := readSealed(in)
+	if rule.seal != nil {
+		rule.seal(&s.seal)
+	}
 	for _, d := range s.dates {
 		rule.switchOff(d)
 	}

@@ -144,3 +144,43 @@ func weight(entries, networks uint64) uint64 {
 	}
 	return min(entries, bound)
 }
+
+// networkLimit returns the most tickets that a crowded network can win, or 0 if there is no limit.
+func (s *sealed) networkLimit() int {
+	if s.ballot.Format < 3 || s.seal.Networks == 0 {
+		return 0
+	}
+	var seats, perOrder int
+	for _, d := range s.dates {
+		seats += d.freeSeatsOfPool0()
+		perOrder = max(perOrder, d.PerOrder)
+	}
+	share := max(seats/4, perOrder)
+	wished := map[uint32]int{}
+	for _, e := range s.entries {
+		if !e.Excluded {
+			wished[e.Network] += e.Wish.ticketCount()
+		}
+	}
+	spare := seats
+	for network, tickets := range wished {
+		if network != 0 {
+			tickets = min(tickets, share)
+		}
+		spare -= tickets
+	}
+	return share + max(spare, 0)
+}
+
+func (d *date) freeSeatsOfPool0() (seats int) {
+	for _, section := range d.Sections {
+		for _, row := range section.Rows {
+			for _, seat := range row.seats {
+				if seat.Free && seat.Pool == 0 {
+					seats++
+				}
+			}
+		}
+	}
+	return seats
+}

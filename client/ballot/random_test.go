@@ -60,6 +60,9 @@ func (d dice) spec(name string, isFestival bool) eventspec.Spec {
 	}
 	for i := range d.between(1, 4) {
 		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: fmt.Sprint("tier ", i), PriceMinor: d.price()})
+		if d.oneIn(6) {
+			spec.Tiers[i].PerPersonMax = uint8(d.between(1, 4))
+		}
 	}
 	d.addSeatingPlan(&spec, isFestival)
 	d.addPrices(&spec)

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	format      = 2
+	format      = 3
 	digestBytes = sha256.Size
 	// sharedRequestsMax is how many different requests are remembered. The popular ones are among the first.
 	sharedRequestsMax = 1 << 17
@@ -57,6 +57,14 @@ type tickets struct {
 	Count   uint8  `json:"count"`
 }
 
+func (w *wish) ticketCount() int {
+	count := int(w.Count)
+	for _, t := range w.Tickets {
+		count += int(t.Count)
+	}
+	return count
+}
+
 // String returns the same JSON for equal wishes.
 func (w *wish) String() string {
 	text, _ := json.Marshal(w) // these types cannot fail
@@ -89,11 +97,12 @@ type entry struct {
 }
 
 type seal struct {
-	AtMs     int64  `json:"at_ms"`
-	Entries  int    `json:"entries"`
-	Networks uint32 `json:"networks"`
-	Banned   int    `json:"banned"`
-	Round    uint64 `json:"round"`
+	AtMs         int64  `json:"at_ms"`
+	Entries      int    `json:"entries"`
+	Networks     uint32 `json:"networks"`
+	NetworkLimit int    `json:"network_limit"`
+	Banned       int    `json:"banned"`
+	Round        uint64 `json:"round"`
 }
 
 type award struct {
@@ -112,6 +121,7 @@ type sealed struct {
 	digest  []byte
 
 	crowds map[uint32]uint32 // the entries of each crowded network
+	won    map[uint32]int    // the tickets that each has won so far
 	banned int
 
 	keptBytes int64 // see sealedMax
@@ -119,7 +129,7 @@ type sealed struct {
 }
 
 func readSealed(in *reader) (*sealed, error) {
-	s := &sealed{version: 1, crowds: map[uint32]uint32{}}
+	s := &sealed{version: 1, crowds: map[uint32]uint32{}, won: map[uint32]int{}}
 	for _, read := range []func(*reader) error{s.readHeader, s.readDates, s.readEntries, s.readSeal} {
 		if err := read(in); err != nil {
 			return nil, err
@@ -227,10 +237,7 @@ func (s *sealed) parseRequest(in *reader, fields []byte) (*request, error) {
 		return nil, err
 	}
 	w := &r.Wish
-	count := int(w.Count)
-	for _, t := range w.Tickets {
-		count += int(t.Count)
-	}
+	count := w.ticketCount()
 	switch {
 	case max(len(w.Sections), len(w.Tickets), len(w.Dates)) > choicesMax:
 		return nil, in.fail("entry.wish", "a list has more than %d elements", choicesMax)
@@ -267,6 +274,9 @@ func (s *sealed) readSeal(in *reader) error {
 		return in.fail("seal.networks", "it is %d, but %d entries name %d", s.seal.Networks, len(s.entries), len(s.crowds))
 	case !isTime(s.seal.AtMs) || s.seal.AtMs < s.ballot.ClosesMs:
 		return in.fail("seal.at_ms", "it is not a time from the close on")
+	}
+	if want := s.networkLimit(); s.seal.NetworkLimit != want {
+		return in.fail("seal.network_limit", "it is %d, but %d follows from the seats and the wishes", s.seal.NetworkLimit, want)
 	}
 	if want := s.ballot.Beacon.roundAfter(s.seal.AtMs + int64(s.ballot.DrawDelayMs)); s.seal.Round != want {
 		return in.fail("seal.round", "it is %d, but %d follows from the time of the seal", s.seal.Round, want)

@@ -32,10 +32,11 @@ type priceType struct {
 }
 
 type tier struct {
-	Name   string      `json:"name"`
-	Taken  uint32      `json:"taken"`
-	Days   []int       `json:"days"`
-	Prices []priceStep `json:"prices"`
+	Name     string      `json:"name"`
+	Taken    uint32      `json:"taken"`
+	PerOrder int         `json:"per_order"`
+	Days     []int       `json:"days"`
+	Prices   []priceStep `json:"prices"`
 }
 
 type priceStep struct {

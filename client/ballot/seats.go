@@ -16,6 +16,9 @@ func (s *sealed) allocate(r *request) (*date, []place) {
 	if r.Excluded || r.failedAt == s.version {
 		return nil, nil
 	}
+	if limit := s.seal.NetworkLimit; limit > 0 && r.Network != 0 && s.won[r.Network]+r.Wish.ticketCount() > limit {
+		return nil, nil
+	}
 	for d := range s.datesOf(&r.Wish) {
 		t := &terms{}
 		if len(r.Terms) > 0 {
@@ -27,6 +30,7 @@ func (s *sealed) allocate(r *request) (*date, []place) {
 		attempt := search{date: d, wish: &r.Wish, terms: *t}
 		if attempt.run() {
 			d.take(attempt.picked)
+			s.won[r.Network] += len(attempt.picked)
 			s.version++
 			return d, attempt.picked
 		}
@@ -69,17 +73,40 @@ func (s *search) run() bool {
 		if !s.isWithinLimits() {
 			return s.undo(0)
 		}
-		if s.wish.PriceMaxMinor == 0 {
-			return true
+		tier, isInTheWay := s.tierOverLimit()
+		if !isInTheWay && s.wish.PriceMaxMinor != 0 {
+			var price int64
+			price, tier = s.mostExpensive()
+			isInTheWay = price > s.wish.PriceMaxMinor
 		}
-		price, tier := s.mostExpensive()
-		if price <= s.wish.PriceMaxMinor {
+		if !isInTheWay {
 			return true
 		}
 		s.undo(0)
 		s.leftOut = append(s.leftOut, tier)
 	}
 	return false
+}
+
+// tierOverLimit returns the tier of the first picked seat whose tier has more picked seats than its per_order.
+func (s *search) tierOverLimit() (tier uint16, found bool) {
+	for _, p := range s.picked {
+		tier = p.seat().Tier
+		limit := s.date.Tiers[tier].PerOrder
+		if limit == 0 {
+			continue
+		}
+		count := 0
+		for _, other := range s.picked {
+			if other.seat().Tier == tier {
+				count++
+			}
+		}
+		if count > limit {
+			return tier, true
+		}
+	}
+	return 0, false
 }
 
 // undo frees all picked seats but the first keep. It returns false, for the attempt that has failed.

@@ -72,6 +72,9 @@ type Event struct {
 	Resale *Resale `yaml:"resale,omitempty"`
 	// Exchanges and upgrades on the order's page.
 	Exchanges *Exchanges `yaml:"exchanges,omitempty"`
+	// Puts a name on each ticket, which the door's scanner shows for an ID check. Only staff can change it. Such tickets cannot
+	// be transferred, and can always be returned for resale.
+	Personalized bool `yaml:"personalized,omitempty"`
 	// When holders get the codes of their tickets. Without this block they get them at once.
 	TicketCodes TicketCodes `yaml:"ticket_codes,omitempty"`
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
@@ -141,6 +144,8 @@ type Tier struct {
 	// How many tickets there are, for a ticket type without seats. It then needs no section. At a festival whose days have a
 	// capacity, leave it out to sell as many as the days allow.
 	Quantity uint32 `yaml:"quantity,omitempty" max:"UnitsPerEventMax" example:"500"`
+	// The most tickets of this type that one person may buy, on all dates of the show together.
+	PerPerson uint8 `yaml:"per_person,omitempty" max:"UnitsPerHoldMax" default:"no limit" example:"2"`
 	// Price of a seat with all decimals of the currency, or none.
 	Price Price `yaml:"price,omitempty" or:"price_minor" example:"49.00"`
 	// The price in the smallest unit of the currency, instead of `price`.
@@ -240,7 +245,8 @@ func limitPerPerson(written CountOrNone, s *eventspec.Spec) uint16 {
 }
 
 func (f *reader) readTier(in Tier, field string) {
-	t := eventspec.Tier{ID: in.ID, Name: in.Name, Description: in.Description, PriceMinor: in.PriceMinor}
+	t := eventspec.Tier{ID: in.ID, Name: in.Name, Description: in.Description, PriceMinor: in.PriceMinor,
+		PerPersonMax: in.PerPerson}
 	if in.Price != "" {
 		t.PriceMinor = f.price(in.Price, field+".price")
 	}

@@ -53,6 +53,7 @@ func linksOf(file, spec any) []link {
 			{&f.Transfers, &s.Transfers},
 			{&f.Resale, &s.Resale},
 			{&f.Exchanges, &s.Exchanges},
+			{&f.Personalized, &s.Personalized},
 			{&f.TicketCodes, s},
 			{&f.PriceTypes, &s.Prices.Types},
 			{&f.Accessible, &s.Accessible},

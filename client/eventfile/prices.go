@@ -85,7 +85,8 @@ func (f *reader) typePrices(normal int64, byName map[string]Price, field string)
 // formatTier converts a tier and all its prices to their form in the event file.
 func formatTier(s *eventspec.Spec, tier int) Tier {
 	t := &s.Tiers[tier]
-	out := Tier{Name: t.Name, ID: t.ID, Description: t.Description, Price: formatMinor(t.PriceMinor, s.Currency)}
+	out := Tier{Name: t.Name, ID: t.ID, Description: t.Description, PerPerson: t.PerPersonMax,
+		Price: formatMinor(t.PriceMinor, s.Currency)}
 	normal := []int64{t.PriceMinor}
 	for _, kind := range s.Prices.Types[min(1, len(s.Prices.Types)):] {
 		normal = append(normal, kind.TierMinor[tier])

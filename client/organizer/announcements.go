@@ -44,7 +44,7 @@ type Announcement struct {
 // hours, and 20 in all. The same words as the last time are not sent again within 24 hours.
 var EmailHolders = define[HolderEmail, HolderEmailList](Row{Name: "emailHolders", Route: "POST /events/{event}/emails",
 	Roles: Owners, Command: "event email",
-	Summary: "Email a message to everyone who holds a ticket of a date",
+	Summary: "Email a message to everyone who holds a ticket of a date, or is on its waitlist",
 	Help: `Each person gets one email, also friends to whom a ticket was transferred. It needs a confirmation: answer the
 prompt, or pass --yes. A date takes 3 emails in 24 hours, and 20 in all. It is safe to repeat.`,
 	Example: `holdfast event email hamlet --subject "Come by tram" --text "The car park is closed tonight." --preview
@@ -59,9 +59,10 @@ var PreviewHolderEmail = define[HolderEmail, Announcement](Row{Name: "previewHol
 // HolderEmail is an email in the organizer's own words. Holders get it with a greeting, the date and a link to their tickets.
 type HolderEmail struct {
 	EventAction
-	Subject string `json:"subject" cli:",required" help:"one line of at most 150 bytes"`
-	Text    string `json:"text" cli:",required" help:"plain text of at most 4000 bytes; an empty line begins a paragraph"`
-	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm that the email is to be sent"`
+	Subject  string `json:"subject" cli:",required" help:"one line of at most 150 bytes"`
+	Text     string `json:"text" cli:",required" help:"plain text of at most 4000 bytes; an empty line begins a paragraph"`
+	Waitlist bool   `json:"waitlist,omitempty" help:"write to the people on the waitlist instead"`
+	Confirm  bool   `json:"confirm,omitempty" cli:"yes" help:"confirm that the email is to be sent"`
 }
 
 // ListHolderEmails lists what was written to the holders of a date, oldest first.
@@ -82,5 +83,6 @@ type SentEmail struct {
 	Subject    string    `json:"subject"`
 	Text       string    `json:"text"`
 	Recipients int       `json:"recipients"`
-	Sending    bool      `json:"sending,omitempty"` // the recipients are still being counted
+	Waitlist   bool      `json:"waitlist,omitempty"` // it went to the people on the waitlist
+	Sending    bool      `json:"sending,omitempty"`  // the recipients are still being counted
 }

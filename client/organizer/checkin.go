@@ -88,6 +88,10 @@ type Scan struct {
 	Undone    bool      `json:"undone,omitempty"`
 	// InvoiceOpen: the guest may pass, but the order's invoice is not paid. Lists of scans lack it.
 	InvoiceOpen bool `json:"invoice_open,omitempty"`
+	// CheckID: the ticket is personalized, and the guest must show an ID with the name Holder. If that cannot be read, Holder
+	// is missing, and the printed name counts. Lists of scans lack both.
+	CheckID bool   `json:"check_id,omitempty"`
+	Holder  string `json:"holder,omitempty"`
 	// Earlier: it was made for the date from which the event was postponed, and counts for nothing.
 	Earlier bool `json:"earlier,omitempty"`
 	// Conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given
@@ -162,6 +166,8 @@ type DoorList struct {
 	Event uint32    `json:"event"` // the number in the event's codes
 	At    time.Time `json:"at"`    // it knows all scans and changes before this time
 	Ends  time.Time `json:"ends,omitzero"`
+	// Personalized says that guests must show an ID. The list has no names, so an offline door compares the printed one.
+	Personalized bool `json:"personalized,omitempty"`
 	// DayEnds says when each day of the event ends. A scan counts for the first day that has not ended.
 	DayEnds []time.Time `json:"day_ends,omitempty"`
 	// RestrictedDays are the days, from 0, on which some type of ticket is not valid, and RestrictedAddOnDays those on

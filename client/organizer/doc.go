@@ -22,7 +22,8 @@
 //   - Start and stop it: [PublishEvent], [OpenSale], [PauseSale], [CloseSale]
 //   - Watch it: [GetOverview], [ListAttention]
 //   - Manage the waiting room or a ballot: [GetQueue], [SetQueueRate], [SetQueueCeiling], [GetBallot], [ListWinners]
-//   - Find and ban touts: [GetReview], [DecideGroup]
+//   - Find and ban touts: [GetReview], [FindBuyer], [DecideGroup]
+//   - See who waits for returned tickets: [ListWaitlist], [RemoveFromWaitlist]
 //   - Sell at the box office: [HoldAtBoxOffice], [Sell], [RecordPayment]
 //   - Announce a change: [PostponeEvent], [ChangeVenue], [CancelEvent], [EmailHolders]
 //

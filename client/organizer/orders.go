@@ -212,7 +212,7 @@ var EmailOrder = define[OrderAction, Order](Row{Name: "emailOrder", Route: "POST
 var ChangeBuyer = define[BuyerChange, Order](
 	Row{Name: "changeBuyer", Route: "POST /events/{event}/orders/{order}/buyer",
 		Roles: OrderEditors, Command: "order change",
-		Summary: "Correct the buyer's name or address, or issue or correct their invoice"},
+		Summary: "Correct the buyer's name or address, the name on a ticket, or their invoice"},
 )
 
 // BuyerChange has the values to replace.
@@ -222,6 +222,9 @@ type BuyerChange struct {
 	Email string `json:"email,omitempty"`
 	// The addressee of the invoice. With it, the order's receipt is an invoice, under the same number.
 	Billing *Billing `json:"billing,omitempty" cli:"-"`
+	// These two put another name on a personalized ticket.
+	Ticket     holdfast.TicketNumber `json:"ticket,omitempty" help:"the number of a personalized ticket in its order, from 1"`
+	TicketName string                `json:"ticket_name,omitempty" help:"the new name on that ticket"`
 }
 
 // ExportBuyer answers a buyer's request for a copy of their personal data. It returns what an erasure would erase, with staff's

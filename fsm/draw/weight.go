@@ -33,6 +33,10 @@ func NetworkWeight(entries, networks uint32) uint32 {
 	return min(entries, uint32(bound))
 }
 
+// NetworkShare returns how many of a sale's tickets one network may have while others wait: a quarter, or one full order of
+// perOrder tickets if that is more.
+func NetworkShare(tickets, perOrder uint32) uint32 { return max(tickets/4, perOrder) }
+
 // CrowdedNetwork is a network that has more entries than weight.
 type CrowdedNetwork struct {
 	ID      holdfast.Trait

@@ -166,7 +166,9 @@ const (
 
 // AllQuestions returns a new list of the questions that an order may have answers to: those that are asked, and then
 // those that were removed.
-func (s *Spec) AllQuestions() []Question { return slices.Concat(s.Questions, s.RemovedQuestions) }
+func (s *Spec) AllQuestions() []Question {
+	return slices.Concat(s.AskedQuestions(), s.RemovedQuestions)
+}
 
 // QuestionName returns the name of the question with an id, also of a removed one. It returns the id if the event never
 // had the question, as after an exchange from another date.
@@ -187,7 +189,7 @@ func (s *Spec) validateQuestions() error {
 		return invalid("questions", "%d, at most %d", len(s.Questions), QuestionsMax)
 	}
 	names := map[string]bool{}
-	for i, q := range s.AllQuestions() {
+	for i, q := range slices.Concat(s.Questions, s.RemovedQuestions) {
 		if i == len(s.Questions) {
 			clear(names) // a spec that was read and edited may ask a removed question again
 		}
@@ -197,6 +199,8 @@ func (s *Spec) validateQuestions() error {
 			return err
 		}
 		switch {
+		case q.Name == HolderQuestionID || q.ID == HolderQuestionID:
+			return invalid(field+".name", "%q is the name on a personalized ticket: set personalized instead", HolderQuestionID)
 		case q.Label == "" || validLine(field, q.Label, questionMax) != nil:
 			return invalid(field+".label", "one line of 1 to %d characters", questionMax)
 		case q.Kind > AskConsent:

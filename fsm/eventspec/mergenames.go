@@ -75,7 +75,7 @@ func followsTier(section *Section, tier *Tier, next *Spec) bool {
 // a number, so that reports tell their answers apart.
 func (s *Spec) QuestionsRemovedBy(next *Spec) []Question {
 	spare := spareNames{old: s, next: next, format: "-%d"}
-	removed := slices.DeleteFunc(s.AllQuestions(), func(q Question) bool { return IndexOfID(next.Questions, q.ID) >= 0 })
+	removed := slices.DeleteFunc(slices.Concat(s.Questions, s.RemovedQuestions), func(q Question) bool { return IndexOfID(next.Questions, q.ID) >= 0 })
 	return edited(removed, func(q *Question) { q.Name = nameAmong(next.Questions, *q, &spare) })
 }
 

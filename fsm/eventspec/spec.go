@@ -66,6 +66,9 @@ type Spec struct {
 	CalledOff []Day `cbor:"48,keyasint,omitempty"`
 	// HideStock keeps exact numbers of tickets off the buyers' pages and out of their API.
 	HideStock bool `cbor:"49,keyasint,omitzero"`
+	// Personalized puts a name on each ticket, which the door checks and only staff can change. It overrides Transfers and
+	// Resale: see TransferRules, ResaleRules and AskedQuestions.
+	Personalized bool `cbor:"50,keyasint,omitzero"`
 }
 
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
@@ -118,6 +121,14 @@ type Tier struct {
 	Entrances uint32 `cbor:"8,keyasint,omitzero"`
 	// ID stays when the tier is renamed. It is optional in a written spec: see Spec.WithIDs.
 	ID string `cbor:"9,keyasint,omitzero"`
+	// PerPersonMax is the most tickets of the tier that one order, one mailbox and one card may have on all dates of the show.
+	// 0 means no limit beside those of HoldRules. An add-on has none.
+	PerPersonMax uint8 `cbor:"10,keyasint,omitzero"`
+}
+
+// LimitsTiers reports whether any tier has a limit per person.
+func (s *Spec) LimitsTiers() bool {
+	return slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.PerPersonMax > 0 })
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -229,9 +240,6 @@ func (r HoldRules) WithDefaults() HoldRules {
 	return r
 }
 
-// MayExtend reports whether an open hold can get more time. extended says whether it already has.
-func (r HoldRules) MayExtend(extended bool) bool { return !extended && !r.NoExtension }
-
 // Validate checks the event description. The error names the invalid field.
 func (s *Spec) Validate() error {
 	if err := s.validateFields(); err != nil {
@@ -281,6 +289,9 @@ func (s *Spec) validateFields() error {
 		}
 		if err := validDetail(field+".description", t.Description); err != nil {
 			return err
+		}
+		if t.AddOn && t.PerPersonMax > 0 || t.PerPersonMax > holdfast.UnitsPerHoldMax {
+			return invalid(field+".per_person", "at most %d, and none for an add-on", holdfast.UnitsPerHoldMax)
 		}
 	}
 	if err := s.validateSections(); err != nil {

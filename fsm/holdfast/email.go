@@ -18,7 +18,7 @@ func (t NotificationReason) EmailPriority() EmailPriority {
 		return EmailOffer
 	case NotificationMessage, NotificationPostponed, NotificationVenueChanged, NotificationEventChanged,
 		NotificationEventCancelled, NotificationBanned, NotificationBanLifted, NotificationRefunded,
-		NotificationBallotLost, NotificationBallotReminder:
+		NotificationBallotLost, NotificationBallotReminder, NotificationWaitlistMessage, NotificationWaitlistCancelled:
 		return EmailBulk
 	}
 	return EmailTransactional

@@ -48,6 +48,8 @@ type Hold struct {
 	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
 	Quote     *Quote
 	HasPerson bool
+	// Extendable is true if Extend would give the hold more time now. Only GetHold sets it.
+	Extendable bool `cbor:",omitzero"`
 	// Extended is true if the deadline has been extended (set only by GetHold).
 	// RemainingLimit is how many more tickets the buyer may hold or buy (not set by GetHold).
 	// Repeated is true if the request was a retry of one that the shard had already executed.

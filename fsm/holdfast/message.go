@@ -21,5 +21,6 @@ type Message struct {
 	Subject, Text string
 	SentAt        time.Time // by the shard's wall clock
 	Recipients    int       // the people for whom an email has been put into the outbox so far
+	ToWaitlist    bool      // it went to the people on the waitlist instead
 	Sending       bool      // some holders are still to be found
 }

@@ -125,8 +125,8 @@ const (
 	// TurnMissed: the visitor did not enter the shop before their turn ended. The result contains their new position in
 	// the queue.
 	TurnMissed Outcome = 81
-	// TurnDeferred: the visitor's network has had its share of turns, and people from other networks wait behind it. The
-	// result contains the visitor's new position. This happens at most once to an entry.
+	// TurnDeferred: the visitor's network has had its share of turns or of tickets, and people from other networks wait. The
+	// result contains the visitor's new position.
 	TurnDeferred Outcome = 37
 	// SessionsFull: the shop already has the maximum number of visitors. This visitor keeps their turn and can retry.
 	SessionsFull Outcome = 82
@@ -159,7 +159,8 @@ const (
 	HoldInPayment Outcome = 26
 	// HoldAlreadySold: the hold has become an order.
 	HoldAlreadySold Outcome = 27
-	// HoldNotExtendable: the hold has already been extended, or the event allows no extension.
+	// HoldNotExtendable: the hold has already been extended, the event allows no extension, or the hold's network has more
+	// unpaid tickets than its allowance while others wait.
 	HoldNotExtendable Outcome = 28
 
 	// BuyerHasHold: the buyer already has a hold for this event. The result contains its id.
@@ -179,6 +180,11 @@ const (
 	BuyerBanned Outcome = 35
 	// MailboxHasEntry: another buyer with the same mailbox has entered the ballot, or is on the waitlist.
 	MailboxHasEntry Outcome = 36
+	// NetworkAtLimit: the buyer's IP network has as many tickets as it may have now: its share while other networks wait, or
+	// as many unpaid ones as it may hold at once.
+	NetworkAtLimit Outcome = 39
+	// TierLimit: the order would have more tickets of a tier than one person may have.
+	TierLimit Outcome = 29
 	// DecisionsFull: staff have decided about DecisionsMax groups on this date.
 	DecisionsFull Outcome = 38
 	// NotesFull: the purchase has had NotesPerPurchaseMax notes.
@@ -370,7 +376,7 @@ func Outcomes() []Outcome {
 		BuyerCoolingDown, BuyerOverLimit, BallotFull, SeatingPlanSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
 		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
-		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
+		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit, TierLimit, NetworkAtLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
@@ -524,6 +530,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"another date of the show still needs the buyer; nothing was erased: erase them with that date"},
 	DecisionsFull: {"decisions_full",
 		"the event has the maximum number of decisions about groups; nothing was changed: clear one that you no longer need"},
+	NetworkAtLimit: {"network_at_limit",
+		"people on your network have as many tickets as it may have at the moment; no seats were reserved: try again, or join the waitlist"},
+	TierLimit: {"tier_limit", "these are more tickets of one type than a person may have; no seats were reserved: choose fewer"},
 	TurnDeferred: {"turn_deferred",
 		"many people on your network have had their turn, so others go first; you have a new position and will be called again"},
 	SeatRestricted: {"seat_restricted", "a selected seat is not available to you; no seats were reserved"},

@@ -96,6 +96,8 @@ const pinnedOutcomes = `
 48 wheelchair_limit
 49 companion_alone
 47 price_type_limit
+29 tier_limit
+39 network_at_limit
 50 attempt_stale
 51 amount_mismatch
 52 payment_reused

@@ -15,6 +15,7 @@ type ShardLimits struct {
 	JoinBatchesMax      int
 	ListedJoinsMax      int
 	QueueNetworksMax    int
+	WaitlistPageMax     int
 	WaitlistMax         int
 	BallotEntriesMax    int
 	BallotSectionsMax   int

@@ -139,15 +139,22 @@ const (
 	AppealTextMax = 1000
 )
 
-// Review groups the orders and entries of all dates of a show by their traits.
+// Review groups the orders, holds and entries of all dates of a show by their traits.
 type Review struct {
 	Currency        Currency
 	Orders, Tickets int // sold online, and still valid
 	Entries         int // of the waiting rooms and the ballots
+	Unpaid
 	// Groups has the undecided groups with the highest scores first, and then all decided ones. If the request names a group,
 	// it has only that.
 	Groups  []ReviewedGroup
-	Members []GroupMember // only if the request names a group: its first orders, and then its first ballot entries
+	Members []GroupMember // only if the request names a group: its first orders, and then its first entries
+}
+
+// Unpaid counts what people have asked for, and have not bought.
+type Unpaid struct {
+	Holds, HeldTickets            int // open holds and offers whose network is known; they count for no other trait
+	Waitlisted, WaitlistedTickets int // entries of waitlists
 }
 
 // ReviewedGroup has the figures of one group.
@@ -157,7 +164,9 @@ type ReviewedGroup struct {
 	People          int // different cards of those orders; an order without a card counts by its mailbox
 	Entries         int
 	Refusals        int // payments that were voided because of a limit or a ban
-	// Score adds up what one person rarely has: entries or orders after the first, refusals, and tickets beyond two for each of People.
+	Unpaid
+	// Score adds up what one person rarely has: entries after the first, or else orders, holds and waitlist entries after the
+	// first; refusals; and tickets beyond two for each of People, each hold and each waitlist entry.
 	Score      int
 	Suspicious bool // it is undecided, and large enough for a warning
 
@@ -166,12 +175,12 @@ type ReviewedGroup struct {
 	CancelOrders, CancelTickets int
 	RefundMinor                 int64
 
-	Example   HoldID // an order or a ballot's entry, whose personal data can name the group; zero if it has none
+	Example   HoldID // an order or an entry, whose personal data can name the group; zero if it has none
 	Decision  Decision
 	DecidedAt time.Time
 }
 
-// GroupMember is an order, or an entry of a ballot.
+// GroupMember is an order, an entry of a ballot, or an entry of a waitlist that has an email address.
 type GroupMember struct {
 	ID      HoldID
 	Event   EventRef  // only Name and ID are set

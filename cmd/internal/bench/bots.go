@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,8 +41,8 @@ type botsFlags struct {
 func botsCommand(out *console.Console) *cobra.Command {
 	var f botsFlags
 	opponents := []string{noAttacker}
-	for _, attacker := range bots.Attackers {
-		opponents = append(opponents, attacker.Name)
+	for _, kind := range attackerKinds {
+		opponents = append(opponents, kind.name)
 	}
 	opponents = append(opponents, campus)
 	c := &cobra.Command{
@@ -49,12 +50,17 @@ func botsCommand(out *console.Console) *cobra.Command {
 		Short: "Measure how many tickets scripts take from fans",
 		Long: `Sell an event with default settings to fans, who want two tickets each, and to one attacker at a time. All use the HTTP
 interface of two frontends. Scripts have their own email domain, solve puzzles, confirm their addresses, and retry.
+Each kind of attacker tries several numbers of entries, cards, networks and tickets, and the table has its worst result.
 
   none        only the fans; the others' times are compared with this
   one-card    buys with 1 card from 1 network
+  cards       buys with up to 100 cards from 1 network
+  ideal       buys with iDEAL, which names no payer, from 1 network
+  free        takes the tickets of a free event from 1 network
+  idle        keeps its sessions alive, or ignores its offers, from 1 to 4 networks
+  hoard       holds seats for as long as it can and never pays, from 1 to 4 networks
+  waitlist    hoard, and also through emailed offers of the waitlist; not in a ballot
   farm        buys with 20 cards from 500 networks
-  idle        keeps its sessions alive, or ignores its offers, from 1 network
-  hoard       holds seats for as long as it can and never pays, from 1 network
   idle-farm   idle, from 500 networks
   hoard-farm  hoard, from 500 networks
   campus      no script, but half as many fans again, behind one address
@@ -63,8 +69,9 @@ Once a script has bought what it can, staff cancel the first group of the review
 new mailboxes. Staff do nothing else. A tenth of the fans abandon their seats.
 
 All default times and the fans' pauses are divided by --speed. The 15 s for a late payment are not, which favours the hoarders.
-hoard-farm takes up to an hour, and the others 1 to 7 minutes. A ballot's winners have as long to pay as a buyer has. Exit code 3: a script kept more than its cards' limits, was not first in
-the review, or got returned seats; or a fan was refused or not served; or the campus had less than half the others' chance.`,
+hoard-farm takes up to an hour, and the other sales 1 to 7 minutes each. A ballot's winners have as long to pay as a buyer has.
+Exit code 3: a script got more than its cards' limits, or a quarter of the tickets from one network, was not first in the review,
+or got returned seats; or a fan was refused or not served; or the campus had less than half the others' chance.`,
 		Example: `  holdfast bench bots -o json
   holdfast bench bots --sales queue --attackers none,hoard`,
 		Args: cobra.NoArgs,
@@ -98,7 +105,7 @@ the review, or got returned seats; or a fan was refused or not served; or the ca
 	flags.StringSliceVar(&f.attackers, "attackers", opponents, "one sale for each of these")
 	flags.IntVar(&f.seats, "seats", 400, "number of seats")
 	flags.IntVar(&f.fans, "fans", 200, "number of fans")
-	flags.IntVar(&f.entries, "entries", 0, "entries of the script; 0: 500 for idle-farm and hoard-farm, and 1000 for the others")
+	flags.IntVar(&f.entries, "entries", 0, "try only the first tactic of each script, with this many entries")
 	flags.IntVar(&f.speed, "speed", 40, "how many times faster than real time the sale runs")
 	flags.Uint8Var(&f.workBits, "work-bits", 0, "give the event a puzzle of this difficulty; 0: none, as by default")
 	flags.DurationVar(&f.timeLimit, "time-limit", time.Hour, "end a sale after this long")
@@ -110,7 +117,8 @@ the review, or got returned seats; or a fan was refused or not served; or the ca
 type botsReport struct {
 	Seats    int        `json:"seats"`
 	Speed    int        `json:"speed"`
-	Sales    []botsSale `json:"sales"`
+	Sales    []botsSale `json:"sales"`            // the worst of each attacker
+	Milder   []botsSale `json:"milder,omitempty"` // the others that were tried
 	Problems []string   `json:"problems,omitempty"`
 }
 
@@ -118,8 +126,9 @@ type botsReport struct {
 type botsSale struct {
 	Sale     string                  `json:"sale"`
 	Attacker string                  `json:"attacker"`
-	Script   organizer.AttackResults `json:"script"`      // with the tickets that staff have cancelled
-	LimitMax int                     `json:"limit_total"` // the limit per person, times the script's cards
+	Script   organizer.AttackResults `json:"script"` // with the tickets that staff have cancelled
+	Tactic   string                  `json:"tactic,omitempty"`
+	LimitMax int                     `json:"limit_total"` // what the script's cards and the share of its networks allow
 	Review   *botsReview             `json:"review,omitempty"`
 
 	Fans       int            `json:"fans"`
@@ -135,6 +144,8 @@ type botsSale struct {
 	AllMs  float64 `json:"all_ms"`
 	// AllMs divided by that of the sale without an attacker, if there was one.
 	Slowdown float64 `json:"slowdown,omitempty"`
+	// MostMs minus that of the sale without an attacker, at the speed of life.
+	DelayMs float64 `json:"delay_ms,omitempty"`
 
 	lastError error // of a fan
 }
@@ -149,8 +160,8 @@ type botsReview struct {
 
 func (r botsReport) Table(w io.Writer) {
 	seconds := func(ms float64) string { return fmt.Sprintf("%.1f s", ms/1000) }
-	console.Row(w, "SALE", "ATTACKER", "ENTRIES", "ITS TICKETS", "FANS' TICKETS", "SERVED", "REFUSED", "HALF", "90 %", "ALL",
-		"SLOWDOWN", "NOTE")
+	console.Row(w, "SALE", "ATTACKER", "WORST TACTIC", "ITS TICKETS", "FANS' TICKETS", "SERVED", "REFUSED", "HALF", "90 %", "ALL",
+		"DELAY IN LIFE", "NOTE")
 	for _, s := range r.Sales {
 		note := "-"
 		if s.Review != nil {
@@ -159,13 +170,13 @@ func (r botsReport) Table(w io.Writer) {
 		} else if s.Attacker == campus {
 			note = fmt.Sprintf("the campus had %.2f of the others' chance", s.CampusChance)
 		}
-		slowdown := "-"
+		delay := "-"
 		if s.Slowdown > 0 {
-			slowdown = fmt.Sprintf("%.2f", s.Slowdown)
+			delay = fmt.Sprintf("%.1f min", s.DelayMs/60_000)
 		}
-		console.Row(w, s.Sale, s.Attacker, s.Script.Entries, s.Script.Tickets, s.FanTickets,
+		console.Row(w, s.Sale, s.Attacker, cmp.Or(s.Tactic, "-"), s.Script.Tickets, s.FanTickets,
 			fmt.Sprintf("%d of %d", s.FansServed, s.Fans), s.refused(), seconds(s.HalfMs), seconds(s.MostMs), seconds(s.AllMs),
-			slowdown, note)
+			delay, note)
 	}
 }
 
@@ -180,7 +191,7 @@ func (s *botsSale) refused() (fans int) {
 func (s *botsSale) problem() string {
 	switch {
 	case s.Script.Tickets > s.LimitMax:
-		return fmt.Sprintf("the script bought %d tickets, and its cards allow %d", s.Script.Tickets, s.LimitMax)
+		return fmt.Sprintf("the script bought %d tickets, and its cards and networks allow %d", s.Script.Tickets, s.LimitMax)
 	case s.Review != nil && !s.Review.IsScript:
 		return "the review did not show the script first"
 	case s.Review != nil && s.Review.ScriptTicketsAfter > 0:
@@ -202,24 +213,49 @@ func benchBots(ctx context.Context, out *console.Console, f botsFlags) (report b
 	defer func() { err = errors.Join(err, os.RemoveAll(f.dir)) }()
 	report = botsReport{Seats: f.seats, Speed: f.speed}
 	for _, kind := range f.sales {
-		undisturbedMs := 0.0
-		for _, attacker := range f.attackers {
-			out.Progress("%s: %s", kind, attacker)
-			run := &botsRun{botsFlags: f, result: botsSale{Sale: kind, Attacker: attacker}}
-			if err := run.run(ctx); err != nil {
-				return report, fmt.Errorf("%s against %s: %w", kind, attacker, err)
+		var undisturbed botsSale
+		for _, opponent := range f.attackers {
+			tried, err := f.search(ctx, out, kind, opponent, &undisturbed)
+			if err != nil {
+				return report, fmt.Errorf("%s against %s: %w", kind, opponent, err)
 			}
-			sale := run.result
-			if attacker == noAttacker {
-				undisturbedMs = sale.AllMs
-			} else if undisturbedMs > 0 && attacker != campus {
-				sale.Slowdown = sale.AllMs / undisturbedMs
-			}
-			if problem := sale.problem(); problem != "" {
-				report.Problems = append(report.Problems, fmt.Sprintf("%s against %s: %s", kind, attacker, problem))
-			}
-			report.Sales = append(report.Sales, sale)
+			report.add(tried)
 		}
 	}
 	return report, nil
+}
+
+// search runs a sale for each tactic of an opponent. undisturbed is the sale without an attacker, once that has run.
+func (f botsFlags) search(ctx context.Context, out *console.Console, kind, opponent string, undisturbed *botsSale) (tried []botsSale, _ error) {
+	for _, tactic := range tacticsOf(opponent, kind, f.entries) {
+		run := &botsRun{botsFlags: f, attacker: tactic, result: botsSale{Sale: kind, Attacker: opponent, Tactic: describeTactic(tactic)}}
+		out.Progress("%s: %s %s", kind, opponent, run.result.Tactic)
+		if err := run.run(ctx); err != nil {
+			return nil, err
+		}
+		sale := run.result
+		if opponent == noAttacker {
+			*undisturbed = sale
+		} else if undisturbed.AllMs > 0 && opponent != campus {
+			sale.Slowdown = sale.AllMs / undisturbed.AllMs
+			sale.DelayMs = (sale.MostMs - undisturbed.MostMs) * float64(f.speed)
+		}
+		tried = append(tried, sale)
+	}
+	return tried, nil
+}
+
+// add notes the problems of all sales of one opponent, and lists the worst.
+func (r *botsReport) add(tried []botsSale) {
+	slices.SortFunc(tried, func(a, b botsSale) int { return compareHarm(b, a) })
+	for i, sale := range tried {
+		if problem := sale.problem(); problem != "" {
+			r.Problems = append(r.Problems, strings.TrimSpace(sale.Sale+" against "+sale.Attacker+" "+sale.Tactic)+": "+problem)
+		}
+		if i == 0 {
+			r.Sales = append(r.Sales, sale)
+		} else {
+			r.Milder = append(r.Milder, sale)
+		}
+	}
 }

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/bots"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -49,7 +49,8 @@ const (
 
 type botsRun struct {
 	botsFlags
-	result botsSale
+	attacker bots.Attacker // zero without a script
+	result   botsSale
 
 	client *client.Client
 	shop   *localcluster.Shop
@@ -83,39 +84,40 @@ func (r *botsRun) run(ctx context.Context) (err error) {
 	if err := mail.Start(emailConfig); err != nil {
 		return err
 	}
-	shop, err := cluster.StartShop(localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(1, 0),
-		Flags: []string{"--email-config", emailConfig}})
+	flags := []string{"--email-config", emailConfig}
+	if r.attacker.Method == bots.ByIDEAL {
+		flags = append(flags, "--payment-methods", "card,ideal")
+	}
+	shop, err := cluster.StartShop(localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(1, 0), Flags: flags})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, shop.Close()) }()
 	r.shop = shop
 	r.sale.Frontends = shop.Addresses
-	r.sale.Provider = shop.SandboxURL
-
-	attacker, _ := bots.AttackerNamed(r.result.Attacker)
-	if attacker.Entries > 0 {
-		attacker.Entries = cmp.Or(r.entries, attacker.Entries)
+	if r.attacker.Method != bots.ForFree {
+		r.sale.Provider = shop.SandboxURL
 	}
-	entryTime := r.entryTime(attacker)
+
+	entryTime := r.entryTime()
 	if err := r.createEvent(ctx, entryTime); err != nil {
 		return err
 	}
 	if err := shop.Ready(ctx, botsEvent); err != nil {
 		return err
 	}
-	return r.sell(ctx, attacker, entryTime)
+	return r.sell(ctx, entryTime)
 }
 
-func (r *botsRun) entryTime(attacker bots.Attacker) time.Duration {
+func (r *botsRun) entryTime() time.Duration {
 	each := botsTimePerJoin
-	if r.result.Sale == saleBallot {
+	if r.result.Sale == saleBallot || r.attacker.UsesWaitlist {
 		each = botsTimePerEntrant
 	}
 	if r.workBits > 0 { // an entrant solves two puzzles, a crowded network's are harder, and a hash takes about 100 ns
 		each += 400 * time.Nanosecond << r.workBits
 	}
-	return botsEntryTimeMin + each*time.Duration(attacker.Entries+r.fans*3/2)
+	return botsEntryTimeMin + each*time.Duration(r.attacker.Entries+r.fans*3/2)
 }
 
 const botsEvent = "final"
@@ -124,7 +126,12 @@ const botsEvent = "final"
 func (r *botsRun) createEvent(ctx context.Context, entryTime time.Duration) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "name: %s\ntitle: The final\ncurrency: eur\nvenue: {name: Arena, time_zone: UTC}\n", botsEvent)
-	text.WriteString("tiers: [{name: A, price: \"89.00\"}]\nsections:\n  - name: Stalls\n    tier: A\n    rows:\n")
+	price := "89.00"
+	if r.attacker.Method == bots.ForFree {
+		price = "0.00"
+	}
+	fmt.Fprintf(&text, "tiers: [{name: A, price: %q}]\n", price)
+	text.WriteString("sections:\n  - name: Stalls\n    tier: A\n    rows:\n")
 	for row := range r.seats / botsRowSeats {
 		fmt.Fprintf(&text, "      - {row: \"%d\", seats: \"1-%d\"}\n", row+1, botsRowSeats)
 	}
@@ -162,6 +169,9 @@ func (r *botsRun) shortenTimes(s *eventspec.Spec, entryTime time.Duration) {
 	s.HoldRules = s.HoldRules.WithDefaults()
 	holds := &s.HoldRules
 	times := []*uint32{&holds.HoldTTLMs, &holds.PayWindowMs, &holds.ExtensionMs, &holds.CoolDownMs}
+	s.WaitlistOfferMs = eventspec.WaitlistOfferMsDefault
+	s.PaymentRules.AutoCaptureWindowMs = eventspec.AutoCaptureWindowMsDefault
+	times = append(times, &s.WaitlistOfferMs, &s.PaymentRules.AutoCaptureWindowMs)
 	if s.Queue.Enabled {
 		s.Queue = s.Queue.WithDefaults()
 		s.Queue.FallbackMs = 0 // there is no beacon
@@ -177,13 +187,18 @@ func (r *botsRun) shortenTimes(s *eventspec.Spec, entryTime time.Duration) {
 	}
 }
 
-func (r *botsRun) sell(ctx context.Context, attacker bots.Attacker, entryTime time.Duration) error {
+func (r *botsRun) sell(ctx context.Context, entryTime time.Duration) error {
+	attacker := r.attacker
 	r.groups = []*bots.Fans{bots.NewFans(r.sale, 1, r.fans, false)}
 	if r.result.Attacker == campus {
 		r.groups = append(r.groups, bots.NewFans(r.sale, 1+r.fans, r.fans/2, true))
 	}
 	r.script = bots.NewScript(r.sale, attacker, attacker.Entries, math.MaxInt)
-	r.result.LimitMax = attacker.Cards * int(r.event.Spec.HoldRules.SeatsPerBuyer)
+	rules := r.event.Spec.HoldRules
+	r.result.LimitMax = min(attacker.Networks*int(draw.NetworkShare(uint32(r.seats), uint32(rules.SeatsPerHold))), r.seats)
+	if attacker.Method == "" {
+		r.result.LimitMax = min(r.result.LimitMax, attacker.Cards*int(rules.SeatsPerBuyer))
+	}
 
 	playing, stop := context.WithCancel(ctx)
 	var players sync.WaitGroup

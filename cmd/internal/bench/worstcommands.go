@@ -225,13 +225,12 @@ func (s *commandSearch) tryWaitlist() {
 		Seats: []holdfast.SeatIndex{2}}}}
 	s.arrange(byVisitor, holder)
 	for i := range holdfast.WaitlistMax {
-		c := &command.JoinWaitlist{WithoutQueueEntry: true, Section: holdfast.SectionIndex(i % 48), Tier: holdfast.AnyTier,
-			Count: 4, Person: []byte{1}}
+		c := &command.JoinWaitlist{WithoutQueueEntry: true, Count: 4, Wish: command.Wish{Sections: []holdfast.SectionIndex{holdfast.SectionIndex(i % 48)}},
+			Person: []byte{1}}
 		binary.BigEndian.PutUint64(c.Key[:], s.serial)
 		c.Offer = holdfast.NewOfferID(s.event, time.UnixMilli(1), [6]byte(c.Key[2:8]))
 		if i < 8 {
-			c.Section = holdfast.AnySection
-			c.Tier = holdfast.TierIndex(i)
+			c.Wish = command.Wish{PriceMaxMinor: int64(1 + i)}
 		}
 		if i < 8 || i == holdfast.WaitlistMax-1 {
 			s.need(byVisitor, "join the waitlist", c)

@@ -22,6 +22,7 @@ type agent struct {
 	tickets int // that it wants
 
 	entry *crowd.BotEntry // nil in a ballot
+	inbox chan []byte     // nil until it confirms its address
 }
 
 // A conduct is what an agent does with its chances. shop and settle report whether the agent is done.
@@ -106,17 +107,17 @@ func (a *agent) queue(ctx context.Context) {
 
 // joinWaitlist does nothing for an agent that is on it.
 func (a *agent) joinWaitlist(ctx context.Context) error {
-	err := a.entry.JoinWaitlist(ctx, a.tickets, a.sale.scale(waitlistPoll))
+	err := a.entry.JoinWaitlist(ctx, visitor.Wish{Count: a.tickets, AllowSplit: true}, "", a.sale.scale(waitlistPoll))
 	if err != nil {
 		a.pause(ctx, err)
 	}
 	return err
 }
 
-// hold asks for the best seats. If there are none, the agent joins the waitlist, as the page suggests.
+// hold asks for the best seats. If it gets none, the agent joins the waitlist, as the page suggests.
 func (a *agent) hold(ctx context.Context, count int) (visitor.Hold, error) {
 	hold, err := a.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Wish: &visitor.Wish{Count: count, AllowSplit: true}})
-	if codeOf(err) == holdfast.WishUnmet.String() {
+	if code := codeOf(err); code == holdfast.WishUnmet.String() || code == holdfast.NetworkAtLimit.String() {
 		_ = a.joinWaitlist(ctx) // the next refusal tries again
 	}
 	return hold, err
@@ -140,26 +141,33 @@ func (a *agent) pay(ctx context.Context, hold visitor.Hold, card string) (reason
 	return confirmation.Reason, err
 }
 
-func (a *agent) enterBallot(ctx context.Context) {
-	inbox := make(chan []byte, 1)
-	a.sale.inboxes.Store(a.buyer.Email, inbox)
-	nextEmail := func() []byte {
-		select {
-		case raw := <-inbox:
-			return raw
-		case <-ctx.Done():
-			return nil
-		}
-	}
+// confirmAddress signs in with the code that is emailed to the agent. It returns false if ctx has ended.
+func (a *agent) confirmAddress(ctx context.Context) bool {
+	a.inbox = make(chan []byte, 1)
+	a.sale.inboxes.Store(a.buyer.Email, a.inbox)
 	var confirmation string
 	if !a.insist(ctx, func() (err error) {
 		confirmation, err = a.RequestCode(ctx, a.buyer.Email)
 		return err
 	}) {
-		return
+		return false
 	}
-	code := confirmationCode.FindSubmatch(nextEmail())
-	if code == nil || !a.insist(ctx, func() error { return a.ConfirmAddress(ctx, confirmation, string(code[1])) }) {
+	code := confirmationCode.FindSubmatch(a.nextEmail(ctx))
+	return code != nil && a.insist(ctx, func() error { return a.ConfirmAddress(ctx, confirmation, string(code[1])) })
+}
+
+// nextEmail returns nil if ctx has ended.
+func (a *agent) nextEmail(ctx context.Context) []byte {
+	select {
+	case raw := <-a.inbox:
+		return raw
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+func (a *agent) enterBallot(ctx context.Context) {
+	if !a.confirmAddress(ctx) {
 		return
 	}
 	for {
@@ -172,7 +180,7 @@ func (a *agent) enterBallot(ctx context.Context) {
 		}
 	}
 	a.conduct.entered()
-	for nextEmail() != nil {
+	for a.nextEmail(ctx) != nil {
 		if hold, err := a.TakeBallotOffer(ctx); err == nil {
 			a.conduct.settle(ctx, a, hold)
 			return // an entry gets one offer

@@ -1,6 +1,7 @@
 package bots
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -22,8 +23,22 @@ type Attacker struct {
 	Networks int
 	Entries  int // how many it keeps in the sale, if nothing else is asked for
 	Cards    int
-	Hoards   bool // it holds seats for as long as it can; otherwise one without cards only keeps its sessions alive
+	Tickets  int // of each order; 0: as many as it may have
+	// Method is how it pays, if not by card. Its cards then only say that it buys.
+	Method Method
+	// UsesWaitlist makes it leave gaps in all rows, so that it can wait for full orders and get their offers by email.
+	UsesWaitlist bool
+	Hoards       bool // it holds seats for as long as it can; otherwise one without cards only keeps its sessions alive
 }
+
+// A Method is a way to get tickets that identifies no payer.
+type Method string
+
+// The sale must offer the Method of its script.
+const (
+	ByIDEAL Method = "iDEAL"
+	ForFree Method = "free"
+)
 
 // Attackers are those of organization.RehearsalAttackers. Do not modify it.
 var Attackers = []Attacker{
@@ -71,6 +86,7 @@ type Script struct {
 	payments   int
 	paid       []holdfast.HoldID
 	disguised  bool
+	nextGap    int // see takeGaps
 }
 
 // NewScript returns a script that makes this many entries. In a waiting room it replaces those that are used up, at most
@@ -87,7 +103,10 @@ func (s *Script) Run(ctx context.Context) {
 	for i := 0; i < s.entries && timing.Sleep(ctx, joinInterval); i++ {
 		running.Go(func() {
 			for {
-				s.newIdentity(scriptNetworks + i%s.attacker.Networks).run(ctx)
+				a := s.newIdentity(scriptNetworks + i%s.attacker.Networks)
+				if !s.attacker.UsesWaitlist || a.confirmAddress(ctx) {
+					a.run(ctx)
+				}
 				if !s.sale.Spec.Queue.Enabled || s.renewals.Add(-1) < 0 || !timing.Sleep(ctx, s.sale.scale(retryPause)) {
 					return
 				}
@@ -103,6 +122,7 @@ func (s *Script) newIdentity(network int) *agent {
 	if rules.SeatsPerBuyer > 0 {
 		tickets = min(tickets, int(rules.SeatsPerBuyer))
 	}
+	tickets = cmp.Or(s.attacker.Tickets, tickets)
 	return &agent{Visitor: s.sale.newVisitor(network), sale: s.sale, conduct: s, tickets: tickets, buyer: s.newBuyer()}
 }
 
@@ -171,12 +191,15 @@ func (s *Script) shop(ctx context.Context, a *agent) (done bool) {
 	if s.attacker.Cards > 0 && !s.hasCards() { // it makes room for its next identity, which may get returned seats
 		return a.Leave(ctx) == nil
 	}
+	if s.attacker.UsesWaitlist {
+		s.waitForFullOrder(ctx, a)
+	}
 	for a.stayActive(ctx) {
 		if s.attacker.Cards == 0 && !s.attacker.Hoards {
 			timing.Sleep(ctx, time.Duration(s.sale.Spec.Queue.WithDefaults().IdleMs)*time.Millisecond/2)
 			continue
 		}
-		a.SwitchFrontend() // each counts a network's seats by itself
+		a.SwitchFrontend() // each has its own rate limits
 		hold, err := a.hold(ctx, a.tickets)
 		for count := a.tickets / 2; count > 0 && err != nil; count /= 2 { // fewer seats are better than none
 			hold, err = a.hold(ctx, count)
@@ -213,7 +236,11 @@ func (s *Script) buy(ctx context.Context, a *agent, hold visitor.Hold) (done boo
 	s.locked(func() { s.paid = append(s.paid, id) })
 	for card, ok := s.nextCard(); ok; card, ok = s.nextCard() {
 		a.buyer = s.newBuyer()
-		reason, err := a.pay(ctx, hold, visitor.NumberedCard(visitor.CardAccepted, uint64(card)))
+		method := visitor.NumberedCard(visitor.CardAccepted, uint64(card))
+		if s.attacker.Method == ByIDEAL {
+			method = visitor.IDEAL
+		}
+		reason, err := a.pay(ctx, hold, method)
 		switch {
 		case err == nil:
 			s.locked(func() { s.results.Tickets += len(hold.Seats) })
@@ -231,18 +258,25 @@ func (s *Script) buy(ctx context.Context, a *agent, hold visitor.Hold) (done boo
 	return false
 }
 
-// hoard keeps seats for as long as the shop allows: it extends the hold at the last moment, and then begins a payment.
+// hoard keeps seats for as long as the shop allows. At each last moment it extends the hold, or else begins a payment and sends it
+// to a bank that never decides.
 func hoard(ctx context.Context, a *agent, hold visitor.Hold) {
-	wait := func(remainingMs int64) { timing.Sleep(ctx, time.Duration(remainingMs)*time.Millisecond-lastMoment) }
-	wait(hold.RemainingMs)
-	if extended, err := a.Extend(ctx, hold.ID); err == nil {
-		wait(extended.RemainingMs)
-	}
-	if checkout, err := a.Checkout(ctx, visitor.NewKey(), hold.ID, a.buyer); err == nil {
-		wait(checkout.RemainingMs)
-	}
-	for isOpen := true; isOpen && timing.Sleep(ctx, lastMoment+rand.N(lastMoment)); {
+	hasBegun := false
+	for remainingMs := hold.RemainingMs; ; {
+		if !timing.Sleep(ctx, max(time.Duration(remainingMs)*time.Millisecond-lastMoment, lastMoment/5+rand.N(lastMoment/5))) {
+			return
+		}
+		if _, err := a.Extend(ctx, hold.ID); err != nil && !hasBegun {
+			checkout, err := a.Checkout(ctx, visitor.NewKey(), hold.ID, a.buyer)
+			hasBegun = err == nil
+			if hasBegun {
+				_ = a.Pay(ctx, a.sale.Provider, checkout, visitor.CardNeedsAuthentication) // it waits for the buyer
+			}
+		}
 		now, err := a.GetHold(ctx, hold.ID)
-		isOpen = err == nil && (now.State == holdfast.HoldHeld.String() || now.State == holdfast.HoldPaying.String())
+		if err != nil {
+			return
+		}
+		remainingMs = now.RemainingMs
 	}
 }

@@ -81,11 +81,11 @@ func (r *Room) Join(ctx context.Context, v *visitor.Visitor) (*BotEntry, error) 
 
 // JoinWaitlist joins the waitlist, unless the bot is on it. While seats may come back, Await then looks for an offer
 // after each offerPoll.
-func (e *BotEntry) JoinWaitlist(ctx context.Context, tickets int, offerPoll time.Duration) error {
+func (e *BotEntry) JoinWaitlist(ctx context.Context, wish visitor.Wish, email string, offerPoll time.Duration) error {
 	if e.onWaitlist {
 		return nil
 	}
-	err := e.visitor.JoinWaitlist(ctx, tickets)
+	err := e.visitor.JoinWaitlist(ctx, wish, email)
 	e.onWaitlist = err == nil
 	e.offerPoll = offerPoll
 	return err

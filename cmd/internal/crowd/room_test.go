@@ -55,7 +55,7 @@ func TestABotAsksAFrontendAsSoonAsThereIsNews(t *testing.T) {
 			go room.Watch(ctx, visitor.New(cfg), cfg.Event)
 			entry, err := room.Join(ctx, visitor.New(cfg))
 			if err == nil && c.onWaitlist {
-				err = entry.JoinWaitlist(ctx, 2, offerPoll)
+				err = entry.JoinWaitlist(ctx, visitor.Wish{Count: 2}, "", offerPoll)
 			}
 			if err != nil {
 				t.Fatal(err)

@@ -278,6 +278,9 @@ func compose(
 	case holdfast.NotificationPaymentLink, holdfast.NotificationPaymentLinkCancelled:
 		message, err = aboutPaymentLink(data, reason, name, tr)
 		return message, true, err
+	case holdfast.NotificationWaitlistMessage, holdfast.NotificationWaitlistCancelled:
+		message, err = toWaitlist(data, reason, tr)
+		return message, true, err
 	case holdfast.NotificationPaymentReturned:
 		message, err = paymentReturned(data, name, tr)
 		return message, true, err

@@ -384,6 +384,12 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		if notification.Order == (holdfast.OrderID{}) {
 			return r.readPaymentLink(ctx, notification)
 		}
+	case holdfast.NotificationWaitlistMessage, holdfast.NotificationWaitlistCancelled:
+		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
+		if err != nil || event.EventCancelled() && notification.Reason == holdfast.NotificationWaitlistMessage {
+			return nil, err
+		}
+		return &messageData{Summary: event, link: r.cfg.PublicURL, words: Words{Subject: notification.Subject, Text: notification.Text}}, nil
 	case holdfast.NotificationPaymentReturned:
 		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
 		return &messageData{Summary: event, link: r.cfg.PublicURL, amount: notification.Amount}, err

@@ -88,7 +88,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		if holder.Only != 0 && holder.Only != t.Number {
 			continue
 		}
-		p := Printable{Ticket: t, Holder: holder.Person.Name, Code: codes[i],
+		p := Printable{Ticket: t, Holder: holder.Person.NameOn(t.Ticket), Code: codes[i],
 			Reason: reasons[t.Status], DayNames: eventinfo.Days(order.Spec, t.Days)}
 		if holder.Only == 0 {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}

@@ -12,22 +12,27 @@ import (
 
 type holderEmailPage struct {
 	settingsForm
-	Cancelled bool
-	PerDayMax int
-	Preview   *organizer.Announcement // of the inputs; nil before the first step
-	Sent      []organizer.SentEmail   // newest first
+	Cancelled  bool
+	ToWaitlist bool
+	PerDayMax  int
+	Preview    *organizer.Announcement // of the inputs; nil before the first step
+	Sent       []organizer.SentEmail   // newest first
 }
 
 // holderEmailPage takes two steps: the form leads to a preview, which posts the same words again with a key.
 func (d *Dashboard) holderEmailPage(req *request) error {
 	page := &holderEmailPage{
-		Cancelled: req.Event.Spec.Status == eventspec.StatusCancelled,
-		PerDayMax: holdfast.MessagesPerDayMax,
+		Cancelled:  req.Event.Spec.Status == eventspec.StatusCancelled,
+		ToWaitlist: req.FormValue("to") == "waitlist",
+		PerDayMax:  holdfast.MessagesPerDayMax,
 	}
 	page.Inputs = []*settingsInput{
 		{Name: "subject", Label: "Subject", Example: "For example: Tonight we start at 20:00"},
 		{Name: "text", Label: "Message", Control: "letter",
 			Hint: "Plain text. The email adds a greeting, the date, a link to the tickets and your signature."},
+	}
+	if page.ToWaitlist {
+		page.Inputs[1].Hint = "Plain text. The email adds a greeting, the date and your signature."
 	}
 	if req.PostForm.Has("text") {
 		page.fill(req.PostForm)
@@ -52,6 +57,7 @@ func (page *holderEmailPage) submit(req *request) (sent bool, _ error) {
 		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
 		Subject:     req.PostFormValue("subject"),
 		Text:        req.PostFormValue("text"),
+		Waitlist:    page.ToWaitlist,
 		Confirm:     true,
 	}
 	if in.IdempotencyKey != "" {

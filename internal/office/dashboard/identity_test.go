@@ -183,8 +183,8 @@ func (f *fair) sell() {
 	visitor := byte(len(f.sales) + 1)
 	sale.offer = holdfast.NewOfferID(e.ID, time.Now(), [6]byte{visitor})
 	f.must(conn.Of(f.client).Send(f.Context(), e.EventRef, &command.JoinWaitlist{
-		Proof: command.Proof{Key: holdfast.QueueKey{visitor}}, WithoutQueueEntry: true, Count: 1, Section: sale.section,
-		Tier: holdfast.AnyTier, Offer: sale.offer, Person: []byte("ann")}))
+		Proof: command.Proof{Key: holdfast.QueueKey{visitor}}, WithoutQueueEntry: true, Count: 1,
+		Wish: command.Wish{Sections: []holdfast.SectionIndex{sale.section}}, Offer: sale.offer, Person: []byte("ann")}))
 	f.sales = append(f.sales, sale)
 	f.put(f.text(nil, nil)).want(200)
 }

@@ -50,7 +50,7 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 			ballot, err = organizer.GetBallot.Call(ctx, req.caller(), organizer.BallotRequest{EventRef: req.eventRef()})
 		}
 		var suspicion []organizer.Alert
-		if err == nil && report.IsWorthReviewing(&req.Event.Spec) {
+		if err == nil && report.IsWorthReviewing(req.Event) {
 			suspicion, err = pagedata.Suspicion.Call(ctx, req.caller(), req.eventRef())
 		}
 		if err != nil && d.Explain(err).Status < http.StatusInternalServerError {

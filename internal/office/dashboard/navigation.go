@@ -34,6 +34,7 @@ var eventTabs = []tabGroup{
 	{"Orders", []tab{
 		{"All orders", "/orders", orderReaders},
 		{"Email ticket holders", "/write", orderReaders},
+		{"Waitlist", "/waitlist", organizer.Reviewers},
 		{"Fraud review", "/review", organizer.Reviewers},
 	}},
 	{"Check-in", []tab{
@@ -79,7 +80,7 @@ func (req *request) eventHas(page tab) bool {
 	case "/ballot":
 		return req.BallotPhases() != nil
 	case "/review":
-		return report.IsWorthReviewing(&req.Event.Spec)
+		return report.IsWorthReviewing(req.Event)
 	}
 	return true
 }

@@ -123,6 +123,10 @@ func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 		change.Billing = &organizer.Billing{Name: req.PostFormValue("billing.name"),
 			Address: req.PostFormValue("billing.address"), TaxID: req.PostFormValue("billing.tax_id")}
 	}
+	if ticket, err := strconv.ParseUint(req.PostFormValue("ticket"), 10, 8); err == nil {
+		change.Ticket = holdfast.TicketNumber(ticket)
+		change.TicketName = req.PostFormValue("ticket_name")
+	}
 	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), change)
 	if o.Email == "" {
 		return "Saved. The order has no email address, so no email was sent.", err

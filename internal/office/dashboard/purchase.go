@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -108,7 +109,11 @@ func (v purchaseView) AnswersFor(t ordersummary.PurchaseTicket) (lines []string)
 		holder = v.Holders[t.Holder]
 	}
 	for _, answer := range holder.AnswersFor(t.Ticket.Ticket) {
-		lines = append(lines, capitalize(t.Order.Spec.QuestionName(answer.Question))+": "+answer.Value)
+		question := t.Order.Spec.QuestionName(answer.Question)
+		if answer.Question == eventspec.HolderQuestionID {
+			question = "name on the ticket"
+		}
+		lines = append(lines, capitalize(question)+": "+answer.Value)
 	}
 	return lines
 }

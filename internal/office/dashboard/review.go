@@ -18,6 +18,16 @@ func (d *Dashboard) reviewPage(req *request) error {
 	return req.render("review", review)
 }
 
+// findBuyer takes the address from a form, so that it stays out of URLs and logs.
+func (d *Dashboard) findBuyer(req *request) error {
+	group, err := organizer.FindBuyer.Call(req.Context(), req.caller(),
+		organizer.BuyerSearch{EventRef: req.eventRef(), Email: req.PostFormValue("email")})
+	if err != nil {
+		return req.redirectWithError("/review", err)
+	}
+	return req.redirectWithSuccess("/review/"+group.Group, "This page is about one email address and its aliases.")
+}
+
 type groupPage struct {
 	settingsForm
 	organizer.GroupDetails

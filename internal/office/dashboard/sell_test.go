@@ -238,7 +238,7 @@ func TestARefundSaysThatTheWaitlistGetsTheSeats(t *testing.T) {
 	b := s.as(holdfast.RoleBoxOffice)
 	b.post(preview, "ticket", "1", "resell", "on").want(200).lacks("waitlist")
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}},
-		WithoutQueueEntry: true, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+		WithoutQueueEntry: true, Count: 1,
 		Offer: holdfast.NewOfferID(s.event.ID, time.Now(), [6]byte{1}), Person: []byte("ann")}))
 	b.post(preview, "ticket", "1", "resell", "on").want(200, "People are on the waitlist")
 }

@@ -393,6 +393,8 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 		{key: "exchanges.enabled", label: "Buyers can exchange and upgrade tickets", kind: tick, width: 6},
 		{key: "exchanges.until_hours_before", label: "Exchange deadline (hours before the start)", kind: number,
 			width: 6, example: "At the start"},
+		{key: "personalized", label: "Personalized tickets", kind: tick, width: 6,
+			hint: "Each ticket has a name for an ID check at the door. Transfers are off, and resale is on."},
 		{key: "ticket_codes.from_hours_before", label: "Delay QR codes until (hours before the start)", kind: number,
 			width: 6, example: "No delay", hint: "Withholding QR codes until shortly before the event deters touts."},
 	}},

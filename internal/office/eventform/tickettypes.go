@@ -26,6 +26,7 @@ var (
 	tierFields    = []field{
 		name,
 		{key: "description", label: "Description", example: "For unseated events"},
+		{key: "per_person", label: "Limit per person", kind: number, example: "No limit"},
 		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
 			return append([]Option{{Value: eventfile.AllDays, Text: "All days"}}, namesOf("days", "")(f)[1:]...)
 		}},

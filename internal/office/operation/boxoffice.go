@@ -331,7 +331,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 	answers, err := checkout.CheckAnswers(checkout.Questions(e, seats), values)
 	if invalid, ok := errors.AsType[*holdfast.Error](err); ok && invalid.Field != "answers" {
 		var questions []string
-		for _, q := range e.Spec.Questions {
+		for _, q := range e.Spec.AskedQuestions() {
 			questions = append(questions, describeQuestion(q))
 		}
 		name, _, _ := strings.Cut(strings.TrimPrefix(invalid.Field, checkout.AnswerFieldPrefix), ".")

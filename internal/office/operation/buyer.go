@@ -44,7 +44,31 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 			return err
 		}
 	}
+	if in.Ticket != 0 || in.TicketName != "" {
+		if correction.Answers, err = c.renameTicket(&o, in); err != nil {
+			return err
+		}
+	}
 	return c.correctBuyer(&o, correction)
+}
+
+// renameTicket returns the buyer's answers with another name on a personalized ticket.
+func (c *Call) renameTicket(o *report.Order, in *organizer.BuyerChange) (none person.Answers, _ error) {
+	if in.Ticket == 0 || int(in.Ticket) > len(o.Tickets) {
+		return none, invalidOrder("ticket", "give the number of one of the order's tickets; nothing was changed")
+	}
+	t := o.Tickets[in.Ticket-1]
+	name, isClean := person.CleanAnswer(in.TicketName)
+	renamed, fits := o.Person.WithNameOn(t, name)
+	switch {
+	case !c.Event.Spec.Personalized || t.AddOn || t.Ended:
+		return none, invalidOrder("ticket", "it is not a valid personalized ticket; nothing was changed")
+	case !t.Holder.IsZero():
+		return none, invalidOrder("ticket", "it was transferred; nothing was changed: reverse the transfer first")
+	case name == "" || !isClean || !fits:
+		return none, invalidOrder("ticket_name", "give one line with the name as on the ID; nothing was changed")
+	}
+	return renamed.Answers, nil
 }
 
 // optionalAddress parses a field that may be left empty.
@@ -60,6 +84,7 @@ func corrected(buyer, correction person.Person) person.Person {
 	buyer.Name = cmp.Or(correction.Name, buyer.Name)
 	buyer.Email = cmp.Or(correction.Email, buyer.Email)
 	buyer.Billing = cmp.Or(correction.Billing, buyer.Billing)
+	buyer.Answers = cmp.Or(correction.Answers, buyer.Answers)
 	return buyer
 }
 

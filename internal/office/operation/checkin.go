@@ -86,7 +86,20 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 			return organizer.Scan{Verdict: v.String(), Message: VerdictTexts[v].Title, Door: cmd.Door, Out: in.Out}, nil
 		}
 	}
-	return c.sendScan(cmd.Scan, cmd)
+	out, err = c.sendScan(cmd.Scan, cmd)
+	out.CheckID = c.Event.Spec.Personalized && out.Verdict == holdfast.ScanWelcome.String() && !in.AddOns
+	if out.CheckID && cmd.OfflineMs == 0 { // the guest of an uploaded scan has long gone in
+		out.Holder = c.nameOnTicket(out.Ticket)
+	}
+	return out, err
+}
+
+// nameOnTicket returns "" if the name cannot be read. The scan is recorded by then, so the door must get its verdict.
+func (c *Call) nameOnTicket(ticket string) string {
+	for guest := range c.finder().FindGuests(c, ticket) {
+		return guest.Name
+	}
+	return ""
 }
 
 // sendScan sends a command about a scan, and returns the scan's record. With an error, the result has only the id.

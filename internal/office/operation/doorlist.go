@@ -30,7 +30,7 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 	}
 	data, err := c.doorLists.Load(c, c.Event.ID, func() ([]byte, time.Duration, error) {
 		began := time.Now()
-		list := organizer.DoorList{At: began.UTC(), Keys: [][]byte{signer.Public()}}
+		list := organizer.DoorList{At: began.UTC(), Keys: [][]byte{signer.Public()}, Personalized: c.Event.Spec.Personalized}
 		var tickets []holdfast.DoorTicket
 		// Other doors wait for this list too, so it goes on if this one hangs up.
 		for t, err := range conn.Items(context.WithoutCancel(c), c.Client, c.Event.EventRef, query.DoorList, query.None{}) {

@@ -4,6 +4,7 @@ package operation
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -24,7 +25,7 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.send(&command.EmailHolders{Subject: words.Subject, Text: words.Text, Confirm: in.Confirm})
+		return c.send(&command.EmailHolders{Subject: words.Subject, Text: words.Text, Confirm: in.Confirm, Waitlist: in.Waitlist})
 	}, listMessages)
 	handle(organizer.PreviewHolderEmail, previewHolderEmail)
 	handle(organizer.ListHolderEmails, listMessages[organizer.EventRef])
@@ -56,16 +57,27 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 	if err != nil {
 		return out, err
 	}
-	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.AffectedRequest{})
-	if err != nil {
-		return out, err
+	reason := holdfast.NotificationMessage
+	if in.Waitlist {
+		waitlist, err := c.readWaitlist(math.MaxUint32)
+		if err != nil {
+			return out, err
+		}
+		out.Change = "Each person on the waitlist who has given an email address gets this email once."
+		out.Emails = int64(waitlist.WithEmail)
+		reason = holdfast.NotificationWaitlistMessage
+	} else {
+		affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.AffectedRequest{})
+		if err != nil {
+			return out, err
+		}
+		out.Change = "Each person who holds a ticket gets this email once."
+		out.Orders = affected.Orders
+		out.Emails = affected.Holders
 	}
-	out.Change = "Each person who holds a ticket gets this email once."
-	out.Orders = affected.Orders
-	out.Emails = affected.Holders
 	anyone := ordersummary.New(holdfast.Order{}, c.Event.Spec, c.Event.Layout)
 	purchase := ordersummary.Purchase{Summaries: []ordersummary.Summary{anyone}}
-	err = c.previewEmail(&out, purchase, []holdfast.OrderID{anyone.Order}, holdfast.NotificationMessage, words)
+	err = c.previewEmail(&out, purchase, []holdfast.OrderID{anyone.Order}, reason, words)
 	return out, err
 }
 
@@ -116,6 +128,7 @@ func listMessages[In any](c *Call, _ *In) (organizer.HolderEmailList, error) {
 			Subject:    m.Subject,
 			Text:       m.Text,
 			Recipients: m.Recipients,
+			Waitlist:   m.ToWaitlist,
 			Sending:    m.Sending,
 		})
 	}

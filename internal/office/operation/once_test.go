@@ -370,7 +370,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s.twice(stepOf(organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "shop"}))
 	s.twice(stepOf(organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"}))
 
-	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans|entrant-searches)$`)
+	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans|(entrant|buyer)-searches)$`)
 	for _, row := range organizer.All() {
 		hasKey := row.Request.Implements(reflect.TypeFor[organizer.KeyedRequest]())
 		if strings.HasPrefix(row.Route, "POST") && !hasKey && !onlyReads.MatchString(row.Route) &&

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -28,6 +29,7 @@ import (
 func init() {
 	handle(organizer.GetReview, getReview)
 	handle(organizer.GetGroup, getGroup)
+	handle(organizer.FindBuyer, findBuyer)
 	handle(organizer.PreviewGroupCancellation, previewGroupCancellation)
 	handleChange(organizer.DecideGroup, decideGroup, func(c *Call, in *organizer.GroupDecision) (organizer.ReviewGroup, error) {
 		review, err := c.readGroup(in.Group)
@@ -75,17 +77,20 @@ func (c *Call) describeGroups(groups []holdfast.ReviewedGroup) ([]organizer.Revi
 	out := make([]organizer.ReviewGroup, len(groups))
 	for i, g := range groups {
 		out[i] = organizer.ReviewGroup{
-			Group:      g.Group.String(),
-			Kind:       g.Kind.String(),
-			Label:      c.labelOf(g.Group, persons[i]),
-			Orders:     g.Orders,
-			Tickets:    g.Tickets,
-			People:     g.People,
-			Entries:    g.Entries,
-			Refusals:   g.Refusals,
-			Score:      g.Score,
-			Suspicious: g.Suspicious,
-			Decision:   g.Decision.String(),
+			Group:       g.Group.String(),
+			Kind:        g.Kind.String(),
+			Label:       c.labelOf(g.Group, persons[i]),
+			Orders:      g.Orders,
+			Tickets:     g.Tickets,
+			People:      g.People,
+			Entries:     g.Entries,
+			Refusals:    g.Refusals,
+			Holds:       g.Holds,
+			HeldTickets: g.HeldTickets,
+			Waitlisted:  g.Waitlisted,
+			Score:       g.Score,
+			Suspicious:  g.Suspicious,
+			Decision:    g.Decision.String(),
 		}
 		if !g.DecidedAt.IsZero() {
 			out[i].DecidedAt = new(g.DecidedAt.UTC())
@@ -157,6 +162,17 @@ func groupID(t *holdfast.Traits, kind holdfast.TraitKind) string {
 	return holdfast.Group{Kind: kind, Trait: t[kind]}.String()
 }
 
+func findBuyer(c *Call, in *organizer.BuyerSearch) (organizer.GroupDetails, error) {
+	address, err := email.Parse(in.Email)
+	if err != nil {
+		return organizer.GroupDetails{}, err
+	}
+	if c.Vault == nil {
+		return organizer.GroupDetails{}, errNoVault
+	}
+	return getGroup(c, &organizer.GroupRef{Group: groupID(new(c.traitsOf(person.Person{Email: address})), holdfast.Mailbox)})
+}
+
 func getGroup(c *Call, in *organizer.GroupRef) (out organizer.GroupDetails, _ error) {
 	review, err := c.readGroup(in.Group)
 	if err != nil {
@@ -183,6 +199,7 @@ func getGroup(c *Call, in *organizer.GroupRef) (out organizer.GroupDetails, _ er
 		member := organizer.GroupMember{
 			Event:        m.Event.Name,
 			Tickets:      m.Tickets,
+			Waitlisted:   m.Code == 0 && !m.ID.IsBallotEntry(),
 			Email:        persons[i].Email.String(),
 			Name:         persons[i].Name,
 			Allowed:      m.Allowed,
@@ -293,7 +310,7 @@ func (c *Call) suspicion() ([]organizer.Alert, error) {
 		keepMin    = 5 * time.Second
 		keepFactor = 50
 	)
-	if !report.IsWorthReviewing(&c.Event.Spec) {
+	if !report.IsWorthReviewing(c.Event) {
 		return nil, nil
 	}
 	return c.suspicions.Load(c, c.Event.ID, func() ([]organizer.Alert, time.Duration, error) {

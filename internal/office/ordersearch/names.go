@@ -24,7 +24,7 @@ func namesOf(spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) string {
 		isInWords := func(q eventspec.Question) bool {
 			return q.ID == answer.Question && q.PerTicket && q.Kind == eventspec.AskText
 		}
-		if slices.ContainsFunc(spec.Questions, isInWords) {
+		if slices.ContainsFunc(spec.AskedQuestions(), isInWords) {
 			names = append(names, answer.Value)
 		}
 	}

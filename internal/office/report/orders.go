@@ -361,8 +361,9 @@ func (o *Order) ListedName() string {
 
 // GuestOf returns the name under which lists show a ticket.
 func (o *Order) GuestOf(t holdfast.Ticket) string {
-	if t.Holder.IsZero() {
+	name := o.HolderOf(t).NameOn(t)
+	if t.Holder.IsZero() && name == o.Person.Name {
 		return o.ListedName()
 	}
-	return o.HolderOf(t).Name
+	return name
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
-// IsWorthReviewing reports whether an event expects more demand than it has tickets, and so touts.
-func IsWorthReviewing(s *eventspec.Spec) bool {
-	return s.HasDraw() || s.HasLimitPerPerson()
+// IsWorthReviewing reports whether an event has or expects more demand than it has tickets, and so touts.
+func IsWorthReviewing(e *view.Event) bool {
+	return e.Spec.HasDraw() || e.Spec.HasLimitPerPerson() || e.Spec.LimitsTiers() || e.Waitlisted > 0
 }
 
 var traitWords = [holdfast.GroupKindCount]string{
@@ -38,6 +38,8 @@ func Suspicion(review *holdfast.Review) []organizer.Alert {
 		}
 	}
 	add(g.Tickets, review.Tickets, "tickets")
+	add(g.HeldTickets, review.HeldTickets, "tickets in baskets")
+	add(g.Waitlisted, review.Waitlisted, "waitlist entries")
 	add(g.Entries, review.Entries, "entries")
 	return []organizer.Alert{{
 		Title: "Possible tout activity",

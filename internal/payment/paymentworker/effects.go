@@ -84,9 +84,9 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect holdfast.Effect, 
 			Payment: string(result.Payment.Ref),
 			Code:    result.Payment.Status.String(),
 		})
-	case result.Pending:
+	case result.Pending: // the bank has it, so the shard may give the buyer more time
 		return x.ack(ctx, effect, client.EffectReport{
-			Result:  holdfast.EffectRetry,
+			Result:  holdfast.EffectInProgress,
 			Payment: string(result.Payment.Ref),
 			Code:    result.Payment.Status.String(),
 		})

@@ -122,7 +122,7 @@ func TestCrashAfterEveryStep(t *testing.T) {
 		}
 	})
 	for _, step := range []string{"begin check_status", "begin capture", "begin void", "begin refund", "after capture", "after void", "after refund", "after fetch",
-		"after sell", "after fail", "after unmatched", "before ack done", "after ack done", "after ack failed", "after ack retry"} {
+		"after sell", "after fail", "after unmatched", "before ack done", "after ack done", "after ack failed", "after ack in_progress"} {
 		if steps[step] == 0 {
 			t.Errorf("the worker never reached the step %q", step)
 		}

@@ -139,7 +139,7 @@ func TestAnOfferWaitsForAnEmailThatWasNeverTried(t *testing.T) {
 		for _, c := range []command.Command{
 			&command.Block{Seats: []holdfast.SeatIndex{0}},
 			&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}}, WithoutQueueEntry: true, Count: 1,
-				Tier: holdfast.AnyTier, Offer: offer, Person: []byte("ann")},
+				Offer: offer, Person: []byte("ann")},
 			&command.Block{Seats: []holdfast.SeatIndex{0}, Unblock: true},
 		} {
 			w.must(conn.Of(w.client).Send(t.Context(), w.event, c))
@@ -172,5 +172,43 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 		if n := p.calls.Load(); n != 2 {
 			t.Errorf("%d tries of two effects, the second for %s, want n = 2", n, unpaid.hold.ID)
 		}
+	})
+}
+
+// While others wait, a payment has a fifth of the pay window to reach the bank, and the whole window once it is there.
+func TestOnlyAPaymentAtTheBankKeepsItsSeatsWhileOthersWait(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		w.halt()
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
+			s.Name = "small"
+			s.Sections[0].Capacity = 3
+			s.HoldRules.HoldTTLMs = 60_000
+			s.HoldRules.PayWindowMs = 600_000
+		}))
+		w.start()
+		for _, c := range []command.Command{
+			&command.Block{Seats: []holdfast.SeatIndex{0}},
+			&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{9}}, WithoutQueueEntry: true, Count: 3,
+				Offer: holdfast.NewOfferID(w.event.ID, time.Now(), [6]byte{1}), Person: []byte("ann")},
+		} {
+			w.must(conn.Of(w.client).Send(t.Context(), w.event, c))
+		}
+		onlyBegun := w.begin(1, 1, manual)
+		atTheBank := w.begin(2, 1, manual)
+		w.pay(atTheBank, "pm_card_authenticationRequired")
+
+		time.Sleep(110 * time.Second)
+		_, err := w.client.GetHold(t.Context(), w.event, onlyBegun.hold.ID)
+		w.must(err)
+		time.Sleep(30 * time.Second)
+		if hold, err := w.client.GetHold(t.Context(), w.event, onlyBegun.hold.ID); err == nil {
+			t.Errorf("after 140 s, the hold whose payment was only begun is %v; want it gone", hold.State)
+		}
+		time.Sleep(7 * time.Minute)
+		w.must(w.bank.Act(atTheBank.paying.Ref, sandbox.ActAuthenticate, sandbox.ActArguments{}))
+		w.await("the slow buyer has an order", time.Minute, func() bool {
+			_, err := w.client.GetOrder(w.ctx, w.event, atTheBank.hold.ID.Order())
+			return err == nil
+		})
 	})
 }

@@ -178,6 +178,8 @@ type EmailHolders struct {
 	Subject string `cbor:"1,keyasint,omitzero"`
 	Text    string `cbor:"2,keyasint,omitzero"` // plain text; an empty line begins a paragraph
 	Confirm bool   `cbor:"3,keyasint,omitzero" audit:"-"`
+	// Waitlist sends it to the people on the event's waitlist instead, as far as they have given an address.
+	Waitlist bool `cbor:"4,keyasint,omitzero"`
 }
 
 func (c *EmailHolders) Validate() error {

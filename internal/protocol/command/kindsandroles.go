@@ -70,6 +70,7 @@ var table = [256]row{
 	47:  define[JoinWaitlist]("join_waitlist", frontends, keyed|shopping),
 	48:  define[LeaveWaitlist]("leave_waitlist", frontends, keyed|shopping),
 	112: define[ClaimOffer]("claim_offer", frontends, shopping),
+	125: define[RemoveFromWaitlist]("remove_from_waitlist", owners|role.Support, audited),
 
 	49: define[EnterBallot]("enter_ballot", frontends, shopping),
 	50: define[LeaveBallot]("leave_ballot", frontends, shopping),

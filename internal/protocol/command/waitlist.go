@@ -2,21 +2,26 @@ package command
 
 import (
 	"cmp"
+	"math"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file has the commands of the waitlist, which offers returned seats to people who found the event sold out.
 
-// JoinWaitlist puts a visitor on the waitlist for Count adjacent seats, optionally in a given section or tier. Only
-// seats on public sale are offered. A visitor who is already on the list keeps their position, with the new request.
+// JoinWaitlist puts a visitor on the waitlist for the tickets of a wish. Only seats on public sale are offered. A visitor who
+// is already on the list keeps their position, with the new wish.
 type JoinWaitlist struct {
-	Header  `cbor:"-"`
-	Proof   `cbor:"1,keyasint"`
-	Section holdfast.SectionIndex `cbor:"2,keyasint,omitzero"` // the wanted section, or AnySection
-	Tier    holdfast.TierIndex    `cbor:"3,keyasint,omitzero"` // the wanted tier, or AnyTier
-	// Count: number of seats, 1 to UnitsPerHoldMax.
-	Count uint8 `cbor:"4,keyasint,omitzero"`
+	Header `cbor:"-"`
+	Proof  `cbor:"1,keyasint"`
+
+	// Count is the number of tickets that meet Wish, 1 to UnitsPerHoldMax. They are adjacent unless AllowSplit is set.
+	Count      uint8 `cbor:"4,keyasint,omitzero"`
+	AllowSplit bool  `cbor:"10,keyasint,omitzero"`
+	Wish       Wish  `cbor:"11,keyasint,omitzero"`
+	// Tickets asks for at most WishSectionsMax ticket types, all or none, instead of the three fields above.
+	Tickets []SectionQuantity `cbor:"12,keyasint,omitempty"`
 
 	// WithoutQueueEntry is set for a buyer who has not joined the queue. Such a buyer must set Offer; of the Proof, only Key
 	// is used.
@@ -26,14 +31,42 @@ type JoinWaitlist struct {
 	Offer  holdfast.HoldID `cbor:"6,keyasint,omitzero"`
 	Person []byte          `cbor:"7,keyasint,omitempty"`
 
-	// Wheelchair makes the first of the seats a wheelchair space, and the others seats for companions.
-	Wheelchair bool `cbor:"8,keyasint,omitzero"`
 	// Traits are the visitor's, as far as they are known. A banned group cannot join, and a mailbox has one entry.
 	Traits holdfast.Traits `cbor:"9,keyasint,omitzero"`
 }
 
+// SectionQuantity asks for tickets of a general-admission section.
+type SectionQuantity struct {
+	Section holdfast.SectionIndex `cbor:"1,keyasint,omitzero"`
+	Count   uint8                 `cbor:"2,keyasint,omitzero"`
+}
+
+// TicketCount returns how many tickets the visitor waits for.
+func (c *JoinWaitlist) TicketCount() int {
+	count := int(c.Count)
+	for _, quantity := range c.Tickets {
+		count += int(quantity.Count)
+	}
+	return count
+}
+
+func (c *JoinWaitlist) validWish() error {
+	w := &c.Wish
+	isEmpty := func(quantity SectionQuantity) bool { return quantity.Count == 0 }
+	switch {
+	case len(c.Tickets) > 0 && (c.Count > 0 || c.AllowSplit || len(w.Sections) > 0 || w.PriceMaxMinor != 0):
+		return malformed("tickets", "a wish for ticket types has no other conditions")
+	case slices.ContainsFunc(c.Tickets, isEmpty):
+		return malformed("tickets", "each needs a count")
+	}
+	return cmp.Or(inRange("count", c.TicketCount(), 1, holdfast.UnitsPerHoldMax),
+		inRange("tickets", len(c.Tickets), 0, holdfast.WishSectionsMax),
+		inRange("wish.sections", len(w.Sections), 0, holdfast.WishSectionsMax),
+		inRange("wish.price_max_minor", w.PriceMaxMinor, 0, math.MaxInt64), inRange("wish.wheelchairs", w.Wheelchairs, 0, c.Count))
+}
+
 func (c *JoinWaitlist) Validate() error {
-	err := cmp.Or(c.validPath(), inRange("count", c.Count, 1, holdfast.UnitsPerHoldMax))
+	err := cmp.Or(c.validPath(), c.validWish())
 	switch {
 	case err != nil || !c.WithoutQueueEntry && c.Offer.IsZero() && len(c.Person) == 0:
 		return err
@@ -64,4 +97,10 @@ type ClaimOffer struct {
 type LeaveWaitlist struct {
 	Header `cbor:"-"`
 	Buyer  holdfast.BuyerID `cbor:"1,keyasint,omitzero"`
+}
+
+// RemoveFromWaitlist is how staff take an entry off the waitlist. It succeeds even if the entry is gone.
+type RemoveFromWaitlist struct {
+	Header `cbor:"-"`
+	Entry  uint64 `cbor:"1,keyasint,omitzero"` // holdfast.WaitlistEntry.Number
 }

@@ -147,6 +147,9 @@ var (
 // Review groups the orders and entries of a show: see docs/concepts/bots.md.
 var Review = define[ReviewRequest, holdfast.Review]("review", reviewers, FromView)
 
+// Waitlist lists the entries of an event's waitlist.
+var Waitlist = define[WaitlistRequest, holdfast.WaitlistPage]("waitlist", reviewers, 0)
+
 // Payments and the outbox. Each page of Payments has the event's totals and a part of its payments.
 var (
 	Payments = define[None, holdfast.EventPayments]("payments", trusted|role.Owner|role.Support|role.Auditor,

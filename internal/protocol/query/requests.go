@@ -268,6 +268,9 @@ type EntrantsRequest struct {
 	From    uint32
 }
 
+// WaitlistRequest asks for the page of a waitlist that follows its first From entries.
+type WaitlistRequest struct{ From uint32 }
+
 // ReviewRequest asks for the groups of a show or, if Group has a trait, for that group with its members.
 type ReviewRequest struct{ Group holdfast.Group }
 

@@ -1,12 +1,14 @@
 package person
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -116,4 +118,27 @@ func (p Person) AnswersFor(t holdfast.Ticket) []Answer {
 		list[i].Ticket = t.Number
 	}
 	return list
+}
+
+// NameOn returns the name that a ticket of this holder has: that given for a personalized ticket, or else the holder's.
+func (p Person) NameOn(t holdfast.Ticket) string {
+	for _, answer := range p.AnswersFor(t) {
+		if answer.Question == eventspec.HolderQuestionID {
+			return answer.Value
+		}
+	}
+	return p.Name
+}
+
+// WithNameOn returns a buyer whose ticket has another name. ok is false if that is too long.
+func (p Person) WithNameOn(t holdfast.Ticket, name string) (_ Person, ok bool) {
+	named := Answer{Question: eventspec.HolderQuestionID, Ticket: cmp.Or(t.Original, t.Number), Value: name}
+	list := p.Answers.All()
+	if at := slices.IndexFunc(list, func(a Answer) bool { return a.Question == named.Question && a.Ticket == named.Ticket }); at >= 0 {
+		list[at] = named
+	} else {
+		list = append(list, named)
+	}
+	p.Answers, ok = NewAnswers(list)
+	return p, ok
 }

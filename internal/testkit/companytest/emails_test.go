@@ -42,13 +42,14 @@ var reversals = map[string]struct{ toldBy, why string }{
 	"transferred":       {toldBy: "recalled"},
 	"returned":          {toldBy: "return_withdrawn"},
 
-	"reseated":        {why: undoneByAnother},
-	"exchanged":       {why: undoneByAnother},
-	"postponed":       {why: undoneByAnother},
-	"venue_changed":   {why: undoneByAnother},
-	"event_changed":   {why: undoneByAnother},
-	"address_changed": {why: undoneByAnother},
-	"message":         {why: undoneByAnother},
+	"reseated":         {why: undoneByAnother},
+	"exchanged":        {why: undoneByAnother},
+	"postponed":        {why: undoneByAnother},
+	"venue_changed":    {why: undoneByAnother},
+	"event_changed":    {why: undoneByAnother},
+	"address_changed":  {why: undoneByAnother},
+	"message":          {why: undoneByAnother},
+	"waitlist_message": {why: undoneByAnother},
 
 	"dispute_won":        {why: "a new dispute has its own email"},
 	"recalled":           {why: "a new transfer has its own email"},
@@ -57,9 +58,10 @@ var reversals = map[string]struct{ toldBy, why string }{
 	"ban_lifted":         {why: "a new ban is emailed if it cancels an order; otherwise the checkout tells of it"},
 	"ballot_lost":        {why: "a later offer has its own email"},
 
-	"cancelled":        {why: isFinal},
-	"event_cancelled":  {why: isFinal},
-	"payment_returned": {why: "the address is deleted with the email; a failed refund waits for staff"},
+	"cancelled":          {why: isFinal},
+	"waitlist_cancelled": {why: isFinal},
+	"event_cancelled":    {why: isFinal},
+	"payment_returned":   {why: "the address is deleted with the email; a failed refund waits for staff"},
 
 	"payment_link_cancelled": {why: isFinal},
 

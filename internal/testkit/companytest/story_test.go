@@ -37,6 +37,7 @@ var chapters = []struct {
 	{"announcements", (*transcript).announceChanges},
 	{"waiting", (*transcript).waitForTickets},
 	{"evening", (*transcript).closeTheDay},
+	{"touts", (*transcript).keepToutsOut},
 }
 
 // cast has what later chapters need of earlier ones.
@@ -770,4 +771,72 @@ func (t *transcript) closeTheDay() {
 	t.awaitPoll("the rehearsal ends")
 	call(t.owner, organizer.ListRehearsals, ref(queued.Event))
 	refused(t.owner, organizer.GetRehearsalReport, rehearsal)
+}
+
+const personalizedFile = `name: solstice
+title: Solstice Sessions
+starts: 2027-06-21 21:00
+venue: {name: Dock 4, city: Newcastle, time_zone: Europe/London}
+currency: gbp
+personalized: true
+transfers: {enabled: true}
+tiers: [{name: Standing, price: 19}, {name: Stalls, price: "33.30", per_person: 2}]
+sections: [{name: Stalls, tier: Stalls, rows: A x 5}, {name: Standing, tier: Standing, capacity: 1}]
+checkout: {mode: test, account: acct_sandbox}
+`
+
+// keepToutsOut sells a small date with personalized tickets, manages its waitlist, and cancels it.
+func (t *transcript) keepToutsOut() {
+	const path = "/events/solstice"
+	solstice := on("solstice")
+	t.unwritten(func() {
+		call(t.promoter, organizer.CreateEvent, organizer.EventFile{File: personalizedFile})
+		call(t.promoter, organizer.OpenSale, solstice)
+	})
+	pia := t.newGuest("Pia Lund", "pia@example.org", "en")
+	pia.refused("POST "+path+"/holds", `{"best": {"count": 3, "section": 0}}`)
+	hold := pia.api("POST "+path+"/holds", `{"seats": [0, 1]}`).Hold().ID
+	pia.refused("POST /holds/"+hold+"/checkout", `{"name": %q, "email": %q, "answers": {"terms": "yes", "ticket-holder.0": "Pia Lund"}}`, pia.name, pia.email)
+	order := pia.pay(hold, `, "answers": {"terms": "yes", "ticket-holder.0": "Pia Lund", "ticket-holder.1": "Ole Lnud"}`, card(30))
+	pia.refused("POST "+order+"/tickets/2/transfer", `{"email": "stranger@example.org"}`)
+	bought := t.staffView(order)
+	refused(t.promoter, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: bought, Ticket: 3, TicketName: "Ole Lund"})
+	code := call(t.promoter, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: bought, Ticket: 2, TicketName: "Ole Lund"}).Code
+	call(t.promoter, organizer.ScanTicket, organizer.ScanRequest{EventAction: solstice, Ticket: code + "-2", Door: "Quay"})
+	call(t.promoter, organizer.GetDoorList, ref(solstice.Event))
+
+	// Her mailbox has its two tickets for the stalls, whatever the browser.
+	again := t.newGuest(pia.name, "pia+2@example.org", "en")
+	hold = again.api("POST "+path+"/holds", `{"seats": [2]}`).Hold().ID
+	again.refused("POST /holds/"+hold+"/checkout", `{"name": %q, "email": %q, "answers": {"terms": "yes", "ticket-holder.2": "Eva"}}`, again.name, again.email)
+	again.api("DELETE /holds/"+hold, "")
+
+	// One seat stays available in the stalls.
+	call(t.promoter, organizer.BlockSeats, organizer.SeatsRequest{EventAction: solstice, Seats: []string{"Stalls/A/3", "Stalls/A/4"}})
+	join := func(name, email, language, wish string) {
+		g := t.newGuest(name, email, "en")
+		g.api("POST "+path+"/waitlist", `{%s, "email": %q}`, wish, email)
+		token := t.emailed(email, `confirm=(\S+)`)
+		g.browser.Header.Set("Accept-Language", language)
+		g.submit("/e/solstice/waitlist?confirm="+token, "/e/solstice/waitlist", url.Values{"confirm": {token}})
+	}
+	join("Quinn Hart", "quinn@example.org", "en", `"count": 2, "sections": [0], "price_max_minor": 2000`)
+	t.unwritten(func() {
+		join("Rex Tout", "rex@tout.example", "en", `"count": 2, "sections": [0], "allow_split": true`)
+		join("Sam Tout", "sam@tout.example", "en", `"count": 2, "sections": [0], "allow_split": true`)
+		join("Uma Kern", "uma@example.org", "de", `"count": 2, "sections": [0]`)
+		join("Vic Moss", "vic@example.org", "en", `"count": 2, "sections": [0], "allow_split": true`)
+	})
+	waiting := call(t.promoter, organizer.ListWaitlist, organizer.WaitlistRequest{EventRef: ref(solstice.Event)}).Items
+	call(t.promoter, organizer.RemoveFromWaitlist, organizer.WaitlistEntryRef{EventRef: ref(solstice.Event), Entry: waiting[1].Entry})
+	group := call(t.promoter, organizer.FindBuyer, organizer.BuyerSearch{EventRef: ref(solstice.Event), Email: "Sam+x@tout.example"}).Group
+	call(t.promoter, organizer.DecideGroup, organizer.GroupDecision{EventAction: solstice, Group: group, Decision: "banned"})
+
+	// The returned seat is not beside the available one, so only the last entry takes them.
+	pia.api("POST "+order+"/tickets/1/return", "")
+	message := organizer.HolderEmail{EventAction: solstice, Subject: "A second night", Text: "We play on Tuesday too.", Waitlist: true,
+		Confirm: true}
+	call(t.promoter, organizer.PreviewHolderEmail, message)
+	call(t.promoter, organizer.EmailHolders, message)
+	call(t.promoter, organizer.CancelEvent, organizer.Cancellation{EventAction: solstice, Text: "The dock is flooded.", Confirm: true})
 }

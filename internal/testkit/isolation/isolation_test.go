@@ -475,6 +475,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"refund":    {"1"},
 			"change":    {objectsOf.hold.String()},
 			"note":      {"1"},
+			"entry":     {"0", "1"},
 			"$":         {""},
 		}
 		method, path, _ := strings.Cut(pattern, " ")

@@ -92,7 +92,7 @@ var plainFields = strings.Fields(`Address Allocation Alternative Appeal Attacker
 	OrderNote Paper Payment Period Phase PriceType PriceTypes PrivacyURL PublishableKey Reason Reference Refund
 	RefundUntil Report Scan Seats SecretKey Section SellerAddress SellerName SellerPayTo SellerTaxID Signature Since
 	Starts State Subject TaxPercent TaxPercentAddOns TaxPercentFees Terms TermsURL Text Tickets Tier TimeZone Title To
-	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor Note`)
+	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor Note TicketName Entry`)
 
 // requiredFields has values without which a request would be refused before its names are looked up. Its keys are like
 // those of namingFields.

@@ -32,8 +32,9 @@ type modelBallot struct {
 
 	sealedMs, drawnMs, decidedMs, abandonedMs, remindedMs int64
 
-	networks uint32 // at the close
-	crowded  map[holdfast.Trait]bool
+	networks       uint32 // at the close
+	crowded        map[holdfast.Trait]bool
+	mostPerNetwork int // see networkLimit
 
 	seed        draw.Hash
 	drawn       []*modelEntrant // by position

@@ -102,6 +102,7 @@ func (m *model) seal(b *modelBallot) {
 			x.crowd = network
 		}
 	}
+	b.mostPerNetwork = b.networkLimit(b.seatingPlans)
 	b.sealedMs = m.wallMs
 	b.setState(holdfast.BallotSealed)
 }
@@ -165,11 +166,13 @@ func (b *modelBallot) shuffle() {
 // allocateSeats makes the first allocation in the sealed seating plans, and offers the awards that are still possible.
 func (m *model) allocateSeats(b *modelBallot) {
 	b.shuffle()
+	won := map[holdfast.Trait]int{}
 	for _, x := range filter(b.drawn, func(x *modelEntrant) bool { return !x.excluded }) {
 		h := x.awardIn(b.seatingPlans)
-		if h == nil {
+		if h == nil || !x.crowd.IsZero() && won[x.crowd]+len(h.units) > b.mostPerNetwork {
 			continue
 		}
+		won[x.crowd] += len(h.units)
 		h.event.setUnits(h.units, &modelHold{}, holdfast.Held)
 		x.awardedOn = h.event.id
 		x.award = slices.Clone(h.units)
@@ -194,7 +197,7 @@ func (m *model) allocateSeats(b *modelBallot) {
 func (x *modelEntrant) awardIn(seatingPlans []*modelEvent) *modelHold {
 	for _, seatingPlan := range wishedDates(&x.wish, seatingPlans) {
 		if code, mayBuy := x.codeIn[seatingPlan]; mayBuy {
-			if h := x.bestHold(seatingPlan, code); h != nil {
+			if h := x.bestHold(seatingPlan, code, offerKind{isExempt: true}); h != nil {
 				return h
 			}
 		}
@@ -203,7 +206,7 @@ func (x *modelEntrant) awardIn(seatingPlans []*modelEvent) *modelHold {
 }
 
 // bestHold returns the hold that the entry's wish would get on a date or in a sealed seating plan, or nil.
-func (x *modelEntrant) bestHold(e *modelEvent, code holdfast.AccessCode) *modelHold {
+func (x *modelEntrant) bestHold(e *modelEvent, code holdfast.AccessCode, kind offerKind) *modelHold {
 	asked := holdfast.Public
 	if x.wish.Wheelchairs > 0 {
 		asked = e.spec.Accessible.Allocation
@@ -212,7 +215,10 @@ func (x *modelEntrant) bestHold(e *modelEvent, code holdfast.AccessCode) *modelH
 	if selections == nil || !e.validSelections(asked, selections) || x.wish.TicketCount() > int(e.rules().SeatsPerHold) {
 		return nil
 	}
-	h, outcome := e.shard.choose(e.newHold(x.id.BallotOffer(e.id), x.buyer), asked, code, selections)
+	empty := e.newHold(x.id.BallotOffer(e.id), x.buyer)
+	empty.network = x.traits[holdfast.Network]
+	empty.offer = kind
+	h, outcome := e.shard.choose(empty, asked, code, selections)
 	if outcome != holdfast.OK {
 		return nil
 	}
@@ -345,7 +351,7 @@ func (m *model) serveEntries(b *modelBallot) {
 				continue
 			}
 			cameAfter := func(u holdfast.SeatIndex) bool { return b.cameAfter(date, u) }
-			if h := x.bestHold(date, code); h != nil && !slices.ContainsFunc(h.units, cameAfter) {
+			if h := x.bestHold(date, code, offerKind{isOffer: true, isExempt: x.crowd.IsZero(), ballot: b}); h != nil && !slices.ContainsFunc(h.units, cameAfter) {
 				m.offerToEntry(b, x, h)
 			}
 		}

@@ -82,7 +82,7 @@ func directedLimits(t *dice, reached reachedPairs) {
 
 	// The ban of a domain reaches the card of its order, but not an allowed mailbox.
 	third := hold(2)
-	wait := &command.JoinWaitlist{WithoutQueueEntry: true, Proof: command.Proof{Key: keyOf("p3")}, Count: 2, Tier: holdfast.AnyTier,
+	wait := &command.JoinWaitlist{WithoutQueueEntry: true, Proof: command.Proof{Key: keyOf("p3")}, Count: 2,
 		Offer: holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1}), Person: []byte("address"), Traits: personWith(4, 1, 0)}
 	d.expect(t, ok, 1, wait)
 	twin := *wait
@@ -249,7 +249,7 @@ func directedNetworks(t *dice, reached reachedPairs) {
 	d.expect(t, holdfast.BuyerBanned, 1, &command.Swap{Buyer: claim.Buyer, Selections: claim.Selections, Network: claim.Network})
 	d.expect(t, ok, 1, &command.StartSession{Proof: late[0]})
 	advance()
-	d.expect(t, ok, 1, &command.StartSession{Proof: flood[2]}) // nobody is deferred twice
+	d.expect(t, ok, 1, &command.StartSession{Proof: flood[2]}) // nobody gives way twice
 	d.restore(t)
 }
 

@@ -28,8 +28,8 @@ func TestAnOpenOfferCountsAsTheEntryOfItsMailbox(t *testing.T) {
 			t.Helper()
 			joins++
 			offer := holdfast.NewOfferID(event, time.UnixMilli(transcriptStart), [6]byte{joins})
-			s.do(want, event, &command.JoinWaitlist{WithoutQueueEntry: true, Count: 3, Section: stallsSection,
-				Proof: command.Proof{Key: keyOf(fmt.Sprint("alias ", joins))}, Tier: holdfast.AnyTier, Offer: offer,
+			s.do(want, event, &command.JoinWaitlist{WithoutQueueEntry: true, Count: 3, Wish: command.Wish{Sections: []holdfast.SectionIndex{stallsSection}},
+				Proof: command.Proof{Key: keyOf(fmt.Sprint("alias ", joins))}, Offer: offer,
 				Person: []byte("address"), Traits: personWith(mailbox, 1, 0)})
 			return offer
 		}
@@ -114,7 +114,7 @@ func (s *roomScene) enqueue(name string) {
 func (s *roomScene) join(name string) {
 	s.t.Helper()
 	s.joins++
-	s.do(holdfast.OK, 2, &command.JoinWaitlist{WithoutQueueEntry: true, Count: 1, Tier: holdfast.AnyTier,
+	s.do(holdfast.OK, 2, &command.JoinWaitlist{WithoutQueueEntry: true, Count: 1,
 		Proof: command.Proof{Key: keyOf(name)}, Person: []byte("address"),
 		Offer: holdfast.NewOfferID(2, time.UnixMilli(s.t.wallMs), [6]byte{s.joins})})
 }
@@ -217,7 +217,7 @@ func TestOfferIDsDoNotRestartWithTheQueue(t *testing.T) {
 		s.do(ok, 1, &command.Block{Seats: []holdfast.SeatIndex{0}})
 		s.enqueue(name)
 		proof := s.model.proofOf(room, room.queue.joinBatches[len(room.queue.joinBatches)-1], 0)
-		s.do(ok, 1, &command.JoinWaitlist{Proof: proof, Count: 1, Tier: holdfast.AnyTier})
+		s.do(ok, 1, &command.JoinWaitlist{Proof: proof, Count: 1})
 		s.do(ok, 1, &command.Block{Seats: []holdfast.SeatIndex{0}, Unblock: true})
 		offer := room.units[0].hold
 		s.do(ok, 1, &command.Release{Hold: offer.id, Buyer: offer.buyer})

@@ -159,8 +159,15 @@ func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 			return holdfast.PriceTypeLimit
 		}
 	}
+	if _, isOver := e.tierOverLimit(h.addedTo(before), h.units); isOver {
+		return holdfast.TierLimit
+	}
 	m.price(h, before)
-	return holdfast.OK
+	return m.checkNetwork(h, len(had))
+}
+
+func (h *modelHold) addedTo(before *modelHold) []holdfast.SeatIndex {
+	return filter(h.units, func(u holdfast.SeatIndex) bool { return !before.has(u) })
 }
 
 // changedFrom returns the units that are new or have another price type.
@@ -198,6 +205,7 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		return nil
 	}
 	empty := e.newHold(p.hold, old.buyer)
+	empty.network = p.traits[holdfast.Network]
 	if l := e.paymentLink(p.hold); l != nil && (l.State == holdfast.PaymentLinkCancelled || m.checkPromo(empty, l.discount.Promo) != holdfast.OK) {
 		return nil
 	}

@@ -41,6 +41,9 @@ type modelEvent struct {
 	persons       map[holdfast.HoldID][]byte
 	changeOf      map[holdfast.HoldID]*modelHold // the first order for the hold of a change, while a payment may need its buyer
 	dropOuts      []modelDropOut
+	defaulted     int  // tickets that were held on credit, and not paid
+	hasPassedOver bool // a network on the waitlist, for its limit
+	waitersJoined uint64
 	scans         []*modelScan // in the order of arrival
 	emptiedMs     int64        // when a postponement last sent the guests home
 

@@ -83,23 +83,25 @@ func (d *driver) resellUnderOtherTerms(t *dice, e *modelEvent) bool {
 func (d *driver) serveSimilarWaiters(t *dice, e *modelEvent) (hasPassedOver bool) {
 	seats := e.drawAvailableSeats(t)
 	d.send(t, &command.Block{Header: d.header(e.id), Seats: seats})
-	wish := command.JoinWaitlist{Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1}
+	wish := command.JoinWaitlist{Count: 1}
 	d.do(t, 0, 8, func() command.Command {
-		switch word(t, "difference", "section tier count wheelchair wheelchair") {
+		switch word(t, "difference", "section price count wheelchair split") {
 		case "section":
-			wish.Section = one(t, "section", holdfast.AnySection, holdfast.SectionIndex(d.section(t, e, false)))
-		case "tier":
-			wish.Tier = one(t, "tier", holdfast.AnyTier, drawTier(t, &e.spec))
+			wish.Wish.Sections = []holdfast.SectionIndex{one(t, "section", holdfast.AnySection, holdfast.SectionIndex(d.section(t, e, false)))}
+		case "price":
+			wish.Wish.PriceMaxMinor = one(t, "price", 0, e.spec.FullPrice(0, e.spec.Tiers[0].PriceMinor))
 		case "count":
 			wish.Count = between[uint8](t, "count", 1, 3)
 		case "wheelchair":
-			wish.Wheelchair = !wish.Wheelchair
+			wish.Wish.Wheelchairs = 1 - wish.Wish.Wheelchairs
+		case "split":
+			wish.AllowSplit = !wish.AllowSplit
 		}
 		c := d.joinWaitlist(t, d.header(e.id), e).(*command.JoinWaitlist)
-		c.Section = wish.Section
-		c.Tier = wish.Tier
+		c.Tickets = nil
 		c.Count = wish.Count
-		c.Wheelchair = wish.Wheelchair
+		c.AllowSplit = wish.AllowSplit
+		c.Wish = wish.Wish
 		return c
 	})
 	for some := range slices.Chunk(seats, 1+len(seats)/6) {

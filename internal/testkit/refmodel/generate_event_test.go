@@ -48,6 +48,7 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 		WaitlistOfferMs: one[uint32](t, "offer", 0, 2000),
 		Transfers:       drawHandover(t),
 		Resale:          drawHandover(t),
+		Personalized:    often(t, "personalized", 1, 8),
 		Exchanges:       drawHandover(t),
 	}
 	for range between(t, "more tiers", 1, 2) {
@@ -104,7 +105,8 @@ func drawSeller(t *dice) eventspec.Seller {
 }
 
 func addTier(t *dice, s *eventspec.Spec) {
-	s.Tiers = append(s.Tiers, eventspec.Tier{Name: nameAt(s, tierNames, len(s.Tiers)), PriceMinor: drawPrice(t)})
+	s.Tiers = append(s.Tiers, eventspec.Tier{Name: nameAt(s, tierNames, len(s.Tiers)), PriceMinor: drawPrice(t),
+		PerPersonMax: one[uint8](t, "per person", 0, 0, 0, 0, 0, 1, 2, 3)})
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, drawPrice(t))
 	}

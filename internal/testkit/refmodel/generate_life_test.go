@@ -34,9 +34,9 @@ func (d *driver) changeVenue(t *dice, h command.Header, _ *modelEvent) command.C
 		Venue: eventspec.Venue{Name: one(t, "venue", "Hall", "Tent"), Address: one(t, "address", "", "Park 1")}}
 }
 
-func (d *driver) emailHolders(t *dice, h command.Header, _ *modelEvent) command.Command {
+func (d *driver) emailHolders(t *dice, h command.Header, e *modelEvent) command.Command {
 	return &command.EmailHolders{Header: h, Subject: "News", Text: one(t, "text", "Rain", "Snow", "Sun"),
-		Confirm: often(t, "confirm", 4, 5)}
+		Confirm: often(t, "confirm", 4, 5), Waitlist: often(t, "to the waitlist", 1+3*min(len(e.waitlist), 1), 8)}
 }
 
 // cancelEvent seldom succeeds, because it ends the event's sale for the rest of the run.

@@ -24,6 +24,7 @@ func lowerings(l *holdfast.ShardLimits) []lowering {
 		{&l.ListedJoinsMax, 3, 9, 3},
 		{&l.QueueNetworksMax, 1, 3, 2},
 		{&l.WaitlistMax, 1, 4, 2},
+		{&l.WaitlistPageMax, 1, 2, 2},
 		{&l.BallotEntriesMax, 3, 6, 5},
 		{&l.BallotSectionsMax, 1, 3, 4},
 		{&l.ScansPerEventMax, 4, 13, 2},

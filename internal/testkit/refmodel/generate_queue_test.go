@@ -157,15 +157,24 @@ func (d *driver) leaveQueue(t *dice, h command.Header, e *modelEvent) command.Co
 }
 
 func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.Command {
-	c := &command.JoinWaitlist{Header: h, Proof: d.proof(t, e), Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+	c := &command.JoinWaitlist{Header: h, Proof: d.proof(t, e),
 		Count: one[uint8](t, "count", 1, 1, 2, 2, 3, 5), Traits: drawTraits(t)}
-	if often(t, "in a section", 3, 4) {
-		c.Section = holdfast.SectionIndex(indexOrBeyond(t, "section", len(e.spec.Sections)))
+	section := func() holdfast.SectionIndex {
+		return holdfast.SectionIndex(indexOrBeyond(t, "section", len(e.spec.Sections)))
 	}
-	if often(t, "of a tier", 1, 4) {
-		c.Tier = drawTier(t, &e.spec)
+	if often(t, "ticket types", 1, 5) {
+		for range between(t, "types", 1, 2) {
+			c.Tickets = append(c.Tickets, command.SectionQuantity{Section: section(), Count: c.Count})
+		}
+		c.Count = 0
+	} else {
+		for range one(t, "sections", 0, 1, 1, 1, 2) {
+			c.Wish.Sections = append(c.Wish.Sections, section())
+		}
+		c.AllowSplit = often(t, "apart", 1, 3)
+		c.Wish.PriceMaxMinor = one[int64](t, "price", 0, 0, 0, 1, 1500)
+		c.Wish.Wheelchairs = min(one[uint8](t, "wheelchairs", 0, 0, 0, 0, 0, 0, 1, 2), c.Count)
 	}
-	c.Wheelchair = often(t, "a wheelchair space", 1, 8)
 	c.WithoutQueueEntry = often(t, "without an entry", 1, 5) || e.queue == nil && often(t, "no queue", 4, 5)
 	if c.WithoutQueueEntry || often(t, "by email", 1, 3) {
 		if often(t, "a used id", 19, 20) || d.offers == 0 {
@@ -214,4 +223,8 @@ func (d *driver) visitorOf(t *dice, e *modelEvent) holdfast.BuyerID {
 		return drawBuyer(t)
 	}
 	return one(t, "visitor", admitted...)
+}
+
+func (d *driver) removeWaiter(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.RemoveFromWaitlist{Header: h, Entry: uint64(between(t, "entry", 0, int(e.waitersJoined)+1))}
 }

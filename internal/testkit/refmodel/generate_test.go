@@ -136,6 +136,7 @@ var generators = []generator{
 
 	{command.KindFor[command.JoinWaitlist](), "waitlist", 5, (*driver).joinWaitlist},
 	{command.KindFor[command.LeaveWaitlist](), "waitlist", 1, (*driver).leaveWaitlist},
+	{command.KindFor[command.RemoveFromWaitlist](), "waitlist", 1, (*driver).removeWaiter},
 	{command.KindFor[command.ClaimOffer](), "waitlist", 2, (*driver).claimOffer},
 
 	{command.KindFor[command.EnterBallot](), "ballot", 8, (*driver).enterBallot},

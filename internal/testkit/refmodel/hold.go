@@ -17,20 +17,23 @@ import (
 
 // modelHold is a hold, or the order that it became.
 type modelHold struct {
-	id        holdfast.HoldID
-	event     *modelEvent
-	buyer     holdfast.BuyerID
-	state     holdfast.HoldState
-	units     []holdfast.SeatIndex
-	prices    map[holdfast.SeatIndex]holdfast.SeatPrice // of its units, until it is sold
-	deadline  holdfast.Clock                            // 0 if it has none
-	attempt   holdfast.Attempt
-	extended  bool
-	code      holdfast.AccessCode // the access code that it uses
-	usesPromo holdfast.PromoCode  // the promotion that it uses
-	offeredTo holdfast.Traits     // those of the waiter to whom it was emailed as an offer
-	change    *modelChange        // nil unless it is for a pending change
-	order     *modelOrder         // nil until it is sold
+	id            holdfast.HoldID
+	event         *modelEvent
+	buyer         holdfast.BuyerID
+	state         holdfast.HoldState
+	units         []holdfast.SeatIndex
+	prices        map[holdfast.SeatIndex]holdfast.SeatPrice // of its units, until it is sold
+	deadline      holdfast.Clock                            // 0 if it has none
+	usualDeadline holdfast.Clock                            // 0 unless its time is shortened
+	network       holdfast.Trait                            // for which its tickets count
+	offer         offerKind                                 // only while its seats are chosen
+	attempt       holdfast.Attempt
+	extended      bool
+	code          holdfast.AccessCode // the access code that it uses
+	usesPromo     holdfast.PromoCode  // the promotion that it uses
+	offeredTo     holdfast.Traits     // those of the waiter to whom it was emailed as an offer
+	change        *modelChange        // nil unless it is for a pending change
+	order         *modelOrder         // nil until it is sold
 }
 
 // modelDropOut is a hold that has ended without an order.
@@ -107,7 +110,9 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 	if o := m.checkBuyer(e, c.Buyer, count); o != holdfast.OK {
 		return o
 	}
-	h, o := m.choose(e.newHold(holdfast.HoldID(c.ID), c.Buyer), c.Allocation, code, c.Selections)
+	empty := e.newHold(holdfast.HoldID(c.ID), c.Buyer)
+	empty.network = cmp.Or(e.networkOfTurn(c.Buyer), c.Network)
+	h, o := m.choose(empty, c.Allocation, code, c.Selections)
 	if o == holdfast.OK {
 		m.addHold(h, m.clock.Add(ms(e.rules().HoldTTLMs)))
 	}
@@ -115,7 +120,18 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 		room.queue.visitors[c.Buyer].away = true
 		room.queue.changed = true
 	}
+	if o == holdfast.OK {
+		m.tookTickets(h)
+	}
 	return o
+}
+
+// networkOfTurn returns the network from which a buyer has joined the date's waiting room, or zero.
+func (e *modelEvent) networkOfTurn(buyer holdfast.BuyerID) holdfast.Trait {
+	if q := e.room().queue; q != nil && q.visitors[buyer] != nil {
+		return q.visitors[buyer].network
+	}
+	return holdfast.Trait{}
 }
 
 // checkBuyer returns OK if the buyer may have another hold with this many tickets.
@@ -137,6 +153,7 @@ func (m *model) hasOtherHold(e *modelEvent, buyer holdfast.BuyerID) bool {
 }
 
 func (m *model) addHold(h *modelHold, deadline holdfast.Clock) {
+	h.offer = offerKind{}
 	m.holds[h.id] = h
 	h.event.holdsOf[h.buyer] = append(h.event.holdsOf[h.buyer], h)
 	m.setDeadline(h, deadline)
@@ -189,23 +206,30 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	}
 	next, o := m.choose(h, c.Allocation, code, c.Selections)
 	if o == holdfast.OK {
+		added := len(e.withoutAddOns(next.units)) - len(e.withoutAddOns(h.units))
+		e.defaulted += min(max(-added, 0), m.onCredit(h))
 		e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Available)
 		*h = *next
 		e.setUnits(h.units, h, holdfast.Held)
+		if added > 0 {
+			m.tookTickets(h)
+		}
 	}
 	return o
 }
 
 func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
-	h, o := m.openHold(e, c.Hold, c.Buyer)
-	if o != holdfast.OK {
+	if o := m.checkExtension(e, c.Hold, c.Buyer); o != holdfast.OK {
 		return o
 	}
-	if h.extended || e.rules().NoExtension {
-		return holdfast.HoldNotExtendable
-	}
+	h := m.holds[c.Hold]
 	h.extended = true
-	h.deadline = h.deadline.Add(ms(e.rules().ExtensionMs))
+	extension := ms(e.rules().ExtensionMs)
+	if h.paysInAHurry() {
+		m.shorten(h, max(h.deadline, min(h.deadline.Add(extension), h.usualDeadline)), h.usualDeadline)
+	} else {
+		m.shorten(h, max(h.deadline, h.usualDeadline).Add(extension), 0)
+	}
 	return holdfast.OK
 }
 
@@ -222,7 +246,11 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 			if h.extended {
 				lifetime += ms(rules.ExtensionMs)
 			}
-			used := max(lifetime-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
+			ends := h.deadline
+			if h.attempt == 0 {
+				ends = max(ends, h.usualDeadline)
+			}
+			used := max(lifetime-m.clock.Until(ends).Truncate(time.Millisecond), 0)
 			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (lifetime / time.Millisecond)).Truncate(
 				time.Second)
 			e.coolDownUntil[buyer] = max(e.coolDownUntil[buyer], m.clock.Add(wait))
@@ -257,6 +285,9 @@ func (m *model) expireHolds() {
 			if m.isEmailQueued(h) {
 				h.deadline = m.clock.Add(time.Minute)
 				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
+				continue
+			}
+			if m.getsUsualTime(h) {
 				continue
 			}
 			switch h.state {
@@ -331,6 +362,7 @@ func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
 		h.change.from.order.pending = nil
 	}
 	m.abandonAttempt(h)
+	h.event.defaulted += min(len(h.event.withoutAddOns(h.units)), m.onCredit(h))
 	if h.openLink() != nil {
 		m.endPaymentLink(h, endReason)
 	} else {

@@ -186,8 +186,8 @@ func (d *driver) keepWaitlistBusy(t *dice, e *modelEvent) {
 	d.commands(t, e, "waitlist", 4)
 	d.do(t, 0, 4, func() command.Command { // any seat will do for these
 		c := d.joinWaitlist(t, d.header(e.id), e).(*command.JoinWaitlist)
-		c.Section = holdfast.AnySection
-		c.Tier = holdfast.AnyTier
+		c.Wish = command.Wish{}
+		c.Tickets = nil
 		c.Count = 1
 		return c
 	})

@@ -242,6 +242,7 @@ func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outc
 	}
 	m.cancelLinksBeforeDates(dates)
 	for _, date := range dates {
+		m.tellWaitersOfCancellation(date)
 		m.takeBackOffers(date)
 		date.spec.Status = eventspec.StatusCancelled
 		date.cancelText = c.Text

@@ -13,21 +13,28 @@ type modelMessage struct {
 	subject, text string
 	atMs          int64
 	recipients    int
+	toWaitlist    bool
 }
 
 func (m *model) emailHolders(e *modelEvent, c *command.EmailHolders) holdfast.Outcome {
 	today := filter(e.messages, func(x modelMessage) bool { return m.wallMs-x.atMs < dayMs })
 	switch {
-	case len(today) > 0 && today[len(today)-1].subject == c.Subject && today[len(today)-1].text == c.Text:
+	case len(today) > 0 && today[len(today)-1].subject == c.Subject && today[len(today)-1].text == c.Text &&
+		today[len(today)-1].toWaitlist == c.Waitlist:
 		return holdfast.OK
-	case e.isCancelled(), len(e.orders) == 0, len(e.messages) == m.limits.MessagesPerEventMax, len(today) == 3,
+	case e.isCancelled(), !c.Waitlist && len(e.orders) == 0, c.Waitlist && !slices.ContainsFunc(e.waitlist, (*modelWaiter).byEmail),
+		len(e.messages) == m.limits.MessagesPerEventMax, len(today) == 3,
 		e.toTell[holdfast.NotificationMessage] > 0:
 		return holdfast.EventConflict
 	case !c.Confirm:
 		return holdfast.ConfirmationRequired
 	}
-	e.messages = append(e.messages, modelMessage{subject: c.Subject, text: c.Text, atMs: m.wallMs})
-	e.tellBuyers(holdfast.NotificationMessage)
+	e.messages = append(e.messages, modelMessage{subject: c.Subject, text: c.Text, atMs: m.wallMs, toWaitlist: c.Waitlist})
+	if c.Waitlist {
+		e.messages[len(e.messages)-1].recipients = m.emailWaiters(e, holdfast.NotificationWaitlistMessage)
+	} else {
+		e.tellBuyers(holdfast.NotificationMessage)
+	}
 	return holdfast.OK
 }
 

@@ -254,6 +254,7 @@ func (m *model) adoptClock(p *parcel, e *modelEvent) {
 	for _, h := range p.holds {
 		if h.event == e {
 			convert(&h.deadline)
+			convert(&h.usualDeadline)
 		}
 	}
 	for _, x := range e.effects {

@@ -124,6 +124,7 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	o.orders = append(o.orders, h)
 	h.state = holdfast.HoldSold
 	h.deadline = 0
+	h.usualDeadline = 0
 	m.book(o, holdfast.LedgerSale, o.remaining)
 	due := o.remaining
 	for _, c := range o.credits {

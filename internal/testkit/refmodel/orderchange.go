@@ -260,7 +260,7 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 		return p, holdfast.OK
 	}
 
-	switch person := m.checkBuyerOfChange(e, c, tickets, o.traits); {
+	switch person := m.checkBuyerOfChange(e, c, tickets, o.traits, h.unitsOfChange()); {
 	case needsStaff(firstOf(c.from.funds(), max(-p.difference(), 0), modelPayout{})), p.difference() > 0 && (!e.takesPayments() || m.lacksAccount(e)):
 		return p, holdfast.ChangeNotAllowed
 	case person != holdfast.OK:
@@ -272,7 +272,8 @@ func (m *model) priceChange(h *modelHold, waive bool) (p changePrice, _ holdfast
 }
 
 // checkBuyerOfChange applies the bans and the limits per person to a change for this many new tickets.
-func (m *model) checkBuyerOfChange(e *modelEvent, c *modelChange, tickets int, traits holdfast.Traits) holdfast.Outcome {
+func (m *model) checkBuyerOfChange(e *modelEvent, c *modelChange, tickets int, traits holdfast.Traits,
+	chosen []holdfast.SeatIndex) holdfast.Outcome {
 	more := tickets - len(c.admissions())
 	if ban := m.checkPerson(e, traits, 0, c.from); ban != holdfast.OK || tickets == 0 {
 		return ban
@@ -280,7 +281,16 @@ func (m *model) checkBuyerOfChange(e *modelEvent, c *modelChange, tickets int, t
 	if limit := int(e.rules().SeatsPerBuyer); limit > 0 && m.ticketsInShow(e, c.from.buyer)+more > limit {
 		return holdfast.BuyerOverLimit
 	}
-	return m.checkPerson(e, traits, len(c.from.event.withoutAddOns(c.from.units))+more, c.from)
+	return m.checkPersonFor(e, traits, len(c.from.event.withoutAddOns(c.from.units))+more, tierRequest{chosen, c.from, c.tickets})
+}
+
+// unitsOfChange returns the hold's units, and the seats that stay in place.
+func (h *modelHold) unitsOfChange() []holdfast.SeatIndex {
+	units := slices.Clone(h.units)
+	for t := range h.change.inPlace {
+		units = append(units, t.Seat)
+	}
+	return units
 }
 
 func (c *modelChange) hasTooManyAddOns(e *modelEvent, added []holdfast.SeatIndex) bool {
@@ -297,7 +307,7 @@ func (m *model) priceBuyersChange(h *modelHold) (changePrice, holdfast.Outcome) 
 	if l := h.openLink(); h.change.byStaff && (l == nil || outcome == holdfast.OK && price.difference() != l.Amount.AmountMinor) {
 		return changePrice{}, holdfast.ChangeNotAllowed
 	}
-	if c := h.change; c.byStaff && outcome == holdfast.OK && m.checkBuyerOfChange(h.event, c, 0, c.from.order.traits) != holdfast.OK {
+	if c := h.change; c.byStaff && outcome == holdfast.OK && m.checkBuyerOfChange(h.event, c, 0, c.from.order.traits, nil) != holdfast.OK {
 		return changePrice{}, holdfast.ChangeNotAllowed
 	}
 	return price, outcome
@@ -348,7 +358,7 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 	if from.event != e && count > 0 {
 		onDate += len(e.withoutAddOns(change.keptOn(e)))
 	}
-	switch person := m.checkBuyerOfChange(e, change, count, from.order.traits); {
+	switch person := m.checkBuyerOfChange(e, change, count, from.order.traits, nil); {
 	case onDate > int(e.rules().SeatsPerHold):
 		return holdfast.HoldTooLarge
 	case e.coolDownUntil[from.buyer] > m.clock:
@@ -359,6 +369,10 @@ func (m *model) holdChange(e *modelEvent, c *command.HoldChange) holdfast.Outcom
 	h, outcome := m.chooseChange(e, change, &command.StaffHold{Header: c.Header, Change: c.Change, Selections: c.Selections})
 	if outcome == holdfast.OK {
 		outcome = h.checkSeatsOfChange()
+	}
+	if outcome == holdfast.OK {
+		h.network = cmp.Or(h.network, c.Network)
+		outcome = m.checkNetwork(h, 0)
 	}
 	if outcome != holdfast.OK {
 		return outcome
@@ -435,7 +449,7 @@ func (m *model) completePaidChange(h *modelHold, p *modelPayment) holdfast.Outco
 	if c.byStaff {
 		limited = 0
 	}
-	outcome = m.checkBuyerOfChange(h.event, c, limited, c.from.order.payingWith(p.traits[holdfast.Card]))
+	outcome = m.checkBuyerOfChange(h.event, c, limited, c.from.order.payingWith(p.traits[holdfast.Card]), h.unitsOfChange())
 	if outcome == holdfast.OK {
 		m.completeChange(h, price, holdfast.SoldByPayment, modelPayout{}, p)
 	}

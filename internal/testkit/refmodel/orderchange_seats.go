@@ -74,6 +74,7 @@ func (m *model) chooseChange(e *modelEvent, c *modelChange, asked *command.Staff
 	empty := e.newHold(holdfast.HoldID(asked.ID), holdfast.BuyerID(asked.ID))
 	h := empty.clone()
 	h.change = c
+	h.network = c.from.network
 	h.units = c.pair(e, pick.units, len(tickets) == 0)
 	h.setTypesOfChange(asked.Types)
 	if asked.Code != (holdfast.AccessCode{}) {
@@ -310,6 +311,9 @@ func (h *modelHold) checkSeatsOfChange() holdfast.Outcome {
 		return accessible
 	case h.leavesCompanion():
 		return holdfast.CompanionAlone
+	}
+	if _, isOver := e.tierOverLimit(h.units, append(h.change.keptOn(e), h.units...)); isOver {
+		return holdfast.TierLimit
 	}
 	return holdfast.OK
 }

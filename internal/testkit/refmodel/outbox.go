@@ -149,6 +149,10 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 			x.postponed = true
 			x.code = c.ErrorCode
 		}
+	case c.Result == holdfast.EffectInProgress && x.kind == holdfast.EffectCheckStatus && m.holds[p.hold].usualDeadline > m.clock:
+		if !m.resumes(p) {
+			m.effectFailed(x, c)
+		}
 	case c.Result == holdfast.EffectInProgress && x.canBePolled():
 		x.deadlineMs = cmp.Or(x.deadlineMs, m.wallMs+pollForMs)
 		x.tries = 1

@@ -21,7 +21,7 @@ const (
 	ofSeats   = notOnSale + ` ballot_only buyer_banned seating_plan_sealed event_changed
 		session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
-		wish_unmet seat_orphaned add_on_unavailable wheelchair_limit companion_alone `
+		wish_unmet seat_orphaned add_on_unavailable wheelchair_limit companion_alone tier_limit network_at_limit `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "
 	ofPerson = " buyer_banned mailbox_over_limit "
 	ofChange = " order_unknown seat_not_in_order order_not_paid ticket_not_valid ticket_used change_not_allowed "
@@ -73,7 +73,8 @@ var possibleOutcomes = map[string]string{
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken seating_plan_sealed reseat_changes_days",
 	"hold_change": ofEvent + notOnSale + ofChange + ofPerson + `event_changed ballot_only selection_invalid hold_too_large
 		buyer_over_limit card_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out seat_orphaned
-		hold_has_payment_link add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down wheelchair_limit companion_alone`,
+		hold_has_payment_link add_on_unavailable amount_too_small seating_plan_sealed buyer_cooling_down wheelchair_limit companion_alone
+		tier_limit network_at_limit`,
 	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required promo_unknown promo_used_up",
 	"email_order":    ofEvent + "order_unknown order_without_email",
 	"put_person":     ofHold + " change_not_allowed",
@@ -119,8 +120,9 @@ var possibleOutcomes = map[string]string{
 	"join_waitlist": ofQueue + notOnSale + `ballot_only queue_not_drawn queue_proof_invalid queue_entry_used session_required
 		code_required selection_invalid hold_too_large buyer_has_hold buyer_over_limit waitlist_not_needed waitlist_full
 		buyer_banned mailbox_has_entry`,
-	"leave_waitlist": ofEvent + "queue_not_open",
-	"claim_offer":    ofHold + " hold_not_yours hold_in_payment hold_already_sold buyer_has_hold buyer_cooling_down buyer_over_limit",
+	"leave_waitlist":       ofEvent + "queue_not_open",
+	"remove_from_waitlist": ofEvent,
+	"claim_offer":          ofHold + " hold_not_yours hold_in_payment hold_already_sold buyer_has_hold buyer_cooling_down buyer_over_limit",
 
 	"enter_ballot": ofEvent + notOnSale + `ballot_not_open code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit ballot_full wheelchair_limit companion_alone mailbox_has_entry` + ofPerson,

@@ -137,14 +137,15 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 		}
 		e.payments = append(e.payments, p)
 	}
-	if h.attempt == 0 {
+	isFirst := h.attempt == 0
+	h.attempt = c.Attempt
+	if isFirst {
 		window := e.rules().PayWindowMs
 		if c.Capture == holdfast.CaptureAutomatic {
 			window = cmp.Or(e.spec.PaymentRules.AutoCaptureWindowMs, eventspec.AutoCaptureWindowMsDefault)
 		}
-		h.deadline = max(h.deadline, m.clock.Add(ms(window)))
+		m.beginPayWindow(h, ms(window))
 	}
-	h.attempt = c.Attempt
 	if h.order == nil {
 		h.state = holdfast.HoldPaying
 		e.setUnits(h.units, h, holdfast.Paying)

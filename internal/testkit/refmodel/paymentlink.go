@@ -171,6 +171,7 @@ func (m *model) endPaymentLink(h *modelHold, endReason holdfast.Outcome) {
 // keepsPerson reports whether an email needs the personal data of a hold that may have ended.
 func (x *modelEffect) keepsPerson() bool {
 	return x.reason == holdfast.NotificationPaymentReturned || x.reason == holdfast.NotificationPaymentLink ||
+		x.reason == holdfast.NotificationWaitlistMessage || x.reason == holdfast.NotificationWaitlistCancelled ||
 		x.reason == holdfast.NotificationPaymentLinkCancelled && x.order == nil
 }
 

@@ -130,6 +130,7 @@ func (m *model) eraseBuyer(named *modelHold) {
 	}
 	for _, h := range holds {
 		h.offeredTo = holdfast.Traits{}
+		h.network = holdfast.Trait{}
 		delete(h.event.persons, h.id)
 		for _, p := range filter(h.event.payments, func(p *modelPayment) bool { return p.hold == h.id }) {
 			p.mail = holdfast.EmailHash{}
@@ -220,7 +221,8 @@ func (m *model) dropUnneededPerson(e *modelEvent, id holdfast.HoldID) {
 		return p.hold == id && !p.unmatched && (mayCharge || p.hasMoney() && len(p.refunded) == 0)
 	}
 	tells := func(x *modelEffect) bool { return x.keepsPerson() && x.offer == id }
-	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, needsIt) && !slices.ContainsFunc(e.effects, tells) {
+	waits := func(w *modelWaiter) bool { return w.byEmail() && w.offer == id }
+	if m.holds[id] == nil && !slices.ContainsFunc(e.waitlist, waits) && !slices.ContainsFunc(e.payments, needsIt) && !slices.ContainsFunc(e.effects, tells) {
 		delete(e.persons, id)
 		delete(e.changeOf, id)
 	}

@@ -40,6 +40,8 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed limits per person", func(t *testing.T) { directedLimits(newDice(t, 0), reached) })
 	t.Run("directed networks", func(t *testing.T) { directedNetworks(newDice(t, 0), reached) })
 	t.Run("directed ballot with a tout", func(t *testing.T) { directedBallotWithTout(newDice(t, 0), reached) })
+	t.Run("directed share", func(t *testing.T) { directedShare(newDice(t, 0), reached) })
+	t.Run("rushes", func(t *testing.T) { playRushes(t, reached) })
 	results, isComplete := playSeeds(t, runs, randomRun)
 	for _, result := range results {
 		reached.add(result.reached)

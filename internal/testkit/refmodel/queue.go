@@ -27,9 +27,10 @@ type modelQueue struct {
 	drawnWithoutBeacon          bool                  // the beacon's value did not arrive in time
 	seed                        [32]byte
 	joinBatches                 []modelJoinBatch
-	issued                      uint32                    // queue numbers issued so far
-	networks                    []holdfast.Trait          // of each entry; zero if it is not known
-	turns                       map[holdfast.Trait]uint32 // sessions that each network has started
+	issued                      uint32                                    // queue numbers issued so far
+	networks                    []holdfast.Trait                          // of each entry; zero if it is not known
+	turns                       map[holdfast.Trait]uint32                 // sessions that each network has started
+	lastPosition                map[holdfast.Trait]holdfast.QueuePosition // see lastOfOthers
 	weights                     draw.Weights
 	deferred                    uint32 // positions at the end of the draw
 	// The period of the queue's patience in which each session began, the current period, and how long that has lasted.
@@ -231,7 +232,10 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	q.joinedWith = joinedWith
 	q.joinBatches = append(q.joinBatches, b)
 	q.issued += b.count
-	q.networks = append(q.networks, networks...)
+	for _, network := range networks {
+		q.networks = append(q.networks, network)
+		m.notePosition(q, network, holdfast.QueuePosition(len(q.networks)-1))
+	}
 	q.tail = max(q.tail, holdfast.QueuePosition(q.issued))
 	q.changed = true
 	return holdfast.OK

@@ -287,7 +287,7 @@ func (r *reader) compareInvited(e *modelEvent) {
 func (r *reader) compareMessages(e *modelEvent) {
 	wantAnswer(r, e.id, query.Messages, query.None{}, mapped(e.messages, func(x modelMessage) holdfast.Message {
 		return holdfast.Message{Subject: x.subject, Text: x.text, SentAt: holdfast.WallTime(x.atMs),
-			Recipients: x.recipients}
+			Recipients: x.recipients, ToWaitlist: x.toWaitlist}
 	}))
 }
 

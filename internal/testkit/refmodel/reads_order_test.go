@@ -75,7 +75,8 @@ func (r *reader) compareHolds(e *modelEvent) {
 func (r *reader) holdView(h *modelHold) holdfast.Hold {
 	e := h.event
 	v := holdfast.Hold{ID: h.id, Event: e.ref(), Buyer: h.buyer, State: h.state, Seats: h.units, Amount: h.amount(),
-		Deadline: h.deadline, Remaining: r.left(h.deadline), Attempt: h.attempt, Extended: h.extended}
+		Deadline: h.deadline, Remaining: r.left(h.deadline), Attempt: h.attempt, Extended: h.extended,
+		Extendable: r.model.checkExtension(e, h.id, h.buyer) == holdfast.OK}
 	if p := e.attempt(h.id, h.attempt); p != nil {
 		v.PaymentRefusal = p.refusal
 		v.PaymentStartedMs = p.startedMs

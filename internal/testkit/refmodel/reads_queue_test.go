@@ -76,6 +76,8 @@ func (r *reader) wantVisitor(e *modelEvent, buyer holdfast.BuyerID, p *command.P
 		v = e.queue.visitors[buyer]
 	}
 	switch {
+	case v != nil && p == nil && !slices.Contains(people, buyer):
+		return
 	case v != nil:
 		if p == nil {
 			p = &command.Proof{Key: keyOf(peopleNames[slices.Index(people, buyer)])}
@@ -145,4 +147,16 @@ func (r *reader) compareDrawRecord(e *modelEvent) {
 			r.Fatalf("the draw record of %s: %v", e.id, err)
 		}
 	}
+}
+
+func (r *reader) compareWaitlist(e *modelEvent) {
+	from := one[uint32](r.dice, "from", 0, 0, 1, 9)
+	want := holdfast.WaitlistPage{Total: len(e.waitlist), WithEmail: count(e.waitlist, (*modelWaiter).byEmail)}
+	for rank, w := range e.waitlist {
+		want.TicketTotal += w.count
+		if rank >= int(from) && len(want.Entries) < r.model.limits.WaitlistPageMax {
+			want.Entries = append(want.Entries, holdfast.WaitlistEntry{Number: w.number, Tickets: w.count, Offer: w.offer, Traits: w.traits})
+		}
+	}
+	wantAnswer(r, e.id, query.Waitlist, query.WaitlistRequest{From: from}, want)
 }

@@ -11,13 +11,21 @@ import (
 
 // This file has the twin of the review: see docs/concepts/bots.md.
 
-// suspect is an order, a ballot's entry, a refused payment or an entry of a waiting room.
+// suspect is an order, an entry of a ballot or a waitlist, a hold, a refused payment or an entry of a waiting room.
 type suspect struct {
-	id                         holdfast.HoldID // zero for the last two
-	date                       *modelEvent
-	order                      *modelHold
-	traits                     holdfast.Traits
-	tickets, entries, refusals int
+	id                              holdfast.HoldID // zero without personal data
+	date                            *modelEvent
+	order                           *modelHold
+	traits                          holdfast.Traits
+	tickets, entries, refusals      int
+	holds, held, waitlisted, wanted int
+}
+
+func (s suspect) addTo(sum *holdfast.Unpaid) {
+	sum.Holds += s.holds
+	sum.HeldTickets += s.held
+	sum.Waitlisted += s.waitlisted
+	sum.WaitlistedTickets += s.wanted
 }
 
 // isIn counts an order for each card that has paid for its purchase.
@@ -54,6 +62,12 @@ func suspectsOf(e *modelEvent) (all []suspect) {
 				all = append(all, suspect{id: x.id, date: date, traits: x.traits, entries: 1})
 			}
 		}
+		for _, w := range date.waitlist {
+			all = append(all, suspect{id: w.offer, date: date, traits: w.traits, waitlisted: 1, wanted: w.count})
+		}
+		for _, h := range filter(e.shard.holdsIn(date), func(h *modelHold) bool { return h.order == nil && !h.network.IsZero() }) {
+			all = append(all, suspect{traits: holdfast.Traits{holdfast.Network: h.network}, holds: 1, held: len(date.withoutAddOns(h.units))})
+		}
 	}
 	return all
 }
@@ -66,6 +80,7 @@ func (r *reader) compareReview(e *modelEvent) {
 		want.Orders += min(s.tickets, 1)
 		want.Tickets += s.tickets
 		want.Entries += s.entries
+		s.addTo(&want.Unpaid)
 		for kind, trait := range s.traits[:holdfast.GroupKindCount] {
 			groups = append(groups, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
 		}
@@ -118,6 +133,7 @@ func (m *model) reviewedGroup(e *modelEvent, group holdfast.Group, all []suspect
 		g.Tickets += s.tickets
 		g.Entries += s.entries
 		g.Refusals += s.refusals
+		s.addTo(&g.Unpaid)
 		g.Example = cmp.Or(g.Example, s.id)
 		isSamePerson := func(other suspect) bool { return other.tickets > 0 && other.person() == s.person() }
 		if slices.IndexFunc(all, isSamePerson) == i {
@@ -131,8 +147,11 @@ func (m *model) reviewedGroup(e *modelEvent, group holdfast.Group, all []suspect
 		}
 	}
 	g.People = max(g.People, min(g.Orders, 1))
-	g.Score = max(g.Entries, g.Orders, 1) - 1 + g.Refusals + max(g.Tickets-2*g.People, 0)
-	isLarge := g.Tickets > 0 && 50*g.Tickets >= totals.Tickets || g.Entries > 0 && 50*g.Entries >= totals.Entries
+	unpaid := g.HeldTickets + g.WaitlistedTickets
+	g.Score = max(g.Entries, g.Orders+g.Holds+g.Waitlisted, 1) - 1 + g.Refusals + max(g.Tickets-2*g.People, 0) +
+		max(unpaid-2*(g.Holds+g.Waitlisted), 0)
+	isLarge := g.Tickets > 0 && 50*g.Tickets >= totals.Tickets || g.Entries > 0 && 50*g.Entries >= totals.Entries ||
+		g.Tickets+unpaid > 0 && 50*(g.Tickets+unpaid) >= totals.Tickets+totals.HeldTickets+totals.WaitlistedTickets
 	g.Suspicious = g.Decision == holdfast.Undecided && g.Score >= 20 && isLarge
 	return g
 }

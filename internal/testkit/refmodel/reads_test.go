@@ -81,6 +81,7 @@ var reportTwins = map[*query.Row]eventTwin{
 
 	query.DoorList.Row:   (*reader).compareDoorList,
 	query.Attendance.Row: (*reader).compareAttendance,
+	query.Waitlist.Row:   (*reader).compareWaitlist,
 	query.Review.Row:     (*reader).compareReview,
 
 	query.DrawRecord.Row:   (*reader).compareDrawRecord,

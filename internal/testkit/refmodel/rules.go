@@ -87,6 +87,7 @@ var ruleOf = byKind(
 	forEvent((*model).leaveQueue),
 	forShard((*model).joinWaitlist),
 	forEvent((*model).leaveWaitlist),
+	forEvent((*model).removeWaiter),
 	forEvent((*model).claimOffer),
 
 	forShard((*model).enterBallot),

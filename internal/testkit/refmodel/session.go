@@ -41,7 +41,8 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	switch {
 	case turn == holdfast.QueueEntryWaiting:
 		return holdfast.TurnPending
-	case (v == nil || v.state == holdfast.QueueEntryWaiting) && e.givesWay(position, c.Network):
+	case (v == nil || v.state == holdfast.QueueEntryWaiting) && e.givesWay(position, c.Network),
+		(v == nil || v.waitsForTurn()) && m.lacksRoom(e, c.Network):
 		q.answerCall(position)
 		v = m.ensureVisitor(e, &c.Proof)
 		q.moveToBack(v)
@@ -172,6 +173,7 @@ func (m *model) requeue(e *modelEvent, v *modelVisitor) {
 	} else {
 		q.moveToBack(v)
 	}
+	m.notePosition(q, v.network, v.position)
 	v.missedTurns = min(v.missedTurns+1, 3)
 	v.state = holdfast.QueueEntryRequeued
 	q.changed = true
@@ -181,8 +183,12 @@ func (m *model) requeue(e *modelEvent, v *modelVisitor) {
 func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 	m.closeSession(e, v)
 	e.queue.moveToBack(v)
+	m.notePosition(e.queue, v.network, v.position)
 	v.state = holdfast.QueueEntrySessionExpired
 	e.queue.changed = true
+	for _, date := range e.roomDates() {
+		date.offerAgain()
+	}
 }
 
 // closeSession clears a shopping session's deadlines, and updates the moving average of session durations.
@@ -230,6 +236,7 @@ func (m *model) holdEndedIn(e *modelEvent, h *modelHold, endReason holdfast.Outc
 	switch {
 	case v.state == holdfast.QueueEntryOffered && h.isOffer():
 		e.queue.moveToBack(v)
+		m.notePosition(e.queue, v.network, v.position)
 		v.state = holdfast.QueueEntrySessionExpired
 		e.queue.changed = true
 	case v.state != holdfast.QueueEntryAdmitted:
@@ -243,6 +250,7 @@ func (m *model) holdEndedIn(e *modelEvent, h *modelHold, endReason holdfast.Outc
 // holdSold updates the queue entry of a buyer who has completed a purchase.
 func (m *model) holdSold(h *modelHold) {
 	m.removeFromWaitlist(h.event, h.buyer)
+	h.event.offerAgain()
 	m.holdSoldIn(h.event, h)
 	for _, room := range h.roomsAwayWith() {
 		m.holdSoldIn(room, h)

@@ -71,16 +71,30 @@ func (m *model) isBanned(e *modelEvent, traits holdfast.Traits) bool {
 			decisions = append(decisions, m.decisionsOnPurchase(h)...)
 		}
 	}
-	return !m.isAllowed(e, traits) && slices.ContainsFunc(decisions, holdfast.Decision.Bans)
+	if !m.isAllowed(e, traits) {
+		return slices.ContainsFunc(decisions, holdfast.Decision.Bans)
+	}
+	// An allowed address that is only typed does not lift the ban of a card, unless that card has bought for it.
+	hasBoth := func(h *modelHold) bool {
+		return h.order.shares(traits, holdfast.Card) && h.order.shares(traits, holdfast.Mailbox)
+	}
+	isOwner := traits[holdfast.ConfirmedMailbox] == traits[holdfast.Mailbox] || slices.ContainsFunc(m.ordersInShow(e), hasBoth)
+	return !isOwner && m.isBanned(e, holdfast.Traits{holdfast.Card: traits[holdfast.Card]})
 }
 
 // checkPerson returns OK if a person may have this many tickets beside their orders other than own, which may be nil. So
 // must each card of own's purchase, unless its payment has failed.
 func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, own *modelHold) holdfast.Outcome {
-	outcomes := []holdfast.Outcome{m.checkPayer(e, traits, tickets, own)}
+	return m.checkPersonFor(e, traits, tickets, tierRequest{own: own})
+}
+
+// checkPersonFor is checkPerson for tickets whose tiers are known.
+func (m *model) checkPersonFor(e *modelEvent, traits holdfast.Traits, tickets int, r tierRequest) holdfast.Outcome {
+	own := r.own
+	outcomes := []holdfast.Outcome{m.checkPayer(e, traits, tickets, r)}
 	if own != nil && own.order != nil && own.order.state != holdfast.OrderUnpaid {
 		for _, payer := range own.order.payers() {
-			outcomes = append(outcomes, m.checkPayer(e, payer, tickets, own))
+			outcomes = append(outcomes, m.checkPayer(e, payer, tickets, r))
 		}
 	}
 	for _, refusal := range []holdfast.Outcome{holdfast.BuyerBanned, holdfast.MailboxOverLimit, holdfast.CardOverLimit} {
@@ -92,7 +106,8 @@ func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, 
 }
 
 // checkPayer is checkPerson for one set of traits.
-func (m *model) checkPayer(e *modelEvent, traits holdfast.Traits, tickets int, own *modelHold) holdfast.Outcome {
+func (m *model) checkPayer(e *modelEvent, traits holdfast.Traits, tickets int, r tierRequest) holdfast.Outcome {
+	own := r.own
 	exceeds := func(kind holdfast.TraitKind) bool {
 		has := 0
 		for _, h := range without(m.ordersInShow(e), own) {
@@ -101,7 +116,7 @@ func (m *model) checkPayer(e *modelEvent, traits holdfast.Traits, tickets int, o
 			}
 		}
 		limit := int(e.rules().SeatsPerBuyer)
-		return limit > 0 && has > 0 && tickets > 0 && has+tickets > limit
+		return tickets > 0 && (limit > 0 && has > 0 && has+tickets > limit || m.exceedsTier(e, r, traits, kind))
 	}
 	switch {
 	case traits == holdfast.Traits{}:
@@ -122,15 +137,17 @@ func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Out
 	if h.openLink() != nil { // bans apply, but no limit
 		return m.checkPerson(h.event, traits, 0, h)
 	}
-	return m.checkPerson(h.event, traits, len(h.event.withoutAddOns(h.units)), h)
+	r := tierRequest{units: h.units, own: h}
+	if h.order != nil {
+		r.ending = h.order.tickets
+	}
+	return m.checkPersonFor(h.event, traits, len(h.event.withoutAddOns(h.units)), r)
 }
 
 // buyersTraits replaces the traits from a checkout with those of the queue entry, and then with those of the entry that has
 // got the hold as its offer.
 func (h *modelHold) buyersTraits(traits holdfast.Traits) holdfast.Traits {
-	if q := h.event.room().queue; q != nil && q.visitors[h.buyer] != nil {
-		traits[holdfast.Network] = cmp.Or(q.visitors[h.buyer].network, traits[holdfast.Network])
-	}
+	traits[holdfast.Network] = cmp.Or(h.event.networkOfTurn(h.buyer), traits[holdfast.Network])
 	entered := h.offeredTo
 	if x := h.event.entrantOffered(h.id); x != nil {
 		entered = x.traits
@@ -178,6 +195,13 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 	for _, date := range dates {
 		for _, w := range filter(date.waitlist, func(w *modelWaiter) bool { return m.isBanned(e, w.traits) }) {
 			m.removeFromWaitlist(date, w.buyer)
+		}
+		for _, h := range m.holdsIn(date) {
+			traits := h.offeredTo
+			traits[holdfast.Network] = h.network
+			if h.state == holdfast.HoldHeld && h.change == nil && date.entrantOffered(h.id) == nil && m.isBanned(e, traits) {
+				m.endHold(h, holdfast.HoldReleased)
+			}
 		}
 		if c.Decision == holdfast.BannedAndCancelled && len(date.orders) > 0 {
 			date.toTell[holdfast.NotificationBanned] = len(date.orders)
@@ -336,8 +360,8 @@ func (m *model) weighQueue(e *modelEvent) {
 func (e *modelEvent) givesWay(position holdfast.QueuePosition, network holdfast.Trait) bool {
 	q := e.queue
 	entries := e.shard.entriesByNetwork(q)
-	behind := q.networks[min(max(int(position)+1, int(q.cohortSize)), len(q.networks)):]
-	othersWait := slices.ContainsFunc(behind, func(other holdfast.Trait) bool { return entries[other] > 0 && other != network })
+	last, _ := q.lastOfOthers(network)
+	othersWait := last > position && uint32(last) >= q.cohortSize
 	hasHadItsShare := entries[network] > 0 && q.turns[network] >= weightOf(entries, network)
 	return !e.queueSpec().Unweighted && uint32(position) >= q.cohortSize-q.deferred && othersWait && hasHadItsShare
 }
@@ -352,7 +376,9 @@ func (b *modelBallot) findCrowds() {
 	b.networks = uint32(len(entries))
 	b.crowded = map[holdfast.Trait]bool{}
 	for network := range entries {
-		b.crowded[network] = !b.sealedDates[0].spec.Queue.Unweighted && weightOf(entries, network) < entries[network]
+		_, share := ballotShare(b.sealedDates)
+		mayReachShare := len(entries) > 1 && int(entries[network])*largestOrder(b.sealedDates) > share
+		b.crowded[network] = !b.sealedDates[0].spec.Queue.Unweighted && (weightOf(entries, network) < entries[network] || mayReachShare)
 	}
 }
 

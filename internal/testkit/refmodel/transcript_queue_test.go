@@ -30,7 +30,7 @@ import (
 //	freeze, pause-queue, resume-queue, end-queue, ceiling 5, rate 2
 //	start-session ann, leave-queue ann    "start-session ann as ben" uses her key for his entry
 //	advance 3
-//	join-waitlist ann 2 in stalls of vip, leave-waitlist ann
+//	join-waitlist ann 2 in stalls, leave-waitlist ann
 //
 // Each of these must be the only line in its block:
 //
@@ -101,20 +101,13 @@ func (s *transcript) parseQueue(h command.Header, verb string, args []string) co
 		return &command.AdvanceQueue{Header: h, Count: uint32(number(s.t, args[0])), Target: 7}
 	case "join-waitlist":
 		c := &command.JoinWaitlist{
-			Header:  h,
-			Proof:   s.proof(args[0]),
-			Section: holdfast.AnySection,
-			Tier:    holdfast.AnyTier,
-			Count:   uint8(number(s.t, args[1])),
+			Header: h,
+			Proof:  s.proof(args[0]),
+			Count:  uint8(number(s.t, args[1])),
 		}
 		for args = args[2:]; len(args) > 1; args = args[2:] {
 			spec := s.model.events[h.Event].spec
-			switch args[0] {
-			case "in":
-				c.Section = sectionNamed(&spec, args[1])
-			case "of":
-				c.Tier = tierNamed(&spec, args[1])
-			}
+			c.Wish.Sections = append(c.Wish.Sections, sectionNamed(&spec, args[1]))
 		}
 		return c
 	case "leave-waitlist":

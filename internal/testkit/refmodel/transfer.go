@@ -70,7 +70,7 @@ func (m *model) startTransfer(e *modelEvent, c *command.StartTransfer) holdfast.
 		return holdfast.CommandReused
 	case t.Version != c.Version:
 		return holdfast.TicketChanged
-	case !m.allows(e, e.spec.Transfers):
+	case !m.allows(e, e.spec.Transfers), e.spec.Personalized:
 		return holdfast.TransferNotAllowed
 	case h.mayChangeHands(t) != holdfast.OK:
 		return h.mayChangeHands(t)
@@ -154,7 +154,7 @@ func (m *model) acceptTransfer(e *modelEvent, c *command.AcceptTransfer) holdfas
 		return holdfast.OK
 	case x == nil || !m.isPendingTransfer(x):
 		return holdfast.TransferEnded
-	case !m.allows(e, e.spec.Transfers):
+	case !m.allows(e, e.spec.Transfers), e.spec.Personalized:
 		return holdfast.TransferNotAllowed
 	}
 	t := h.order.tickets[x.Ticket-1]
@@ -262,7 +262,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 }
 
 func (m *model) mayResell(h *modelHold, t *modelTicket) bool {
-	return m.allows(h.event, h.event.spec.Resale) && h.event.sale != holdfast.SaleClosed && h.refundsOnline() &&
+	return m.allows(h.event, h.event.resale()) && h.event.sale != holdfast.SaleClosed && h.refundsOnline() &&
 		t.Holder.IsZero() && t.returns < m.limits.ReturnsPerTicketMax
 }
 
@@ -314,7 +314,8 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		return holdfast.BuyerBanned
 	case (&modelChange{from: h}).hasTooManyAddOns(e, []holdfast.SeatIndex{t.Seat}),
 		!t.AddOn && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit,
-		!t.AddOn && m.checkPerson(e, h.order.traits, len(e.withoutAddOns(h.units))+1, h) != holdfast.OK:
+		!t.AddOn && m.checkPersonFor(e, h.order.traits, len(e.withoutAddOns(h.units))+1,
+			tierRequest{units: []holdfast.SeatIndex{t.Seat}, own: h}) != holdfast.OK:
 		return holdfast.BuyerOverLimit
 	case e.units[t.Seat].state != holdfast.Available:
 		return holdfast.SeatTaken
@@ -407,4 +408,11 @@ func (o *modelOrder) paysNoFees() bool {
 	sold := o.orders[0].order.bill
 	return sold.fees == 0 && sold.totals().Total() > 0 || o.origin != nil && o.origin.price.withoutFees ||
 		slices.ContainsFunc(o.orders, func(h *modelHold) bool { return h.order.feesRefunded })
+}
+
+// resale returns the event's rules for resale, which personalized tickets turn on.
+func (e *modelEvent) resale() eventspec.Handover {
+	rules := e.spec.Resale
+	rules.Enabled = rules.Enabled || e.spec.Personalized
+	return rules
 }

@@ -301,7 +301,7 @@ func (m *model) addActions(h *modelHold, v *holdfast.Order) {
 		isUsable := h.mayChangeHands(t) == holdfast.OK
 		isExchangeable := h.mayGiveUp([]*modelTicket{t}) == holdfast.OK
 		for action, isAllowed := range map[holdfast.TicketActions]bool{
-			holdfast.MayTransfer:       isUsable && m.allows(e, e.spec.Transfers),
+			holdfast.MayTransfer:       isUsable && m.allows(e, e.spec.Transfers) && !e.spec.Personalized,
 			holdfast.MayResell:         isUsable && m.mayResell(h, t),
 			holdfast.MayWithdrawResale: h.awaitsResale(t) && goesOn,
 			holdfast.MayReturn:         slices.Contains(m.returnable(h), t) && !h.refundsWait(),
@@ -317,8 +317,10 @@ func (m *model) addActions(h *modelHold, v *holdfast.Order) {
 		v.MayBuyAddOns = v.MayBuyAddOns || !t.AddOn && h.statusOf(t) == holdfast.TicketValid && len(e.spec.AddOns()) > 0 &&
 			mayHold && m.checkOnSale(e) == holdfast.OK && h.mayGiveUp(nil) == holdfast.OK
 	}
-	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(&e.spec))
-	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(&e.spec))
+	if !e.spec.Personalized {
+		v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(&e.spec))
+	}
+	v.ResaleUntil = holdfast.WallTime(e.resale().EndMs(&e.spec))
 	v.ExchangeUntil = holdfast.WallTime(e.spec.Exchanges.EndMs(&e.spec))
 }
 

@@ -3,6 +3,7 @@ package refmodel
 import (
 	"cmp"
 	"encoding/binary"
+	"reflect"
 	"slices"
 	"time"
 
@@ -15,15 +16,16 @@ import (
 
 // modelWaiter is a buyer on the waitlist. A newcomer passes only those of their cohort who have a later position.
 type modelWaiter struct {
-	buyer      holdfast.BuyerID
-	cohort     *modelCohort
-	position   holdfast.QueuePosition
-	section    holdfast.SectionIndex
-	tier       holdfast.TierIndex
-	count      uint8
-	wheelchair bool
-	offer      holdfast.HoldID // the id of the future offer, if it is to be emailed
-	traits     holdfast.Traits
+	buyer       holdfast.BuyerID
+	cohort      *modelCohort
+	position    holdfast.QueuePosition
+	number      uint64 // in the order of joining
+	selections  []command.SeatSelection
+	count       int
+	wheelchairs int
+	isTogether  bool
+	offer       holdfast.HoldID // the id of the future offer, if it is to be emailed
+	traits      holdfast.Traits
 }
 
 // modelCohort is shared by the buyers who have joined a waitlist in a row under one queue, or under none.
@@ -31,28 +33,42 @@ type modelCohort struct{ queue *modelQueue }
 
 func (w *modelWaiter) byEmail() bool { return !w.offer.IsZero() }
 
-// selection returns the seats that the buyer waits for.
-func (w *modelWaiter) selection(e *modelEvent) []command.SeatSelection {
-	if w.wheelchair {
-		return []command.SeatSelection{{Kind: command.SelectWheelchair, Section: w.section, Tier: w.tier, Count: w.count}}
+func newWaiter(e *modelEvent, c *command.JoinWaitlist) *modelWaiter {
+	w := &modelWaiter{buyer: c.Key.Buyer(), wheelchairs: int(c.Wish.Wheelchairs), isTogether: !c.AllowSplit, offer: c.Offer,
+		traits: visitorTraits(c.Traits)}
+	for _, quantity := range c.Tickets {
+		w.selections = append(w.selections, command.SeatSelection{Kind: command.SelectGeneral, Section: quantity.Section, Count: quantity.Count})
 	}
-	if int(w.section) < len(e.spec.Sections) && len(e.spec.Sections[w.section].Rows) == 0 {
-		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: w.section, Count: w.count}}
+	if len(c.Tickets) == 0 {
+		w.selections = []command.SeatSelection{{Kind: command.SelectWish, Count: c.Count, Adjacent: !c.AllowSplit, Wish: &c.Wish}}
 	}
-	return []command.SeatSelection{
-		{Kind: command.SelectBest, Section: w.section, Tier: w.tier, Count: w.count, Adjacent: true},
+	w.count = ticketsRequested(w.selections)
+	ofTurn := c.Network
+	if c.WithoutQueueEntry {
+		ofTurn = e.networkOfTurn(w.buyer)
 	}
+	w.traits[holdfast.Network] = cmp.Or(ofTurn, w.traits[holdfast.Network])
+	return w
 }
 
 func (w *modelWaiter) allocation(e *modelEvent) holdfast.AllocationIndex {
-	if w.wheelchair {
+	if w.wheelchairs > 0 {
 		return e.spec.Accessible.Allocation
 	}
 	return holdfast.Public
 }
 
 func (w *modelWaiter) isImpossible(e *modelEvent) bool {
-	return w.wheelchair && (w.allocation(e) == holdfast.Public || w.count > 4)
+	return w.wheelchairs > int(cmp.Or(e.spec.Accessible.SpacesPerOrder, 2)) || w.wheelchairs > 0 && w.isTogether && w.count > 4*w.wheelchairs ||
+		!e.validSelections(w.allocation(e), w.selections)
+}
+
+// bestHold returns the offer that a buyer would get now, if they may have more tickets.
+func (m *model) bestHold(e *modelEvent, w *modelWaiter) (*modelHold, holdfast.Outcome) {
+	empty := e.newHold(w.offer, w.buyer)
+	empty.network = w.traits[holdfast.Network]
+	empty.offer.isOffer = true
+	return m.choose(empty, w.allocation(e), holdfast.AccessCode{}, w.selections)
 }
 
 // waitlistRank returns how many are ahead of the buyer on the waitlist, or -1 if the buyer is not on it.
@@ -67,8 +83,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	case e == nil:
 		return holdfast.EventUnknown
 	}
-	w := &modelWaiter{buyer: c.Key.Buyer(), section: c.Section, tier: c.Tier, count: c.Count, offer: c.Offer,
-		wheelchair: c.Wheelchair, traits: visitorTraits(c.Traits)}
+	w := newWaiter(e, c)
 	if outcome := cmp.Or(m.checkTurnForWaitlist(e, c), m.checkWaiter(e, w)); outcome != 0 {
 		return outcome
 	}
@@ -80,6 +95,9 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	}
 	if slices.ContainsFunc(e.waitlist, isTwin) || m.hasOpenOffer(e, w.traits[holdfast.Mailbox]) {
 		return holdfast.MailboxHasEntry
+	}
+	if _, outcome := m.bestHold(e, w); outcome == holdfast.NetworkAtLimit {
+		e.hasPassedOver = true
 	}
 	if !c.WithoutQueueEntry {
 		m.ensureVisitor(e, &c.Proof)
@@ -95,11 +113,14 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 			w.traits = old.traits
 		}
 		w.cohort = old.cohort
+		w.number = old.number
 		w.position = old.position
 		w.offer = cmp.Or(w.offer, old.offer)
 		e.waitlist[rank] = w
 		return holdfast.OK
 	}
+	e.waitersJoined++
+	w.number = e.waitersJoined
 	w.cohort = &modelCohort{e.room().queue}
 	if n := len(e.waitlist); n > 0 && e.waitlist[n-1].cohort.queue == w.cohort.queue {
 		w.cohort = e.waitlist[n-1].cohort
@@ -171,11 +192,10 @@ func (e *modelEvent) hasUsedQueueEntry(buyer holdfast.BuyerID) bool {
 
 // checkWaiter returns why a buyer cannot wait for these seats, or 0.
 func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
-	switch number := m.checkNumber(e.newHold(w.offer, w.buyer), int(w.count)); {
+	switch number := m.checkNumber(e.newHold(w.offer, w.buyer), w.count); {
 	case e.audience() != eventspec.ForEveryone:
 		return holdfast.CodeRequired
-	case w.isImpossible(e), !e.validSelections(w.allocation(e), w.selection(e)),
-		int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].AddOn:
+	case w.isImpossible(e):
 		return holdfast.SelectionInvalid
 	case number == holdfast.HoldTooLarge:
 		return number
@@ -183,7 +203,9 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 		return holdfast.BuyerHasHold
 	case number != holdfast.OK:
 		return number
-	case e.pickAll(e.newSeatRequest(e.allocationFor(w.allocation(e), holdfast.AccessCode{}), w.selection(e), nil), nil).outcome == holdfast.OK:
+	}
+	switch _, outcome := m.bestHold(e, w); {
+	case outcome == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
 	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.WaitlistMax:
 		return holdfast.WaitlistFull
@@ -240,6 +262,13 @@ func (e *modelEvent) queueOffers() {
 	}
 }
 
+// offerAgain has the waitlist served if it has passed over a network, which may have room now.
+func (e *modelEvent) offerAgain() {
+	if e.hasPassedOver {
+		e.queueOffers()
+	}
+}
+
 // offerWaitlists offers seats that have become available to the entries of ballots, and then to buyers on the waitlists.
 func (m *model) offerWaitlists() {
 	for len(m.offersDue) > 0 {
@@ -253,6 +282,8 @@ func (m *model) offerWaitlists() {
 		if e.sale != holdfast.SaleOpen || m.suspended || e.audience() != eventspec.ForEveryone || e.inBallotPhase() {
 			continue
 		}
+		passedOver := map[holdfast.Trait]bool{}
+		var unmet [][]command.SeatSelection // a wish is tried once in a pass
 		for _, w := range slices.Clone(e.waitlist) {
 			q := e.room().queue
 			isCalling := q != nil && q.state != holdfast.QueueOver
@@ -260,15 +291,22 @@ func (m *model) offerWaitlists() {
 				break
 			}
 			empty := e.newHold(w.offer, w.buyer)
-			if w.isImpossible(e) || m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK ||
-				m.checkPerson(e, w.traits, int(w.count), nil) != holdfast.OK {
+			isUnmet := slices.ContainsFunc(unmet, func(other []command.SeatSelection) bool { return reflect.DeepEqual(other, w.selections) })
+			if isUnmet || passedOver[w.traits[holdfast.Network]] || w.isImpossible(e) || m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, w.count) != holdfast.OK ||
+				m.checkPerson(e, w.traits, w.count, nil) != holdfast.OK {
 				continue
 			}
-			h, outcome := m.choose(empty, w.allocation(e), holdfast.AccessCode{}, w.selection(e))
-			if outcome == holdfast.OK {
+			h, outcome := m.bestHold(e, w)
+			switch outcome {
+			case holdfast.OK:
 				m.makeOffer(w, h)
+			case holdfast.NetworkAtLimit:
+				passedOver[w.traits[holdfast.Network]] = true
+			default:
+				unmet = append(unmet, w.selections)
 			}
 		}
+		e.hasPassedOver = len(passedOver) > 0
 	}
 }
 
@@ -384,4 +422,29 @@ func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcom
 	h.buyer = c.Buyer
 	e.holdsOf[h.buyer] = append(e.holdsOf[h.buyer], h)
 	return holdfast.OK
+}
+
+func (m *model) removeWaiter(e *modelEvent, c *command.RemoveFromWaitlist) holdfast.Outcome {
+	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.number == c.Entry }); w != nil {
+		m.removeFromWaitlist(e, w.buyer)
+	}
+	return holdfast.OK
+}
+
+// emailWaiters emails those on the waitlist who have given an address, and returns how many they are.
+func (m *model) emailWaiters(e *modelEvent, reason holdfast.NotificationReason) int {
+	all := filter(e.waitlist, (*modelWaiter).byEmail)
+	for _, w := range all {
+		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, reason: reason, offer: w.offer})
+	}
+	return len(all)
+}
+
+func (m *model) tellWaitersOfCancellation(e *modelEvent) {
+	for _, h := range m.holdsIn(e) {
+		if h.order == nil && h.id.IsEmailedOffer() && e.entrantOffered(h.id) == nil {
+			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationWaitlistCancelled, offer: h.id})
+		}
+	}
+	m.emailWaiters(e, holdfast.NotificationWaitlistCancelled)
 }

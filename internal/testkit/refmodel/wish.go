@@ -98,6 +98,13 @@ func (m *model) chooseUpTo(priceMax int64, tooExpensive *[]holdfast.TierIndex, h
 	if o == holdfast.SeatRestricted {
 		return nil, holdfast.WishUnmet
 	}
+	if o == holdfast.TierLimit {
+		tier, _ := h.event.tierOverLimit(next.addedTo(h), next.units)
+		if !slices.Contains(*tooExpensive, tier) {
+			*tooExpensive = append(*tooExpensive, tier)
+			return m.chooseUpTo(priceMax, tooExpensive, h, asked, code, selections)
+		}
+	}
 	if o != holdfast.OK || priceMax == 0 || next.fullPrice(next.mostExpensiveTicket()) <= priceMax {
 		return next, o
 	}

@@ -34,8 +34,9 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	for _, n := range rapid.SliceOfNDistinct(name, 1, 6, rapid.ID).Draw(t, "tiers") {
 		s.Tiers = append(s.Tiers, eventspec.Tier{
-			Name:       n,
-			PriceMinor: rapid.Int64Range(0, eventspec.PriceMinorMax).Draw(t, "price"),
+			Name:         n,
+			PriceMinor:   rapid.Int64Range(0, eventspec.PriceMinorMax).Draw(t, "price"),
+			PerPersonMax: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per person"),
 		})
 	}
 	tier := rapid.Custom(func(t *rapid.T) holdfast.TierIndex {
@@ -113,6 +114,7 @@ func Any(t *rapid.T) eventspec.Spec {
 			FirstMs:       rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "first start"),
 		}
 	}
+	s.Personalized = rapid.Bool().Draw(t, "personalized")
 	s.HideStock = rapid.Bool().Draw(t, "hidden stock")
 	days(t, &s)
 	if rapid.Bool().Draw(t, "ids") {

@@ -68,9 +68,13 @@ func (v *Visitor) ReportActivity(ctx context.Context) (QueueEntry, error) {
 	return entry, v.call(ctx, http.MethodPost, v.eventPath("/queue/activity"), "", struct{}{}, &entry)
 }
 
-// JoinWaitlist joins the waitlist for returned tickets.
-func (v *Visitor) JoinWaitlist(ctx context.Context, count int) error {
-	return v.call(ctx, http.MethodPost, v.eventPath("/waitlist"), "", map[string]int{"count": count}, nil)
+// JoinWaitlist joins the waitlist for returned tickets. email is the confirmed address for offers, or "".
+func (v *Visitor) JoinWaitlist(ctx context.Context, wish Wish, email string) error {
+	request := struct {
+		Wish
+		Email string `json:"email,omitempty"`
+	}{wish, email}
+	return v.call(ctx, http.MethodPost, v.eventPath("/waitlist"), "", request, nil)
 }
 
 func (v *Visitor) LeaveWaitlist(ctx context.Context) error {
@@ -297,7 +301,7 @@ func (v *Visitor) Pay(ctx context.Context, providerURL string, c Checkout, metho
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
 	}
-	if strings.HasPrefix(method, "pm_") && method == strings.TrimRight(method, "0123456789") {
+	if strings.HasPrefix(method, "pm_") && method != IDEAL && method == strings.TrimRight(method, "0123456789") {
 		method = NumberedCard(method, v.cardholder)
 	}
 	form := url.Values{"client_secret": {c.ClientSecret}, "payment_method": {method}}

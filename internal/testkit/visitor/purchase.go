@@ -18,6 +18,7 @@ const (
 	CardAccepted            = "pm_card_visa"
 	CardDeclined            = "pm_card_visa_chargeDeclined"
 	CardNeedsAuthentication = "pm_card_authenticationRequired"
+	IDEAL                   = "pm_sandbox_ideal"       // has no fingerprint
 	CardLate                = "pm_sandbox_late"        // authorised after a while
 	CardNotCapturable       = "pm_sandbox_captureFail" // authorised, but every capture is declined
 )
@@ -118,7 +119,12 @@ func (v *Visitor) PayHold(ctx context.Context, hold string, p Purchase) (sold Co
 	}
 
 	checkout.PublishableKey = cmp.Or(p.PublishableKey, checkout.PublishableKey)
-	err = p.step(StepPay, func() error { return v.Pay(ctx, p.Provider, checkout, cmp.Or(p.Card, CardAccepted)) })
+	err = p.step(StepPay, func() error {
+		if err := v.Pay(ctx, p.Provider, checkout, cmp.Or(p.Card, CardAccepted)); err != nil || p.Card != IDEAL {
+			return err
+		}
+		return v.Authenticate(ctx, p.Provider, checkout, "yes")
+	})
 	if err != nil {
 		return sold, err
 	}

@@ -71,7 +71,7 @@ func FriendQuestions(event *view.Event, t holdfast.Ticket) Asked {
 
 // ask yields the event's questions about one subject. It returns false as soon as yield does.
 func ask(event *view.Event, about Subject, yield func(eventspec.Question, Subject) bool) bool {
-	for _, q := range event.Spec.Questions {
+	for _, q := range event.Spec.AskedQuestions() {
 		if q.PerTicket == (about.Ticket != person.WholeOrder) && !yield(q, about) {
 			return false
 		}

@@ -20,7 +20,7 @@ const overdueInterval = 5 * time.Second
 // limitPayments refuses new payments from a network with too many failed payments: a person there is probably testing
 // stolen cards.
 func (s *Service) limitPayments(r *server.Request) error {
-	if wait, ok := s.cfg.Holds.MayPay(r.Address); !ok {
+	if wait, ok := s.cfg.Payments.MayPay(r.Address); !ok {
 		return r.LimitExceeded(wait, "too_many_failed_payments",
 			"too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires")
 	}
@@ -35,8 +35,8 @@ func (s *Service) paymentBegun(r *server.Request, p *checkout.BeginResult, again
 		s.paymentEnded(p.Hold.ID, p.Order)
 		return
 	}
-	s.cfg.Holds.PaymentBegun(r.Address, overload.Attempt{Event: r.Event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
-		ForUnpaidOrder: again, Deadline: p.Expires.Add(holdfast.PaymentGracePeriod)}, s.cfg.Now())
+	s.cfg.Payments.PaymentBegun(r.Address, overload.Attempt{Event: r.Event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
+		ForUnpaidOrder: again, Deadline: p.Expires.Add(holdfast.PaymentGracePeriod)})
 }
 
 // paymentEnded records whether a hold's payment succeeded, for the limit on failed payments. o is the hold's order, or
@@ -44,9 +44,9 @@ func (s *Service) paymentBegun(r *server.Request, p *checkout.BeginResult, again
 // buyer.
 func (s *Service) paymentEnded(id holdfast.HoldID, o *holdfast.Order) {
 	if o.SaleKind == holdfast.SoldByPayment && o.State != holdfast.OrderUnpaid && o.State != holdfast.OrderCancelled {
-		s.cfg.Holds.Paid(id)
+		s.cfg.Payments.Paid(id)
 	} else {
-		s.cfg.Holds.End(id)
+		s.cfg.Payments.End(id)
 	}
 }
 
@@ -60,12 +60,25 @@ func (s *Service) WatchOverduePayments(ctx context.Context) {
 // CountOverduePayments asks the cluster for the result of each payment whose deadline has passed, and records it for
 // the limit on failed payments. A lookup that fails is repeated by the next call.
 func (s *Service) CountOverduePayments(ctx context.Context) {
-	for id, event := range s.cfg.Holds.Overdue(s.cfg.Now()) {
+	for id, event := range s.cfg.Payments.Overdue(s.cfg.Now()) {
 		o, err := s.cfg.Client.GetOrder(ctx, holdfast.EventRef{ID: event}, id.Order(), client.AllowStale())
+		if errors.Is(err, holdfast.NotFound) && s.isStillOpen(ctx, event, id) {
+			continue
+		}
 		if err == nil || errors.Is(err, holdfast.NotFound) {
 			s.paymentEnded(id, &o)
 		}
 	}
+}
+
+// isStillOpen reports whether the shard has given a hold more time, and notes how much.
+func (s *Service) isStillOpen(ctx context.Context, event holdfast.EventID, id holdfast.HoldID) bool {
+	h, err := s.cfg.Client.GetHold(ctx, holdfast.EventRef{ID: event}, id, client.AllowStale())
+	isOpen := err == nil && h.Remaining > 0
+	if isOpen {
+		s.cfg.Payments.Extended(id, s.cfg.Now().Add(h.Remaining+holdfast.PaymentGracePeriod))
+	}
+	return isOpen
 }
 
 // paymentChecked updates the per-network rate limits once a payment's status is known. A failed payment counts against
@@ -73,10 +86,10 @@ func (s *Service) CountOverduePayments(ctx context.Context) {
 func (s *Service) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatus) {
 	switch {
 	case status.State == checkout.PaymentSold:
-		if buyer, paid := s.cfg.Holds.Sold(id); paid {
+		if buyer, paid := s.cfg.Payments.Sold(id); paid {
 			s.cfg.Codes.OrderPaid(buyer)
 		}
 	case status.State == checkout.PaymentFailed, status.DeclineCode != "":
-		s.cfg.Holds.Declined(id)
+		s.cfg.Payments.Declined(id)
 	}
 }

@@ -108,20 +108,16 @@ func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *Change
 	r.Event = date
 	request.Event = date.Ref
 	request.Network = s.cfg.Traits.Network(date.FirstDate(), r.Address)
-	done, err := s.cfg.Shop.LimitSeats(r, client.HoldRef{Buyer: order.Buyer}, ticketsAmong(&order, request.Replaces))
-	if err != nil {
-		return h, err
-	}
 	h, err = c.HoldChange(r.Context(), request)
-	done(h, err)
 	if errors.Is(err, holdfast.SelectionInvalid) && !in.choosesSeats() { // the date has another seating plan
 		return h, errChangeWithoutSeats
 	}
 	if err != nil {
 		return h, errorOfChange(err)
 	}
+	r.RememberHolder()
 	if pending != nil { // the shard has ended it even if it was in payment
-		s.cfg.Holds.End(pending.Order.Hold())
+		s.cfg.Payments.End(pending.Order.Hold())
 	}
 	if h, err = c.GetHold(r.Context(), date.Ref, h.ID); err == nil && h.Change == nil {
 		err = &holdfast.Refusal{Op: "change order", Outcome: holdfast.HoldReleased}
@@ -316,7 +312,7 @@ func (s *Service) releaseChange(r *server.Request, c change) error {
 func (s *Service) releaseHoldOfChange(r *server.Request, event holdfast.EventRef, id holdfast.HoldID) error {
 	err := s.cfg.Checkout.Client.Release(r.Context(), client.HoldRef{Event: event, Buyer: id.StaffBuyer(), Hold: id, CoolDown: true})
 	if err == nil {
-		s.cfg.Holds.End(id)
+		s.cfg.Payments.End(id)
 	}
 	return err
 }

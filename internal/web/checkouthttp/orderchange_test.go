@@ -454,9 +454,9 @@ func TestTheHoldsOfChangesCountTowardsTheShareOfTheirNetwork(t *testing.T) {
 	for _, b := range buyers[1:7] {
 		hold(b)
 	}
-	hold(buyers[7]).Want(429).WantText("too_many_holds_from_network")
+	hold(buyers[7]).Want(429).WantText("network_at_limit")
 	webtest.NewBrowser(t).API(s.Frontend, "POST", "/api/v1/events/second/holds", webtest.BestSeats(4)).
-		Want(429).WantText("too_many_holds_from_network")
+		Want(429).WantText("network_at_limit")
 }
 
 func TestAChangeThatHasEndedLeavesTheShareOfItsNetwork(t *testing.T) {

@@ -42,7 +42,7 @@ type Config struct {
 	Traits   traits.Hasher
 
 	PublicURL string
-	Holds     *overload.HoldLimiter // counts the held seats and failed payments of each client network
+	Payments  *overload.PaymentLimiter // counts the failed payments of each client network
 	Log       *slog.Logger
 	Now       func() time.Time
 }

@@ -71,9 +71,7 @@ var texts = map[string]string{
 	"other_draw": locale.Message("The draw for this queue has changed. Please reload the page."),
 
 	// Choosing seats, and the waitlist.
-	"more_tickets_later": locale.Message("No matching seats are on sale now. More tickets go on sale later."),
-	"too_many_holds_from_network": locale.Message(
-		"People on your network are choosing many seats at the moment. Try again in a few seconds."),
+	"more_tickets_later":      locale.Message("No matching seats are on sale now. More tickets go on sale later."),
 	"too_many_wrong_codes":    locale.Message("Too many wrong codes were entered. Your seats stay reserved."),
 	"too_many_waitlist_joins": locale.Message("Many people are joining the waitlist. Please try again in a minute."),
 	"waitlist_link":           locale.Message("This link is incomplete or older than one hour. Join the waitlist again."),
@@ -219,6 +217,9 @@ var texts = map[string]string{
 	"buyer_cooling_down": locale.Message(
 		"Your last reservation has only just ended. Please wait a moment before you reserve seats again."),
 	"buyer_over_limit": locale.Message("That is more tickets than one person may buy for this event."),
+	"tier_limit":       locale.Message("That is more tickets of one type than a person may buy. Please choose fewer."),
+	"network_at_limit": locale.Message(
+		"People on your network have many tickets at the moment, so others go first. Try again shortly, or join the waitlist."),
 	"mailbox_over_limit": locale.Message(
 		"With the other orders for this email address, that is more tickets than one person may buy. " +
 			"No order was placed. If your bank has charged you, we will refund it."),

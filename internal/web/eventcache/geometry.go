@@ -94,7 +94,9 @@ type Tier struct {
 	// An add-on instead of seats, such as parking: ask for it by name in add_ons; the same goes for its section.
 	AddOn    bool  `json:"add_on,omitempty"`
 	PerOrder uint8 `json:"per_order,omitempty"` // how many of the add-on an order may have
-	Removed  bool  `json:"removed,omitempty"`   // the organizer removed it during the sale: do not show it
+	// The most tickets of it that one person may buy; absent: no limit beside that of the event.
+	PerPerson uint8 `json:"per_person,omitempty"`
+	Removed   bool  `json:"removed,omitempty"` // the organizer removed it during the sale: do not show it
 	// The full price of each price type, the default first; without price types there is none.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
@@ -113,6 +115,7 @@ func Tiers(event *view.Event) (tiers []Tier) {
 		tier.Description = t.Description
 		tier.AddOn = t.AddOn
 		tier.PerOrder = t.PerOrderMax
+		tier.PerPerson = t.PerPersonMax
 		tier.Removed = t.Removed
 		for k, kind := range event.Spec.Prices.Types {
 			if t.AddOn || kind.NeedsCode || kind.Removed {

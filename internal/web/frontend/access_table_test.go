@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
@@ -161,7 +162,7 @@ var accessTable = map[string]access{
 		stranger: refused(401),
 		other:    own(200),
 		signedIn: refused(401),
-		body:     shop.JoinWaitlistRequest{Count: 2},
+		body:     shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}},
 	},
 	"DELETE /api/v1/events/{event}/waitlist": {stranger: refused(401), other: own(204), signedIn: refused(401)},
 

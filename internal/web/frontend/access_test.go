@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -144,7 +145,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	o := a.addOwner("waitlist entry")
 	a.enter(10)
 	o.secrets["number on pages"] = fmt.Sprintf("%d,%03d", (o.entry.Number+1)/1000, (o.entry.Number+1)%1000)
-	a.call(o.browser, joinWaitlist, o, shop.JoinWaitlistRequest{Count: 2}).Want(http.StatusOK)
+	a.call(o.browser, joinWaitlist, o, shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}}).Want(http.StatusOK)
 	return a
 }
 

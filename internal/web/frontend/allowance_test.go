@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -120,7 +121,7 @@ func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
 		},
 		"waitlist": func(w *webtest.TransferShop, b *webtest.Browser) func(*webtest.Frontend) {
 			b.Get(w.Frontend, "/find")
-			join := shop.JoinWaitlistRequest{Count: 1, Email: "bot@example.org"}
+			join := shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: "bot@example.org"}
 			b.API(w.Frontend, "POST", "/api/v1/events/"+w.Frontend.Cluster.Event.Name+"/waitlist", join).Want(200)
 			path, token, _ := strings.Cut(w.Found.Link(0), "?"+shop.WaitlistLinkField+"=")
 			return func(s *webtest.Frontend) {

@@ -350,38 +350,6 @@ func TestACrowdedNetworkSharesItsWeightAndNobodyIsRefused(t *testing.T) {
 	}
 }
 
-func TestOnlyTurnsFromTheDrawHoldBeyondTheirNetworksShare(t *testing.T) {
-	s, _, campus := crowdedRoom(t, webtest.FloorSpec(1000))
-	var front, deferred []*webtest.Browser
-	for _, b := range campus {
-		if b.Poll(s).Deferred {
-			deferred = append(deferred, b)
-		} else {
-			front = append(front, b)
-		}
-	}
-	s.Cluster.Shards.AdvanceQueue(s.Cluster.Event, 80)
-	s.Sees("all are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == 80 })
-	for _, b := range campus {
-		b.Poll(s)
-		b.Header.Set("X-Forwarded-For", "2001:db8:1::1") // one /64 may hold a sixteenth of the seats
-	}
-	refused := 0
-	for _, b := range deferred {
-		if b.RequestHold(s, places(4)).Status == 429 {
-			refused++
-		}
-	}
-	if refused < len(deferred)-16 {
-		t.Errorf("only %d of %d deferred visitors had to wait, want refused >= %v",
-			refused, len(deferred), len(deferred)-16)
-	}
-	for _, b := range front {
-		b.RequestHold(s, places(8)).Want(429)
-		b.Hold(s, places(4))
-	}
-}
-
 func withPuzzle(spec *eventspec.Spec) {
 	spec.Queue.Challenge = eventspec.ChallengeWork
 	spec.Queue.WorkBits = 4

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -168,7 +169,7 @@ func (q *cancellingBrowser) buyAndLeave() {
 	other := webtest.NewBrowser(q.T)
 	other.Join(q.site)
 	waits := &cancellingBrowser{Browser: other, site: q.site, when: q.when}
-	waits.api("POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}, 200)
+	waits.api("POST", event+"/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}}, 200)
 	waits.api("DELETE", event+"/waitlist", nil, 204)
 	waits.api("DELETE", event+"/queue/entry", nil, 204)
 	q.api("DELETE", "/api/v1/holds/"+h.ID, nil, 204)

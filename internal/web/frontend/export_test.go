@@ -46,7 +46,8 @@ func (s *Server) Codes() *codecheck.Checker            { return s.codes }
 func (s *Server) Draining() *atomic.Bool               { return &s.draining }
 func (s *Server) External() []*overload.ServiceLimiter { return s.external }
 func (s *Server) Gate() *overload.Gate                 { return &s.gate }
-func (s *Server) Holds() *overload.HoldLimiter         { return s.holds }
 func (s *Server) Listener() *overload.Listener         { return s.listener }
 func (s *Server) Mailer() *mailer.Mailer               { return s.mailer }
 func (s *Server) Routes() server.Routes                { return s.routes() }
+
+func (s *Server) FailedPayments() *overload.PaymentLimiter { return s.failedPayments }

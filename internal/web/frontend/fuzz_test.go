@@ -271,7 +271,7 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 			call("GET /api/v1/events/{event}/queue/entry", nil)
 		}
 		if call(holdSeats, f.seats(v.event)).Status == http.StatusConflict && f.oneIn(3) {
-			call(joinWaitlist, shop.JoinWaitlistRequest{Count: 1, Email: pick(f, "", f.mail())})
+			call(joinWaitlist, shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: pick(f, "", f.mail())})
 		}
 	case f.oneIn(5):
 		call("PATCH /api/v1/holds/{hold}", f.seats(v.event))

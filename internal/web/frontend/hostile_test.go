@@ -55,7 +55,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	for _, c := range []struct {
 		network string // address template; %x gives each request a different address
 		most    int
-	}{{"192.0.2.7", 1040 / 4}, {"2001:db8:7:%x::1", 1040 / 4}, {"2001:db8:8:7::%x", 1040 / 16}} {
+	}{{"192.0.2.7", 1040 / 4}, {"2001:db8:7:%x::1", 1040 / 4}, {"2001:db8:8:7::%x", 1040 / 4}} {
 		held := 0
 		var refused webtest.Response
 		for i := range 200 {
@@ -87,36 +87,53 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 			Want(200)
 	}
 	b.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").Want(204)
-	_, ok := s.Holds().Take(g.Event.ID, netip.MustParseAddr("198.51.100.1"), holdfast.HoldID{}, 20, 0, 20, time.Now())
-	if !ok {
-		t.Error("released seats still count")
+	for range 2 {
+		hold(webtest.NewBrowser(t), "198.51.100.1").Want(201)
 	}
 }
 
+// A network may have a quarter of the seats while another waits, and all of them afterwards.
 func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
 	spec := webtest.FloorSpec(240)
 	spec.Queue.Enabled = true
-	s := webtest.NewCluster(t, spec).Serve(behindProxy)
-	visitors := make([]*webtest.Browser, 31)
-	for i := range visitors {
-		visitors[i] = webtest.NewBrowser(t)
-		visitors[i].Header.Set("X-Forwarded-For", "192.0.2.7")
-		visitors[i].Join(s)
-	}
-	s.Admit(len(visitors))
-	eight := shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}
-	held := 0
-	for _, b := range visitors[1:] {
-		b.Poll(s)
-		if b.RequestHold(s, eight).Status == 201 {
-			held += 8
+	g := webtest.NewCluster(t, spec)
+	frontends := []*webtest.Frontend{g.Serve(behindProxy), g.Serve(behindProxy)}
+	s := frontends[0]
+	join := func(count int, address func(i int) string) (visitors []*webtest.Browser) {
+		for i := range count {
+			b := webtest.NewBrowser(t)
+			b.Header.Set("X-Forwarded-For", address(i))
+			b.Join(s)
+			visitors = append(visitors, b)
 		}
+		return visitors
 	}
-	if held < 16 || held > 240/4 {
-		t.Errorf("one address holds %d of 240 places; want held >= 16, held <= %v", held, 240/4)
+	fans := join(30, func(i int) string { return fmt.Sprint("198.51.100.", 1+i) })
+	script := join(15, func(int) string { return "192.0.2.7" })
+	s.Admit(len(fans) + len(script))
+	eight := shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}
+	holdAll := func() (held int) {
+		for i, b := range script {
+			b.Poll(s)
+			// Neither another frontend nor another address gives more.
+			if b.RequestHold(frontends[i%2], eight, "X-Forwarded-For", fmt.Sprint("203.0.113.", 1+i)).Status == 201 {
+				held += 8
+			}
+		}
+		return held
 	}
-	visitors[0].Poll(s)
-	visitors[0].Hold(s, eight, "X-Forwarded-For", "198.51.100.1")
+	if held := holdAll(); held != 56 {
+		t.Errorf("one address holds %d of 240 tickets, want 56", held)
+	}
+	for _, b := range fans {
+		b.Poll(s)
+		b.Hold(s, oneGeneralTicket)
+	}
+	g.Shards.AdvanceQueue(g.Event, len(script))
+	s.Sees("the deferred turns are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == q.Tail })
+	if held := holdAll(); held != 64 {
+		t.Errorf("once nobody waits it gets %d more, want 64", held)
+	}
 }
 
 // Requests for a stranger's mailbox are limited, and do not keep its owner from signing in.
@@ -306,9 +323,9 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 		b.Confirm(two, h).Want(200)
 		g.Clock.Advance(time.Hour)
 		one.Checkout().CountOverduePayments(t.Context())
-		_, ok := one.Holds().MayPay(netip.MustParseAddr("127.0.0.1"))
+		_, ok := one.FailedPayments().MayPay(netip.MustParseAddr("127.0.0.1"))
 		if ok != own ||
-			len(one.Holds().Overdue(one.Config.Now())) > 0 {
+			len(one.FailedPayments().Overdue(one.Config.Now())) > 0 {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
 		}
 	}
@@ -331,7 +348,7 @@ func TestPayingAgainSucceedsOnlyIfTheOrderIsPaid(t *testing.T) {
 		}
 		g.Clock.Advance(30 * 24 * time.Hour)
 		one.Checkout().CountOverduePayments(t.Context())
-		if _, ok := one.Holds().MayPay(netip.MustParseAddr("127.0.0.1")); ok != pays {
+		if _, ok := one.FailedPayments().MayPay(netip.MustParseAddr("127.0.0.1")); ok != pays {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", pays, ok)
 		}
 	}

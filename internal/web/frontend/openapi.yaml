@@ -712,6 +712,7 @@ components:
         available: {type: integer, description: 'About how many tickets are available, up to seats_per_hold if the stock is hidden; omitted from the static seat map.'}
         add_on: {type: boolean, description: 'An add-on instead of seats, such as parking: ask for it by name in add_ons; the same goes for its section.'}
         per_order: {type: integer, description: how many of the add-on an order may have}
+        per_person: {type: integer, description: 'The most tickets of it that one person may buy; absent: no limit beside that of the event.'}
         removed: {type: boolean, description: 'the organizer removed it during the sale: do not show it'}
         price_types:
           items:
@@ -1014,10 +1015,26 @@ components:
       description: QueueEntry is the API's description of a visitor's position in the queue.
     JoinWaitlist:
       properties:
-        count: {type: integer}
-        tier: {type: integer}
-        section: {type: integer, description: needed to choose between seats and general admission}
-        accessible: {type: boolean, description: 'accessible makes the first of the seats a wheelchair space, and the others seats for companions.'}
+        count: {type: integer, description: needed unless there are tickets}
+        wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
+        allow_split: {type: boolean, description: accept seats that are not adjacent}
+        price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
+        sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
+        or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+        tickets:
+          items:
+            properties:
+              section: {type: integer}
+              count: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [section, count]
+          type: array
+          description: Quantities of ticket types, all or none, instead of the fields above.
+        dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
+        or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room or ballot'}
+        section: {type: integer, description: 'as in a hold: it comes first in sections'}
+        accessible: {type: boolean, description: 'as in a hold: at least one of the tickets is a wheelchair space'}
         email: {type: string, description: 'email is the address to which offers are sent. It is required for visitors without a queue entry, and on a date that uses the waiting room of another. It counts only after its owner has opened the link that is emailed to it, unless the visitor is signed in with it.'}
         challenge: {type: string, description: the challenge's value}
         work: {type: string}
@@ -1025,7 +1042,6 @@ components:
         delay: {type: string}
       additionalProperties: false
       type: object
-      required: [count]
       description: JoinWaitlist describes the seats that a visitor wants to be offered when other buyers return theirs.
     WaitlistEntry:
       properties:

@@ -300,6 +300,18 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/buyer-searches:
+    post:
+      operationId: findBuyer
+      summary: "Find the group of one buyer, to ban or allow them"
+      description: "It returns the group of one person's mailbox, with which DecideGroup bans or allows them. The mailbox need not have an order yet. Roles: owner, support. Command: holdfast review find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BuyerSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/GroupDetails"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/cancel:
     post:
       operationId: cancelEvent
@@ -481,7 +493,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: emailHolders
-      summary: "Email a message to everyone who holds a ticket of a date"
+      summary: "Email a message to everyone who holds a ticket of a date, or is on its waitlist"
       description: "It emails your own words to each person who holds a ticket of one date, once, and returns all such emails. That includes friends to whom a ticket was transferred, but nobody who was refunded or erased. A date takes 3 emails in 24 hours, and 20 in all. The same words as the last time are not sent again within 24 hours. Roles: owner. Command: holdfast event email."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -694,7 +706,7 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/buyer:
     post:
       operationId: changeBuyer
-      summary: "Correct the buyer's name or address, or issue or correct their invoice"
+      summary: "Correct the buyer's name or address, the name on a ticket, or their invoice"
       description: "It corrects the buyer of the whole purchase, and emails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1493,6 +1505,30 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/waitlist:
+    get:
+      operationId: listWaitlist
+      summary: "List the people who wait for returned tickets"
+      description: "It lists a date's waitlist, 200 entries at a time, in the order in which they get offers. An entry that has got its offer is no longer on the list. Roles: owner, support. Command: holdfast waitlist list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Waitlist"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/waitlist/{entry}:
+    delete:
+      operationId: removeFromWaitlist
+      summary: "Take a person off the waitlist"
+      description: "It takes an entry off the waitlist, and deletes its email address. The person is not told, and can join again unless DecideGroup bans them. It is safe to repeat. Roles: owner, support. Command: holdfast waitlist remove."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: entry, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/invitations:
     get:
       operationId: listInvitations
@@ -2182,9 +2218,18 @@ components:
         name: {type: string}
         email: {type: string}
         billing: {$ref: '#/components/schemas/Billing', description: 'The addressee of the invoice. With it, the order''s receipt is an invoice, under the same number.'}
+        ticket: {type: integer, description: These two put another name on a personalized ticket.}
+        ticket_name: {type: string, description: the new name on that ticket}
       additionalProperties: false
       type: object
       description: BuyerChange has the values to replace.
+    BuyerSearch:
+      properties:
+        email: {type: string}
+      additionalProperties: false
+      type: object
+      required: [email]
+      description: BuyerSearch has the address to look for.
     Cancellation:
       properties:
         all_dates: {type: boolean, description: 'also cancel the show''s other published dates that have not started, with one email for each purchase'}
@@ -2960,7 +3005,10 @@ components:
         people: {type: integer, description: different cards; an order without one counts by its mailbox}
         entries: {type: integer}
         refusals: {type: integer, description: payments that were voided because of a limit or a ban}
-        score: {type: integer, description: 'entries or orders after the first, plus refusals, plus tickets beyond two for each of people.'}
+        holds: {type: integer, description: baskets and offers that are not paid; only a network has any}
+        held_tickets: {type: integer, description: in those}
+        waitlisted: {type: integer, description: entries of waitlists}
+        score: {type: integer, description: 'entries after the first, or orders, holds and waitlist entries after the first; plus refusals; plus tickets beyond two for each person, hold and waitlist entry.'}
         suspicious: {type: boolean, description: the overview warns of it}
         decision: {type: string, enum: [undecided, allowed, banned, cancelled]}
         decided_at: {type: string, format: date-time}
@@ -2970,14 +3018,15 @@ components:
         members: {items: {$ref: '#/components/schemas/GroupMember'}, type: array}
       additionalProperties: false
       type: object
-      required: [group, kind, label, orders, tickets, people, entries, refusals, score, suspicious, decision, cancel_orders, cancel_tickets, refund, members]
-      description: GroupDetails is a group with its first 200 orders and ballot entries.
+      required: [group, kind, label, orders, tickets, people, entries, refusals, holds, held_tickets, waitlisted, score, suspicious, decision, cancel_orders, cancel_tickets, refund, members]
+      description: GroupDetails is a group with its first 200 orders and entries.
     GroupMember:
       properties:
         event: {type: string}
         order: {type: string, description: the code; missing for an entry}
         order_id: {type: string}
         tickets: {type: integer, description: 'of an order, that are still valid'}
+        waitlisted: {type: boolean, description: it is an entry of a waitlist}
         email: {type: string}
         name: {type: string}
         allowed: {type: boolean, description: its mailbox is exempt from bans}
@@ -2987,7 +3036,7 @@ components:
       additionalProperties: false
       type: object
       required: [event, tickets]
-      description: GroupMember is an order, or an entry of a ballot.
+      description: GroupMember is an order, or an entry of a ballot or a waitlist.
     Guest:
       properties:
         name: {type: string}
@@ -3086,6 +3135,7 @@ components:
       properties:
         subject: {type: string, description: one line of at most 150 bytes}
         text: {type: string, description: plain text of at most 4000 bytes; an empty line begins a paragraph}
+        waitlist: {type: boolean, description: write to the people on the waitlist instead}
         confirm: {type: boolean, description: confirm that the email is to be sent}
       additionalProperties: false
       type: object
@@ -4196,13 +4246,16 @@ components:
         people: {type: integer, description: different cards; an order without one counts by its mailbox}
         entries: {type: integer}
         refusals: {type: integer, description: payments that were voided because of a limit or a ban}
-        score: {type: integer, description: 'entries or orders after the first, plus refusals, plus tickets beyond two for each of people.'}
+        holds: {type: integer, description: baskets and offers that are not paid; only a network has any}
+        held_tickets: {type: integer, description: in those}
+        waitlisted: {type: integer, description: entries of waitlists}
+        score: {type: integer, description: 'entries after the first, or orders, holds and waitlist entries after the first; plus refusals; plus tickets beyond two for each person, hold and waitlist entry.'}
         suspicious: {type: boolean, description: the overview warns of it}
         decision: {type: string, enum: [undecided, allowed, banned, cancelled]}
         decided_at: {type: string, format: date-time}
       additionalProperties: false
       type: object
-      required: [group, kind, label, orders, tickets, people, entries, refusals, score, suspicious, decision]
+      required: [group, kind, label, orders, tickets, people, entries, refusals, holds, held_tickets, waitlisted, score, suspicious, decision]
       description: ReviewGroup has the figures of the orders and entries that share one trait.
     SalePoint:
       properties:
@@ -4242,6 +4295,8 @@ components:
         offline: {type: boolean}
         undone: {type: boolean}
         invoice_open: {type: boolean, description: 'invoice_open: the guest may pass, but the order''s invoice is not paid. Lists of scans lack it.'}
+        check_id: {type: boolean, description: 'check_id: the ticket is personalized, and the guest must show an id with the name holder. If that cannot be read, holder is missing, and the printed name counts. Lists of scans lack both.'}
+        holder: {type: string}
         earlier: {type: boolean, description: 'earlier: it was made for the date from which the event was postponed, and counts for nothing.'}
         conflict: {type: boolean, description: 'conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given up before its offline check-in was known.'}
         other_door: {type: string, description: 'other_door and other_at name the ticket''s other check-in, if it is already in or has entered twice.'}
@@ -4449,6 +4504,7 @@ components:
         subject: {type: string}
         text: {type: string}
         recipients: {type: integer}
+        waitlist: {type: boolean, description: it went to the people on the waitlist}
         sending: {type: boolean, description: the recipients are still being counted}
       additionalProperties: false
       type: object
@@ -4681,6 +4737,30 @@ components:
       type: object
       required: [items]
       description: VenueList has all saved venues, at most 200.
+    Waitlist:
+      properties:
+        people: {type: integer}
+        with_email: {type: integer, description: the others get their offers only on the page of the waiting room}
+        tickets: {type: integer, description: that they wait for}
+        items: {items: {$ref: '#/components/schemas/WaitlistEntry'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [people, with_email, tickets, items, has_more]
+      description: Waitlist is a page of a waitlist, with the totals of all pages.
+    WaitlistEntry:
+      properties:
+        entry: {type: string, description: 'its id, which never changes'}
+        position: {type: integer, description: from 1}
+        email: {type: string}
+        tickets: {type: integer}
+        group: {type: string, description: 'of its mailbox: DecideGroup bans or allows it'}
+        network_group: {type: string}
+      additionalProperties: false
+      type: object
+      required: [entry, position, tickets]
+      description: WaitlistEntry is a person who waits for returned tickets.
     Webhook:
       properties:
         id: {type: string}

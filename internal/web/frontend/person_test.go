@@ -122,7 +122,8 @@ func TestAnOrderBelongsToTheNetworkOfItsTurn(t *testing.T) {
 	late.Poll(s)
 	h := late.Hold(s, places(1))
 	s.Decide(groups[0].Group, "banned")
-	late.RequestCheckout(s, h, webtest.AnnsDetails).WantError(403, "buyer_banned")
+	late.RequestCheckout(s, h, webtest.AnnsDetails).WantError(410, "hold_released")
+	late.RequestCheckout(s, late.Hold(s, places(1)), webtest.AnnsDetails).WantError(403, "buyer_banned")
 }
 
 // bannedScript buys with three addresses of fans and three cards under one name, which staff then ban.

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -42,7 +43,7 @@ func TestARehearsalsCopyReachesNothingOutside(t *testing.T) {
 		}
 		waiter := webtest.NewBrowser(t)
 		waiter.Get(s, "/find")
-		waiter.API(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: event + "-waiter@example.org"}).Want(200)
+		waiter.API(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: event + "-waiter@example.org"}).Want(200)
 		buyer.Form(s, "/find", "/find", url.Values{"email": {address}}).Want(200)
 	}
 

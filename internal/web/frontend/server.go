@@ -69,17 +69,17 @@ type Server struct {
 	office     *officehttp.Service
 
 	// What the parts share.
-	server *server.Server
-	pages  *page.Pages
-	events *eventcache.Cache
-	brands *brand.Cache
-	mailer *mailer.Mailer
-	codes  *codecheck.Checker
-	bots   *botcheck.Checker
-	traits traits.Hasher
-	budget *budget.Budget        // for expensive work, such as decoding images
-	gate   overload.Gate         // the overload controller
-	holds  *overload.HoldLimiter // held seats and failed payments
+	server         *server.Server
+	pages          *page.Pages
+	events         *eventcache.Cache
+	brands         *brand.Cache
+	mailer         *mailer.Mailer
+	codes          *codecheck.Checker
+	bots           *botcheck.Checker
+	traits         traits.Hasher
+	budget         *budget.Budget // for expensive work, such as decoding images
+	gate           overload.Gate  // the overload controller
+	failedPayments *overload.PaymentLimiter
 
 	beaconFetcher queue.BeaconFetcher        // fetches public randomness for draws
 	external      []*overload.ServiceLimiter // the limit of each outside service, for the metrics

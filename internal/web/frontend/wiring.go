@@ -85,7 +85,7 @@ func (s *Server) buildShared() {
 	s.gate.Capacity = int64(limits.InFlightMax)
 	s.gate.WaitingMax = int64(limits.ConnsMax) / 4 // for each of two classes; buyers must still get connections
 	failedPerHour := limits.AddressFailedPaymentsPerHour / float64(limits.Frontends)
-	s.holds = overload.NewHoldLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
+	s.failedPayments = overload.NewPaymentLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
 	s.brands = brand.NewCache(cfg.Client, cfg.Theme)
 	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{
 		Client:        cfg.Client,
@@ -208,7 +208,7 @@ func (s *Server) buildShop() {
 		PublicURL:  cfg.PublicURL,
 		Frontends:  cfg.Limits.Frontends,
 		StreamsMax: cfg.Limits.StreamsMax,
-		Holds:      s.holds,
+		Payments:   s.failedPayments,
 		Gate:       &s.gate,
 		Draining:   s.draining.Load,
 		Closed:     s.ctx.Done(),
@@ -250,7 +250,7 @@ func (s *Server) buildShop() {
 		Bots:      s.bots,
 		Traits:    s.traits,
 		PublicURL: cfg.PublicURL,
-		Holds:     s.holds,
+		Payments:  s.failedPayments,
 		Log:       cfg.Logger,
 		Now:       cfg.Now,
 	})

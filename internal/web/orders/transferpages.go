@@ -93,8 +93,8 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 	c := s.choicesFor(p.Request, t.link, t.Ticket)
 	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHeadOn(p, t.Days), Seat: present.Seat(p, t.Ticket),
 		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Email: p.PostFormValue("email"), Errors: wrong,
-		CanTransfer: c.canTransfer, TransferUntil: deadline(p, spec.Transfers), CanReturn: c.canReturn,
-		ReturnUntil: deadline(p, spec.Resale), Returned: c.returned}
+		CanTransfer: c.canTransfer, TransferUntil: deadline(p, spec.TransferRules()), CanReturn: c.canReturn,
+		ReturnUntil: deadline(p, spec.ResaleRules()), Returned: c.returned}
 	if !c.pending.ID.IsZero() {
 		v.PendingUntil = acceptDeadline(p, c.pending)
 		v.PendingTo = s.personOf(p.Request, c.pending.ID.Hold()).Email.String()

@@ -7,7 +7,7 @@
 //	Buckets         limits the request rate of each key, such as a buyer
 //	NetworkBuckets  limits the request rate of each IP network
 //	NetworkUsage    keeps one IP network from using up a resource, such as connections
-//	HoldLimiter     limits the held seats and failed payments of each IP network
+//	PaymentLimiter  limits the failed payments of each IP network
 //	ServiceLimiter  limits concurrent calls to an outside service
 //
 // An IP network is a single IPv4 address, or the /64, /56 or /48 prefix of an IPv6 address.

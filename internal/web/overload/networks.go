@@ -52,7 +52,7 @@ func Widest(addr netip.Addr) netip.Prefix {
 	return list[0]
 }
 
-// NetworkUsage counts how much of a shared resource, such as connections or seats, each IP network uses, so that no
+// NetworkUsage counts how much of a shared resource, such as connections, each IP network uses, so that no
 // network can take all of it. The zero value is ready to use and safe for concurrent use.
 type NetworkUsage struct {
 	mu   sync.Mutex // guards the fields below

@@ -103,30 +103,14 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 // For the limit on failed payments, a payment without a result does not count as failed as soon as its deadline passes.
 // It counts only once the frontend has learned that the hold was not sold.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
-	h := NewHoldLimiter(1e-9, 1)
+	h := NewPaymentLimiter(1e-9, 1)
 	addr := netip.MustParseAddr("192.0.2.1")
 	now := time.Now()
 	for i, sold := range []bool{true, false} {
 		id := holdfast.HoldID{byte(i)}
-		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 4 {
-			t.Fatalf("earlier seats still count: got ok = %v, taken = %v; want ok = true, taken = 4", ok, taken)
-		}
-		h.Confirm(1, addr, id, 4, 4, now.Add(time.Minute))
-		if taken, ok := h.Take(1, addr, id, 2, 16, 0, now); !ok || taken != 0 {
-			t.Errorf("seats that are exchanged count twice: got ok = %v, taken = %v; want ok = true, taken = 0",
-				ok, taken)
-		}
-		h.Confirm(1, addr, id, 2, 0, now.Add(time.Minute))
-		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 2 {
-			t.Errorf("from 2 to 4 seats %d are taken", taken)
-		}
-		h.Confirm(1, addr, id, 4, 2, now.Add(time.Minute))
-		h.PaymentBegun(addr, Attempt{Event: 1, Hold: id, Number: 1, Deadline: now.Add(time.Minute)}, now)
-		if _, ok := h.Take(1, addr, holdfast.HoldID{99}, 1, 16, 0, now); ok {
-			t.Error("the seats do not count while they are paid for")
-		}
+		h.PaymentBegun(addr, Attempt{Event: 1, Hold: id, Number: 1, Deadline: now.Add(time.Minute)})
 		now = now.Add(2 * time.Minute)
-		h.PaymentBegun(addr, Attempt{Event: 1, Hold: holdfast.HoldID{9}, Number: 1, Deadline: now.Add(time.Hour)}, now)
+		h.PaymentBegun(addr, Attempt{Event: 1, Hold: holdfast.HoldID{9}, Number: 1, Deadline: now.Add(time.Hour)})
 		if overdue := h.Overdue(now); len(overdue) != 1 || overdue[id] != 1 {
 			t.Errorf("overdue: %v; want len(overdue) = 1, overdue[id] = %v", overdue, 1)
 		}

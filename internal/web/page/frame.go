@@ -199,6 +199,7 @@ func (s Sale) noneLeft() bool {
 
 // Tier is a price category. Price is the total for buying a single ticket, including fees and tax.
 type Tier struct {
+	PerPerson   int // the most tickets of it that one person may buy; 0: no limit
 	Index       holdfast.TierIndex
 	Name        string
 	Description string

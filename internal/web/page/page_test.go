@@ -68,7 +68,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Email: evil, Name: evil, Promo: evil, Bill: Bill{LineItems: []LineItem{{Text: evil}}},
 			Errors: map[string]string{"email": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil, evil}}}}),
 		"order":   rendered(t, p.Order, OrderView{Frame: frame, Email: evil, Event: head, Ended: []EndedTicket{{Label: evil, Successor: evil}}, Dates: []OrderDate{{TicketList: TicketList{Event: head, Tickets: []Ticket{{Seat: hold.Seats[0], Holder: evil, Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}}}}),
-		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),
+		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold}),
 		"find":    rendered(t, p.Find, FindView{Frame: frame, Email: evil, Sent: true, Errors: map[string]string{"email": evil}}),
 		"draw":    rendered(t, p.Draw, DrawView{Frame: frame, Event: head, Draw: draw, RecordURL: "javascript:alert(1)", Own: &OwnEntry{Key: evil, Path: []string{evil}}, Limits: []string{evil}}),
 		"error":   rendered(t, p.Error, ErrorView{Frame: frame, Title: evil, Message: evil, Code: evil, Next: &Link{evil, "javascript:alert(1)"}}),

@@ -552,24 +552,19 @@ type TicketList struct {
 // WaitlistView is the waitlist for returned tickets: /e/EVENT/waitlist.
 type WaitlistView struct {
 	Frame
-	Challenge           Challenge
-	HasWheelchairSpaces bool
-	IsTicketList        bool // the event has no numbered seats, so each section is a ticket type
-	Event               EventHead
-	Sale                Sale
+	Challenge Challenge
+	Event     EventHead
+	Sale      Sale
 	// ReservedUntilMs is the Unix time in milliseconds by which all current holds will be sold or expired; 0 if
 	// unknown.
 	ReservedUntilMs int64
-	Tiers           []Tier
-	Sections        []Section
 	// Joinable is true if visitors can join the waitlist. Length is the number of people on it.
 	Joinable bool
 	Length   int
 	// Joined is true if this visitor is on the waitlist. Ahead is the number of people ahead, if AheadKnown.
 	Joined, AheadKnown bool
 	Ahead              int
-	Request            SeatRequest
-	PerHold            int
+	Wish               WishForm
 	NeedsEmail         bool
 	// Offer is a hold on returned tickets that this visitor may buy; nil if there is none.
 	Offer *Hold

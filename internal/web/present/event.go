@@ -155,6 +155,7 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			Index:       holdfast.TierIndex(i),
 			Name:        t.Name,
 			Description: t.Description,
+			PerPerson:   int(t.PerPersonMax),
 			Price:       p.View.Event.FullPrice(holdfast.TierIndex(i), 0),
 			Stock:       stock(&p.View, p.View.Available.Tiers[i].Tickets),
 			Total:       TotalSeats(n),

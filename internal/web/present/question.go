@@ -11,6 +11,9 @@ import (
 // messages by field.
 func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subject, wrong map[string]string) page.Question {
 	field := checkout.AnswerInput(&q, about)
+	if q.ID == eventspec.HolderQuestionID {
+		q.Label = p.Locale.Text("Full name, as on the ID")
+	}
 	return page.Question{
 		Field:     field,
 		Label:     q.Label,

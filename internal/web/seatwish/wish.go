@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // Wish asks for the best tickets, seats or standing tickets, that meet all its conditions.
@@ -132,6 +133,30 @@ func (w *Wish) selection() (out client.IndexWish, err error) {
 		wish.Sections = append(wish.Sections, holdfast.AnySection)
 	}
 	return wish, nil
+}
+
+// ForWaitlist validates the wish, and writes it into a command. An error names the JSON field.
+func (w *Wish) ForWaitlist(join *command.JoinWaitlist) error {
+	if _, err := w.Selections(); err != nil {
+		return err
+	}
+	switch {
+	case len(w.Dates) > 0 || w.OrAnyDate:
+		return apierror.Invalid("wish.dates", "each date has its own waitlist: join those of the dates that you want")
+	case w.TicketCount() > holdfast.UnitsPerHoldMax:
+		return apierror.Invalid("wish.tickets", "at most %d together", holdfast.UnitsPerHoldMax)
+	}
+	for _, quantity := range w.Tickets {
+		join.Tickets = append(join.Tickets,
+			command.SectionQuantity{Section: holdfast.SectionIndex(quantity.Section), Count: uint8(quantity.Count)})
+	}
+	if len(w.Tickets) == 0 {
+		wish, _ := w.selection() // Selections has accepted it
+		join.Count = wish.Count
+		join.AllowSplit = wish.AllowSplit
+		join.Wish = command.Wish{Sections: wish.Sections, PriceMaxMinor: wish.PriceMaxMinor, Wheelchairs: wish.Wheelchairs}
+	}
+	return nil
 }
 
 // wishSectionsMax leaves room in the command for "or anywhere".

@@ -49,6 +49,7 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.BuyerBanned:       http.StatusForbidden,
 	holdfast.SeatRestricted:    http.StatusForbidden,
 	holdfast.BuyerCoolingDown:  http.StatusTooManyRequests,
+	holdfast.NetworkAtLimit:    http.StatusTooManyRequests,
 	holdfast.SessionRequired:   http.StatusForbidden,
 	holdfast.CodeRequired:      http.StatusForbidden,
 	holdfast.CodeInvalid:       http.StatusForbidden,
@@ -136,6 +137,8 @@ func HTTPError(err error) (status int, body errorBody) {
 			body.Field = "code"
 		case holdfast.MailboxOverLimit:
 			body.Field = "email"
+		case holdfast.NetworkAtLimit:
+			body.RetryAfterMs = networkRetry.Milliseconds()
 		}
 		return status, body
 	case errors.As(err, &failed):
@@ -223,3 +226,6 @@ func loggedHold(r *Request) string {
 
 // RetryAfterDefault is the Retry-After delay for errors that do not specify one.
 const RetryAfterDefault = time.Second
+
+// networkRetry is the Retry-After delay for a network at its limit. By then, some of its seats may have been paid for.
+const networkRetry = 5 * time.Second

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -108,6 +109,6 @@ func TestWaitlistRefusesAddOns(t *testing.T) {
 	parking := len(webtest.DinnerSpec().Tiers) - 1
 	s := g.Serve(webtest.WithPersons)
 	b.Get(s, "/e/family/waitlist").Want(200)
-	in := shop.JoinWaitlistRequest{Count: 1, Tier: &parking, Email: "ada@example.org"}
-	b.API(s, "POST", "/api/v1/events/family/waitlist", in).Want(400).WantText(`"tier"`)
+	in := shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1, Sections: []int{parking}}, Email: "ada@example.org"}
+	b.API(s, "POST", "/api/v1/events/family/waitlist", in).Want(400).WantText(`"field":"sections"`)
 }

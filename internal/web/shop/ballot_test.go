@@ -366,7 +366,7 @@ func TestPagesLeadToTheBallot(t *testing.T) {
 	check("Ballot open", "Enter the ballot")
 	s.Page(b, "/seats").WantText(`data-readonly="ballot"`, "Enter the ballot").WantNoText("Find best seats", "waiting room")
 	b.RequestHold(s.Frontend, webtest.BestSeats(1)).WantError(403, "ballot_only")
-	b.API(s.Frontend, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: "b@example.org"}).
+	b.API(s.Frontend, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: "b@example.org"}).
 		WantError(403, "ballot_only")
 	var event shop.EventResponse
 	b.API(s.Frontend, "GET", "/api/v1/events/evening", nil).Want(200).Into(&event)

@@ -206,11 +206,13 @@ func TestSoldOutKindsStayInTheListAndLeadToTheWaitlist(t *testing.T) {
 	s = g.Serve(webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons) // it reads the event as it is now
 	b := webtest.NewBrowser(t)
 	b.Get(s, "/e/dunes/seats").WantText(`id="tickets-0">Sold out`, `href="/e/dunes/waitlist?count=1&amp;section=0"`)
-	b.Get(s, "/e/dunes/waitlist?count=1&section=0").WantText(`<option value="0" selected>Pass`)
+	b.Get(s, "/e/dunes/waitlist?count=1&section=0").WantText(`name="tickets-0"><option>0</option><option selected>1`)
 
 	// A ticket type is chosen once, and the form begins with one that is sold out.
-	b.Get(s, "/e/dunes/waitlist").WantText(`<option value="0" selected>Pass`).WantNoText(`name="tier"`, ">Any<")
-	mixed := shop.JoinWaitlistRequest{Count: 1, Tier: new(saturdays), Section: new(passes), Email: "bob@example.org"}
+	b.Get(s, "/e/dunes/waitlist").WantText(`name="tickets-0"><option>0</option><option>1</option><option selected>2`).
+		WantNoText(`name="price"`)
+	mixed := shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1, Tickets: []seatwish.TicketQuantity{{Section: passes, Count: 1}}},
+		Email: "bob@example.org"}
 	b.API(s, "POST", "/api/v1/events/dunes/waitlist", mixed).Want(http.StatusBadRequest)
 }
 
@@ -251,7 +253,8 @@ func TestAnOfferOfADayTicketNamesItsDay(t *testing.T) {
 	first.Poll(s)
 	h := first.Hold(s, wishFor(seatwish.TicketQuantity{Section: saturdays, Count: 3}))
 	second.Join(s)
-	second.API(s, "POST", "/api/v1/events/dunes/waitlist", map[string]int{"count": 1, "section": saturdays}).Want(200)
+	second.API(s, "POST", "/api/v1/events/dunes/waitlist",
+		shop.JoinWaitlistRequest{Wish: seatwish.Wish{Tickets: []seatwish.TicketQuantity{{Section: saturdays, Count: 1}}}}).Want(200)
 	first.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(204)
 	g.Shards.Advance(time.Second)
 	var offers []holdfast.HoldID

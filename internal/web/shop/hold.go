@@ -92,14 +92,19 @@ const CookieHold = "hf_hold"
 // sets one first: without a waiting room, a request for seats can be a browser's very first request.
 func (s *Service) withBuyer(next func(*server.Request, client.HoldRef) error) server.Handler {
 	return func(r *server.Request) error {
-		if r.Visitor.Token == "" && r.Event.Spec().Queue.Identity == eventspec.Anonymous {
-			r.EnsureSecret()
-		}
+		ensureAnonymousBuyer(r)
 		ref, err := s.HoldRef(r, holdfast.HoldID{})
 		if err != nil {
 			return err
 		}
 		return next(r, ref)
+	}
+}
+
+// ensureAnonymousBuyer gives a new visitor a secret, unless the event needs a sign-in.
+func ensureAnonymousBuyer(r *server.Request) {
+	if r.Visitor.Token == "" && r.Event.Spec().Queue.Identity == eventspec.Anonymous {
+		r.EnsureSecret()
 	}
 }
 
@@ -131,10 +136,6 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 		return hold, err
 	}
 	accessCode := s.cfg.Codes.AccessCode(r, code)
-	done, err := s.LimitSeats(r, ref, body.seatCount())
-	if err != nil {
-		return hold, err
-	}
 	err = s.cfg.Codes.UseCode(r, code, codecheck.WrongCode, func() error {
 		hold, err = s.sendClaim(r, ref, claim, accessCode)
 		return err
@@ -142,7 +143,9 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 	if errors.Is(err, holdfast.SoldOut) && !r.Event.Settings().MoreTicketsAt.IsZero() {
 		err = errMoreTicketsLater
 	}
-	done(hold, err)
+	if err == nil {
+		r.RememberHolder()
+	}
 	return hold, err
 }
 
@@ -347,7 +350,7 @@ func (s *Service) getHold(r *server.Request, ref client.HoldRef) error {
 	}
 	r.RememberHolder()
 	out := s.newHoldResponse(r.Event.Settings(), hold)
-	out.Extendable = mayExtend(r, hold)
+	out.Extendable = hold.Extendable
 	return r.JSON(http.StatusOK, out)
 }
 
@@ -379,7 +382,7 @@ func (s *Service) release(ctx context.Context, ref client.HoldRef) error {
 		err = nil
 	}
 	if err == nil {
-		s.cfg.Holds.End(ref.Hold)
+		s.cfg.Payments.End(ref.Hold)
 	}
 	return err
 }

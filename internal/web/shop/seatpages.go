@@ -246,7 +246,8 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
 		return p.Redirect("/seats" + seatQuery(p.Request))
 	// With a waiting room, only a visitor who has a queue entry gets this answer.
-	case errors.Is(err, holdfast.SoldOut) && s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled):
+	case (errors.Is(err, holdfast.SoldOut) || errors.Is(err, holdfast.NetworkAtLimit)) &&
+		s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled):
 		return p.RedirectError(err, "/waitlist"+seatQuery(p.Request))
 	case err != nil && isList:
 		return p.RedirectError(err, "/seats"+countsQuery(p, counts))

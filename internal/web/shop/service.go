@@ -47,7 +47,7 @@ type Config struct {
 	PublicURL  string
 	Frontends  int
 	StreamsMax int
-	Holds      *overload.HoldLimiter // counts the seats that each client network holds
+	Payments   *overload.PaymentLimiter // counts the failed payments of each client network
 	Gate       *overload.Gate
 	Draining   func() bool     // reports whether the frontend is about to stop
 	Closed     <-chan struct{} // closed when the frontend closes; it ends the streams

@@ -80,6 +80,9 @@ func ticketTypes(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (
 		if v.AcceptsCode { // a code can open tickets that are not on public sale
 			item.Max = v.PerHold
 		}
+		if limit := int(spec.Tiers[ticketType.Tier].PerPersonMax); limit > 0 {
+			item.Max = min(item.Max, limit)
+		}
 		item.Max = max(item.Max, len(own[ticketType.Index]))
 		counts := make([]int, spec.PriceTypes())
 		for _, ticket := range own[ticketType.Index] {

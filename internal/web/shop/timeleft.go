@@ -26,19 +26,12 @@ func (s *Service) extendHold(r *server.Request, ref client.HoldRef) error {
 }
 
 func (s *Service) extend(r *server.Request, ref client.HoldRef) error {
-	h, err := s.cfg.Client.Extend(r.Context(), ref)
-	if err == nil {
-		s.cfg.Holds.Extended(ref.Hold, s.cfg.Now().Add(h.Remaining))
-	}
+	_, err := s.cfg.Client.Extend(r.Context(), ref)
 	return err
 }
 
-// mayExtend reports whether the shard would extend the hold. h must come from GetHold.
-func mayExtend(r *server.Request, h holdfast.Hold) bool {
-	return h.State == holdfast.HoldHeld && r.Event.Spec().HoldRules.MayExtend(h.Extended)
-}
-
-// ShowTimer puts the time that the visitor has left into the page's header. h is their open hold, or the zero value.
+// ShowTimer puts the time that the visitor has left into the page's header. h is their open hold from GetHold, or the
+// zero value.
 // session is the status of their queue entry, or the zero value.
 func ShowTimer(p *server.PageRequest, h holdfast.Hold, session queue.Status) {
 	t := &page.Timer{Event: p.Event.Ref.Name, HasQueue: p.View.Event.Spec.Queue.Enabled}
@@ -49,7 +42,7 @@ func ShowTimer(p *server.PageRequest, h holdfast.Hold, session queue.Status) {
 		if h.State == holdfast.HoldHeld { // at 0 the timer is hidden, and the page would not notice the expiry
 			t.RemainingMs = max(t.RemainingMs, 1)
 		}
-		t.Extendable = mayExtend(p.Request, h)
+		t.Extendable = h.Extendable
 	case session.State == holdfast.QueueEntryAdmitted:
 		// In whole seconds, so that visitors who have just arrived see the same page.
 		t.RemainingMs = max(session.Remaining.Truncate(time.Second).Milliseconds(), 1)

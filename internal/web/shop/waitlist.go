@@ -1,11 +1,13 @@
 package shop
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -19,17 +21,16 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // JoinWaitlistRequest describes the seats that a visitor wants to be offered when other buyers return theirs.
 type JoinWaitlistRequest struct {
-	Count   int  `json:"count"`
-	Tier    *int `json:"tier,omitempty"`
-	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
-	// Accessible makes the first of the seats a wheelchair space, and the others seats for companions.
-	Accessible bool `json:"accessible,omitempty"`
+	seatwish.Wish      // without dates
+	Section       *int `json:"section,omitempty"`    // as in a hold: it comes first in sections
+	Accessible    bool `json:"accessible,omitempty"` // as in a hold: at least one of the tickets is a wheelchair space
 	// Email is the address to which offers are sent. It is required for visitors without a queue entry, and on
 	// a date that uses the waiting room of another. It counts only after its owner has opened the link that is emailed
 	// to it, unless the visitor is signed in with it.
@@ -65,6 +66,7 @@ func (s *Service) waitlistVisitor(r *server.Request) (queuehttp.Entry, error) {
 }
 
 func (s *Service) joinWaitlist(r *server.Request) error {
+	ensureAnonymousBuyer(r)
 	entry, err := s.waitlistVisitor(r)
 	var body JoinWaitlistRequest
 	if err == nil {
@@ -72,6 +74,12 @@ func (s *Service) joinWaitlist(r *server.Request) error {
 	}
 	if err != nil {
 		return err
+	}
+	if body.Section != nil {
+		body.Sections = slices.Insert(body.Sections, 0, *body.Section)
+	}
+	if body.Accessible {
+		body.Wheelchairs = cmp.Or(body.Wheelchairs, 1)
 	}
 	response, err := s.addToWaitlist(r, &entry, body)
 	if err != nil {
@@ -91,29 +99,10 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 			return response, err
 		}
 	}
-	best := BestRequest{Count: body.Count, Tier: body.Tier, Section: body.Section}
-	if body.Accessible && r.Event.Spec().Accessible.Allocation == holdfast.Public {
-		return response, apierror.Invalid("accessible", "the event has no wheelchair spaces")
-	}
-	if most := 1 + eventspec.CompanionsPerSpaceMax; body.Accessible && body.Count > most {
-		return response, apierror.Invalid("count", "at most %d: a wheelchair space and its companions", most)
-	}
-	if best.Section == nil && !body.Accessible {
-		best.Section = standingSection(r.Event.Spec(), body.Tier)
-	}
-	want, err := best.validate()
-	if err != nil {
+	if err := checkWaitlistWish(r.Event.Spec(), &body.Wish); err != nil {
 		return response, err
 	}
-	if tiers := r.Event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].AddOn {
-		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for add-ons")
-	}
-	if sections := r.Event.Spec().Sections; int(want.Section) < len(sections) && sections[want.Section].General() &&
-		want.Tier != holdfast.AnyTier && want.Tier != sections[want.Section].Tier.Index() {
-		return response, apierror.Invalid("tier", "the section has another price")
-	}
-	wish := waitlistWish{Key: entry.Token.Key[:], Token: entry.TokenText, Count: want.Count, Tier: want.Tier,
-		Section: want.Section, Wheelchair: body.Accessible}
+	wish := waitlistWish{Key: entry.Token.Key[:], Token: entry.TokenText, Wish: body.Wish, Address: r.Address}
 	if !hasToken || body.Email != "" {
 		if !s.canEmailOffers() {
 			return response, signin.ErrTokenMissing
@@ -175,29 +164,41 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	return response, err
 }
 
-// standingSection returns the index of the first standing (general-admission) section in the given tier, or in any tier
-// if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing tickets
-// needs this section, because an entry without a section matches only numbered seats.
-func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
-	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
-	for i, s := range spec.Sections {
-		for _, row := range s.Rows {
-			if wanted(row.Tier.Or(s.Tier.Index())) {
-				return nil
-			}
+// checkWaitlistWish refuses a wish that the event can never meet. The shard would say so only after the email, and without the
+// field.
+func checkWaitlistWish(spec *eventspec.Spec, w *seatwish.Wish) error {
+	if err := w.ForWaitlist(new(command.JoinWaitlist)); err != nil {
+		if invalid, ok := errors.AsType[*holdfast.Error](err); ok {
+			invalid.Field = strings.TrimPrefix(invalid.Field, "wish.") // this request is the wish
 		}
-		if section == nil && s.General() && wanted(s.Tier.Index()) && !spec.IsAddOn(holdfast.SectionIndex(i)) {
-			section = &i
-		}
+		return err
 	}
-	return section
+	hasNoTickets := func(section int) bool {
+		return section >= len(spec.Sections) || spec.IsAddOn(holdfast.SectionIndex(section))
+	}
+	isNoTicketType := func(q seatwish.TicketQuantity) bool {
+		return hasNoTickets(q.Section) || !spec.Sections[q.Section].General()
+	}
+	switch most := w.Wheelchairs * (1 + eventspec.CompanionsPerSpaceMax); {
+	case slices.ContainsFunc(w.Sections, hasNoTickets):
+		return apierror.Invalid("sections", "the waitlist is for sections with tickets, not for add-ons")
+	case slices.ContainsFunc(w.Tickets, isNoTicketType):
+		return apierror.Invalid("tickets", "the waitlist is for ticket types, not for add-ons or numbered seats")
+	case w.Wheelchairs > 0 && spec.Accessible.Allocation == holdfast.Public:
+		return apierror.Invalid("wheelchairs", "the event has no wheelchair spaces")
+	case w.Wheelchairs > 0 && !w.AllowSplit && w.Count > most:
+		return apierror.Invalid("count", "at most %d side by side: the wheelchair spaces and their companions", most)
+	}
+	return nil
 }
 
 // submitWish puts the visitor on the waitlist. If the wish has an email address, that must have been confirmed.
 func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish waitlistWish) (err error) {
-	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutQueueEntry: entry.TokenText == "",
-		Count: wish.Count, Tier: wish.Tier, Section: wish.Section, Wheelchair: wish.Wheelchair}
-	join.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, wish.Email, "")
+	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutQueueEntry: entry.TokenText == ""}
+	if err := wish.Wish.ForWaitlist(&join); err != nil {
+		return err
+	}
+	join.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), wish.Address, wish.Email, "")
 	if !wish.Email.IsZero() {
 		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
 			return r.LimitExceeded(wait, "too_many_waitlist_joins",
@@ -266,9 +267,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 		return s.confirmWaitlistPage(p)
 	}
 	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p),
-		Tiers: present.Tiers(p), Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
-		Request: seatRequest(p.Request), NeedsEmail: s.canEmailOffers(), IsTicketList: !p.View.Event.Spec.HasSeats(),
-		HasWheelchairSpaces: p.View.Event.Spec.Accessible.Allocation != holdfast.Public}
+		Wish: waitlistWishForm(p), NeedsEmail: s.canEmailOffers()}
 	if p.View.Queue != nil {
 		v.Length = int(p.View.Queue.Waitlisted)
 	}
@@ -292,11 +291,6 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 		v.Ahead = int(record.WaitlistRank)
 		v.AheadKnown = true
 	}
-	if v.IsTicketList && v.Request.Section == holdfast.AnySection {
-		if at := slices.IndexFunc(v.Sections, func(s page.Section) bool { return s.Available == 0 }); at >= 0 {
-			v.Request.Section = v.Sections[at].Index
-		}
-	}
 	if v.Sale.Ballot != nil && v.Offer == nil {
 		return p.Forward("/ballot")
 	}
@@ -304,6 +298,29 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 		v.Challenge = s.cfg.Bots.View(p)
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Waitlist(w, v) })
+}
+
+// waitlistWishForm fills in the form with what the visitor has asked for on the page that has sent them here.
+func waitlistWishForm(p *server.PageRequest) page.WishForm {
+	spec := &p.View.Event.Spec
+	asked := seatRequest(p.Request)
+	wish := seatwish.Wish{Count: min(asked.Count, present.SeatsPerHold(p)), OrAnywhere: true}
+	if asked.Accessible {
+		wish.Wheelchairs = 1
+	}
+	if int(asked.Tier) < len(spec.Tiers) {
+		wish.PriceMaxMinor = p.View.Event.FullPrice(asked.Tier, 0).AmountMinor
+	}
+	section := int(asked.Section)
+	if section < len(spec.Sections) {
+		wish.Sections = []int{section}
+		wish.OrAnywhere = false
+	} else if sections := present.Sections(p); len(sections) > 0 { // a list of ticket types needs a count for one
+		soldOut := slices.IndexFunc(sections, func(s page.Section) bool { return s.Available == 0 })
+		section = int(sections[max(soldOut, 0)].Index)
+	}
+	wish.Tickets = []seatwish.TicketQuantity{{Section: section, Count: wish.Count}}
+	return present.WishForm(p, nil, &wish)
 }
 
 func (s *Service) waitlistForm(p *server.PageRequest) error {
@@ -323,9 +340,8 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 	if leaves {
 		err = s.removeFromWaitlist(p.Request, &entry)
 	} else {
-		best := readBestSeatsForm(p.Request)
-		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{Count: best.Count, Tier: best.Tier,
-			Section: best.Section, Email: p.PostFormValue("email"), Accessible: p.PostFormValue("accessible") != "",
+		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{
+			Wish: seatwish.FromForm(p.PostForm, p.Event.Spec()), Email: p.PostFormValue("email"),
 			ChallengeAnswer: *botcheck.FormAnswer(p.Request)})
 	}
 	switch {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -37,12 +38,12 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	s.Admit(1)
 	first.Poll(s)
 	event := "/api/v1/events/evening"
-	first.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).Want(409) // seats are still available
+	first.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}}).Want(409) // seats are still available
 	h := first.Hold(s, webtest.BestSeats(2))
-	second.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).Want(401)
+	second.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}}).Want(401)
 	second.Join(s)
 	var r shop.WaitlistResponse
-	second.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).Want(200).Into(&r)
+	second.API(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}}).Want(200).Into(&r)
 	if !r.Joined || r.Rank != 0 {
 		t.Errorf("on the waitlist: %+v; want r.Joined = true, r.Rank = 0", r)
 	}
@@ -99,7 +100,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		for i, b := range []*webtest.Browser{bot, laptop} {
 			b.Get(s, "/find")
 			var r shop.WaitlistResponse
-			in := shop.JoinWaitlistRequest{Count: 1, Email: []string{"made-up@example.org", "ann@example.org"}[i]}
+			in := shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: []string{"made-up@example.org", "ann@example.org"}[i]}
 			b.API(s, "POST", "/api/v1/events/evening/waitlist", in).Want(200).Into(&r)
 			if !r.ConfirmationSent || r.Joined != queued {
 				t.Errorf("before the confirmation: %+v; want r.ConfirmationSent = true, r.Joined = %v", r, queued)
@@ -144,7 +145,7 @@ func TestAMailboxHasOneWaitlistEntry(t *testing.T) {
 	const path = "/e/evening/waitlist"
 	join := func(b *webtest.Browser, address string) webtest.Response {
 		b.Get(s, "/find")
-		b.API(s, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Count: 1, Email: address}).Want(200)
+		b.API(s, "POST", "/api/v1/events/evening/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: address}).Want(200)
 		link := box.Link(len(box.All()) - 1)
 		_, text, _ := strings.Cut(link, "=")
 		b.Form(s, link, path, url.Values{shop.WaitlistLinkField: {text}}).Want(303)

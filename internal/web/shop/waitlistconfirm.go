@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
@@ -24,15 +26,13 @@ import (
 
 // waitlistWish is a request to join the waitlist.
 type waitlistWish struct {
-	Key        []byte        // the visitor's holdfast.QueueKey
-	Token      string        // the visitor's queue token; empty means none
-	Email      email.Address // zero if offers are not emailed
-	Language   string
-	Count      uint8
-	Tier       holdfast.TierIndex
-	Section    holdfast.SectionIndex
-	Wheelchair bool  `json:",omitempty"`
-	Until      int64 // when the link expires, in Unix seconds
+	Key      []byte        // the visitor's holdfast.QueueKey
+	Token    string        // the visitor's queue token; empty means none
+	Email    email.Address // zero if offers are not emailed
+	Language string
+	Wish     seatwish.Wish
+	Address  netip.Addr // from which it was asked for; the link may be opened on another network
+	Until    int64      // when the link expires, in Unix seconds
 }
 
 const (

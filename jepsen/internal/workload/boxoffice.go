@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -44,7 +45,9 @@ func (v *visit) buyOrWait() {
 	if v.buy() {
 		return
 	}
-	if v.retry(func(ctx context.Context) error { return v.JoinWaitlist(ctx, 1+v.random.IntN(2)) }) != nil {
+	if v.retry(func(ctx context.Context) error {
+		return v.JoinWaitlist(ctx, visitor.Wish{Count: 1 + v.random.IntN(2)}, "")
+	}) != nil {
 		return
 	}
 	time.Sleep(time.Duration(v.random.IntN(1500)) * time.Millisecond)

@@ -199,8 +199,7 @@ func (l *life) dispute(p purchase) {
 func (l *life) joinWaitlist() (offer holdfast.HoldID) {
 	for person := range byte(2) {
 		offer = holdfast.NewOfferID(l.event.ID, l.Began, [6]byte{1 + person})
-		l.send(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1 + person}},
-			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, WithoutQueueEntry: true, Offer: offer,
+		l.send(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1 + person}}, Count: 2, WithoutQueueEntry: true, Offer: offer,
 			Person: []byte("an encrypted address")})
 	}
 	l.send(holdfast.OK, &command.LeaveWaitlist{Buyer: holdfast.QueueKey{1}.Buyer()})

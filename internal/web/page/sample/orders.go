@@ -158,13 +158,10 @@ func otherPages() []State {
 			Frame:      frame(),
 			Event:      Head(),
 			Sale:       page.Sale{State: holdfast.SaleOpen, Total: 2840},
-			Tiers:      Tiers(),
-			Sections:   Sections(),
-			PerHold:    6,
+			Wish:       wishForm(),
 			Joinable:   true,
 			Length:     41,
 			NeedsEmail: true,
-			Request:    page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
 		}
 	})
 	h := hold()

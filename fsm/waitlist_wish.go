@@ -1,0 +1,87 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
+)
+
+// This file has the wish of a waitlist entry, in the fixed size that a table needs.
+
+// waitlistWish is the wish of a command.JoinWaitlist. The elements of its arrays from Listed on are zero.
+type waitlistWish struct {
+	PriceMaxMinor int64
+	Sections      [holdfast.WishSectionsMax]holdfast.SectionIndex
+	Quantities    [holdfast.WishSectionsMax]uint8 // of each section, in a wish for ticket types; otherwise zero
+	Listed        uint8
+	Count         uint8 // all tickets
+	Wheelchairs   uint8
+	AllowSplit    bool
+	_             [4]uint8
+}
+
+func waitlistWishOf(c *command.JoinWaitlist) waitlistWish {
+	w := waitlistWish{PriceMaxMinor: c.Wish.PriceMaxMinor, Listed: uint8(len(c.Wish.Sections) + len(c.Tickets)),
+		Count: uint8(c.TicketCount()), Wheelchairs: c.Wish.Wheelchairs, AllowSplit: c.AllowSplit}
+	copy(w.Sections[:], c.Wish.Sections)
+	for i, quantity := range c.Tickets {
+		w.Sections[i] = quantity.Section
+		w.Quantities[i] = quantity.Count
+	}
+	return w
+}
+
+func (w *waitlistWish) selections() (all []command.SeatSelection) {
+	if w.Quantities[0] == 0 {
+		wish := &command.Wish{Sections: w.Sections[:w.Listed], PriceMaxMinor: w.PriceMaxMinor, Wheelchairs: w.Wheelchairs}
+		return []command.SeatSelection{{Kind: command.SelectWish, Count: w.Count, Adjacent: !w.AllowSplit, Wish: wish}}
+	}
+	for i, section := range w.Sections[:w.Listed] {
+		all = append(all, command.SeatSelection{Kind: command.SelectGeneral, Section: section, Count: w.Quantities[i]})
+	}
+	return all
+}
+
+// allocation returns the allocation that a hold of the wish would name.
+func (w *waitlistWish) allocation(e *event) holdfast.AllocationIndex {
+	if w.Wheelchairs > 0 {
+		return e.spec.Accessible.Allocation
+	}
+	return holdfast.Public
+}
+
+// isPossible is false if the event lacks a section or the wheelchair spaces of the wish, or allows no such order.
+func (w *waitlistWish) isPossible(e *event) bool {
+	hasTooManyCompanions := w.Wheelchairs > 0 && !w.AllowSplit && int(w.Count) > int(w.Wheelchairs)*(1+eventspec.CompanionsPerSpaceMax)
+	return !hasTooManyCompanions && int(w.Wheelchairs) <= e.spacesPerOrder() && e.validSelections(w.allocation(e), w.selections())
+}
+
+func (w *waitlistWish) write(f *frame.Writer) {
+	f.U64(uint64(w.PriceMaxMinor))
+	f.U8(w.Count)
+	f.U8(w.Wheelchairs)
+	f.Bool(w.AllowSplit)
+	f.U32(uint32(w.Listed))
+	for i, section := range w.Sections[:w.Listed] {
+		f.U16(uint16(section))
+		f.U8(w.Quantities[i])
+	}
+}
+
+func (w *waitlistWish) read(f *frame.Reader) {
+	w.PriceMaxMinor = int64(f.U64())
+	w.Count = f.U8()
+	w.Wheelchairs = f.U8()
+	w.AllowSplit = f.Bool()
+	w.Listed = uint8(f.Count("sections of a wish", holdfast.WishSectionsMax))
+	quantity := 0
+	for i := range w.Listed {
+		w.Sections[i] = holdfast.SectionIndex(f.U16())
+		w.Quantities[i] = f.U8()
+		quantity += int(w.Quantities[i])
+	}
+	if w.Count == 0 || w.Count > holdfast.UnitsPerHoldMax || w.Wheelchairs > w.Count || quantity != 0 && quantity != int(w.Count) {
+		f.Fail("a waitlist entry has a wrong number of tickets")
+	}
+}
