@@ -59,6 +59,33 @@ func TestWritesResumeSoonWithAFollowerThatWasBehind(t *testing.T) {
 	})
 }
 
+// A follower that is 80 ms away has missed ten seconds of a busy sale, and is then needed for the quorum.
+func TestAFarFollowerCatchesUpInAFewRoundTrips(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		const missed = 600
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		leader := c.awaitLeader(shard)
+		far := (leader + 1) % 3
+		near := (leader + 2) % 3
+		c.isolate(far)
+		for seat := range holdfast.SeatIndex(missed) {
+			c.expect(holdfast.OK, shard, c.hold(shard, event, 1, seat))
+		}
+		c.Network.HealAll()
+		for _, other := range []int{leader, near} {
+			c.Network.Set(testcluster.Name(far), testcluster.Name(other), memcluster.Link{Delay: 40 * time.Millisecond})
+			c.Network.Set(testcluster.Name(other), testcluster.Name(far), memcluster.Link{Delay: 40 * time.Millisecond})
+		}
+		time.Sleep(2 * time.Second)
+		c.Kill(near)
+		died := time.Now()
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, missed))
+		if gap := time.Since(died); gap > time.Second {
+			t.Errorf("the next claim was acknowledged after %v, want at most %v", gap, time.Second)
+		}
+	})
+}
+
 // An election must start soon after the election timeout has passed. Without holdfast's help, the Raft library checks
 // for a missing leader so rarely that a failover took more than 600 ms.
 func TestElectionStartsAfterElectionTimeout(t *testing.T) {

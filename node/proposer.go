@@ -17,7 +17,7 @@ const (
 	// The Raft library limits a message to a follower by its number of entries, not by its size. maxAppendEntries is
 	// chosen so that a message stays within messageBytesMax even if all its entries have the maximum size.
 	messageBytesMax  = 8 << 20
-	maxAppendEntries = 7 // entries that the Raft library sends, stores or applies at once
+	maxAppendEntries = 7 // entries that the Raft library sends, stores or applies at once; the transport adds small ones
 	// entryBytesMax is the size of the largest possible log entry. That entry holds a single batch of the maximum size,
 	// because a batch above the normal entry size gets an entry of its own.
 	entryBytesMax = holdfast.BatchBytesMax + command.LogEntryOverheadBytes

@@ -113,6 +113,7 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	g.transport = n.mux.Transport(s.id, raftlog.New(n.log.With("shard", uint32(s.id))))
 	g.transport.Muted = g.proposer.isPausedForDiskStall
 	g.transport.Yields = g.yieldsElection
+	g.transport.Log = g.stores.Log
 	if err := g.start(); err != nil {
 		g.transport.Close()
 		stores.Close()

@@ -389,7 +389,10 @@ type RaftTransport struct {
 	// While Yields returns true, this node asks for no pre-votes, so that another wins the election. It still votes, and
 	// accepts a leadership transfer. The field must be set before Raft starts.
 	Yields func() bool
-	Acks   FollowerAcks
+	// Log is the shard's log, from which appends to a follower that is behind are filled. It may be nil. The field must be set
+	// before Raft starts.
+	Log  raft.LogStore
+	Acks FollowerAcks
 
 	heartbeats heartbeatPacer
 	layer      *streamLayer
@@ -478,12 +481,14 @@ func (t *RaftTransport) AppendEntriesPipeline(
 }
 
 // AppendEntries sends a request of the Raft library. It delays a heartbeat until the next one is due, and the failure of
-// an append until the follower is back.
+// an append until the follower is back. It may add entries to args: see fillAppend.
 func (t *RaftTransport) AppendEntries(
 	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	if isHeartbeat(args) {
 		t.heartbeats.await(id, t.cfg.Timing.Heartbeat, t.layer.done)
+	} else if t.Log != nil {
+		fillAppend(args, t.Log)
 	}
 	err := t.AppendEntriesNow(id, address, args, resp)
 	if isHeartbeat(args) {
