@@ -11,7 +11,7 @@ import (
 type Report struct {
 	HoldCount, CheckoutCount     int           // number of answered requests of each kind
 	HoldLatency, CheckoutLatency time.Duration // 90th percentiles; checkouts include the payment provider's time
-	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
+	FastestHold                  time.Duration // lowest latency of a recent successful hold; 0: not known
 	CPUBusy                      float64       // how saturated the cores of its process were, 0 to 1; 0: not known
 	Cores                        int           // that its process may use; 0: not known
 	OrdersPerSecondMax           float64       // payments that may begin per second at the provider; 0: unknown

@@ -139,7 +139,7 @@ type LatencyReport struct {
 	Frontend         string            // the frontend's name, 1 to 256 bytes
 	Holds, Checkouts uint32            // number of hold and checkout requests answered
 	Hold, Checkout   time.Duration     // 90th percentile latencies
-	FastestHold      time.Duration     // lowest latency of a successful hold so far; 0 if unknown
+	FastestHold      time.Duration     // lowest latency of a recent successful hold; 0 if unknown
 	OrdersPerMinute  uint32            // order rate that the provider's rate limit allows; 0 if unknown
 	CPUPercent       uint8             `cbor:",omitzero"` // how saturated the cores of its process were; 0 if unknown
 	Cores            uint16            `cbor:",omitzero"` // that its process may use; 0 if unknown

@@ -19,8 +19,14 @@ import (
 type Latencies struct {
 	mu      sync.Mutex
 	samples []time.Duration // since the last call of take
-	fastest time.Duration   // of all successful requests so far
+	// fastest has the lowest latency of a successful request since the last call of take, and before each of the earlier calls
+	// that had one. Zero is none.
+	fastest [1 + fastestSeconds]time.Duration
 }
+
+// fastestSeconds is for how many seconds with a successful request its lowest latency is remembered, as BBR remembers its least
+// round trip. After a failover to a far node, an older one would make the distance look like overload.
+const fastestSeconds = 10
 
 // latenciesMax is the maximum number of samples kept per second.
 const latenciesMax = 4096
@@ -38,18 +44,26 @@ func (l *Latencies) Record(began time.Time) {
 func (l *Latencies) RecordSuccess(began time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if took := time.Since(began); l.fastest == 0 || took < l.fastest {
-		l.fastest = took
+	if took := time.Since(began); l.fastest[0] == 0 || took < l.fastest[0] {
+		l.fastest[0] = took
 	}
 }
 
-// take returns the number of requests since the last call, their 90th percentile latency, and the lowest latency of any
-// successful request so far. It clears the samples.
+// take returns the number of requests since the last call, their 90th percentile latency, and the lowest latency of a
+// recent successful request. It clears the samples. Call it once a second.
 func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	l.mu.Lock()
 	took := l.samples
-	fastest = l.fastest
 	l.samples = nil
+	if l.fastest[0] > 0 {
+		copy(l.fastest[1:], l.fastest[:])
+		l.fastest[0] = 0
+	}
+	for _, lowest := range l.fastest[1:] {
+		if lowest > 0 && (fastest == 0 || lowest < fastest) {
+			fastest = lowest
+		}
+	}
 	l.mu.Unlock()
 	if len(took) == 0 {
 		return 0, 0, fastest

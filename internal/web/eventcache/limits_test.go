@@ -40,3 +40,27 @@ func TestLatenciesAreSampledAgainAfterAFullSecond(t *testing.T) {
 		}
 	})
 }
+
+// After a failover to a far node, the holds from before it must stop being the measure.
+func TestTheFastestHoldIsForgotten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l Latencies
+		second := func(want time.Duration, holds ...time.Duration) {
+			t.Helper()
+			for _, took := range holds {
+				l.RecordSuccess(time.Now().Add(-took * time.Millisecond))
+			}
+			if _, _, fastest := l.take(); fastest != want*time.Millisecond {
+				t.Errorf("the fastest hold took %v, want %v", fastest, want*time.Millisecond)
+			}
+		}
+		second(0)
+		second(2, 5, 2, 3)
+		for range fastestSeconds - 1 {
+			second(2, 90, 82)
+			second(2) // without a hold, nothing is learned
+		}
+		second(82, 85)
+		second(4, 4)
+	})
+}
