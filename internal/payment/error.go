@@ -40,6 +40,10 @@ const (
 var ErrWebhookTime = errors.New("the signature is right, but its time is over five minutes off: " +
 	"this machine's clock is wrong, or the webhook is a replay")
 
+// ErrKeysUsedUp is the cause of an error after an outage of the provider. From Provider.Create it has the kind NotFound, and is
+// final: the attempt has no payment that anyone can pay, so the buyer needs a new attempt.
+var ErrKeysUsedUp = errors.New("the provider has stored an error for every idempotency key of this operation, and keeps them for a day")
+
 // ErrorKinds returns every kind once.
 func ErrorKinds() []ErrorKind {
 	return []ErrorKind{

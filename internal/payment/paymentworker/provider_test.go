@@ -57,6 +57,26 @@ func TestBuyersGetOrdersDespiteProviderFaults(t *testing.T) {
 	}
 }
 
+// Each try during an outage uses up an idempotency key. Twenty minutes take more than a payment has, and must not delay anything by a day.
+func TestAnOutageLeavesNoWorkWithoutAKey(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		refunded := w.buy(1, "pm_card_visa")
+		captured := w.begin(2, 1, manual)
+		w.begin(3, 1, manual) // it is voided
+		var faults []sandbox.Fault
+		for _, op := range []string{"create", "capture", "cancel", "refund"} {
+			faults = append(faults, sandbox.Fault{Kind: sandbox.ErrorBefore, Op: op, ForMs: 20 * 60_000})
+		}
+		w.must(w.bank.SetFaults(faults...))
+		w.beginWithoutPayment()
+		w.pay(captured, "pm_card_visa")
+		w.must(w.refundAll(refunded, holdfast.RefundBuyer))
+		w.settled(time.Hour)
+		w.wantOrder(captured, holdfast.OrderPaid)
+		w.wantOrder(refunded, holdfast.OrderRefunded)
+	})
+}
+
 func TestWebhookResponses(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		stats := w.worker.Stats()

@@ -16,15 +16,21 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
-// idempotencyKeysMax limits how many idempotency keys one operation can try. An operation may need several: once a
-// request has failed, Stripe answers every request with the same key with the same error, for a day. See runOnce.
-const idempotencyKeysMax = 8
+// An operation may need several idempotency keys: once a request has failed, Stripe answers every request with the same key with
+// the same error, for a day. Each try during an outage uses up one. See runOnce.
+const (
+	// createKeysMax limits the keys for creating a payment. Buyers retry every few seconds, and then go on with a new attempt.
+	createKeysMax = 8
+	// idempotencyKeysMax limits those of a capture, a void or a refund. The outbox's backoff allows about 35 tries in a day.
+	idempotencyKeysMax = 64
+)
 
 // operation holds the callbacks that runOnce needs to make one change at Stripe, such as a capture, and retry it
 // safely.
 type operation[T any] struct {
 	name           string // such as "capture", for error messages
 	idempotencyKey string // the first key; runOnce derives further keys from it
+	keysMax        int
 	// send sends the request once. The second result is true if Stripe had seen the idempotency key before, and
 	// repeated its stored response.
 	send func(ctx context.Context, key string) (T, bool, error)
@@ -54,7 +60,7 @@ func runOnce[T any](ctx context.Context, c *Client, checkFirst bool, op operatio
 			return result, err
 		}
 	}
-	for keyIndex := range idempotencyKeysMax {
+	for keyIndex := range op.keysMax {
 		key := op.idempotencyKey
 		if keyIndex > 0 {
 			key = fmt.Sprintf("%s#%d", op.idempotencyKey, keyIndex)
@@ -78,14 +84,14 @@ func runOnce[T any](ctx context.Context, c *Client, checkFirst bool, op operatio
 		}
 		// A stored decline may be out of date, so the next key asks the bank again. The last key's decline is final:
 		// otherwise the seats would stay sold and unpaid until the keys expire.
-		if !failure.replayed || failure.Kind == payment.Declined && keyIndex == idempotencyKeysMax-1 {
+		if !failure.replayed || failure.Kind == payment.Declined && keyIndex == op.keysMax-1 {
 			return none, failure.Error
 		}
 	}
 	return none, &payment.Error{
-		Kind:    payment.ResultUnknown,
-		Op:      op.name,
-		Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them",
+		Kind: payment.ResultUnknown,
+		Op:   op.name,
+		Err:  payment.ErrKeysUsedUp,
 	}
 }
 
@@ -120,7 +126,7 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 	types := methods.Usable(request.Amount, request.CaptureMethod)
 	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Payment]{
-			name: op, idempotencyKey: request.Key.String(),
+			name: op, idempotencyKey: request.Key.String(), keysMax: createKeysMax,
 			harmlessTwice: true, // no buyer has the client secret of a payment whose creation has failed
 			send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
 				create := func(key string, types []string) (payment.Payment, bool, error) {
@@ -154,6 +160,9 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 				return c.fetch(ctx, op, result.Ref)
 			},
 		})
+	if errors.Is(err, payment.ErrKeysUsedUp) { // no request can get a client secret for this attempt any more
+		return payment.Payment{}, &payment.Error{Kind: payment.NotFound, Op: op, Err: payment.ErrKeysUsedUp}
+	}
 	if err == nil &&
 		(result.Amount != request.Amount || result.CaptureMethod != request.CaptureMethod || result.Key != request.Key) {
 		return payment.Payment{}, &payment.Error{
@@ -245,7 +254,7 @@ func (c *Client) captureOrVoid(
 	}
 	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Payment]{
-			name: op, idempotencyKey: request.Key.String() + ":" + op,
+			name: op, idempotencyKey: request.Key.String() + ":" + op, keysMax: idempotencyKeysMax,
 			send: func(_ context.Context, key string) (payment.Payment, bool, error) {
 				return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return call(key) })
 			},
@@ -287,7 +296,7 @@ func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment
 	effect := request.Effect.String()
 	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Refund]{
-			name: op, idempotencyKey: request.Key.String() + ":" + op + ":" + effect,
+			name: op, idempotencyKey: request.Key.String() + ":" + op + ":" + effect, keysMax: idempotencyKeysMax,
 			send: func(ctx context.Context, key string) (payment.Refund, bool, error) {
 				params := &api.RefundParams{
 					PaymentIntent: api.String(string(request.Payment)),

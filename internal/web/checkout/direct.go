@@ -123,6 +123,9 @@ func (s *DirectPayments) createAtProvider(
 	if quote.CaptureMethod == 0 && payment.KindOf(err) == payment.IdempotencyConflict {
 		err = ErrAttemptFailed // the shard deletes an attempt once its payment is cancelled
 	}
+	if errors.Is(err, payment.ErrKeysUsedUp) {
+		err = ErrAttemptFailed
+	}
 	return p, quote.ClusterIdentity, err
 }
 

@@ -204,6 +204,24 @@ func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	b.Confirm(s, h).WantPayment("sold")
 }
 
+// The provider stores each 500 under its idempotency key, so an outage uses up the keys of one attempt after the other.
+func TestAHoldCanBePaidAfterAnOutageOfTheProvider(t *testing.T) {
+	s, money := webtest.NewPaidShop(t, webtest.PricedSpec(), webtest.WithPersons, webtest.FailedPaymentsPerHour(1000))
+	b := webtest.NewBrowser(t)
+	h := b.Hold(s, webtest.BestSeats(2))
+	must(t, money.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Op: "create"}))
+	for range 16 {
+		b.RequestCheckout(s, h, webtest.AnnsDetails).WantError(503, "payment_unknown")
+	}
+	must(t, money.SetFaults())
+	c := b.Checkout(s, h, webtest.AnnsDetails)
+	if c.Attempt < 3 {
+		t.Errorf("got attempt %d, want at least 3", c.Attempt)
+	}
+	money.Pay(c.ClientSecret, "pm_card_visa")
+	b.Confirm(s, h).WantPayment("sold")
+}
+
 // Without JavaScript, submitting the checkout form begins the payment. The buyer then pays on the sandbox provider's
 // page, and returns to the checkout page for the result.
 func TestPayingWithoutJavaScript(t *testing.T) {
