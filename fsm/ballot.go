@@ -102,6 +102,7 @@ func freezeBallots(ballots []*ballot, pin *container.Pin) (frozen []*ballot) {
 		c.order = container.FreezeArray(&b.order, pin)
 		c.awards = container.FreezeArray(&b.awards, pin)
 		c.crowds.crowds = slices.Clone(b.crowds.crowds)
+		c.crowds.dates = slices.Clone(b.crowds.dates)
 		c.seatingPlans = nil
 		for _, seatingPlan := range b.seatingPlans {
 			c.seatingPlans = append(c.seatingPlans, &event{spec: seatingPlan.spec, termsVersion: seatingPlan.termsVersion, units: seatingPlan.units.Freeze(pin)})

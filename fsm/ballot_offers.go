@@ -130,12 +130,9 @@ func (s *entrySearch) award(index uint32) {
 	slot := *b.order.At(index)
 	entry := *b.entries.At(slot)
 	w := b.entries.wish(slot)
-	if !b.crowds.mayWin(entry.Crowd, w.ticketCount()) {
-		return
-	}
 	d := s.firstDate(w, func(i int) bool {
 		code := accesscode.Slot(0)
-		if len(w.terms) > 0 && !w.terms[i].mayBuy {
+		if len(w.terms) > 0 && !w.terms[i].mayBuy || !b.mayWin(entry.Crowd, i, w.ticketCount()) {
 			return false
 		} else if len(w.terms) > 0 && w.terms[i].usesCode {
 			code = m.state.accessCodes.Find(s.dates[i].event.index, w.code)
@@ -146,13 +143,12 @@ func (s *entrySearch) award(index uint32) {
 		return
 	}
 	b.winners++
-	if entry.Crowd != 0 {
-		b.crowds.crowds[entry.Crowd-1].won += m.plan.tickets
-	}
 	for _, unit := range m.plan.units {
 		d.seatingPlan.units.Award(unit)
 		b.awards.Grow(b.awards.Len() + 1)
-		*b.awards.Edit(uint32(b.awards.Len() - 1)) = awardedSeat{index, d.event.id, unit}
+		seat := b.awards.Edit(uint32(b.awards.Len() - 1))
+		*seat = awardedSeat{index, d.event.id, unit}
+		b.countAward(seat)
 	}
 	if entry.State == entryWaiting && m.mayOffer(pathBallotWin, d.event, &entry) && m.planStillHolds(d.event) {
 		hold := m.state.holds.Edit(s.offer(d.event, slot, entryWon))

@@ -275,14 +275,18 @@ func (l *entryLines) list(before string, count int, writeItem func(i int)) {
 }
 
 func (b *ballot) sealLine() []byte {
+	var limits []uint32
+	for _, limit := range b.crowds.dates {
+		limits = append(limits, limit.tickets)
+	}
 	return recordLine("seal", struct {
-		AtMs         int64  `json:"at_ms"`
-		Entries      int    `json:"entries"`
-		Networks     uint32 `json:"networks,omitempty"`
-		NetworkLimit uint32 `json:"network_limit,omitempty"`
-		Banned       uint32 `json:"banned,omitempty"`
-		Round        uint64 `json:"round,omitempty"`
-	}{b.sealedMs, b.order.Len(), b.crowds.networks, b.crowds.limit, b.banned, b.roundNumber()})
+		AtMs          int64    `json:"at_ms"`
+		Entries       int      `json:"entries"`
+		Networks      uint32   `json:"networks,omitempty"`
+		NetworkLimits []uint32 `json:"network_limits,omitempty"`
+		Banned        uint32   `json:"banned,omitempty"`
+		Round         uint64   `json:"round,omitempty"`
+	}{b.sealedMs, b.order.Len(), b.crowds.networks, limits, b.banned, b.roundNumber()})
 }
 
 func (b *ballot) drawLine() []byte {

@@ -231,7 +231,7 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 		entry.Banned = true
 		b.banned++
 	case holdfast.OK:
-		entry.Crowd = b.crowds.add(entry.Traits[holdfast.Network], wish.ticketCount())
+		entry.Crowd = b.crowds.add(entry.Traits[holdfast.Network], wish, b.sealedDates)
 	}
 	b.countWaiting(slot, +1)
 	if wish.code == (holdfast.AccessCode{}) && b.key.Audience == eventspec.ForEveryone {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -16,67 +17,91 @@ type ballotCrowds struct {
 	networks uint32           // different networks of all entries; 0 if none is crowded
 	ids      []holdfast.Trait // sorted; only until the ballot is sealed
 	crowds   []crowdCounts
-
-	otherWishes uint32 // tickets that the sealed entries of other networks wish for
-	limit       uint32 // from the seal on, the most tickets that each can win; 0 if none is crowded
+	dates    []crowdLimit // for each of ballot.sealedDates; nil if none is crowded
 }
 
-// crowdCounts counts the entries of a crowded network, as far as they are sealed and drawn. Excluded entries do not count.
-type crowdCounts struct{ entries, wished, won uint32 }
+// crowdCounts counts the entries of a crowded network and their tickets, as far as they are sealed. Excluded entries do not count.
+type crowdCounts struct{ entries, wished uint32 }
 
-// shareOf returns the tickets of a ballot's dates, the share of one network, and the largest order.
-func shareOf(dates []*event) (tickets, share, perOrder uint32) {
-	for _, date := range dates {
-		tickets += date.units.ByAllocation()[holdfast.Public][holdfast.Available]
-		perOrder = max(perOrder, uint32(date.rules.SeatsPerHold))
-	}
-	return tickets, draw.NetworkShare(tickets, perOrder), perOrder
+// A crowdLimit is the most tickets that a crowded network can win on one date.
+type crowdLimit struct {
+	otherWishes uint32 // tickets that the sealed entries of other networks would take on the date
+	tickets     uint32 // from the seal on
+}
+
+// crowdOnDate is a key of ballotDerived.won.
+type crowdOnDate struct {
+	crowd uint32
+	date  holdfast.EventID
+}
+
+// shareOf returns the tickets that a ballot has on a date, and the share of one network.
+func shareOf(date *event) (tickets, share uint32) {
+	tickets = date.units.ByAllocation()[holdfast.Public][holdfast.Available]
+	return tickets, draw.NetworkShare(tickets, uint32(date.rules.SeatsPerHold))
 }
 
 // findCrowds returns the crowded networks of an open ballot for the dates.
 func (t *ballotEntries) findCrowds(dates []*event) (c ballotCrowds) {
 	networks := uint32(len(t.byNetwork))
-	_, share, perOrder := shareOf(dates)
+	withinShares := uint32(math.MaxUint32) // so many entries cannot exceed a share
+	for _, date := range dates {
+		_, share := shareOf(date)
+		withinShares = min(withinShares, share/uint32(date.rules.SeatsPerHold))
+	}
 	for id, entries := range t.byNetwork {
-		if draw.NetworkWeight(entries, networks) < entries || networks > 1 && entries*perOrder > share {
+		if draw.NetworkWeight(entries, networks) < entries || networks > 1 && entries > withinShares {
 			c.ids = append(c.ids, id)
-			c.networks = networks
 		}
 	}
+	if len(c.ids) == 0 {
+		return c
+	}
 	slices.SortFunc(c.ids, holdfast.Trait.Compare)
+	c.networks = networks
 	c.crowds = make([]crowdCounts, len(c.ids))
+	c.dates = make([]crowdLimit, len(dates))
 	return c
 }
 
 // add counts an entry that is being sealed, and returns the number of its network, or 0 if that is not crowded.
-func (c *ballotCrowds) add(network holdfast.Trait, tickets uint32) (number uint32) {
-	i, isCrowded := slices.BinarySearchFunc(c.ids, network, holdfast.Trait.Compare)
-	if !isCrowded {
-		c.otherWishes += tickets
-		return 0
+func (c *ballotCrowds) add(network holdfast.Trait, wish *entryWish, sealedDates []holdfast.EventID) (number uint32) {
+	if i, isCrowded := slices.BinarySearchFunc(c.ids, network, holdfast.Trait.Compare); isCrowded {
+		c.crowds[i].entries++
+		c.crowds[i].wished += wish.ticketCount()
+		return uint32(i) + 1
 	}
-	c.crowds[i].entries++
-	c.crowds[i].wished += tickets
-	return uint32(i) + 1
+	for i := range c.dates {
+		if wish.orAnyDate || slices.Contains(wish.dates, sealedDates[i]) {
+			c.dates[i].otherWishes += wish.ticketCount()
+		}
+	}
+	return 0
 }
 
-// seal sets the limit: the share, and the tickets that are left if every network gets its wishes up to its share.
+// seal sets the limit of each date: the share, and the tickets that are left if every network gets its wishes there, up to its share.
 func (c *ballotCrowds) seal(seatingPlans []*event) {
 	c.ids = nil
-	if c.networks == 0 {
-		return
+	for i := range c.dates {
+		tickets, share := shareOf(seatingPlans[i])
+		wished := c.dates[i].otherWishes
+		for j := 0; j < len(c.crowds) && wished < tickets; j++ {
+			wished += min(c.crowds[j].wished, share)
+		}
+		c.dates[i].tickets = share + tickets - min(wished, tickets)
 	}
-	tickets, share, _ := shareOf(seatingPlans)
-	wished := c.otherWishes
-	for _, crowd := range c.crowds {
-		wished += min(crowd.wished, share)
-	}
-	c.limit = share + tickets - min(wished, tickets)
 }
 
-// mayWin reports whether the network with a number, which may be 0, can win so many more tickets in the first allocation.
-func (c *ballotCrowds) mayWin(number, tickets uint32) bool {
-	return number == 0 || c.crowds[number-1].won+tickets <= c.limit
+// mayWin reports whether the network with a number, which may be 0, can win so many more tickets on one of the sealed dates.
+func (b *ballot) mayWin(crowd uint32, date int, tickets uint32) bool {
+	return crowd == 0 || b.won[crowdOnDate{crowd, b.sealedDates[date]}]+tickets <= b.crowds.dates[date].tickets
+}
+
+// countAward adds a seat of the first allocation to ballotDerived.won.
+func (b *ballot) countAward(seat *awardedSeat) {
+	if crowd := b.entries.At(*b.order.At(seat.Index)).Crowd; crowd != 0 {
+		countIn(&b.won, crowdOnDate{crowd, seat.Date}, +1)
+	}
 }
 
 // countWaiting adds an entry to ballotDerived.waitingOutsideCrowds if sign is +1, and subtracts it if it is -1. That counts the

@@ -95,6 +95,8 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		add(after != nil && !keepsMeaning(&q, after), "questions", 0,
 			"buyers have answered %q in its old form; their answers stay", q.Name)
 	}
+	add(next.Personalized && !old.Personalized, "personalized", 0,
+		"tickets that were sold without names get their buyer's, and can no longer be transferred")
 	add(next.PaymentRules.KeepFees && !old.PaymentRules.KeepFees, "checkout.fees.keep", 0,
 		"refunds at a buyer's request no longer include the fees")
 	text("checkout.fees.name", old.PaymentRules.FeeName, next.PaymentRules.FeeName, 0)

@@ -49,6 +49,7 @@ const (
 
 	ruleNetworkLimit     // see hold_network.go
 	ruleNetworkAllowance // the tickets are held too long to be on credit
+	ruleNetworkShare     // the tickets are paid for, so that only the share binds them
 
 	allRules gateRules = 1<<iota - 1
 )
@@ -62,7 +63,7 @@ const (
 	seatRules    = ruleAddOnLimit | ruleWheelchairLimit | ruleCompanion | rulePriceType | ruleTierLimit
 	networkRules = ruleNetworkLimit | ruleNetworkAllowance
 	// planRules are judged anew for each result of a search.
-	planRules = seatRules | networkRules
+	planRules = seatRules | networkRules | ruleNetworkShare
 )
 
 // Rules that often go together.
@@ -117,7 +118,7 @@ var rulesOfPath = [pathCount]gateRules{
 		countRules | traitRules | seatRules | ruleNetworkLimit,
 	pathLaterAddOns:      onSale | ruleNetworkBan | ruleCoolDown | ruleBan | ruleAddOnLimit,
 	pathCheckoutOfChange: rulePersonLimit | traitRules | ruleAddOnLimit,
-	pathWithdrawnReturn:  ruleRestore | ruleNotCalledOff | rulePersonLimit | traitRules | ruleAddOnLimit,
+	pathWithdrawnReturn:  ruleRestore | ruleNotCalledOff | rulePersonLimit | traitRules | ruleAddOnLimit | ruleNetworkShare,
 
 	pathStaffHold:   ruleBoxOffice | ruleRestore,
 	pathStaffChange: ruleBoxOffice | ruleRestore,
@@ -188,7 +189,7 @@ func (m *Machine) gate(e *event, p *ticketPlan, stage gateRules) holdfast.Outcom
 	if rules&seatRules != 0 && outcome == holdfast.OK {
 		outcome = m.checkSeatRules(e, p, rules)
 	}
-	if rules&networkRules != 0 && outcome == holdfast.OK && m.exceedsNetworkLimit(e, p) {
+	if rules&(networkRules|ruleNetworkShare) != 0 && outcome == holdfast.OK && m.exceedsNetworkLimit(e, p) {
 		outcome = holdfast.NetworkAtLimit
 	}
 	if outcome == holdfast.OK {

@@ -23,7 +23,7 @@ cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO 
 ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff   staff
 presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
 queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff   staff
-network    NO    NO    pay   pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO
+network    NO    NO    NO    pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO
 challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff   staff
 orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff
 otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff   staff
@@ -39,7 +39,7 @@ companion  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    ext
 typeLimit  plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff
 typeCode   plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff
 tierLimit  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  NO    staff staff   staff
-share      NO    held  extra held  held  NO    NO    drawn few   held  NO    extra held  own   staff staff   staff
+share      NO    held  extra held  held  NO    NO    drawn few   held  NO    extra held  NO    staff staff   staff
 `
 
 var gateExemptions = map[string]string{
@@ -138,7 +138,7 @@ var gateSituations = map[string]struct {
 	"typeLimit": {rulePriceType, "price_type_limit", editing(func(spec *eventspec.Spec) { spec.Prices.Types[1].PerOrderMax = 1 })},
 	"typeCode":  {rulePriceType, "price_type_limit", editing(func(spec *eventspec.Spec) { spec.Prices.Types[1].NeedsCode = true })},
 	"tierLimit": {ruleTierLimit, "tier_limit buyer_over_limit", editing(func(spec *eventspec.Spec) { spec.Tiers[0].PerPersonMax = 1 })},
-	"share":     {networkRules, "network_at_limit", (*gateScene).useUpShare},
+	"share":     {networkRules | ruleNetworkShare, "network_at_limit", (*gateScene).useUpShare},
 }
 
 // notGiven stands for a path that makes no hold, or one without the wanted price type, and has no outcome to say so.
@@ -345,7 +345,7 @@ func asChildren(date holdfast.EventID, h command.Result) command.Command {
 }
 
 func (s *gateScene) holdForChildren(date holdfast.EventID, selections []command.SeatSelection) command.Result {
-	h := s.ok(&command.Hold{Header: command.Header{Event: date}, Buyer: gateBuyer, Allocation: 1, Selections: selections})
+	h := s.ok(&command.Hold{Header: command.Header{Event: date}, Buyer: gateBuyer, Network: gateNetwork, Allocation: 1, Selections: selections})
 	return s.ok(asChildren(date, h))
 }
 

@@ -146,7 +146,7 @@ func (e *event) roomWhileOthersWait(l *networkLimits, t networkTickets, replaced
 	return min(l.share-t.unpaid-t.bought+replaced, max(l.allowance(t)-t.unpaid, 0)+max(credit, 0))
 }
 
-// exceedsNetworkLimit is the gate's ruleNetworkLimit and ruleNetworkAllowance.
+// exceedsNetworkLimit is the gate's ruleNetworkLimit, ruleNetworkAllowance and ruleNetworkShare.
 func (m *Machine) exceedsNetworkLimit(e *event, p *ticketPlan) bool {
 	if p.countsFor.IsZero() || p.tickets <= p.ticketsBefore {
 		return false
@@ -157,6 +157,9 @@ func (m *Machine) exceedsNetworkLimit(e *event, p *ticketPlan) bool {
 		return false
 	}
 	l := m.state.networkLimitsOf(e)
+	if p.rules&ruleNetworkShare != 0 {
+		return t.unpaid+t.bought+added > l.share && m.othersWait(e, &l, p.countsFor, added, 0)
+	}
 	replaced := 0
 	if p.order != 0 && m.state.dateOf(p.order) == e {
 		replaced = added

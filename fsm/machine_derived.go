@@ -123,9 +123,10 @@ type queueDerived struct {
 
 // ballotDerived is what follows from a ballot and its place.
 type ballotDerived struct {
-	host                 holdfast.EventID  // the event that stores it
-	sectionByName        map[string]uint16 // positions in ballot.sections; a StateView must not use it
-	waitingOutsideCrowds int               // see countWaiting
+	host                 holdfast.EventID       // the event that stores it
+	sectionByName        map[string]uint16      // positions in ballot.sections; a StateView must not use it
+	waitingOutsideCrowds int                    // see countWaiting
+	won                  map[crowdOnDate]uint32 // tickets of the first allocation; a StateView must not use it
 }
 
 // entriesDerived finds and counts the entries of a ballot. A StateView has none of it.
@@ -401,5 +402,8 @@ func (b *ballot) rebuild(host holdfast.EventID) {
 			t.countCode(t.wish(slot).code, +1)
 			countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)
 		}
+	}
+	for i := range uint32(b.awards.Len()) {
+		b.countAward(b.awards.At(i))
 	}
 }

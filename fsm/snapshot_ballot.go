@@ -42,8 +42,7 @@ func (s *state) readBallot(f *frame.Reader, hashSeed uint64) {
 func (b *ballot) counters() []*uint32 {
 	n := &b.next
 	return []*uint32{&b.winners, &b.offers, &b.withdrawn, (*uint32)(&n.seal), (*uint32)(&n.erase), &n.draw, &n.offer,
-		&n.mail, &n.firstWaiting, &n.remind, &n.deferred, &b.banned, &b.crowds.networks,
-		&b.crowds.otherWishes, &b.crowds.limit}
+		&n.mail, &n.firstWaiting, &n.remind, &n.deferred, &b.banned, &b.crowds.networks}
 }
 
 func writeBlob(f *frame.Writer, b []byte) {
@@ -104,25 +103,32 @@ func (c *ballotCrowds) write(f *frame.Writer) {
 		f.Record()
 		f.U32(crowd.entries)
 		f.U32(crowd.wished)
-		f.U32(crowd.won)
 		if len(c.ids) > 0 {
 			f.Bytes(c.ids[i][:])
 		}
 	}
+	for _, limit := range c.dates {
+		f.Record()
+		f.U32(limit.otherWishes)
+		f.U32(limit.tickets)
+	}
 }
 
-func (c *ballotCrowds) read(f *frame.Reader) {
+func (c *ballotCrowds) read(f *frame.Reader, dates int) {
 	count := f.Count("crowded networks", holdfast.BallotEntriesMax)
 	hasIDs := f.Bool()
 	if hasIDs && count == 0 {
 		f.Fail("a ballot lists the ids of no networks")
 	}
 	for i := 0; i < count && !f.Failed(); i++ {
-		c.crowds = append(c.crowds, crowdCounts{entries: f.U32(), wished: f.U32(), won: f.U32()})
+		c.crowds = append(c.crowds, crowdCounts{entries: f.U32(), wished: f.U32()})
 		if hasIDs {
 			c.ids = append(c.ids, holdfast.Trait{})
 			f.Bytes(c.ids[i][:])
 		}
+	}
+	for i := 0; i < dates && count > 0; i++ {
+		c.dates = append(c.dates, crowdLimit{otherWishes: f.U32(), tickets: f.U32()})
 	}
 }
 
@@ -190,7 +196,7 @@ func (b *ballot) read(f *frame.Reader) {
 	for range f.Count("seating plans", len(b.sealedDates)) {
 		b.readSeatingPlan(f)
 	}
-	b.crowds.read(f)
+	b.crowds.read(f, len(b.sealedDates))
 	b.readEntries(f)
 }
 

@@ -111,6 +111,7 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	m.describePurchase(e, &p.gateRequest, t.order, 0)
 	p.units = []holdfast.SeatIndex{seat}
 	p.chosen = p.units
+	p.countsFor = m.state.holds.At(m.state.orders.At(t.order).Hold).Network
 	p.tickets = e.units.TicketsAmong(p.units)
 	switch outcome := m.gate(e, p, allRules); {
 	case outcome == holdfast.MailboxOverLimit, outcome == holdfast.CardOverLimit: // their advice is for a checkout

@@ -51,6 +51,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if outcome := m.askAhead(e, pathWaitlistOffer, ruleOneHold|countRules, offer); outcome != holdfast.OK {
 		return outcome
 	}
+	if entry.exceedsTierLimits(e) {
+		return holdfast.TierLimit
+	}
 	var b buyerRecord
 	if slot != 0 {
 		b = *m.state.buyers.At(slot)
@@ -249,7 +252,7 @@ func (m *Machine) offerUnits(e *event) {
 		case outcome != holdfast.OK && len(m.unmetWishes) < unmetWishesMax:
 			m.unmetWishes = append(m.unmetWishes, entry.waitlistWish)
 		}
-		if outcome != holdfast.OK {
+		if outcome != holdfast.OK || m.exceedsTierLimitOfMailbox(e, &entry) {
 			i++
 			continue
 		}
@@ -261,6 +264,13 @@ func (m *Machine) offerUnits(e *event) {
 	}
 	e.AtLimit.PassedOver = passedOver != nil
 	m.searches.add(e, steps-withheld)
+}
+
+// exceedsTierLimitOfMailbox reports whether the checkout would refuse an entry the tickets of m.plan for its earlier orders.
+func (m *Machine) exceedsTierLimitOfMailbox(e *event, entry *waitlistEntry) bool {
+	r := entry.request(m.state.buyers.At(entry.Buyer).ID)
+	r.chosen = m.plan.units
+	return e.limitsTiers && m.askAhead(e, pathWaitlistOffer, ruleMailboxLimit, r) != holdfast.OK
 }
 
 // othersWaitBefore reports whether an entry's position is from the event's queue, and one before it is still to be

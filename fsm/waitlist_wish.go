@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -55,6 +57,25 @@ func (w *waitlistWish) allocation(e *event) holdfast.AllocationIndex {
 func (w *waitlistWish) isPossible(e *event) bool {
 	hasTooManyCompanions := w.Wheelchairs > 0 && !w.AllowSplit && int(w.Count) > int(w.Wheelchairs)*(1+eventspec.CompanionsPerSpaceMax)
 	return !hasTooManyCompanions && int(w.Wheelchairs) <= e.spacesPerOrder() && e.validSelections(w.allocation(e), w.selections())
+}
+
+// exceedsTierLimits reports whether the limits per person of the event's tiers allow nobody so many tickets.
+func (w *waitlistWish) exceedsTierLimits(e *event) bool {
+	for i, section := range w.Sections[:w.Listed] {
+		if w.Quantities[i] == 0 { // section may be holdfast.AnySection
+			break
+		}
+		if limit := e.spec.Tiers[e.spec.Sections[section].Tier.Index()].PerPersonMax; limit > 0 && w.Quantities[i] > limit {
+			return true
+		}
+	}
+	most := 0
+	for _, tier := range e.spec.Tiers {
+		if !tier.AddOn {
+			most += int(cmp.Or(tier.PerPersonMax, holdfast.UnitsPerHoldMax))
+		}
+	}
+	return int(w.Count) > most
 }
 
 func (w *waitlistWish) write(f *frame.Writer) {

@@ -49,7 +49,7 @@ var Rules = []Rule{
 			d.Tiers[i].PerOrder = 0
 		}
 	}},
-	{Name: "network_limit", seal: func(s *seal) { s.NetworkLimit = 0 }},
+	{Name: "network_limits", seal: func(s *seal) { s.NetworkLimits = nil }},
 	{Name: "aisle", seat: func(s *seat) { s.Aisle = false }},
 	{Name: "free", seat: func(s *seat) { s.Free = true }},
 	{Name: "allocation", seat: func(s *seat) { s.Allocation = 0 }},

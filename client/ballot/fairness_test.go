@@ -1,6 +1,7 @@
 package ballot_test
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -51,5 +52,39 @@ func TestPositionDoesNotDependOnTheTimeOfEntry(t *testing.T) {
 	t.Logf("first: %v, chi-square %.1f; all positions: %.1f", counts[:people], first, table)
 	if first > firstMax || table > tableMax {
 		t.Errorf("the positions depend on the time of entry: %v", counts)
+	}
+}
+
+// A date that nobody wants must not raise a network's share of the one that everybody wants.
+func TestANetworkWinsAQuarterOfEachDateThatOthersWant(t *testing.T) {
+	const fans, script = 50, 20
+	s := newShard(t)
+	for i, name := range []string{"friday", "monday"} {
+		spec := smallHall(holdfast.Beacon{})
+		spec.Name = name
+		spec.Sections = []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}
+		s.open(firstDate+holdfast.EventID(2*i), spec)
+	}
+	s.networkOf = func(n int) holdfast.Trait { return holdfast.Trait{1, byte(min(n, fans))} }
+	s.passTo(opensMs)
+	for n := range fans + script {
+		wish := holdfast.BallotWish{Count: 2, Dates: []holdfast.EventID{firstDate}}
+		if n >= fans {
+			wish.Count = 8
+		}
+		if outcome := s.enter(firstDate, n, wish, holdfast.AccessCode{}); outcome != holdfast.OK {
+			t.Fatalf("got %v, want %v", outcome, holdfast.OK)
+		}
+	}
+	s.seal()
+	s.draw(&command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+	won := 0
+	for n := range script {
+		if s.entry(fans + n).Won {
+			won += 8
+		}
+	}
+	if won != 24 {
+		t.Errorf("one network has won %d of 100 tickets, want 24", won)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -145,31 +146,46 @@ func weight(entries, networks uint64) uint64 {
 	return min(entries, bound)
 }
 
-// networkLimit returns the most tickets that a crowded network can win, or 0 if there is no limit.
-func (s *sealed) networkLimit() int {
+// networkLimits returns for each date the most tickets that a numbered network can win, or nil if there is no limit.
+func (s *sealed) networkLimits() (limits []int) {
 	if s.ballot.Format < 3 || s.seal.Networks == 0 {
-		return 0
+		return nil
 	}
-	var seats, perOrder int
-	for _, d := range s.dates {
-		seats += d.freeSeatsOfPool0()
-		perOrder = max(perOrder, d.PerOrder)
-	}
-	share := max(seats/4, perOrder)
-	wished := map[uint32]int{}
+	ofNetwork := map[uint32]int{}
+	ofRequest := map[*request]int{} // of the other entries
 	for _, e := range s.entries {
-		if !e.Excluded {
-			wished[e.Network] += e.Wish.ticketCount()
+		switch {
+		case e.Excluded:
+		case e.Network != 0:
+			ofNetwork[e.Network] += e.Wish.ticketCount()
+		default:
+			ofRequest[e.request] += e.Wish.ticketCount()
 		}
 	}
-	spare := seats
-	for network, tickets := range wished {
-		if network != 0 {
-			tickets = min(tickets, share)
+	onAnyDate := 0
+	onDate := map[uint32]int{}
+	for r, tickets := range ofRequest {
+		if r.Wish.OrAnyDate {
+			onAnyDate += tickets
+			continue
 		}
-		spare -= tickets
+		for _, event := range slices.Compact(slices.Sorted(slices.Values(r.Wish.Dates))) {
+			onDate[event] += tickets
+		}
 	}
-	return share + max(spare, 0)
+	for _, d := range s.dates {
+		seats := d.freeSeatsOfPool0()
+		share := max(seats/4, d.PerOrder)
+		spare := seats - onAnyDate - onDate[d.Event]
+		for _, tickets := range ofNetwork {
+			if spare <= 0 {
+				break
+			}
+			spare -= min(tickets, share)
+		}
+		limits = append(limits, share+max(spare, 0))
+	}
+	return limits
 }
 
 func (d *date) freeSeatsOfPool0() (seats int) {

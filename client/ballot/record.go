@@ -97,12 +97,12 @@ type entry struct {
 }
 
 type seal struct {
-	AtMs         int64  `json:"at_ms"`
-	Entries      int    `json:"entries"`
-	Networks     uint32 `json:"networks"`
-	NetworkLimit int    `json:"network_limit"`
-	Banned       int    `json:"banned"`
-	Round        uint64 `json:"round"`
+	AtMs          int64  `json:"at_ms"`
+	Entries       int    `json:"entries"`
+	Networks      uint32 `json:"networks"`
+	NetworkLimits []int  `json:"network_limits"`
+	Banned        int    `json:"banned"`
+	Round         uint64 `json:"round"`
 }
 
 type award struct {
@@ -120,16 +120,18 @@ type sealed struct {
 	seal    seal
 	digest  []byte
 
-	crowds map[uint32]uint32 // the entries of each crowded network
-	won    map[uint32]int    // the tickets that each has won so far
+	crowds map[uint32]uint32     // the entries of each crowded network
+	won    map[networkOnDate]int // the tickets that each has won so far
 	banned int
 
 	keptBytes int64 // see sealedMax
 	version   int   // 1 and the number of awards so far
 }
 
+type networkOnDate struct{ network, event uint32 }
+
 func readSealed(in *reader) (*sealed, error) {
-	s := &sealed{version: 1, crowds: map[uint32]uint32{}, won: map[uint32]int{}}
+	s := &sealed{version: 1, crowds: map[uint32]uint32{}, won: map[networkOnDate]int{}}
 	for _, read := range []func(*reader) error{s.readHeader, s.readDates, s.readEntries, s.readSeal} {
 		if err := read(in); err != nil {
 			return nil, err
@@ -275,8 +277,8 @@ func (s *sealed) readSeal(in *reader) error {
 	case !isTime(s.seal.AtMs) || s.seal.AtMs < s.ballot.ClosesMs:
 		return in.fail("seal.at_ms", "it is not a time from the close on")
 	}
-	if want := s.networkLimit(); s.seal.NetworkLimit != want {
-		return in.fail("seal.network_limit", "it is %d, but %d follows from the seats and the wishes", s.seal.NetworkLimit, want)
+	if !slices.Equal(s.seal.NetworkLimits, s.networkLimits()) {
+		return in.fail("seal.network_limits", "they are not those that follow from the seats and the wishes")
 	}
 	if want := s.ballot.Beacon.roundAfter(s.seal.AtMs + int64(s.ballot.DrawDelayMs)); s.seal.Round != want {
 		return in.fail("seal.round", "it is %d, but %d follows from the time of the seal", s.seal.Round, want)

@@ -16,21 +16,20 @@ func (s *sealed) allocate(r *request) (*date, []place) {
 	if r.Excluded || r.failedAt == s.version {
 		return nil, nil
 	}
-	if limit := s.seal.NetworkLimit; limit > 0 && r.Network != 0 && s.won[r.Network]+r.Wish.ticketCount() > limit {
-		return nil, nil
-	}
 	for d := range s.datesOf(&r.Wish) {
 		t := &terms{}
 		if len(r.Terms) > 0 {
 			t = r.Terms[d.index]
 		}
-		if t == nil {
+		winner := networkOnDate{r.Network, d.Event}
+		isLimited := r.Network != 0 && len(s.seal.NetworkLimits) > 0
+		if t == nil || isLimited && s.won[winner]+r.Wish.ticketCount() > s.seal.NetworkLimits[d.index] {
 			continue
 		}
 		attempt := search{date: d, wish: &r.Wish, terms: *t}
 		if attempt.run() {
 			d.take(attempt.picked)
-			s.won[r.Network] += len(attempt.picked)
+			s.won[winner] += len(attempt.picked)
 			s.version++
 			return d, attempt.picked
 		}

@@ -303,7 +303,7 @@ func TestErrorNamesLineAndField(t *testing.T) {
 		{"a signature without a beacon", none, replace(drawLine, `"sec`, `"signature":"01","sec`), drawLine, "draw.signature"},
 
 		{"a later format", none, replace(1, `"format":3`, `"format":4,"new":1`), 1, "ballot.format"},
-		{"a limit without a crowd", none, replace(sealLine, `"entries"`, `"network_limit":2,"entries"`), sealLine, "seal.network_limit"},
+		{"a limit without a crowd", none, replace(sealLine, `"entries"`, `"network_limits":[2],"entries"`), sealLine, "seal.network_limits"},
 		{"an unknown field", none, replace(awardLine, `"seats"`, `"note":1,"seats"`), awardLine, "award"},
 		{"a field twice", none, replace(awardLine, `"seats"`, `"seats":[9],"seats"`), awardLine, "award"},
 		{"a field in capitals", none, replace(awardLine, `"seats"`, `"seats":[9],"Seats"`), awardLine, "award"},

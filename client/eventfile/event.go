@@ -73,7 +73,7 @@ type Event struct {
 	// Exchanges and upgrades on the order's page.
 	Exchanges *Exchanges `yaml:"exchanges,omitempty"`
 	// Puts a name on each ticket, which the door's scanner shows for an ID check. Only staff can change it. Such tickets cannot
-	// be transferred, and can always be returned for resale.
+	// be transferred, and resale is on.
 	Personalized bool `yaml:"personalized,omitempty"`
 	// When holders get the codes of their tickets. Without this block they get them at once.
 	TicketCodes TicketCodes `yaml:"ticket_codes,omitempty"`

@@ -13,7 +13,7 @@ var ListWaitlist = define[WaitlistRequest, Waitlist](Row{Name: "listWaitlist", R
 // RemoveFromWaitlist takes an entry off the waitlist, and deletes its email address. The person is not told, and can join again
 // unless DecideGroup bans them. It is safe to repeat.
 var RemoveFromWaitlist = define[WaitlistEntryRef, None](Row{Name: "removeFromWaitlist",
-	Route: "DELETE /events/{event}/waitlist/{entry}", Roles: Reviewers, Command: "waitlist remove",
+	Route: "DELETE /events/{event}/waitlist/{entry}", Roles: Reviewers, Command: "waitlist remove", Needs: MasterKeys,
 	Summary: "Take a person off the waitlist",
 	Help:    "ENTRY is the first column of \"waitlist list\".",
 	Then:    ListWaitlist.Row,

@@ -56,6 +56,7 @@ func (s Set) IsTest() bool { return s.Spec.PaymentRules.Mode == holdfast.ModeTes
 type Printable struct {
 	ordersummary.Ticket
 	Holder   string         // may be empty
+	NeedsID  bool           // it is personalized
 	DayNames string         // the days that it is for, if the event lists any
 	Answers  []Field        // to the checkout's questions for each ticket
 	Price    holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
@@ -88,7 +89,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		if holder.Only != 0 && holder.Only != t.Number {
 			continue
 		}
-		p := Printable{Ticket: t, Holder: holder.Person.NameOn(t.Ticket), Code: codes[i],
+		p := Printable{Ticket: t, Holder: holder.Person.NameOn(t.Ticket), Code: codes[i], NeedsID: order.Spec.Personalized && !t.AddOn,
 			Reason: reasons[t.Status], DayNames: eventinfo.Days(order.Spec, t.Days)}
 		if holder.Only == 0 {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
@@ -212,8 +213,12 @@ func (t Printable) HolderFields(l *locale.Locale) []Field {
 	if t.HasRestrictedView {
 		place = append(place, l.Text("Restricted view"))
 	}
+	nameLabel := l.Text("Name")
+	if t.NeedsID {
+		nameLabel = l.Text("Name (bring an ID)")
+	}
 	return withValues([]Field{
-		{"holder", l.Text("Name"), t.Holder},
+		{"holder", nameLabel, t.Holder},
 		{"price", l.Text("Price"), price},
 		{"type", l.Text("Ticket type"), t.PriceType},
 		{"place", l.Text("Seat type"), strings.Join(place, ", ")},

@@ -81,7 +81,10 @@ func init() {
 		return c.announcement(holdfast.NotificationVenueChanged, query.AffectedRequest{}, change, "", pretend)
 	})
 	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
-		const change = "The sale closes permanently, and every order is refunded, including fees."
+		change := "The sale closes permanently, and every order is refunded, including fees."
+		if c.Event.Waitlisted > 0 {
+			change += " The people on the waitlist get your text too."
+		}
 		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Status = eventspec.StatusCancelled
 			for i, t := range o.Tickets {

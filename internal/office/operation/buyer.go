@@ -65,7 +65,7 @@ func (c *Call) renameTicket(o *report.Order, in *organizer.BuyerChange) (none pe
 		return none, invalidOrder("ticket", "it is not a valid personalized ticket; nothing was changed")
 	case !t.Holder.IsZero():
 		return none, invalidOrder("ticket", "it was transferred; nothing was changed: reverse the transfer first")
-	case name == "" || !isClean || !fits:
+	case !person.IsLegibleName(name) || !isClean || !fits:
 		return none, invalidOrder("ticket_name", "give one line with the name as on the ID; nothing was changed")
 	}
 	return renamed.Answers, nil

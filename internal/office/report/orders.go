@@ -300,10 +300,11 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		}
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			if t.Valid() && t.Holder.IsZero() {
-				seats = append(seats, t.Seat)
+			hasOwnName := !t.Holder.IsZero() || e.Spec.Personalized && !t.AddOn
+			if t.Valid() && hasOwnName {
+				add(o.GuestOf(t), t.Seat)
 			} else if t.Valid() {
-				add(o.HolderOf(t).Name, t.Seat)
+				seats = append(seats, t.Seat)
 			}
 		}
 		name := o.ListedName()

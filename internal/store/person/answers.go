@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -128,6 +129,13 @@ func (p Person) NameOn(t holdfast.Ticket) string {
 		}
 	}
 	return p.Name
+}
+
+// IsLegibleName reports whether a text has a letter that door staff can see. Unicode counts the blank Hangul fillers as letters.
+func IsLegibleName(name string) bool {
+	return strings.ContainsFunc(name, func(r rune) bool {
+		return unicode.IsLetter(r) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
+	})
 }
 
 // WithNameOn returns a buyer whose ticket has another name. ok is false if that is too long.

@@ -797,6 +797,8 @@ func (t *transcript) keepToutsOut() {
 	pia.refused("POST "+path+"/holds", `{"best": {"count": 3, "section": 0}}`)
 	hold := pia.api("POST "+path+"/holds", `{"seats": [0, 1]}`).Hold().ID
 	pia.refused("POST /holds/"+hold+"/checkout", `{"name": %q, "email": %q, "answers": {"terms": "yes", "ticket-holder.0": "Pia Lund"}}`, pia.name, pia.email)
+	pia.refused("POST /holds/"+hold+"/checkout",
+		`{"name": %q, "email": %q, "answers": {"terms": "yes", "ticket-holder.0": "Pia Lund", "ticket-holder.1": "\u3164."}}`, pia.name, pia.email)
 	order := pia.pay(hold, `, "answers": {"terms": "yes", "ticket-holder.0": "Pia Lund", "ticket-holder.1": "Ole Lnud"}`, card(30))
 	pia.refused("POST "+order+"/tickets/2/transfer", `{"email": "stranger@example.org"}`)
 	bought := t.staffView(order)
@@ -804,6 +806,7 @@ func (t *transcript) keepToutsOut() {
 	code := call(t.promoter, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: bought, Ticket: 2, TicketName: "Ole Lund"}).Code
 	call(t.promoter, organizer.ScanTicket, organizer.ScanRequest{EventAction: solstice, Ticket: code + "-2", Door: "Quay"})
 	call(t.promoter, organizer.GetDoorList, ref(solstice.Event))
+	call(t.promoter, organizer.GetReport, organizer.ReportRequest{EventRef: ref(solstice.Event), Report: "guests", Format: "csv"})
 
 	// Her mailbox has its two tickets for the stalls, whatever the browser.
 	again := t.newGuest(pia.name, "pia+2@example.org", "en")
@@ -822,13 +825,14 @@ func (t *transcript) keepToutsOut() {
 	}
 	join("Quinn Hart", "quinn@example.org", "en", `"count": 2, "sections": [0], "price_max_minor": 2000`)
 	t.unwritten(func() {
+		join(again.name, again.email, "en", `"count": 2, "sections": [0], "allow_split": true`) // she still has one of the stalls
 		join("Rex Tout", "rex@tout.example", "en", `"count": 2, "sections": [0], "allow_split": true`)
 		join("Sam Tout", "sam@tout.example", "en", `"count": 2, "sections": [0], "allow_split": true`)
 		join("Uma Kern", "uma@example.org", "de", `"count": 2, "sections": [0]`)
 		join("Vic Moss", "vic@example.org", "en", `"count": 2, "sections": [0], "allow_split": true`)
 	})
 	waiting := call(t.promoter, organizer.ListWaitlist, organizer.WaitlistRequest{EventRef: ref(solstice.Event)}).Items
-	call(t.promoter, organizer.RemoveFromWaitlist, organizer.WaitlistEntryRef{EventRef: ref(solstice.Event), Entry: waiting[1].Entry})
+	call(t.promoter, organizer.RemoveFromWaitlist, organizer.WaitlistEntryRef{EventRef: ref(solstice.Event), Entry: waiting[2].Entry})
 	group := call(t.promoter, organizer.FindBuyer, organizer.BuyerSearch{EventRef: ref(solstice.Event), Email: "Sam+x@tout.example"}).Group
 	call(t.promoter, organizer.DecideGroup, organizer.GroupDecision{EventAction: solstice, Group: group, Decision: "banned"})
 
@@ -838,5 +842,10 @@ func (t *transcript) keepToutsOut() {
 		Confirm: true}
 	call(t.promoter, organizer.PreviewHolderEmail, message)
 	call(t.promoter, organizer.EmailHolders, message)
-	call(t.promoter, organizer.CancelEvent, organizer.Cancellation{EventAction: solstice, Text: "The dock is flooded.", Confirm: true})
+	cancellation := organizer.Cancellation{EventAction: solstice, Text: "The dock is flooded.", Confirm: true}
+	call(t.promoter, organizer.PreviewCancellation, cancellation)
+	t.unwritten(func() {
+		call(t.promoter, organizer.RemoveFromWaitlist, organizer.WaitlistEntryRef{EventRef: ref(solstice.Event), Entry: waiting[1].Entry})
+	})
+	call(t.promoter, organizer.CancelEvent, cancellation)
 }

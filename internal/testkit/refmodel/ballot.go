@@ -34,7 +34,7 @@ type modelBallot struct {
 
 	networks       uint32 // at the close
 	crowded        map[holdfast.Trait]bool
-	mostPerNetwork int // see networkLimit
+	mostPerNetwork map[*modelEvent]int // by sealed seating plan: see networkLimit
 
 	seed        draw.Hash
 	drawn       []*modelEntrant // by position

@@ -102,7 +102,10 @@ func (m *model) seal(b *modelBallot) {
 			x.crowd = network
 		}
 	}
-	b.mostPerNetwork = b.networkLimit(b.seatingPlans)
+	b.mostPerNetwork = map[*modelEvent]int{}
+	for _, seatingPlan := range b.seatingPlans {
+		b.mostPerNetwork[seatingPlan] = b.networkLimit(seatingPlan)
+	}
 	b.sealedMs = m.wallMs
 	b.setState(holdfast.BallotSealed)
 }
@@ -166,13 +169,11 @@ func (b *modelBallot) shuffle() {
 // allocateSeats makes the first allocation in the sealed seating plans, and offers the awards that are still possible.
 func (m *model) allocateSeats(b *modelBallot) {
 	b.shuffle()
-	won := map[holdfast.Trait]int{}
 	for _, x := range filter(b.drawn, func(x *modelEntrant) bool { return !x.excluded }) {
-		h := x.awardIn(b.seatingPlans)
-		if h == nil || !x.crowd.IsZero() && won[x.crowd]+len(h.units) > b.mostPerNetwork {
+		h := x.awardIn(filter(b.seatingPlans, func(seatingPlan *modelEvent) bool { return b.mayWin(x, seatingPlan) }))
+		if h == nil {
 			continue
 		}
-		won[x.crowd] += len(h.units)
 		h.event.setUnits(h.units, &modelHold{}, holdfast.Held)
 		x.awardedOn = h.event.id
 		x.award = slices.Clone(h.units)

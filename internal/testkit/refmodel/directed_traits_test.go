@@ -258,7 +258,7 @@ func directedBallotWithTout(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{}, reached)
 	const ok = holdfast.OK
 	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
-	spec := standingSpec(10)
+	spec := standingSpec(14) // the tout can win 8, and so leaves the fans their 4
 	spec.Phases = []eventspec.Phase{{Name: "early", Opens: in(-1000)},
 		{Name: "ballot", Opens: in(1000), Ballot: eventspec.BallotRules{Closes: in(2000)}}}
 	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})

@@ -309,7 +309,7 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 		return s.counts() && !s.Out && e.dayAt(ms) != next.DayEnds().DayAt(ms)
 	}
 	return notices, len(notices) > 0 || changes(old.Title, next.Title) || slices.ContainsFunc(e.units, losesItsType) ||
-		slices.ContainsFunc(e.scans, changesItsDay) ||
+		slices.ContainsFunc(e.scans, changesItsDay) || next.Personalized && !old.Personalized ||
 		next.PaymentRules.KeepFees &&
 			!old.PaymentRules.KeepFees || changes(old.PaymentRules.FeeName, next.PaymentRules.FeeName)
 }

@@ -329,11 +329,13 @@ func (m *model) checkExtension(e *modelEvent, id holdfast.HoldID, buyer holdfast
 }
 
 // networkLimit returns the most tickets that a crowded network can win in the first allocation of a sealed ballot.
-func (b *modelBallot) networkLimit(seatingPlans []*modelEvent) int {
-	seats, share := ballotShare(seatingPlans)
+func (b *modelBallot) networkLimit(seatingPlan *modelEvent) int {
+	seats, share := seatingPlan.ballotShare()
 	wished := map[holdfast.Trait]int{}
 	for _, x := range filter(b.entries(), func(x *modelEntrant) bool { return !x.excluded }) {
-		wished[x.crowd] += x.wish.TicketCount()
+		if !x.crowd.IsZero() || slices.Contains(wishedDates(&x.wish, b.seatingPlans), seatingPlan) {
+			wished[x.crowd] += x.wish.TicketCount()
+		}
 	}
 	for network, tickets := range wished {
 		if !network.IsZero() {
@@ -344,18 +346,36 @@ func (b *modelBallot) networkLimit(seatingPlans []*modelEvent) int {
 	return share + max(seats, 0)
 }
 
-func largestOrder(dates []*modelEvent) (tickets int) {
-	for _, date := range dates {
-		tickets = max(tickets, int(date.rules().SeatsPerHold))
+// mayWin reports whether an entry's network has room for its tickets in a sealed seating plan.
+func (b *modelBallot) mayWin(x *modelEntrant, seatingPlan *modelEvent) bool {
+	tickets := x.wish.TicketCount()
+	for _, other := range b.drawn {
+		if other.crowd == x.crowd && other.awardedOn == seatingPlan.id {
+			tickets += len(other.award)
+		}
 	}
-	return tickets
+	return x.crowd.IsZero() || tickets <= b.mostPerNetwork[seatingPlan]
 }
 
-func ballotShare(dates []*modelEvent) (seats, share int) {
-	for _, date := range dates {
-		seats += len(date.unitsWhere(func(u holdfast.SeatIndex) bool {
-			return date.units[u].state == holdfast.Available && date.units[u].allocation == holdfast.Public && !date.isAddOn(u)
-		}))
-	}
-	return seats, max(seats/4, largestOrder(dates))
+// mayExceedShare reports whether so many entries could win more than a share of some date.
+func mayExceedShare(dates []*modelEvent, entries int) bool {
+	return slices.ContainsFunc(dates, func(date *modelEvent) bool {
+		_, share := date.ballotShare()
+		return entries*int(date.rules().SeatsPerHold) > share
+	})
+}
+
+func (e *modelEvent) ballotShare() (seats, share int) {
+	seats = len(e.unitsWhere(func(u holdfast.SeatIndex) bool {
+		return e.units[u].state == holdfast.Available && e.units[u].allocation == holdfast.Public && !e.isAddOn(u)
+	}))
+	return seats, max(seats/4, int(e.rules().SeatsPerHold))
+}
+
+// exceedsShare reports whether an order's network may not have a returned ticket back.
+func (m *model) exceedsShare(h *modelHold, seat holdfast.SeatIndex) bool {
+	e := h.event
+	unpaid, bought := m.ticketsOfNetwork(e, h.network)
+	returned := modelHold{event: e, units: []holdfast.SeatIndex{seat}}
+	return !h.network.IsZero() && returned.hasTicketOnSale() && unpaid+bought+1 > e.share() && m.othersWait(e, h.network, 1, nil)
 }

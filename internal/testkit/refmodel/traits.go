@@ -376,8 +376,7 @@ func (b *modelBallot) findCrowds() {
 	b.networks = uint32(len(entries))
 	b.crowded = map[holdfast.Trait]bool{}
 	for network := range entries {
-		_, share := ballotShare(b.sealedDates)
-		mayReachShare := len(entries) > 1 && int(entries[network])*largestOrder(b.sealedDates) > share
+		mayReachShare := len(entries) > 1 && mayExceedShare(b.sealedDates, int(entries[network]))
 		b.crowded[network] = !b.sealedDates[0].spec.Queue.Unweighted && (weightOf(entries, network) < entries[network] || mayReachShare)
 	}
 }

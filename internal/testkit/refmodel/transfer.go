@@ -317,6 +317,8 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		!t.AddOn && m.checkPersonFor(e, h.order.traits, len(e.withoutAddOns(h.units))+1,
 			tierRequest{units: []holdfast.SeatIndex{t.Seat}, own: h}) != holdfast.OK:
 		return holdfast.BuyerOverLimit
+	case m.exceedsShare(h, t.Seat):
+		return holdfast.NetworkAtLimit
 	case e.units[t.Seat].state != holdfast.Available:
 		return holdfast.SeatTaken
 	}

@@ -203,6 +203,8 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 		return holdfast.BuyerHasHold
 	case number != holdfast.OK:
 		return number
+	case w.exceedsTiers(e):
+		return holdfast.TierLimit
 	}
 	switch _, outcome := m.bestHold(e, w); {
 	case outcome == holdfast.OK:
@@ -299,7 +301,9 @@ func (m *model) offerWaitlists() {
 			h, outcome := m.bestHold(e, w)
 			switch outcome {
 			case holdfast.OK:
-				m.makeOffer(w, h)
+				if m.checkPersonFor(e, w.traits, w.count, tierRequest{units: h.units}) == holdfast.OK {
+					m.makeOffer(w, h)
+				}
 			case holdfast.NetworkAtLimit:
 				passedOver[w.traits[holdfast.Network]] = true
 			default:

@@ -130,7 +130,7 @@ func checkAnswer(q *eventspec.Question, field, value string) (clean string, err 
 	case value == "" && !q.Required:
 	case q.Kind == eventspec.AskConsent && value != person.Yes:
 		err = apierror.InvalidInput(field, "consent_missing", "please tick this box to continue")
-	case value == "":
+	case value == "", q.ID == eventspec.HolderQuestionID && !person.IsLegibleName(value):
 		err = apierror.InvalidInput(field, "answer_missing", "please answer this question")
 	case q.Kind == eventspec.AskChoice && !slices.Contains(q.Choices, value):
 		err = apierror.InvalidInput(field, "answer_not_a_choice", "please choose one of the answers")

@@ -289,11 +289,11 @@ type QuestionGroup struct {
 // Question is a checkout form field: a checkbox if Consent is set, a drop-down if it has Choices, otherwise a text
 // input.
 type Question struct {
-	Field, Label, URL string
-	Choices           []string
-	Translate         func(choice string) string // nil shows choices as they are
-	Consent, Required bool
-	Value, Error      string
+	Field, Label, Hint, URL string
+	Choices                 []string
+	Translate               func(choice string) string // nil shows choices as they are
+	Consent, Required       bool
+	Value, Error            string
 }
 
 // Shown returns the text of one of the question's choices.

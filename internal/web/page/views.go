@@ -522,9 +522,10 @@ type Transaction struct {
 // Ticket is one seat of an order.
 type Ticket struct {
 	Seat
-	Name   string // the order's code and the ticket's number
-	OneOf  string // such as "1 of 3"; may be empty
-	Holder string // may be empty
+	Name    string // the order's code and the ticket's number
+	OneOf   string // such as "1 of 3"; may be empty
+	Holder  string // may be empty
+	NeedsID bool   // it is personalized
 	// These replace the event's own if it lists days.
 	When, Doors, ValidOn string
 	Answers              []Question // only Label and Value are set

@@ -11,12 +11,15 @@ import (
 // messages by field.
 func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subject, wrong map[string]string) page.Question {
 	field := checkout.AnswerInput(&q, about)
+	hint := ""
 	if q.ID == eventspec.HolderQuestionID {
 		q.Label = p.Locale.Text("Full name, as on the ID")
+		hint = p.Locale.Text("This person must bring an ID. You cannot change the name later, or transfer the ticket.")
 	}
 	return page.Question{
 		Field:     field,
 		Label:     q.Label,
+		Hint:      hint,
 		URL:       q.URL,
 		Choices:   q.Choices,
 		Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },

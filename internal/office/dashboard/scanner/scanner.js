@@ -52,19 +52,19 @@ function showVerdict({ answer }) {
   }
   const unpaid = answer.verdict === "welcome" && answer.invoice_open;
   if (unpaid) detail = "The guest may enter. Tell the box office.";
-  const tone = unpaid ? "warn" : toneOf(answer.verdict);
   let title = unpaid ? "Welcome, invoice not paid" : titleOf(answer.verdict);
   const checkID = answer.check_id || answer.offline && answer.verdict === "welcome" && door.list?.personalized && !$("#add-ons").checked;
   if (checkID) {
     title = answer.holder ? `Check ID: ${answer.holder}` : "Check ID against the printed name";
     if (unpaid) detail = "The invoice is not paid. Tell the box office.";
   }
+  const tone = unpaid || checkID ? "warn" : toneOf(answer.verdict);
   show(tone, title, join(answer.seat, answer.price_type),
     join(detail || answer.ticket, answer.offline && "offline"));
   speak();
   signal(tone);
   // A green screen must not still be there for the next guest.
-  if (tone === "good" || tone === "out") fading = setTimeout(showReady, checkID ? 20000 : 5000);
+  if (tone === "good" || tone === "out") fading = setTimeout(showReady, 5000);
 }
 
 function showReady() {
