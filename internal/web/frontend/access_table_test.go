@@ -160,6 +160,7 @@ var accessTable = map[string]access{
 	"DELETE /api/v1/events/{event}/queue/entry":  {stranger: refused(401), other: own(204), signedIn: refused(401)},
 	joinWaitlist: {
 		stranger: refused(401),
+		newcomer: refused(400), // without a queue entry, it needs an email address
 		other:    own(200),
 		signedIn: refused(401),
 		body:     shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 2}},
