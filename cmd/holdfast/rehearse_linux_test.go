@@ -248,9 +248,10 @@ func TestTwoGeneratorsRehearseBesideARealSale(t *testing.T) {
 	}
 }
 
+// The script leaves holds, payments, offers and waitlist entries behind.
 func TestARehearsalWithAScriptIsAudited(t *testing.T) {
 	s := newRehearsedSite(t, 300, nil)
-	_, report := s.start("--visitors 100 --arrival-seconds 3 --sale-seconds 10 --attacker one-card")
+	_, report := s.start("--visitors 100 --arrival-seconds 3 --sale-seconds 10 --attacker hoard")
 	r := report()
 	isAboutScript := func(f organizer.RehearsalFinding) bool { return f.Cause == "script" }
 	if got := r.Crowd.Attack; !r.Clean || got == nil || got.Entries == 0 || !slices.ContainsFunc(r.Findings, isAboutScript) {

@@ -246,8 +246,13 @@ func DrawAndOpen(ctx context.Context, c *client.Client, dates []view.Event) erro
 	if err := conn.Of(c).Send(ctx, dates[0].EventRef, &command.Draw{}); err != nil {
 		return err
 	}
+	return SetSale(ctx, c, dates, holdfast.SaleOpen)
+}
+
+// SetSale changes the state of the sale of every date.
+func SetSale(ctx context.Context, c *client.Client, dates []view.Event, state holdfast.SaleState) error {
 	for _, date := range dates {
-		if err := conn.Of(c).Send(ctx, date.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
+		if err := conn.Of(c).Send(ctx, date.EventRef, &command.SetSale{State: state}); err != nil {
 			return err
 		}
 	}

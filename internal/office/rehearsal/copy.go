@@ -45,6 +45,10 @@ func CopyName(key string) string { return "rehearsal-" + key }
 func ShortenTimes(s *eventspec.Spec, prequeue time.Duration) {
 	s.HoldRules.HoldTTLMs = 6000
 	s.HoldRules.PayWindowMs = 10_000
+	s.HoldRules.ExtensionMs = 6000
+	s.PaymentRules.AutoCaptureWindowMs = 10_000
+	s.WaitlistOfferMs = 6000
+	s.Queue.OfferMs = 6000
 	s.Queue.SessionMs = 120_000
 	s.Queue.IdleMs = 5000
 	// Before the draw, each visitor polls four times per CallMs, the time they get to respond when their turn comes. A

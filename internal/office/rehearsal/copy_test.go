@@ -166,9 +166,9 @@ func TestACopyNamesOnlyAnImageThatItsOriginalHas(t *testing.T) {
 // A rehearsal predicts the sale only if its copy has the original's rules. So each rule is either copied or listed here.
 func TestACopyKeepsEveryRuleThatItHasNoReasonToChange(t *testing.T) {
 	changed := []string{
-		"HoldTTLMs", "PayWindowMs", "SessionMs", "IdleMs", "CallMs", // see ShortenTimes
+		"HoldTTLMs", "PayWindowMs", "ExtensionMs", "SessionMs", "IdleMs", "CallMs", "OfferMs", // see ShortenTimes
 		"OpensMs", "DrawMs", "SaleMs", "Beacon", "FallbackMs", // the coordinator opens and draws
-		"Identity", "Challenge", "WorkBits", "OfferMs", // the crowd neither signs in, solves challenges nor waits for offers
+		"Identity", "Challenge", "WorkBits", // the crowd neither signs in nor solves challenges
 	}
 	original := eventspec.Spec{Tiers: []eventspec.Tier{{Name: "all"}}}
 	rulesOf := func(s *eventspec.Spec) []reflect.Value {

@@ -159,6 +159,8 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 		Dates:    copies,
 		Plan:     plan,
 		Original: &rehearsal.Original{HasQueue: original.Spec.Queue.Enabled, Ceiling: copies[0].Spec.Queue.WithDefaults().Ceiling},
+		// Otherwise seats would be offered to the waitlist entries of departed visitors, one after the other.
+		AfterCrowd: func(ctx context.Context) error { return rehearsal.SetSale(ctx, c, copies, holdfast.SaleClosed) },
 		Reconcile: func(ctx context.Context, event holdfast.EventRef) (paymentworker.Report, error) {
 			return h.reconcile(ctx, event, provider, plan.ProviderLimit)
 		},
