@@ -43,6 +43,7 @@ func (m *Machine) Check() []Violation {
 	}
 	names := map[string]bool{}
 	events := make([]int, m.shardCount)
+	seats := make([]int, m.shardCount)
 	ofOrganization := map[string]int{}
 	specBytes := 0
 	for i, a := range m.assignments {
@@ -78,6 +79,7 @@ func (m *Machine) Check() []Violation {
 		}
 		specBytes += size
 		events[a.Shard-1]++
+		seats[a.Shard-1] += a.FirstSpec.Units()
 	}
 	for name, counted := range m.eventsPerOrganization {
 		if counted != ofOrganization[name] {
@@ -86,6 +88,9 @@ func (m *Machine) Check() []Violation {
 	}
 	if !slices.Equal(events, m.eventsPerShard) {
 		broken(ruleCounters, "the shards own %d events, but the counters say %d", events, m.eventsPerShard)
+	}
+	if !slices.Equal(seats, m.seatsPerShard) {
+		broken(ruleCounters, "the shards own %d seats, but the counters say %d", seats, m.seatsPerShard)
 	}
 	maps.DeleteFunc(names, func(_ string, used bool) bool { return !used })
 	if len(m.byName) != len(names) {

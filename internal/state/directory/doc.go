@@ -6,7 +6,7 @@
 // Rules:
 //
 //   - A new event gets a permanent id, counted from 1 without gaps, and a shard. ReassignEvent can change the shard.
-//   - A new event goes to the shard with the fewest events; ties go to the lowest shard number.
+//   - A new event goes to the shard whose unfinished events have the fewest seats.
 //   - A further date of a show goes to the shard of its first date. A show has at most eventspec.DatesMax dates.
 //   - Repeating an AssignEvent command gives the same result, whatever the command's id. So the directory needs no
 //     deduplication table.

@@ -72,10 +72,11 @@ type Machine struct {
 	cluster       cluster
 	endedSessions []organization.Session // see sessions.go; copied on every change
 
-	// The next five fields are derived from the list of events and their shards (assignments).
+	// The next six fields are derived from the list of events and their shards (assignments).
 	byName                map[string]holdfast.EventID
 	dates                 map[string][]holdfast.EventID // of each show, by nameKey; without deleted ones
 	eventsPerShard        []int                         // unfinished events of each shard; shard 1 is at index 0
+	seatsPerShard         []int                         // the seats with which those were created
 	specBytes             int                           // sum of FirstSpecBytes
 	eventsPerOrganization map[string]int                // without deleted ones; an organization that has only those counts 0
 
@@ -94,6 +95,7 @@ func New(cfg Config) *Machine {
 		byName:         map[string]holdfast.EventID{},
 		dates:          map[string][]holdfast.EventID{},
 		eventsPerShard: make([]int, cfg.Shards),
+		seatsPerShard:  make([]int, cfg.Shards),
 
 		eventsPerOrganization: map[string]int{},
 		changes:               &changelog.Log{},
@@ -260,7 +262,7 @@ func (m *Machine) assignDates(c *command.AssignDates) command.Result {
 
 // addDates gives each of some new dates of one show an id, or none of them. The result has the first.
 func (m *Machine) addDates(specs ...*eventspec.Spec) command.Result {
-	shard := m.leastLoadedShard()
+	shard := m.leastLoadedShard(len(specs))
 	if dates := m.dates[nameKey(specs[0].ShowName())]; len(dates) > 0 {
 		shard = m.assignments[dates[0]-1].Shard
 	}
@@ -305,7 +307,7 @@ func (m *Machine) finishEvents(ids []holdfast.EventID) {
 		if a.FirstSpec == nil {
 			continue
 		}
-		m.eventsPerShard[a.Shard-1]--
+		m.countInShard(&a, a.Shard, -1)
 		m.specBytes -= a.FirstSpecBytes
 		a.FirstSpec = nil
 		a.FirstSpecBytes = 0
@@ -324,8 +326,8 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 		return holdfast.EventConflict
 	case c.MigrationNumber > a.MigrationCount:
 		if a.FirstSpec != nil {
-			m.eventsPerShard[a.Shard-1]--
-			m.eventsPerShard[c.To-1]++
+			m.countInShard(&a, a.Shard, -1)
+			m.countInShard(&a, c.To, +1)
 		}
 		a.Shard = c.To
 		a.MigrationCount = c.MigrationNumber
@@ -336,9 +338,24 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// leastLoadedShard returns the shard with the fewest unfinished events. Ties go to the lowest shard number.
-func (m *Machine) leastLoadedShard() holdfast.ShardID {
-	return holdfast.ShardID(slices.Index(m.eventsPerShard, slices.Min(m.eventsPerShard)) + 1)
+// countInShard adds an unfinished event to the load of a shard, or takes it away.
+func (m *Machine) countInShard(a *Assignment, shard holdfast.ShardID, sign int) {
+	m.eventsPerShard[shard-1] += sign
+	m.seatsPerShard[shard-1] += sign * a.FirstSpec.Units()
+}
+
+// leastLoadedShard returns the shard whose unfinished events have the fewest seats, among those with room for this many more
+// events. Ties go to the shard with fewer events, and then to the lowest number.
+func (m *Machine) leastLoadedShard(events int) holdfast.ShardID {
+	isFull := func(i int) bool { return m.eventsPerShard[i]+events > holdfast.EventsPerShardMax }
+	best := 0
+	for i := range m.shardCount {
+		isLighter := cmp.Or(m.seatsPerShard[i]-m.seatsPerShard[best], m.eventsPerShard[i]-m.eventsPerShard[best]) < 0
+		if !isFull(i) && (isLighter || isFull(best)) {
+			best = i
+		}
+	}
+	return holdfast.ShardID(best + 1)
 }
 
 func (m *Machine) add(a Assignment) {
@@ -351,7 +368,7 @@ func (m *Machine) add(a Assignment) {
 	}
 	m.eventsPerOrganization[a.Organization] += live
 	if a.FirstSpec != nil {
-		m.eventsPerShard[a.Shard-1]++
+		m.countInShard(&a, a.Shard, +1)
 		m.specBytes += a.FirstSpecBytes
 	}
 }

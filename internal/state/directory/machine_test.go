@@ -84,6 +84,23 @@ func (d *driver) restored() *Machine {
 	return m
 }
 
+// By their number, all stadiums would go to the new shard.
+func TestEventsGoToTheShardWithTheFewestSeats(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	for i := range 12 {
+		d.assign(spec(fmt.Sprint("club-", i), 300))
+	}
+	d.apply(&command.AddShard{Shard: 2, Members: []command.ShardMember{{ID: "n1-a", Address: "n1:7000"}}})
+	var got []holdfast.ShardID
+	for i, seats := range []uint32{50_000, 50_000, 60_000, 100, 40_000, 100} {
+		got = append(got, d.assign(spec(fmt.Sprint("stadium-", i), seats)).Shard)
+		d.m = d.restored()
+	}
+	if want := []holdfast.ShardID{2, 1, 2, 1, 1, 1}; !slices.Equal(got, want) {
+		t.Errorf("the events went to the shards %v, want %v", got, want)
+	}
+}
+
 func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 3})}
 	for i, want := range []struct {
@@ -328,6 +345,7 @@ func TestCheckFindsViolations(t *testing.T) {
 		"index":              func(m *Machine) { m.byName["a"] = 2 },
 		"name without event": func(m *Machine) { m.byName["z"] = 1 },
 		"counter":            func(m *Machine) { m.eventsPerShard[0]++ },
+		"seats":              func(m *Machine) { m.seatsPerShard[0]++ },
 		"bytes":              func(m *Machine) { m.specBytes++ },
 		"number of shards":   func(m *Machine) { m.shardCount++ },
 		"first members":      func(m *Machine) { m.addedShards[0][0].Address = "" },

@@ -21,6 +21,7 @@ func (m *Machine) addShard(c *command.AddShard) command.Result {
 func (m *Machine) setShards(n int) {
 	m.shardCount = n
 	m.eventsPerShard = append(m.eventsPerShard, make([]int, n-len(m.eventsPerShard))...)
+	m.seatsPerShard = append(m.seatsPerShard, make([]int, n-len(m.seatsPerShard))...)
 }
 
 // Shards returns the number of shards that store events, which excludes shard 0.
